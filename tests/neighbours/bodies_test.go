@@ -66,6 +66,10 @@ limits: { max-value-bytes: %[1]dB, max-batch-bytes: %[1]dB, max-inflight-bytes: 
 	t.Logf("%d MiB of memory", took>>20)
 }
 
+// allButTheEnd is of every upload. To make a hundred of them can take longer than the service
+// waits for a connection's first request.
+var allButTheEnd = bytes.Repeat([]byte("x"), uploadSize-1)
+
 // upload sends a value to the namespace noisy, but for its end, which comes when finish is
 // closed; stored is false when it was refused before.
 func (s *service) upload(protocol string, finish chan struct{}) (stored bool) {
@@ -85,7 +89,7 @@ func (s *service) upload(protocol string, finish chan struct{}) (stored bool) {
 		line, _ := bufio.NewReader(conn).ReadString('\n') // half of one is none that is wanted
 		answer <- line
 	}()
-	conn.Write(append([]byte(begin), bytes.Repeat([]byte("x"), uploadSize-1)...)) // fails for who is refused
+	(&net.Buffers{[]byte(begin), allButTheEnd}).WriteTo(conn) // fails for who is refused
 	select {
 	case line := <-answer:
 		if !strings.HasPrefix(line, no) {
