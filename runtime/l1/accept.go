@@ -51,7 +51,7 @@ func (c *Client) reviewSoon() {
 		c.review.Store(false)
 		if err := c.accept(ctx, c.conn.Load()); err != nil && c.breaker.record(false, true) {
 			c.opts.Logger.Error("redis is not to be used as it is, going on without it", "error", err)
-			c.recover(ctx, true)
+			c.recover(ctx)
 		}
 	})
 }

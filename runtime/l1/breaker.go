@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -71,18 +72,10 @@ func unanswered(err error) bool {
 		hasPrefix(answer, "CLUSTERDOWN ")
 }
 
-// answers reports whether err came over a connection that is as good as any:
-// the server is loading or busy.
-func answers(err error) bool {
-	var said *rueidis.RedisError
-	return errors.As(err, &said) && !isReadOnly(said)
-}
-
 func isReadOnly(e *rueidis.RedisError) bool { return hasPrefix(e, "READONLY ") }
 
 func hasPrefix(e *rueidis.RedisError, prefix string) bool {
-	text := e.Error()
-	return len(text) >= len(prefix) && text[:len(prefix)] == prefix
+	return strings.HasPrefix(e.Error(), prefix)
 }
 
 // impatient reports whether the caller's own context ended, or would have before
@@ -118,8 +111,7 @@ func (c *Client) judge(conn *connection, errs []error) {
 	if c.breaker.record(answered, replica) {
 		c.trouble.Store(&last)
 		c.opts.Logger.Warn("redis does not answer, going on without it", "error", last)
-		redial := !answers(last) || c.opts.Mode == Sentinel // they may leave a busy one for another
-		c.background(func(ctx context.Context) { c.recover(ctx, redial) })
+		c.background(c.recover)
 	}
 }
 
@@ -132,29 +124,19 @@ func (c *Client) doubt(ctx context.Context) {
 	}
 }
 
-// recover probes until Redis runs a script again. Where nothing answered the
-// connections are made anew, because those that the library holds may be dead
-// without knowing; so they are where a replica answered, since whatever stands
-// before Redis may lead to the new master by now.
-func (c *Client) recover(ctx context.Context, redial bool) {
+// recover connects anew until a master runs a script. The old connections are never used
+// again, whatever a probe over one of them would say: the others may be dead without
+// knowing, or lead to a server that has become a replica.
+func (c *Client) recover(ctx context.Context) {
 	began := time.Now()
-	for pause := firstProbe; ; pause = min(2*pause, lastProbe) {
-		if !wait(ctx, pause) {
-			return
-		}
-		if redial && !c.redial(ctx) {
-			continue
-		}
-		err := c.probe(ctx, c.conn.Load())
-		if err == nil {
+	for pause := firstProbe; wait(ctx, pause); pause = min(2*pause, lastProbe) {
+		if c.redial(ctx) {
 			c.trouble.Store(nil)
 			c.breaker.close()
 			c.reviewSoon()
 			c.opts.Logger.Info("redis answers again", "after", time.Since(began).Round(time.Millisecond))
 			return
 		}
-		c.trouble.Store(&err)
-		redial = redial || !answers(err) // it may have been busy before
 	}
 }
 

@@ -82,7 +82,7 @@ func TestBreakerIgnoresImpatience(t *testing.T) {
 // The real thing: a stopped server, one that is busy with a script, and one
 // that became a replica behind its address.
 func TestBreakerOnRealRedis(t *testing.T) {
-	server := redistest.Start(t, "--busy-reply-threshold", "50")
+	server := redistest.Start(t, "--lua-time-limit", "50")
 	w := newWorld(t, Options{Addresses: []string{server.Addr}, CommandTimeout: 200 * time.Millisecond})
 	opened := func(what string) {
 		t.Helper()
@@ -128,8 +128,7 @@ func TestBreakerOnRealRedis(t *testing.T) {
 	closed("a master again")
 }
 
-// TestABusyServerThatBecomesAReplicaIsLeft: while it is busy its connections are kept, and when
-// it is no master any more they are made anew.
+// None of the connections to a server that was busy, and is no master any more, is used again.
 func TestABusyServerThatBecomesAReplicaIsLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first, second := NewEmbedded(), NewEmbedded()
@@ -148,15 +147,10 @@ func TestABusyServerThatBecomesAReplicaIsLeft(t *testing.T) {
 		first.server.SetError("READONLY You can't write against a read only replica.")
 		led.Store(second)
 		time.Sleep(time.Minute)
-		failed := 0
-		for range 64 { // over any of several connections, of which some may still lead to the replica
+		for range 64 { // over any of several connections
 			if err := n.Put(ctx, "k", value("v")); err != nil {
-				failed++
-				time.Sleep(time.Minute)
+				t.Fatal(err)
 			}
-		}
-		if failed > 1 { // the first leaves all of them
-			t.Errorf("%d of 64 puts failed", failed)
 		}
 	})
 }

@@ -140,7 +140,7 @@ func (c *Client) followMaster(ctx context.Context) {
 			}
 		case master != conn.servers[0] && c.breaker.record(false, true):
 			c.opts.Logger.Warn("redis has another master, going there", "from", conn.servers[0], "to", master)
-			c.recover(ctx, true)
+			c.recover(ctx)
 		}
 	}
 }
