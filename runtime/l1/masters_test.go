@@ -206,3 +206,33 @@ func TestACutConnectionIsNoSilence(t *testing.T) {
 	cut()
 	readers.Wait()
 }
+
+// Whichever master is in trouble, a probe says so.
+func TestAProbeAsksEveryMaster(t *testing.T) {
+	c := redistest.StartMasters(t, 3, 0)
+	w := newWorld(t, Options{Addresses: []string{c.Servers[0].Addr}, CommandTimeout: 20 * time.Second})
+	for _, s := range c.Servers {
+		s.Do(t, "CONFIG", "SET", "maxmemory", "1")
+		if err := w.client.Probe(ctx); err == nil || Trouble(err) != "redis has no memory left" {
+			t.Errorf("with %s full: %v", s.Addr, err)
+		}
+		s.Do(t, "CONFIG", "SET", "maxmemory", "0")
+		if err := w.client.Probe(ctx); err != nil {
+			t.Error(err)
+		}
+	}
+	c.Servers[1].Kill(t)
+	if err := w.client.Probe(ctx); Trouble(err) != "the redis cluster is not whole" {
+		t.Errorf("with one dead: %v", err)
+	}
+}
+
+// Ordinary messages need no master in particular.
+func TestMessagesGoAroundASilentMaster(t *testing.T) {
+	w, first, its := threeMasters(t)
+	first.Kill(t)
+	for name := range its {
+		n := w.client.Namespace(name, w.nodeA)
+		w.eventually("it is published", func() bool { return n.Tell(ctx, "k") == nil })
+	}
+}

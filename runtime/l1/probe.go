@@ -2,18 +2,45 @@ package l1
 
 import (
 	"context"
+	"errors"
 	"fmt"
 )
 
-// Probe stores something by a script, which is what readiness means: a server may answer
-// PING and refuse scripts, or have no memory left for what is new. Trouble puts its errors
-// into words for everybody.
+// Probe stores something by a script, on every master, which is what readiness means: a server
+// may answer PING and refuse scripts, or have no memory left for what is new. Trouble puts its
+// errors into words for everybody.
 func (c *Client) Probe(ctx context.Context) error {
 	conn := c.conn.Load()
 	if why := c.absent(conn); why != nil {
 		return why
 	}
+	if conn.cluster {
+		return c.probeMasters(ctx, conn)
+	}
 	return c.run(ctx, conn, storeScript)
+}
+
+// errNotWhole: some of a cluster's slots have no master that answers.
+var errNotWhole = errors.New(troubles[faultCluster])
+
+func (c *Client) probeMasters(ctx context.Context, conn *connection) error {
+	if c.silence.slots.Load() != nil {
+		return errNotWhole
+	}
+	all, err := c.shards(ctx, conn)
+	if err != nil {
+		return fmt.Errorf("ask for slots: %w", err)
+	}
+	for master, err := range c.tryEach(ctx, conn, storeScript, c.probes(all)) {
+		if unanswered(err) {
+			c.search(err)
+			err = fmt.Errorf("%w: %w", errNotWhole, err)
+		}
+		if err != nil {
+			return fmt.Errorf("run a script on %s: %w", master, err)
+		}
+	}
+	return nil
 }
 
 // Scripts that tell the time. The first writes without a change, which a replica refuses.

@@ -22,6 +22,17 @@ func (s *silence) of(key string) bool {
 	return silent != nil && silent[slotOf(key)]
 }
 
+// around is a name that somebody answers for, if one is soon found: the given one, or else one
+// like it.
+func (s *silence) around(name string) string {
+	const tries = 64
+	other := name
+	for n := 0; n < tries && s.of(other); n++ {
+		other = name + strconv.Itoa(n)
+	}
+	return other
+}
+
 // spare runs do for the items whose master answers. The others fail, and nothing is sent.
 func spare[T interface{ name() string }](c *Client, items []T, key func(T) string, do func(...T) ([]reply, []error)) ([]reply, []error) {
 	replies, errs := make([]reply, len(items)), make([]error, len(items))
@@ -88,33 +99,40 @@ func (c *Client) listen(ctx context.Context) *[slots]bool {
 		silent[slot] = true
 	}
 	probes := c.probes(all)
-	var mu sync.Mutex
-	answered := map[string]bool{} // guarded by mu; by master
-	var asking sync.WaitGroup
-	for master, key := range probes {
-		asking.Go(func() {
-			if unanswered(c.tryKey(ctx, conn, clockScript, key)) {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			answered[master] = true
-		})
-	}
-	asking.Wait()
+	errs := c.tryEach(ctx, conn, clockScript, probes)
 	for _, s := range all {
+		without := unanswered(errs[s.master])
 		for slot := s.first; slot <= s.last; slot++ {
-			silent[slot] = !answered[s.master]
+			silent[slot] = without
 		}
 	}
 	if !slices.Contains(silent[:], true) {
 		return nil
 	}
-	for master := range answered { // any of them
-		c.tryKey(ctx, conn, refreshScript, probes[master])
-		break
+	for master, err := range errs {
+		if !unanswered(err) { // any of them
+			c.tryKey(ctx, conn, refreshScript, probes[master])
+			break
+		}
 	}
 	return silent
+}
+
+// tryEach runs a script on all masters at once, each on its key.
+func (c *Client) tryEach(ctx context.Context, conn *connection, script string, keys map[string]string) map[string]error {
+	var mu sync.Mutex
+	errs := map[string]error{} // guarded by mu; by master
+	var asking sync.WaitGroup
+	for master, key := range keys {
+		asking.Go(func() {
+			err := c.tryKey(ctx, conn, script, key)
+			mu.Lock()
+			defer mu.Unlock()
+			errs[master] = err
+		})
+	}
+	asking.Wait()
+	return errs
 }
 
 // refreshScript makes the library look for the masters anew, which it does when a server

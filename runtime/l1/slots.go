@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/redis/rueidis"
 )
@@ -45,7 +46,8 @@ func (s shards) master(name string) string {
 	return s[at].master
 }
 
-// shards asks all servers who has which slots: some may be silent, and one will do.
+// shards asks one of the servers who has which slots, and all others if that has not said so in
+// a tenth of a command's time.
 func (c *Client) shards(ctx context.Context, conn *connection) (shards, error) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -57,8 +59,15 @@ func (c *Client) shards(ctx context.Context, conn *connection) (shards, error) {
 	}
 	nodes := conn.Nodes()
 	answers := make(chan answer, len(nodes))
+	var later time.Duration
 	for address, node := range nodes {
+		pause := later
+		later = c.opts.CommandTimeout / 10
 		asking.Go(func() {
+			if !wait(ctx, pause) {
+				answers <- answer{nil, ctx.Err()}
+				return
+			}
 			s, err := readShards(node.Do(ctx, node.B().ClusterSlots().Build()), address)
 			answers <- answer{s, err}
 		})

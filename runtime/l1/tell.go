@@ -167,19 +167,31 @@ func (c *Client) publishAll(ctx context.Context, publications []publication) []e
 	defer cancel()
 	commands := make(rueidis.Commands, len(publications))
 	for i, p := range publications {
-		if c.opts.Sharded {
-			commands[i] = conn.B().Spublish().Channel(p.channel).Message(p.message).Build()
-		} else {
-			commands[i] = conn.B().Publish().Channel(p.channel).Message(p.message).Build()
-		}
+		commands[i] = c.publishing(conn, p)
 	}
 	for i, result := range conn.DoMulti(ctx, commands...) {
-		if err := result.Error(); err != nil {
+		err := result.Error()
+		for pause := firstPause; moving(err) && wait(ctx, pause); pause = min(2*pause, lastPause) {
+			err = conn.Do(ctx, c.publishing(conn, publications[i])).Error()
+		}
+		if conn.cluster && unanswered(err) {
+			c.search(err)
+		}
+		if err != nil {
 			c.observeFault(err)
 			errs[i] = failure("publish", err)
 		}
 	}
 	return errs
+}
+
+// publishing is the command for a message. Any server of a cluster passes on an ordinary one, so
+// channels are spread over the masters that answer.
+func (c *Client) publishing(conn *connection, p publication) rueidis.Completed {
+	if c.opts.Sharded {
+		return conn.B().Spublish().Channel(p.channel).Message(p.message).Build()
+	}
+	return conn.B().Publish().Channel(p.channel).Message(p.message).Build().SetSlot(c.silence.around(p.channel))
 }
 
 // mayTell learns whether scripts may publish. Where the server says no, which some

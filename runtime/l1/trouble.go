@@ -22,8 +22,10 @@ func Trouble(err error) string {
 	if errors.As(err, new(unfitError)) {
 		return "redis has a maxmemory-policy that will not do"
 	}
-	if errors.Is(err, errNoMaster) {
-		return errNoMaster.Error()
+	for _, known := range []error{errNoMaster, errNotWhole} {
+		if errors.Is(err, known) {
+			return known.Error()
+		}
 	}
 	var said *rueidis.RedisError
 	if !errors.As(err, &said) {
