@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/tests/redistest"
 )
 
 // Leases alone, and stale copies (K). K32, K39 and K40 are among the leases; the
@@ -391,14 +392,12 @@ var leaseCache = []claim{
 	}, everywhere},
 
 	{"K21", "a user with EVAL, EVALSHA, the commands inside the scripts and the channels is enough", func(w *world) {
-		words := "ACL SETUSER least on nopass resetkeys ~cocache:* resetchannels &cocache:* -@all" +
-			" +hello +auth +ping +client|setname +eval +evalsha +subscribe +unsubscribe" +
-			" +time +get +set +setrange +getrange +strlen +del +pexpire +publish"
-		w.do(strings.Fields(words)...)
+		w.do(append([]string{"ACL", "SETUSER", "least", "on", "nopass"}, redistest.Rights(w, "../../host/REDIS.md")...)...)
 		least := func(o *options) { o.username = "least" }
 		a, b := w.instance(least, showing), w.instance(least, showing)
 		w.source.set("k", "v1")
 		a.want("k", "v1")
+		w.wantHeld("k", "v1")
 		b.want("k", "v1")
 		w.source.set("k", "v2")
 		a.drop("k")

@@ -1,6 +1,7 @@
 package redistest
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -92,8 +93,7 @@ func clusterPorts(t testing.TB, n int) (ports []int) {
 // nobody has to introduce them.
 func (c *Cluster) start(t testing.TB, masters int) error {
 	for i, s := range c.Servers {
-		dir := s.args[slices.Index(s.args, "--dir")+1]
-		if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), []byte(c.plan(i, masters)), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(s.dir(), "nodes.conf"), []byte(c.plan(i, masters)), 0o600); err != nil {
 			return err
 		}
 		if err := s.launch(t); err != nil {
@@ -134,6 +134,13 @@ func (s *Server) port() int {
 	return n
 }
 
+// Announce has the cluster send everybody to another port for this server, where something leads to it.
+func (s *Server) Announce(t testing.TB, port int) {
+	t.Helper()
+	s.told = port
+	s.Do(t, "CONFIG", "SET", "cluster-announce-port", strconv.Itoa(port))
+}
+
 // Await waits until the cluster is whole: all servers that run agree which of them have
 // which slots, and tell clients of every replica.
 func (c *Cluster) Await(t testing.TB) {
@@ -147,7 +154,9 @@ func (c *Cluster) Await(t testing.TB) {
 				return !strings.Contains(s.Do(t, "CLUSTER", "INFO"), "cluster_state:ok") ||
 					strings.Contains(s.Do(t, "INFO", "replication"), "master_link_status:down") ||
 					!slices.Equal(agreed, c.owners(s.Do(t, "CLUSTER", "NODES"))) ||
-					slices.ContainsFunc(awake, func(other *Server) bool { return !strings.Contains(slots, fmt.Sprintf(":%d\r\n", other.port())) })
+					slices.ContainsFunc(awake, func(other *Server) bool {
+						return !strings.Contains(slots, fmt.Sprintf(":%d\r\n", cmp.Or(other.told, other.port())))
+					})
 			})
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -23,6 +25,7 @@ import (
 // Server is a redis-server of its own.
 type Server struct {
 	Addr   string
+	told   int // the port that a cluster names for it; 0: its own
 	path   string
 	args   []string
 	ready  string      // what it logs when it serves
@@ -163,6 +166,41 @@ func (s *Server) Restart(t testing.TB) {
 	}
 	if err := s.started(); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// Forget removes what a killed server would start with: a replica keeps what it was last sent whole.
+func (s *Server) Forget(t testing.TB) {
+	t.Helper()
+	if err := os.RemoveAll(filepath.Join(s.dir(), "dump.rdb")); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s *Server) dir() string { return s.args[slices.Index(s.args, "--dir")+1] }
+
+// Log is what the server has said since it started.
+func (s *Server) Log() string { return s.log.String() }
+
+// Version is the name and number of the servers that are started, as in Redis 7.0.15.
+func Version(t testing.TB) string {
+	t.Helper()
+	said, err := exec.Command(executable(t), "--version").Output()
+	var name, number string
+	if err == nil {
+		_, err = fmt.Sscanf(string(said), "%s server v=%s", &name, &number)
+	}
+	if err != nil {
+		t.Fatalf("the server's version: %q, %v", said, err)
+	}
+	return name + " " + number
+}
+
+// NeedShardedChannels skips the test on a server that is too old to have them.
+func NeedShardedChannels(t testing.TB) {
+	t.Helper()
+	if version := Version(t); strings.HasPrefix(version, "Redis 6.") {
+		t.Skip(version, "has no sharded channels")
 	}
 }
 
