@@ -14,20 +14,24 @@ package cluster
 import (
 	"flag"
 	"fmt"
+	"io"
 	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	_ "github.com/cocache/cocache/host" // which the binary is made of: a change of it is one of these tests
+	"github.com/cocache/cocache/tests/redistest"
 )
 
 var (
 	all   = flag.Bool("all", false, "every trouble, not only the quick ones")
+	only  = flag.String("only", "", "the troubles whose name has this in it")
 	write = flag.String("write", "", "file to write the results to")
 )
 
@@ -54,85 +58,68 @@ func buildAndRun(m *testing.M) int {
 
 const heading = `# Results
 
-%s; %d cores, shared with other work; %s, %s/%s; Redis, instances and clients on the same cores. The command:
+%s; %d cores, shared with other work; %s, %s/%s; %s, instances and clients on the same cores. The command:
 
     ./tests/run cluster
 
-%d instances before three masters with a replica each, which take a master for dead after a second; %d clients. A request is
-in trouble if it fails, if an invalidation is put off, or if a read goes past Redis.
+%d instances with a heartbeat of 1 s before three masters with a replica each, which take a master for dead after a second; %d clients. A
+request is in trouble if it fails, if an invalidation is put off, or if a read goes past Redis. Recovery is the time until the last of those
+ended: from when the trouble began, or from its end where it lasts and nothing can be done about it. It may take %v, and an answer may be
+stale for %v.
+`
 
-| trouble | requests | in trouble | whole again after | stalest answer |
-|---|---|---|---|---|
+const tableHeading = `
+## broadcast: %s
+
+| trouble | lasts | requests | in trouble | recovery | stalest answer |
+|---|---|---|---|---|---|
 `
 
 // soonEnough is how long a trouble may be felt.
 const soonEnough = 5 * time.Second
 
 func TestTroubles(t *testing.T) {
-	w := newWorld(t)
-	page := fmt.Sprintf(heading, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		len(w.instances), clients)
-	for _, trouble := range troubles {
-		if !*all && !trouble.quick {
-			continue
-		}
-		began := time.Now()
-		trouble.bring(w)
-		felt := w.recover(began)
-		requests, stalest := w.history.judge(t, began)
-		row := fmt.Sprintf("| %s | %d | %d | %.1f s | %.2f s |", trouble.name, requests, felt.requests, felt.last.Seconds(), stalest.Seconds())
-		if *all && felt.last > soonEnough {
-			t.Errorf("%s was felt for %v", trouble.name, felt.last)
-			row = strings.Replace(row, trouble.name, "**"+trouble.name+"**", 1)
-		}
-		t.Log(row, felt.kinds)
-		page += row + "\n"
+	page := &strings.Builder{}
+	fmt.Fprintf(page, heading, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
+		redistest.Version(t), instances, clients, soonEnough, bound)
+	for _, broadcast := range []string{"pubsub", "sharded"} {
+		fmt.Fprintf(page, tableHeading, broadcast)
+		t.Run(broadcast+"/servers", func(t *testing.T) { bringAll(t, setup{broadcast: broadcast}, ofServers, page) })
+		t.Run(broadcast+"/network", func(t *testing.T) { bringAll(t, setup{broadcast: broadcast, relayed: true}, ofNetwork, page) })
 	}
-	w.end()
+	t.Log("\n", page)
 	if *write == "" {
 		return
 	}
-	if err := os.WriteFile(*write, []byte(page), 0o644); err != nil {
+	if err := os.WriteFile(*write, []byte(page.String()), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// troubles come one after the other.
-var troubles = []struct {
-	name  string
-	quick bool
-	bring func(w *world)
-}{
-	{"every key's slot goes to another master, ten times", true, func(w *world) {
-		masters := w.redis.Masters(w)
-		for i := range 10 {
-			for n, key := range everyKey() {
-				w.redis.Move(w, w.slot(key), masters[(i+n)%len(masters)])
-			}
-		}
-	}},
-	{"every server forgets the scripts", true, func(w *world) { w.tellAll("SCRIPT", "FLUSH") }},
-	{"commands lose their connections", true, func(w *world) { w.tellAll("CLIENT", "KILL", "TYPE", "normal") }},
-	{"invalidations lose their connections", true, func(w *world) { w.tellAll("CLIENT", "KILL", "TYPE", "pubsub") }},
-	{"a replica takes its master's place", true, func(w *world) { w.redis.Promote(w, w.redis.Masters(w)[0]) }},
-	{"an instance is stopped for 3 s", false, func(w *world) {
-		stop(w, w.instances[0], 3*time.Second)
-	}},
-	{"a master dies", false, func(w *world) {
-		master := w.redis.Masters(w)[0]
-		w.doubt(master, func() { master.Kill(w); w.redis.Await(w) })
-		master.Restart(w)
-		w.redis.Await(w)
-	}},
-	{"a master is stopped for 5 s", false, func(w *world) {
-		master := w.redis.Masters(w)[0]
-		w.doubt(master, func() { stop(w, master, 5*time.Second); w.redis.Await(w) })
-	}},
-}
-
-// tellAll runs a command on every server.
-func (w *world) tellAll(args ...string) {
-	for _, s := range w.redis.Servers {
-		s.Do(w, args...)
+// bringAll brings the chosen troubles over one world, and writes a row for each.
+func bringAll(t *testing.T, s setup, troubles []trouble, page io.Writer) {
+	troubles = slices.DeleteFunc(slices.Clone(troubles), func(tr trouble) bool {
+		return !*all && tr.quick != s.broadcast || !strings.Contains(tr.name, *only)
+	})
+	if len(troubles) == 0 {
+		return
 	}
+	w := newWorld(t, s)
+	for _, trouble := range troubles {
+		began := time.Now()
+		w.mended = began
+		trouble.bring(w)
+		felt := w.recover(began)
+		requests, stalest := w.history.judge(t, began)
+		lasted := w.mended.Sub(began)
+		recovery := max(felt.last-lasted, 0)
+		if *all && recovery > soonEnough {
+			t.Errorf("%s was felt for %v", trouble.name, recovery)
+			trouble.name = "**" + trouble.name + "**"
+		}
+		t.Log(trouble.name, felt.kinds)
+		fmt.Fprintf(page, "| %s | %.1f s | %d | %d | %.1f s | %.2f s |\n", trouble.name, lasted.Seconds(), requests, felt.requests,
+			recovery.Seconds(), stalest.Seconds())
+	}
+	w.end()
 }

@@ -18,6 +18,7 @@ type request struct {
 	instance  int
 	from, to  time.Time
 	wrote     bool
+	putOff    bool // an invalidation that only its own instance knows of so far
 	latest    bool // a read that wants no copy
 	uncertain bool // Redis may have lost it
 }
@@ -26,11 +27,11 @@ type request struct {
 type history struct {
 	mu       sync.Mutex
 	requests []request // guarded by mu
-	troubles []trouble // guarded by mu
+	troubles []mishap  // guarded by mu
 }
 
-// trouble is a request that was not carried out as it should.
-type trouble struct {
+// mishap is a request that was not carried out as it should.
+type mishap struct {
 	what string
 	at   time.Time // when it ended
 }
@@ -44,7 +45,7 @@ func (h *history) add(r request) {
 func (h *history) trouble(what string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.troubles = append(h.troubles, trouble{what, time.Now()})
+	h.troubles = append(h.troubles, mishap{what, time.Now()})
 }
 
 // calm reports whether no request was in trouble for so long.
@@ -132,7 +133,7 @@ func (r request) age(t testing.TB, writes []request) (age time.Duration) {
 		if !w.to.Before(r.from) {
 			break
 		}
-		if w.number <= r.number {
+		if w.number <= r.number || w.putOff && w.instance != r.instance {
 			continue
 		}
 		if age == 0 {

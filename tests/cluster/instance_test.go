@@ -1,8 +1,9 @@
 package cluster
 
 import (
-	"errors"
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -22,7 +23,7 @@ const soon = 30 * time.Second
 const configuration = `
 version: 1
 listen: { http: { address: %q } }
-redis: { addresses: [%q], heartbeat: 1s }
+redis: { mode: cluster, addresses: [%q], broadcast: %s, username: %s, password: secret, heartbeat: 1s }
 defaults: { local: { degraded-max-age: 1s } }
 namespaces:
   copies:
@@ -30,9 +31,10 @@ namespaces:
     loader:
       js: { file: ask.js, isolation: trusted }
       settings: { origin: %q }
-      allow: { http: ["http://%[3]s"], networks: ["127.0.0.0/8"] }
+      allow: { http: ["http://%[5]s"], networks: ["127.0.0.0/8"] }
   steps: { type: store }
   versions: { type: versioned-store }
+  sets: { type: set-store }
 `
 
 // instance is a process of the binary.
@@ -42,7 +44,7 @@ type instance struct {
 	log  *capture.Buffer
 }
 
-func start(t testing.TB, redis, origin string) *instance {
+func start(t testing.TB, redis, broadcast, user, origin string) *instance {
 	t.Helper()
 	i := &instance{addr: "127.0.0.1:" + strconv.Itoa(redistest.FreePort(t)), log: &capture.Buffer{}}
 	dir := t.TempDir()
@@ -51,7 +53,7 @@ func start(t testing.TB, redis, origin string) *instance {
 		t.Fatal(err)
 	}
 	file := filepath.Join(dir, "config.yaml")
-	for name, text := range map[string]string{file: fmt.Sprintf(configuration, i.addr, redis, origin), filepath.Join(dir, "ask.js"): string(script)} {
+	for name, text := range map[string]string{file: fmt.Sprintf(configuration, i.addr, redis, broadcast, user, origin), filepath.Join(dir, "ask.js"): string(script)} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -90,9 +92,9 @@ func (i *instance) ready(client *http.Client) error {
 	if err != nil {
 		return err
 	}
-	resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return errors.New(resp.Status)
+	defer resp.Body.Close()
+	if said, err := io.ReadAll(resp.Body); !bytes.Contains(said, []byte(`"ready"`)) {
+		return fmt.Errorf("%s, %v", said, err)
 	}
 	return nil
 }

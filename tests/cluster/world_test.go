@@ -16,18 +16,22 @@ import (
 )
 
 const (
-	clients  = 12
-	keys     = 8               // of each namespace
-	patience = 2 * time.Second // of a client
+	instances = 3
+	clients   = 12
+	keys      = 8               // of each namespace
+	seldom    = 40              // more keys of copies
+	patience  = 2 * time.Second // of a client
 )
 
-// spaces are the namespaces: copies of what an origin has, and two kinds of the only copy.
-var spaces = []string{"copies", "steps", "versions"}
+// spaces are the namespaces: copies of what an origin has, and three kinds of the only copy.
+var spaces = []string{"copies", "steps", "versions", "sets"}
 
 // world is a cluster, instances before it, an origin behind it, and clients.
 type world struct {
 	*testing.T
 	redis     *redistest.Cluster
+	relays    map[*redistest.Server]*relay
+	mended    time.Time // when the latest trouble ended, if it lasted; else when it began
 	instances []*instance
 	http      *http.Client
 	history   history
@@ -36,17 +40,47 @@ type world struct {
 	clients   sync.WaitGroup
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{T: t, redis: redistest.StartMasters(t, 3, 1),
+// setup is how instances and cluster are connected.
+type setup struct {
+	broadcast string
+	relayed   bool
+}
+
+// user is an instance's own.
+func user(instance int) string { return "instance-" + strconv.Itoa(instance) }
+
+// startRedis starts a cluster on which the instances may do what operators are told to allow, and no more.
+func (w *world) startRedis(s setup) (address string) {
+	rights := redistest.Rights(w, "../../host/REDIS.md")
+	if s.broadcast == "sharded" {
+		redistest.NeedShardedChannels(w)
+		rights = append(rights, "+spublish", "+ssubscribe", "+sunsubscribe")
+	}
+	var users []string
+	for n := range instances {
+		users = slices.Concat(users, []string{"--user", user(n), "on", ">secret"}, rights)
+	}
+	w.redis = redistest.StartMasters(w, 3, 1, users...)
+	if !s.relayed {
+		return w.redis.Servers[0].Addr
+	}
+	for _, server := range w.redis.Servers {
+		w.relays[server] = startRelay(w, server.Addr)
+		server.Announce(w, w.relays[server].port)
+	}
+	w.redis.Await(w)
+	return "127.0.0.1:" + strconv.Itoa(w.relays[w.redis.Servers[0]].port)
+}
+
+func newWorld(t *testing.T, s setup) *world {
+	w := &world{T: t, relays: map[*redistest.Server]*relay{},
 		http: &http.Client{Timeout: patience, Transport: &http.Transport{MaxIdleConnsPerHost: clients}}}
-	origin := httptest.NewServer(&w.rows)
+	redis, origin := w.startRedis(s), httptest.NewServer(&w.rows)
 	t.Cleanup(origin.Close)
-	for range 3 {
-		w.instances = append(w.instances, start(t, w.redis.Servers[0].Addr, strings.TrimPrefix(origin.URL, "http://")))
+	for n := range instances {
+		w.instances = append(w.instances, start(t, redis, s.broadcast, user(n), strings.TrimPrefix(origin.URL, "http://")))
 	}
-	for _, i := range w.instances {
-		w.until("an instance is ready", func() error { return i.ready(w.http) })
-	}
+	w.awaitReady()
 	ctx, leave := context.WithCancel(context.Background())
 	w.leave = leave
 	t.Cleanup(func() { leave(); w.clients.Wait(); w.http.CloseIdleConnections() })
@@ -54,13 +88,15 @@ func newWorld(t *testing.T) *world {
 		c := newClient(w, n)
 		w.clients.Go(func() { c.use(ctx) })
 	}
-	w.until("clients are served", func() error {
-		if !w.history.calm(time.Second) {
-			return fmt.Errorf("%+v", w.history.since(time.Time{}))
-		}
-		return nil
-	})
+	w.clients.Go(func() { newClient(w, clients).stepSeldom(ctx) })
+	w.recover(time.Now())
 	return w
+}
+
+func (w *world) awaitReady() {
+	for _, i := range w.instances {
+		w.until("an instance is ready", func() error { return i.ready(w.http) })
+	}
 }
 
 // until asks again and again, and fails the test with the last error.
@@ -77,8 +113,9 @@ func (w *world) until(what string, try func() error) {
 	}
 }
 
-// quiet is how long nothing may have happened before all is well again.
-const quiet = 3 * time.Second
+// quiet is how long nothing may have happened before all is well again: by then copies live
+// long again, so that the next trouble finds some.
+const quiet = 5 * time.Second
 
 // recover waits until all is well again.
 func (w *world) recover(began time.Time) felt {
@@ -91,6 +128,12 @@ func (w *world) recover(began time.Time) felt {
 		}
 		return nil
 	})
+	w.awaitReady()
+	for _, s := range w.redis.Servers { // READONLY, without which no replica is read, would be among them
+		if denied := s.Do(w, "ACL", "LOG"); denied != "*0\r\n" {
+			w.Fatalf("an instance was denied %q", denied)
+		}
+	}
 	return w.history.since(began)
 }
 
@@ -100,6 +143,9 @@ func everyKey() (all []string) {
 		for _, space := range spaces {
 			all = append(all, space+":"+strconv.Itoa(i))
 		}
+	}
+	for n := range seldom {
+		all = append(all, "copies:"+seldomKey(n))
 	}
 	return all
 }
@@ -121,8 +167,11 @@ func (w *world) end() {
 	w.clients.Wait()
 	c := newClient(w, 0)
 	for n := range w.instances {
-		for i := range keys {
-			key := strconv.Itoa(i)
+		for _, name := range everyKey() {
+			key, isCopy := strings.CutPrefix(name, "copies:")
+			if !isCopy {
+				continue
+			}
 			w.until("instance "+strconv.Itoa(n)+" has the last of "+key, func() error {
 				c.instance = n
 				got, ok := c.read("copies", key, false)
