@@ -13,6 +13,7 @@ import (
 
 // Sharded channels of a real cluster are heard, wherever their slots go.
 func TestShardedChannelsOfARealCluster(t *testing.T) {
+	redistest.NeedShardedChannels(t)
 	cluster := redistest.StartMasters(t, 3, 0)
 	open := func() *l1.Client {
 		client := l1.Open(l1.Options{Mode: l1.Cluster, Sharded: true, Addresses: []string{cluster.Servers[0].Addr},

@@ -57,6 +57,7 @@ type Options struct {
 	// Sharded has invalidations published on sharded channels, which costs every server of a
 	// cluster only its own, and cannot be done by the scripts. It needs Mode Cluster.
 	Sharded bool
+	Glances Glances // GlanceWherePaying
 	// Accept is told what a server may drop when its memory is full (maxmemory-policy),
 	// at each connection, and may refuse it. May be nil.
 	Accept   func(evictionPolicy string) error
@@ -78,6 +79,7 @@ type Client struct {
 	ready   chan struct{}         // closed once connected
 	trouble atomic.Pointer[error] // why Redis cannot be used; nil while it can
 	review  atomic.Bool           // one is due
+	trips   atomic.Int32          // under way
 	life    context.Context
 	stop    context.CancelFunc
 

@@ -2,10 +2,13 @@ package l1
 
 import (
 	"cmp"
+	"fmt"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/redis/rueidis"
 )
 
 // clock estimates the Redis server's clock: the last time that it told plus
@@ -91,4 +94,16 @@ func (c *Client) after(conn *connection, key string, d time.Duration) int64 {
 		}
 	}
 	return c.clock.after(d)
+}
+
+// readTime reads an answer like that of TIME, in ms.
+func readTime(r rueidis.RedisResult) (int64, error) {
+	t, err := r.AsIntSlice()
+	if err != nil {
+		return 0, err
+	}
+	if len(t) != 2 {
+		return 0, fmt.Errorf("odd time: %v", t)
+	}
+	return t[0]*1000 + t[1]/1000, nil
 }

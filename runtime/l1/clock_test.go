@@ -19,6 +19,7 @@ import (
 // The servers of a cluster have clocks of their own. What one of them tells must not let a
 // command begin on another after its caller gave up (I8).
 func TestAClusterHasManyClocks(t *testing.T) {
+	t.Parallel()
 	c := redistest.StartMasters(t, 2, 0)
 	early, punctual := c.Servers[0], c.Servers[1]
 	port := ahead(t, early.Addr)

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/rueidis"
@@ -73,6 +75,9 @@ func (c *Client) addBulk(_ context.Context, conn *connection) (err error) {
 	return err
 }
 
+// connBuffer is each way of a connection; the library's own take a MiB for each, of every server.
+const connBuffer = 64 << 10
+
 // newConnection makes a client of the library's with what all have in common.
 func (c *Client) newConnection(servers []string, o rueidis.ClientOption) (*connection, error) {
 	o.InitAddress = servers
@@ -83,6 +88,7 @@ func (c *Client) newConnection(servers []string, o rueidis.ClientOption) (*conne
 	o.DisableRetry = true
 	o.ClusterOption.MaxMovedRedirections = 3 // at once; more come with a pause
 	o.DisableCache = true
+	o.ReadBufferEachConn, o.WriteBufferEachConn = connBuffer, connBuffer
 	o.Dialer.Timeout = c.opts.CommandTimeout
 	o.ClientSetInfo = rueidis.DisableClientSetInfo
 	client, err := rueidis.NewClient(o)
@@ -118,5 +124,22 @@ func (c *Client) dial(ctx context.Context, address string, d *net.Dialer, tlsCon
 		return nil, &dialError{err}
 	}
 	c.reviewSoon()
-	return conn, nil
+	return yielding{conn, &c.trips}, nil
+}
+
+// yielding is a connection that lets others run after a write while many trips are under way. Else
+// the library's writer is woken by each command, and makes a system call for each.
+type yielding struct {
+	net.Conn
+	trips *atomic.Int32
+}
+
+const manyTrips = 8
+
+func (y yielding) Write(p []byte) (int, error) {
+	n, err := y.Conn.Write(p)
+	if y.trips.Load() >= manyTrips {
+		runtime.Gosched()
+	}
+	return n, err
 }

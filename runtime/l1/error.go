@@ -74,8 +74,7 @@ func (e *Error) Answered() bool { return answered(e) }
 // answer is what the server itself said to the command, not to the try to connect
 // before it.
 func answer(err error) (*rueidis.RedisError, bool) {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		err = e.Err
 	}
 	return rueidis.IsRedisErr(err)

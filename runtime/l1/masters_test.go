@@ -17,6 +17,7 @@ import (
 
 // Each of several masters has some of a namespace's keys, and a replica has them again.
 func TestKeysOfEveryMaster(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, Options{Addresses: []string{redistest.StartMasters(t, 2, 1).Servers[0].Addr}, CommandTimeout: 20 * time.Second})
 	var want []string
 	for i := range 300 {
@@ -41,6 +42,7 @@ func TestKeysOfEveryMaster(t *testing.T) {
 }
 
 func TestSlotsAreThoseOfRedis(t *testing.T) {
+	t.Parallel()
 	c := redistest.StartMasters(t, 1, 0)
 	for _, key := range oddKeys() {
 		if got, want := slotOf(prefix+key), c.Slot(t, prefix+key); got != want {
@@ -64,6 +66,7 @@ func threeMasters(t *testing.T) (w *world, first *redistest.Server, its map[stri
 
 // A batch goes as far as it can, and says for each key whether it was done. Who was done is told.
 func TestABatchWithoutOneMaster(t *testing.T) {
+	t.Parallel()
 	w, first, its := threeMasters(t)
 	keys := slices.Sorted(maps.Keys(its))
 	w.raw = w.raw.Nodes()[w.client.opts.Addresses[0]] // not that which dies
@@ -97,6 +100,7 @@ func TestABatchWithoutOneMaster(t *testing.T) {
 // Who asks for keys of a master that does not answer soon waits no more, and who asks for
 // others never does.
 func TestOneSilentMaster(t *testing.T) {
+	t.Parallel()
 	silences := map[string]struct{ begin, end func(*redistest.Server) }{
 		"frozen": {func(s *redistest.Server) { s.Signal(t, syscall.SIGSTOP) }, func(s *redistest.Server) { s.Signal(t, syscall.SIGCONT) }},
 		"dead":   {func(s *redistest.Server) { s.Kill(t) }, func(s *redistest.Server) { s.Restart(t) }},
@@ -140,6 +144,7 @@ func TestOneSilentMaster(t *testing.T) {
 
 // While a key's slot moves, everything that is asked is done, once.
 func TestASlotOnTheMove(t *testing.T) {
+	t.Parallel()
 	c := redistest.StartMasters(t, 3, 0)
 	w := newWorld(t, Options{Addresses: []string{c.Servers[0].Addr}, CommandTimeout: 20 * time.Second})
 	slot := slotOf(prefix + "k")
@@ -209,6 +214,7 @@ func TestACutConnectionIsNoSilence(t *testing.T) {
 
 // Whichever master is in trouble, a probe says so.
 func TestAProbeAsksEveryMaster(t *testing.T) {
+	t.Parallel()
 	c := redistest.StartMasters(t, 3, 0)
 	w := newWorld(t, Options{Addresses: []string{c.Servers[0].Addr}, CommandTimeout: 20 * time.Second})
 	for _, s := range c.Servers {
@@ -229,6 +235,7 @@ func TestAProbeAsksEveryMaster(t *testing.T) {
 
 // Ordinary messages need no master in particular.
 func TestMessagesGoAroundASilentMaster(t *testing.T) {
+	t.Parallel()
 	w, first, its := threeMasters(t)
 	first.Kill(t)
 	for name := range its {

@@ -22,6 +22,8 @@ type Namespace struct {
 	channel    string
 	sender     *audit.Sender // of its frames
 	bulk       places
+	luck       luck
+	crowd      crowd
 	saidSteady bool // at the last heartbeat; of Client.announceAll alone
 }
 

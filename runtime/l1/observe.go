@@ -82,8 +82,9 @@ func (c *Client) observe(calls []call, errs []error, took time.Duration) {
 	for i, err := range errs {
 		if err == nil {
 			c.opts.Observer.Script(calls[i].verb, took)
+		} else {
+			c.observeFault(err)
 		}
-		c.observeFault(err)
 	}
 }
 

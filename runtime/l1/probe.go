@@ -60,10 +60,10 @@ func (c *Client) probe(ctx context.Context, conn *connection) error {
 func (c *Client) run(ctx context.Context, conn *connection, script string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.CommandTimeout)
 	defer cancel()
-	t, err := conn.Do(ctx, conn.B().Eval().Script(script).Numkeys(1).Key(c.probeKey()).Build()).AsIntSlice()
+	now, err := readTime(conn.Do(ctx, conn.B().Eval().Script(script).Numkeys(1).Key(c.probeKey()).Build()))
 	if err != nil {
 		return fmt.Errorf("run a script: %w", err)
 	}
-	c.clock.learn(t[0]*1000 + t[1]/1000)
+	c.clock.learn(now)
 	return nil
 }

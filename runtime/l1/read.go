@@ -67,8 +67,19 @@ type Outcome struct {
 
 // Read reads a key, taking what ask names in the same step.
 func (n *Namespace) Read(ctx context.Context, key string, ask Ask) (Reading, error) {
+	if n.glances(ask) {
+		var o Outcome
+		if r, err := n.glance(ctx, key); n.glanced(&o, r, err, ask) {
+			return o.Reading, o.Err
+		}
+	}
+	return n.readByScript(ctx, key, ask)
+}
+
+func (n *Namespace) readByScript(ctx context.Context, key string, ask Ask) (Reading, error) {
 	call, token := n.readCall(key, ask, bulkFrom)
 	r, err := n.one(ctx, call)
+	n.luck.note(r.tag == tagValue)
 	if err == nil && r.tag == tagLong {
 		return n.readLong(ctx, key, ask, r)
 	}
@@ -105,7 +116,12 @@ func (n *Namespace) ReadAll(ctx context.Context, keys []string, ask Ask) []Outco
 		n.readTrip(ctx, t, anyLength, ask, &left, outcomes)
 	}
 	sendShort := func(t trip[string]) {
-		for i, length := range n.readTrip(ctx, t, max(bulkFrom/len(t.items), shortAnswer), ask, &left, outcomes) {
+		most := max(bulkFrom/len(t.items), shortAnswer)
+		if n.glances(ask) {
+			t = n.glanceTrip(ctx, t, most, ask, &left, outcomes)
+		}
+		for i, length := range n.readTrip(ctx, t, most, ask, &left, outcomes) {
+			n.luck.note(outcomes[t.at[i]].Reading.Kind == Hit)
 			if length > 0 {
 				long.add(t.items[i], t.at[i], length, sendLong)
 			}
@@ -140,12 +156,30 @@ func (n *Namespace) readTrip(ctx context.Context, t trip[string], most int, ask 
 			long[i] = int(length)
 		default:
 			o.Reading, o.Err = n.reading(r, tokens[i], ask)
-			if *left -= int64(len(o.Reading.Entry.Payload)); *left < 0 && o.Reading.Kind == Hit {
-				*o = Outcome{Err: ErrTooMuch}
-			}
+			o.fit(left)
 		}
 	}
 	return long
+}
+
+// glanceTrip is readTrip by glances; it answers the keys that are left to the script.
+func (n *Namespace) glanceTrip(ctx context.Context, t trip[string], most int, ask Ask, left *int64, outcomes []Outcome) (rest trip[string]) {
+	replies, errs := n.glanceAll(ctx, t.items, most)
+	for i, at := range t.at {
+		if n.glanced(&outcomes[at], replies[i], errs[i], ask) {
+			outcomes[at].fit(left)
+		} else {
+			rest.items, rest.at = append(rest.items, t.items[i]), append(rest.at, at)
+		}
+	}
+	return rest
+}
+
+// fit takes the value's length off what is left of a batch's, or leaves the value out.
+func (o *Outcome) fit(left *int64) {
+	if *left -= int64(len(o.Reading.Entry.Payload)); *left < 0 && o.Reading.Kind == Hit {
+		*o = Outcome{Err: ErrTooMuch}
+	}
 }
 
 // anyLength is more than an entry can have.
@@ -214,12 +248,18 @@ func (n *Namespace) hit(r reply, token entry.Token, ask Ask) (Reading, error) {
 	if err != nil { // the script knows only the header's outline
 		return Reading{Kind: Unreadable, Content: content}, nil
 	}
-	reading := Reading{Kind: Hit, Entry: e, Left: policy.Forever, Content: content}
-	if left, ends := e.Left(r.now); ends {
-		reading.Left = left
-	}
+	reading := hitOf(e, content, r.now)
 	if refresh == "granted" {
 		reading.Token = token
 	}
 	return reading, nil
+}
+
+// hitOf is an entry that lives at the server's time now.
+func hitOf(e entry.Entry, content string, now int64) Reading {
+	left, ends := e.Left(now)
+	if !ends {
+		left = policy.Forever
+	}
+	return Reading{Kind: Hit, Entry: e, Left: left, Content: content}
 }

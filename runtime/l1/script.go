@@ -126,9 +126,10 @@ func (c call) key() string { return c.keys[0] }
 
 // reply is a script's answer: its tag, the server's clock, and the rest.
 type reply struct {
-	tag  string
-	now  int64
-	rest []rueidis.RedisMessage
+	tag     string
+	now     int64
+	rest    []rueidis.RedisMessage
+	content string // of a glance, which has neither tag nor rest
 }
 
 // do runs calls in one pipelined round trip of so many bytes, sent or awaited; none is
@@ -158,6 +159,8 @@ func (c *Client) carryOut(caller context.Context, bytes int, calls []call) ([]re
 	if long {
 		conn = conn.bulk
 	}
+	c.trips.Add(1)
+	defer c.trips.Add(-1)
 	began := time.Now()
 	replies, errs := c.attempt(ctx, conn, calls)
 	deadline, _ := ctx.Deadline()
@@ -226,6 +229,9 @@ func moving(err error) bool {
 func repeatable(calls []call, errs []error, tries int) []int {
 	var again []int
 	for i, err := range errs {
+		if err == nil {
+			continue
+		}
 		atOnce := errors.Is(err, ErrLate) || errors.Is(err, context.Canceled) || calls[i].onlyReads() && cutOff(err)
 		if moving(err) || atOnce && tries <= connections {
 			again = append(again, i)
@@ -236,12 +242,15 @@ func repeatable(calls []call, errs []error, tries int) []int {
 
 // onlyReads reports whether the call changes nothing, whatever it finds.
 func (c call) onlyReads() bool {
-	return c.script == setReadScript || c.script == readScript && c.args[0] == ""
+	return c.script == glanceScript || c.script == setReadScript || c.script == readScript && c.args[0] == ""
 }
 
 // attempt sends the calls once; the errors are raw. No call may begin after
 // ctx ends, when the caller gives up: ctx has a deadline.
 func (c *Client) attempt(ctx context.Context, conn *connection, calls []call) ([]reply, []error) {
+	if calls[0].script == glanceScript { // which go by themselves
+		return c.attemptGlances(ctx, conn, calls)
+	}
 	replies, errs := make([]reply, len(calls)), make([]error, len(calls))
 	deadline, _ := ctx.Deadline()
 	for i, result := range conn.run(ctx, calls, c.notAfter(conn, deadline)) {

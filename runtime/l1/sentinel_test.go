@@ -24,6 +24,7 @@ func watched(sentinels ...*redistest.Server) Options {
 // TestTheMasterIsFollowed: however the sentinels come to choose another master, commands and
 // the subscription are led there, also from one that lives on and would take them.
 func TestTheMasterIsFollowed(t *testing.T) {
+	t.Parallel()
 	chosen := func(t *testing.T, sentinel *redistest.Server) {
 		sentinel.Await(t, "+OK", "SENTINEL", "FAILOVER", redistest.MasterName) // once it knows the replica well enough
 	}
@@ -37,7 +38,7 @@ func TestTheMasterIsFollowed(t *testing.T) {
 		},
 		"dead": func(t *testing.T, _, master, _ *redistest.Server) { master.Signal(t, syscall.SIGKILL) },
 		"busy": func(t *testing.T, _, master, _ *redistest.Server) {
-			master.Do(t, "CONFIG", "SET", "busy-reply-threshold", "50")
+			master.Do(t, "CONFIG", "SET", "lua-time-limit", "50")
 			conn, err := net.Dial("tcp", master.Addr)
 			if err != nil {
 				t.Fatal(err)
@@ -100,6 +101,7 @@ func subscribed(t *testing.T, c *Client, where *redistest.Server) (lost <-chan e
 // TestTheLatestElectionCounts: a sentinel that was cut off names the former master, and one
 // that is silent names none.
 func TestTheLatestElectionCounts(t *testing.T) {
+	t.Parallel()
 	former, latter := redistest.Start(t), redistest.Start(t)
 	cutOff, silent := redistest.StartSentinel(t, former), redistest.StartSentinel(t, former)
 	informed := redistest.StartSentinel(t, latter, "sentinel config-epoch "+redistest.MasterName+" 7")
@@ -125,6 +127,7 @@ func TestTheLatestElectionCounts(t *testing.T) {
 // TestSentinelsHaveAPasswordOfTheirOwn, and without it, or a master that they know, it is said
 // whose fault that is.
 func TestSentinelsHaveAPasswordOfTheirOwn(t *testing.T) {
+	t.Parallel()
 	master := redistest.Start(t, "--requirepass", "its")
 	sentinel := redistest.StartSentinel(t, master, "requirepass theirs", "sentinel auth-pass "+redistest.MasterName+" its")
 	for _, c := range []struct{ master, password, want string }{

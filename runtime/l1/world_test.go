@@ -93,6 +93,7 @@ func everywhere(t *testing.T, tests []behaviour) {
 		"three masters": func(t testing.TB) string { return redistest.StartMasters(t, 3, 0).Servers[0].Addr },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel() // a cluster takes seconds to stand
 			onServer(t, start(t), tests, func(w *world) {
 				if cluster := w.client.conn.Load().cluster; cluster != (name != "redis") {
 					t.Fatalf("taken for a cluster: %v", cluster)

@@ -94,6 +94,9 @@ func label(c wire.Command) string {
 	if s, ok := c.Script(); ok {
 		return s.Verb + " " + s.Keys[0]
 	}
+	if c.Is("GETRANGE") {
+		return "glance " + c.Words[1]
+	}
 	return c.Words[0]
 }
 
@@ -104,6 +107,9 @@ func (o *observer) Answered(c wire.Command, answer wire.Message) wire.Fate {
 	}
 	if s, ok := c.Script(); ok && answer.Kind == '*' && s.Verb != "probe" {
 		o.ran(s, answer.Parts, c.At)
+	}
+	if c.Is("GETRANGE") && answer.Kind == '$' {
+		o.glanced(c, answer.Text)
 	}
 	fate := wire.Fate{Delay: o.w.delay(o.name("answer to", label(c)))}
 	if c.Part == wire.Feed {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -22,6 +23,7 @@ type plan struct {
 	heartbeat time.Duration
 	timeout   time.Duration // of a command
 	steps     []step
+	glances   l1.Glances
 	inBatches bool // the loader takes batches
 }
 
@@ -99,6 +101,9 @@ func newPlan(seed uint64, kind policy.Type) *plan {
 		p.policies, p.external = append(p.policies, policy), append(p.external, r.IntN(8) == 0)
 	}
 	p.setType(kind)
+	if seed%2 == 1 { // few histories have hits enough for them to pay
+		p.glances = l1.GlanceAlways
+	}
 	if !p.calm {
 		p.odds = odds{slow: pick(r, 0, 10, 10), late: pick(r, 0, 100, 10), lost: pick(r, 0, 0, 25, 4), twice: pick(r, 0, 25)}
 	}

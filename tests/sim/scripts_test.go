@@ -48,6 +48,18 @@ func (o *observer) ran(s wire.Script, reply []wire.Message, sent time.Time) {
 	n.Ran(run)
 }
 
+// glanced tells the checker of a glance that found what lives. Of all else a process may make nothing.
+func (o *observer) glanced(c wire.Command, content string) {
+	e, err := entry.Decode(content)
+	if err != nil || e.State != entry.Value && e.State != entry.Negative || e.Until <= time.Now().UnixMilli() {
+		o.w.count("glance: in vain")
+		return
+	}
+	o.w.count("glance: hit")
+	o.ran(wire.Script{Verb: "read", Keys: c.Words[1:2], Args: []string{"", ""}},
+		[]wire.Message{{Text: "value"}, {}, {Text: content}, {Text: "none"}}, c.At)
+}
+
 func (o *observer) read(run *checker.Run, s wire.Script, reply []wire.Message) {
 	run.Token, run.Granted = s.Args[1], run.Reply == "lease"
 	switch run.Reply {

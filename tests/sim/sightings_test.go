@@ -66,6 +66,7 @@ var sometimes = []struct {
 		"read: l2 value", "read: l2 absent", "read: l1 value", "read: l1 absent", "read: loader value", "read: loader absent",
 		"read: stale value", "read: none error", "read: none unpopulated",
 		"lease: granted", "lease: taken-over", "lease: timed-out", "lease: released",
+		"glance: hit", "glance: in vain",
 		"fill: stored", "fill: refused", "fill: failed",
 		"load: value", "load: absent", "load: error", "load: timeout", "load: rejected",
 		"refresh: loaded", "refresh: followed",

@@ -165,7 +165,8 @@ func (w *world) start(slot int) {
 	p.watch = newObserver(w, p)
 	p.wire = wire.New(func(context.Context) (net.Conn, error) { return w.redis.Dial() })
 	p.wire.Judged(p.watch)
-	p.client = l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: p.wire.Dial, Logger: w.log, CommandTimeout: w.timeout, Heartbeat: w.heartbeat})
+	p.client = l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: p.wire.Dial, Logger: w.log, CommandTimeout: w.timeout, Heartbeat: w.heartbeat,
+		Glances: w.glances})
 	p.feed = channel.Open(p.client, channel.Options{Logger: w.log, Heartbeat: w.heartbeat, Timeout: w.timeout})
 	for i := range w.policies {
 		c, err := w.open(p, i)
