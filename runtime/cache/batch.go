@@ -36,16 +36,11 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 			continue
 		}
 		first[key] = i
-		found, ok := Lookup{}, false
-		if !inLoad {
-			found, ok = c.local(ctx, key, nil)
-		}
-		if !ok {
+		if found := &items[i].Lookup; !inLoad && c.local(ctx, key, nil, found) {
+			c.counts.read(found)
+		} else {
 			misses = append(misses, i)
-			continue
 		}
-		c.counts.read(found)
-		items[i].Lookup = found
 	}
 	c.missAll(ctx, keys, misses, items)
 	for _, i := range misses {
@@ -63,7 +58,7 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 // circle.
 func (c *Cache) missAll(ctx context.Context, keys []string, misses []int, items []Item) {
 	flights := make([]*flight.Flight[result], len(misses))
-	var led []*flight.Flight[result]
+	led := make([]*flight.Flight[result], 0, len(misses))
 	seats := make([]flight.Seat, len(misses))
 	for j, i := range misses {
 		key := keys[i]
@@ -113,7 +108,6 @@ func TooMuch(most int64) error {
 // with or the reason why it has none.
 type lead struct {
 	read
-	flight *flight.Flight[result]
 	token  entry.Token
 	reason Reason
 	value  loaded // what the loader brought, or why it brought nothing
@@ -128,10 +122,11 @@ func (l *lead) finish(found Lookup, err error) {
 // before the read, then one read of L1, then one load of what is missing.
 func (c *Cache) flyAll(flights []*flight.Flight[result]) {
 	ctx := context.WithoutCancel(flights[0].Context()) // one caller led them all
-	var leads, missing []*lead
-	var keys []string
-	for _, f := range flights {
-		l := &lead{flight: f, read: c.readFor(f, wish{fresh: true})}
+	var missing []*lead
+	all, leads, keys := make([]lead, len(flights)), make([]*lead, 0, len(flights)), make([]string, 0, len(flights))
+	for i, f := range flights {
+		l := &all[i]
+		l.read = c.readFor(f, wish{fresh: true})
 		switch {
 		case c.pending.Find(f.Key) == nil:
 			leads, keys = append(leads, l), append(keys, f.Key)
@@ -301,13 +296,13 @@ func (c *Cache) callBatch(ctx context.Context, batch loader.BatchLoader, leads [
 	for i, l := range leads {
 		keys[i], reqs[i] = l.key, loader.Request{Key: l.key}
 	}
-	together := read{Cache: c, ctx: ctx, overdue: func() {
+	overdue := func() {
 		for _, l := range leads {
 			l.overdue()
 		}
-	}}
-	release := func() { c.releaseTogether(context.WithoutCancel(ctx), leads) }
-	outcomes, late, err = within(&together, withLoading(ctx, c, keys...), release,
+		c.releaseTogether(context.WithoutCancel(ctx), leads)
+	}
+	outcomes, late, err = within(&read{Cache: c}, withLoading(ctx, c, keys...), overdue,
 		func(ctx context.Context) ([]loader.Outcome, error) { return batch.LoadAll(ctx, reqs) })
 	if err == nil {
 		err = countOutcomes(outcomes, reqs)

@@ -91,7 +91,7 @@ func (r *read) degrade(loaded loaded, reason Reason) Lookup {
 		return found
 	}
 	found.LocalTTL = r.store(&l2.Copy{Kind: found.Kind, Degraded: true, Value: found.Value,
-		ContentType: found.ContentType, Version: found.Version, Asked: r.sent,
+		Marks: found.marks(), Asked: r.sent,
 		Until: r.l2.Now().Add(min(loaded.TTL, r.rules.Load().DegradedMaxAge))})
 	return found
 }

@@ -89,8 +89,8 @@ func tooMuch(r result) bool {
 
 // nothingKnown: the answer of a read that had no loader.
 func nothingKnown(r result) bool {
-	var unreadable *ReadError
-	return errors.As(r.err, &unreadable) || r.err == nil && r.found.Source == FromNone
+	_, unreadable := errors.AsType[*ReadError](r.err)
+	return unreadable || r.err == nil && r.found.Source == FromNone
 }
 
 // wait is a caller's part in a flight: until it publishes or offers what the
@@ -100,10 +100,7 @@ func (c *Cache) wait(ctx context.Context, f *flight.Flight[result], seat flight.
 	defer flights.Leave(f)
 	c.counts.waiters.Add(1)
 	defer c.counts.waiters.Add(-1)
-	offered, overdue := seat.Offered, f.Overdue()
-	if seat.Leads {
-		overdue = nil // the leader loads, however long it takes
-	}
+	offered := seat.Offered
 	for {
 		var r result
 		select {
@@ -115,7 +112,7 @@ func (c *Cache) wait(ctx context.Context, f *flight.Flight[result], seat flight.
 			if r, offered = flights.Offered(f); !c.suits(r, seat, w) {
 				continue
 			}
-		case <-overdue:
+		case <-seat.Overdue:
 			return result{err: &LoadTimeoutError{c.policy.Loads.Timeout}}
 		case <-ctx.Done():
 			return result{err: context.Cause(ctx)}
@@ -143,11 +140,27 @@ func (c *Cache) fly(f *flight.Flight[result], w wish) {
 func (c *Cache) readFor(f *flight.Flight[result], w wish) read {
 	noted, flights := c.stamps.Note(f.Key), c.register(w)
 	flights.Stamped(f, noted)
-	return read{Cache: c, source: c.loader, ctx: f.Context(), key: f.Key, noted: noted, wish: w, sent: c.l2.Now(),
-		begin:   func() bool { return flights.Begin(f) },
-		overdue: func() { flights.Overdue(f) },
-		askNext: func() int { return flights.Ask(f) },
-		offer:   func(answer result) { flights.Offer(f, answer) },
+	return read{Cache: c, flight: f, source: c.loader, ctx: f.Context(), key: f.Key, noted: noted, wish: w, sent: c.l2.Now()}
+}
+
+// askNext numbers a question to L1.
+func (r *read) askNext() int { return r.register(r.wish).Ask(r.flight) }
+
+// offer shows waiters a stale answer.
+func (r *read) offer(answer result) { r.register(r.wish).Offer(r.flight, answer) }
+
+// begin tells that the loader is about to run; false: nobody wants it any more.
+func (r *read) begin() bool {
+	if r.flight == nil {
+		return r.life.Err() == nil
+	}
+	return r.register(r.wish).Begin(r.flight)
+}
+
+// overdue tells that the load has taken too long.
+func (r *read) overdue() {
+	if r.flight != nil {
+		r.register(r.wish).Overdue(r.flight)
 	}
 }
 

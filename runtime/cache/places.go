@@ -38,7 +38,7 @@ func (p *places) admitLocked() {
 // take takes a place, queueing for at most queue-wait.
 func (p *places) take(ctx context.Context) error {
 	turn, limits, err := p.enter()
-	if err != nil {
+	if turn == nil {
 		return err
 	}
 	timer := time.NewTimer(limits.QueueWait)
@@ -57,16 +57,19 @@ func (p *places) take(ctx context.Context) error {
 	return nil // given a place this very moment
 }
 
-// enter takes a place or, if there is room, one in the queue.
+// enter takes a place or, if there is room, a turn in the queue.
 func (p *places) enter() (turn chan struct{}, limits policy.Loads, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if most := max(p.limits.MaxQueued, 0); p.taken >= p.limits.MaxConcurrent && len(p.queue) >= most {
+	if p.taken < p.limits.MaxConcurrent { // so nobody waits
+		p.taken++
+		return nil, p.limits, nil
+	}
+	if most := max(p.limits.MaxQueued, 0); len(p.queue) >= most {
 		return nil, p.limits, &OverloadedError{Limit: "loads.max-queued", Value: fmt.Sprint(most), RetryAfter: p.limits.QueueWait}
 	}
 	turn = make(chan struct{})
 	p.queue = append(p.queue, turn)
-	p.admitLocked()
 	return turn, p.limits, nil
 }
 

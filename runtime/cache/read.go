@@ -14,15 +14,17 @@ import (
 // *OverloadedError, *LoadTimeoutError, *InvalidError, ErrRecursion, ErrClosed,
 // the context's, and whatever the loader returned (*loader.Error from the
 // hosted engines), unwrapped.
-func (c *Cache) Get(ctx context.Context, key string) (Lookup, error) {
-	return c.lookUp(ctx, key, Want{}, nil)
+func (c *Cache) Get(ctx context.Context, key string) (found Lookup, err error) {
+	err = c.lookUp(ctx, key, Want{}, nil, &found)
+	return found, err
 }
 
 // GetWith is Get with a loader of the caller's own, which serves this read in
 // place of the namespace's. It shares a flight with other readers of the key,
 // whichever loader that has, but takes no answer from readers who had none.
-func (c *Cache) GetWith(ctx context.Context, key string, own loader.Loader) (Lookup, error) {
-	return c.lookUp(ctx, key, Want{}, own)
+func (c *Cache) GetWith(ctx context.Context, key string, own loader.Loader) (found Lookup, err error) {
+	err = c.lookUp(ctx, key, Want{}, own, &found)
+	return found, err
 }
 
 // Peek answers from L2 or L1 and never loads; Unpopulated when neither holds
@@ -32,28 +34,29 @@ func (c *Cache) Peek(ctx context.Context, key string) (Lookup, error) {
 }
 
 // Read is Get, or with Want.Held Peek, for a reader who does not take every answer.
-func (c *Cache) Read(ctx context.Context, key string, w Want) (Lookup, error) {
-	return c.lookUp(ctx, key, w, nil)
+func (c *Cache) Read(ctx context.Context, key string, w Want) (found Lookup, err error) {
+	err = c.lookUp(ctx, key, w, nil, &found)
+	return found, err
 }
 
-func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loader) (Lookup, error) {
+// lookUp writes the answer where it is wanted: to hand it from function to function would be a
+// good part of a hit's time.
+func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loader, found *Lookup) (err error) {
 	if w.Anew && w.Held {
-		return Lookup{Kind: Unpopulated}, nil
+		found.Kind = Unpopulated
+		return nil
 	}
 	inLoad := loadingAny(ctx)
-	found, held := Lookup{}, false
-	if !inLoad {
-		found, held = c.local(ctx, key, own)
-	}
+	held := !inLoad && c.local(ctx, key, own, found)
 	if held && w.takesCopy(found) {
 		c.counts.read(found)
-		return found, nil
+		return nil
 	}
 	began := time.Now()
-	found, err := c.beyondL2(ctx, key, w, own, inLoad)
+	*found, err = c.beyondL2(ctx, key, w, own, inLoad)
 	found.PassedL2 = held && err == nil
-	c.finish(began, found, err)
-	return found, err
+	c.finish(began, *found, err)
+	return err
 }
 
 func (c *Cache) finish(began time.Time, found Lookup, err error) {
@@ -63,21 +66,24 @@ func (c *Cache) finish(began time.Time, found Lookup, err error) {
 
 // local answers from L2 (step 1). That nobody was there to load a key is no answer to a
 // reader who has a loader, be it his own or one that came with another policy.
-func (c *Cache) local(ctx context.Context, key string, own loader.Loader) (Lookup, bool) {
+func (c *Cache) local(ctx context.Context, key string, own loader.Loader, found *Lookup) bool {
 	copy, now, ok := c.l2.Get(key)
 	if !ok || copy.Kind == Unpopulated && (own != nil || c.loader != nil) {
-		return Lookup{}, false
+		return false
 	}
 	if c.loader != nil && copy.RefreshDue(now) { // a reload may have taken the loader away
 		c.startRefresh(ctx, key, copy)
 	}
-	return fromCopy(copy, now), true
+	found.fromCopy(copy, now)
+	return true
 }
 
-func fromCopy(copy *l2.Copy, now l2.Instant) Lookup {
-	found := Lookup{
-		Kind: copy.Kind, Source: FromL2, Value: copy.Value, ContentType: copy.ContentType, Version: copy.Version, Digest: copy.Digest,
-		LocalTTL: copy.Until.Sub(now), Age: now.Sub(copy.Asked),
+// fromCopy fills in a zero Lookup.
+func (found *Lookup) fromCopy(copy *l2.Copy, now l2.Instant) {
+	found.Kind, found.Source, found.Value = copy.Kind, FromL2, copy.Value
+	found.LocalTTL, found.Age = copy.Until.Sub(now), now.Sub(copy.Asked)
+	if m := copy.Marks; m != nil {
+		found.ContentType, found.Version, found.Digest = m.ContentType, m.Version, m.Digest
 	}
 	if copy.Degraded {
 		found.Degraded = FillRefused
@@ -85,14 +91,17 @@ func fromCopy(copy *l2.Copy, now l2.Instant) Lookup {
 	if copy.L1Until > now {
 		found.TTL = copy.L1Until.Sub(now)
 	}
-	return found
+}
+
+// marks are those of a copy of the answer.
+func (found *Lookup) marks() *l2.Marks {
+	return l2.NewMarks(found.ContentType, found.Version, found.Digest)
 }
 
 // AtHand is Get where this process has the answer; false, at once, where it has not.
-func (c *Cache) AtHand(ctx context.Context, key string) (Lookup, bool) {
-	found, ok := c.local(ctx, key, nil)
-	if ok {
-		c.counts.read(found)
+func (c *Cache) AtHand(ctx context.Context, key string) (found Lookup, ok bool) {
+	if ok = c.local(ctx, key, nil, &found); ok {
+		c.counts.read(&found)
 	}
 	return found, ok
 }

@@ -29,8 +29,7 @@ func (c *Cache) refresh(ctx context.Context, key string, copy *l2.Copy) {
 		now := c.l2.Now()
 		copy.SetRefresh(c.nextLook(now, copy.L1Until.Sub(now)))
 	}()
-	r := read{Cache: c, source: c.loader, ctx: ctx, key: key, noted: c.stamps.Note(key),
-		begin: func() bool { return c.life.Err() == nil }, overdue: func() {}}
+	r := read{Cache: c, source: c.loader, ctx: ctx, key: key, noted: c.stamps.Note(key)}
 	if c.pending.Find(key) != nil {
 		return // L1 may hold what was invalidated
 	}

@@ -3,10 +3,10 @@ package cache
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
+	"unsafe"
 
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
@@ -142,12 +142,20 @@ type counts struct {
 }
 
 // striped is a counter that many cores add to without sharing a cache line.
-type striped [8]struct {
+type striped [1 << stripeBits]struct {
 	n atomic.Uint64
 	_ [56]byte
 }
 
-func (s *striped) add() { s[rand.Uint32()%uint32(len(s))].n.Add(1) }
+const stripeBits = 5
+
+// add chooses by where the goroutine's stack is, so that a line stays with one core for a
+// while. Chosen by chance, every line would wander between all of them.
+func (s *striped) add() {
+	var here byte
+	stack := uint64(uintptr(unsafe.Pointer(&here))) >> 11 // none is smaller than 2 KiB
+	s[stack*0x9e3779b97f4a7c15>>(64-stripeBits)].n.Add(1)
+}
 
 func (s *striped) sum() uint64 {
 	var sum uint64
@@ -157,7 +165,7 @@ func (s *striped) sum() uint64 {
 	return sum
 }
 
-func (c *counts) read(found Lookup) {
+func (c *counts) read(found *Lookup) {
 	if found.Source == FromL2 && found.Kind == Value {
 		c.hits.add()
 		return
@@ -170,7 +178,7 @@ func (c *counts) readOutcome(found Lookup, err error) {
 		c.readErrors.Add(1)
 		return
 	}
-	c.read(found)
+	c.read(&found)
 }
 
 func (c *counts) reset(cause channel.Cause) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
@@ -17,18 +18,15 @@ import (
 // read is one key's way through the tiers.
 type read struct {
 	*Cache
-	source  loader.Loader // nil: none
-	ctx     context.Context
-	key     string
-	noted   stamp.Stamp
-	begin   func() bool  // tells that the loader is about to run; false: nobody wants it any more
-	overdue func()       // tells that the load has taken too long
-	askNext func() int   // numbers a question to L1
-	offer   func(result) // shows waiters a stale answer
-	wish    wish         // of the leader
-	asked   int          // number of the last question
-	sent    l2.Instant   // before it was; before the first, when the read began
-	waited  bool
+	source loader.Loader // nil: none
+	ctx    context.Context
+	key    string
+	noted  stamp.Stamp
+	flight *flight.Flight[result] // nil for a refresh or a peek
+	wish   wish                   // of the leader
+	asked  int                    // number of the last question
+	sent   l2.Instant             // before it was; before the first, when the read began
+	waited bool
 
 	floor    uint64 // the least version that the key takes, as far as L1 said
 	outdated bool   // what was loaded is older than that, or than what it was to replace
@@ -167,7 +165,9 @@ func (r *read) endWait(w leaseWait, outcome int) {
 // fromL1 answers with what L1 holds and keeps a copy under the stamp (step 4).
 func (r *read) fromL1(reading l1.Reading, sent l2.Instant) Lookup {
 	found := r.lookupOf(reading)
-	found.LocalTTL = r.store(r.copyFor(found, sent))
+	if !r.rules.Load().Disabled {
+		found.LocalTTL = r.store(r.copyFor(found, sent))
+	}
 	return found
 }
 
@@ -184,7 +184,7 @@ func (r *read) lookupOf(reading l1.Reading) Lookup {
 // reloaded at every hit.
 func (r *read) copyFor(found Lookup, sent l2.Instant) *l2.Copy {
 	left := found.TTL
-	copy := &l2.Copy{Kind: found.Kind, Value: found.Value, ContentType: found.ContentType, Version: found.Version, Digest: found.Digest,
+	copy := &l2.Copy{Kind: found.Kind, Value: found.Value, Marks: found.marks(),
 		L1Until: sent.Add(left), Until: sent.Add(min(left, r.localAge())), Asked: sent}
 	if window := r.policy.RefreshWindow; window != policy.Off && left != Forever && left > window && r.Cache.loader != nil {
 		copy.SetRefresh(sent.Add(left - window))

@@ -26,7 +26,7 @@ type Want struct {
 	Held bool
 }
 
-func (w Want) takesCopy(found Lookup) bool {
+func (w Want) takesCopy(found *Lookup) bool {
 	return !w.Anew && (w.MaxAge == 0 || found.Age < w.MaxAge)
 }
 

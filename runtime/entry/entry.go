@@ -16,7 +16,9 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strings"
 	"time"
+	"unsafe"
 )
 
 // State is the letter of an entry's state.
@@ -221,9 +223,14 @@ func decodeBody(e Entry, s string) (Entry, error) {
 	return e, nil
 }
 
+const unset = "00000000000000000000"
+
 // digits reads a fixed-width decimal number, refusing all but digits and what
 // does not fit 64 bits.
 func digits(s string) (uint64, bool) {
+	if strings.HasPrefix(unset, s) { // as most are
+		return 0, true
+	}
 	var n uint64
 	for i := range len(s) {
 		d := uint64(s[i] - '0')
@@ -241,7 +248,7 @@ func digits(s string) (uint64, bool) {
 func digest(fields, body string) string {
 	h := sha256.New()
 	io.WriteString(h, fields)
-	io.WriteString(h, body)
+	h.Write(unsafe.Slice(unsafe.StringData(body), len(body))) // which only reads; a copy may be of megabytes
 	return string(h.Sum(nil))
 }
 

@@ -104,7 +104,10 @@ func Of(s Seen) Explanation {
 }
 
 func copyOf(c *l2.Copy, now l2.Instant) *Copy {
-	told := &Copy{Kind: c.Kind, Left: c.Until.Sub(now), Degraded: c.Degraded, Version: c.Version, Size: len(c.Value)}
+	told := &Copy{Kind: c.Kind, Left: c.Until.Sub(now), Degraded: c.Degraded, Size: len(c.Value)}
+	if c.Marks != nil {
+		told.Version = c.Marks.Version
+	}
 	var at l2.Instant
 	if at, told.Refreshes = c.RefreshAt(); told.Refreshes {
 		told.Refresh = max(at.Sub(now), 0)

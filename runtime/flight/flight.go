@@ -39,20 +39,26 @@ type Group[R any] struct {
 // Flight is one load of one key. Its context has the values of its leader's but
 // not its cancellation.
 type Flight[R any] struct {
-	Key     string
-	serial  Serial
-	ctx     context.Context
-	cancel  context.CancelCauseFunc
-	done    chan struct{} // closed once result is set
-	overdue chan struct{} // closed when it ran too long
-	result  R
+	Key    string
+	serial Serial
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	done   chan struct{} // closed once result is set
+	late   atomic.Bool   // it ran too long
+	result R
 
-	stage   stage         // guarded by Group.mu
-	stamp   stamp.Stamp   // guarded by Group.mu; set from stamped on
-	callers int           // guarded by Group.mu
-	asks    int           // guarded by Group.mu; numbers what the leader asked so far
-	offered R             // guarded by Group.mu; the latest
-	offer   chan struct{} // guarded by Group.mu; closed at the next
+	stage   stage       // guarded by Group.mu
+	stamp   stamp.Stamp // guarded by Group.mu; set from stamped on
+	callers int         // guarded by Group.mu
+	asks    int         // guarded by Group.mu; numbers what the leader asked so far
+	waiters *waiters[R] // guarded by Group.mu; nil until one comes, as to most flights none does
+}
+
+// waiters are what a flight has for those who do not lead it.
+type waiters[R any] struct {
+	offered R             // the latest
+	offer   chan struct{} // closed at the next
+	overdue chan struct{} // closed when it ran too long
 }
 
 type stage uint8
@@ -68,6 +74,8 @@ type Seat struct {
 	Leads bool
 	// Offered is closed when something is offered to waiters; nil for the leader.
 	Offered <-chan struct{}
+	// Overdue is closed when the flight ran too long; nil for the leader, who loads however long it takes.
+	Overdue <-chan struct{}
 	asks    int // asked before the caller came
 }
 
@@ -83,9 +91,12 @@ func (g *Group[R]) Join(ctx context.Context, key string, noted stamp.Stamp, afte
 	defer g.mu.Unlock()
 	if f := g.flights[key]; f != nil && f.serial > after && (f.stage < stamped || !f.stamp.Before(noted)) {
 		f.callers++
-		return f, Seat{Offered: f.offer, asks: f.asks}
+		if f.waiters == nil {
+			f.waiters = &waiters[R]{offer: make(chan struct{}), overdue: make(chan struct{})}
+		}
+		return f, Seat{Offered: f.waiters.offer, Overdue: f.waiters.overdue, asks: f.asks}
 	}
-	f := &Flight[R]{Key: key, serial: Serial(serials.Add(1)), callers: 1, done: make(chan struct{}), overdue: make(chan struct{}), offer: make(chan struct{})}
+	f := &Flight[R]{Key: key, serial: Serial(serials.Add(1)), callers: 1, done: make(chan struct{})}
 	f.ctx, f.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	if g.flights == nil {
 		g.flights = make(map[string]*Flight[R])
@@ -106,16 +117,17 @@ func (g *Group[R]) Ask(f *Flight[R]) int {
 func (g *Group[R]) Offer(f *Flight[R], answer R) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	f.offered = answer
-	close(f.offer)
-	f.offer = make(chan struct{})
+	if w := f.waiters; w != nil {
+		close(w.offer)
+		w.offered, w.offer = answer, make(chan struct{})
+	}
 }
 
-// Offered is the latest answer that was offered, and what is closed at the next.
+// Offered tells a waiter the latest answer that was offered, and what is closed at the next.
 func (g *Group[R]) Offered(f *Flight[R]) (answer R, next <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return f.offered, f.offer
+	return f.waiters.offered, f.waiters.offer
 }
 
 // Stamped says that the flight has taken its stamp.
@@ -153,9 +165,12 @@ func (g *Group[R]) Leave(f *Flight[R]) {
 // callers.
 func (g *Group[R]) Overdue(f *Flight[R]) {
 	g.mu.Lock()
+	defer g.mu.Unlock()
 	g.removeLocked(f)
-	g.mu.Unlock()
-	close(f.overdue)
+	f.late.Store(true)
+	if f.waiters != nil {
+		close(f.waiters.overdue)
+	}
 }
 
 // Finish takes the flight off the register and then publishes its result.
@@ -181,18 +196,8 @@ func (f *Flight[R]) Context() context.Context { return f.ctx }
 // Done is closed when the flight has published.
 func (f *Flight[R]) Done() <-chan struct{} { return f.done }
 
-// Overdue is closed when the flight ran too long.
-func (f *Flight[R]) Overdue() <-chan struct{} { return f.overdue }
-
 // WasOverdue reports whether the flight ran too long.
-func (f *Flight[R]) WasOverdue() bool {
-	select {
-	case <-f.overdue:
-		return true
-	default:
-		return false
-	}
-}
+func (f *Flight[R]) WasOverdue() bool { return f.late.Load() }
 
 // Result is what was published; valid once Done is closed.
 func (f *Flight[R]) Result() R { return f.result }

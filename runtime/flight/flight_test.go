@@ -135,7 +135,7 @@ func TestAReplacedFlightKeepsItsCallersAndRemovesNobodyElse(t *testing.T) {
 			if f, seat := g.Join(context.Background(), "k", stamp.Stamp{}, 0); f != young || seat.Leads {
 				t.Error("the newer flight left the register")
 			}
-			if young.Context().Err() != nil || !open(t, young.Done()) || !open(t, young.Overdue()) {
+			if young.Context().Err() != nil || !open(t, young.Done()) || young.WasOverdue() {
 				t.Error("the newer flight was ended")
 			}
 		})
@@ -252,9 +252,10 @@ func TestTheLastToLeaveCancelsUnlessTheLoaderBegan(t *testing.T) {
 func TestOverdueLeavesTheRegisterAndTellsItsCallers(t *testing.T) {
 	var g group
 	f, _ := g.Join(context.Background(), "k", stamp.Stamp{}, 0)
+	_, waiter := g.Join(context.Background(), "k", stamp.Stamp{}, 0)
 	g.Begin(f)
 	g.Overdue(f)
-	if g.Len() != 0 || open(t, f.Overdue()) {
+	if g.Len() != 0 || open(t, waiter.Overdue) || !f.WasOverdue() {
 		t.Error("registered, or its callers do not know")
 	}
 	if !open(t, f.Done()) || f.Context().Err() != nil {

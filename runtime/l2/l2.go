@@ -10,6 +10,7 @@ package l2
 
 import (
 	"math"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -34,16 +35,30 @@ func (k Kind) String() string { return kindNames[k] }
 // Copy is one entry of the tier; it is not changed once stored, but for its
 // refresh point.
 type Copy struct {
-	Kind        Kind
-	Degraded    bool // bypassed L1
-	Value       string
+	Kind      Kind
+	Degraded  bool // bypassed L1
+	Value     string
+	Marks     *Marks       // nil: none, as most have
+	Until     Instant      // end of the copy
+	L1Until   Instant      // end of what L1 holds, or Never; 0 when it does not hold it
+	Asked     Instant      // when L1 was asked for it, or for the lease to load it
+	refreshAt atomic.Int64 // when a hit should start a refresh; 0: never
+}
+
+// Marks are what some values have besides their bytes. Without them a Copy is one line of a
+// processor's cache.
+type Marks struct {
 	ContentType string
 	Version     uint64
-	Digest      string       // of a store's value
-	Until       Instant      // end of the copy
-	L1Until     Instant      // end of what L1 holds, or Never; 0 when it does not hold it
-	Asked       Instant      // when L1 was asked for it, or for the lease to load it
-	refreshAt   atomic.Int64 // when a hit should start a refresh; 0: never
+	Digest      string // of a store's value
+}
+
+// NewMarks is nil where there are none. They share no memory with what they were cut from.
+func NewMarks(contentType string, version uint64, digest string) *Marks {
+	if contentType == "" && version == 0 && digest == "" {
+		return nil
+	}
+	return &Marks{strings.Clone(contentType), version, strings.Clone(digest)}
 }
 
 // SetRefresh sets when hits should start a refresh.
@@ -128,7 +143,26 @@ func (t *Tier) Resize(o Options) {
 	t.Reset()
 }
 
-func size(key string, c *Copy) int64 { return int64(len(key) + len(c.Value) + len(c.ContentType)) }
+func size(key string, c *Copy) int64 {
+	bytes := len(key) + len(c.Value)
+	if c.Marks != nil {
+		bytes += len(c.Marks.ContentType)
+	}
+	return int64(bytes)
+}
+
+// shortValue is the length up to which an entry's header would be a good part of a copy.
+const shortValue = 2 << 10
+
+// detach gives the key, and a short value, one piece of memory of their own. Else they would keep
+// what they were cut from: a request, an entry with its header.
+func detach(key, value string) (string, string) {
+	if key == "" || value == "" || len(value) > shortValue {
+		return strings.Clone(key), value
+	}
+	both := key + value
+	return both[:len(key)], both[len(key):]
+}
 
 // Now is the tier's clock.
 func (t *Tier) Now() Instant { return Instant(time.Since(t.epoch)) }
@@ -146,6 +180,7 @@ func (t *Tier) Get(key string) (*Copy, Instant, bool) {
 // Store keeps a copy if no invalidation of the key's stripe came since noted,
 // and reports whether it did. A degraded copy never replaces a living one.
 func (t *Tier) Store(key string, noted stamp.Stamp, c *Copy) bool {
+	key, c.Value = detach(key, c.Value)
 	stored := false
 	t.stamps.Store(noted, func() {
 		if c.Degraded {

@@ -178,14 +178,14 @@ func TestNoReaderSeesWhatWasInvalidated(t *testing.T) {
 				}
 				least := floor.Load()
 				if c, _, ok := tr.Get("k"); ok {
-					if got := int64(c.Version); got < least {
+					if got := int64(c.Marks.Version); got < least {
 						t.Errorf("hit %d after the invalidation at %d", got, least)
 						return
 					}
 					continue
 				}
 				noted := tr.stamps.Note("k")
-				tr.Store("k", noted, &Copy{Version: uint64(row.Load()), Until: Never})
+				tr.Store("k", noted, &Copy{Marks: &Marks{Version: uint64(row.Load())}, Until: Never})
 			}
 		})
 	}
@@ -254,7 +254,7 @@ func TestBytesAreExact(t *testing.T) {
 	check("a value", 1, 8)
 	tr.store("key", "a longer value", time.Hour)
 	check("a replacement", 1, 17)
-	tr.Store("key", tr.stamps.Note("key"), &Copy{Value: "v", ContentType: "text/plain", Until: Never})
+	tr.Store("key", tr.stamps.Note("key"), &Copy{Value: "v", Marks: &Marks{ContentType: "text/plain"}, Until: Never})
 	check("one with a content type", 1, 14)
 	tr.Store("key", tr.stamps.Note("key"), &Copy{Kind: Absent, Until: Never})
 	check("an absent one", 1, 3)
