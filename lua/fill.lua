@@ -15,11 +15,12 @@
 --   refused now    the key holds something else; nothing was done
 --   outdated now   the version is too old; a lease is given back, a refresh token stays
 -- Keeps: I1 I2 I4 I15
+local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local clock = string.format('%.0f', now)
+local clock = pad(now)
 
-local head = redis.pcall('GETRANGE', KEYS[1], 0, 142)
+local head = redis.pcall('GETRANGE', KEYS[1], '0', '142')
 if type(head) == 'table' then
   if string.find(head.err, 'WRONGTYPE', 1, true) then return {'refused', clock} end
   return head
@@ -50,10 +51,10 @@ if ARGV[5] == '1' then
 end
 
 local ends = ARGV[3] == '-1' and 999999999999999 or now + tonumber(ARGV[3])
-local entry = '\255\204' .. ARGV[2] .. NONE .. string.format('%015.0f', ends) .. floor .. string.rep('0', 30) .. tail
+local entry = '\255\204' .. ARGV[2] .. NONE .. pad(ends) .. floor .. string.rep('0', 30) .. tail
 if ARGV[3] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else
-  redis.call('SET', KEYS[1], entry, 'PX', string.format('%.0f', math.max(tonumber(ARGV[3]), floor_left)))
+  redis.call('SET', KEYS[1], entry, 'PX', floor_left <= ends - now and ARGV[3] or string.format('%.0f', floor_left))
 end
 return {'stored', clock, string.sub(tail, 1, 20)}

@@ -21,15 +21,15 @@
 --   foreign-type now             not a string
 -- Keeps: I2 I4 I8 I14 I15
 local NONE = string.rep('\0', 24)
-local function pad(n) return string.format('%015.0f', n) end
+local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
 local stale_until, floor_until, floor = 0, 0, string.rep('0', 35)
 
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local clock = string.format('%.0f', now)
+local clock = pad(now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
-local entry = redis.pcall('GETRANGE', KEYS[1], 0, ARGV[5]) -- which costs nothing beyond most
+local entry = redis.pcall('GETRANGE', KEYS[1], '0', ARGV[5]) -- which costs nothing beyond most
 if type(entry) == 'table' then
   if string.find(entry.err, 'WRONGTYPE', 1, true) then return {'foreign-type', clock} end
   return entry
@@ -42,7 +42,7 @@ if entry ~= '' or redis.call('EXISTS', KEYS[1]) == 1 then
   if format > '2' then return {'newer', clock} end
   local state = string.sub(entry, 4, 4)
   if format < '1' or #entry < 174 or not string.find('LVMST', state, 1, true)
-    or string.find(string.sub(entry, 29, 143), '%D') then
+    or not string.find(string.sub(entry, 29, 143), '^%d*$') then
     return {'unreadable', clock, entry}
   end
   local b3, b2, b1, b0 = string.byte(entry, 171, 174)
@@ -80,6 +80,6 @@ if stale_until > now then
   redis.call('PEXPIRE', KEYS[1], string.format('%.0f', math.max(lasts, stale_until - now)))
   return {'lease', clock, entry, string.sub(floor, 1, 20)}
 end
-redis.call('SET', KEYS[1], '\255\2041L' .. ARGV[2] .. pad(now) .. pad(now + life)
-  .. floor .. string.rep('0', 50) .. NONE .. string.rep('\0', 7), 'PX', string.format('%.0f', lasts))
+redis.call('SET', KEYS[1], '\255\2041L' .. ARGV[2] .. clock .. pad(now + life)
+  .. floor .. string.rep('0', 50) .. NONE .. string.rep('\0', 7), 'PX', lasts == life and ARGV[3] or string.format('%.0f', lasts))
 return {'lease', clock, '', string.sub(floor, 1, 20)}
