@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/cocache/cocache/host/problem"
@@ -36,9 +37,14 @@ func (c *call) request() problem.Request {
 
 // setHeader leaves out one that has nothing to say.
 func (c *call) setHeader(name, text string) {
-	if text != "" {
-		c.w.Header().Set(name, text)
+	if text == "" {
+		return
 	}
+	if c.texts == nil {
+		c.texts = make([]string, 0, 8) // as many as a value has
+	}
+	c.texts = append(c.texts, text)
+	c.w.Header()[http.CanonicalHeaderKey(name)] = slices.Clip(c.texts[len(c.texts)-1:])
 }
 
 // writeJSON answers with v; descriptions are not for caches.
@@ -60,15 +66,14 @@ func (c *call) write(text []byte) {
 
 // start sends the head of an answer that has a body.
 func (c *call) start(contentType, cacheControl string) {
-	header := c.w.Header()
-	header.Set("Content-Type", contentType)
-	header.Set("Cache-Control", cacheControl)
+	c.setHeader("Content-Type", contentType)
+	c.setHeader("Cache-Control", cacheControl)
 	c.head(http.StatusOK)
 }
 
 // head sends the head of an answer, which may be all of it.
 func (c *call) head(status int) {
-	c.w.Header().Set("X-Content-Type-Options", "nosniff")
+	c.setHeader("X-Content-Type-Options", "nosniff")
 	c.status = status
 	c.w.WriteHeader(status)
 }

@@ -79,14 +79,14 @@ func (c *call) get() *problem.Problem {
 	case refused != nil:
 		return refused
 	case unchanged:
-		c.w.Header().Set("Cache-Control", cacheControl(c.space))
+		c.setHeader("Cache-Control", cacheControl(c.space))
 		c.head(http.StatusNotModified)
 		return nil
 	}
 	if ownType(c.space.CodecOf(), found) != "" { // a page's scripts would be of the API's own site
-		c.w.Header().Set("Content-Security-Policy", "sandbox")
+		c.setHeader("Content-Security-Policy", "sandbox")
 	}
-	c.w.Header().Set("Content-Length", strconv.Itoa(len(found.Value)))
+	c.setHeader("Content-Length", strconv.Itoa(len(found.Value)))
 	c.start(contentType(c.space, found), cacheControl(c.space))
 	if !head {
 		io.WriteString(c.w, found.Value) // a client that does not take it has its own troubles
@@ -117,7 +117,7 @@ func (c *call) judge(found cache.Lookup, want cache.Want) (unchanged bool, refus
 // tell describes what was found: where, for how long, and which value it is.
 func (c *call) tell(found cache.Lookup) {
 	c.setHeader("Cache-Status", caching.Status(found))
-	c.setHeader("Cocache-TTL", caching.TTL(found.TTL))
+	c.setHeader("Cocache-Ttl", caching.TTL(found.TTL))
 	c.setHeader("ETag", etag(c.space, found))
 	c.setHeader("Cocache-Version", version(c.space, found))
 	if !c.access.Open() && cacheControl(c.space) != "no-store" { // or a cache on the way could answer others with it

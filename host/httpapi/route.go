@@ -25,6 +25,7 @@ type call struct {
 	space  *directory.Namespace // nil above the namespaces
 	status int                  // answered
 	named  string               // the request's id; empty until somebody needs it
+	texts  []string             // of the answer's headers, in one piece of memory
 	sight  sight
 	held   tenant.Held // for its body
 }
@@ -73,6 +74,9 @@ func (c *call) serve() *problem.Problem {
 // parseQuery refuses a token in the URL wherever it stands: logs and histories
 // keep URLs.
 func (c *call) parseQuery() *problem.Problem {
+	if c.r.URL.RawQuery == "" {
+		return nil
+	}
 	query, err := url.ParseQuery(c.r.URL.RawQuery)
 	if query.Has("token") {
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "token-in-url",

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"runtime"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/figures"
@@ -32,6 +33,9 @@ type Metrics struct {
 	refused  *prometheus.CounterVec
 	scripts  *prometheus.HistogramVec
 	faults   *prometheus.CounterVec
+
+	answers  known[answer, answerSeries]
+	outcomes known[[2]string, prometheus.Counter] // of commands
 }
 
 // New makes the series of a process of that version.
@@ -81,13 +85,38 @@ func seconds(bounds []time.Duration) []float64 {
 
 // Request counts one HTTP request; operation is a route's name.
 func (m *Metrics) Request(operation string, status int, took time.Duration) {
-	m.requests.WithLabelValues(operation, strconv.Itoa(status)).Inc()
-	m.took.WithLabelValues(operation).Observe(took.Seconds())
+	s := m.answers.of(answer{operation, status}, func() answerSeries {
+		return answerSeries{m.requests.WithLabelValues(operation, strconv.Itoa(status)), m.took.WithLabelValues(operation)}
+	})
+	s.count.Inc()
+	s.took.Observe(took.Seconds())
+}
+
+type answer struct {
+	operation string
+	status    int
+}
+
+type answerSeries struct {
+	count prometheus.Counter
+	took  prometheus.Observer
+}
+
+// known are series by their labels, of which there are few. The library checks and hashes
+// labels anew each time, under a lock that all requests share.
+type known[Labels comparable, Series any] struct{ all sync.Map }
+
+func (k *known[Labels, Series]) of(labels Labels, find func() Series) Series {
+	s, ok := k.all.Load(labels)
+	if !ok {
+		s, _ = k.all.LoadOrStore(labels, find())
+	}
+	return s.(Series)
 }
 
 // Command counts one command of the Redis protocol; both are words of fixed lists.
 func (m *Metrics) Command(command, outcome string) {
-	m.commands.WithLabelValues(command, outcome).Inc()
+	m.outcomes.of([2]string{command, outcome}, func() prometheus.Counter { return m.commands.WithLabelValues(command, outcome) }).Inc()
 }
 
 // AuthFailed counts a request that was refused for its token, or for want of one, on the

@@ -38,12 +38,13 @@ func Status(found cache.Lookup) string {
 }
 
 func member(tier string, params ...string) string {
+	text := append(make([]byte, 0, 64), tier...)
 	for _, param := range params {
 		if param != "" {
-			tier += "; " + param
+			text = append(append(text, "; "...), param...)
 		}
 	}
-	return tier
+	return string(text)
 }
 
 // life is left out where there is no end: the parameter is a number.
