@@ -13,6 +13,7 @@ require (
 	github.com/redis/rueidis/rueidisaside v1.0.78
 	github.com/tetratelabs/wazero v1.12.0
 	github.com/viccon/sturdyc v1.1.5
+	golang.org/x/sync v0.25.0
 	golang.org/x/sys v0.50.0
 	google.golang.org/grpc v1.86.0
 )

@@ -3,21 +3,24 @@ package bench
 import (
 	"context"
 	"crypto/tls"
+	"math"
 	"net"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
-	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/redis/rueidis"
 )
 
 // counted is what operations cost the server.
 type counted struct {
-	scripts int // run by the client
-	trips   int // writes on the client's connections
-	all     map[string]int
+	scripts  int // run by the client
+	trips    int // writes on the client's connections
+	commands int // that the server ran
+	all      map[string]int
 }
 
 // count runs n operations, one at a time, with all connections warm.
@@ -28,32 +31,21 @@ func count(t testing.TB, s *redistest.Server, w *wire, n int, op func(i int)) co
 		op(i)
 	}
 	c := counted{trips: int(w.writes.Load() - writes), all: minus(commands(t, s), before)}
-	for name, calls := range c.all {
-		switch name {
-		case "evalsha", "eval":
-			c.scripts += calls
-		case "time", "get", "getrange", "exists", "set": // what the scripts call
-		default:
-			t.Errorf("%d × %s, which nothing here should send", calls, name)
-		}
-	}
+	c.scripts, c.commands = c.all["evalsha"]+c.all["eval"], total(c.all)
 	return c
 }
 
 func wired(w *wire) func(*cache.Options, *l1.Options) {
-	return func(_ *cache.Options, o *l1.Options) { o.Dial = w.dial }
+	return func(_ *cache.Options, o *l1.Options) { o.Dial, o.Heartbeat = w.dial, time.Hour }
 }
 
-// TestCommandsPerOperation holds how many commands, each a round trip, an
+// TestCommandsPerOperation holds how many commands and round trips an
 // operation takes.
 func TestCommandsPerOperation(t *testing.T) {
 	const n = 200
 	s := redistest.Start(t)
-	made := loader.Func(func(_ context.Context, req loader.Request) (loader.Result, error) {
-		return loader.Result{Value: []byte(missValue(req.Key))}, nil
-	})
 	w1, w2 := &wire{address: s.Addr}, &wire{address: s.Addr}
-	c := openCache(t, s, made, wired(w1), noJitter)
+	c := openCache(t, s, makesValue, wired(w1), noJitter)
 	remote := openCache(t, s, neverLoads, wired(w2), withoutL2)
 	get := func(c *instance, from cache.Source, i int) {
 		key := missKey("key", int64(i))
@@ -67,22 +59,31 @@ func TestCommandsPerOperation(t *testing.T) {
 		get(remote, cache.FromL1, i)
 	}
 
+	put := func(i int) { c.fill(t, []item{makeItem(i, 100)}) }
+	drop := func(i int) {
+		if err := c.Invalidate(background, makeItem(i, 100).key); err != nil {
+			t.Fatal(err)
+		}
+	}
+	put(0)
+	drop(0)
 	for _, test := range []struct {
-		name    string
-		wire    *wire
-		scripts int
-		op      func(i int)
+		name           string
+		wire           *wire
+		trips, scripts int // per operation
+		commands       int // those of scripts included
+		op             func(i int)
 	}{
-		{"cold miss", w1, 2 * n, func(i int) { get(c, cache.FromLoader, i) }},
-		{"hit in L2", w1, 0, func(i int) { get(c, cache.FromL2, i) }},
-		{"hit in L1", w2, n, func(i int) { get(remote, cache.FromL1, i) }},
+		{"cold miss", w1, 2, 2, 9, func(i int) { get(c, cache.FromLoader, i) }},
+		{"hit in L2", w1, 0, 0, 0, func(i int) { get(c, cache.FromL2, i) }},
+		{"hit in L1", w2, 1, 0, 2, func(i int) { get(remote, cache.FromL1, i) }},
+		{"put", w1, 1, 1, 4, put},
+		{"invalidation", w1, 1, 1, 4, drop},
 	} {
 		got := count(t, s, test.wire, n, test.op)
-		if got.scripts != test.scripts || got.trips != test.scripts {
-			t.Errorf("%d × %s: %d commands in %d round trips, want %d in as many; the server ran %v",
-				n, test.name, got.scripts, got.trips, test.scripts, got.all)
+		if got.trips != n*test.trips || got.scripts != n*test.scripts || got.commands != n*test.commands {
+			t.Errorf("%d × %s: %+v, want %d round trips, %d scripts and %d commands each", n, test.name, got, test.trips, test.scripts, test.commands)
 		}
-		t.Logf("%d × %s: %d commands, %d round trips; the server ran %v", n, test.name, got.scripts, got.trips, got.all)
 	}
 }
 
@@ -136,34 +137,35 @@ func TestGetAllIsOneTrip(t *testing.T) {
 			}
 		}
 	})
-	if got.scripts != len(keys) || got.trips > 5 { // the write buffer may fill in between
-		t.Errorf("%d commands in %d writes, want %d in at most 5; the server ran %v", got.scripts, got.trips, len(keys), got.all)
+	if got.commands != len(keys)+1 || got.trips > 5 { // the write buffer may fill in between
+		t.Errorf("%d commands in %d writes, want %d in at most 5; the server ran %v", got.commands, got.trips, len(keys)+1, got.all)
 	}
 }
 
-// TestAllocationsPerHit holds that a hit in L2 allocates nothing.
-func TestAllocationsPerHit(t *testing.T) {
+// TestAllocations holds how many an operation of ours makes, in all goroutines.
+func TestAllocations(t *testing.T) {
 	if raceEnabled {
 		t.Skip("the race detector allocates")
 	}
-	s := redistest.Start(t)
-	c := openCache(t, s, neverLoads)
-	items := makeItems(64, 100)
-	c.fill(t, items)
-	for _, it := range items {
-		readWhole(t, c, it)
+	for name, most := range map[string]float64{
+		"L2 hit": 0, "L1 hit of 100 B, one caller": 35, "cold miss": 88, "getAll of 100 from L1": 780,
+		"HTTP hit in L2, 16 connections": 26, "call of a Wasm loader": 9, "call of a script in this process": 415,
+	} {
+		t.Run(name, func(t *testing.T) {
+			ours := rows[slices.IndexFunc(rows, func(r row) bool { return r.name == name })].open(t)[0]
+			alone := row{workers: 1}
+			alone.run(t, ours, 100)
+			if got := math.Floor(alone.run(t, ours, 1000).allocs); got > most {
+				t.Errorf("%v allocations, want %v at most", got, most)
+			}
+		})
 	}
-	i := 0
-	allocs := testing.AllocsPerRun(10_000, func() {
-		it := &items[i%len(items)]
-		i++
-		found, err := c.Get(background, it.key)
-		if err != nil || found.Source != cache.FromL2 || !it.is(found.Value) {
-			t.Fatal(err, it.wrong(found.Value))
-		}
-	})
-	if allocs != 0 {
-		t.Errorf("%v allocations per hit, want 0", allocs)
+}
+
+// TestMemoryOfACopy holds that it keeps nothing of the entry that it was read from.
+func TestMemoryOfACopy(t *testing.T) {
+	if got := ourOverhead(t); got > 175 {
+		t.Errorf("%.0f bytes beyond key and value, want 175 at most", got)
 	}
 }
 
@@ -174,6 +176,13 @@ func TestEverySideWorks(t *testing.T) {
 		t.Run(r.name, func(t *testing.T) {
 			for _, s := range r.open(t) {
 				r.run(t, s, 1)
+			}
+		})
+	}
+	for _, g := range growths {
+		t.Run(g.name, func(t *testing.T) {
+			for _, s := range g.open(t, redistest.Start(t), g.steps[1]) {
+				row{workers: g.workers}.run(t, s, 1)
 			}
 		})
 	}

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -12,13 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/lua"
-	"github.com/redis/rueidis"
+	"github.com/cocache/cocache/tests/redistest"
 )
 
 var (
 	rounds = flag.Int("rounds", 0, "TestRatios: rounds per row; 0 skips the rows")
-	slice  = flag.Duration("slice", 200*time.Millisecond, "TestRatios: time of one side in one round")
+	slice  = flag.Duration("slice", 100*time.Millisecond, "TestRatios: time of one side in one round")
 	only   = flag.String("only", "", "TestRatios: rows whose name has this in it")
 	write  = flag.String("write", "", "TestRatios: file to write the figures to")
 )
@@ -28,6 +28,9 @@ var questions = []struct {
 	name   string
 	report func(t *testing.T, w *bytes.Buffer)
 }{
+	{respName, reportRESP},
+	{propagationName, reportPropagation},
+	{memoryName, reportMemory},
 	{gateName, reportGate},
 	{startName, reportStart},
 	{stampedeName, reportStampedes},
@@ -46,7 +49,10 @@ func TestRatios(t *testing.T) {
 			continue
 		}
 		t.Run(r.name, func(t *testing.T) {
-			r.report(&table, r.open(t), func(side side) sample { return r.measure(t, side, *slice) })
+			r.report(&table, r.open(t), func(side side) sample {
+				runtime.GC() // of what the side before has left
+				return r.measure(t, side, *slice)
+			})
 		})
 	}
 	for _, q := range questions {
@@ -54,28 +60,33 @@ func TestRatios(t *testing.T) {
 			t.Run(q.name, func(t *testing.T) { q.report(t, &table) })
 		}
 	}
+	for _, g := range growths {
+		if strings.Contains(g.name, *only) {
+			t.Run(g.name, func(t *testing.T) { g.report(t, &table) })
+		}
+	}
 	t.Log("\n" + table.String())
 	if *write == "" {
 		return
 	}
-	if err := os.WriteFile(*write, []byte(header()+table.String()), 0o644); err != nil {
+	if err := os.WriteFile(*write, []byte(header(t)+table.String()), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func header() string {
+func header(t testing.TB) string {
 	return fmt.Sprintf(`# Results
 
-%s; %d cores, shared with other work; %s, %s/%s; redis-server %s on the same cores. The command:
+%s; %d cores, shared with other work; %s, %s/%s; %s on the same cores. The command:
 
     %s
 
-Each cell of time is min / median / max over %d rounds, allocations are of the whole process per operation. The ratio is the
+Each cell of time is min / median / max over %d rounds, processor time and garbage are this process's per operation. The ratio is the
 median of the rounds' ratios, ours against theirs in the same round: of time per operation where less is better (cost), of
-throughput where more is (speed). Rows without a target explain. What each row does is in [README.md](README.md).
+throughput where more is (speed). Rows without a target explain. What each row does, and why a target is missed, is in [README.md](README.md).
 
 `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		redisVersion(), "go test -run TestRatios -timeout 20m "+arguments(), *rounds)
+		redistest.Version(t), "go test -run TestRatios -timeout 20m "+arguments(), *rounds)
 }
 
 func arguments() string {
@@ -89,48 +100,46 @@ func arguments() string {
 	return strings.Join(set, " ")
 }
 
-// sample is one side's slice of one round.
+// sample is one side's slice of one round, per operation.
 type sample struct {
-	time   float64 // ns per operation
-	allocs float64 // per operation
+	time   float64 // ns
+	cpu    float64 // ns of this process
+	allocs float64
+	bytes  float64 // allocated
 }
 
 // measure runs the side for about d, in operations that its row's workers
 // share.
 func (r row) measure(t testing.TB, s side, d time.Duration) sample {
 	t.Helper()
-	n, took := 1, time.Duration(0)
-	for took < d/10 { // warm, and learn how many fit
+	n, each := 1, 0.0                     // ns of a worker's operation
+	for float64(n)*each < float64(d/10) { // warm, and learn how many fit
 		n *= 4
-		took, _ = r.run(t, s, n)
+		each = r.run(t, s, n).time * float64(r.workers)
 	}
-	runtime.GC()
-	n = max(int(float64(n)*float64(d)/float64(took)), 1)
-	took, allocs := r.run(t, s, n)
-	done := float64(n * r.workers)
-	return sample{float64(took.Nanoseconds()) / done, float64(allocs) / done}
+	return r.run(t, s, max(int(float64(d)/each), 1))
 }
 
 // run does n operations in each worker and fails the test on a wrong one.
-func (r row) run(t testing.TB, s side, n int) (took time.Duration, allocs uint64) {
+func (r row) run(t testing.TB, s side, n int) sample {
 	t.Helper()
 	var before, after runtime.MemStats
 	errs := make([]error, r.workers)
 	var workers sync.WaitGroup
 	runtime.ReadMemStats(&before)
-	began := time.Now()
+	began, used := time.Now(), processTime(t)
 	for w := range r.workers {
 		workers.Go(func() { errs[w] = s.loop(w, n) })
 	}
 	workers.Wait()
-	took = time.Since(began)
+	took, used := time.Since(began), processTime(t)-used
 	runtime.ReadMemStats(&after)
-	for _, err := range errs {
-		if err != nil {
-			t.Fatalf("%s: %v", s.name, err)
-		}
+	if err := cmp.Or(errs...); err != nil {
+		t.Fatalf("%s: %v", s.name, err)
 	}
-	return took, after.Mallocs - before.Mallocs
+	done := float64(n * r.workers)
+	return sample{float64(took) / done, float64(used) / done, float64(after.Mallocs-before.Mallocs) / done,
+		float64(after.TotalAlloc-before.TotalAlloc) / done}
 }
 
 // inTurn measures all sides round by round.
@@ -147,14 +156,16 @@ func inTurn(sides []side, measure func(side) sample) [][]sample {
 // report measures all sides and appends the row's table.
 func (r row) report(w *bytes.Buffer, sides []side, measure func(side) sample) {
 	samples := inTurn(sides, measure)
-	fmt.Fprintf(w, "## %s\n\n| side | time per operation | allocations | ratio | target | |\n|---|---|---|---|---|---|\n", r.name)
+	fmt.Fprintf(w, "## %s\n\n| side | time per operation | processor | garbage | ratio | target | |\n|---|---|---|---|---|---|---|\n", r.name)
 	for i, side := range sides {
 		ratio, want, verdict := side.target.judge(samples[0], samples[i])
 		if i == 0 {
 			ratio, want, verdict = side.target.judgeAlone(samples[0])
 		}
-		fmt.Fprintf(w, "| %s | %s | %.1f | %s | %s | %s |\n", side.name, spread(samples[i]),
-			median(samples[i], func(s sample) float64 { return s.allocs }), ratio, want, verdict)
+		of := func(part func(sample) float64) float64 { return median(samples[i], part) }
+		fmt.Fprintf(w, "| %s | %s | %s | %.0f B in %.1f | %s | %s | %s |\n", side.name, spread(samples[i]),
+			duration(of(func(s sample) float64 { return s.cpu })), of(func(s sample) float64 { return s.bytes }),
+			of(func(s sample) float64 { return s.allocs }), ratio, want, verdict)
 	}
 	fmt.Fprintln(w)
 }
@@ -233,16 +244,6 @@ func duration(ns float64) string {
 	default:
 		return fmt.Sprintf("%.2f s", ns/1e9)
 	}
-}
-
-// readScript makes the server know the script that reads entries.
-func readScript(t testing.TB, c rueidis.Client) (sha string) {
-	t.Helper()
-	sha, err := c.Do(background, c.B().ScriptLoad().Script(lua.Read).Build()).ToString()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return sha
 }
 
 // BenchmarkRows runs the rows' sides one at a time, for profiles and for -cpu;

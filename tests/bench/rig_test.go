@@ -10,12 +10,13 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
-	"os/exec"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -78,6 +79,7 @@ func (it *item) stored() string { return l1.DefaultKeyPrefix + "{}" + namespace 
 type instance struct {
 	*cache.Cache
 	client *l1.Client
+	feed   cache.Feed
 }
 
 // openCache opens a cache on the server with everything at its default but for
@@ -92,19 +94,26 @@ func openCache(t testing.TB, s *redistest.Server, load loader.Loader, change ...
 	}
 	client := l1.Open(conn)
 	feed := channel.Open(client, channel.Options{Logger: quiet})
-	o.L1, o.Feed = client.Namespace(namespace, node), feed
+	t.Cleanup(func() { feed.Close(); client.Close() })
+	o.L1, o.Feed = client.Namespace(namespace, node), settled{feed}
+	return &instance{open(t, o), client, o.Feed}
+}
+
+func open(t testing.TB, o cache.Options) *cache.Cache {
+	t.Helper()
 	c, err := cache.New(background, o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := c.Close(background); err != nil {
-			t.Error(err)
-		}
-		feed.Close()
-		client.Close()
-	})
-	return &instance{c, client}
+	closeAtEnd(t, func() error { return c.Close(background) })
+	return c
+}
+
+// settled is a feed as it is after its first twenty seconds, in which copies live for ten.
+type settled struct{ *channel.Subscriber }
+
+func (s settled) Reliance(channel string) time.Duration {
+	return max(s.Subscriber.Reliance(channel), ttl)
 }
 
 // withoutL2 leaves L1 to answer every read.
@@ -121,11 +130,22 @@ var neverLoads = loader.Func(func(_ context.Context, req loader.Request) (loader
 // fill puts the items into L1.
 func (c *instance) fill(t testing.TB, items []item) {
 	t.Helper()
-	for _, it := range items {
-		if err := c.Put(background, it.key, []byte(it.value), cache.PutOptions{}); err != nil {
-			t.Fatal(err)
-		}
+	puts := make([]cache.Put, len(items))
+	for i, it := range items {
+		puts[i] = cache.Put{Key: it.key, Value: []byte(it.value)}
 	}
+	if err := cmp.Or(c.PutAll(background, puts)...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// hit reads an item, which a tier must hold.
+func hit(c *cache.Cache, it *item, from cache.Source) error {
+	found, err := c.Get(background, it.key)
+	if err != nil || found.Source != from || !it.is(found.Value) {
+		return errors.Join(err, it.wrong(found.Value), fmt.Errorf("from %v", found.Source))
+	}
+	return nil
 }
 
 // openRueidis opens the client library that ours is built on, with the
@@ -221,13 +241,9 @@ func minus(after, before map[string]int) map[string]int {
 	return grown
 }
 
-// redisVersion is what the installed server calls itself, as in 7.0.15.
-func redisVersion() string {
-	out, err := exec.Command("redis-server", "--version").Output()
-	if err != nil {
-		return "of unknown version"
+func total(commands map[string]int) (sum int) {
+	for _, calls := range commands {
+		sum += calls
 	}
-	_, version, _ := strings.Cut(string(out), "v=")
-	version, _, _ = strings.Cut(version, " ")
-	return version
+	return sum
 }

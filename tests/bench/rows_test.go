@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/host/admin/metrics"
+	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/maypok86/otter/v2"
@@ -52,11 +55,16 @@ var rows = []row{
 	{"L2 hit, two goroutines", 2, onRedis(l2Hit)},
 	{"L1 hit of 100 B, 64 callers", 64, onRedis(func(t testing.TB, s *redistest.Server) []side { return l1Hit(t, s, 100) })},
 	{"L1 hit of 10 KiB, 64 callers", 64, onRedis(func(t testing.TB, s *redistest.Server) []side { return l1Hit(t, s, 10<<10) })},
+	{"L1 hit of 100 B, one caller", 1, onRedis(func(t testing.TB, s *redistest.Server) []side { return untargeted(l1Hit(t, s, 100)) })},
 	{"cold miss", 1, onRedis(coldMiss)},
 	{"cold miss, 64 callers", 64, onRedis(coldMiss)},
 	{"cold miss of a narrow source, 64 callers", 64, onRedis(gathered)},
 	{"getAll of 100 from L1", 1, onRedis(getAll)},
 	{"getAll of 100 from L1, 8 callers", 8, onRedis(getAll)},
+	{"L1 hit on the embedded server, 64 callers", 64, embeddedHit},
+	{"metrics of an L1 hit, 64 callers", 64, onRedis(observedHit)},
+	{"HTTP hit in L2, 16 connections", connections, httpHit},
+	{"traces of an HTTP hit in L2, 16 connections", connections, tracedHit},
 	{"call of a Wasm loader", 1, wasmCall},
 	{"call of a script in this process", 1, trustedCall},
 	{"call of a script in a worker", 1, workerCall},
@@ -66,6 +74,14 @@ var rows = []row{
 // onRedis gives a row a server of its own.
 func onRedis(open func(testing.TB, *redistest.Server) []side) func(testing.TB) []side {
 	return func(t testing.TB) []side { return open(t, redistest.Start(t)) }
+}
+
+// untargeted are sides that only explain.
+func untargeted(sides []side) []side {
+	for i := range sides {
+		sides[i].target = target{}
+	}
+	return sides
 }
 
 // stride walks a power of two of items in an order that hardware does not
@@ -87,6 +103,7 @@ func l2Hit(t testing.TB, s *redistest.Server) []side {
 	t.Cleanup(func() { bare.StopAllGoroutines(); expiring.StopAllGoroutines() })
 	sturdy := sturdyc.New[string](10_000, 64, ttl, 10)
 	for _, it := range items {
+		it.key = strings.Clone(it.key) // as ours does; no reader comes with the very memory of the key
 		bare.Set(it.key, it.value)
 		expiring.Set(it.key, it.value)
 		sturdy.Set(it.key, it.value)
@@ -96,6 +113,9 @@ func l2Hit(t testing.TB, s *redistest.Server) []side {
 	redis := openRueidis(t, s, clientCaching)
 	for _, it := range items {
 		if err := redis.Do(background, redis.B().Set().Key(it.key).Value(it.value).Build()).Error(); err != nil {
+			t.Fatal(err)
+		}
+		if err := redis.DoCache(background, redis.B().Get().Key(it.key).Cache(), ttl).Error(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -112,6 +132,16 @@ func l2Hit(t testing.TB, s *redistest.Server) []side {
 			return nil
 		}},
 		{"otter GetIfPresent", target{cost: 1.6}, func(w, n int) error { return otterLoop(bare, items, w, n) }},
+		{"otter GetIfPresent and a look at the clock", target{}, func(w, n int) error {
+			began := time.Now()
+			for i := range n {
+				it := &items[(w+i*stride)%len(items)]
+				if value, ok := bare.GetIfPresent(it.key); !ok || time.Since(began) > ttl || !it.is(value) {
+					return it.wrong(value)
+				}
+			}
+			return nil
+		}},
 		{"otter GetIfPresent, expiring", target{}, func(w, n int) error { return otterLoop(expiring, items, w, n) }},
 		{"sturdyc GetOrFetch", faster, func(w, n int) error {
 			for i := range n {
@@ -155,34 +185,16 @@ func readWhole(t testing.TB, c *instance, it item) cache.Lookup {
 	return found
 }
 
-// l1Hit: each of 64 callers reads 64 keys that only it reads, so that no two
-// reads merge: one command per operation on both sides. The peers GET the very
-// entries that ours reads, header included.
+// l1Hit: each of up to 64 callers reads keys that only it reads, so that no two
+// reads merge. The peer GETs the very entries that ours reads, header included.
 func l1Hit(t testing.TB, s *redistest.Server, size int) []side {
-	const perWorker = 64
-	items := makeItems(64*perWorker, size)
-	c := openCache(t, s, neverLoads, withoutL2)
-	c.fill(t, items)
-	for _, it := range items {
-		readWhole(t, c, it)
-	}
-	redis := openRueidis(t, s)
-	read := readScript(t, redis)
-	mine := func(w, i int) *item { return &items[w*perWorker+i*stride%perWorker] }
+	items := makeItems(64*min(64, 1<<20/size), size)
+	redis, c := openRueidis(t, s), openCache(t, s, neverLoads, withoutL2)
 	return []side{
-		{"cocache Get", target{}, func(w, n int) error {
-			for i := range n {
-				it := mine(w, i)
-				found, err := c.Get(background, it.key)
-				if err != nil || found.Source != cache.FromL1 || !it.is(found.Value) {
-					return errors.Join(err, it.wrong(found.Value))
-				}
-			}
-			return nil
-		}},
+		{"cocache Get", target{}, fromL1(t, s, items)},
 		{"rueidis GET", target{speed: 0.85}, func(w, n int) error {
 			for i := range n {
-				it := mine(w, i)
+				it := own(items, w, i)
 				content, err := redis.Do(background, redis.B().Get().Key(it.stored()).Build()).ToString()
 				if err != nil || !it.is(payload(content)) {
 					return errors.Join(err, it.wrong(content))
@@ -190,21 +202,64 @@ func l1Hit(t testing.TB, s *redistest.Server, size int) []side {
 			}
 			return nil
 		}},
-		{"rueidis EVALSHA read.lua", target{}, func(w, n int) error {
+		{"cocache Get, by the script alone", target{}, fromL1(t, s, items, byScript)},
+		{"cocache Peek, which needs no flight", target{}, func(w, n int) error {
 			for i := range n {
-				it := mine(w, i)
-				parts, err := redis.Do(background, redis.B().Evalsha().Sha1(read).Numkeys(1).Key(it.stored()).
-					Arg("999999999999999", "", "10000", "0", "262144").Build()).ToArray()
-				if err != nil || len(parts) != 4 {
-					return fmt.Errorf("read %s: %d parts, %w", it.key, len(parts), err)
-				}
-				if content, err := parts[2].ToString(); err != nil || !it.is(payload(content)) {
-					return errors.Join(err, it.wrong(content))
+				it := own(items, w, i)
+				if found, err := c.Peek(background, it.key); err != nil || !it.is(found.Value) {
+					return errors.Join(err, it.wrong(found.Value))
 				}
 			}
 			return nil
 		}},
 	}
+}
+
+// own is an item of one of 64 workers.
+func own(items []item, worker, i int) *item {
+	each := len(items) / 64
+	return &items[worker*each+i*stride%each]
+}
+
+// fromL1 reads items through a cache that keeps no copies.
+func fromL1(t testing.TB, s *redistest.Server, items []item, change ...func(*cache.Options, *l1.Options)) func(w, n int) error {
+	c := openCache(t, s, neverLoads, append(change, withoutL2)...)
+	c.fill(t, items)
+	for w := range 64 {
+		readWhole(t, c, *own(items, w, 0))
+	}
+	return func(w, n int) (err error) {
+		for i := 0; i < n && err == nil; i++ {
+			err = hit(c.Cache, own(items, w, i), cache.FromL1)
+		}
+		return err
+	}
+}
+
+func byScript(_ *cache.Options, o *l1.Options) { o.Glances = l1.GlanceNever }
+
+// embeddedHit is l1Hit without a server of its own.
+func embeddedHit(t testing.TB) []side {
+	server, nowhere, items := l1.NewEmbedded(), &redistest.Server{Addr: "embedded"}, makeItems(256, 100)
+	server.InSteps()
+	t.Cleanup(server.Close)
+	return []side{
+		{"cocache Get", target{}, fromL1(t, nowhere, items, inside(server))},
+		{"cocache Get, by the script alone", target{}, fromL1(t, nowhere, items, inside(server), byScript)},
+	}
+}
+
+func inside(server *l1.Embedded) func(*cache.Options, *l1.Options) {
+	return func(_ *cache.Options, o *l1.Options) { o.Dial, o.CommandTimeout = server.Dial, time.Minute }
+}
+
+// observedHit is l1Hit with the histograms that a service keeps of reads and of Redis.
+func observedHit(t testing.TB, s *redistest.Server) []side {
+	items, m := makeItems(4096, 100), metrics.New("bench")
+	observed := func(o *cache.Options, conn *l1.Options) {
+		o.Observer, conn.Observer = &figures.Recorder{}, m
+	}
+	return []side{{"with metrics", target{}, fromL1(t, s, items, observed)}, {"without", target{}, fromL1(t, s, items)}}
 }
 
 // payload is an entry's without its header and content type.
@@ -213,9 +268,7 @@ func payload(content string) string { return content[min(entry.HeaderSize, len(c
 // coldMiss: every operation reads a key that nobody has read before, through a
 // loader that only makes the value.
 func coldMiss(t testing.TB, s *redistest.Server) []side {
-	c := openCache(t, s, loader.Func(func(_ context.Context, req loader.Request) (loader.Result, error) {
-		return loader.Result{Value: []byte(missValue(req.Key))}, nil
-	}))
+	c := openCache(t, s, makesValue)
 	aside := openAside(t, s)
 	var ours, theirs atomic.Int64 // numbers of the last keys
 	return []side{
@@ -245,6 +298,10 @@ func coldMiss(t testing.TB, s *redistest.Server) []side {
 	}
 }
 
+var makesValue = loader.Func(func(_ context.Context, req loader.Request) (loader.Result, error) {
+	return loader.Result{Value: []byte(missValue(req.Key))}, nil
+})
+
 func missKey(who string, n int64) string { return fmt.Sprintf("%s:%011d", who, n) }
 
 // missValue is 100 B of JSON that tell the key.
@@ -259,14 +316,13 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 	c := openCache(t, s, neverLoads, withoutL2)
 	c.fill(t, items)
 	redis := openRueidis(t, s)
-	read := readScript(t, redis)
 	keys := make([]string, len(items))
 	for i := range items {
 		keys[i] = items[i].key
 		readWhole(t, c, items[i])
 	}
-	return []side{
-		{"cocache GetAll", target{}, func(w, n int) error {
+	ours := func(c *instance) func(w, n int) error {
+		return func(w, n int) error {
 			mine := items[w*perWorker:][:perWorker]
 			for range n {
 				for i, got := range c.GetAll(background, keys[w*perWorker:][:perWorker]) {
@@ -276,13 +332,15 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 				}
 			}
 			return nil
-		}},
-		{"rueidis DoMulti of GET", target{speed: 0.7}, func(w, n int) error {
+		}
+	}
+	piped := func(command func(key string) rueidis.Completed) func(w, n int) error {
+		return func(w, n int) error {
 			mine := items[w*perWorker:][:perWorker]
 			for range n {
 				batch := make(rueidis.Commands, len(mine))
 				for i := range mine {
-					batch[i] = redis.B().Get().Key(mine[i].stored()).Build()
+					batch[i] = command(mine[i].stored())
 				}
 				for i, result := range redis.DoMulti(background, batch...) {
 					content, err := result.ToString()
@@ -292,26 +350,14 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 				}
 			}
 			return nil
-		}},
-		{"rueidis DoMulti of EVALSHA read.lua", target{}, func(w, n int) error {
-			mine := items[w*perWorker:][:perWorker]
-			for range n {
-				batch := make(rueidis.Commands, len(mine))
-				for i := range mine {
-					batch[i] = redis.B().Evalsha().Sha1(read).Numkeys(1).Key(mine[i].stored()).
-						Arg("999999999999999", "", "10000", "0", "262144").Build()
-				}
-				for i, result := range redis.DoMulti(background, batch...) {
-					parts, err := result.ToArray()
-					if err != nil || len(parts) != 4 {
-						return fmt.Errorf("read %s: %d parts, %w", mine[i].key, len(parts), err)
-					}
-					if content, err := parts[2].ToString(); err != nil || !mine[i].is(payload(content)) {
-						return errors.Join(err, mine[i].wrong(content))
-					}
-				}
-			}
-			return nil
-		}},
+		}
+	}
+	return []side{
+		{"cocache GetAll", target{}, ours(c)},
+		{"rueidis DoMulti of GET", target{speed: 0.7}, piped(func(key string) rueidis.Completed { return redis.B().Get().Key(key).Build() })},
+		{"rueidis DoMulti of GETRANGE", target{}, piped(func(key string) rueidis.Completed {
+			return redis.B().Getrange().Key(key).Start(0).End(4096).Build()
+		})},
+		{"cocache GetAll, by the script alone", target{}, ours(openCache(t, s, neverLoads, withoutL2, byScript))},
 	}
 }

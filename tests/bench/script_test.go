@@ -78,7 +78,7 @@ func workerCall(t testing.TB) []side {
 	socket := openEcho(t)
 	message := make([]byte, 64)
 	return []side{
-		{"cocache Load", target{time: 250 * time.Microsecond}, loadLoop(openScript(t, js.Spec{Worker: self(t, "js-worker")}), "k", answer)},
+		{"cocache Load", target{time: 150 * time.Microsecond}, loadLoop(openScript(t, js.Spec{Worker: self(t, "js-worker")}), "k", answer)},
 		{"round trip on a socket pair", target{}, func(_, n int) error {
 			for i := range n {
 				message[0] = byte(i)

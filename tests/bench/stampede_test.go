@@ -10,8 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/redistest"
+	"golang.org/x/sync/singleflight"
 )
 
 const (
@@ -34,13 +37,13 @@ func (h *stampede) load(key string) string {
 	return missValue(key)
 }
 
-func ourStampede(t testing.TB, s *redistest.Server) *stampede {
+func ourStampede(t testing.TB, s *redistest.Server, change ...func(*cache.Options, *l1.Options)) *stampede {
 	h := &stampede{}
 	load := loader.Func(func(_ context.Context, req loader.Request) (loader.Result, error) {
 		return loader.Result{Value: []byte(h.load(req.Key))}, nil
 	})
 	for range instances {
-		c := openCache(t, s, load)
+		c := openCache(t, s, load, change...)
 		h.read = append(h.read, func(key string) (string, error) {
 			found, err := c.Get(background, key)
 			return found.Value, err
@@ -55,6 +58,19 @@ func asideStampede(t testing.TB, s *redistest.Server) *stampede {
 		c := openAside(t, s)
 		h.read = append(h.read, func(key string) (string, error) {
 			return c.Get(background, ttl, key, func(_ context.Context, key string) (string, error) { return h.load(key), nil })
+		})
+	}
+	return h
+}
+
+// loneStampede has instances that know nothing of each other.
+func loneStampede() *stampede {
+	h := &stampede{}
+	for range instances {
+		var flights singleflight.Group
+		h.read = append(h.read, func(key string) (string, error) {
+			value, err, _ := flights.Do(key, func() (any, error) { return h.load(key), nil })
+			return value.(string), err
 		})
 	}
 	return h
@@ -99,25 +115,27 @@ func TestStampede(t *testing.T) {
 // reportStampedes runs ours and theirs in turn on fresh keys.
 func reportStampedes(t *testing.T, w *bytes.Buffer) {
 	s := redistest.Start(t)
-	ours, theirs := ourStampede(t, s), asideStampede(t, s)
+	eager := func(o *cache.Options, _ *l1.Options) { o.Policy.LeasePoll.Max = 4 * time.Millisecond }
+	names := []string{"cocache Get", "cocache Get, lease-poll.max 4ms", "rueidisaside Get", "singleflight"}
+	herds := [...]*stampede{ourStampede(t, s), ourStampede(t, s, eager), asideStampede(t, s), loneStampede()}
 	fmt.Fprintf(w, "## %s\n\n", stampedeName)
 	fmt.Fprintf(w, "| load | side | loads, most in a round | p99 of readers, min / median / max | beyond the load | target | |\n")
 	fmt.Fprintf(w, "|---|---|---|---|---|---|---|\n")
 	for _, took := range []time.Duration{10 * time.Millisecond, 50 * time.Millisecond, 200 * time.Millisecond} {
-		var most [2]int64
-		var p99s [2][]sample
+		var most [len(herds)]int64
+		var p99s [len(herds)][]sample
 		for round := range *rounds {
-			for i, h := range []*stampede{ours, theirs} {
+			for i, h := range herds {
 				h.took = took
 				loads, waits := h.run(t, missKey(fmt.Sprint("s", i), int64(took)+int64(round)))
 				most[i] = max(most[i], loads)
 				p99s[i] = append(p99s[i], sample{time: float64(waits[len(waits)*99/100])})
 			}
 		}
-		for i, name := range []string{"cocache Get", "rueidisaside Get"} {
+		for i, name := range names {
 			beyond := time.Duration(medianTime(p99s[i])) - took
 			want, verdict := "", ""
-			if i == 0 {
+			if i < 2 {
 				want, verdict = "1 load, ≤ 10 ms", "**miss**"
 				if most[i] == 1 && beyond <= 10*time.Millisecond {
 					verdict = "pass"

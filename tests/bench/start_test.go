@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	startName = "start of 100 namespaces with one Go module"
+	startName = "start of namespaces with one Go module"
 	tenants   = 100
 )
 
@@ -97,21 +97,27 @@ func startOnce(t testing.TB, config, cache string) (s started) {
 }
 
 // reportStart starts the service with a cold cache of compiled modules once, then
-// with a warm one, by itself and with a single namespace.
+// with a warm one and more and more namespaces.
 func reportStart(t *testing.T, w *bytes.Buffer) {
 	module, cache := goGuest(t), t.TempDir()
-	one, all := tenantsConfig(t, module, 1), tenantsConfig(t, module, tenants)
-	cold := startOnce(t, one, cache)
-	var ones, alls []started
-	for range *rounds {
-		ones = append(ones, startOnce(t, one, cache))
-		alls = append(alls, startOnce(t, all, cache))
+	cold := startOnce(t, tenantsConfig(t, module, 1), cache)
+	fmt.Fprintf(w, "## %s\n\n| namespaces | time until it is open | most memory | target | |\n|---|---|---|---|---|\n", startName)
+	fmt.Fprintf(w, "| 1, nothing compiled yet | %s | %d MB | | |\n", duration(float64(cold.Took)), cold.Peak/1e6)
+	p := plot{title: startName, what: "namespaces at start", steps: []int{1, 10, tenants, 1000}}
+	for _, n := range p.steps {
+		config := tenantsConfig(t, module, n)
+		var starts []started
+		for range *rounds {
+			starts = append(starts, startOnce(t, config, cache))
+		}
+		want, verdict := "", ""
+		if n == tenants {
+			want, verdict = "≤ 1 s, ≤ 150 MB", verdictOf(medianTime(took(starts)) <= float64(time.Second) && mostMemory(starts) <= 150e6)
+		}
+		p.add("until it is open", medianTime(took(starts)))
+		fmt.Fprintf(w, "| %d | %s | %d MB | %s | %s |\n", n, spread(took(starts)), mostMemory(starts)/1e6, want, verdict)
 	}
-	verdict := verdictOf(medianTime(took(alls)) <= float64(time.Second) && mostMemory(alls) <= 150e6)
-	fmt.Fprintf(w, "## %s\n\n| | time until it is open | most memory | target | |\n|---|---|---|---|---|\n", startName)
-	fmt.Fprintf(w, "| 1 namespace, nothing compiled yet | %s | %d MB | | |\n", duration(float64(cold.Took)), cold.Peak/1e6)
-	fmt.Fprintf(w, "| 1 namespace | %s | %d MB | | |\n", spread(took(ones)), mostMemory(ones)/1e6)
-	fmt.Fprintf(w, "| %d namespaces | %s | %d MB | ≤ 1 s, ≤ 150 MB | %s |\n\n", tenants, spread(took(alls)), mostMemory(alls)/1e6, verdict)
+	fmt.Fprintf(w, "\n%s\n\n", p.keep(t))
 }
 
 func took(all []started) []sample {
