@@ -104,6 +104,7 @@ type VersionedStore interface {
 type Sets interface {
 	Policy() policy.Policy
 	Peek(ctx context.Context, key string) (cache.Lookup, error)
+	WithMaxAge(age time.Duration) *store.Sets
 	Members(ctx context.Context, key string) ([]string, error)
 	Page(ctx context.Context, key, cursor string, limit int) (store.Page, error)
 	Scan(ctx context.Context, key string, cursor uint64, count int) (members []string, next uint64, err error)

@@ -5,9 +5,12 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 const (
@@ -18,6 +21,17 @@ const (
 // maxSetMembers is the setting that bounds a set.
 const maxSetMembers = "max-set-members"
 
+// sets are the namespace's, no older than the request wants them.
+func (c *call) sets() directory.Sets {
+	switch want := caching.Wanted(c.r.Header); {
+	case want.Anew:
+		return c.space.Sets.WithMaxAge(policy.Off)
+	case want.MaxAge != 0:
+		return c.space.Sets.WithMaxAge(want.MaxAge)
+	}
+	return c.space.Sets
+}
+
 // getSet answers a page of a set; an absent set has no members.
 func (c *call) getSet() *problem.Problem {
 	limit := uint64(defaultPage)
@@ -27,7 +41,7 @@ func (c *call) getSet() *problem.Problem {
 			return problem.InvalidRequest("limit is a number from 1 to 10000")
 		}
 	}
-	page, err := c.space.Sets.Page(c.r.Context(), c.Key, c.query.Get("cursor"), int(limit))
+	page, err := c.sets().Page(c.r.Context(), c.Key, c.query.Get("cursor"), int(limit))
 	if err != nil {
 		return problem.Of(c.r.Context(), err)
 	}
@@ -88,7 +102,7 @@ func (c *call) changeSet(do change) *problem.Problem {
 
 // getMember answers by the status alone.
 func (c *call) getMember() *problem.Problem {
-	held, err := c.space.Sets.Contains(c.r.Context(), c.Key, c.Member)
+	held, err := c.sets().Contains(c.r.Context(), c.Key, c.Member)
 	switch {
 	case err != nil:
 		return problem.Of(c.r.Context(), err)

@@ -27,6 +27,7 @@ func (f members) Page(_ context.Context, key, cursor string, limit int) (store.P
 
 // HTTP has pages in place of these.
 func (f members) Members(context.Context, string) ([]string, error) { return nil, f.did("members") }
+func (f members) WithMaxAge(time.Duration) *store.Sets              { panic("only real sets have copies") }
 func (f members) Size(context.Context, string) (int, error)         { return 0, f.did("size") }
 func (f members) Scan(context.Context, string, uint64, int) ([]string, uint64, error) {
 	return nil, 0, f.did("scan")

@@ -33,6 +33,7 @@ type Sets struct {
 	read  *cache.Cache
 	write cache.Writer
 	l1    SetsL1
+	want  cache.Want // of every read
 }
 
 // NewSets opens a namespace as cache.New does; in takes the place of Options.L1.
@@ -42,12 +43,20 @@ func NewSets(ctx context.Context, in SetsL1, o cache.Options) (*Sets, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Sets{c, c, cache.NewWriter(c), in}, nil
+	return &Sets{Space: c, read: c, write: cache.NewWriter(c), l1: in}, nil
+}
+
+// WithMaxAge is the same namespace for a reader of members who bounds the age of a copy, as
+// cache.Want.MaxAge does.
+func (s *Sets) WithMaxAge(age time.Duration) *Sets {
+	bounded := *s
+	bounded.want.MaxAge = age
+	return &bounded
 }
 
 // get is the set, packed; whole is false when it is too big for that.
 func (s *Sets) get(ctx context.Context, key string) (set members.Set, whole bool, err error) {
-	found, err := s.read.Get(ctx, key)
+	found, err := s.read.Read(ctx, key, s.want)
 	switch {
 	case err != nil:
 		return "", false, err

@@ -30,7 +30,7 @@ func (c *client) use(ctx context.Context) {
 		case 0:
 			c.step(space, key)
 		case 1, 2:
-			c.read(space, key, space != "sets" && rand.IntN(2) == 0)
+			c.read(space, key, rand.IntN(2) == 0)
 		default:
 			c.read("copies", seldomKey(rand.IntN(seldom)), false)
 		}
@@ -97,7 +97,7 @@ func (c *client) step(space, key string) {
 	if space == "copies" {
 		number, method = c.rows.step(key), http.MethodDelete
 	} else {
-		now, ok := c.read(space, key, space != "sets")
+		now, ok := c.read(space, key, true)
 		if !ok {
 			return
 		}
