@@ -74,8 +74,14 @@ func unanswered(err error) bool {
 
 func isReadOnly(e *rueidis.RedisError) bool { return hasPrefix(e, "READONLY ") }
 
+// hasPrefix reports how an error begins. Redis 6 puts words of its own before that of a command
+// in a script.
 func hasPrefix(e *rueidis.RedisError, prefix string) bool {
-	return strings.HasPrefix(e.Error(), prefix)
+	text := e.Error()
+	if strings.Contains(text, "@user_script: ") {
+		_, text, _ = strings.Cut(text, ": -")
+	}
+	return strings.HasPrefix(text, prefix)
 }
 
 // impatient reports whether the caller's own context ended, or would have before
