@@ -25,7 +25,8 @@ func (h *Host) status(ctx context.Context) admin.Status {
 var lives = [...]string{starting: admin.Starting, serving: admin.Serving, leaving: admin.Leaving, draining: admin.Draining}
 
 // judge wants traffic once Redis ran a script and every subscription stood; a
-// Redis lost later only degrades, unless it is required. lost is why Redis cannot be used.
+// Redis lost later only degrades, as a part of a cluster always does, unless it is required.
+// lost is why Redis cannot be used.
 func (h *Host) judge(lost error, feedUp bool) admin.Readiness {
 	reason := "invalidations do not arrive"
 	if lost != nil {
@@ -39,7 +40,7 @@ func (h *Host) judge(lost error, feedUp bool) admin.Readiness {
 	case lost == nil && feedUp:
 		h.stood.Store(true)
 		return admin.Readiness{Status: admin.Ready}
-	case !h.stood.Load() || h.now.Load().cfg.Readiness.RequireRedis:
+	case !h.stood.Load() && !l1.InPart(lost), h.now.Load().cfg.Readiness.RequireRedis:
 		return admin.Readiness{Status: admin.NotReady, Reason: reason}
 	default:
 		return admin.Readiness{Status: admin.Degraded, Reason: reason}

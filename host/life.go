@@ -69,6 +69,7 @@ func (h *Host) Run(ctx context.Context) error {
 func (h *Host) attend() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var under sync.WaitGroup
+	under.Go(func() { h.status(ctx) }) // that Redis was there counts, though nobody asked
 	under.Go(func() { h.obey(ctx) })
 	under.Go(func() { h.watch(ctx) })
 	under.Go(func() { child.BuryOrphans(ctx) })

@@ -154,3 +154,16 @@ func TestABusyServerThatBecomesAReplicaIsLeft(t *testing.T) {
 		}
 	})
 }
+
+func TestAReplicaThatAProbeFindsIsNotRead(t *testing.T) {
+	server := redistest.Start(t)
+	w := newWorld(t, Options{Addresses: []string{server.Addr}, CommandTimeout: 20 * time.Second})
+	w.put("k", value("v"))
+	server.Do(t, "REPLICAOF", "127.0.0.1", "1")
+	if err := w.client.Probe(ctx); Trouble(err) != "redis is a replica" {
+		t.Errorf("probe: %v", err)
+	}
+	if r, err := w.a.Read(ctx, "k", Ask{}); !errors.Is(err, ErrDown) {
+		t.Errorf("read: %+v, %v", r, err)
+	}
+}

@@ -16,11 +16,12 @@ import (
 // connection is a client library's client and what was learnt when it was made.
 type connection struct {
 	rueidis.Client
-	servers []string // where it began
-	cluster bool
-	clocks  *clocks     // of a cluster; else nil
-	tells   bool        // scripts may publish
-	bulk    *connection // for long trips
+	servers  []string // where it began
+	probeKey string   // nobody's, on a master that answered then
+	cluster  bool
+	clocks   *clocks     // of a cluster; else nil
+	tells    bool        // scripts may publish
+	bulk     *connection // for long trips
 }
 
 func (conn *connection) Close() {
@@ -47,7 +48,7 @@ func (c *Client) dialClient(ctx context.Context) (conn *connection, err error) {
 	if c.opts.Mode == Cluster && !conn.cluster {
 		err = errors.New("the server is not part of a cluster")
 	}
-	for _, step := range []func(context.Context, *connection) error{c.probe, c.accept, c.mayTell, c.addBulk} {
+	for _, step := range []func(context.Context, *connection) error{c.findMaster, c.accept, c.mayTell, c.addBulk} {
 		if err == nil {
 			err = step(ctx, conn)
 		}
@@ -84,6 +85,7 @@ func (c *Client) newConnection(servers []string, o rueidis.ClientOption) (*conne
 	o.SelectDB = c.opts.DB
 	o.Username, o.Password = c.opts.Username, c.opts.Password
 	o.DialCtxFn = c.dial
+	o.TLSConfig = c.opts.TLS // by which it chooses among the ports of a cluster's server
 	o.ForceSingleClient = c.opts.Mode == Standalone || c.opts.Mode == Sentinel || c.opts.Dial != nil
 	o.DisableRetry = true
 	o.ClusterOption.MaxMovedRedirections = 3 // at once; more come with a pause

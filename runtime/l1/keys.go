@@ -2,6 +2,7 @@ package l1
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -14,33 +15,29 @@ const keysPerScan = 1000
 
 // EachKey hands out the keys that the namespace has in Redis, some at a time, until
 // visit fails or ctx ends. Those that are there all the time come at least once; visit may
-// remove them. In a cluster one whose slot moves meanwhile may be missed.
+// remove them. In a cluster one whose slot moves meanwhile may be missed, and a master that
+// does not answer is an error once the others are done.
 func (n *Namespace) EachKey(ctx context.Context, visit func(keys []string) error) error {
 	conn := n.client.conn.Load()
 	if why := n.client.unsendable(ctx, conn); why != nil {
 		return failure("scan", why)
 	}
-	for _, node := range conn.Nodes() {
-		if conn.cluster && n.client.isReplica(ctx, conn, node) {
-			continue // its master has the same keys
-		}
-		if err := n.scan(ctx, conn, node, visit); err != nil {
+	if !conn.cluster {
+		return n.scan(ctx, conn, conn, visit)
+	}
+	all, err := n.client.shards(ctx, conn) // the library knows of a new master only once it was sent there
+	if err != nil {
+		return failure("scan", err)
+	}
+	var missed error
+	for master, err := range n.client.tryEach(ctx, conn, clockScript, n.client.probes(all)) {
+		if node := conn.Nodes()[master]; node == nil || unanswered(err) {
+			missed = failure("scan", errors.Join(errNotWhole, err))
+		} else if err := n.scan(ctx, conn, node, visit); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// isReplica: one that does not tell is taken for a master, which costs only time.
-func (c *Client) isReplica(ctx context.Context, conn *connection, node rueidis.Client) bool {
-	m, err := c.askNode(ctx, conn, node, "info", func(b rueidis.Builder) rueidis.Completed {
-		return b.Info().Section("replication").Build()
-	})
-	if err != nil {
-		return false
-	}
-	info, err := m.ToString()
-	return err == nil && strings.Contains(info, "role:slave")
+	return missed
 }
 
 // scan hands out what one server has.

@@ -2,9 +2,11 @@ package l1
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -241,5 +243,69 @@ func TestMessagesGoAroundASilentMaster(t *testing.T) {
 	for name := range its {
 		n := w.client.Namespace(name, w.nodeA)
 		w.eventually("it is published", func() bool { return n.Tell(ctx, "k") == nil })
+	}
+}
+
+func (w *world) countKeys() (n int, err error) {
+	err = w.a.EachKey(ctx, func(keys []string) error { n += len(keys); return nil })
+	return n, err
+}
+
+// Keys are looked for on the masters of the moment, whichever servers the client has met.
+func TestKeysOfAClusterThatHasChanged(t *testing.T) {
+	t.Parallel()
+	c := redistest.StartMasters(t, 1, 1, "--cluster-node-timeout", "60000")
+	w := newWorld(t, Options{Addresses: []string{c.Servers[0].Addr}, CommandTimeout: 20 * time.Second})
+	w.put("stays", value("v"))
+	w.put("moves", value("v"))
+	added := c.Grow(t)
+	c.Servers[1].Kill(t)
+	c.Move(t, slotOf(prefix+"moves"), added)
+	if n, err := w.countKeys(); n != 2 || err != nil {
+		t.Errorf("with a new master and a dead replica: %d keys, %v", n, err)
+	}
+	added.Kill(t)
+	if n, err := w.countKeys(); n != 1 || err == nil {
+		t.Errorf("with a dead master: %d keys, %v", n, err)
+	}
+}
+
+// Neither the master of the probe's key nor the configured server is needed to connect.
+func TestConnectingWithoutOneMaster(t *testing.T) {
+	t.Parallel()
+	c := redistest.StartMasters(t, 2, 0, "--cluster-require-full-coverage", "no")
+	lost := c.Owner(t, c.Slot(t, "{a}"))
+	w := newWorld(t, Options{Addresses: []string{lost.Addr}, CommandTimeout: 20 * time.Second})
+	lost.Kill(t)
+	if !w.client.redial(ctx) {
+		t.Fatal(*w.client.trouble.Load())
+	}
+	if err := w.client.Probe(ctx); !InPart(err) {
+		t.Errorf("probe: %v", err)
+	}
+}
+
+func TestAProbeNoticesASlotWithoutAMaster(t *testing.T) {
+	t.Parallel()
+	s := redistest.StartMasters(t, 1, 0, "--cluster-require-full-coverage", "no").Servers[0]
+	w := newWorld(t, Options{Addresses: []string{s.Addr}, CommandTimeout: 20 * time.Second})
+	s.Do(t, "CLUSTER", "DELSLOTS", "7")
+	if err := w.client.Probe(ctx); !InPart(err) {
+		t.Errorf("probe: %v", err)
+	}
+}
+
+// From Redis 8 on a server names two ports, and the client has to take the right one.
+func TestAClusterOverTLS(t *testing.T) {
+	t.Parallel()
+	dir, err := filepath.Abs("../../host/config/testdata/good/tls")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := redistest.StartTLSCluster(t, filepath.Join(dir, "server.pem"), filepath.Join(dir, "server-key.pem"))
+	c := Open(Options{Mode: Cluster, Addresses: []string{address}, TLS: &tls.Config{InsecureSkipVerify: true}, CommandTimeout: 20 * time.Second, Logger: quiet})
+	defer c.Close()
+	if err := c.Namespace("n", [16]byte{1}).Put(ctx, "k", value("v")); err != nil {
+		t.Error(err)
 	}
 }

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/redis/rueidis"
 )
 
 // Probe stores something by a script, on every master, which is what readiness means: a server
@@ -17,30 +20,53 @@ func (c *Client) Probe(ctx context.Context) error {
 	if conn.cluster {
 		return c.probeMasters(ctx, conn)
 	}
-	return c.run(ctx, conn, storeScript)
+	err := c.run(ctx, conn, storeScript)
+	if said, ok := errors.AsType[*rueidis.RedisError](err); ok && isReadOnly(said) { // which hits do not find out
+		c.judge(conn, []error{said})
+	}
+	return err
 }
 
 // errNotWhole: some of a cluster's slots have no master that answers.
 var errNotWhole = errors.New(troubles[faultCluster])
 
-func (c *Client) probeMasters(ctx context.Context, conn *connection) error {
-	if c.silence.slots.Load() != nil {
-		return errNotWhole
+// partError is that of some of a cluster's slots; the others are served.
+type partError struct{ error }
+
+func (e partError) Unwrap() error { return e.error }
+
+// InPart reports whether an error of Probe leaves some masters of a cluster that can be used.
+func InPart(err error) bool { return errors.As(err, new(partError)) }
+
+func (c *Client) probeMasters(ctx context.Context, conn *connection) (failed error) {
+	if silent := c.silence.slots.Load(); silent != nil {
+		return ofPart(errNotWhole, slices.Contains(silent[:], false))
 	}
 	all, err := c.shards(ctx, conn)
 	if err != nil {
 		return fmt.Errorf("ask for slots: %w", err)
 	}
+	if !all.whole() {
+		failed = errNotWhole
+	}
+	some := false
 	for master, err := range c.tryEach(ctx, conn, storeScript, c.probes(all)) {
 		if unanswered(err) {
 			c.search(err)
 			err = fmt.Errorf("%w: %w", errNotWhole, err)
 		}
-		if err != nil {
-			return fmt.Errorf("run a script on %s: %w", master, err)
+		if some = some || err == nil; err != nil {
+			failed = fmt.Errorf("run a script on %s: %w", master, err)
 		}
 	}
-	return nil
+	return ofPart(failed, some)
+}
+
+func ofPart(err error, othersServe bool) error {
+	if err != nil && othersServe {
+		return partError{err}
+	}
+	return err
 }
 
 // Scripts that tell the time. The first writes without a change, which a replica refuses.
@@ -49,8 +75,23 @@ const (
 	storeScript = `local t = redis.call('TIME') redis.call('SET', KEYS[1], '', 'PX', 1000) return {t[1], t[2]}`
 )
 
-// probeKey is nobody's.
-func (c *Client) probeKey() string { return c.opts.KeyPrefix + "!probe:{a}" }
+// findMaster probes a new connection. Of a cluster any master that answers will do.
+func (c *Client) findMaster(ctx context.Context, conn *connection) error {
+	conn.probeKey = c.opts.KeyPrefix + "!probe:{a}"
+	first := c.probe(ctx, conn)
+	if first == nil || !conn.cluster {
+		return first
+	}
+	all, err := c.shards(ctx, conn)
+	probes := c.probes(all)
+	for master, err := range c.tryEach(ctx, conn, clockScript, probes) {
+		if err == nil {
+			conn.probeKey = probes[master]
+			return c.probe(ctx, conn)
+		}
+	}
+	return errors.Join(first, err)
+}
 
 // probe asks whether conn leads to a master that answers.
 func (c *Client) probe(ctx context.Context, conn *connection) error {
@@ -60,7 +101,7 @@ func (c *Client) probe(ctx context.Context, conn *connection) error {
 func (c *Client) run(ctx context.Context, conn *connection, script string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.CommandTimeout)
 	defer cancel()
-	now, err := readTime(conn.Do(ctx, conn.B().Eval().Script(script).Numkeys(1).Key(c.probeKey()).Build()))
+	now, err := readTime(conn.Do(ctx, conn.B().Eval().Script(script).Numkeys(1).Key(conn.probeKey).Build()))
 	if err != nil {
 		return fmt.Errorf("run a script: %w", err)
 	}

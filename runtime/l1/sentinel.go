@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -117,6 +119,9 @@ func (c *Client) master(ctx context.Context, enough int) (string, error) {
 
 // servers are where to connect.
 func (c *Client) servers(ctx context.Context) ([]string, error) {
+	if old := c.conn.Load(); old != nil && old.cluster { // those of the configuration may be gone by now
+		return slices.AppendSeq(slices.Clone(c.opts.Addresses), maps.Keys(old.Nodes())), nil
+	}
 	if c.opts.Mode != Sentinel {
 		return c.opts.Addresses, nil
 	}

@@ -46,6 +46,15 @@ func (s shards) master(name string) string {
 	return s[at].master
 }
 
+// whole reports whether every slot has a master.
+func (s shards) whole() bool {
+	owned := 0
+	for _, shard := range s {
+		owned += shard.last - shard.first + 1
+	}
+	return owned == slots
+}
+
 // shards asks one of the servers who has which slots, and all others if that has not said so in
 // a tenth of a command's time.
 func (c *Client) shards(ctx context.Context, conn *connection) (shards, error) {

@@ -202,13 +202,13 @@ func (c *Client) mayTell(ctx context.Context, conn *connection) error {
 	defer cancel()
 	channel := c.opts.KeyPrefix + "!probe:{b}"
 	if c.opts.Sharded {
-		err := conn.Do(ctx, conn.B().Spublish().Channel(channel).Message("").Build()).Error()
+		err := conn.Do(ctx, conn.B().Spublish().Channel(conn.probeKey).Message("").Build()).Error()
 		if err != nil {
 			return fmt.Errorf("publish on a sharded channel, as broadcast: sharded has it: %w", err)
 		}
 		return nil
 	}
-	_, errs := c.attempt(ctx, conn, []call{{probeScript, []string{c.probeKey()}, []string{channel}}})
+	_, errs := c.attempt(ctx, conn, []call{{probeScript, []string{conn.probeKey}, []string{channel}}})
 	switch err := errs[0]; {
 	case err == nil:
 		conn.tells = true

@@ -34,7 +34,7 @@ func sentOver(over *wire.Wire) string {
 // are told all the same, right after the script.
 func TestWhereScriptsMayNotPublishWritesAreToldAfter(t *testing.T) {
 	server := redistest.Start(t)
-	server.Do(t, "ACL", "SETUSER", "after", "on", ">secret", "~*", "+@all", "&"+channelN)
+	server.Do(t, "ACL", "SETUSER", "after", "on", ">secret", "~*", "+@all", "resetchannels", "&"+channelN)
 	over := wire.To(server.Addr)
 	w := newWorldOver(t, Options{Addresses: []string{server.Addr}, Dial: over.Dial, Username: "after", Password: "secret",
 		CommandTimeout: 20 * time.Second}, wire.To(server.Addr).Dial)

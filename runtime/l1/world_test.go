@@ -53,7 +53,11 @@ func newWorldOver(t *testing.T, o Options, rawDial func(context.Context) (net.Co
 	t.Cleanup(raw.Close)
 	c := Open(o)
 	t.Cleanup(c.Close)
-	<-c.Ready()
+	select {
+	case <-c.Ready():
+	case <-time.After(time.Minute):
+		t.Fatal(c.Probe(ctx))
+	}
 	w := &world{T: t, client: c, nodeA: entry.NewNodeID(), raw: raw, exact: o.Dial != nil}
 	w.a, w.b = c.Namespace("n", w.nodeA), c.Namespace("n", entry.NewNodeID())
 	return w

@@ -35,6 +35,15 @@ func StartCluster(t testing.TB) *Server {
 	return StartMasters(t, 1, 0).Servers[0]
 }
 
+// StartTLSCluster is StartCluster with a second address, for TLS, which it answers.
+func StartTLSCluster(t testing.TB, certFile, keyFile string) string {
+	t.Helper()
+	port := strconv.Itoa(clusterPorts(t, 1)[0])
+	StartMasters(t, 1, 0, "--tls-port", port, "--tls-cluster", "yes", "--tls-auth-clients", "no",
+		"--tls-cert-file", certFile, "--tls-key-file", keyFile, "--tls-ca-cert-file", certFile)
+	return "127.0.0.1:" + port
+}
+
 // StartMasters runs a cluster whose masters share the slots evenly, each with so many
 // replicas. Where there are any, a master that is silent for more than a second loses its
 // place to one.
@@ -92,8 +101,9 @@ func clusterPorts(t testing.TB, n int) (ports []int) {
 // start starts all servers at once. Each finds the whole cluster in its file, so that
 // nobody has to introduce them.
 func (c *Cluster) start(t testing.TB, masters int) error {
+	named := !older(t, 7, 2)
 	for i, s := range c.Servers {
-		if err := os.WriteFile(filepath.Join(s.dir(), "nodes.conf"), []byte(c.plan(i, masters)), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(s.dir(), "nodes.conf"), []byte(c.plan(i, masters, named)), 0o600); err != nil {
 			return err
 		}
 		if err := s.launch(t); err != nil {
@@ -107,8 +117,9 @@ func (c *Cluster) start(t testing.TB, masters int) error {
 	return errors.Join(errs...)
 }
 
-// plan is the cluster as one server has it in its file.
-func (c *Cluster) plan(me, masters int) string {
+// plan is the cluster as one server has it in its file. Later servers have names for shards, and
+// tell clients of none that lacks one.
+func (c *Cluster) plan(me, masters int, named bool) string {
 	var b strings.Builder
 	for i, s := range c.Servers {
 		flags, of, master := "master", "-", i%masters
@@ -119,7 +130,11 @@ func (c *Cluster) plan(me, masters int) string {
 		if i == me {
 			flags = "myself," + flags
 		}
-		fmt.Fprintf(&b, "%s %s@%d %s %s 0 0 %d connected%s\n", c.ids[i], s.Addr, s.port()+busOffset, flags, of, master+1, slots)
+		address := fmt.Sprintf("%s@%d", s.Addr, s.port()+busOffset)
+		if named {
+			address += ",,tls-port=0,shard-id=" + c.ids[master]
+		}
+		fmt.Fprintf(&b, "%s %s %s %s 0 0 %d connected%s\n", c.ids[i], address, flags, of, master+1, slots)
 	}
 	fmt.Fprintf(&b, "vars currentEpoch %d lastVoteEpoch 0\n", masters)
 	return b.String()
@@ -132,6 +147,21 @@ func (s *Server) port() int {
 		panic(err) // it was made of a number
 	}
 	return n
+}
+
+// Grow adds a master that has no slots yet.
+func (c *Cluster) Grow(t testing.TB) *Server {
+	t.Helper()
+	s := StartOn(t, clusterPorts(t, 1)[0], "--cluster-enabled", "yes")
+	id := strings.Fields(s.Do(t, "CLUSTER", "MYID"))[1]
+	for i, other := range c.Servers {
+		other.Do(t, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(s.port()))
+		other.Await(t, id, "CLUSTER", "NODES")
+		s.Await(t, c.ids[i], "CLUSTER", "NODES")
+	}
+	s.Await(t, "cluster_state:ok", "CLUSTER", "INFO")
+	c.Servers, c.ids = append(c.Servers, s), append(c.ids, id)
+	return s
 }
 
 // Announce has the cluster send everybody to another port for this server, where something leads to it.

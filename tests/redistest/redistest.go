@@ -199,9 +199,20 @@ func Version(t testing.TB) string {
 // NeedShardedChannels skips the test on a server that is too old to have them.
 func NeedShardedChannels(t testing.TB) {
 	t.Helper()
-	if version := Version(t); strings.HasPrefix(version, "Redis 6.") {
-		t.Skip(version, "has no sharded channels")
+	if older(t, 7, 0) {
+		t.Skip(Version(t), "has no sharded channels")
 	}
+}
+
+// older reports whether the servers are from before a version; Valkey counts on from Redis 7.2.
+func older(t testing.TB, version ...int) bool {
+	t.Helper()
+	var name string
+	var major, minor int
+	if _, err := fmt.Sscanf(Version(t), "%s %d.%d", &name, &major, &minor); err != nil {
+		t.Fatal(err)
+	}
+	return slices.Compare([]int{major, minor}, version) < 0
 }
 
 // PID is the server's process.
