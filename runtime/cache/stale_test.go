@@ -240,10 +240,13 @@ func TestStaleCopyLife(t *testing.T) {
 		"until its end":     {func(*world, *instance) { time.Sleep(4900 * time.Millisecond) }, true},
 		"past its end":      {func(*world, *instance) { time.Sleep(5 * time.Second) }, false},
 		"invalidated again": {func(_ *world, i *instance) { time.Sleep(4 * time.Second); i.Invalidate(ctx, "k") }, true},
-		"with its old end": {func(_ *world, i *instance) {
+		"with its old end": {func(w *world, i *instance) {
 			time.Sleep(4 * time.Second)
 			i.Invalidate(ctx, "k")
 			time.Sleep(time.Second)
+			if state := w.state("k"); state != "" { // which a reader with a longer stale-ttl would show
+				w.t.Errorf("L1 still holds %s", state)
+			}
 		}, false},
 		"after a failed load": {func(w *world, i *instance) {
 			w.source.fail("k", errors.New("boom"))
