@@ -355,7 +355,7 @@ func TestOverRealServers(t *testing.T) {
 // TestAChannelThatMayNotBeHeard takes no other's messages, and is heard once it may.
 func TestAChannelThatMayNotBeHeard(t *testing.T) {
 	server := redistest.Start(t)
-	server.Do(t, "ACL", "SETUSER", "some", "on", ">secret", "~*", "+@all", "&a", "&cocache:*")
+	server.Do(t, "ACL", "SETUSER", "some", "on", ">secret", "~*", "+@all", "resetchannels", "&a", "&cocache:*")
 	w := newWorld(t, Options{Heartbeat: 300 * time.Millisecond}, nil,
 		l1.Options{Addresses: []string{server.Addr}, Username: "some", Password: "secret", CommandTimeout: 20 * time.Second},
 		func(ctx context.Context, addr string, d *net.Dialer) (net.Conn, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -56,6 +57,9 @@ var feed = []claim{
 		w.source.set("k", "v1")
 		a.want("k", "v1")
 		w.do("CONFIG", "SET", "client-output-buffer-limit", "pubsub 32768 0 0")
+		if strings.HasPrefix(redistest.Version(w), "Valkey 9") { // which else sends a long message past the buffer
+			w.do("CONFIG", "SET", "min-string-size-avoid-copy-reply", "0")
+		}
 		w.source.set("k", "v2")
 		burst := []string{"k"}
 		for len(burst) < 300 {

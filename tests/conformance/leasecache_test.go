@@ -397,7 +397,7 @@ var leaseCache = []claim{
 		a, b := w.instance(least, showing), w.instance(least, showing)
 		w.source.set("k", "v1")
 		a.want("k", "v1")
-		w.wantHeld("k", "v1")
+		w.wantHeld("k", "Vv1")
 		b.want("k", "v1")
 		w.source.set("k", "v2")
 		a.drop("k")

@@ -125,5 +125,5 @@ func (i *instance) putUnanswered(key, value string) {
 // allow makes that user, or changes on which channels it may publish.
 func (w *world) allow(channels string) {
 	w.Helper()
-	w.do("ACL", "SETUSER", "teller", "on", "nopass", "~*", "+@all", channels)
+	w.do("ACL", "SETUSER", "teller", "on", "nopass", "~*", "+@all", "resetchannels", channels)
 }
