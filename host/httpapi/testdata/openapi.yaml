@@ -153,6 +153,7 @@ operations:
   set-get:
     summary: Read a page of a set
     description: An absent set is an empty one. There is no order, and pages are no snapshot.
+    headers: [Cache-Control]
     responses:
       "200":
         description: Members, and where to go on
@@ -184,6 +185,7 @@ operations:
     responses: *changed
   member-get:
     summary: Is it a member?
+    headers: [Cache-Control]
     responses:
       "204": { description: It is }
       "404": { description: It is not, content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } } }
