@@ -339,23 +339,28 @@ var versions = []behaviour{
 // TestAnEndedValueIsNoVersion: past its end a value leaves nothing but a floor that was
 // laid, though the floor keeps the key in Redis.
 func TestAnEndedValueIsNoVersion(t *testing.T) {
+	brief := func(version uint64) Fill { // an hour in a bubble is thousands of the library's pings
+		f := at(version, "v")
+		f.TTL = time.Minute
+		return f
+	}
 	bubble(t, Options{}, func(w *world, _ *wire.Wire) {
 		for _, key := range []string{"k", "dropped"} {
 			w.drop(key, 3, false, 0)
-			w.newer(key, at(9, "v"), false, 0)
+			w.newer(key, brief(9), false, 0)
 		}
-		time.Sleep(2 * time.Hour)
+		time.Sleep(2 * time.Minute)
 		w.drop("dropped", 4, false, 0)
 		w.floor("k", entry.Value, 3)
 		if r := w.read(w.b, "k", Ask{}); r.Kind != Miss {
 			t.Errorf("read %+v", r)
 		}
 		w.newer("k", at(3, "v"), false, 3)
-		w.newer("k", at(4, "v"), false, 0)
-		time.Sleep(2 * time.Hour)
-		w.a.Invalidate(ctx, []string{"k"}, Remains{TombstoneTTL: day})
+		w.newer("k", brief(4), false, 0)
+		time.Sleep(2 * time.Minute)
+		w.a.Invalidate(ctx, []string{"k"}, Remains{TombstoneTTL: time.Minute})
 		w.floor("k", entry.Tombstone, 3)
-		time.Sleep(day)
+		time.Sleep(time.Minute)
 		w.newer("k", at(1, "v"), false, 0)
 	})
 }
