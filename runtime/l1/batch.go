@@ -119,7 +119,7 @@ type KeyToken struct {
 func (n *Namespace) ReleaseAll(ctx context.Context, releases []KeyToken) []error {
 	calls := make([]call, len(releases))
 	for i, r := range releases {
-		calls[i] = n.releaseCall(r.Key, r.Token, "-1")
+		calls[i] = n.releaseCall(r.Key, r.Token, forGood)
 	}
 	_, errs := n.do(ctx, 0, calls...)
 	return errs

@@ -68,7 +68,9 @@ func (n *Namespace) do(ctx context.Context, answers int, calls ...call) ([]reply
 		return make([]reply, len(calls)), failures(calls, err)
 	}
 	defer end()
-	return n.client.do(ctx, bytes, calls...)
+	replies, errs := n.client.do(ctx, bytes, calls...)
+	n.client.noteOrphans(calls, errs)
+	return replies, errs
 }
 
 // one is do for a single call with a short answer.

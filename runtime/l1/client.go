@@ -84,6 +84,7 @@ type Client struct {
 	stop    context.CancelFunc
 
 	announcer  announcer
+	orphans    orphans
 	untold     notice.Notice
 	compressor codec.Compressor
 	bulk       places

@@ -112,3 +112,9 @@ func sent(err error) bool {
 
 // Away reports whether a command was not sent because Redis is known to be away.
 func Away(err error) bool { return errors.Is(err, ErrAway) || errors.Is(err, ErrDown) }
+
+// unreached reports whether an *Error is one of a server that could not serve.
+func unreached(err error) bool {
+	said, ok := answer(err)
+	return err != nil && (!ok || unanswered(said))
+}

@@ -52,7 +52,7 @@ func (n *Namespace) glances(ask Ask) bool {
 // glanced sets the outcome from the answer to a glance; false where the script has to be asked.
 // A Redis that did not answer is not waited for twice.
 func (n *Namespace) glanced(o *Outcome, r reply, err error, ask Ask) bool {
-	if said, ok := answer(err); ok && !unanswered(said) {
+	if err != nil && !unreached(err) {
 		return false
 	}
 	if err != nil {

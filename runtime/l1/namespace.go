@@ -102,9 +102,12 @@ func number(r reply, at int) (uint64, error) {
 	return strconv.ParseUint(text, 10, 64)
 }
 
+// forGood is the age of a token that is gone.
+const forGood = "-1"
+
 // Release gives a token back unused.
 func (n *Namespace) Release(ctx context.Context, key string, token entry.Token) error {
-	return n.giveBack(ctx, key, token, "-1")
+	return n.giveBack(ctx, key, token, forGood)
 }
 
 // Postpone gives a refresh token back unused, but lets nobody take one before the

@@ -20,7 +20,7 @@ func TestAReadWithoutAnAnswerLeasesNothing(t *testing.T) {
 		})
 		r, err := w.a.Read(ctx, "k", forLease)
 		w.do("DEL", prefix+"k")
-		time.Sleep(time.Second)
+		time.Sleep(600 * time.Millisecond) // it has arrived, and is not given back yet
 		switch e := w.entry("k"); {
 		case e.State != entry.Lease:
 			t.Errorf("the read was not carried out late: %+v", e)
