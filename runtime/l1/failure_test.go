@@ -16,6 +16,9 @@ import (
 	"github.com/cocache/cocache/tests/wire"
 )
 
+// beforeRelease is when to look what a failed command did: a lease of it is not given back yet.
+const beforeRelease = 100 * time.Millisecond
+
 // TestACommandOnTheWireAfterItsCallerGaveUpChangesNothing (I8).
 func TestACommandOnTheWireAfterItsCallerGaveUpChangesNothing(t *testing.T) {
 	for name, gaveUp := range map[string]time.Duration{"command timeout": time.Second, "own deadline": 100 * time.Millisecond} {
@@ -33,7 +36,7 @@ func TestACommandOnTheWireAfterItsCallerGaveUpChangesNothing(t *testing.T) {
 					}
 					time.Sleep(10 * time.Millisecond)
 					tap.Release()
-					time.Sleep(time.Second)
+					time.Sleep(beforeRelease)
 					if got := w.holds(); got != content {
 						t.Errorf("it ran: %q", got)
 					}
@@ -51,7 +54,7 @@ func TestACommandThatArrivesInTimeRunsThoughItsAnswerComesTooLate(t *testing.T) 
 				tap.Hold(wire.All)
 				time.AfterFunc(900*time.Millisecond, func() { tap.Mute(wire.All, true); tap.Release() })
 				w.failed(verbs[verb](ctx, w.a), true)
-				time.Sleep(time.Second)
+				time.Sleep(beforeRelease)
 				tap.Mute(wire.All, false)
 				if got := w.holds(); got == content {
 					t.Errorf("it did not run: %q", got)
