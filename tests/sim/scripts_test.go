@@ -35,7 +35,7 @@ func (o *observer) ran(s wire.Script, reply []wire.Message, sent time.Time) {
 		run.Token, run.Absent = s.Args[0], e.State == entry.Negative
 		run.Left, run.Version = milliseconds(s.Args[2]), stored(keys[0], e)
 	case "release":
-		run.Token = s.Args[0]
+		run.Token, run.Kept = s.Args[0], s.Args[1] != "-1"
 	case "set-read":
 		run.Verb = "read"
 		if run.Reply == "members" {

@@ -37,6 +37,7 @@ type Run struct {
 	Token   string // that was sent along, or a write's id
 	Reply   string // its tag
 	Granted bool   // the token now holds a lease or refresh
+	Kept    bool   // a release leaves a refresh token to run out
 	Absent  bool   // the version is that of a negative entry
 	Changed int    // members of a set that came or went
 	// Left is the rest of the version's life, or of what remains of one that is dropped;
@@ -197,6 +198,10 @@ func (c *Checker) releasedLocked(r Run, name string, k *key) {
 	}
 	if k.redis.token != r.Token {
 		c.violateLocked(r.At, r.Instance, name, "a token was given back that held nothing")
+	}
+	if r.Kept && k.redis.value.version != 0 { // a late fill still counts, and none is owed
+		k.redis.ends = r.At
+		return
 	}
 	k.redis.token = ""
 }
