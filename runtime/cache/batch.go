@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/stamp"
 )
 
 // Item is one key's part of GetAll.
@@ -29,71 +31,86 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 	began := time.Now()
 	items := make([]Item, len(keys))
 	first := make(map[string]int, len(keys))
-	var misses []int
+	var parts []part
 	inLoad := loadingAny(ctx)
 	for i, key := range keys {
 		if _, again := first[key]; again {
 			continue
 		}
 		first[key] = i
-		if found := &items[i].Lookup; !inLoad && c.local(ctx, key, nil, found) {
-			c.counts.read(found)
-		} else {
-			misses = append(misses, i)
+		item := &items[i]
+		if !inLoad && c.local(ctx, key, nil, &item.Lookup) {
+			c.counts.read(&item.Lookup)
+			continue
 		}
+		if item.Err = c.mayMiss(ctx, key); item.Err != nil {
+			c.finish(time.Since(began), &item.Lookup, item.Err)
+			continue
+		}
+		f, seat := c.flights.Join(key, c.stamps.Note(key), begun(ctx))
+		parts = append(slices.Grow(parts, len(keys)-i), part{item: item, flight: f, seat: seat})
 	}
-	c.missAll(ctx, keys, misses, items)
-	for _, i := range misses {
-		c.finish(began, items[i].Lookup, items[i].Err)
+	c.missAll(ctx, parts)
+	took := time.Since(began)
+	for _, p := range parts {
+		c.finish(took, &p.item.Lookup, p.item.Err)
 	}
-	for i, key := range keys {
-		items[i] = items[first[key]]
+	if len(first) < len(keys) {
+		for i, key := range keys {
+			items[i] = items[first[key]]
+		}
 	}
 	return items
 }
 
-// missAll joins or leads a flight for each key that L2 does not have, sends
-// off those it leads as one, and waits for all of them. The led ones fly on
-// their own, so two batches that lead each other's keys cannot wait in a
-// circle.
-func (c *Cache) missAll(ctx context.Context, keys []string, misses []int, items []Item) {
-	flights := make([]*flight.Flight[result], len(misses))
-	led := make([]*flight.Flight[result], 0, len(misses))
-	seats := make([]flight.Seat, len(misses))
-	for j, i := range misses {
-		key := keys[i]
-		if err := c.checkKey(key); err != nil {
-			items[i].Err = err
-			continue
-		}
-		if loading(ctx, c, key) {
-			items[i].Err = ErrRecursion
-			continue
-		}
-		flights[j], seats[j] = c.flights.Join(ctx, key, c.stamps.Note(key), begun(ctx))
-		if seats[j].Leads {
-			led = append(led, flights[j])
-		}
+// part is a key of a batch that L2 does not have.
+type part struct {
+	item   *Item
+	flight *flight.Flight[result]
+	seat   flight.Seat
+
+	noted      stamp.Stamp // before its glance
+	hit        bool        // which ended the flight
+	unanswered error       // or had no answer
+}
+
+// missAll ends what flights it can by a glance, launches the others that the batch leads as
+// one, and waits for all of them. The led ones fly on their own, so two batches that lead
+// each other's keys cannot wait in a circle.
+func (c *Cache) missAll(ctx context.Context, parts []part) {
+	room := c.policy.Limits.MaxBatchBytes
+	if len(parts) > 0 && c.glances(ctx) {
+		room = c.glanceAll(ctx, parts, room)
 	}
-	if len(led) > 0 && !c.start(func() { c.flyAll(led) }) {
-		for _, f := range led {
-			c.flights.Finish(f, result{err: ErrClosed})
-		}
-	}
+	c.launchAll(ctx, parts, room)
 	w := wish{fresh: true} // a batch takes no stale value
-	left := c.policy.Limits.MaxBatchBytes
-	for j, i := range misses {
-		if flights[j] == nil {
+	for _, p := range parts {
+		if p.hit {
 			continue
 		}
-		r := c.wait(ctx, flights[j], seats[j], w)
-		if !c.suits(r, seats[j], w) {
-			r.found, r.err = c.miss(ctx, keys[i], w)
+		r := c.wait(ctx, p.flight, p.seat, w)
+		if !c.suits(r, p.seat, w) {
+			r.found, r.err = c.miss(ctx, p.flight.Key, w)
 		}
-		if left -= int64(len(r.found.Value)); left < 0 {
+		if room -= int64(len(r.found.Value)); room < 0 {
 			r = result{err: TooMuch(c.policy.Limits.MaxBatchBytes)}
 		}
-		items[i].Lookup, items[i].Err = r.found, r.err
+		*p.item = Item{r.found, r.err}
+	}
+}
+
+func (c *Cache) launchAll(ctx context.Context, parts []part, room int64) {
+	var led []*part
+	for i, p := range parts {
+		if p.seat.Leads && !p.hit {
+			c.flights.Launch(ctx, p.flight)
+			led = append(led, &parts[i])
+		}
+	}
+	if len(led) > 0 && !c.start(func() { c.flyAll(context.WithoutCancel(ctx), led, room) }) {
+		for _, p := range led {
+			c.flights.Finish(p.flight, result{err: ErrClosed})
+		}
 	}
 }
 
@@ -120,16 +137,19 @@ func (l *lead) finish(found Lookup, err error) {
 
 // flyAll leads the flights of a batch: stamps after the last registration and
 // before the read, then one read of L1, then one load of what is missing.
-func (c *Cache) flyAll(flights []*flight.Flight[result]) {
-	ctx := context.WithoutCancel(flights[0].Context()) // one caller led them all
+func (c *Cache) flyAll(ctx context.Context, led []*part, room int64) {
 	var missing []*lead
-	all, leads, keys := make([]lead, len(flights)), make([]*lead, 0, len(flights)), make([]string, 0, len(flights))
-	for i, f := range flights {
+	all, leads, keys := make([]lead, len(led)), make([]*lead, 0, len(led)), make([]string, 0, len(led))
+	for i, p := range led {
 		l := &all[i]
-		l.read = c.readFor(f, wish{fresh: true})
+		l.read = c.readFor(p.flight, wish{fresh: true})
 		switch {
-		case c.pending.Find(f.Key) == nil:
-			leads, keys = append(leads, l), append(keys, f.Key)
+		case p.unanswered != nil:
+			if l.settle(l1.Outcome{Err: p.unanswered}, l.sent) {
+				missing = append(missing, l)
+			}
+		case c.pending.Find(l.key) == nil:
+			leads, keys = append(leads, l), append(keys, l.key)
 		case c.loader == nil:
 			l.finish(c.unknown(errPending))
 		default:
@@ -137,8 +157,9 @@ func (c *Cache) flyAll(flights []*flight.Flight[result]) {
 			missing = append(missing, l)
 		}
 	}
-	sent := c.l2.Now()
-	for i, o := range c.l1.ReadAll(ctx, keys, c.ask(c.loader)) {
+	sent, ask := c.l2.Now(), c.ask(c.loader)
+	ask.MaxBatchBytes = max(room, 1) // 0 would be any
+	for i, o := range c.l1.ReadAll(ctx, keys, ask) {
 		if leads[i].settle(o, sent) {
 			missing = append(missing, leads[i])
 		}

@@ -38,6 +38,9 @@ import (
 
 // L1 is what the story needs of the shared tier; *l1.Namespace is one.
 type L1 interface {
+	Glances() bool
+	Glance(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error)
+	GlanceAll(ctx context.Context, keys []string, ask l1.Ask, seen func(int, l1.Reading, error) bool)
 	Read(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error)
 	ReadAll(ctx context.Context, keys []string, ask l1.Ask) []l1.Outcome
 	Fill(ctx context.Context, key string, token entry.Token, f l1.Fill) (l1.Filled, error)
@@ -128,7 +131,6 @@ type Reader interface {
 // Cache is one namespace in this process. It is safe for concurrent use.
 type Cache struct {
 	*core
-	l1       L1 // the core's, as this policy reads it
 	policy   policy.Policy
 	loader   loader.Loader
 	lifts    lifts
@@ -206,7 +208,7 @@ func (c *Cache) succeed(instead Space) error {
 		return fmt.Errorf("%s of %s cannot take the place of %s of %s: it would read its copies",
 			c.policy.Type, c.policy.Codec, was.Type, was.Codec)
 	}
-	c.take(old.core)
+	c.core = old.core
 	c.places.limit(c.policy.Loads)
 	if rules := c.policy.Local; rules != *c.rules.Load() {
 		c.rules.Store(&rules)
@@ -224,8 +226,8 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 		return errors.New("Options.L1 and Options.Feed are required")
 	}
 	stamps, rules := stamp.NewTable(), c.policy.Local
-	c.take(&core{name: o.Name, l1: o.L1, feed: o.Feed, node: o.Node, log: o.Logger.With("namespace", o.Name),
-		stamps: stamps, l2: l2.New(boundsOf(rules), stamps)})
+	c.core = &core{name: o.Name, l1: o.L1, feed: o.Feed, node: o.Node, log: o.Logger.With("namespace", o.Name),
+		stamps: stamps, l2: l2.New(boundsOf(rules), stamps)}
 	c.rules.Store(&rules)
 	c.places.limit(c.policy.Loads)
 	c.life, c.stop = context.WithCancel(context.Background())

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/stack"
+	"github.com/cocache/cocache/runtime/stamp"
 )
 
 // result is what a flight publishes, or offers its waiters before.
@@ -37,26 +39,48 @@ func (w wish) takes(stale Lookup) bool {
 // for it, takes none. Who wants the latest waits for at most two flights: the
 // second began after it came.
 func (c *Cache) miss(ctx context.Context, key string, w wish) (Lookup, error) {
-	if err := c.checkKey(key); err != nil {
+	if err := c.mayMiss(ctx, key); err != nil {
 		return Lookup{}, err
-	}
-	if loading(ctx, c, key) {
-		return Lookup{}, ErrRecursion
 	}
 	flights, came, after := c.register(w), flight.Now(), begun(ctx)
 	for {
-		f, seat := flights.Join(ctx, key, c.stamps.Note(key), after)
-		if seat.Leads && !c.start(func() { c.fly(f, w) }) {
-			flights.Finish(f, result{err: ErrClosed})
+		f, seat := flights.Join(key, c.stamps.Note(key), after)
+		if seat.Leads {
+			return c.lead(ctx, f, w)
 		}
-		r := c.wait(ctx, f, seat, w)
-		if seat.Leads || c.suits(r, seat, w) {
+		if r := c.wait(ctx, f, seat, w); c.suits(r, seat, w) {
 			return r.found, r.err
 		}
 		if w.latest {
 			w.latest, after = false, came
 		}
 	}
+}
+
+// mayMiss says why a key gets no flight.
+func (c *Cache) mayMiss(ctx context.Context, key string) error {
+	if loading(ctx, c, key) {
+		return ErrRecursion
+	}
+	return c.checkKey(key)
+}
+
+// lead ends a flight by a glance, or else launches it and waits.
+func (c *Cache) lead(ctx context.Context, f *flight.Flight[result], w wish) (Lookup, error) {
+	var unanswered error
+	if !w.anew && c.glances(ctx) {
+		found, hit, err := c.glance(ctx, f)
+		if hit {
+			return found, nil
+		}
+		unanswered = err
+	}
+	c.register(w).Launch(ctx, f)
+	if !c.start(func() { c.fly(f, w, unanswered) }) {
+		c.register(w).Finish(f, result{err: ErrClosed})
+	}
+	r := c.wait(ctx, f, flight.Seat{Leads: true}, w)
+	return r.found, r.err
 }
 
 // register is where the flights of such readers are: a load that somebody demanded is
@@ -123,8 +147,10 @@ func (c *Cache) wait(ctx context.Context, f *flight.Flight[result], seat flight.
 }
 
 // fly leads a flight and publishes its result once it is off the register.
-func (c *Cache) fly(f *flight.Flight[result], w wish) {
+func (c *Cache) fly(f *flight.Flight[result], w wish, unanswered error) {
+	stack.Grow()
 	r := c.readFor(f, w)
+	r.unanswered = unanswered
 	if w.own != nil {
 		r.source = w.own
 	}
@@ -136,10 +162,16 @@ func (c *Cache) fly(f *flight.Flight[result], w wish) {
 	c.register(w).Finish(f, result{found, err, r.asked})
 }
 
-// readFor takes the stamp that serves the whole flight (step 3).
-func (c *Cache) readFor(f *flight.Flight[result], w wish) read {
-	noted, flights := c.stamps.Note(f.Key), c.register(w)
+// stamp takes the stamp that serves whatever the flight asks from now on (step 3).
+func (c *Cache) stamp(flights *flight.Group[result], f *flight.Flight[result]) stamp.Stamp {
+	noted := c.stamps.Note(f.Key)
 	flights.Stamped(f, noted)
+	return noted
+}
+
+// readFor begins a flight's way through the tiers.
+func (c *Cache) readFor(f *flight.Flight[result], w wish) read {
+	noted := c.stamp(c.register(w), f)
 	return read{Cache: c, flight: f, source: c.loader, ctx: f.Context(), key: f.Key, noted: noted, wish: w, sent: c.l2.Now()}
 }
 

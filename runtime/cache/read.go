@@ -55,13 +55,13 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 	began := time.Now()
 	*found, err = c.beyondL2(ctx, key, w, own, inLoad)
 	found.PassedL2 = held && err == nil
-	c.finish(began, *found, err)
+	c.finish(time.Since(began), found, err)
 	return err
 }
 
-func (c *Cache) finish(began time.Time, found Lookup, err error) {
+func (c *Cache) finish(took time.Duration, found *Lookup, err error) {
 	c.counts.readOutcome(found, err)
-	c.observer.Read(found.Source, time.Since(began))
+	c.observer.Read(found.Source, took)
 }
 
 // local answers from L2 (step 1). That nobody was there to load a key is no answer to a
@@ -124,7 +124,7 @@ func (c *Cache) peek(ctx context.Context, key string) (Lookup, error) {
 		return c.unknown(errPending)
 	}
 	sent := c.l2.Now()
-	reading, err := c.l1.Read(ctx, key, l1.Ask{})
+	reading, err := c.held(ctx, key)
 	if err != nil {
 		return c.unknown(err)
 	}
@@ -135,4 +135,14 @@ func (c *Cache) peek(ctx context.Context, key string) (Lookup, error) {
 		return Lookup{Kind: Unpopulated}, nil
 	}
 	return r.fromL1(reading, sent), nil
+}
+
+// held is what L1 holds, by a glance if that shows it.
+func (c *Cache) held(ctx context.Context, key string) (l1.Reading, error) {
+	if c.glances(ctx) {
+		if reading, err := c.l1.Glance(ctx, key, c.ask(nil)); err != nil || reading.Kind == l1.Hit {
+			return reading, err
+		}
+	}
+	return c.l1.Read(ctx, key, c.ask(nil))
 }

@@ -34,7 +34,7 @@ func (c *Cache) refresh(ctx context.Context, key string, copy *l2.Copy) {
 		return // L1 may hold what was invalidated
 	}
 	sent := c.l2.Now()
-	reading, err := c.l1.Read(c.life, key, l1.Ask{LeaseTTL: c.policy.LeaseTTL, RefreshWindow: c.policy.RefreshWindow})
+	reading, err := c.l1.Read(c.life, key, c.askRefresh(c.policy.RefreshWindow))
 	switch {
 	case err != nil:
 		c.refreshFailed(err)

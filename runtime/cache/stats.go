@@ -173,12 +173,12 @@ func (c *counts) read(found *Lookup) {
 	c.reads[found.Source][found.Kind].Add(1)
 }
 
-func (c *counts) readOutcome(found Lookup, err error) {
+func (c *counts) readOutcome(found *Lookup, err error) {
 	if err != nil {
 		c.readErrors.Add(1)
 		return
 	}
-	c.read(&found)
+	c.read(found)
 }
 
 func (c *counts) reset(cause channel.Cause) {

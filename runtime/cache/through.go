@@ -28,6 +28,8 @@ type read struct {
 	sent   l2.Instant             // before it was; before the first, when the read began
 	waited bool
 
+	unanswered error // of a glance before: Redis is not waited for twice
+
 	floor    uint64 // the least version that the key takes, as far as L1 said
 	outdated bool   // what was loaded is older than that, or than what it was to replace
 }
@@ -42,6 +44,9 @@ func (r *read) through() (Lookup, error) {
 	var wait leaseWait
 	for {
 		r.sent, r.asked = r.l2.Now(), r.askNext()
+		if r.unanswered != nil {
+			return r.redisDown(r.unanswered)
+		}
 		reading, err := r.l1.Read(r.ctx, r.key, r.ask(r.source))
 		if err != nil {
 			return r.redisDown(err)
@@ -116,9 +121,16 @@ func (r *read) only(reading l1.Reading, sent l2.Instant) (Lookup, error) {
 	}
 }
 
-// ask takes a lease only where it can be used.
+// ask takes a lease only where it can be used. What a value comes to is to be known before memory is taken for it.
 func (c *Cache) ask(source loader.Loader) l1.Ask {
-	return l1.Ask{Lease: source != nil, LeaseTTL: c.policy.LeaseTTL}
+	return l1.Ask{Lease: source != nil, LeaseTTL: c.policy.LeaseTTL, MaxValueBytes: c.policy.Limits.MaxValueBytes}
+}
+
+// askRefresh takes the refresh token of a value that has no more than window left.
+func (c *Cache) askRefresh(window time.Duration) l1.Ask {
+	ask := c.ask(nil)
+	ask.RefreshWindow = window
+	return ask
 }
 
 // leaseWait is the wait for another instance's load.

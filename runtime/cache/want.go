@@ -48,7 +48,7 @@ func (r *read) again() (Lookup, error) {
 		return r.pastL1()
 	}
 	var wait leaseWait
-	refresh := l1.Ask{LeaseTTL: r.policy.LeaseTTL, RefreshWindow: Forever}
+	refresh := r.askRefresh(Forever)
 	for ask := refresh; ; {
 		r.sent, r.asked = r.l2.Now(), r.askNext()
 		reading, err := r.l1.Read(r.ctx, r.key, ask)

@@ -212,11 +212,12 @@ func (b bulkSource) LoadAll(ctx context.Context, reqs []loader.Request) ([]loade
 // bad schedule instead of hoping for it.
 type stage struct {
 	cache.VersionedL1
-	mu     sync.Mutex
-	before map[string]func() // guarded by mu; by verb, each runs once
-	after  map[string]func() // guarded by mu; once Redis has answered
-	counts map[string]int    // guarded by mu
-	faults map[string]error  // guarded by mu; by verb, instead of sending
+	glances bool // reads begin with one
+	mu      sync.Mutex
+	before  map[string]func() // guarded by mu; by verb, each runs once
+	after   map[string]func() // guarded by mu; once Redis has answered
+	counts  map[string]int    // guarded by mu
+	faults  map[string]error  // guarded by mu; by verb, instead of sending
 }
 
 // state is the letter of the entry under a key, "" when there is none.
@@ -293,13 +294,34 @@ func (s *stage) commands() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var b strings.Builder
-	for _, verb := range []string{"read", "fill", "release", "postpone", "reclaim", "put", "invalidate"} {
+	for _, verb := range []string{"glance", "read", "fill", "release", "postpone", "reclaim", "put", "invalidate"} {
 		if n := s.counts[verb]; n > 0 {
 			fmt.Fprintf(&b, "%s %d ", verb, n)
 		}
 	}
 	clear(s.counts)
 	return strings.TrimSpace(b.String())
+}
+
+func (s *stage) Glances() bool { return s.glances }
+
+func (s *stage) Glance(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error) {
+	defer s.enter("glance")()
+	if err := s.fault("glance"); err != nil {
+		return l1.Reading{}, err
+	}
+	return s.VersionedL1.Glance(ctx, key, ask)
+}
+
+func (s *stage) GlanceAll(ctx context.Context, keys []string, ask l1.Ask, seen func(int, l1.Reading, error) bool) {
+	after := sync.OnceFunc(s.enter("glance"))
+	s.VersionedL1.GlanceAll(ctx, keys, ask, func(i int, r l1.Reading, err error) bool {
+		after()
+		if fault := s.fault("glance"); fault != nil {
+			r, err = l1.Reading{}, fault
+		}
+		return seen(i, r, err)
+	})
 }
 
 func (s *stage) Read(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error) {

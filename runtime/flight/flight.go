@@ -36,22 +36,33 @@ type Group[R any] struct {
 	flights map[string]*Flight[R] // guarded by mu
 }
 
-// Flight is one load of one key. Its context has the values of its leader's but
-// not its cancellation.
+// Flight is one load of one key. Many end with their leader's first look, so what it takes to
+// be waited for, or to outlive the leader, is made when it is needed.
 type Flight[R any] struct {
 	Key    string
 	serial Serial
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	done   chan struct{} // closed once result is set
-	late   atomic.Bool   // it ran too long
-	result R
+	ctx    context.Context         // from Launch on
+	cancel context.CancelCauseFunc // likewise
+	end    *end[R]                 // set under Group.mu, once, by the first who will wait
 
 	stage   stage       // guarded by Group.mu
 	stamp   stamp.Stamp // guarded by Group.mu; set from stamped on
 	callers int         // guarded by Group.mu
 	asks    int         // guarded by Group.mu; numbers what the leader asked so far
 	waiters *waiters[R] // guarded by Group.mu; nil until one comes, as to most flights none does
+}
+
+// end is how a flight ended.
+type end[R any] struct {
+	done   chan struct{} // closed once result is set
+	late   atomic.Bool   // it ran too long
+	result R
+}
+
+func (f *Flight[R]) awaitLocked() {
+	if f.end == nil {
+		f.end = &end[R]{done: make(chan struct{})}
+	}
 }
 
 // waiters are what a flight has for those who do not lead it.
@@ -85,24 +96,33 @@ func (s Seat) Came(ask int) bool { return s.asks < ask }
 
 // Join registers the caller, who saw the stamp noted when it came and joins only
 // flights after a serial, with the key's flight, or makes a new flight that it
-// leads. Each caller must Leave.
-func (g *Group[R]) Join(ctx context.Context, key string, noted stamp.Stamp, after Serial) (*Flight[R], Seat) {
+// leads. A leader must Finish or Launch it; whoever waits must Leave.
+func (g *Group[R]) Join(key string, noted stamp.Stamp, after Serial) (*Flight[R], Seat) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if f := g.flights[key]; f != nil && f.serial > after && (f.stage < stamped || !f.stamp.Before(noted)) {
 		f.callers++
+		f.awaitLocked()
 		if f.waiters == nil {
 			f.waiters = &waiters[R]{offer: make(chan struct{}), overdue: make(chan struct{})}
 		}
 		return f, Seat{Offered: f.waiters.offer, Overdue: f.waiters.overdue, asks: f.asks}
 	}
-	f := &Flight[R]{Key: key, serial: Serial(serials.Add(1)), callers: 1, done: make(chan struct{})}
-	f.ctx, f.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
+	f := &Flight[R]{Key: key, serial: Serial(serials.Add(1)), callers: 1}
 	if g.flights == nil {
 		g.flights = make(map[string]*Flight[R])
 	}
 	g.flights[key] = f // an outdated flight keeps its callers
 	return f, Seat{Leads: true}
+}
+
+// Launch makes the flight independent of its leader, who then waits like the others. Its
+// context has the values of ctx, but not its cancellation.
+func (g *Group[R]) Launch(ctx context.Context, f *Flight[R]) {
+	f.ctx, f.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f.awaitLocked()
 }
 
 // Ask numbers a question that the leader is about to ask, from 1.
@@ -167,7 +187,7 @@ func (g *Group[R]) Overdue(f *Flight[R]) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.removeLocked(f)
-	f.late.Store(true)
+	f.end.late.Store(true)
 	if f.waiters != nil {
 		close(f.waiters.overdue)
 	}
@@ -178,9 +198,13 @@ func (g *Group[R]) Finish(f *Flight[R], result R) {
 	g.mu.Lock()
 	g.removeLocked(f)
 	g.mu.Unlock()
-	f.result = result
-	close(f.done)
-	f.cancel(nil)
+	if f.end != nil {
+		f.end.result = result
+		close(f.end.done)
+	}
+	if f.cancel != nil {
+		f.cancel(nil)
+	}
 }
 
 // removeLocked takes f off by identity: a newer flight of the key stays.
@@ -190,14 +214,14 @@ func (g *Group[R]) removeLocked(f *Flight[R]) {
 	}
 }
 
-// Context is the flight's own.
+// Context is the flight's own, once it is launched.
 func (f *Flight[R]) Context() context.Context { return f.ctx }
 
 // Done is closed when the flight has published.
-func (f *Flight[R]) Done() <-chan struct{} { return f.done }
+func (f *Flight[R]) Done() <-chan struct{} { return f.end.done }
 
 // WasOverdue reports whether the flight ran too long.
-func (f *Flight[R]) WasOverdue() bool { return f.late.Load() }
+func (f *Flight[R]) WasOverdue() bool { return f.end.late.Load() }
 
 // Result is what was published; valid once Done is closed.
-func (f *Flight[R]) Result() R { return f.result }
+func (f *Flight[R]) Result() R { return f.end.result }

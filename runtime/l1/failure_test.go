@@ -406,7 +406,7 @@ func TestModeIsDetectedOrHeldTo(t *testing.T) {
 // TestAReadThatTakesNothingIsSentAgain: a connection that broke costs a reader nothing
 // but a second try. What may take a lease is sent once.
 func TestAReadThatTakesNothingIsSentAgain(t *testing.T) {
-	bubble(t, Options{Glances: GlanceNever}, func(w *world, tap *wire.Wire) {
+	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		w.put("k", value("v"))
 		sets := Sets{Namespace: w.b}
 		tap.Cut(wire.All)

@@ -16,14 +16,6 @@ import (
 	"github.com/cocache/cocache/tests/wire"
 )
 
-var glancing = Options{Glances: GlanceAlways}
-
-// lucky is a namespace whose next read begins with a glance.
-func lucky(n *Namespace) *Namespace {
-	n.luck.credit.Store(mostCredit)
-	return n
-}
-
 // reads is how many glances and scripts were sent since it was last asked.
 func reads(tap *wire.Wire) (glances, scripts int) {
 	defer tap.Forget()
@@ -65,31 +57,32 @@ func (w *world) ofEveryKind() []string {
 
 func TestGlancesOnEveryServer(t *testing.T) {
 	everywhere(t, []behaviour{
-		{"a read answers the same with a glance as without", func(w *world) {
+		{"a glance sees the script's hits, but for long ones, and nothing else", func(w *world) {
 			keys, ask := w.ofEveryKind(), Ask{MaxValueBytes: 1 << 20}
-			for i, key := range keys {
-				want, err := w.a.readByScript(ctx, key, ask)
-				for _, got := range []Outcome{{Reading: w.read(lucky(w.a), key, ask)}, lucky(w.a).ReadAll(ctx, keys, ask)[i]} {
-					if passed := want.Left - got.Reading.Left; !w.exact && passed >= 0 && passed < 30*time.Second {
-						got.Reading.Left = want.Left
-					}
-					if err != nil || !reflect.DeepEqual(got, Outcome{Reading: want}) {
-						w.Errorf("%s: kind %d for %v, %v; by the script %d for %v, %v", key, got.Reading.Kind, got.Reading.Left, got.Err, want.Kind, want.Left, err)
-					}
+			check := func(key string, most int, got Reading, err error) {
+				want := w.read(w.a, key, ask)
+				if want.Kind != Hit || len(want.Content) > most {
+					want = Reading{}
+				}
+				if passed := got.Left - want.Left; !w.exact && passed >= 0 && passed < 30*time.Second {
+					got.Left = want.Left
+				}
+				if err != nil || !reflect.DeepEqual(got, want) {
+					w.Errorf("%s: kind %d for %v, %v; want %d for %v", key, got.Kind, got.Left, err, want.Kind, want.Left)
 				}
 			}
-		}},
-		{"tokens are taken all the same", func(w *world) {
-			w.fill(w.a, "k", w.lease(lucky(w.a), "k"), value("v"))
-			if r := w.read(lucky(w.a), "k", Ask{LeaseTTL: time.Minute, RefreshWindow: policy.Forever}); !r.Granted() {
-				w.Errorf("no refresh token: %+v", r)
+			for _, key := range keys {
+				got, err := w.a.Glance(ctx, key, ask)
+				check(key, bulkFrom, got, err)
 			}
-		}},
-		{"a batch keeps to its bytes", func(w *world) {
-			w.put("k", value("123"))
-			got := lucky(w.a).ReadAll(ctx, []string{"k", "k"}, Ask{MaxBatchBytes: 5})
-			if got[0].Err != nil || !errors.Is(got[1].Err, ErrTooMuch) {
-				w.Errorf("%+v", got)
+			seen := 0
+			w.a.GlanceAll(ctx, keys, ask, func(i int, got Reading, err error) bool {
+				check(keys[i], longestOf(len(keys)), got, err)
+				seen++
+				return true
+			})
+			if seen != len(keys) {
+				w.Errorf("told of %d keys of %d", seen, len(keys))
 			}
 		}},
 	})
@@ -99,10 +92,16 @@ func TestGlancesAreMadeWhereTheyPay(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		w.put("k", value("v"))
 		for _, c := range []struct{ hitsOfTen, glances, scripts int }{{10, 10, 0}, {9, 10, 1}, {5, 0, 10}, {9, 10, 1}, {0, 0, 10}} {
-			for range 10 { // the last time counts
+			for range 20 { // the last time counts
 				tap.Forget()
 				for i := range 10 {
-					w.read(w.a, map[bool]string{true: "k", false: "none"}[i < c.hitsOfTen], Ask{})
+					key := map[bool]string{true: "k", false: "none"}[i < c.hitsOfTen]
+					if w.a.Glances() {
+						if r, _ := w.a.Glance(ctx, key, Ask{}); r.Kind == Hit {
+							continue
+						}
+					}
+					w.read(w.a, key, Ask{})
 				}
 			}
 			if glances, scripts := reads(tap); glances != c.glances || scripts != c.scripts {
@@ -112,19 +111,33 @@ func TestGlancesAreMadeWhereTheyPay(t *testing.T) {
 	})
 }
 
-func TestAGlanceWithoutAnAnswerEndsTheRead(t *testing.T) {
-	bubble(t, glancing, func(w *world, tap *wire.Wire) {
+func TestAGlanceWithoutAnAnswerFails(t *testing.T) {
+	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		tap.Mute(wire.All, true)
 		began := time.Now()
-		if _, err := w.a.Read(ctx, "k", forLease); err == nil || time.Since(began) != time.Second {
+		if _, err := w.a.Glance(ctx, "k", Ask{}); err == nil || time.Since(began) != time.Second {
 			t.Errorf("%v after %v, want an error after one timeout", err, time.Since(began))
 		}
 	})
 }
 
+// On a connection that nobody else uses the library would wait for the deadline.
+func TestWhoGlancesAloneMayLeave(t *testing.T) {
+	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
+		tap.Hold(wire.All)
+		own, leave := context.WithCancel(ctx)
+		time.AfterFunc(time.Millisecond, leave)
+		began := time.Now()
+		if r, err := w.a.Glance(own, "k", Ask{}); r.Kind != Miss || err != nil || time.Since(began) != time.Millisecond {
+			t.Errorf("%+v, %v after %v", r, err, time.Since(began))
+		}
+		tap.Release()
+	})
+}
+
 // Of readers who glance together each gets its own, whoever leaves.
 func TestGlancesTogether(t *testing.T) {
-	bubble(t, glancing, func(w *world, tap *wire.Wire) {
+	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		const n = 3 * keysPerGathering
 		for i := range n {
 			w.put(fmt.Sprint(i), value(fmt.Sprint(i)))
@@ -137,7 +150,7 @@ func TestGlancesTogether(t *testing.T) {
 				began := time.Now()
 				own, leave := context.WithTimeout(ctx, patience)
 				defer leave()
-				r, err := w.a.Read(own, fmt.Sprint(i), Ask{})
+				r, err := w.a.Glance(own, fmt.Sprint(i), Ask{})
 				if time.Since(began) > patience || i%2 == 0 && r.Entry.Payload != fmt.Sprint(i) {
 					t.Errorf("reader %d got %q, %v after %v", i, r.Entry.Payload, err, time.Since(began))
 				}
@@ -151,13 +164,13 @@ func TestGlancesTogether(t *testing.T) {
 }
 
 func TestNobodyJoinsAGlanceThatWasSent(t *testing.T) {
-	bubble(t, glancing, func(w *world, tap *wire.Wire) {
+	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		w.put("k", value("v"))
 		tap.Hold(wire.All)
 		tap.Forget()
 		var readers sync.WaitGroup
 		for range 4 {
-			readers.Go(func() { w.a.Read(ctx, "k", Ask{}) })
+			readers.Go(func() { w.a.Glance(ctx, "k", Ask{}) })
 			synctest.Wait()
 		}
 		tap.Release()

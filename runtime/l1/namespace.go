@@ -5,6 +5,7 @@ import (
 	"crypto/sha1"
 	"encoding/hex"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/runtime/audit"
@@ -168,10 +169,16 @@ func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []
 	return errs
 }
 
+// keys are the names in Redis, in one piece of memory.
 func (n *Namespace) keys(keys ...string) []string {
+	var all strings.Builder
+	all.Grow(len(keys)*len(n.prefix) + length(keys))
 	full := make([]string, len(keys))
 	for i, key := range keys {
-		full[i] = n.prefix + key
+		from := all.Len()
+		all.WriteString(n.prefix)
+		all.WriteString(key)
+		full[i] = all.String()[from:]
 	}
 	return full
 }

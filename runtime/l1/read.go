@@ -67,16 +67,6 @@ type Outcome struct {
 
 // Read reads a key, taking what ask names in the same step.
 func (n *Namespace) Read(ctx context.Context, key string, ask Ask) (Reading, error) {
-	if n.glances(ask) {
-		var o Outcome
-		if r, err := n.glance(ctx, key); n.glanced(&o, r, err, ask) {
-			return o.Reading, o.Err
-		}
-	}
-	return n.readByScript(ctx, key, ask)
-}
-
-func (n *Namespace) readByScript(ctx context.Context, key string, ask Ask) (Reading, error) {
 	call, token := n.readCall(key, ask, bulkFrom)
 	r, err := n.one(ctx, call)
 	n.luck.note(r.tag == tagValue)
@@ -116,11 +106,7 @@ func (n *Namespace) ReadAll(ctx context.Context, keys []string, ask Ask) []Outco
 		n.readTrip(ctx, t, anyLength, ask, &left, outcomes)
 	}
 	sendShort := func(t trip[string]) {
-		most := max(bulkFrom/len(t.items), shortAnswer)
-		if n.glances(ask) {
-			t = n.glanceTrip(ctx, t, most, ask, &left, outcomes)
-		}
-		for i, length := range n.readTrip(ctx, t, most, ask, &left, outcomes) {
+		for i, length := range n.readTrip(ctx, t, longestOf(len(t.items)), ask, &left, outcomes) {
 			n.luck.note(outcomes[t.at[i]].Reading.Kind == Hit)
 			if length > 0 {
 				long.add(t.items[i], t.at[i], length, sendLong)
@@ -134,6 +120,9 @@ func (n *Namespace) ReadAll(ctx context.Context, keys []string, ask Ask) []Outco
 	long.end(sendLong)
 	return outcomes
 }
+
+// longestOf is the length that each of so many entries may have in a shared trip.
+func longestOf(entries int) int { return max(bulkFrom/entries, shortAnswer) }
 
 // readTrip reads keys in one round trip, and takes the length of their values off what is
 // left. Those whose entries are longer than most are not read: it answers how long they
@@ -160,19 +149,6 @@ func (n *Namespace) readTrip(ctx context.Context, t trip[string], most int, ask 
 		}
 	}
 	return long
-}
-
-// glanceTrip is readTrip by glances; it answers the keys that are left to the script.
-func (n *Namespace) glanceTrip(ctx context.Context, t trip[string], most int, ask Ask, left *int64, outcomes []Outcome) (rest trip[string]) {
-	replies, errs := n.glanceAll(ctx, t.items, most)
-	for i, at := range t.at {
-		if n.glanced(&outcomes[at], replies[i], errs[i], ask) {
-			outcomes[at].fit(left)
-		} else {
-			rest.items, rest.at = append(rest.items, t.items[i]), append(rest.at, at)
-		}
-	}
-	return rest
 }
 
 // fit takes the value's length off what is left of a batch's, or leaves the value out.

@@ -26,6 +26,9 @@ type Sets struct {
 // WholeSet is the size up to which sets are copied.
 const WholeSet = 10_000
 
+// Glances is false: no plain command reads a set within bounds.
+func (Sets) Glances() bool { return false }
+
 // Read reads a set; there is nothing to ask for.
 func (s Sets) Read(ctx context.Context, key string, _ Ask) (Reading, error) {
 	r, err := s.one(ctx, call{setReadScript, s.keys(key), []string{strconv.Itoa(cmp.Or(s.Whole, WholeSet))}})
