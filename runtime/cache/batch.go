@@ -223,25 +223,22 @@ func (l *lead) settle(o l1.Outcome, sent l2.Instant) (missing bool) {
 // loader takes single keys only.
 const loadersPerBatch = 8
 
+// loadEach gives each load a goroutine, which its loader may end.
 func (c *Cache) loadEach(leads []*lead) {
-	queue := make(chan *lead, len(leads))
+	turns := make(chan struct{}, loadersPerBatch)
+	var loads sync.WaitGroup
 	for _, l := range leads {
-		queue <- l
-	}
-	close(queue)
-	var workers sync.WaitGroup
-	for range min(loadersPerBatch, len(leads)) {
-		workers.Go(func() {
-			for l := range queue {
-				if l.reason == NotDegraded {
-					l.finish(l.load(l.token))
-				} else {
-					l.finish(l.bypass(l.reason))
-				}
+		turns <- struct{}{}
+		loads.Go(func() {
+			defer func() { <-turns }()
+			if l.reason == NotDegraded {
+				l.finish(l.load(l.token))
+			} else {
+				l.finish(l.bypass(l.reason))
 			}
 		})
 	}
-	workers.Wait()
+	loads.Wait()
 }
 
 // loadTogether loads keys in one call, in one place.
@@ -313,17 +310,11 @@ func (c *Cache) releaseTogether(ctx context.Context, leads []*lead) {
 }
 
 func (c *Cache) callBatch(ctx context.Context, batch loader.BatchLoader, leads []*lead) (outcomes []loader.Outcome, late bool, err error) {
-	keys, reqs := make([]string, len(leads)), make([]loader.Request, len(leads))
+	keys, reqs, reads := make([]string, len(leads)), make([]loader.Request, len(leads)), make([]*read, len(leads))
 	for i, l := range leads {
-		keys[i], reqs[i] = l.key, loader.Request{Key: l.key}
+		keys[i], reqs[i], reads[i] = l.key, loader.Request{Key: l.key}, &l.read
 	}
-	overdue := func() {
-		for _, l := range leads {
-			l.overdue()
-		}
-		c.releaseTogether(context.WithoutCancel(ctx), leads)
-	}
-	outcomes, late, err = within(&read{Cache: c}, withLoading(ctx, c, keys...), overdue,
+	outcomes, late, err = within(withLoading(ctx, c, keys...), reads, func() { c.releaseTogether(ctx, leads) },
 		func(ctx context.Context) ([]loader.Outcome, error) { return batch.LoadAll(ctx, reqs) })
 	if err == nil {
 		err = countOutcomes(outcomes, reqs)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/runtime/codec"
@@ -38,9 +39,9 @@ func (r *read) loadError(err error) error {
 
 // call runs the loader for one key in a place of its own, or in a batch with
 // others, which has one.
-func (r *read) call(req loader.Request, overdue func()) (loaded, error) {
+func (r *read) call(req loader.Request, giveBack func()) (loaded, error) {
 	if batch, ok := r.lifting(); ok {
-		return r.runWith(req, overdue, func(ctx context.Context) (loader.Result, error) {
+		return r.runWith(req, giveBack, func(ctx context.Context) (loader.Result, error) {
 			return r.loadLifted(ctx, batch, req)
 		})
 	}
@@ -49,20 +50,20 @@ func (r *read) call(req loader.Request, overdue func()) (loaded, error) {
 		return loaded{}, err
 	}
 	defer r.places.free()
-	return r.run(req, overdue)
+	return r.run(req, giveBack)
 }
 
 // run runs the loader for one key, in a place that the caller has taken.
-func (r *read) run(req loader.Request, overdue func()) (loaded, error) {
-	return r.runWith(req, overdue, func(ctx context.Context) (loader.Result, error) { return r.source.Load(ctx, req) })
+func (r *read) run(req loader.Request, giveBack func()) (loaded, error) {
+	return r.runWith(req, giveBack, func(ctx context.Context) (loader.Result, error) { return r.source.Load(ctx, req) })
 }
 
-func (r *read) runWith(req loader.Request, overdue func(), load func(context.Context) (loader.Result, error)) (loaded, error) {
+func (r *read) runWith(req loader.Request, giveBack func(), load func(context.Context) (loader.Result, error)) (loaded, error) {
 	if !r.begin() {
 		return loaded{}, flight.ErrAbandoned
 	}
 	began := time.Now()
-	res, late, err := within(r, withLoading(r.ctx, r.Cache, req.Key), overdue, load)
+	res, late, err := within(withLoading(r.ctx, r.Cache, req.Key), []*read{r}, giveBack, load)
 	var checked loaded
 	if err == nil {
 		checked, err = r.check(res)
@@ -75,42 +76,76 @@ func (r *read) runWith(req loader.Request, overdue func(), load func(context.Con
 	return checked, err
 }
 
-// within runs load under loads.timeout. Past it the flight is overdue: its
-// waiters are told, overdue runs, and what the loader brings in the end is late.
-func within[T any](r *read, ctx context.Context, overdue func(), load func(context.Context) (T, error)) (value T, late bool, err error) {
-	timeout := r.policy.Loads.Timeout
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// within runs the load of reads under loads.timeout, on this goroutine. Past it they are overdue: their
+// waiters are told, their tokens given back, and what the loader brings in the end is late.
+func within[T any](ctx context.Context, reads []*read, giveBack func(), load func(context.Context) (T, error)) (value T, late bool, err error) {
+	c, began := reads[0].Cache, time.Now()
+	ctx, cancel := context.WithTimeout(ctx, c.policy.Loads.Timeout)
 	defer cancel()
-	defer context.AfterFunc(r.loads, cancel)()
-	type answer struct {
-		value T
-		err   error
-	}
-	answers := make(chan answer, 1)
-	go func() { // ends with the loader, which is waited for below
-		a := answer{err: errExited} // unless it returns
-		defer func() { answers <- a }()
-		a.value, a.err = guarded(ctx, r.log, load)
-	}()
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
-	select {
-	case a := <-answers:
-		if a.err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && !isLoaderFailure(a.err) {
-			a.err = fmt.Errorf("%w: %w", errOverdue, a.err)
+	defer context.AfterFunc(c.loads, cancel)()
+	overdue := func() {
+		for _, r := range reads {
 			r.overdue()
-			overdue()
 		}
-		return a.value, false, a.err
-	case <-timer.C:
-		r.overdue()
-		overdue()
-		a := <-answers
-		if a.err != nil {
-			a.err = errOverdue
-		}
-		return a.value, true, a.err
+		giveBack()
 	}
+	alarm, returned := setAlarm(c.policy.Loads.Timeout, overdue), false
+	defer func() {
+		if returned {
+			return
+		}
+		if !alarm.stop() { // runtime.Goexit: no caller goes on
+			giveBack()
+		}
+		for _, r := range reads {
+			r.exited(began)
+		}
+	}()
+	value, err = guarded(ctx, c.log, load)
+	late, returned = alarm.stop(), true
+	switch {
+	case err == nil:
+	case late:
+		err = errOverdue
+	case errors.Is(ctx.Err(), context.DeadlineExceeded) && !isLoaderFailure(err):
+		err = fmt.Errorf("%w: %w", errOverdue, err)
+		overdue()
+	}
+	return value, late, err
+}
+
+// exited ends a read whose loader has ended its goroutine.
+func (r *read) exited(began time.Time) {
+	r.observeLoad(began, loaded{}, errExited)
+	if r.flight == nil {
+		r.refreshFailed(errExited)
+		return
+	}
+	r.register(r.wish).Finish(r.flight, result{err: errExited})
+}
+
+// alarm is a time.AfterFunc whose function can be waited for.
+type alarm struct {
+	timer *time.Timer
+	rung  sync.WaitGroup
+}
+
+func setAlarm(after time.Duration, ring func()) *alarm {
+	a := new(alarm)
+	a.rung.Add(1)
+	a.timer = time.AfterFunc(after, func() {
+		defer a.rung.Done()
+		ring()
+	})
+	return a
+}
+
+// stop reports whether it rang, once that is over. It is called once.
+func (a *alarm) stop() (rang bool) {
+	if rang = !a.timer.Stop(); rang {
+		a.rung.Wait()
+	}
+	return rang
 }
 
 // guarded turns a panic of a Go loader into that loader's failure.

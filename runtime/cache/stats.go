@@ -231,7 +231,7 @@ func (c *Cache) tellFailure(outcome int, err error) {
 }
 
 func loadOutcome(loaded loaded, err error) int {
-	var failure *loader.Error
+	failure, ofLoader := errors.AsType[*loader.Error](err)
 	switch {
 	case loaded.late:
 		return loadTimedOut
@@ -245,7 +245,7 @@ func loadOutcome(loaded loaded, err error) int {
 		return loadCanceled
 	case errors.As(err, new(*OverloadedError)):
 		return loadRejected
-	case !errors.As(err, &failure):
+	case !ofLoader:
 		return loadFailed
 	}
 	switch failure.Kind {

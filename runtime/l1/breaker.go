@@ -115,7 +115,7 @@ func (c *Client) judge(conn *connection, errs []error) {
 		}
 	}
 	if c.breaker.record(answered, replica) {
-		c.trouble.Store(&last)
+		c.trouble.Store(new(last))
 		c.opts.Logger.Warn("redis does not answer, going on without it", "error", last)
 		c.background(c.recover)
 	}
