@@ -43,6 +43,7 @@ type L1 interface {
 	GlanceAll(ctx context.Context, keys []string, ask l1.Ask, seen func(int, l1.Reading, error) bool)
 	Read(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error)
 	ReadAll(ctx context.Context, keys []string, ask l1.Ask) []l1.Outcome
+	Watch(key string) (changed <-chan struct{}, stop func())
 	Fill(ctx context.Context, key string, token entry.Token, f l1.Fill) (l1.Filled, error)
 	FillAll(ctx context.Context, fills []l1.KeyFill) []l1.FillOutcome
 	Release(ctx context.Context, key string, token entry.Token) error

@@ -42,6 +42,7 @@ func (r *read) through() (Lookup, error) {
 		return r.pastL1()
 	}
 	var wait leaseWait
+	defer wait.stop()
 	for {
 		r.sent, r.asked = r.l2.Now(), r.askNext()
 		if r.unanswered != nil {
@@ -73,7 +74,7 @@ func (r *read) through() (Lookup, error) {
 			}
 			r.offerStale(reading.Stale)
 			r.waited = true
-			again, err := wait.pause(r.ctx, r.policy, reading.Left)
+			again, err := r.pause(&wait, reading)
 			if err != nil {
 				return Lookup{}, err
 			}
@@ -131,47 +132,6 @@ func (c *Cache) askRefresh(window time.Duration) l1.Ask {
 	ask := c.ask(nil)
 	ask.RefreshWindow = window
 	return ask
-}
-
-// leaseWait is the wait for another instance's load.
-type leaseWait struct {
-	until time.Time // zero: not begun
-	next  time.Duration
-}
-
-// pause sleeps before the next look at a lease with so much left; again is
-// false when lease-wait is over.
-func (w *leaseWait) pause(ctx context.Context, p policy.Policy, left time.Duration) (again bool, err error) {
-	if p.LeaseWait == policy.Off {
-		return false, nil
-	}
-	if w.until.IsZero() {
-		w.until, w.next = time.Now().Add(p.LeaseWait), p.LeasePoll.Min
-	}
-	rest := time.Until(w.until)
-	if rest <= 0 {
-		return false, nil
-	}
-	timer := time.NewTimer(min(w.next, left, rest))
-	defer timer.Stop()
-	w.next = min(2*w.next, p.LeasePoll.Max)
-	select {
-	case <-timer.C:
-		return true, nil
-	case <-ctx.Done():
-		return false, context.Cause(ctx)
-	}
-}
-
-// endWait counts what a wait came to, if there was one.
-func (r *read) endWait(w leaseWait, outcome int) {
-	if !r.waited {
-		return
-	}
-	r.counts.leases[outcome].Add(1)
-	if !w.until.IsZero() {
-		r.observer.Waited(time.Since(w.until) + r.policy.LeaseWait)
-	}
 }
 
 // fromL1 answers with what L1 holds and keeps a copy under the stamp (step 4).

@@ -48,6 +48,7 @@ func (r *read) again() (Lookup, error) {
 		return r.pastL1()
 	}
 	var wait leaseWait
+	defer wait.stop()
 	refresh := r.askRefresh(Forever)
 	for ask := refresh; ; {
 		r.sent, r.asked = r.l2.Now(), r.askNext()
@@ -65,7 +66,7 @@ func (r *read) again() (Lookup, error) {
 			return r.through() // content of others
 		}
 		ask, r.waited = refresh, true
-		if again, err := wait.pause(r.ctx, r.policy, reading.Left); err != nil {
+		if again, err := r.pause(&wait, reading); err != nil {
 			return Lookup{}, err
 		} else if !again {
 			r.endWait(wait, leaseTimedOut)

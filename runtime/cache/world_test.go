@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -212,7 +213,9 @@ func (b bulkSource) LoadAll(ctx context.Context, reqs []loader.Request) ([]loade
 // bad schedule instead of hoping for it.
 type stage struct {
 	cache.VersionedL1
-	glances bool // reads begin with one
+	glances bool          // reads begin with one
+	changed chan struct{} // what a Watch answers
+	watches atomic.Int32  // not stopped
 	mu      sync.Mutex
 	before  map[string]func() // guarded by mu; by verb, each runs once
 	after   map[string]func() // guarded by mu; once Redis has answered
@@ -332,6 +335,11 @@ func (s *stage) Read(ctx context.Context, key string, ask l1.Ask) (l1.Reading, e
 func (s *stage) ReadAll(ctx context.Context, keys []string, ask l1.Ask) []l1.Outcome {
 	defer s.enter("read")()
 	return s.VersionedL1.ReadAll(ctx, keys, ask)
+}
+
+func (s *stage) Watch(string) (<-chan struct{}, func()) {
+	s.watches.Add(1)
+	return s.changed, func() { s.watches.Add(-1) }
 }
 
 func (s *stage) Fill(ctx context.Context, key string, token entry.Token, f l1.Fill) (l1.Filled, error) {

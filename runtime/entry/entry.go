@@ -67,6 +67,9 @@ const (
 	DigestSize = sha256.Size
 )
 
+// StateAt is the offset of the state, for who reads nothing else.
+const StateAt = stateAt
+
 const magic = "\xff\xcc"
 
 // Never is the Until of what does not expire; as digits it is later than any

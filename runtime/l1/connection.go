@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/runtime/watch"
 	"github.com/redis/rueidis"
 )
 
@@ -19,12 +20,16 @@ type connection struct {
 	servers  []string // where it began
 	probeKey string   // nobody's, on a master that answered then
 	cluster  bool
-	clocks   *clocks     // of a cluster; else nil
-	tells    bool        // scripts may publish
-	bulk     *connection // for long trips
+	clocks   *clocks        // of a cluster; else nil
+	tells    bool           // scripts may publish
+	bulk     *connection    // for long trips
+	watcher  *watch.Watcher // nil where the server is this process's own
 }
 
 func (conn *connection) Close() {
+	if conn.watcher != nil {
+		conn.watcher.Close()
+	}
 	if conn.bulk != nil {
 		conn.bulk.Close()
 	}
@@ -57,6 +62,10 @@ func (c *Client) dialClient(ctx context.Context) (conn *connection, err error) {
 		conn.Close()
 		return nil, err
 	}
+	if c.opts.Dial == nil {
+		connect := func(o rueidis.ClientOption) (rueidis.Client, error) { return c.newClient(servers, o) }
+		conn.watcher = watch.Open(watch.Options{Connect: connect, Timeout: c.opts.CommandTimeout, Logger: c.opts.Logger})
+	}
 	return conn, nil
 }
 
@@ -79,8 +88,21 @@ func (c *Client) addBulk(_ context.Context, conn *connection) (err error) {
 // connBuffer is each way of a connection; the library's own take a MiB for each, of every server.
 const connBuffer = 64 << 10
 
-// newConnection makes a client of the library's with what all have in common.
 func (c *Client) newConnection(servers []string, o rueidis.ClientOption) (*connection, error) {
+	o.DisableCache = true
+	client, err := c.newClient(servers, o)
+	if err != nil {
+		return nil, err
+	}
+	conn := &connection{Client: client, servers: servers, cluster: client.Mode() == rueidis.ClientModeCluster}
+	if conn.cluster {
+		conn.clocks = &clocks{began: time.Now()}
+	}
+	return conn, nil
+}
+
+// newClient makes a client of the library's with what all have in common.
+func (c *Client) newClient(servers []string, o rueidis.ClientOption) (rueidis.Client, error) {
 	o.InitAddress = servers
 	o.SelectDB = c.opts.DB
 	o.Username, o.Password = c.opts.Username, c.opts.Password
@@ -89,7 +111,6 @@ func (c *Client) newConnection(servers []string, o rueidis.ClientOption) (*conne
 	o.ForceSingleClient = c.opts.Mode == Standalone || c.opts.Mode == Sentinel || c.opts.Dial != nil
 	o.DisableRetry = true
 	o.ClusterOption.MaxMovedRedirections = 3 // at once; more come with a pause
-	o.DisableCache = true
 	o.ReadBufferEachConn, o.WriteBufferEachConn = connBuffer, connBuffer
 	o.Dialer.Timeout = c.opts.CommandTimeout
 	o.ClientSetInfo = rueidis.DisableClientSetInfo
@@ -100,11 +121,7 @@ func (c *Client) newConnection(servers []string, o rueidis.ClientOption) (*conne
 		}
 		return nil, err
 	}
-	conn := &connection{Client: client, servers: servers, cluster: client.Mode() == rueidis.ClientModeCluster}
-	if conn.cluster {
-		conn.clocks = &clocks{began: time.Now()}
-	}
-	return conn, nil
+	return client, nil
 }
 
 // dialError marks a connection that was never made: nothing was sent on it.

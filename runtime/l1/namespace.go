@@ -45,6 +45,16 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 // Channel is where the namespace's invalidations are published.
 func (n *Namespace) Channel() string { return n.channel }
 
+// Watch closes changed when another's lease of the key has ended, if Redis tells (package watch). The
+// caller must stop it.
+func (n *Namespace) Watch(key string) (changed <-chan struct{}, stop func()) {
+	conn := n.client.conn.Load()
+	if conn == nil || conn.watcher == nil {
+		return nil, func() {}
+	}
+	return conn.watcher.Watch(n.prefix + key)
+}
+
 // Fill is what a load or a writer brought.
 type Fill struct {
 	State   entry.State   // Value or Negative

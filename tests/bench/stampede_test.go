@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/runtime/cache"
-	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/redistest"
 	"golang.org/x/sync/singleflight"
@@ -37,13 +35,13 @@ func (h *stampede) load(key string) string {
 	return missValue(key)
 }
 
-func ourStampede(t testing.TB, s *redistest.Server, change ...func(*cache.Options, *l1.Options)) *stampede {
+func ourStampede(t testing.TB, s *redistest.Server) *stampede {
 	h := &stampede{}
 	load := loader.Func(func(_ context.Context, req loader.Request) (loader.Result, error) {
 		return loader.Result{Value: []byte(h.load(req.Key))}, nil
 	})
 	for range instances {
-		c := openCache(t, s, load, change...)
+		c := openCache(t, s, load)
 		h.read = append(h.read, func(key string) (string, error) {
 			found, err := c.Get(background, key)
 			return found.Value, err
@@ -115,9 +113,10 @@ func TestStampede(t *testing.T) {
 // reportStampedes runs ours and theirs in turn on fresh keys.
 func reportStampedes(t *testing.T, w *bytes.Buffer) {
 	s := redistest.Start(t)
-	eager := func(o *cache.Options, _ *l1.Options) { o.Policy.LeasePoll.Max = 4 * time.Millisecond }
-	names := []string{"cocache Get", "cocache Get, lease-poll.max 4ms", "rueidisaside Get", "singleflight"}
-	herds := [...]*stampede{ourStampede(t, s), ourStampede(t, s, eager), asideStampede(t, s), loneStampede()}
+	untracked := redistest.Start(t)
+	untracked.Do(t, "ACL", "SETUSER", "default", "-client", "+client|setname")
+	names := []string{"cocache Get", "cocache Get, where tracking is forbidden", "rueidisaside Get", "singleflight"}
+	herds := [...]*stampede{ourStampede(t, s), ourStampede(t, untracked), asideStampede(t, s), loneStampede()}
 	fmt.Fprintf(w, "## %s\n\n", stampedeName)
 	fmt.Fprintf(w, "| load | side | loads, most in a round | p99 of readers, min / median / max | beyond the load | target | |\n")
 	fmt.Fprintf(w, "|---|---|---|---|---|---|---|\n")
@@ -135,7 +134,7 @@ func reportStampedes(t *testing.T, w *bytes.Buffer) {
 		for i, name := range names {
 			beyond := time.Duration(medianTime(p99s[i])) - took
 			want, verdict := "", ""
-			if i < 2 {
+			if i == 0 {
 				want, verdict = "1 load, ≤ 10 ms", "**miss**"
 				if most[i] == 1 && beyond <= 10*time.Millisecond {
 					verdict = "pass"
