@@ -119,28 +119,3 @@ func (m *module) elementItems(r *reader, out []byte, constants bool) []byte {
 	}
 	return out
 }
-
-func (m *module) rewriteData() ([]byte, error) {
-	r := m.data
-	if r == nil {
-		r = &reader{data: []byte{0}}
-	}
-	n := r.count(2, "data segments", maxSegments)
-	if m.dataCount != nil && int64(n) != int64(*m.dataCount) {
-		r.failf("%d data segments are announced, %d are there", *m.dataCount, n)
-	}
-	out := binary.AppendUvarint(nil, uint64(n))
-	for range n {
-		flags := r.flags(hasIndex)
-		out = append(out, flags)
-		if flags&notActive == 0 {
-			out = m.place(r, out, flags, m.memories(), "memory")
-		}
-		data := r.bytes(int(r.u32()))
-		if r.err != nil {
-			break
-		}
-		out = append(binary.AppendUvarint(out, uint64(len(data))), data...)
-	}
-	return out, r.end()
-}

@@ -1,0 +1,78 @@
+package gate
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+)
+
+type dataSegment struct {
+	head   []byte // flags and place, written anew
+	offset int64  // negative unless the head says it in the plainest way
+	bytes  []byte
+}
+
+func (m *module) rewriteData() ([]byte, error) {
+	r := m.data
+	if r == nil {
+		r = &reader{data: []byte{0}}
+	}
+	n := r.count(2, "data segments", maxSegments)
+	if m.dataCount != nil && int64(n) != int64(*m.dataCount) {
+		r.failf("%d data segments are announced, %d are there", *m.dataCount, n)
+	}
+	segments := make([]dataSegment, 0, n)
+	for len(segments) < n && r.err == nil {
+		flags := r.flags(hasIndex)
+		head := []byte{flags}
+		if flags&notActive == 0 {
+			head = m.place(r, head, flags, m.memories(), "memory")
+		}
+		segments = append(segments, dataSegment{head, offsetIn(head), slices.Clip(r.bytes(int(r.u32())))})
+	}
+	if m.dataCount == nil { // else instructions may name them by their numbers
+		segments = joined(segments, len(r.data))
+	}
+	out := binary.AppendUvarint(nil, uint64(len(segments)))
+	for _, s := range segments {
+		out = append(binary.AppendUvarint(append(out, s.head...), uint64(len(s.bytes))), s.bytes...)
+	}
+	return out, r.end()
+}
+
+// longestGap is of zeros that take less time to copy than the engine takes for one more segment.
+const longestGap = 512
+
+// joined fills short gaps between segments with the zeros that a new memory has there, at most so many
+// in all. Go's linker makes tens of thousands of segments, which would be most of the time that an
+// instance takes to start. They are left as they are if any overlap, for then their order counts.
+func joined(segments []dataSegment, zeros int) []dataSegment {
+	var fewer []dataSegment
+	var end int64
+	byOffset := func(a, b dataSegment) int { return cmp.Compare(a.offset, b.offset) }
+	for _, s := range slices.SortedFunc(slices.Values(segments), byOffset) {
+		switch gap := s.offset - end; {
+		case gap < 0:
+			return segments
+		case len(fewer) == 0 || gap > int64(min(longestGap, zeros)):
+			fewer = append(fewer, s)
+		default:
+			last := &fewer[len(fewer)-1]
+			last.bytes = append(append(last.bytes, make([]byte, gap)...), s.bytes...)
+			zeros -= int(gap)
+		}
+		end = s.offset + int64(len(s.bytes))
+	}
+	return fewer
+}
+
+func offsetIn(head []byte) int64 {
+	r := reader{data: head}
+	if r.byte() != 0 || opcode(r.byte()) != opI32Const {
+		return -1
+	}
+	if offset := r.signed(32); opcode(r.byte()) == opEnd {
+		return offset
+	}
+	return -1
+}
