@@ -35,7 +35,7 @@ func (c *call) request() problem.Request {
 	return of
 }
 
-// setHeader leaves out one that has nothing to say.
+// setHeader leaves out one that has nothing to say. The name is in its canonical form.
 func (c *call) setHeader(name, text string) {
 	if text == "" {
 		return
@@ -44,7 +44,7 @@ func (c *call) setHeader(name, text string) {
 		c.texts = make([]string, 0, 8) // as many as a value has
 	}
 	c.texts = append(c.texts, text)
-	c.w.Header()[http.CanonicalHeaderKey(name)] = slices.Clip(c.texts[len(c.texts)-1:])
+	c.w.Header()[name] = slices.Clip(c.texts[len(c.texts)-1:])
 }
 
 // writeJSON answers with v; descriptions are not for caches.

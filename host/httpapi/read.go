@@ -118,7 +118,7 @@ func (c *call) judge(found cache.Lookup, want cache.Want) (unchanged bool, refus
 func (c *call) tell(found cache.Lookup) {
 	c.setHeader("Cache-Status", caching.Status(found))
 	c.setHeader("Cocache-Ttl", caching.TTL(found.TTL))
-	c.setHeader("ETag", etag(c.space, found))
+	c.setHeader("Etag", etag(c.space, found))
 	c.setHeader("Cocache-Version", version(c.space, found))
 	if !c.access.Open() && cacheControl(c.space) != "no-store" { // or a cache on the way could answer others with it
 		c.setHeader("Vary", "Authorization")

@@ -173,7 +173,7 @@ func (c *call) wroteVersion(version uint64, err error) *problem.Problem {
 // wroteValue answers one whose value has an entity tag now.
 func (c *call) wroteValue(digest string, err error) *problem.Problem {
 	if err == nil {
-		c.setHeader("ETag", problem.ETag(digest))
+		c.setHeader("Etag", problem.ETag(digest))
 	}
 	return c.wrote(err)
 }

@@ -58,6 +58,9 @@ func (g Guard) local(host string) bool {
 
 // hostname is host without its port and the brackets of an IPv6 address.
 func hostname(host string) string {
+	if !strings.ContainsAny(host, ":[]") {
+		return host
+	}
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		return name
 	}
@@ -66,12 +69,12 @@ func hostname(host string) string {
 
 // crossSite reports whether a browser says that another site's page asks.
 func crossSite(r *http.Request) bool {
-	for _, site := range r.Header.Values("Sec-Fetch-Site") {
+	for _, site := range r.Header["Sec-Fetch-Site"] {
 		if site != "same-origin" && site != "none" {
 			return true
 		}
 	}
-	for _, origin := range r.Header.Values("Origin") {
+	for _, origin := range r.Header["Origin"] {
 		if u, err := url.Parse(origin); err != nil || u.Host == "" || !strings.EqualFold(u.Host, r.Host) {
 			return true
 		}

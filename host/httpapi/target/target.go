@@ -113,7 +113,7 @@ func rawPath(u *url.URL) string {
 // locate cuts an escaped path at its raw slashes, decodes each part exactly
 // once and finds what it names.
 func locate(escaped string) (Target, *Error) {
-	parts, refused := split(escaped)
+	parts, refused := split(make([]string, 0, maxParts), escaped)
 	if refused != nil {
 		return Target{}, refused
 	}
@@ -134,7 +134,8 @@ func locate(escaped string) (Target, *Error) {
 	return found, nil
 }
 
-func split(escaped string) ([]string, *Error) {
+// split appends the decoded segments of a path to parts.
+func split(parts []string, escaped string) ([]string, *Error) {
 	rest, rooted := strings.CutPrefix(escaped, "/")
 	if !rooted {
 		return nil, &Error{Text: "the path does not begin with a slash"}
@@ -142,13 +143,12 @@ func split(escaped string) ([]string, *Error) {
 	if rest == "" {
 		return nil, nil
 	}
-	parts := strings.Split(rest, "/")
-	for i, part := range parts {
+	for part := range strings.SplitSeq(rest, "/") {
 		decoded, err := url.PathUnescape(part)
 		if err != nil {
 			return nil, &Error{Text: "the path holds a percent sign that is not followed by two hex digits"}
 		}
-		parts[i] = decoded
+		parts = append(parts, decoded)
 	}
 	return parts, nil
 }
