@@ -203,10 +203,12 @@ func l1Hit(t testing.TB, s *redistest.Server, size int) []side {
 			return nil
 		}},
 		{"cocache Get, by the script alone", target{}, fromL1(t, s, items, byScript)},
-		{"cocache Peek, which needs no flight", target{}, func(w, n int) error {
+		{"cocache Get of a caller who may leave", target{}, func(w, n int) error {
+			ctx, leave := context.WithCancel(background)
+			defer leave()
 			for i := range n {
 				it := own(items, w, i)
-				if found, err := c.Peek(background, it.key); err != nil || !it.is(found.Value) {
+				if found, err := c.Get(ctx, it.key); err != nil || !it.is(found.Value) {
 					return errors.Join(err, it.wrong(found.Value))
 				}
 			}
@@ -269,7 +271,7 @@ func payload(content string) string { return content[min(entry.HeaderSize, len(c
 // loader that only makes the value.
 func coldMiss(t testing.TB, s *redistest.Server) []side {
 	c := openCache(t, s, makesValue)
-	aside := openAside(t, s)
+	aside, tier := openAside(t, s), c.client.Namespace(namespace, entry.NewNodeID())
 	var ours, theirs atomic.Int64 // numbers of the last keys
 	return []side{
 		{"cocache Get", target{}, func(_, n int) error {
@@ -295,6 +297,17 @@ func coldMiss(t testing.TB, s *redistest.Server) []side {
 			}
 			return nil
 		}},
+		{"our two scripts alone", target{}, func(_, n int) error {
+			for range n {
+				key := missKey("ours", ours.Add(1))
+				leased, err1 := tier.Read(background, key, l1.Ask{Lease: true, LeaseTTL: ttl})
+				filled, err2 := tier.Fill(background, key, leased.Token, l1.Fill{State: entry.Value, TTL: ttl, Body: entry.Body{Payload: missValue(key)}})
+				if !filled.Stored {
+					return fmt.Errorf("%s was not stored: %w, %w", key, err1, err2)
+				}
+			}
+			return nil
+		}},
 	}
 }
 
@@ -315,7 +328,7 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 	items := makeItems(8*perWorker, 100)
 	c := openCache(t, s, neverLoads, withoutL2)
 	c.fill(t, items)
-	redis := openRueidis(t, s)
+	redis, tier := openRueidis(t, s), c.client.Namespace(namespace, entry.NewNodeID())
 	keys := make([]string, len(items))
 	for i := range items {
 		keys[i] = items[i].key
@@ -358,6 +371,18 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 		{"rueidis DoMulti of GETRANGE", target{}, piped(func(key string) rueidis.Completed {
 			return redis.B().Getrange().Key(key).Start(0).End(4096).Build()
 		})},
+		{"our glances alone", target{}, func(w, n int) (err error) {
+			mine := items[w*perWorker:][:perWorker]
+			for ; n > 0 && err == nil; n-- {
+				tier.GlanceAll(background, keys[w*perWorker:][:perWorker], l1.Ask{}, func(i int, r l1.Reading, failure error) bool {
+					if !mine[i].is(r.Entry.Payload) {
+						err = errors.Join(failure, mine[i].wrong(r.Entry.Payload))
+					}
+					return err == nil
+				})
+			}
+			return err
+		}},
 		{"cocache GetAll, by the script alone", target{}, ours(openCache(t, s, neverLoads, withoutL2, byScript))},
 	}
 }
