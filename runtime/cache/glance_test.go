@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
@@ -82,6 +83,15 @@ func TestInvalidationDuringAGlance(t *testing.T) {
 		w.wantItem(read(ctx), "old", cache.FromL1)
 		later.Wait()
 		w.wantItem(read(ctx), "new", cache.FromL2)
+	})
+}
+
+func TestASlowGlanceLengthensNoLife(t *testing.T) {
+	glancers(t, func(w *world, a *instance, read func(context.Context) cache.Item) {
+		time.Sleep(a.Policy().TTL - time.Second)
+		a.stage.stageAfter("glance", func() { time.Sleep(time.Second) })
+		w.wantItem(read(ctx), "old", cache.FromL1)
+		w.wantItem(read(ctx), "new", cache.FromLoader)
 	})
 }
 
