@@ -25,6 +25,7 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -32,7 +33,7 @@ import (
 type Host struct {
 	o         Options
 	log       *slog.Logger
-	embedded  *l1.Embedded // nil with a real Redis
+	embedded  *embedded.Server // nil with a real Redis
 	redis     *l1.Client
 	feed      feed
 	evictions *evictions

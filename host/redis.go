@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -22,7 +23,7 @@ func (h *Host) openRedis(cfg *config.Config) error {
 		return err
 	}
 	if r.Embedded() {
-		h.embedded = l1.NewEmbedded()
+		h.embedded = embedded.New()
 		h.embedded.InSteps()
 		options.Mode, options.Addresses, options.Dial = l1.Standalone, []string{"embedded"}, h.embedded.Dial
 		h.log.Warn("redis is embedded: entries live in this process only, are gone when it ends, " +

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -25,7 +26,7 @@ import (
 // the real scripts, the real client library, virtual time.
 type world struct {
 	t      *testing.T
-	redis  *l1.Embedded
+	redis  *embedded.Server
 	source *source
 	log    *slog.Logger
 }
@@ -34,7 +35,7 @@ type world struct {
 func bubble(t *testing.T, test func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, redis: l1.NewEmbedded(), source: &source{}, log: slog.New(slog.NewTextHandler(io.Discard, nil))}
+		w := &world{t: t, redis: embedded.New(), source: &source{}, log: slog.New(slog.NewTextHandler(io.Discard, nil))}
 		t.Cleanup(w.redis.Close)
 		test(w)
 	})

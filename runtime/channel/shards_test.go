@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/audit"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/wire"
@@ -68,7 +69,7 @@ func spread(t *testing.T, test func(s *servers, shards *Shards, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &servers{T: t, clients: map[string]*l1.Client{}, wires: map[string]*wire.Wire{}, owner: map[string]string{}}
 		for _, name := range []string{"a", "b", "c"} {
-			server := l1.NewEmbedded()
+			server := embedded.New()
 			t.Cleanup(server.Close)
 			s.wires[name] = wire.New(server.Dial)
 			t.Cleanup(s.wires[name].Release)

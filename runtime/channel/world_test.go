@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/l1"
@@ -42,7 +43,7 @@ type world struct {
 func bubble(t *testing.T, o Options, test func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		server := l1.NewEmbedded()
+		server := embedded.New()
 		t.Cleanup(server.Close)
 		wire := wire.New(server.Dial)
 		test(newWorld(t, o, wire, l1.Options{Addresses: []string{"embedded"}, Dial: wire.Dial},

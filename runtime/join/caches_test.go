@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/join"
 	"github.com/cocache/cocache/runtime/l1"
@@ -21,7 +22,7 @@ var (
 )
 
 // open opens a namespace of a Redis that this test has for itself.
-func open(t *testing.T, redis *l1.Embedded, name string, load loader.Func) *cache.Cache {
+func open(t *testing.T, redis *embedded.Server, name string, load loader.Func) *cache.Cache {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: redis.Dial, Logger: log})
@@ -45,7 +46,7 @@ func open(t *testing.T, redis *l1.Embedded, name string, load loader.Func) *cach
 // instead of waiting for itself; and a change of one side shows at once.
 func TestOverCaches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		redis := l1.NewEmbedded()
+		redis := embedded.New()
 		t.Cleanup(redis.Close)
 		var j *join.Join
 		readsJoin := func(ctx context.Context, key string) (loader.Result, error) {

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 )
@@ -131,20 +132,20 @@ func TestBreakerOnRealRedis(t *testing.T) {
 // None of the connections to a server that was busy, and is no master any more, is used again.
 func TestABusyServerThatBecomesAReplicaIsLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		first, second := NewEmbedded(), NewEmbedded()
+		first, second := embedded.New(), embedded.New()
 		defer first.Close()
 		defer second.Close()
-		var led atomic.Pointer[Embedded]
+		var led atomic.Pointer[embedded.Server]
 		led.Store(first)
 		c := Open(Options{Addresses: []string{"embedded"}, Logger: quiet,
 			Dial: func(ctx context.Context) (net.Conn, error) { return led.Load().Dial(ctx) }})
 		defer c.Close()
 		n := c.Namespace("n", [16]byte{1})
-		first.server.SetError("LOADING Redis is loading the dataset in memory")
+		first.Refuse("LOADING Redis is loading the dataset in memory")
 		for !c.breaker.isOpen() { // which an answer from before may put off
 			n.Put(ctx, "k", value("v"))
 		}
-		first.server.SetError("READONLY You can't write against a read only replica.")
+		first.Refuse("READONLY You can't write against a read only replica.")
 		led.Store(second)
 		time.Sleep(time.Minute)
 		for range 64 { // over any of several connections

@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 )
 
 // The embedded server takes pipelines of any length, though the client reads no
 // answer before it has sent all.
 func TestEmbeddedTakesLongPipelines(t *testing.T) {
-	server := NewEmbedded()
+	server := embedded.New()
 	defer server.Close()
 	client := Open(Options{Addresses: []string{"embedded"}, Dial: server.Dial, Logger: quiet, CommandTimeout: 20 * time.Second})
 	defer client.Close()
@@ -38,7 +39,7 @@ func TestEmbeddedTakesLongPipelines(t *testing.T) {
 // Clients that hang up before they have read their answers keep the server from
 // nobody else.
 func TestEmbeddedOutlivesClientsThatHangUp(t *testing.T) {
-	server := NewEmbedded()
+	server := embedded.New()
 	defer server.Close()
 	client := Open(Options{Addresses: []string{"embedded"}, Dial: server.Dial, Logger: quiet, CommandTimeout: 20 * time.Second})
 	defer client.Close()

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cocache/cocache/runtime/embedded"
 )
 
 // record is an Observer that keeps what it is told.
@@ -46,7 +48,7 @@ func TestTrouble(t *testing.T) {
 		"": "redis does not answer",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			server := NewEmbedded()
+			server := embedded.New()
 			defer server.Close()
 			var away atomic.Bool
 			c := Open(Options{Addresses: []string{"embedded"}, Logger: quiet, Dial: func(ctx context.Context) (net.Conn, error) {
@@ -63,7 +65,7 @@ func TestTrouble(t *testing.T) {
 				away.Store(true)
 				server.Close()
 			}
-			server.server.SetError(said)
+			server.Refuse(said)
 			n := c.Namespace("n", [16]byte{1})
 			for i := range 2 * breakAfter {
 				if got := Trouble(c.Probe(ctx)); got != want {
@@ -86,7 +88,7 @@ func TestFaultsAreToldByKind(t *testing.T) {
 		"CLUSTERDOWN The cluster is down": "cluster", "WHATEVER secret-key 10.0.0.1": "other",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			server, seen := NewEmbedded(), newRecord()
+			server, seen := embedded.New(), newRecord()
 			defer server.Close()
 			c := Open(Options{Addresses: []string{"embedded"}, Dial: server.Dial, Logger: quiet, Observer: seen})
 			defer c.Close()
@@ -97,7 +99,7 @@ func TestFaultsAreToldByKind(t *testing.T) {
 			if _, told := seen.scripts["put"]; !told || len(seen.faults) > 0 {
 				t.Errorf("a put: %v, %v", seen.scripts, seen.faults)
 			}
-			server.server.SetError(said)
+			server.Refuse(said)
 			n.Put(ctx, "k", value("v"))
 			if !maps.Equal(seen.faults, map[Fault]int{want: 1}) {
 				t.Errorf("%s is told as %v, want %s", said, seen.faults, want)

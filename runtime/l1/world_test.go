@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/policy"
@@ -68,7 +69,7 @@ func newWorldOver(t *testing.T, o Options, rawDial func(context.Context) (net.Co
 func bubble(t *testing.T, o Options, test func(w *world, tap *wire.Wire)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		server := NewEmbedded()
+		server := embedded.New()
 		t.Cleanup(server.Close)
 		tap := wire.New(server.Dial)
 		t.Cleanup(tap.Release)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -21,13 +22,13 @@ var ctx = context.Background()
 // world is a bubble with one Redis and any number of instances.
 type world struct {
 	*testing.T
-	redis *l1.Embedded
+	redis *embedded.Server
 }
 
 func bubble(t *testing.T, test func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t, l1.NewEmbedded()}
+		w := &world{t, embedded.New()}
 		t.Cleanup(w.redis.Close)
 		test(w)
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -70,7 +71,7 @@ func (c *conn) Rollback() error { return nil }
 
 // open opens a table and a cache in front of it.
 func open(t *table) (db *sql.DB, users *cache.Cache, closeAll func()) {
-	redis, log := l1.NewEmbedded(), slog.New(slog.NewTextHandler(io.Discard, nil))
+	redis, log := embedded.New(), slog.New(slog.NewTextHandler(io.Discard, nil))
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: redis.Dial, Logger: log})
 	feed, node := channel.Open(client, channel.Options{Logger: log}), entry.NewNodeID()
 	users, err := cache.New(context.Background(), cache.Options{Name: "users", Policy: policy.Policy{Codec: policy.String},

@@ -40,6 +40,7 @@ var layers = []layer{
 	{"runtime/notice", nil, "a limit of log lines"},
 	{"runtime/pending", []string{"runtime/frame"}, "a queue tries nothing"},
 	{"runtime/l2", []string{"runtime/stamp"}, "L2 knows no Redis and no loader"},
+	{"runtime/embedded", nil, "a server knows no client"},
 	{"runtime/watch", []string{"runtime/entry"}, "a hint knows no namespaces"},
 	{"runtime/l1", []string{"lua", "runtime/audit", "runtime/codec", "runtime/entry", "runtime/frame", "runtime/members", "runtime/notice", "runtime/policy", "runtime/stack", "runtime/watch"},
 		"L1 decides nothing, so it needs no tier and no loader"},

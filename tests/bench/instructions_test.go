@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -44,7 +44,7 @@ func instructions(t *testing.T, n int) int {
 }
 
 func BenchmarkHit(b *testing.B) {
-	server := l1.NewEmbedded()
+	server := embedded.New()
 	b.Cleanup(server.Close)
 	c := openCache(b, &redistest.Server{Addr: "embedded"}, neverLoads, inside(server))
 	items := makeItems(2, small)

@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -242,7 +243,7 @@ func byScript(_ *cache.Options, o *l1.Options) { o.Glances = l1.GlanceNever }
 
 // embeddedHit is l1Hit without a server of its own.
 func embeddedHit(t testing.TB) []side {
-	server, nowhere, items := l1.NewEmbedded(), &redistest.Server{Addr: "embedded"}, makeItems(256, 100)
+	server, nowhere, items := embedded.New(), &redistest.Server{Addr: "embedded"}, makeItems(256, 100)
 	server.InSteps()
 	t.Cleanup(server.Close)
 	return []side{
@@ -251,7 +252,7 @@ func embeddedHit(t testing.TB) []side {
 	}
 }
 
-func inside(server *l1.Embedded) func(*cache.Options, *l1.Options) {
+func inside(server *embedded.Server) func(*cache.Options, *l1.Options) {
 	return func(_ *cache.Options, o *l1.Options) { o.Dial, o.CommandTimeout = server.Dial, time.Minute }
 }
 

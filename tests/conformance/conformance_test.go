@@ -13,7 +13,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 )
@@ -43,7 +43,7 @@ func TestClaims(t *testing.T) {
 	t.Run("embedded", func(t *testing.T) {
 		each(t, realRedis, func(t *testing.T, check func(*world)) {
 			synctest.Test(t, func(t *testing.T) {
-				server := l1.NewEmbedded()
+				server := embedded.New()
 				t.Cleanup(server.Close)
 				check(newWorld(t, func() *wire.Wire { return wire.New(server.Dial) }, nil))
 			})

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/join"
 	"github.com/cocache/cocache/runtime/l1"
@@ -66,9 +67,9 @@ type opener struct {
 func Open(t testing.TB, codec policy.Codec) Directory {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
-	embedded := l1.NewEmbedded()
-	t.Cleanup(embedded.Close)
-	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: embedded.Dial, Logger: log})
+	redis := embedded.New()
+	t.Cleanup(redis.Close)
+	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: redis.Dial, Logger: log})
 	t.Cleanup(client.Close)
 	feed := channel.Open(client, channel.Options{Logger: log})
 	t.Cleanup(func() { feed.Close() })

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -57,7 +58,7 @@ type neighbour struct {
 
 // openNeighbour opens one whose value is in this process already.
 func openNeighbour(ctx context.Context) (*neighbour, error) {
-	redis, quiet := l1.NewEmbedded(), slog.New(slog.DiscardHandler)
+	redis, quiet := embedded.New(), slog.New(slog.DiscardHandler)
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: redis.Dial, Logger: quiet})
 	feed := channel.Open(client, channel.Options{Logger: quiet})
 	node := entry.NewNodeID()

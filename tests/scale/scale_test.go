@@ -20,6 +20,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -55,7 +56,7 @@ func (f *fleet) Left(wire.Part) { f.connections.Add(-1) }
 
 func (f *fleet) start(t *testing.T) {
 	ctx, log := t.Context(), slog.New(slog.DiscardHandler)
-	server := l1.NewEmbedded()
+	server := embedded.New()
 	t.Cleanup(server.Close)
 	for range f.instances {
 		w := wire.New(func(ctx context.Context) (net.Conn, error) {

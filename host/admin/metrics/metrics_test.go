@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
@@ -48,7 +49,7 @@ func scrape(t *testing.T, m *metrics.Metrics, sees func(string) bool) (text stri
 // one is what a real cache counts that was read once.
 func one(t testing.TB) figures.Figures {
 	t.Helper()
-	redis := l1.NewEmbedded()
+	redis := embedded.New()
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: redis.Dial})
 	feed := channel.Open(client, channel.Options{})
 	defer func() { feed.Close(); client.Close(); redis.Close() }()

@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -91,7 +92,7 @@ func newSpace(name, kind, engine string, base, fails float64, seed uint64) *spac
 // its subscription.
 var unused = sync.OnceValue(func() []byte {
 	log, ctx := slog.New(slog.DiscardHandler), context.Background()
-	redis := l1.NewEmbedded()
+	redis := embedded.New()
 	defer redis.Close()
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: redis.Dial, Logger: log})
 	defer client.Close()

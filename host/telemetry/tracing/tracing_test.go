@@ -29,6 +29,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -46,9 +47,9 @@ const (
 func plane(t *testing.T, tracer *Tracer, l loader.Loader) http.Handler {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
-	embedded := l1.NewEmbedded()
-	t.Cleanup(embedded.Close)
-	redis := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: embedded.Dial, Logger: log})
+	server := embedded.New()
+	t.Cleanup(server.Close)
+	redis := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: server.Dial, Logger: log})
 	t.Cleanup(redis.Close)
 	feed := channel.Open(redis, channel.Options{Logger: log})
 	t.Cleanup(func() { feed.Close() })
