@@ -110,20 +110,23 @@ func (w *Watcher) told(keys []rueidis.RedisMessage) {
 func (w *Watcher) run(ctx context.Context) {
 	defer close(w.ended)
 	defer w.disconnect()
-	level := slog.LevelInfo
+	told := false // of a refusal
 	for arrives(ctx, w.work) {
 		err := w.track(ctx)
-		if err == nil || ctx.Err() != nil {
+		if err == nil {
 			continue
 		}
-		w.opts.Logger.Log(ctx, level, "redis does not track keys for now: who waits for a lease goes by lease-poll alone", "error", err)
-		level = slog.LevelDebug
-		w.disconnect() // a cluster may have other masters by then
-		pause := afterFailure
-		if errors.Is(err, rueidis.ErrNoCache) {
-			pause = afterRefusal
+		w.opts.Logger.Debug("leases could not be watched", "error", err) // that Redis is away, others say
+		w.disconnect()                                                   // a cluster may have other masters by then
+		if !errors.Is(err, rueidis.ErrNoCache) {
+			arrives(ctx, time.After(afterFailure))
+			continue
 		}
-		arrives(ctx, time.After(pause))
+		if !told {
+			told = true
+			w.opts.Logger.Info("redis refuses CLIENT TRACKING or RESP3: who waits for another instance's load is back up to lease-poll.max later")
+		}
+		arrives(ctx, time.After(afterRefusal))
 	}
 }
 

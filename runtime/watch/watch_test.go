@@ -74,7 +74,10 @@ func TestALeaseThatEndedBeforeWakes(t *testing.T) {
 }
 
 func TestAServerIsNotPestered(t *testing.T) {
-	for failure, pause := range map[error]time.Duration{io.EOF: afterFailure, rueidis.ErrNoCache: afterRefusal} {
+	for failure, want := range map[error]struct {
+		pause time.Duration
+		lines int
+	}{io.EOF: {afterFailure, 0}, rueidis.ErrNoCache: {afterRefusal, 1}} {
 		synctest.Test(t, func(t *testing.T) {
 			var log strings.Builder
 			tries := 0
@@ -84,11 +87,11 @@ func TestAServerIsNotPestered(t *testing.T) {
 			}})
 			for range 25 {
 				_, stop := w.Watch("k")
-				time.Sleep(pause / 10)
+				time.Sleep(want.pause / 10)
 				stop()
 			}
 			w.Close()
-			if lines := strings.Count(log.String(), "\n"); tries != 3 || lines != 1 {
+			if lines := strings.Count(log.String(), "\n"); tries != 3 || lines != want.lines {
 				t.Errorf("%v: %d tries and %d lines of log in two pauses and a half", failure, tries, lines)
 			}
 		})
