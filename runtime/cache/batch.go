@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
@@ -14,7 +13,6 @@ import (
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
-	"github.com/cocache/cocache/runtime/stamp"
 )
 
 // Item is one key's part of GetAll.
@@ -68,50 +66,70 @@ type part struct {
 	item   *Item
 	flight *flight.Flight[result]
 	seat   flight.Seat
-
-	noted      stamp.Stamp // before its glance
-	hit        bool        // which ended the flight
-	unanswered error       // or had no answer
+	glance glance
+	ended  bool // without being launched: the item has the answer
 }
 
-// missAll ends what flights it can by a glance, launches the others that the batch leads as
-// one, and waits for all of them. The led ones fly on their own, so two batches that lead
-// each other's keys cannot wait in a circle.
+// missAll sees to the flights that the batch leads, and waits for all. The led ones fly
+// on their own, so two batches that lead each other's keys cannot wait in a circle.
 func (c *Cache) missAll(ctx context.Context, parts []part) {
-	room := c.policy.Limits.MaxBatchBytes
-	if len(parts) > 0 && c.glances(ctx) {
-		room = c.glanceAll(ctx, parts, room)
-	}
-	c.launchAll(ctx, parts, room)
-	w := wish{fresh: true} // a batch takes no stale value
-	for _, p := range parts {
-		if p.hit {
-			continue
-		}
-		r := c.wait(ctx, p.flight, p.seat, w)
-		if !c.suits(r, p.seat, w) {
-			r.found, r.err = c.miss(ctx, p.flight.Key, w)
-		}
-		if room -= int64(len(r.found.Value)); room < 0 {
-			r = result{err: TooMuch(c.policy.Limits.MaxBatchBytes)}
-		}
-		*p.item = Item{r.found, r.err}
-	}
-}
-
-func (c *Cache) launchAll(ctx context.Context, parts []part, room int64) {
-	var led []*part
-	for i, p := range parts {
-		if p.seat.Leads && !p.hit {
-			c.flights.Launch(ctx, p.flight)
+	led := make([]*part, 0, len(parts))
+	for i := range parts {
+		if parts[i].seat.Leads {
 			led = append(led, &parts[i])
 		}
 	}
-	if len(led) > 0 && !c.start(func() { c.flyAll(context.WithoutCancel(ctx), led, room) }) {
-		for _, p := range led {
-			c.flights.Finish(p.flight, result{err: ErrClosed})
+	if len(led) > 0 {
+		c.leadAll(ctx, led)
+	}
+	w := wish{fresh: true} // a batch takes no stale value
+	room := c.policy.Limits.MaxBatchBytes
+	for _, p := range parts {
+		if !p.ended {
+			r := c.wait(ctx, p.flight, p.seat, w)
+			if !c.suits(r, p.seat, w) {
+				r.found, r.err = c.miss(ctx, p.flight.Key, w)
+			}
+			*p.item = Item{r.found, r.err}
+		}
+		if err := c.fit(p.item.Lookup.Value, &room); err != nil {
+			*p.item = Item{Err: err}
 		}
 	}
+}
+
+// leadAll ends what flights it can by a glance, and launches the others as one.
+func (c *Cache) leadAll(ctx context.Context, led []*part) {
+	if !c.enter() {
+		for _, p := range led {
+			c.flights.Finish(p.flight, result{err: ErrClosed})
+			p.item.Err, p.ended = ErrClosed, true
+		}
+		return
+	}
+	defer c.tasks.Done()
+	c.glanceAtAll(ctx, led)
+	var launched []*part
+	room := c.policy.Limits.MaxBatchBytes
+	for _, p := range led {
+		if seen, ended := c.see(ctx, p.flight, &p.glance, &room); ended {
+			*p.item, p.ended = Item{seen.found, seen.err}, true
+		} else {
+			c.flights.Launch(ctx, p.flight)
+			launched = append(launched, p)
+		}
+	}
+	if len(launched) > 0 {
+		c.tasks.Go(func() { c.flyAll(context.WithoutCancel(ctx), launched, room) })
+	}
+}
+
+// fit takes a value's bytes off the room of a batch, and fails once there is none.
+func (c *Cache) fit(value string, room *int64) error {
+	if *room -= int64(len(value)); *room < 0 {
+		return TooMuch(c.policy.Limits.MaxBatchBytes)
+	}
+	return nil
 }
 
 // TooMuch is the error of a key whose value has no room in a batch of most bytes: it is to
@@ -141,11 +159,15 @@ func (c *Cache) flyAll(ctx context.Context, led []*part, room int64) {
 	var missing []*lead
 	all, leads, keys := make([]lead, len(led)), make([]*lead, 0, len(led)), make([]string, 0, len(led))
 	for i, p := range led {
+		seen, ended := c.see(ctx, p.flight, &p.glance, &room)
+		if ended {
+			continue
+		}
 		l := &all[i]
 		l.read = c.readFor(p.flight, wish{fresh: true})
 		switch {
-		case p.unanswered != nil:
-			if l.settle(l1.Outcome{Err: p.unanswered}, l.sent) {
+		case seen.err != nil:
+			if l.settle(l1.Outcome{Err: seen.err}, l.sent) {
 				missing = append(missing, l)
 			}
 		case c.pending.Find(l.key) == nil:
@@ -156,6 +178,9 @@ func (c *Cache) flyAll(ctx context.Context, led []*part, room int64) {
 			l.reason = PendingInvalidation
 			missing = append(missing, l)
 		}
+	}
+	if len(keys)+len(missing) == 0 {
+		return
 	}
 	sent, ask := c.l2.Now(), c.ask(c.loader)
 	ask.MaxBatchBytes = max(room, 1) // 0 would be any
@@ -217,158 +242,4 @@ func (l *lead) settle(o l1.Outcome, sent l2.Instant) (missing bool) {
 		return false
 	}
 	return true
-}
-
-// loadersPerBatch bounds the loads that one batch runs side by side where the
-// loader takes single keys only.
-const loadersPerBatch = 8
-
-// loadEach gives each load a goroutine, which its loader may end.
-func (c *Cache) loadEach(leads []*lead) {
-	turns := make(chan struct{}, loadersPerBatch)
-	var loads sync.WaitGroup
-	for _, l := range leads {
-		turns <- struct{}{}
-		loads.Go(func() {
-			defer func() { <-turns }()
-			if l.reason == NotDegraded {
-				l.finish(l.load(l.token))
-			} else {
-				l.finish(l.bypass(l.reason))
-			}
-		})
-	}
-	loads.Wait()
-}
-
-// loadTogether loads keys in one call, in one place.
-func (c *Cache) loadTogether(ctx context.Context, batch loader.BatchLoader, leads []*lead) {
-	if err := c.places.take(ctx); err != nil {
-		for range leads {
-			c.countUnbegun(err)
-		}
-		c.giveUp(ctx, leads, err)
-		return
-	}
-	defer c.places.free()
-	var wanted, abandoned []*lead
-	for _, l := range leads {
-		if !l.begin() {
-			abandoned = append(abandoned, l)
-			continue
-		}
-		if l.reason != NotDegraded {
-			c.counts.degraded[l.reason].Add(1)
-		}
-		wanted = append(wanted, l)
-	}
-	c.giveUp(ctx, abandoned, flight.ErrAbandoned)
-	if len(wanted) == 0 {
-		return
-	}
-	began := time.Now()
-	outcomes, late, err := c.callBatch(ctx, batch, wanted)
-	if err != nil {
-		for range wanted {
-			c.observeLoad(began, loaded{}, err)
-		}
-		if errors.Is(err, errOverdue) {
-			for _, l := range wanted {
-				l.finish(Lookup{}, l.loadError(err))
-			}
-			return
-		}
-		c.giveUp(ctx, wanted, err)
-		return
-	}
-	c.fillTogether(ctx, began, wanted, outcomes, late)
-}
-
-// giveUp releases what leases the keys have and tells their readers why.
-func (c *Cache) giveUp(ctx context.Context, leads []*lead, err error) {
-	c.releaseTogether(ctx, leads)
-	for _, l := range leads {
-		l.finish(Lookup{}, err)
-	}
-}
-
-// releaseTogether gives back what leases the keys have, in one round trip.
-func (c *Cache) releaseTogether(ctx context.Context, leads []*lead) {
-	var releases []l1.KeyToken
-	for _, l := range leads {
-		if l.reason == NotDegraded {
-			releases = append(releases, l1.KeyToken{Key: l.key, Token: l.token})
-		}
-	}
-	if len(releases) == 0 {
-		return
-	}
-	c.counts.leases[leaseReleased].Add(uint64(len(releases)))
-	for _, err := range c.l1.ReleaseAll(ctx, releases) {
-		c.givenBack(err)
-	}
-}
-
-func (c *Cache) callBatch(ctx context.Context, batch loader.BatchLoader, leads []*lead) (outcomes []loader.Outcome, late bool, err error) {
-	keys, reqs, reads := make([]string, len(leads)), make([]loader.Request, len(leads)), make([]*read, len(leads))
-	for i, l := range leads {
-		keys[i], reqs[i], reads[i] = l.key, loader.Request{Key: l.key}, &l.read
-	}
-	outcomes, late, err = within(withLoading(ctx, c, keys...), reads, func() { c.releaseTogether(ctx, leads) },
-		func(ctx context.Context) ([]loader.Outcome, error) { return batch.LoadAll(ctx, reqs) })
-	if err == nil {
-		err = countOutcomes(outcomes, reqs)
-	}
-	if late && err != nil {
-		err = errOverdue
-	}
-	return outcomes, late, err
-}
-
-// countOutcomes: a loader owes one outcome per request.
-func countOutcomes(outcomes []loader.Outcome, reqs []loader.Request) error {
-	if len(outcomes) != len(reqs) {
-		return loader.Failf("%d results for %d keys", len(outcomes), len(reqs))
-	}
-	return nil
-}
-
-// fillTogether stores what a batch brought in one round trip, unless it came late.
-// A key that failed fails alone.
-func (c *Cache) fillTogether(ctx context.Context, began time.Time, leads []*lead, outcomes []loader.Outcome, late bool) {
-	var filled, unused []*lead
-	var fills []l1.KeyFill
-	for i, l := range leads {
-		if l.err = outcomes[i].Err; l.err == nil {
-			l.value, l.err = c.check(outcomes[i].Result)
-			l.value.late = late
-		}
-		c.observeLoad(began, l.value, l.err)
-		switch {
-		case late: // its lease went when it became overdue
-			l.finish(l.fresh(l.value), l.err)
-		case l.err != nil || l.value.NoStore && l.reason == NotDegraded:
-			unused = append(unused, l)
-		case l.reason != NotDegraded:
-			l.finish(l.degrade(l.value, l.reason), nil)
-		default:
-			filled = append(filled, l)
-			fills = append(fills, l1.KeyFill{Key: l.key, Token: l.token, Fill: l.value.Fill})
-		}
-	}
-	if len(fills) > 0 {
-		sent := c.l2.Now()
-		for i, o := range c.l1.FillAll(ctx, fills) {
-			l := filled[i]
-			l.finish(l.filled(l.token, l.value, sent, o.Filled, o.Err), nil)
-		}
-	}
-	c.releaseTogether(ctx, unused)
-	for _, l := range unused {
-		if l.err != nil {
-			l.finish(Lookup{}, l.err)
-		} else {
-			l.finish(l.fresh(l.value), nil)
-		}
-	}
 }

@@ -39,8 +39,8 @@ import (
 // L1 is what the story needs of the shared tier; *l1.Namespace is one.
 type L1 interface {
 	Glances() bool
-	Glance(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error)
-	GlanceAll(ctx context.Context, keys []string, ask l1.Ask, seen func(int, l1.Reading, error) bool)
+	Glance(ctx context.Context, key string) l1.Glance
+	GlanceAll(ctx context.Context, keys []string, bytes int64) []l1.Glance
 	Read(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error)
 	ReadAll(ctx context.Context, keys []string, ask l1.Ask) []l1.Outcome
 	Watch(key string) (changed <-chan struct{}, stop func())
@@ -162,7 +162,7 @@ type core struct {
 
 	mu     sync.Mutex
 	closed bool           // guarded by mu
-	tasks  sync.WaitGroup // Add under mu while not closed
+	tasks  sync.WaitGroup // Add by enter, or by one who is counted
 	stop   context.CancelFunc
 	life   context.Context // ends with Close: background work stops
 	kill   context.CancelFunc
@@ -288,14 +288,25 @@ func (c *core) Close(ctx context.Context) error {
 // to be released.
 const closeGrace = time.Second
 
-// start runs task on a goroutine that Close waits for; false when closed.
-func (c *core) start(task func()) bool {
+// enter counts the caller among the tasks that Close waits for, until he calls tasks.Done; false when closed.
+func (c *core) enter() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed {
+	if !c.closed {
+		c.tasks.Add(1)
+	}
+	return !c.closed
+}
+
+// start runs task on a goroutine that Close waits for; false when closed.
+func (c *core) start(task func()) bool {
+	if !c.enter() {
 		return false
 	}
-	c.tasks.Go(task)
+	go func() {
+		defer c.tasks.Done()
+		task()
+	}()
 	return true
 }
 

@@ -5,62 +5,68 @@ import (
 
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/stamp"
 )
 
-// A glance takes nothing that would have to be given back, so a leader makes it himself, and may
-// leave at any moment. Only a flight that it does not end is launched.
-
-// glances reports whether a read begins with a glance.
-func (c *Cache) glances(ctx context.Context) bool {
-	return c.l1.Glances() && ctx.Err() == nil && c.life.Err() == nil
+// glance is a flight's first look at L1. Its leader waits for it himself, and launches the flight only if
+// that does not end it, or if he leaves before; the flight then goes on from the same glance.
+type glance struct {
+	l1.Glance
+	noted stamp.Stamp
+	sent  l2.Instant // 0: none was
+	asked int
 }
 
-// glance ends the flight if L1 holds the answer. An error is that of a Redis which did not answer.
-func (c *Cache) glance(ctx context.Context, f *flight.Flight[result]) (found Lookup, hit bool, err error) {
-	r := c.readFor(f, wish{})
-	if c.pending.Find(f.Key) != nil {
-		return Lookup{}, false, nil
+// glanceAt sends one, where that pays and L1 is not hidden.
+func (c *Cache) glanceAt(ctx context.Context, f *flight.Flight[result], w wish) (g glance) {
+	if w.anew || !c.l1.Glances() {
+		return g
 	}
-	asked := r.askNext()
-	reading, err := c.l1.Glance(ctx, f.Key, c.ask(nil))
-	if c.understood(reading) != l1.Hit {
-		return Lookup{}, false, err
+	if g.noted = c.stamp(&c.flights, f); c.pending.Find(f.Key) == nil {
+		g.sent, g.asked = c.l2.Now(), c.flights.Ask(f)
+		g.Glance = c.l1.Glance(ctx, f.Key)
 	}
-	found = r.fromL1(reading, r.sent)
-	c.flights.Finish(f, result{found: found, ask: asked})
-	return found, true, nil
+	return g
 }
 
-// glanceAll is glance for the flights that a batch leads, as far as there is room for their values;
-// it answers how many bytes of that are left.
-func (c *Cache) glanceAll(ctx context.Context, parts []part, room int64) int64 {
-	led, keys := make([]*part, 0, len(parts)), make([]string, 0, len(parts))
-	for i := range parts {
-		p := &parts[i]
-		if !p.seat.Leads {
-			continue
-		}
-		if p.noted = c.stamp(&c.flights, p.flight); c.pending.Find(p.flight.Key) == nil {
-			led, keys = append(led, p), append(keys, p.flight.Key)
-		}
+// glanceAtAll is glanceAt for the flights that a batch leads.
+func (c *Cache) glanceAtAll(ctx context.Context, led []*part) {
+	if !c.l1.Glances() {
+		return
 	}
-	if len(keys) == 0 {
-		return room
+	parts, keys := make([]*part, 0, len(led)), make([]string, 0, len(led))
+	for _, p := range led {
+		if p.glance.noted = c.stamp(&c.flights, p.flight); c.pending.Find(p.flight.Key) == nil {
+			parts, keys = append(parts, p), append(keys, p.flight.Key)
+		}
 	}
 	sent := c.l2.Now()
-	c.l1.GlanceAll(ctx, keys, c.ask(nil), func(i int, reading l1.Reading, err error) bool {
-		p, size := led[i], int64(len(reading.Entry.Payload))
-		if p.unanswered = err; c.understood(reading) != l1.Hit {
-			return true
-		}
-		if size > room {
-			return false
-		}
-		room -= size
-		r := read{Cache: c, key: keys[i], noted: p.noted}
-		p.item.Lookup, p.hit = r.fromL1(reading, sent), true
-		c.flights.Finish(p.flight, result{found: p.item.Lookup})
-		return true
-	})
-	return room
+	for i, g := range c.l1.GlanceAll(ctx, keys, c.policy.Limits.MaxBatchBytes) {
+		parts[i].glance.Glance, parts[i].glance.sent = g, sent
+	}
+}
+
+// see waits for a flight's glance, and ends the flight if it is a hit, whose bytes it takes off the room of a
+// batch (nil: none). Else the result has an error if there was no answer, from Redis or before ctx ended.
+func (c *Cache) see(ctx context.Context, f *flight.Flight[result], g *glance, room *int64) (seen result, ended bool) {
+	if g.sent == 0 {
+		return seen, false
+	}
+	if !g.Wait(ctx) {
+		return result{err: context.Cause(ctx)}, false
+	}
+	reading, err := g.Reading(c.policy.Limits.MaxValueBytes)
+	if c.understood(reading) != l1.Hit {
+		return result{err: err}, false
+	}
+	if room != nil {
+		seen.err = c.fit(reading.Entry.Payload, room)
+	}
+	if seen.err == nil {
+		r := read{Cache: c, key: f.Key, noted: g.noted}
+		seen.found, seen.ask = r.fromL1(reading, g.sent), g.asked
+	}
+	c.flights.Finish(f, seen)
+	return seen, true
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/tests/wire"
 )
 
 func glancing(o *cache.Options) { o.L1.(*stage).glances = true }
@@ -23,6 +24,8 @@ func glancers(t *testing.T, test func(w *world, a *instance, read func(context.C
 	for _, way := range []string{"single", "batch"} {
 		t.Run(way, func(t *testing.T) {
 			bubble(t, func(w *world) {
+				w.tap = wire.New(w.redis.Dial)
+				defer w.tap.Release()
 				a := w.instance(glancing)
 				w.source.set("k", "old")
 				w.instance().get(w.t, "k")
@@ -118,33 +121,70 @@ func TestTheLatestIsNoEarlierGlance(t *testing.T) {
 	})
 }
 
-func TestALeaderWhoLeavesHisGlanceIsTheOnlyOneToNotice(t *testing.T) {
-	glancers(t, func(w *world, a *instance, read func(context.Context) cache.Item) {
-		if err := a.Invalidate(ctx, "k"); err != nil {
-			w.t.Fatal(err)
-		}
-		own, leave := context.WithCancel(ctx)
+// leaving begins a read that Redis does not answer yet, and whose caller leaves after half a command's time.
+func (w *world) leaving(read func(context.Context) cache.Item) {
+	const patience = time.Second / 2
+	w.tap.Hold(wire.All)
+	go func() {
+		began := time.Now()
+		own, leave := context.WithTimeout(ctx, patience)
 		defer leave()
-		release := w.source.hold("k")
-		var waiter sync.WaitGroup
-		a.stage.stageBefore("glance", func() {
-			waiter.Go(func() { w.wantItem(read(ctx), "new", cache.FromLoader) })
-			synctest.Wait()
-			leave()
-		})
-		if got := read(own); !errors.Is(got.Err, context.Canceled) {
-			w.t.Errorf("the leader got %+v", got)
+		if got := read(own); !errors.Is(got.Err, context.DeadlineExceeded) || time.Since(began) != patience {
+			w.t.Errorf("who left got %+v after %v", got, time.Since(began))
 		}
-		release()
-		waiter.Wait()
+	}()
+	synctest.Wait()
+}
+
+func TestAGlanceOutlivesItsLeader(t *testing.T) {
+	glancers(t, func(w *world, a *instance, read func(context.Context) cache.Item) {
+		w.leaving(read)
+		time.AfterFunc(600*time.Millisecond, w.tap.Release)
+		w.wantItem(read(ctx), "old", cache.FromL1)
+		w.wantCommands(a, "glance 1")
+	})
+}
+
+// Else readers who leave a slow Redis would make it slower, and the next ones leave, too.
+func TestAnAbandonedGlanceIsFollowedByNoScript(t *testing.T) {
+	glancers(t, func(w *world, a *instance, read func(context.Context) cache.Item) {
+		w.leaving(read)
+		time.Sleep(600 * time.Millisecond)
+		w.tap.Release()
+		synctest.Wait()
+		w.wantCommands(a, "glance 1")
 	})
 }
 
 func TestRedisIsNotWaitedForTwice(t *testing.T) {
+	for _, joins := range []bool{false, true} {
+		glancers(t, func(w *world, a *instance, read func(context.Context) cache.Item) {
+			if w.tap.Hold(wire.All); joins {
+				w.leaving(read)
+			}
+			began := time.Now()
+			if got := read(ctx).Lookup; got.Value != "new" || got.Degraded != cache.RedisDown || time.Since(began) != time.Second {
+				w.t.Errorf("%+v after %v", got, time.Since(began))
+			}
+		})
+	}
+}
+
+func TestCloseWaitsForWhoGlances(t *testing.T) {
 	glancers(t, func(w *world, a *instance, read func(context.Context) cache.Item) {
-		a.stage.breakOff("glance", &l1.Error{Err: context.DeadlineExceeded})
-		if got := read(ctx); got.Lookup.Value != "new" || got.Lookup.Degraded != cache.RedisDown {
-			w.t.Errorf("%+v", got)
+		if err := a.Invalidate(ctx, "k"); err != nil {
+			w.t.Fatal(err)
+		}
+		closed := make(chan error, 1)
+		a.stage.stageAfter("glance", func() {
+			go func() { closed <- a.Close(ctx) }()
+			if synctest.Wait(); len(closed) > 0 {
+				w.t.Error("closed while a read is under way")
+			}
+		})
+		w.wantItem(read(ctx), "new", cache.FromLoader)
+		if err := <-closed; err != nil {
+			w.t.Error(err)
 		}
 	})
 }

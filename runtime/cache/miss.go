@@ -67,18 +67,17 @@ func (c *Cache) mayMiss(ctx context.Context, key string) error {
 
 // lead ends a flight by a glance, or else launches it and waits.
 func (c *Cache) lead(ctx context.Context, f *flight.Flight[result], w wish) (Lookup, error) {
-	var unanswered error
-	if !w.anew && c.glances(ctx) {
-		found, hit, err := c.glance(ctx, f)
-		if hit {
-			return found, nil
-		}
-		unanswered = err
+	if !c.enter() {
+		c.register(w).Finish(f, result{err: ErrClosed})
+		return Lookup{}, ErrClosed
+	}
+	g := c.glanceAt(ctx, f, w)
+	if seen, ended := c.see(ctx, f, &g, nil); ended {
+		c.tasks.Done()
+		return seen.found, nil
 	}
 	c.register(w).Launch(ctx, f)
-	if !c.start(func() { c.fly(f, w, unanswered) }) {
-		c.register(w).Finish(f, result{err: ErrClosed})
-	}
+	go c.fly(f, w, g)
 	r := c.wait(ctx, f, flight.Seat{Leads: true}, w)
 	return r.found, r.err
 }
@@ -147,10 +146,15 @@ func (c *Cache) wait(ctx context.Context, f *flight.Flight[result], seat flight.
 }
 
 // fly leads a flight and publishes its result once it is off the register.
-func (c *Cache) fly(f *flight.Flight[result], w wish, unanswered error) {
+func (c *Cache) fly(f *flight.Flight[result], w wish, g glance) {
+	defer c.tasks.Done() // as which its leader entered
 	stack.Grow()
+	seen, ended := c.see(f.Context(), f, &g, nil)
+	if ended {
+		return
+	}
 	r := c.readFor(f, w)
-	r.unanswered = unanswered
+	r.unanswered = seen.err
 	if w.own != nil {
 		r.source = w.own
 	}

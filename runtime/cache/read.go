@@ -139,9 +139,11 @@ func (c *Cache) peek(ctx context.Context, key string) (Lookup, error) {
 
 // held is what L1 holds, by a glance if that shows it.
 func (c *Cache) held(ctx context.Context, key string) (l1.Reading, error) {
-	if c.glances(ctx) {
-		if reading, err := c.l1.Glance(ctx, key, c.ask(nil)); err != nil || reading.Kind == l1.Hit {
-			return reading, err
+	if c.l1.Glances() {
+		if g := c.l1.Glance(ctx, key); g.Wait(ctx) {
+			if reading, err := g.Reading(c.policy.Limits.MaxValueBytes); err != nil || reading.Kind == l1.Hit {
+				return reading, err
+			}
 		}
 	}
 	return c.l1.Read(ctx, key, c.ask(nil))

@@ -20,6 +20,7 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/tests/wire"
 )
 
 // world is a bubble with one Redis, one source and any number of instances:
@@ -27,6 +28,7 @@ import (
 type world struct {
 	t      *testing.T
 	redis  *embedded.Server
+	tap    *wire.Wire // between Redis and instances that start from now on; nil: nothing
 	source *source
 	log    *slog.Logger
 }
@@ -58,7 +60,11 @@ func (w *world) instance(change ...func(*cache.Options)) *instance {
 
 // options are those of a new process, changed by change, and its stage.
 func (w *world) options(change ...func(*cache.Options)) (cache.Options, *stage) {
-	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: w.log})
+	dial := w.redis.Dial
+	if w.tap != nil {
+		dial = w.tap.Dial
+	}
+	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: dial, Logger: w.log})
 	feed := channel.Open(client, channel.Options{Logger: w.log})
 	w.t.Cleanup(func() {
 		feed.Close()
@@ -309,23 +315,15 @@ func (s *stage) commands() string {
 
 func (s *stage) Glances() bool { return s.glances }
 
-func (s *stage) Glance(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error) {
+// Redis has answered a glance by the time of its second hook only for a reader who cannot leave.
+func (s *stage) Glance(ctx context.Context, key string) l1.Glance {
 	defer s.enter("glance")()
-	if err := s.fault("glance"); err != nil {
-		return l1.Reading{}, err
-	}
-	return s.VersionedL1.Glance(ctx, key, ask)
+	return s.VersionedL1.Glance(ctx, key)
 }
 
-func (s *stage) GlanceAll(ctx context.Context, keys []string, ask l1.Ask, seen func(int, l1.Reading, error) bool) {
-	after := sync.OnceFunc(s.enter("glance"))
-	s.VersionedL1.GlanceAll(ctx, keys, ask, func(i int, r l1.Reading, err error) bool {
-		after()
-		if fault := s.fault("glance"); fault != nil {
-			r, err = l1.Reading{}, fault
-		}
-		return seen(i, r, err)
-	})
+func (s *stage) GlanceAll(ctx context.Context, keys []string, bytes int64) []l1.Glance {
+	defer s.enter("glance")()
+	return s.VersionedL1.GlanceAll(ctx, keys, bytes)
 }
 
 func (s *stage) Read(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error) {

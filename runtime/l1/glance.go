@@ -2,6 +2,7 @@ package l1
 
 import (
 	"context"
+	"runtime"
 	"slices"
 	"sync/atomic"
 
@@ -47,44 +48,84 @@ func (n *Namespace) Glances() bool {
 	return when == GlanceAlways || when == GlanceWherePaying && n.luck.credit.Load() >= enoughCredit
 }
 
-// Glance answers a Hit, or else a Miss, which says nothing: Read is to be asked. So it does as soon as ctx
-// ends. An error says that Redis did not answer, which nobody should wait for twice. Of ask only the limits count.
-func (n *Namespace) Glance(ctx context.Context, key string, ask Ask) (Reading, error) {
-	g, at := n.gather(ctx, key)
-	if g == nil {
+// Glance is one that has been sent. It goes on when its reader leaves, so that others may have the answer.
+type Glance struct {
+	trip *gathering
+	at   int
+}
+
+// Glance sends a glance at a key, together with those of readers who are ready to run; nobody waits for
+// others to come. In a cluster each goes alone, or one silent master would hold up all. It returns at
+// once, unless ctx cannot end.
+func (n *Namespace) Glance(ctx context.Context, key string) Glance {
+	if n.crowd.size.Add(1) == 1 || n.client.Cluster() {
+		trip := n.gathering([]string{key}, bulkFrom)
+		n.client.onBehalf(ctx, trip.sendOfCrowd)
+		return Glance{trip, 0}
+	}
+	g := n.join(key)
+	if g.at == 0 {
+		n.client.aside(func(ctx context.Context) {
+			runtime.Gosched()
+			n.crowd.shut(g.trip)
+			g.trip.sendOfCrowd(ctx)
+		})
+	}
+	return g
+}
+
+// GlanceAll is Glance of keys, in one round trip for each keysPerTrip. Once those have brought more than
+// so many bytes, the others see nothing.
+func (n *Namespace) GlanceAll(ctx context.Context, keys []string, bytes int64) []Glance {
+	glances := make([]Glance, 0, len(keys))
+	var trips []*gathering
+	for some := range slices.Chunk(keys, keysPerTrip) {
+		trip := n.gathering(some, longestOf(len(some)))
+		trips = append(trips, trip)
+		for at := range some {
+			glances = append(glances, Glance{trip, at})
+		}
+	}
+	n.client.onBehalf(ctx, func(ctx context.Context) {
+		for _, trip := range trips {
+			if bytes >= 0 {
+				bytes -= trip.send(ctx)
+			}
+			close(trip.done)
+		}
+	})
+	return glances
+}
+
+// Wait waits for the answer; false if ctx ends first.
+func (g Glance) Wait(ctx context.Context) bool {
+	select {
+	case <-g.trip.done:
+		return true
+	default:
+	}
+	select {
+	case <-g.trip.done:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Reading is the answer that Wait has waited for: a Hit, or else a Miss, which says only that Read is to be
+// asked. An error says that Redis did not answer, which nobody should wait for twice. maxValueBytes is as in Ask.
+func (g Glance) Reading(maxValueBytes int64) (Reading, error) {
+	if g.trip.replies == nil {
 		return Reading{}, nil
 	}
-	return n.glanced(g, at, ask)
-}
-
-// GlanceAll is Glance of keys, in one round trip for each keysPerTrip. It tells seen of each, by its
-// index, until that has had enough.
-func (n *Namespace) GlanceAll(ctx context.Context, keys []string, ask Ask, seen func(int, Reading, error) (more bool)) {
-	i := 0
-	for some := range slices.Chunk(keys, keysPerTrip) {
-		g := n.alone(ctx, some)
-		if g == nil {
-			return
-		}
-		for at := range some {
-			if reading, err := n.glanced(g, at, ask); !seen(i, reading, err) {
-				return
-			}
-			i++
-		}
-	}
-}
-
-// glanced is what one of a gathering saw.
-func (n *Namespace) glanced(g *gathering, at int, ask Ask) (Reading, error) {
-	r, err := &g.replies[at], g.errs[at]
+	n, r, err := g.trip.of, &g.trip.replies[g.at], g.trip.errs[g.at]
 	if err != nil && unreached(err) {
 		return Reading{}, err
 	}
-	if err != nil || len(r.content) > g.most { // not all of it, perhaps
+	if err != nil || len(r.content) > g.trip.most { // not all of it, perhaps
 		return Reading{}, nil
 	}
-	e, err := n.client.decode(r.content, ask.MaxValueBytes)
+	e, err := n.client.decode(r.content, maxValueBytes)
 	if kindOf(e, err, r.now) != Hit {
 		return Reading{}, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,6 +16,14 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/wire"
 )
+
+// seen is a glance's answer, or nothing if ctx ends first.
+func seen(ctx context.Context, g Glance) (Reading, error) {
+	if !g.Wait(ctx) {
+		return Reading{}, nil
+	}
+	return g.Reading(1 << 20)
+}
 
 // reads is how many glances and scripts were sent since it was last asked.
 func reads(tap *wire.Wire) (glances, scripts int) {
@@ -72,17 +81,21 @@ func TestGlancesOnEveryServer(t *testing.T) {
 				}
 			}
 			for _, key := range keys {
-				got, err := w.a.Glance(ctx, key, ask)
+				got, err := seen(ctx, w.a.Glance(ctx, key))
 				check(key, bulkFrom, got, err)
 			}
-			seen := 0
-			w.a.GlanceAll(ctx, keys, ask, func(i int, got Reading, err error) bool {
-				check(keys[i], longestOf(len(keys)), got, err)
-				seen++
-				return true
-			})
-			if seen != len(keys) {
-				w.Errorf("told of %d keys of %d", seen, len(keys))
+			glances := w.a.GlanceAll(ctx, keys, 0)
+			for i, key := range keys {
+				got, err := seen(ctx, glances[i])
+				check(key, longestOf(len(keys)), got, err)
+			}
+		}},
+		{"a batch makes no more trips once it has its bytes", func(w *world) {
+			w.put("k", value("v"))
+			for i, g := range w.a.GlanceAll(ctx, slices.Repeat([]string{"k"}, 2*keysPerTrip+1), keysPerTrip*(entry.HeaderSize+1)) {
+				if got, err := seen(ctx, g); err != nil || (got.Kind == Hit) != (i < 2*keysPerTrip) {
+					w.Fatalf("key %d: kind %d, %v", i, got.Kind, err)
+				}
 			}
 		}},
 	})
@@ -97,7 +110,7 @@ func TestGlancesAreMadeWhereTheyPay(t *testing.T) {
 				for i := range 10 {
 					key := map[bool]string{true: "k", false: "none"}[i < c.hitsOfTen]
 					if w.a.Glances() {
-						if r, _ := w.a.Glance(ctx, key, Ask{}); r.Kind == Hit {
+						if r, _ := seen(ctx, w.a.Glance(ctx, key)); r.Kind == Hit {
 							continue
 						}
 					}
@@ -115,7 +128,7 @@ func TestAGlanceWithoutAnAnswerFails(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		tap.Mute(wire.All, true)
 		began := time.Now()
-		if _, err := w.a.Glance(ctx, "k", Ask{}); err == nil || time.Since(began) != time.Second {
+		if _, err := seen(ctx, w.a.Glance(ctx, "k")); err == nil || time.Since(began) != time.Second {
 			t.Errorf("%v after %v, want an error after one timeout", err, time.Since(began))
 		}
 	})
@@ -128,7 +141,7 @@ func TestWhoGlancesAloneMayLeave(t *testing.T) {
 		own, leave := context.WithCancel(ctx)
 		time.AfterFunc(time.Millisecond, leave)
 		began := time.Now()
-		if r, err := w.a.Glance(own, "k", Ask{}); r.Kind != Miss || err != nil || time.Since(began) != time.Millisecond {
+		if r, err := seen(own, w.a.Glance(own, "k")); r.Kind != Miss || err != nil || time.Since(began) != time.Millisecond {
 			t.Errorf("%+v, %v after %v", r, err, time.Since(began))
 		}
 		tap.Release()
@@ -150,7 +163,7 @@ func TestGlancesTogether(t *testing.T) {
 				began := time.Now()
 				own, leave := context.WithTimeout(ctx, patience)
 				defer leave()
-				r, err := w.a.Glance(own, fmt.Sprint(i), Ask{})
+				r, err := seen(own, w.a.Glance(own, fmt.Sprint(i)))
 				if time.Since(began) > patience || i%2 == 0 && r.Entry.Payload != fmt.Sprint(i) {
 					t.Errorf("reader %d got %q, %v after %v", i, r.Entry.Payload, err, time.Since(began))
 				}
@@ -170,7 +183,7 @@ func TestNobodyJoinsAGlanceThatWasSent(t *testing.T) {
 		tap.Forget()
 		var readers sync.WaitGroup
 		for range 4 {
-			readers.Go(func() { w.a.Glance(ctx, "k", Ask{}) })
+			readers.Go(func() { seen(ctx, w.a.Glance(ctx, "k")) })
 			synctest.Wait()
 		}
 		tap.Release()
