@@ -12,11 +12,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -149,7 +151,7 @@ func hit(c *cache.Cache, it *item, from cache.Source) error {
 }
 
 // openRueidis opens the client library that ours is built on, with the
-// settings that ours gives it.
+// timeouts that ours gives it.
 func openRueidis(t testing.TB, s *redistest.Server, change ...func(*rueidis.ClientOption)) rueidis.Client {
 	t.Helper()
 	c, err := rueidis.NewClient(rueidisOptions(s, change...))
@@ -170,6 +172,21 @@ func rueidisOptions(s *redistest.Server, change ...func(*rueidis.ClientOption)) 
 		c(&o)
 	}
 	return o
+}
+
+// yieldingWrites gives rueidis what ours does for it under load, by which its pipelines grow longer.
+func yieldingWrites(o *rueidis.ClientOption) {
+	o.DialCtxFn = func(ctx context.Context, address string, d *net.Dialer, _ *tls.Config) (net.Conn, error) {
+		conn, err := d.DialContext(ctx, "tcp", address)
+		return yielding{conn}, err
+	}
+}
+
+type yielding struct{ net.Conn }
+
+func (y yielding) Write(p []byte) (int, error) {
+	defer runtime.Gosched()
+	return y.Conn.Write(p)
 }
 
 // clientCaching switches on what rueidis calls client side caching.

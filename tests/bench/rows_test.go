@@ -190,10 +190,9 @@ func readWhole(t testing.TB, c *instance, it item) cache.Lookup {
 // reads merge. The peer GETs the very entries that ours reads, header included.
 func l1Hit(t testing.TB, s *redistest.Server, size int) []side {
 	items := makeItems(64*min(64, 1<<20/size), size)
-	redis, c := openRueidis(t, s), openCache(t, s, neverLoads, withoutL2)
-	return []side{
-		{"cocache Get", target{}, fromL1(t, s, items)},
-		{"rueidis GET", target{speed: 0.85}, func(w, n int) error {
+	c := openCache(t, s, neverLoads, withoutL2)
+	getting := func(redis rueidis.Client) func(w, n int) error {
+		return func(w, n int) error {
 			for i := range n {
 				it := own(items, w, i)
 				content, err := redis.Do(background, redis.B().Get().Key(it.stored()).Build()).ToString()
@@ -202,7 +201,12 @@ func l1Hit(t testing.TB, s *redistest.Server, size int) []side {
 				}
 			}
 			return nil
-		}},
+		}
+	}
+	return []side{
+		{"cocache Get", target{}, fromL1(t, s, items)},
+		{"rueidis GET", target{speed: 0.85}, getting(openRueidis(t, s))},
+		{"rueidis GET, yielding after each write", target{}, getting(openRueidis(t, s, yieldingWrites))},
 		{"cocache Get, by the script alone", target{}, fromL1(t, s, items, byScript)},
 		{"cocache Get of a caller who may leave", target{}, func(w, n int) error {
 			ctx, leave := context.WithCancel(background)
@@ -335,11 +339,11 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 		keys[i] = items[i].key
 		readWhole(t, c, items[i])
 	}
-	ours := func(c *instance) func(w, n int) error {
+	ours := func(ctx context.Context, c *instance) func(w, n int) error {
 		return func(w, n int) error {
 			mine := items[w*perWorker:][:perWorker]
 			for range n {
-				for i, got := range c.GetAll(background, keys[w*perWorker:][:perWorker]) {
+				for i, got := range c.GetAll(ctx, keys[w*perWorker:][:perWorker]) {
 					if got.Err != nil || got.Lookup.Source != cache.FromL1 || !mine[i].is(got.Lookup.Value) {
 						return errors.Join(got.Err, mine[i].wrong(got.Lookup.Value))
 					}
@@ -367,23 +371,24 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 		}
 	}
 	return []side{
-		{"cocache GetAll", target{}, ours(c)},
+		{"cocache GetAll", target{}, ours(background, c)},
 		{"rueidis DoMulti of GET", target{speed: 0.7}, piped(func(key string) rueidis.Completed { return redis.B().Get().Key(key).Build() })},
 		{"rueidis DoMulti of GETRANGE", target{}, piped(func(key string) rueidis.Completed {
 			return redis.B().Getrange().Key(key).Start(0).End(4096).Build()
 		})},
-		{"our glances alone", target{}, func(w, n int) (err error) {
+		{"our glances alone", target{}, func(w, n int) error {
 			mine := items[w*perWorker:][:perWorker]
-			for ; n > 0 && err == nil; n-- {
-				tier.GlanceAll(background, keys[w*perWorker:][:perWorker], l1.Ask{}, func(i int, r l1.Reading, failure error) bool {
-					if !mine[i].is(r.Entry.Payload) {
-						err = errors.Join(failure, mine[i].wrong(r.Entry.Payload))
+			for range n {
+				for i, g := range tier.GlanceAll(background, keys[w*perWorker:][:perWorker], 0) {
+					g.Wait(background)
+					if r, err := g.Reading(0); !mine[i].is(r.Entry.Payload) {
+						return errors.Join(err, mine[i].wrong(r.Entry.Payload))
 					}
-					return err == nil
-				})
+				}
 			}
-			return err
+			return nil
 		}},
-		{"cocache GetAll, by the script alone", target{}, ours(openCache(t, s, neverLoads, withoutL2, byScript))},
+		{"cocache GetAll of a caller who may leave", target{}, ours(t.Context(), c)},
+		{"cocache GetAll, by the script alone", target{}, ours(background, openCache(t, s, neverLoads, withoutL2, byScript))},
 	}
 }
