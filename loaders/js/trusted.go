@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/stack"
 )
 
 // grace is what a call in this process may take to stop after its time.
@@ -37,6 +38,7 @@ func (t *trusted) run(ctx context.Context, call func(context.Context, instance) 
 	go func() { // close waits for it
 		defer t.gate.leave()
 		defer cancel()
+		stack.Grow()
 		ended <- call(limited, t.script)
 	}()
 	select {

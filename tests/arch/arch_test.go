@@ -52,7 +52,7 @@ var layers = []layer{
 		"a store reads and writes through a cache"},
 	{"runtime/transaction", []string{"runtime/cache"}, "a transaction needs only what can be invalidated"},
 	{"runtime/join", []string{"runtime/cache", "runtime/loader"}, "a view reads namespaces and keeps nothing, so it needs no tier"},
-	{"loaders", []string{"loaders", "runtime/loader", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
+	{"loaders", []string{"loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
 	{"host/author", []string{"host", "loaders", "runtime", "sdk"}, "it hands out the kits"},
 	{"host/respapi/resp", nil, "the protocol is bytes"},
 	{"host/respapi/pipeline", []string{"host/respapi/resp", "runtime/notice"}, "connections know no commands"},
