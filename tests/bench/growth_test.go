@@ -145,12 +145,13 @@ func amongKeys(t testing.TB, s *redistest.Server, n int) []side {
 }
 
 func ofSize(t testing.TB, s *redistest.Server, size int) []side {
-	sides, items := l1Hit(t, s, size)[:3], makeItems(16, size)
+	all, items := l1Hit(t, s, size), makeItems(16, size)
+	ours, theirs, scripted := all[0], all[1], all[3]
 	c := openCache(t, s, neverLoads)
 	for _, it := range items {
 		readWhole(t, c, it)
 	}
-	return append(sides, side{"cocache Get from L2", target{}, fromL2(items, c.Cache)})
+	return []side{ours, theirs, scripted, {"cocache Get from L2", target{}, fromL2(items, c.Cache)}}
 }
 
 // withL2Ratio: L2 has room for so many per cent of the keys, and L1 has all.
