@@ -161,14 +161,18 @@ func (n *neighbour) amid(ctx context.Context, disturb func(context.Context)) (la
 	return n.read()
 }
 
-// besiege has callers call a loader, as often as it lets them.
+// besiege has callers call a loader, as often as it lets them. One who is told to come again takes a moment, as
+// he would over a network: that answer may come without any wait, and his own loop would be what is measured.
 func besiege(l loader.Loader) func(context.Context) {
 	return func(ctx context.Context) {
 		var calls sync.WaitGroup
 		for range callsBeside {
 			calls.Go(func() {
 				for ctx.Err() == nil {
-					_, _ = l.Load(ctx, loader.Request{Key: "k"})
+					_, err := l.Load(ctx, loader.Request{Key: "k"})
+					if refused, ok := errors.AsType[*loader.Error](err); ok && refused.Kind == loader.Retry {
+						time.Sleep(time.Millisecond)
+					}
 				}
 			})
 		}
