@@ -121,6 +121,21 @@ func TestTheLatestIsNoEarlierGlance(t *testing.T) {
 	})
 }
 
+func TestAPeekGlancesAndADemandDoesNot(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance(glancing)
+		w.source.set("k", "old")
+		w.instance().get(t, "k")
+		w.source.set("k", "new")
+		var got cache.Item
+		got.Lookup, got.Err = a.Peek(ctx, "k")
+		w.wantItem(got, "old", cache.FromL1)
+		w.wantCommands(a, "glance 1")
+		got.Lookup, got.Err = a.Read(ctx, "k", cache.Want{Anew: true})
+		w.wantItem(got, "new", cache.FromLoader)
+	})
+}
+
 // leaving begins a read that Redis does not answer yet, and whose caller leaves after half a command's time.
 func (w *world) leaving(read func(context.Context) cache.Item) {
 	const patience = time.Second / 2
@@ -204,6 +219,9 @@ func TestGlancesKeepToABatchsBytes(t *testing.T) {
 			if _, refused := errors.AsType[*cache.InvalidError](item.Err); refused != (i >= 2) {
 				t.Errorf("key %d: %v", i, item.Err)
 			}
+		}
+		if _, kept := a.AtHand(ctx, keys[2]); kept {
+			t.Error("a value that had no room was taken all the same")
 		}
 	})
 }
