@@ -18,11 +18,7 @@ func TestAFillWakesWhoWatches(t *testing.T) {
 		for key := range strings.SplitSeq("abcdefgh", "") {
 			token := w.lease(w.a, key)
 			changed, stop := w.b.Watch(key)
-			for began := time.Now(); !slices.ContainsFunc(servers, tracks); time.Sleep(time.Millisecond) {
-				if time.Since(began) > time.Minute {
-					t.Fatalf("none of %d servers tracks %s", len(servers), key)
-				}
-			}
+			w.eventually("a server tracks "+key, func() bool { return slices.ContainsFunc(servers, tracks) })
 			w.fill(w.a, key, token, value("v"))
 			select {
 			case <-changed:
