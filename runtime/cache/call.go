@@ -103,11 +103,7 @@ func within[T any](ctx context.Context, reads []*read, giveBack func(), load fun
 	}()
 	value, err = guarded(ctx, c.log, load)
 	late, returned = alarm.stop(), true
-	switch {
-	case err == nil:
-	case late:
-		err = errOverdue
-	case errors.Is(ctx.Err(), context.DeadlineExceeded) && !isLoaderFailure(err):
+	if err != nil && !late && errors.Is(ctx.Err(), context.DeadlineExceeded) && !isLoaderFailure(err) {
 		err = fmt.Errorf("%w: %w", errOverdue, err)
 		overdue()
 	}
