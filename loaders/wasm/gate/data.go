@@ -40,12 +40,12 @@ func (m *module) rewriteData() ([]byte, error) {
 	return out, r.end()
 }
 
-// longestGap is of zeros that take less time to copy than the engine takes for one more segment.
+// longestGap is well under a page, so that filling one touches no page that its two segments do not.
 const longestGap = 512
 
 // joined fills short gaps between segments with the zeros that a new memory has there, at most so many
-// in all. Go's linker makes tens of thousands of segments, which would be most of the time that an
-// instance takes to start. They are left as they are if any overlap, for then their order counts.
+// in all. Go's linker begins a new segment after every eight zeros, and the engine evaluates each one's offset
+// for every instance. They are left as they are if any overlap, for then their order counts.
 func joined(segments []dataSegment, zeros int) []dataSegment {
 	var fewer []dataSegment
 	var end int64
