@@ -1,0 +1,74 @@
+// Package prereq skips tests whose external prerequisites are not installed.
+//
+// Two environment variables control what happens when one is missing:
+//
+//	COCACHE_TEST_STRICT   if not empty, the test fails instead; .ci/run sets it
+//	COCACHE_TEST_SKIPLOG  a file that gets one line per skipped test; tests/run prints a summary of it
+package prereq
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// Program returns the path of a program on the PATH, or calls [Missing].
+func Program(t testing.TB, name, howToGet string) string {
+	t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		Missing(t, name, howToGet)
+	}
+	return path
+}
+
+// Node returns the path of Node.js, or calls [Missing].
+func Node(t testing.TB) string {
+	t.Helper()
+	return Program(t, "node", "install Node.js 20 or later")
+}
+
+// NodeModules returns the absolute path of dir/node_modules. It calls [Missing]
+// if that directory or Node.js is absent. CI runs "npm ci" in every directory
+// that has a committed package-lock.json.
+func NodeModules(t testing.TB, dir string) string {
+	t.Helper()
+	Node(t)
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	modules := filepath.Join(dir, "node_modules")
+	if _, err := os.Stat(modules); err != nil {
+		Missing(t, "npm packages", "run npm ci --prefix "+dir)
+	}
+	return modules
+}
+
+// Missing ends the test because a prerequisite is absent. howToGet is a
+// one-line instruction, such as "install the package redis-server".
+func Missing(t testing.TB, what, howToGet string) {
+	t.Helper()
+	if os.Getenv("COCACHE_TEST_STRICT") != "" {
+		t.Fatalf("requires %s (COCACHE_TEST_STRICT is set): %s", what, howToGet)
+	}
+	if log := os.Getenv("COCACHE_TEST_SKIPLOG"); log != "" {
+		if err := appendLine(log, what+": "+howToGet); err != nil {
+			t.Fatalf("record skipped test: %v", err)
+		}
+	}
+	t.Skipf("requires %s: %s", what, howToGet)
+}
+
+// appendLine uses a single write, so that concurrent test binaries can share the file.
+func appendLine(path, line string) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(file, line)
+	return errors.Join(err, file.Close())
+}
