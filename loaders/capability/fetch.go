@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -199,11 +200,22 @@ type FetchResponse struct {
 	URL    string
 	Header http.Header
 	Body   []byte
+	// StatusText is the reason phrase of the status line.
+	StatusText string
+	// Redirected reports whether at least one redirect was followed.
+	Redirected bool
 }
+
+// NetworkError is a request that produced no usable response: the connection,
+// TLS handshake or body decoding failed, or a redirect could not be followed.
+type NetworkError struct{ Err error }
+
+func (e *NetworkError) Error() string { return e.Err.Error() }
+func (e *NetworkError) Unwrap() error { return e.Err }
 
 // Do performs a request. It fails with ErrDenied when the configuration does
 // not allow it, with ErrBadRequest when it is none, with a *loader.Error of
-// kind Limited when a limit is hit, and else with what the network said.
+// kind Limited when a limit is hit, and else with a *NetworkError.
 func (b *FetchBudget) Do(ctx context.Context, r FetchRequest) (FetchResponse, error) {
 	if b.f == nil {
 		return FetchResponse{}, &deniedError{what: "fetch", setting: settingHTTP}
@@ -227,10 +239,11 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		}
 		resp, next, err := b.roundTrip(ctx, h, r.Redirect)
 		if err != nil || next == nil {
+			resp.Redirected = n > 0
 			return resp, err
 		}
 		if n == maxRedirects {
-			return FetchResponse{}, fmt.Errorf("fetch %s: redirected more than %d times", h.origin, maxRedirects)
+			return FetchResponse{}, fetchError(h.origin, fmt.Errorf("redirected more than %d times", maxRedirects))
 		}
 		h = next
 	}
@@ -257,7 +270,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, mode Redirect) (_ F
 	defer func() { _ = resp.Body.Close() }()
 	if location := resp.Header.Get("Location"); location != "" && isRedirect(resp.StatusCode) && mode != Manual {
 		if mode == Refuse {
-			return FetchResponse{}, nil, fmt.Errorf("fetch %s: %w", h.origin, errRedirect)
+			return FetchResponse{}, nil, fetchError(h.origin, errRedirect)
 		}
 		next, err := b.f.nextHop(h, resp.StatusCode, location)
 		return FetchResponse{}, next, err
@@ -266,7 +279,8 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, mode Redirect) (_ F
 	if err != nil {
 		return FetchResponse{}, nil, fetchError(h.origin, err)
 	}
-	return FetchResponse{Status: resp.StatusCode, URL: h.url.String(), Header: resp.Header, Body: body}, nil, nil
+	_, reason, _ := strings.Cut(resp.Status, " ")
+	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url.String(), Header: resp.Header, Body: body}, nil, nil
 }
 
 func (b *FetchBudget) readBody(resp *http.Response) ([]byte, error) {
@@ -309,5 +323,5 @@ func fetchError(o origin, err error) error {
 	if errors.As(err, &wrapped) {
 		err = wrapped.Err
 	}
-	return fmt.Errorf("fetch %s: %w", o, err)
+	return &NetworkError{fmt.Errorf("fetch %s: %w", o, err)}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -18,6 +19,7 @@ const (
 	ofSyntax
 	stopped
 	other
+	ofNetwork
 )
 
 // failure is an error taken apart.
@@ -31,6 +33,7 @@ type failure struct {
 func takeApart(err error) failure {
 	var ofTenant *loader.Error
 	var syntax *guest.SyntaxError
+	var network *capability.NetworkError
 	switch {
 	case err == nil:
 		return failure{}
@@ -38,6 +41,8 @@ func takeApart(err error) failure {
 		return failure{sort: ofLoader, loader: *ofTenant}
 	case errors.As(err, &syntax):
 		return failure{sort: ofSyntax, syntax: *syntax}
+	case errors.As(err, &network):
+		return failure{sort: ofNetwork, text: err.Error()}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return failure{sort: stopped}
 	}
@@ -56,6 +61,8 @@ func (f failure) err() error {
 		return context.Canceled
 	case other:
 		return errors.New(f.text)
+	case ofNetwork:
+		return &capability.NetworkError{Err: errors.New(f.text)}
 	}
 	return nil
 }
@@ -72,7 +79,7 @@ func (c *coder) failure(err *error) {
 		c.loaderError(&f.loader)
 	case ofSyntax:
 		c.syntaxError(&f.syntax)
-	case other:
+	case other, ofNetwork:
 		c.line(&f.text)
 	default:
 		c.fail()

@@ -211,6 +211,8 @@ func (m *Reply) code(c *coder) {
 	c.uint(&m.ID)
 	c.failure(&m.Err)
 	number(c, &m.Response.Status)
+	c.text(&m.Response.StatusText)
+	c.flag(&m.Response.Redirected)
 	c.text(&m.Response.URL)
 	c.header(&m.Response.Header)
 	c.bytes(&m.Response.Body)

@@ -35,7 +35,7 @@ var messages = []Message{
 	&Fetch{ID: 7, FetchRequest: capability.FetchRequest{Method: "POST", URL: "http://a/", Header: http.Header{"A": {"1", "2"}}, Body: []byte("b"), Redirect: capability.Refuse}},
 	&Get{ID: 8, Namespace: "n", Key: "k"},
 	&Reply{
-		ID: 9, Err: errors.New("away"), Found: true, Response: capability.FetchResponse{Status: 200, URL: "u", Header: http.Header{}, Body: []byte{}},
+		ID: 9, Err: &capability.NetworkError{Err: errors.New("away")}, Found: true, Response: capability.FetchResponse{Status: 200, StatusText: "OK", Redirected: true, URL: "u", Header: http.Header{}, Body: []byte{}},
 		Read: capability.Read{Value: "v", Codec: "raw", TTL: 5, Version: 6},
 	},
 	&Log{Level: slog.LevelDebug, Line: "l"},
