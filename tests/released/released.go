@@ -1,0 +1,96 @@
+// Package released provides the source and the binary of the last release, for
+// compatibility tests and benchmarks. The file COMMIT names that release.
+//
+// Both come from the git history and are cached in cocache-tests under the
+// user's cache directory. Callers must not modify them. Without git or the
+// history, the test is skipped.
+package released
+
+import (
+	"archive/zip"
+	"bytes"
+	_ "embed"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/prereq"
+)
+
+//go:embed COMMIT
+var commitFile string
+
+var commit = strings.TrimSpace(commitFile)
+
+// Source returns the root directory of the released source tree.
+func Source(t testing.TB) string {
+	t.Helper()
+	return cached(t, "source", func(path string) {
+		git := prereq.Program(t, "git", "install the package git")
+		if exec.Command(git, "cat-file", "-e", commit).Run() != nil {
+			prereq.Missing(t, "git history", "use a full clone, or run git fetch --unshallow")
+		}
+		root := strings.TrimSpace(string(output(t, git, "rev-parse", "--show-toplevel")))
+		archive := output(t, git, "-C", root, "archive", "--format=zip", "-0", commit)
+		files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+		if err == nil {
+			err = os.CopyFS(path, files)
+		}
+		if err != nil {
+			t.Fatalf("unpack commit %s: %v", commit, err)
+		}
+	})
+}
+
+// Binary returns the path of the released cocache-run, built with the current Go toolchain.
+func Binary(t testing.TB) string {
+	t.Helper()
+	return cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOARCH, func(path string) {
+		output(t, "go", "build", "-C", Source(t), "-buildvcs=false", "-race=false", "-o", path, "./cmd/cocache-run")
+	})
+}
+
+// cached returns the path of a cache entry. A missing entry is created at a
+// temporary path and then renamed, so concurrent test binaries never see part of one.
+func cached(t testing.TB, name string, create func(path string)) string {
+	t.Helper()
+	base, err := os.UserCacheDir()
+	dir := filepath.Join(base, "cocache-tests", commit)
+	if err != nil || os.MkdirAll(dir, 0o755) != nil {
+		dir = t.TempDir()
+	}
+	path := filepath.Join(dir, name)
+	if exists(path) {
+		return path
+	}
+	staging, err := os.MkdirTemp(dir, "staging")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = os.RemoveAll(staging) }()
+	create(filepath.Join(staging, name))
+	if err := os.Rename(filepath.Join(staging, name), path); err != nil && !exists(path) {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func output(t testing.TB, name string, args ...string) []byte {
+	t.Helper()
+	var stderr bytes.Buffer
+	cmd := exec.Command(name, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, &stderr)
+	}
+	return out
+}
