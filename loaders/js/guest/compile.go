@@ -74,7 +74,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: web.NewPlatform(), buildsPatterns: web.BuildsPatterns(code)}, nil
+	return &Program{main: main, platform: web.NewPlatformFor(code), buildsPatterns: web.BuildsPatterns(code)}, nil
 }
 
 // languageOf goes by the extension. What an inline script is called has none, though the

@@ -13,20 +13,22 @@ type Own func(name string, builtin goja.Value) goja.Value
 
 // Install gives a fresh runtime its global object. own may be nil.
 func Install(rt *goja.Runtime, p *Platform, vs *encode.Values, own Own) {
-	g := &global{natives: natives{rt, vs}, platform: p, own: own, builtin: rt.GlobalObject(), given: map[string]bool{}}
+	g := &global{Realm: Realm{natives: natives{rt, vs}, platform: p, builtin: rt.GlobalObject()}, own: own, given: map[string]bool{}}
 	g.object = rt.CreateObject(rt.NewDynamicObject(g))
 	rt.SetGlobalObject(g.object)
+	for _, name := range p.preload {
+		g.require(name)
+	}
 }
 
 // global is the prototype of the global object. It is asked for what the object
 // does not have yet, and puts it there. The engine's own global object stays
 // out of the scripts' reach.
 type global struct {
-	natives
-	platform        *Platform
-	own             Own
-	builtin, object *goja.Object
-	given           map[string]bool
+	Realm
+	own    Own
+	object *goja.Object
+	given  map[string]bool
 }
 
 var _ goja.DynamicObject = (*global)(nil)
@@ -56,6 +58,9 @@ func (g *global) give(name string, v goja.Value) {
 }
 
 func (g *global) make(name string) goja.Value {
+	if part, ok := g.platform.byGlobal[name]; ok {
+		return g.require(part).Get(name)
+	}
 	switch name {
 	case "URL", "URLSearchParams":
 		return g.part(g.platform.url(), name)
@@ -65,10 +70,6 @@ func (g *global) make(name string) goja.Value {
 		return g.part(g.platform.crypto(), name)
 	case "RegExp":
 		return g.part(g.platform.regexp(), name)
-	case "atob":
-		return g.rt.ToValue(g.atob)
-	case "btoa":
-		return g.rt.ToValue(g.btoa)
 	}
 	v := g.builtin.Get(name)
 	if name == "JSON" {

@@ -10,7 +10,10 @@ package web
 
 import (
 	"embed"
+	"errors"
 	"fmt"
+	"io/fs"
+	"slices"
 	"strings"
 	"sync"
 
@@ -18,7 +21,7 @@ import (
 	"github.com/dop251/goja/parser"
 )
 
-//go:embed url.js text.js crypto.js regexp.js
+//go:embed *.js scripts/*.cjs
 var files embed.FS
 
 // Source is the name under which this package's script code is in stacks.
@@ -26,19 +29,59 @@ const Source = "platform.js"
 
 // Platform is this package's script code, each part compiled when it is first
 // needed. It may be shared.
-type Platform struct{ url, text, crypto, regexp func() *goja.Program }
+type Platform struct {
+	url, text, crypto, regexp func() *goja.Program
 
-// NewPlatform is ready for use.
-func NewPlatform() *Platform {
-	return &Platform{url: part("url.js"), text: part("text.js"), crypto: part("crypto.js"), regexp: part("regexp.js")}
+	byName   map[string]compiledPart
+	byGlobal map[string]string // the name of the part that exports each global
+	preload  []string
 }
 
-// part panics when a file of ours cannot be compiled, which the first test that
-// needs it shows.
-func part(name string) func() *goja.Program {
+type compiledPart struct {
+	part
+	program func() *goja.Program // returns nil for a part without a script
+}
+
+// NewPlatform is ready for use.
+func NewPlatform() *Platform { return NewPlatformFor("") }
+
+// NewPlatformFor returns a Platform that also patches the built-in objects
+// whose members the script's source mentions.
+func NewPlatformFor(script string) *Platform {
+	p := &Platform{
+		url: lazyProgram("url.js"), text: lazyProgram("text.js"), crypto: lazyProgram("crypto.js"), regexp: lazyProgram("regexp.js"),
+		byName: map[string]compiledPart{}, byGlobal: map[string]string{},
+	}
+	for _, part := range parts() {
+		p.byName[part.name] = compiledPart{part, lazyProgram("scripts/" + part.name + ".cjs")}
+		for _, name := range part.globals {
+			p.byGlobal[name] = part.name
+		}
+		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) {
+			p.preload = append(p.preload, part.name)
+		}
+	}
+	return p
+}
+
+// Globals returns the sorted names of all global variables that a script can
+// use, including those of the language.
+func Globals() []string {
+	names := goja.New().GlobalObject().GetOwnPropertyNames()
+	names = append(names, "console", "URL", "URLSearchParams", "TextEncoder", "TextDecoder", "crypto")
+	for _, part := range parts() {
+		names = append(names, part.globals...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// lazyProgram panics when a file of ours cannot be compiled, which the first
+// test that needs it shows.
+func lazyProgram(name string) func() *goja.Program {
 	return sync.OnceValue(func() *goja.Program {
 		program, err := compile(name)
-		if err != nil {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			panic(fmt.Errorf("compile %s: %w", name, err))
 		}
 		return program
@@ -50,7 +93,11 @@ func compile(name string) (*goja.Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	tree, err := goja.Parse(Source, string(source), parser.WithDisableSourceMaps)
+	code := string(source)
+	if strings.HasSuffix(name, ".cjs") {
+		code = "(function (require, module) {" + code + "})"
+	}
+	tree, err := goja.Parse(Source, code, parser.WithDisableSourceMaps)
 	if err != nil {
 		return nil, err
 	}

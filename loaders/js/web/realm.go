@@ -1,0 +1,103 @@
+package web
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/dop251/goja"
+)
+
+// Realm holds the parts that are installed in one runtime. Its methods must be
+// called on the runtime's goroutine, and they throw script exceptions by
+// panicking, as native functions do.
+type Realm struct {
+	natives
+	platform *Platform
+	// builtin is the engine's global object, which scripts cannot reach.
+	builtin *goja.Object
+	exports map[string]*goja.Object
+}
+
+// require returns the exports of a part, installing it if necessary.
+func (r *Realm) require(name string) *goja.Object {
+	if exports, ok := r.exports[name]; ok {
+		return exports
+	}
+	p, ok := r.platform.byName[name]
+	if !ok {
+		panic(r.rt.NewTypeError("unknown platform module %q", name))
+	}
+	exports := r.rt.NewObject()
+	if p.natives != nil {
+		exports = r.newObject(p.natives(r))
+	}
+	if program := p.program(); program != nil {
+		exports = r.runModule(program, exports)
+	}
+	if r.exports == nil {
+		r.exports = map[string]*goja.Object{}
+	}
+	r.exports[name] = exports
+	return exports
+}
+
+func (r *Realm) runModule(program *goja.Program, native *goja.Object) *goja.Object {
+	wrapper, err := r.rt.RunProgram(program)
+	if err != nil {
+		r.throw(err)
+	}
+	require := func(c goja.FunctionCall) goja.Value {
+		path := c.Argument(0).String()
+		if path == "native" {
+			return native
+		}
+		return r.require(strings.TrimSuffix(strings.TrimPrefix(path, "./"), ".cjs"))
+	}
+	module := r.newObject(members{"exports": r.rt.NewObject()})
+	r.call(wrapper, r.rt.ToValue(require), module)
+	return module.Get("exports").ToObject(r.rt)
+}
+
+// call calls a script function and rethrows what it throws.
+func (r *Realm) call(f goja.Value, args ...goja.Value) goja.Value {
+	callable, ok := goja.AssertFunction(f)
+	if !ok {
+		panic(r.rt.NewTypeError("the callback must be a function"))
+	}
+	v, err := callable(goja.Undefined(), args...)
+	if err != nil {
+		r.throw(err)
+	}
+	return v
+}
+
+// newObject defines the properties directly, so setters that a script has put
+// on Object.prototype never see them.
+func (r *Realm) newObject(m members) *goja.Object {
+	o := r.rt.NewObject()
+	for name, v := range m {
+		if err := o.DefineDataProperty(name, r.rt.ToValue(v), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE); err != nil {
+			r.throw(err)
+		}
+	}
+	return o
+}
+
+// domException returns a DOMException for a native function to panic with.
+func (r *Realm) domException(name, format string, args ...any) *goja.Object {
+	return r.construct(r.require("exception").Get("DOMException"), r.rt.ToValue(fmt.Sprintf(format, args...)), r.rt.ToValue(name))
+}
+
+// newError returns an error of a built-in class, such as RangeError, for a
+// native function to panic with.
+func (r *Realm) newError(class, format string, args ...any) *goja.Object {
+	return r.construct(r.builtin.Get(class), r.rt.ToValue(fmt.Sprintf(format, args...)))
+}
+
+func (r *Realm) construct(class goja.Value, args ...goja.Value) *goja.Object {
+	o, err := r.rt.New(class, args...)
+	if err != nil {
+		r.throw(err)
+	}
+	return o
+}
