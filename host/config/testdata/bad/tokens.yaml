@@ -6,7 +6,7 @@ auth:
     in-lines:
       sha256:
         - hunter2hunter2
-        - "${file:files/nul}"
+        - "${file:files/zero}"
       scopes: [read]
       namespaces: [a]
     empty-text: { sha256: [e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855], scopes: [observe] }

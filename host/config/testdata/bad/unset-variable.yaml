@@ -2,7 +2,7 @@ version: 1
 redis:
   addresses: ["${REDIS}"]
   password: "${file:files/none}"
-  username: "${file:files/nul}"
+  username: "${file:files/zero}"
   key-prefix: "${1x}"
 limits: { max-key-bytes: "${NUL}" }
 namespaces:
