@@ -23,7 +23,7 @@ import (
 )
 
 // worker is the command line that makes this binary run scripts.
-var worker = []string{"/proc/self/exe", "js-worker"}
+var worker = []string{os.Args[0], "js-worker"}
 
 func TestMain(m *testing.M) {
 	if slices.Equal(os.Args[1:], worker[1:]) {

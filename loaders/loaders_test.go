@@ -45,7 +45,7 @@ func TestErrorsTellNoSecret(t *testing.T) {
 export default { load: (key, ctx) => fail(ctx), loadAll: (keys, ctx) => fail(ctx) }`)
 	for name, s := range map[string]loaders.Spec{
 		"trusted script": {Engine: loaders.JS, Name: "a.js", Source: script, Isolation: "trusted"},
-		"script":         {Engine: loaders.JS, Name: "a.js", Source: script, Worker: []string{"/proc/self/exe", "worker"}},
+		"script":         {Engine: loaders.JS, Name: "a.js", Source: script, Worker: []string{os.Args[0], "worker"}},
 		"module":         {Engine: loaders.Wasm, Name: "a.wasm", Source: module},
 		"program":        {Engine: loaders.Process, Name: "a", Path: program},
 	} {

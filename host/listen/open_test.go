@@ -86,7 +86,7 @@ func modeOf(t *testing.T, path string) fs.FileMode {
 
 func TestSocketOfADeadProcess(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
-	dead := exec.Command("/proc/self/exe")
+	dead := exec.Command(os.Args[0])
 	dead.Env = []string{"LISTEN_AND_DIE=" + path}
 	if err := dead.Run(); err == nil {
 		t.Fatal("it lives")

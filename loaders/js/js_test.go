@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	workerCommand = []string{"/proc/self/exe", "js-worker"}
-	echoCommand   = []string{"/proc/self/exe", "js-echo"}
+	workerCommand = []string{os.Args[0], "js-worker"}
+	echoCommand   = []string{os.Args[0], "js-echo"}
 )
 
 // TestMain lets the test's own binary be the worker.

@@ -1,6 +1,7 @@
 package js
 
 import (
+	"os"
 	"testing"
 
 	"github.com/cocache/cocache/runtime/loader"
@@ -14,7 +15,7 @@ func TestLibrary(t *testing.T) {
 	open := func(source, worker string) (Loader, error) {
 		return Open(t.Context(), Spec{Name: "a.js", Source: []byte(source), Worker: []string{worker, "js-worker"}, Library: library})
 	}
-	first, err := open(script, "/proc/self/exe")
+	first, err := open(script, os.Args[0])
 	if err != nil {
 		t.Fatal(err)
 	}

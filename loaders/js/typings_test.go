@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 //go:embed testdata/every.ts
@@ -24,17 +26,11 @@ var every []byte
 
 const typings = "../../sdk/js/"
 
-// compiler is one that reads the typings; its version is fixed so that a newer
-// one finds nothing new in a change that has nothing to do with it.
-var compiler = []string{"--yes", "--package", "typescript@5.9.3", "tsc"}
-
 func TestTypingsCompile(t *testing.T) {
-	if out, err := exec.Command("npx", append(compiler, "--version")...).CombinedOutput(); err != nil {
-		t.Skipf("no TypeScript compiler: %v %s", err, out)
-	}
-	args := append(compiler, "--noEmit", "--strict", "--noUncheckedIndexedAccess", "--target", "es2021", "--module", "esnext", "--lib", "es2021",
+	tsc := filepath.Join(prereq.NodeModules(t, "../../tests/tools"), ".bin", "tsc")
+	compile := exec.Command(tsc, "--noEmit", "--strict", "--noUncheckedIndexedAccess", "--target", "es2021", "--module", "esnext", "--lib", "es2021",
 		typings+"cocache.d.ts", typings+"globals.d.ts", "testdata/every.ts")
-	if out, err := exec.Command("npx", args...).CombinedOutput(); err != nil {
+	if out, err := compile.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -2,6 +2,7 @@ package js
 
 import (
 	"errors"
+	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -13,7 +14,7 @@ import (
 func openInWorkers(t *testing.T) (Loader, *workers) {
 	t.Helper()
 	l, err := Open(t.Context(), Spec{
-		Name: "a.js", Worker: []string{"/proc/self/exe", "js-worker"}, Source: []byte(`async function load(key, ctx) { await ctx.sleep(Number(key)); return 1 }`),
+		Name: "a.js", Worker: []string{os.Args[0], "js-worker"}, Source: []byte(`async function load(key, ctx) { await ctx.sleep(Number(key)); return 1 }`),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 func friendly() Spec {
@@ -297,10 +297,7 @@ func TestStuckHandler(t *testing.T) {
 
 // A program needs neither Go nor a library of ours.
 func TestOtherLanguage(t *testing.T) {
-	node, err := exec.LookPath("node")
-	if err != nil {
-		t.Skip("needs Node.js")
-	}
+	node := prereq.Node(t)
 	script, err := os.ReadFile("testdata/plugin-node/loader.js")
 	if err != nil {
 		t.Fatal(err)

@@ -11,14 +11,16 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
 // TestInstructionsOfAHit holds a hit in L2 to a count that no other work on the machine moves.
 func TestInstructionsOfAHit(t *testing.T) {
-	if _, err := exec.LookPath("valgrind"); err != nil || raceEnabled || runtime.GOARCH != "amd64" {
-		t.Skip("needs valgrind, amd64, and no race detector")
+	if raceEnabled || runtime.GOARCH != "amd64" {
+		t.Skip("needs amd64 and no race detector")
 	}
+	prereq.Program(t, "valgrind", "install the package valgrind")
 	const hits, most = 500_000, 860 // a tenth above what Go 1.26 makes of it, the loop around it included
 	got := (instructions(t, 2+hits) - instructions(t, 2)) / hits
 	if t.Logf("%d instructions", got); got > most || got < most/2 {

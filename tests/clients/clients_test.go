@@ -25,6 +25,7 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/everytype"
+	"github.com/cocache/cocache/tests/prereq"
 	"go.uber.org/goleak"
 )
 
@@ -119,10 +120,7 @@ const binary = "\x00\xff\r\n{a}*"
 
 // TestRedisCLI: the tool that everybody tries first.
 func TestRedisCLI(t *testing.T) {
-	path, err := exec.LookPath("redis-cli")
-	if err != nil {
-		t.Skip("redis-cli is not installed: apt-get install redis-tools")
-	}
+	path := prereq.Program(t, "redis-cli", "install the package redis-tools (Homebrew: redis)")
 	s := serve(t)
 	_, port, _ := net.SplitHostPort(s.addr)
 	run := func(input string, args ...string) string {

@@ -3,6 +3,8 @@ package clients_test
 import (
 	"os/exec"
 	"testing"
+
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // TestRedisPy: the client of Python, which sends every pipeline as a transaction unless it
@@ -14,5 +16,5 @@ func TestRedisPy(t *testing.T) {
 			return
 		}
 	}
-	t.Skip("redis-py is not installed: apt-get install python3-redis")
+	prereq.Missing(t, "redis-py", "install the package python3-redis, or run pip install redis")
 }

@@ -20,11 +20,12 @@ package mutation
 import (
 	"flag"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 var (
@@ -35,9 +36,7 @@ var (
 
 // TestFences checks every patch, and runs the tests that are to catch those chosen.
 func TestFences(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed: it applies the patches")
-	}
+	prereq.Program(t, "git", "install the package git")
 	tree := tree{root: "../..", scratch: t.TempDir()}
 	var chosen []*fence
 	for _, f := range readFences(t) {

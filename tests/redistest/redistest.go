@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // Server is a redis-server of its own.
@@ -74,11 +75,7 @@ func executable(t testing.TB) string {
 		}
 		return path
 	}
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("redis-server is not installed: apt-get install redis-server")
-	}
-	return path
+	return prereq.Program(t, "redis-server", "install the package redis-server (Homebrew: redis)")
 }
 
 func start(t testing.TB, path string, port int, args []string) (*Server, error) {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // compiled keeps the engine's work on a large module from test to test.
@@ -155,7 +156,8 @@ func eachKit(t *testing.T, test func(t *testing.T, module []byte)) {
 		download := exec.Command("go", "mod", "download")
 		download.Dir = filepath.Join("testdata", "go")
 		if out, err := download.CombinedOutput(); err != nil {
-			t.Skipf("the Go kit cannot be had: %s", out)
+			t.Logf("%s", out)
+			prereq.Missing(t, "the Extism Go PDK", "run go mod download in loaders/wasm/extism/testdata/go")
 		}
 		module, err := goPlugin()
 		if err != nil {
