@@ -2,6 +2,7 @@ package guest
 
 import (
 	"math/big"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -16,9 +17,29 @@ import (
 // answer is an object that stands for an outcome. It can be returned, and
 // means nothing inside another value.
 func (r *run) answer(o loader.Outcome) goja.Value {
-	object := r.rt.CreateObject(r.answerProto)
-	r.answers[object] = o
+	object := r.rt.NewDynamicObject(&answerObject{o})
+	if err := object.SetPrototype(r.answerProto); err != nil {
+		panic(err)
+	}
 	return object
+}
+
+// answerObject is an object without properties that carries an outcome, so that the two are
+// garbage collected together.
+type answerObject struct{ outcome loader.Outcome }
+
+func (*answerObject) Get(string) goja.Value       { return nil }
+func (*answerObject) Set(string, goja.Value) bool { return true }
+func (*answerObject) Has(string) bool             { return false }
+func (*answerObject) Delete(string) bool          { return true }
+func (*answerObject) Keys() []string              { return nil }
+
+// answerOf returns the outcome that o stands for, if any.
+func answerOf(o *goja.Object) (loader.Outcome, bool) {
+	if o.ExportType() != reflect.TypeFor[*answerObject]() {
+		return loader.Outcome{}, false
+	}
+	return o.Export().(*answerObject).outcome, true
 }
 
 func (r *run) value(c goja.FunctionCall) goja.Value {

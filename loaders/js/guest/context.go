@@ -35,6 +35,10 @@ func Members() []string {
 }
 
 func (c *scriptContext) Get(name string) goja.Value {
+	switch name {
+	case "background", "deadline", "previousVersion": // these differ between the calls of a pooled runtime
+		return c.member(name)
+	}
 	v := c.made[name]
 	if v == nil {
 		if v = c.member(name); v != nil {

@@ -144,7 +144,7 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 		return loader.Outcome{Result: loader.Result{Status: loader.Absent}}
 	}
 	if o, ok := v.(*goja.Object); ok {
-		if a, ok := r.answers[o]; ok {
+		if a, ok := answerOf(o); ok {
 			return a
 		}
 		if batch && o.ClassName() == "Error" {

@@ -23,8 +23,9 @@ func (r *run) fetch(c goja.FunctionCall) goja.Value {
 	if o := r.options(c.Argument(1)); o != nil {
 		r.fetchOptions(o, &req)
 	}
+	host := r.host
 	return r.async(func(ctx context.Context) func() (goja.Value, error) {
-		resp, err := r.host.Fetch(ctx, req)
+		resp, err := host.Fetch(ctx, req)
 		return func() (goja.Value, error) {
 			if err != nil {
 				return nil, err
@@ -174,8 +175,9 @@ func (r *run) get(c goja.FunctionCall) goja.Value {
 		panic(r.rt.NewTypeError("ctx.get: the key is %s; it is a well-formed string or bytes", encode.Describe(c.Argument(1))))
 	}
 	name := namespace.String()
+	host := r.host
 	return r.async(func(ctx context.Context) func() (goja.Value, error) {
-		v, found, err := r.host.Get(ctx, name, key)
+		v, found, err := host.Get(ctx, name, key)
 		return func() (goja.Value, error) {
 			switch {
 			case err != nil:

@@ -1,6 +1,6 @@
-// Package guest runs one call of a script.
+// Package guest runs the calls of a script.
 //
-// It compiles scripts, gives each call a runtime of its own, and turns
+// It compiles scripts, gives each call a fresh or a pooled runtime, and turns
 // whatever the script returns or throws into outcomes. It asks its host for
 // everything that is outside the script, and knows neither configuration nor
 // limits of time but for the context that ends a call; so it runs the same in
@@ -15,7 +15,6 @@ package guest
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/dop251/goja"
@@ -50,6 +49,8 @@ type Script struct {
 	Settings, Secrets map[string]string
 	// MaxOutput bounds each value; 0 leaves it unbounded.
 	MaxOutput int64
+	// Pooled keeps module state between calls. If it is nil, each call starts fresh.
+	Pooled *PooledState
 }
 
 // Call is what one call is about.
@@ -102,36 +103,47 @@ func (s *Script) Run(ctx context.Context, h Host, c Call) (out []loader.Outcome,
 	return out, err
 }
 
-// within runs the script's top level in a fresh global state and then f, until
-// ctx ends, and waits for what they started.
-func (s *Script) within(ctx context.Context, h Host, c Call, f func(*run, entry) error) (err error) {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	r := &run{script: s, host: h, call: c, rt: goja.New(), done: make(chan func() error)}
+// within runs f in a runtime whose top level has run, until ctx ends, and waits for
+// the operations that the call started.
+func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, entry) error) (err error) {
+	c := &callState{host: h, call: call, done: make(chan func() error), wake: make(chan struct{}, 1), hostErrors: map[*goja.Object]error{}}
 	var cancel context.CancelFunc
-	r.ctx, cancel = context.WithCancel(ctx)
-	defer r.wg.Wait()
+	c.ctx, cancel = context.WithCancel(ctx)
+	defer c.wg.Wait()
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { r.rt.Interrupt("stopped") })()
-	defer recovered(ctx, &err)
-	r.furnish()
-	entry, err := r.enter()
-	if err != nil {
-		return err
+	r := s.runtime()
+	for r.lock(c) != nil {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		r = s.runtime() // the last one broke before this call began
 	}
-	return f(r, entry)
+	defer r.leave(c)
+	defer cancel() // before the next turn, which must not start operations for this call
+	defer context.AfterFunc(c.ctx, func() { r.interrupt(c) })()
+	defer r.recovered(ctx, &err)
+	if r.exports.load == nil {
+		r.furnish()
+		if r.exports, err = r.enter(); err != nil {
+			r.markBroken()
+			return err
+		}
+	}
+	return f(r, r.exports)
 }
 
 // recovered makes a failure of the engine the script's: it is the script that
 // reached it, and the runtime it happened in is never used again.
-func recovered(ctx context.Context, err *error) {
-	x := recover()
-	if x == nil {
-		return
-	}
-	if *err = ctx.Err(); *err == nil {
-		*err = loader.Failf("the script made the engine fail: %s", panicText(x))
+func (r *run) recovered(ctx context.Context, err *error) {
+	switch x := recover().(type) {
+	case nil:
+	case unwind:
+		*err = x.err
+	default:
+		r.markBroken()
+		if *err = ctx.Err(); *err == nil {
+			*err = loader.Failf("the script crashed the JavaScript engine: %s", panicText(x))
+		}
 	}
 }
 
@@ -146,28 +158,29 @@ func panicText(x any) string {
 	return "unknown reason"
 }
 
-// run is the state of one call. Its methods belong to the goroutine that
-// started it, but for what async starts.
+// run is a runtime, which serves one call or, with pooled state, many. Only the
+// goroutine that holds its lock may use it.
 type run struct {
+	// callState is the call on whose behalf script code is running. It changes whenever
+	// the script awaits, so a goroutine must capture it before it starts.
+	*callState
+	scheduler
+
 	script *Script
-	host   Host
-	call   Call
 	rt     *goja.Runtime
 	// builtin is the engine's own global object, which scripts do not get.
 	builtin *goja.Object
 	vs      *encode.Values
-	ctx     context.Context
-
-	pending int // operations whose promises are not settled
-	done    chan func() error
-	wg      sync.WaitGroup
+	exports entry
 
 	answerProto *goja.Object
-	answers     map[*goja.Object]loader.Outcome // what ctx.value and its like made
-	hostErrors  map[*goja.Object]error          // the errors that scripts see of the host's
 	freeze      goja.Callable
 	mapForEach  goja.Callable // nil while the script cannot have a Map
 	context     *goja.Object
+}
+
+func newRun(s *Script) *run {
+	return &run{script: s, rt: goja.New(), scheduler: scheduler{turn: make(chan struct{}, 1)}}
 }
 
 // furnish makes what the script finds. It takes the built-in functions that are
@@ -175,10 +188,9 @@ type run struct {
 func (r *run) furnish() {
 	r.rt.SetMaxCallStackSize(maxCalls)
 	r.rt.SetParserOptions(parser.WithDisableSourceMaps) // of eval and new Function
-	r.answers, r.hostErrors = map[*goja.Object]loader.Outcome{}, map[*goja.Object]error{}
 	r.answerProto, r.builtin = r.rt.NewObject(), r.rt.GlobalObject()
 	r.freeze, _ = goja.AssertFunction(r.builtin.Get("Object").ToObject(r.rt).Get("freeze"))
-	r.vs = encode.New(r.rt, r.script.MaxOutput, r.ctx.Err)
+	r.vs = encode.New(r.rt, r.script.MaxOutput, func() error { return r.ctx.Err() })
 	web.Install(r.rt, r.script.Program.platform, r.vs, r.global)
 	if r.script.Program.buildsPatterns {
 		r.rt.Get("RegExp")

@@ -42,12 +42,13 @@ func (r *run) async(work func(ctx context.Context) (finish func() (goja.Value, e
 		panic(r.newError(loader.Failf("more than %d operations at once", maxPending)))
 	}
 	promise, resolve, reject := r.rt.NewPromise()
-	r.pending++
-	r.wg.Go(func() {
-		finish := work(r.ctx)
+	c := r.callState
+	c.pending++
+	c.wg.Go(func() {
+		finish := work(c.ctx)
 		select {
-		case r.done <- func() error { return r.finish(finish, resolve, reject) }:
-		case <-r.ctx.Done():
+		case c.done <- func() error { return r.finish(finish, resolve, reject) }:
+		case <-c.ctx.Done():
 		}
 	})
 	return r.rt.ToValue(promise)
@@ -90,17 +91,15 @@ func (r *run) await(v goja.Value, what string) (goja.Value, error) {
 		return nil, err
 	}
 	for promise.State() == goja.PromiseStatePending {
-		if r.pending == 0 {
-			return nil, loader.Failf("%s is a promise that nothing can settle any more", what)
+		finish, err := r.suspend(promise, what)
+		if err != nil {
+			return nil, err
 		}
-		select {
-		case finish := <-r.done:
+		if finish != nil {
 			r.pending--
 			if err := finish(); err != nil {
 				return nil, r.failure(err)
 			}
-		case <-r.ctx.Done():
-			return nil, r.ctx.Err()
 		}
 	}
 	if promise.State() == goja.PromiseStateRejected {

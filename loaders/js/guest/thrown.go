@@ -29,11 +29,13 @@ func (r *run) failure(err error) error {
 	case *goja.Exception:
 		return r.thrown(e.Value())
 	case *goja.InterruptedError:
+		r.markBroken()
 		if ended := r.ctx.Err(); ended != nil {
 			return ended
 		}
 		return context.Canceled
 	case *goja.StackOverflowError:
+		r.markBroken()
 		return loader.Failf("stack overflow: calls nested deeper than %d", maxCalls)
 	case *loader.Error:
 		return e
@@ -56,7 +58,7 @@ func (r *run) thrown(v goja.Value) error {
 		if err := r.hostErrors[o]; err != nil {
 			return r.failure(err)
 		}
-		if a, ok := r.answers[o]; ok {
+		if a, ok := answerOf(o); ok {
 			if a.Err != nil {
 				return a.Err
 			}

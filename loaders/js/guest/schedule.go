@@ -1,0 +1,204 @@
+package guest
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// Activity is what a call is doing.
+type Activity uint8
+
+const (
+	// Waiting means that the call awaits I/O or a timer.
+	Waiting Activity = iota
+	// Computing means that the call executes script code.
+	Computing
+	// Blocked means that the call could continue, but another call occupies the pooled runtime.
+	Blocked
+)
+
+// Observer is optionally implemented by a Host that wants to follow its call's activity.
+// Observe may be called from several goroutines and must not block.
+type Observer interface{ Observe(Activity) }
+
+// callState is the state of one call.
+type callState struct {
+	host Host
+	call Call
+	ctx  context.Context
+
+	pending    int               // operations whose promises are not settled
+	done       chan func() error // completions of those operations
+	wg         sync.WaitGroup    // their goroutines
+	hostErrors map[*goja.Object]error
+
+	awaited *goja.Promise // while the call is suspended
+	wake    chan struct{} // another call has settled awaited, or nothing can any more
+	locked  bool          // it holds the runtime's lock; only its own goroutine uses this
+}
+
+func (c *callState) report(a Activity) {
+	if o, ok := c.host.(Observer); ok && c.ctx.Err() == nil {
+		o.Observe(a)
+	}
+}
+
+// scheduler lets calls take turns on a runtime. Each call has its own goroutine, which holds
+// the lock except while the call is suspended.
+type scheduler struct {
+	turn    chan struct{} // the lock, as a channel so that waiting for it can be canceled
+	retired atomic.Bool   // new calls get another runtime
+
+	mu        sync.Mutex
+	holder    *callState   // written with both mu and the lock held
+	brokenBy  *callState   // guarded by mu; its abrupt end dropped the other calls' promise jobs
+	suspended []*callState // guarded by mu
+	abandoned bool         // guarded by mu; a call ended with operations pending
+}
+
+// unwind is the panic that ends a suspended call. Such a call does not hold the lock, so it
+// must not return through code that uses the runtime.
+type unwind struct{ err error }
+
+// lock waits for the runtime and makes c its current call.
+func (r *run) lock(c *callState) error {
+	c.report(Blocked)
+	select {
+	case r.turn <- struct{}{}:
+	case <-c.ctx.Done():
+		return c.ctx.Err()
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	err := c.ctx.Err()
+	if err == nil && r.brokenBy != nil && r.brokenBy != c {
+		err = ErrDisplaced
+	}
+	if err != nil {
+		<-r.turn
+		return err
+	}
+	r.holder, r.callState, c.locked, c.awaited = c, c, true, nil
+	r.forget(c)
+	c.report(Computing)
+	return nil
+}
+
+// unlock releases the runtime and wakes the calls that can continue.
+func (r *run) unlock(c *callState) {
+	c.report(Waiting)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c.awaited != nil {
+		r.suspended = append(r.suspended, c)
+	} else if c.pending > 0 {
+		r.abandoned = true
+	}
+	all := r.brokenBy != nil || r.deadlocked()
+	for _, other := range r.suspended {
+		if other != c && (all || other.awaited.State() != goja.PromiseStatePending) {
+			other.signal()
+		}
+	}
+	r.holder, c.locked = nil, false
+	<-r.turn
+}
+
+func (c *callState) signal() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+// forget removes c from the suspended calls. The caller holds mu.
+func (r *run) forget(c *callState) {
+	if i := slices.Index(r.suspended, c); i >= 0 {
+		r.suspended = slices.Delete(r.suspended, i, i+1)
+	}
+}
+
+// deadlocked reports that no suspended call can continue. The caller holds mu and the lock.
+func (r *run) deadlocked() bool {
+	return !slices.ContainsFunc(r.suspended, func(c *callState) bool {
+		return c.pending > 0 || c.awaited.State() != goja.PromiseStatePending
+	})
+}
+
+// suspend releases the runtime until an operation of the current call completes, and returns
+// the completion. It returns nil if the call was woken to look at the promise again.
+func (r *run) suspend(promise *goja.Promise, what string) (finish func() error, err error) {
+	c := r.holder
+	if c.pending == 0 {
+		if err := r.checkDeadlock(what); err != nil {
+			return nil, err
+		}
+	}
+	c.awaited = promise
+	r.unlock(c)
+	select {
+	case finish = <-c.done:
+	case <-c.wake:
+	case <-c.ctx.Done():
+	}
+	if err := r.lock(c); err != nil {
+		panic(unwind{err})
+	}
+	return finish, nil
+}
+
+// checkDeadlock fails a call without operations of its own, unless another call may still
+// settle its promise.
+func (r *run) checkDeadlock(what string) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.deadlocked() {
+		return nil
+	}
+	r.retired.Store(true)
+	if r.abandoned { // the promise may depend on an operation that ended with its call
+		panic(unwind{ErrDisplaced})
+	}
+	return loader.Failf("%s is a promise that nothing can settle any more", what)
+}
+
+// interrupt stops the engine if c is using it.
+func (r *run) interrupt(c *callState) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.holder == c {
+		r.brokenBy = c
+		r.retired.Store(true)
+		r.rt.Interrupt("stopped")
+	}
+}
+
+// markBroken makes the runtime unusable for every call but the lock holder.
+func (r *run) markBroken() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.brokenBy, r.callState = r.holder, r.holder
+	r.retired.Store(true)
+}
+
+// leave removes a call that has ended from the runtime.
+func (r *run) leave(c *callState) {
+	if c.locked {
+		r.unlock(c)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.retired.Store(true)
+	r.abandoned = true
+	r.forget(c)
+	for _, other := range r.suspended {
+		other.signal()
+	}
+}
