@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/memory"
 	"github.com/cocache/cocache/loaders/child"
 )
 
@@ -71,6 +72,7 @@ func (h *Host) attend() (stop func()) {
 	var under sync.WaitGroup
 	under.Go(func() { h.status(ctx) }) // that Redis was there counts, though nobody asked
 	under.Go(func() { h.obey(ctx) })
+	under.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })
 	under.Go(func() { h.watch(ctx) })
 	under.Go(func() { child.BuryOrphans(ctx) })
 	under.Go(func() { h.manager.Watch(ctx, h.well) })
