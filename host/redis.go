@@ -46,7 +46,8 @@ func (h *Host) openRedis(cfg *config.Config) error {
 // feed brings the invalidations of other instances.
 type feed interface {
 	cache.Feed
-	Up() bool // all of them
+	Up() bool   // all of them
+	Err() error // why Redis rejects a subscription, if it does
 	Close()
 }
 

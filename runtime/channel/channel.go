@@ -26,7 +26,7 @@ import (
 )
 
 // ErrTaken: somebody in this process listens to the channel already.
-var ErrTaken = errors.New("this process listens to it already")
+var ErrTaken = errors.New("this process is already subscribed to the channel")
 
 // Cause says why a namespace is reset.
 type Cause string
@@ -109,6 +109,8 @@ type subscription struct {
 	audit *audit.Receiver // guarded by Subscriber.mu
 	since time.Time       // guarded by Subscriber.mu; of the confirmation
 	pulse time.Time       // guarded by Subscriber.mu; when this process last heard itself
+
+	rejection error // guarded by Subscriber.mu; the error reply to SUBSCRIBE, until one succeeds
 }
 
 func newSubscription(node entry.NodeID, h Handler) *subscription {
@@ -180,7 +182,7 @@ func (o Options) await(ctx context.Context, channel string, sub *subscription, l
 		return nil
 	case <-ctx.Done():
 		if late.Due() { // which many are together
-			o.Logger.Warn("invalidations do not arrive yet", "channel", channel)
+			o.Logger.Warn("the invalidation subscription is not confirmed yet", "channel", channel)
 		}
 		return fmt.Errorf("subscribe %s: not confirmed: %w", channel, ctx.Err())
 	}
@@ -228,6 +230,18 @@ func (s *Subscriber) Up() bool {
 		}
 	}
 	return true
+}
+
+// Err returns the error with which Redis rejects one of the subscriptions, or nil.
+func (s *Subscriber) Err() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, sub := range s.channels {
+		if sub.rejection != nil {
+			return sub.rejection
+		}
+	}
+	return nil
 }
 
 // signal leaves word on a channel that holds one.

@@ -136,10 +136,28 @@ func (l *link) follow(ctx context.Context, wanted map[string]*subscription) erro
 		}
 	}
 	if len(gone) > 0 {
-		return errors.Join(l.do(ctx, l.verbs.unsubscribe(l.conn.B(), gone)...)...)
+		return l.unsubscribe(ctx, gone)
 	}
 	return nil
 }
+
+// unsubscribe leaves channels, or postpones that to the next heartbeat while the server rejects
+// PING. rueidis follows each UNSUBSCRIBE with a PING and panics if it is answered with MISCONF.
+func (l *link) unsubscribe(ctx context.Context, channels []string) error {
+	err := l.ping(ctx)
+	if said(err) {
+		for _, channel := range channels {
+			l.asked[channel] = nil
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(l.do(ctx, l.verbs.unsubscribe(l.conn.B(), channels)...)...)
+}
+
+func (l *link) ping(ctx context.Context) error { return l.do(ctx, l.conn.B().Ping().Build())[0] }
 
 // subscribe asks for channels, as far as can be together; where the server says no to
 // several, one by one, so that a channel which may not be heard takes no other's messages.
@@ -166,6 +184,9 @@ func (l *link) subscribe(ctx context.Context, channels []string) error {
 // refuse notes a channel that may not be heard; it is asked for again at the next
 // heartbeat.
 func (l *link) refuse(channel string, err error) {
+	l.mu.Lock()
+	l.asked[channel].rejection = err
+	l.mu.Unlock()
 	delete(l.asked, channel)
 	if answer, ok := rueidis.IsRedisErr(err); ok {
 		if _, elsewhere := answer.IsMoved(); elsewhere {
@@ -174,7 +195,7 @@ func (l *link) refuse(channel string, err error) {
 		}
 	}
 	if l.refused.Due() {
-		l.opts.Logger.Warn("the invalidations of a namespace may not be heard", "channel", channel, "error", err)
+		l.opts.Logger.Warn("Redis rejected the invalidation subscription; retrying", "channel", channel, "error", err)
 	}
 }
 
@@ -198,14 +219,14 @@ func (l *link) do(ctx context.Context, commands ...rueidis.Completed) []error {
 var (
 	errLost        = errors.New("connection lost")
 	errUnconfirmed = errors.New("a subscription is not confirmed")
-	errDeaf        = errors.New("what this process publishes does not come back")
-	errSilenced    = errors.New("an instance that was heard at every heartbeat is heard no more")
+	errDeaf        = errors.New("this instance no longer receives its own heartbeats")
+	errSilenced    = errors.New("heartbeats from another instance have stopped")
 )
 
 // beat proves that the connection answers, not only that it can be written to,
 // and that messages come over it.
 func (s *Subscriber) beat(ctx context.Context, l *link) error {
-	if err := l.do(ctx, l.conn.B().Ping().Build())[0]; err != nil {
+	if err := l.ping(ctx); err != nil && !said(err) { // an error reply, such as MISCONF, is a sign of life too
 		return fmt.Errorf("heartbeat: %w", err)
 	}
 	if err := l.follow(ctx, s.wanted()); err != nil {
@@ -257,7 +278,7 @@ func (s *Subscriber) auditAll() (more bool) {
 	}
 	s.mu.Unlock()
 	for channel, sub := range lost {
-		s.opts.Logger.Warn("an invalidation was lost, resetting the namespace", "channel", channel)
+		s.opts.Logger.Warn("an invalidation was lost; clearing the namespace's local cache", "channel", channel)
 		s.reset(sub, Audit)
 	}
 	return more
@@ -288,6 +309,7 @@ func (s *Subscriber) confirm(connection int, channel string) {
 	}
 	sub.up, sub.since = true, time.Now()
 	sub.confirm()
+	sub.rejection = nil
 }
 
 // letGo: the server has ended a subscription by itself, as it does when the channel's slot
@@ -348,7 +370,7 @@ func (s *Subscriber) message(channel, text string) {
 	case sub == nil:
 	case err != nil:
 		if !errors.Is(err, frame.ErrReset) && s.unreadable.Due() {
-			s.opts.Logger.Warn("a message cannot be read: resetting the namespace", "channel", channel, "error", err)
+			s.opts.Logger.Warn("invalid message on the invalidation channel; clearing the namespace's local cache", "channel", channel, "error", err)
 		}
 		s.reset(sub, BadFrame)
 	case f.Announcement == nil:

@@ -118,6 +118,18 @@ func (s *Shards) Up() bool {
 	return true
 }
 
+// Err returns the error with which Redis rejects one of the subscriptions, or nil.
+func (s *Shards) Err() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, server := range s.servers {
+		if err := server.Err(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Looks at the owners of slots.
 const (
 	looksPerHeartbeat = 2
@@ -144,7 +156,7 @@ func (s *Shards) watch(ctx context.Context) {
 		case ctx.Err() == nil:
 			pause = lookAgain
 			if s.unknown.Due() {
-				s.opts.Logger.Warn("the servers of sharded channels are not known", "error", err)
+				s.opts.Logger.Warn("failed to find the cluster nodes for sharded channels", "error", err)
 			}
 		}
 	}

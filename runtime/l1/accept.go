@@ -26,7 +26,7 @@ func (c *Client) accept(ctx context.Context, conn *connection) error {
 		}
 		_, rest, told := strings.Cut(info, "maxmemory_policy:")
 		if !told {
-			c.opts.Logger.Warn("a redis server does not tell its maxmemory-policy: see that it drops no keys that have no expiry", "error", err)
+			c.opts.Logger.Warn("Redis does not report its maxmemory-policy; make sure that it does not evict keys without a TTL", "error", err)
 			continue
 		}
 		policy, _, _ := strings.Cut(rest, "\r")
@@ -50,7 +50,7 @@ func (c *Client) reviewSoon() {
 		}
 		c.review.Store(false)
 		if err := c.accept(ctx, c.conn.Load()); err != nil && c.breaker.record(false, true) {
-			c.opts.Logger.Error("redis is not to be used as it is, going on without it", "error", err)
+			c.opts.Logger.Error("the Redis maxmemory-policy can evict store data; continuing without Redis", "error", err)
 			c.recover(ctx)
 		}
 	})

@@ -62,7 +62,7 @@ func (n *Namespace) Leave(ctx context.Context) {
 	}
 	message := string(frame.Append(nil, frame.Frame{Sender: n.node, Number: number, Announcement: &a}))
 	if err := n.client.publish(ctx, n.channel, message)[0]; err != nil && !Away(err) {
-		n.client.opts.Logger.Warn("could not say goodbye on the invalidation channel", "channel", n.channel, "error", err)
+		n.client.opts.Logger.Warn("failed to announce shutdown on the invalidation channel", "channel", n.channel, "error", err)
 	}
 }
 
@@ -158,7 +158,7 @@ func (c *Client) announceAll(ctx context.Context) {
 		}
 	}
 	if refusal != nil && !c.announcer.refused {
-		c.opts.Logger.Warn("invalidations cannot be announced: losses may go unnoticed", "error", refusal)
+		c.opts.Logger.Warn("failed to publish the heartbeat; other instances may not detect lost invalidations", "error", refusal)
 	}
 	c.announcer.refused = refusal != nil
 }

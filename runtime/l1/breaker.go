@@ -12,7 +12,7 @@ import (
 )
 
 // ErrDown: Redis did not answer the last commands, and this one was not sent.
-var ErrDown = errors.New("redis does not answer")
+var ErrDown = errors.New("Redis is not responding")
 
 // Bounds of the breaker.
 const (
@@ -116,7 +116,7 @@ func (c *Client) judge(conn *connection, errs []error) {
 	}
 	if c.breaker.record(answered, replica) {
 		c.trouble.Store(new(last))
-		c.opts.Logger.Warn("redis does not answer, going on without it", "error", last)
+		c.opts.Logger.Warn(Trouble(last)+"; continuing without Redis", "error", last)
 		c.background(c.recover)
 	}
 }
@@ -140,7 +140,7 @@ func (c *Client) recover(ctx context.Context) {
 			c.trouble.Store(nil)
 			c.breaker.close()
 			c.reviewSoon()
-			c.opts.Logger.Info("redis answers again", "after", time.Since(began).Round(time.Millisecond))
+			c.opts.Logger.Info("Redis is available again", "after", time.Since(began).Round(time.Millisecond))
 			return
 		}
 	}
@@ -149,7 +149,9 @@ func (c *Client) recover(ctx context.Context) {
 func (c *Client) redial(ctx context.Context) bool {
 	conn, err := c.dialClient(ctx)
 	if err != nil {
-		c.trouble.Store(&err)
+		if last := c.trouble.Swap(&err); last != nil && Trouble(*last) != Trouble(err) && ctx.Err() == nil {
+			c.opts.Logger.Warn(Trouble(err)+"; retrying", "addresses", c.opts.Addresses, "error", err)
+		}
 		return false
 	}
 	old := c.conn.Swap(conn)

@@ -161,7 +161,7 @@ func TestAReplicaThatAProbeFindsIsNotRead(t *testing.T) {
 	w := newWorld(t, Options{Addresses: []string{server.Addr}, CommandTimeout: 20 * time.Second})
 	w.put("k", value("v"))
 	server.Do(t, "REPLICAOF", "127.0.0.1", "1")
-	if err := w.client.Probe(ctx); Trouble(err) != "redis is a replica" {
+	if err := w.client.Probe(ctx); Trouble(err) != "Redis is a read-only replica (READONLY)" {
 		t.Errorf("probe: %v", err)
 	}
 	if r, err := w.a.Read(ctx, "k", Ask{}); !errors.Is(err, ErrDown) {

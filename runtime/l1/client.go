@@ -29,7 +29,7 @@ import (
 )
 
 // ErrAway: there is no connection to Redis yet, or no longer.
-var ErrAway = errors.New("no connection to redis")
+var ErrAway = errors.New("not connected to Redis")
 
 // Mode is how the addresses are to be understood.
 type Mode string
@@ -86,6 +86,7 @@ type Client struct {
 	announcer  announcer
 	orphans    orphans
 	untold     notice.Notice
+	rejected   notice.Notice
 	compressor codec.Compressor
 	bulk       places
 	sentinels  []sentinel
@@ -171,7 +172,7 @@ const (
 // try. Once made, the library's client reconnects by itself.
 func (c *Client) connect(ctx context.Context, first chan struct{}) {
 	pause := firstRetry
-	told := map[bool]bool{} // by whether anybody is there
+	logged := "" // the last cause
 	for try := 1; ; try++ {
 		conn, err := c.dialClient(ctx)
 		if err == nil {
@@ -187,13 +188,9 @@ func (c *Client) connect(ctx context.Context, first chan struct{}) {
 		if err == nil {
 			return
 		}
-		if there := !errors.As(err, new(*dialError)); !told[there] {
-			told[there] = true
-			what := "redis cannot be reached, trying on"
-			if there {
-				what = "redis cannot be used as it is, trying on"
-			}
-			c.opts.Logger.Warn(what, "addresses", c.opts.Addresses, "error", err)
+		if cause := Trouble(err); cause != logged {
+			logged = cause
+			c.opts.Logger.Warn(cause+"; retrying", "addresses", c.opts.Addresses, "error", err)
 		}
 		if !wait(ctx, pause) {
 			return
@@ -259,7 +256,7 @@ func (c *Client) Subscriber(server string) (rueidis.DedicatedClient, func(), err
 	var node rueidis.Client = conn
 	if server != "" {
 		if node = conn.Nodes()[server]; node == nil { // until a command is sent there
-			return nil, nil, fmt.Errorf("%s is not known to be of the cluster", server)
+			return nil, nil, fmt.Errorf("%s is not a known cluster node", server)
 		}
 	}
 	d, cancel := node.Dedicate()

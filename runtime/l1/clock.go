@@ -103,7 +103,7 @@ func readTime(r rueidis.RedisResult) (int64, error) {
 		return 0, err
 	}
 	if len(t) != 2 {
-		return 0, fmt.Errorf("odd time: %v", t)
+		return 0, fmt.Errorf("unexpected TIME reply: %v", t)
 	}
 	return t[0]*1000 + t[1]/1000, nil
 }

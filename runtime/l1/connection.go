@@ -51,7 +51,7 @@ func (c *Client) dialClient(ctx context.Context) (conn *connection, err error) {
 		return nil, err
 	}
 	if c.opts.Mode == Cluster && !conn.cluster {
-		err = errors.New("the server is not part of a cluster")
+		err = errors.New("the mode is cluster, but the server is not a Redis Cluster node")
 	}
 	for _, step := range []func(context.Context, *connection) error{c.findMaster, c.accept, c.mayTell, c.addBulk} {
 		if err == nil {

@@ -11,7 +11,7 @@ import (
 
 // ErrLate: the server began the command after its caller had given up, and
 // changed nothing.
-var ErrLate = errors.New("command began too late")
+var ErrLate = errors.New("the command reached Redis after its deadline and was not executed")
 
 // Error is a command that Redis did not carry out as far as we know.
 type Error struct {
@@ -26,9 +26,9 @@ type Error struct {
 
 func (e *Error) Error() string {
 	if e.OutcomeUnknown {
-		return fmt.Sprintf("%s in redis (outcome unknown): %v", e.Op, e.Err)
+		return fmt.Sprintf("%s in Redis (outcome unknown): %v", e.Op, e.Err)
 	}
-	return fmt.Sprintf("%s in redis: %v", e.Op, e.Err)
+	return fmt.Sprintf("%s in Redis: %v", e.Op, e.Err)
 }
 
 func (e *Error) Unwrap() error { return e.Err }

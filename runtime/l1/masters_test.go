@@ -221,7 +221,7 @@ func TestAProbeAsksEveryMaster(t *testing.T) {
 	w := newWorld(t, Options{Addresses: []string{c.Servers[0].Addr}, CommandTimeout: 20 * time.Second})
 	for _, s := range c.Servers {
 		s.Do(t, "CONFIG", "SET", "maxmemory", "1")
-		if err := w.client.Probe(ctx); err == nil || Trouble(err) != "redis has no memory left" {
+		if err := w.client.Probe(ctx); err == nil || Trouble(err) != "Redis is out of memory (OOM)" {
 			t.Errorf("with %s full: %v", s.Addr, err)
 		}
 		s.Do(t, "CONFIG", "SET", "maxmemory", "0")
@@ -230,7 +230,7 @@ func TestAProbeAsksEveryMaster(t *testing.T) {
 		}
 	}
 	c.Servers[1].Kill(t)
-	if err := w.client.Probe(ctx); Trouble(err) != "the redis cluster is not whole" {
+	if err := w.client.Probe(ctx); Trouble(err) != "some Redis Cluster slots are unavailable" {
 		t.Errorf("with one dead: %v", err)
 	}
 }

@@ -26,7 +26,7 @@ type Fault string
 
 // Faults are all there are.
 var Faults = []Fault{faultAway, faultTimeout, faultConnection, faultLate, faultLoading, faultBusy, faultReadOnly, faultMemory,
-	faultDenied, faultCluster, faultAnswer}
+	faultDenied, faultCluster, faultNoReplicas, faultMisconf, faultAnswer}
 
 const (
 	faultAway       Fault = "away"       // known to be away: nothing was sent
@@ -39,18 +39,40 @@ const (
 	faultMemory     Fault = "memory"
 	faultDenied     Fault = "denied" // by a password or an access list
 	faultCluster    Fault = "cluster"
-	faultAnswer     Fault = "other" // answer
+	faultNoReplicas Fault = "noreplicas" // min-replicas-to-write is not met
+	faultMisconf    Fault = "misconf"    // a snapshot or AOF write failed
+	faultAnswer     Fault = "other"      // answer
 )
 
-// prefixes of what servers say.
+// prefixes give well-known error replies a metric label and a description. Any other reply is
+// counted as faultAnswer and described in its own words.
 var prefixes = []struct {
-	text  string
-	fault Fault
+	text   string
+	fault  Fault
+	reason string
 }{
-	{"LOADING ", faultLoading}, {"BUSY ", faultBusy}, {"READONLY ", faultReadOnly}, {"OOM ", faultMemory},
-	{"NOPERM ", faultDenied}, {"NOAUTH ", faultDenied}, {"WRONGPASS ", faultDenied},
-	{"CLUSTERDOWN ", faultCluster}, {"MASTERDOWN ", faultCluster}, {"MOVED ", faultCluster}, {"ASK ", faultCluster}, {"TRYAGAIN ", faultCluster},
+	{"LOADING ", faultLoading, "Redis is loading its data (LOADING)"},
+	{"BUSY ", faultBusy, "Redis is busy running a script (BUSY)"},
+	{"READONLY ", faultReadOnly, "Redis is a read-only replica (READONLY)"},
+	{"OOM ", faultMemory, "Redis is out of memory (OOM)"},
+	{"NOREPLICAS ", faultNoReplicas, "Redis rejects writes because it has too few replicas (NOREPLICAS)"},
+	{"MISCONF ", faultMisconf, "Redis rejects writes because it cannot persist to disk (MISCONF)"},
+	{"NOAUTH ", faultDenied, "Redis requires authentication (NOAUTH)"},
+	{"WRONGPASS ", faultDenied, "Redis authentication failed (WRONGPASS)"},
+	{"NOPERM ", faultDenied, reasonNoPermission},
+	{"The user executing the script ", faultDenied, reasonNoPermission}, // Redis 7.0
+	{"ACL failure in script", faultDenied, reasonNoPermission},          // Redis 7.2 and later
+	{"CLUSTERDOWN ", faultCluster, reasonClusterDown},
+	{"MASTERDOWN ", faultCluster, "Redis is a replica that has lost its primary (MASTERDOWN)"},
+	{"MOVED ", faultCluster, "Redis redirects commands to another cluster node (MOVED)"},
+	{"ASK ", faultCluster, "Redis is migrating a hash slot (ASK)"},
+	{"TRYAGAIN ", faultCluster, "Redis is migrating a hash slot (TRYAGAIN)"},
 }
+
+const (
+	reasonNoPermission = "the Redis ACL denies access to a command, key or channel (NOPERM)"
+	reasonClusterDown  = "some Redis Cluster slots are unavailable"
+)
 
 // faultOf is the kind of a raw error; empty for none, and for what says nothing of Redis:
 // that its caller did not wait.
@@ -91,5 +113,6 @@ func (c *Client) observe(calls []call, errs []error, took time.Duration) {
 func (c *Client) observeFault(err error) {
 	if fault := faultOf(err); fault != "" {
 		c.opts.Observer.Failed(fault)
+		c.logRejection(err)
 	}
 }

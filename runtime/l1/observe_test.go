@@ -39,13 +39,16 @@ func (r *record) Failed(f Fault) {
 	r.faults[f]++
 }
 
-// Why Redis cannot be used is known as long as it lasts, and told without what it said.
+// Why Redis cannot be used is known as long as it lasts.
 func TestTrouble(t *testing.T) {
 	for said, want := range map[string]string{
-		"LOADING Redis is loading the dataset in memory": "redis is loading its data", "BUSY Redis is busy": "redis is busy with a script",
-		"READONLY You can't write": "redis is a replica", "NOPERM this user has no permissions": "redis denies access",
-		"CLUSTERDOWN The cluster is down": "the redis cluster is not whole", "ERR unknown command 'eval'": "redis runs no scripts",
-		"": "redis does not answer",
+		"LOADING Redis is loading the dataset in memory": "Redis is loading its data (LOADING)", "BUSY Redis is busy": "Redis is busy running a script (BUSY)",
+		"READONLY You can't write": "Redis is a read-only replica (READONLY)", "NOPERM this user has no permissions": "the Redis ACL denies access to a command, key or channel (NOPERM)",
+		"CLUSTERDOWN The cluster is down": "some Redis Cluster slots are unavailable", "ERR unknown command 'eval'": "Redis rejected a command: unknown command 'eval'",
+		"NOAUTH Authentication required.":      "Redis requires authentication (NOAUTH)",
+		"ERR max number of clients reached":    "Redis rejected a command: max number of clients reached",
+		"QUOTA exceeded: db.internal 10.0.0.1": "Redis rejected a command: QUOTA exceeded",
+		"":                                     "Redis is not responding",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			server := embedded.New()

@@ -17,6 +17,30 @@ func (c *Client) Probe(ctx context.Context) error {
 	if why := c.absent(conn); why != nil {
 		return why
 	}
+	err := c.probeWrite(ctx, conn)
+	if err == nil && conn.tells {
+		err = c.probePublish(ctx, conn)
+	}
+	c.logRejection(err)
+	return err
+}
+
+// probePublish detects that scripts have lost the permission to publish, which fails every write.
+func (c *Client) probePublish(ctx context.Context, conn *connection) error {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.CommandTimeout)
+	defer cancel()
+	if err := c.publishFromScript(ctx, conn); answered(err) && !moving(err) {
+		return fmt.Errorf("publish from a script: %w", err)
+	}
+	return nil
+}
+
+func (c *Client) publishFromScript(ctx context.Context, conn *connection) error {
+	_, errs := c.attempt(ctx, conn, []call{{probeScript, []string{conn.probeKey}, []string{c.opts.KeyPrefix + "!probe:{b}"}}})
+	return errs[0]
+}
+
+func (c *Client) probeWrite(ctx context.Context, conn *connection) error {
 	if conn.cluster {
 		return c.probeMasters(ctx, conn)
 	}
@@ -28,7 +52,7 @@ func (c *Client) Probe(ctx context.Context) error {
 }
 
 // errNotWhole: some of a cluster's slots have no master that answers.
-var errNotWhole = errors.New(troubles[faultCluster])
+var errNotWhole = errors.New(reasonClusterDown)
 
 // partError is that of some of a cluster's slots; the others are served.
 type partError struct{ error }
@@ -44,7 +68,7 @@ func (c *Client) probeMasters(ctx context.Context, conn *connection) (failed err
 	}
 	all, err := c.shards(ctx, conn)
 	if err != nil {
-		return fmt.Errorf("ask for slots: %w", err)
+		return fmt.Errorf("get cluster slots: %w", err)
 	}
 	if !all.whole() {
 		failed = errNotWhole

@@ -36,7 +36,7 @@ type Ask struct {
 }
 
 // ErrTooMuch: the value was left out, those before it fill the answer.
-var ErrTooMuch = errors.New("too many bytes for one answer")
+var ErrTooMuch = errors.New("the batch response exceeds its size limit")
 
 // Reading is the answer to a read.
 type Reading struct {
@@ -218,7 +218,7 @@ func (n *Namespace) hit(r reply, token entry.Token, ask Ask) (Reading, error) {
 	content, err1 := r.rest[0].ToString()
 	refresh, err2 := r.rest[1].ToString()
 	if err1 != nil || err2 != nil {
-		return Reading{}, failure(readScript.verb, fmt.Errorf("odd reply: %w, %w", err1, err2))
+		return Reading{}, failure(readScript.verb, fmt.Errorf("unexpected reply: %w, %w", err1, err2))
 	}
 	e, err := n.client.decode(content, ask.MaxValueBytes)
 	if err != nil { // the script knows only the header's outline

@@ -345,14 +345,14 @@ func parse(s *script, r rueidis.RedisResult) (reply, error) {
 	}
 	parts, err := message.ToArray()
 	if err != nil || len(parts) < 2 {
-		return reply{}, fmt.Errorf("odd reply of %s: %d parts, %v", s.verb, len(parts), err)
+		return reply{}, fmt.Errorf("unexpected reply from script %s: %d parts, %v", s.verb, len(parts), err)
 	}
 	tag, err1 := parts[0].ToString()
 	clock, err2 := parts[1].ToString()
 	server, err3 := strconv.ParseInt(clock, 10, 64)
 	shape, known := s.replies[tag]
 	if err1 != nil || err2 != nil || err3 != nil || !known || len(shape) != len(parts)-1 {
-		return reply{}, fmt.Errorf("odd reply of %s: tag %q, clock %q, %d parts", s.verb, tag, clock, len(parts))
+		return reply{}, fmt.Errorf("unexpected reply from script %s: tag %q, clock %q, %d parts", s.verb, tag, clock, len(parts))
 	}
 	return reply{tag: tag, now: server, rest: parts[2:]}, nil
 }

@@ -22,7 +22,7 @@ type Sentinels struct {
 }
 
 // errNoMaster: they were asked in vain.
-var errNoMaster = errors.New("the sentinels name no master")
+var errNoMaster = errors.New("the Redis sentinels did not report a primary")
 
 // askAgain is how often the sentinels are asked while all is well. A master that has lost
 // its place may live on and take writes, which are lost.
@@ -84,7 +84,7 @@ func (s sentinel) ask(ctx context.Context, name string) (choice, error) {
 	}
 	at, err := said[1].AsStrSlice()
 	if err != nil || len(at) != 2 {
-		return choice{}, fmt.Errorf("%s: odd address %q: %v", s.address, at, err)
+		return choice{}, fmt.Errorf("%s: invalid primary address %q: %v", s.address, at, err)
 	}
 	return choice{net.JoinHostPort(at[0], at[1]), epoch}, nil
 }
@@ -141,10 +141,10 @@ func (c *Client) followMaster(ctx context.Context) {
 		switch {
 		case err != nil:
 			if ctx.Err() == nil && c.unguided.Due() {
-				c.opts.Logger.Warn("redis may have another master by now", "known", conn.servers[0], "error", err)
+				c.opts.Logger.Warn("too few sentinels responded; a Redis failover may go undetected", "known", conn.servers[0], "error", err)
 			}
 		case master != conn.servers[0] && c.breaker.record(false, true):
-			c.opts.Logger.Warn("redis has another master, going there", "from", conn.servers[0], "to", master)
+			c.opts.Logger.Warn("Redis failed over; connecting to the new primary", "from", conn.servers[0], "to", master)
 			c.recover(ctx)
 		}
 	}

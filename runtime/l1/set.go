@@ -51,7 +51,7 @@ func setReading(r reply) (Reading, error) {
 	}
 	rest, err := strconv.ParseInt(left, 10, 64)
 	if err != nil {
-		return Reading{}, fmt.Errorf("odd reply of %s: %w", setReadScript.verb, err)
+		return Reading{}, fmt.Errorf("unexpected reply from script %s: %w", setReadScript.verb, err)
 	}
 	reading := Reading{Kind: Hit, Left: policy.Forever, Entry: entry.Entry{State: entry.Value}}
 	if rest >= 0 {

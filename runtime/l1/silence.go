@@ -72,13 +72,13 @@ func (c *Client) search(why error) {
 			c.silence.slots.Store(silent)
 			switch {
 			case silent == nil && told:
-				c.opts.Logger.Info("all of the redis cluster answers again", "after", time.Since(began).Round(time.Millisecond))
+				c.opts.Logger.Info("all Redis Cluster slots are available again", "after", time.Since(began).Round(time.Millisecond))
 				return
 			case silent == nil:
 				return
 			case !told:
 				told = true
-				c.opts.Logger.Warn("a part of the redis cluster does not answer, going on without it", "error", why)
+				c.opts.Logger.Warn("some Redis Cluster slots are unavailable; continuing with the others", "error", why)
 			}
 			if !wait(ctx, pause) {
 				return
@@ -92,7 +92,7 @@ func (c *Client) listen(ctx context.Context) *[slots]bool {
 	conn := c.conn.Load()
 	all, err := c.shards(ctx, conn)
 	if err != nil {
-		c.opts.Logger.Debug("no server of the redis cluster says who has which slots", "error", err)
+		c.opts.Logger.Debug("failed to get the slot map from any Redis Cluster node", "error", err)
 	}
 	silent := new([slots]bool)
 	for slot := range silent {

@@ -81,7 +81,7 @@ func (c *Client) shards(ctx context.Context, conn *connection) (shards, error) {
 			answers <- answer{s, err}
 		})
 	}
-	err := errors.New("no server has slots")
+	err := errors.New("no cluster node reported any slots")
 	for range nodes {
 		a := <-answers
 		if len(a.shards) > 0 {
@@ -107,17 +107,17 @@ func readShards(r rueidis.RedisResult, asked string) (all shards, err error) {
 	for _, r := range ranges {
 		parts, err := r.ToArray()
 		if err != nil || len(parts) < 3 {
-			return nil, fmt.Errorf("odd range of slots: %d parts, %v", len(parts), err)
+			return nil, fmt.Errorf("invalid slot range: %d parts, %v", len(parts), err)
 		}
 		first, err1 := parts[0].AsInt64()
 		last, err2 := parts[1].AsInt64()
 		master, err3 := parts[2].ToArray()
 		if err := errors.Join(err1, err2, err3); err != nil || len(master) < 2 || first < 0 || last >= slots {
-			return nil, fmt.Errorf("odd range of slots: %d to %d, %v", first, last, err)
+			return nil, fmt.Errorf("invalid slot range: %d to %d, %v", first, last, err)
 		}
 		port, err := master[1].AsInt64()
 		if err != nil {
-			return nil, fmt.Errorf("odd port of a server: %w", err)
+			return nil, fmt.Errorf("invalid cluster node port: %w", err)
 		}
 		host, err := master[0].ToString()
 		if err != nil || host == "" {
@@ -133,11 +133,11 @@ func readShards(r rueidis.RedisResult, asked string) (all shards, err error) {
 func (c *Client) Owners(ctx context.Context) (server func(channel string) string, err error) {
 	conn := c.conn.Load()
 	if conn == nil {
-		return nil, failure("ask for slots", c.because(ErrAway))
+		return nil, failure("get cluster slots", c.because(ErrAway))
 	}
 	s, err := c.shards(ctx, conn)
 	if err != nil {
-		return nil, failure("ask for slots", err)
+		return nil, failure("get cluster slots", err)
 	}
 	c.announcer.shards.Store(&s)
 	return s.master, nil

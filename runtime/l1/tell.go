@@ -104,7 +104,7 @@ func (n *Namespace) tellAfter(ctx context.Context, writes []telling, errs []erro
 		}
 		n.tellTwice(writes[i], timeout)
 		if errs[i] == nil {
-			errs[i] = &Error{Op: writes[i].verb, OutcomeUnknown: true, Err: fmt.Errorf("done, but nobody was told: %w", err)}
+			errs[i] = &Error{Op: writes[i].verb, OutcomeUnknown: true, Err: fmt.Errorf("the write was applied, but its invalidation was not published: %w", err)}
 		}
 	}
 }
@@ -131,7 +131,7 @@ func (n *Namespace) tellTwice(w telling, timeout time.Duration) {
 			}
 			if attempt == tellAttempts {
 				if n.client.untold.Due() {
-					n.client.opts.Logger.Error("other instances could not be told of a write", "attempts", attempt, "error", err)
+					n.client.opts.Logger.Error("failed to publish the invalidation for a write; other instances may serve the old value", "attempts", attempt, "error", err)
 				}
 				return
 			}
@@ -200,23 +200,21 @@ func (c *Client) publishing(conn *connection, p publication) rueidis.Completed {
 func (c *Client) mayTell(ctx context.Context, conn *connection) error {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.CommandTimeout)
 	defer cancel()
-	channel := c.opts.KeyPrefix + "!probe:{b}"
 	if c.opts.Sharded {
 		err := conn.Do(ctx, conn.B().Spublish().Channel(conn.probeKey).Message("").Build()).Error()
 		if err != nil {
-			return fmt.Errorf("publish on a sharded channel, as broadcast: sharded has it: %w", err)
+			return fmt.Errorf("test SPUBLISH, which broadcast: sharded requires: %w", err)
 		}
 		return nil
 	}
-	_, errs := c.attempt(ctx, conn, []call{{probeScript, []string{conn.probeKey}, []string{channel}}})
-	switch err := errs[0]; {
+	switch err := c.publishFromScript(ctx, conn); {
 	case err == nil:
 		conn.tells = true
 	case !answered(err) || unanswered(err):
-		return fmt.Errorf("ask whether scripts may publish: %w", err)
+		return fmt.Errorf("test PUBLISH from a script: %w", err)
 	default:
-		c.opts.Logger.Warn("scripts may not publish: other instances are told right after each write, "+
-			"and not at all when this process dies between", "error", err)
+		c.opts.Logger.Warn("Redis does not allow PUBLISH in scripts; invalidations are published after each write "+
+			"and are lost if this process crashes in between", "error", err)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func TestWhereScriptsMayNotPublishWritesAreToldAfter(t *testing.T) {
 
 	server.Do(t, "ACL", "SETUSER", "after", "resetchannels")
 	e := w.failed(w.a.Put(ctx, "k", value("v2")), true) // it was done
-	if !strings.Contains(e.Error(), "nobody was told") || w.entry("k").Payload != "v2" {
+	if !strings.Contains(e.Error(), "its invalidation was not published") || w.entry("k").Payload != "v2" {
 		t.Errorf("%v; the key holds %+v", e, w.entry("k"))
 	}
 	if err := w.b.Join(ctx); !answered(err) {

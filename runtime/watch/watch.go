@@ -116,7 +116,7 @@ func (w *Watcher) run(ctx context.Context) {
 		if err == nil {
 			continue
 		}
-		w.opts.Logger.Debug("leases could not be watched", "error", err) // that Redis is away, others say
+		w.opts.Logger.Debug("failed to track leases", "error", err) // that Redis is away, others say
 		w.disconnect()                                                   // a cluster may have other masters by then
 		if !errors.Is(err, rueidis.ErrNoCache) {
 			arrives(ctx, time.After(afterFailure))
@@ -124,7 +124,7 @@ func (w *Watcher) run(ctx context.Context) {
 		}
 		if !told {
 			told = true
-			w.opts.Logger.Info("redis refuses CLIENT TRACKING or RESP3: who waits for another instance's load is back up to lease-poll.max later")
+			w.opts.Logger.Info("CLIENT TRACKING or RESP3 is unavailable; reads that wait for another instance's load will poll, which adds up to lease-poll.max")
 		}
 		arrives(ctx, time.After(afterRefusal))
 	}

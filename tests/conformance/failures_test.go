@@ -517,7 +517,7 @@ func (i *node) away() {
 	i.sever()
 	i.w.until("it knows that Redis is away", func() bool {
 		i.ask()
-		return i.log.count("redis does not answer") > 0
+		return i.log.count("Redis is not responding") > 0
 	})
 }
 

@@ -1,0 +1,55 @@
+package channel
+
+import (
+	"context"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+func worldWithRedis(t *testing.T) (*world, *redistest.Server) {
+	server := redistest.Start(t)
+	dial := func(ctx context.Context, _ string, d *net.Dialer) (net.Conn, error) {
+		return d.DialContext(ctx, "tcp", server.Addr)
+	}
+	return newWorld(t, Options{Heartbeat: 20 * time.Millisecond, Timeout: 20 * time.Second}, nil,
+		l1.Options{Addresses: []string{server.Addr}, CommandTimeout: 20 * time.Second}, dial), server
+}
+
+func TestSubscriptionSurvivesRejectedPings(t *testing.T) {
+	w, server := worldWithRedis(t)
+	kept := w.add("kept")
+	w.add("removed")
+	w.want(kept, confirmed...)
+
+	server.FailSnapshots(t)
+	w.feed.Remove("removed", node)
+	time.Sleep(10 * w.feed.opts.Heartbeat)
+	w.publish("kept", keys("k"))
+	w.want(kept, "changed k")
+
+	server.Do(t, "CONFIG", "SET", "save", "")
+	server.Await(t, ":0", "PUBSUB", "NUMSUB", "removed")
+	w.quiet(kept)
+}
+
+func TestErrReportsARejectedSubscription(t *testing.T) {
+	w, server := worldWithRedis(t)
+	w.add("c")
+	await := func(what string, done func(error) bool) {
+		t.Helper()
+		for deadline := time.Now().Add(20 * time.Second); !done(w.feed.Err()); time.Sleep(5 * time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatalf("Err() = %v, want %s", w.feed.Err(), what)
+			}
+		}
+	}
+	server.Do(t, "ACL", "SETUSER", "default", "resetchannels")
+	await("NOPERM", func(err error) bool { return err != nil && strings.Contains(err.Error(), "NOPERM") })
+	server.Do(t, "ACL", "SETUSER", "default", "allchannels")
+	await("nil", func(err error) bool { return err == nil })
+}

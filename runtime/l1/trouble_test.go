@@ -1,0 +1,54 @@
+package l1
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+func TestRejectedWritesNameTheirCause(t *testing.T) {
+	commands := func(lines ...string) func(*redistest.Server, testing.TB) {
+		return func(s *redistest.Server, t testing.TB) {
+			for _, line := range lines {
+				s.Do(t, strings.Fields(line)...)
+			}
+		}
+	}
+	for name, test := range map[string]struct {
+		cause string
+		fault Fault
+		setUp func(*redistest.Server, testing.TB)
+	}{
+		"too few replicas": {"NOREPLICAS", faultNoReplicas, commands("CONFIG SET min-replicas-to-write 1")},
+		"failed snapshot":  {"MISCONF", faultMisconf, (*redistest.Server).FailSnapshots},
+		"changed password": {"WRONGPASS", faultDenied, commands("ACL SETUSER app resetpass >other", "CLIENT KILL USER app")},
+		"no scripts":       {"NOPERM", faultDenied, commands("ACL SETUSER app -@scripting")},
+		"no channels":      {"NOPERM", faultDenied, commands("ACL SETUSER app resetchannels")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server, seen, log := redistest.Start(t), newRecord(), &capture.Buffer{}
+			server.Do(t, "ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all")
+			c := Open(Options{Addresses: []string{server.Addr}, Username: "app", Password: "secret", Observer: seen,
+				CommandTimeout: 20 * time.Second, Logger: slog.New(slog.NewTextHandler(log, nil))})
+			defer c.Close()
+			test.setUp(server, t)
+
+			until(t, "the probe names "+test.cause, func() bool { return strings.Contains(Trouble(c.Probe(ctx)), test.cause) })
+			n := c.Namespace("n", entry.NewNodeID())
+			until(t, "an invalidation names "+test.cause, func() bool {
+				return strings.Contains(Trouble(n.Invalidate(ctx, []string{"k"}, Remains{})[0]), test.cause)
+			})
+			if seen.faults[test.fault] == 0 {
+				t.Errorf("counted %v, want %s", seen.faults, test.fault)
+			}
+			if !strings.Contains(log.String(), test.cause) {
+				t.Errorf("the log does not name %s:\n%s", test.cause, log)
+			}
+		})
+	}
+}
