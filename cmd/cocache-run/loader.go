@@ -17,6 +17,7 @@ import (
 // loaderCommands are for authors of loaders.
 type loaderCommands struct {
 	New   loaderNew   `cmd:"" help:"Write a small loader that builds and passes its own test."`
+	Build loaderBuild `cmd:"" help:"Bundle a JavaScript or TypeScript loader and its imports into one file."`
 	Check loaderCheck `cmd:"" help:"Say what a loader exports, imports and wants, and whether a service would take it."`
 	Call  loaderCall  `cmd:"" help:"Load keys under the limits of a service. Values go to standard output, all else that is known to standard error."`
 	Bench loaderBench `cmd:"" help:"Load a key again and again, and say how fast that was."`
