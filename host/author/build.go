@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/units"
 )
 
 // BuildOptions configure Build.
@@ -45,6 +46,12 @@ func Build(entry string, o BuildOptions) (Bundle, error) {
 	}
 	script, warnings, err := guest.Bundle(entry, o.Output, o.Minify)
 	if err != nil {
+		return Bundle{}, err
+	}
+	if len(script) > files.MaxScript {
+		return Bundle{}, fmt.Errorf("the bundle has %d bytes, and the limit for a script is %s; use --minify or import less", len(script), units.SizeText(files.MaxScript))
+	}
+	if _, err := guest.Compile(o.Output, script); err != nil {
 		return Bundle{}, err
 	}
 	if err := replaceFile(o.Output, script); err != nil {

@@ -7,14 +7,13 @@ import (
 	"github.com/cocache/cocache/host/config/engines"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/textfile"
 	"github.com/cocache/cocache/runtime/units"
 )
 
 const (
-	// maxModule bounds a module's file, and maxScript that of a script, which is
-	// read by a compiler that takes hundreds of times as much memory.
+	// maxModule bounds a module's file.
 	maxModule = 64 << 20
-	maxScript = 2 << 20
 	// maxWasmMemory is what a 32-bit module can address.
 	maxWasmMemory = 4 << 30
 )
@@ -62,7 +61,8 @@ func (r *reader) scriptLimits(n *document.Node, l *Loader) {
 func (r *reader) script(js *document.Node, namespace string, l *Loader) {
 	text := l.source.JS.Inline
 	if inline := js.Get("inline"); inline == nil {
-		r.loaderFile(js, l, l.source.JS.File, maxScript)
+		r.loaderFile(js, l, l.source.JS.File, files.MaxScript)
+		l.Source = textfile.Decode(l.Source)
 	} else {
 		l.Name, l.Source = namespace+" (inline)", []byte(text)
 		l.SHA256 = files.Sum(l.Source)

@@ -22,7 +22,7 @@ func (r *reader) include(root *document.Node) {
 	}
 	fields := r.included(names)
 	for _, other := range others {
-		r.Section(other, fields)
+		r.Section(other.WithoutExtensions(), fields)
 	}
 }
 

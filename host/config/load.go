@@ -42,7 +42,7 @@ func Load(file string, read io.Reader, env func(string) (string, bool)) (*Config
 	}
 	c := defaults()
 	if root := document.Parse(file, files.Text(data), r.Faults); root != nil {
-		r.all(root, c)
+		r.all(root.WithoutExtensions(), c)
 	}
 	c.Files, c.Warnings = r.Files(), r.Warnings.List()
 	if faults := new(Error); errors.As(r.Err(), &faults) {

@@ -43,6 +43,8 @@ func (r *reader) readTypes() {
 		var kind string
 		if n := e.Value.Get("type"); n != nil {
 			field.OneOf(&kind, policies.Types...).Read(r.Reader, n)
+		} else if e.Value.Kind == document.Mapping {
+			kind = policies.Cache
 		}
 		r.types[e.Name] = kind
 	}

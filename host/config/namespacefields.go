@@ -80,7 +80,7 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 	kind := field.OneOf(&name, policies.Types...)
 	kind.Read = func(*field.Reader, *document.Node) {} // read before the others, which depend on it
 	return slices.Concat(
-		field.Section{{Name: "type", Required: true, Restart: true, Doc: "what the namespace is", Value: kind}},
+		field.Section{{Name: "type", Restart: true, Doc: "what the namespace is", Value: kind}},
 		field.Of(policies.Caches, field.Field{Name: "loader", Doc: "what reads the source; left out: values are put from outside", Value: loaderValue(r, ns)}),
 		cmp.Or(ns.Join, new(Join)).fields(r, ns.Name),
 		policies.Kept(&ns.Policy), policies.Loaded(&ns.Policy),

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/textfile"
 )
 
 // lookAgain is how long the files are believed to be as they were.
@@ -67,11 +67,11 @@ func (c *credentials) read(files config.ListenerTLS) error {
 }
 
 func (c *credentials) readCertificate(certFile, keyFile string) error {
-	cert, err := os.ReadFile(certFile)
+	cert, err := textfile.Read(certFile)
 	if err != nil {
 		return fmt.Errorf("cert-file: %w", err)
 	}
-	key, err := os.ReadFile(keyFile)
+	key, err := textfile.Read(keyFile)
 	if err != nil {
 		return fmt.Errorf("key-file: %w", err)
 	}
@@ -85,7 +85,7 @@ func (c *credentials) readAuthorities(file string) error {
 	if file == "" {
 		return nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file)
 	if err != nil {
 		return fmt.Errorf("client-ca-file: %w", err)
 	}

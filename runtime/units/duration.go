@@ -114,11 +114,14 @@ func ParseTTL(text string) (time.Duration, error) {
 		return loader.Forever, nil
 	}
 	d, err := ParseDuration(text)
-	if err != nil {
-		return 0, err
+	if err == nil && d >= time.Millisecond {
+		return d, nil
 	}
-	if d < time.Millisecond {
-		return 0, fmt.Errorf("ttl %.40q is under 1ms", text)
+	if err == nil {
+		err = fmt.Errorf("ttl %.40q is under 1ms", text)
 	}
-	return d, nil
+	if text == "-1" || !strings.ContainsAny(text, "123456789") { // never, none, infinite, 0
+		err = fmt.Errorf("%w; for no expiry, use forever", err)
+	}
+	return 0, err
 }

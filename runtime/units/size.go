@@ -2,52 +2,57 @@ package units
 
 import (
 	"fmt"
-	"math"
+	"math/big"
 	"regexp"
 	"strconv"
 	"strings"
 )
 
-var digits = regexp.MustCompile(`^(0|[1-9][0-9]*)$`)
+// sizeSyntax matches a number, a prefix, and the rest of the unit in lowercase.
+var sizeSyntax = regexp.MustCompile(`^((?:0|[1-9][0-9]{0,30})(?:\.[0-9]{1,30})?)(?: *([kmgt])(i?b?)| *b)?$`)
 
 // sizes from the largest to the smallest; a size is shown in the first
-// binary one that divides it.
+// one that divides it.
 var sizes = []struct {
 	name string
 	size int64
-}{
-	{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10},
-	{"GB", 1e9}, {"MB", 1e6}, {"KB", 1e3}, {"B", 1},
-}
+}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
 
-// ParseSize reads a number of bytes with its unit: 64MiB.
+// ParseSize reads a positive number of bytes: 64MiB, 64Mi, 1.5 GB or 4096. Units are not
+// case-sensitive, and the result is rounded down to whole bytes. A prefix alone (64M) is
+// rejected, because it is decimal in Kubernetes and binary in Docker.
 func ParseSize(s string) (int64, error) {
-	if digits.MatchString(s) {
-		return 0, fmt.Errorf("size %q has no unit: write for example %sB (units: KiB, MiB, GiB, KB, MB, GB, B)", s, s)
+	m := sizeSyntax.FindStringSubmatch(strings.ToLower(s))
+	if m == nil {
+		return 0, fmt.Errorf("%.40q is not a size; use a number with B, KiB, MiB, GiB, KB, MB or GB, for example 64MiB", s)
 	}
-	for _, u := range sizes {
-		number, ok := strings.CutSuffix(s, u.name)
-		if !ok {
-			continue
-		}
-		if !digits.MatchString(number) {
-			break
-		}
-		n, err := strconv.ParseInt(number, 10, 64)
-		switch {
-		case err != nil || n > math.MaxInt64/u.size:
-			return 0, fmt.Errorf("%q is too large", s)
-		case n == 0:
-			return 0, fmt.Errorf("must be at least 1B, is %s", s)
-		}
-		return n * u.size, nil
+	number, prefix, suffix := m[1], strings.ToUpper(m[2]), m[3]
+	base := int64(1024)
+	switch {
+	case prefix == "" && strings.Contains(number, "."):
+		return 0, fmt.Errorf("size %q is not a whole number of bytes; use a larger unit, for example %sMiB", s, number)
+	case prefix != "" && suffix == "":
+		return 0, fmt.Errorf("size %q is ambiguous; use %[2]siB (binary) or %[2]sB (decimal)", s, number+prefix)
+	case suffix == "b":
+		base = 1000
 	}
-	return 0, fmt.Errorf("%q is not a size: write for example 64MiB (units: KiB, MiB, GiB, KB, MB, GB, B; whole numbers)", s)
+	exact, _ := new(big.Rat).SetString(number) // sizeSyntax has checked it
+	for range strings.IndexAny("KMGT", prefix) + 1 {
+		exact.Mul(exact, big.NewRat(base, 1))
+	}
+	n := new(big.Int).Quo(exact.Num(), exact.Denom())
+	switch {
+	case !n.IsInt64():
+		return 0, fmt.Errorf("%q is too large", s)
+	case n.Sign() == 0:
+		return 0, fmt.Errorf("must be at least 1B, got %s", s)
+	}
+	return n.Int64(), nil
 }
 
 // SizeText is a number of bytes as a configuration has it: 8MiB.
 func SizeText(n int64) string {
-	for _, u := range sizes[:3] {
+	for _, u := range sizes {
 		if n >= u.size && n%u.size == 0 {
 			return strconv.FormatInt(n/u.size, 10) + u.name
 		}

@@ -77,8 +77,9 @@ func (p Position) From(other Position) string {
 
 // Faults collects what is wrong with some files.
 type Faults struct {
-	files int
-	list  []noted
+	files   int
+	list    []noted
+	aliases expansion
 }
 
 type noted struct {

@@ -2,7 +2,7 @@
 // and collects what is wrong with it.
 //
 // It owns what YAML is allowed to be here: one document, no key twice, no
-// anchors, tags or merge keys, and every scalar the text that was written. It
+// tags, aliases within a limit, and every scalar the text that was written. It
 // owns how a fault looks: its place, the line with a caret, and no secret in
 // it. It knows no field of any file.
 package document

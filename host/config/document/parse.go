@@ -18,7 +18,7 @@ const maxDepth = 64
 // on with. The name is for faults.
 func Parse(name, text string, fs *Faults) *Node {
 	text = lineBreaks.Replace(text)
-	c := converter{fs, fs.File(name, text)}
+	c := converter{fs, fs.File(name, text), map[string]*Node{}}
 	start := Position{c.file, 1, 1}
 	if !c.checkText(text) {
 		return nil
@@ -27,15 +27,14 @@ func Parse(name, text string, fs *Faults) *Node {
 	if !ok {
 		return nil
 	}
-	for _, doc := range file.Docs[min(1, len(file.Docs)):] {
-		fs.Add(c.documentPosition(doc), "", "a second document: a configuration is one YAML document without directives")
-		return nil
+	for _, doc := range file.Docs {
+		// The library reports a directive, and a --- with nothing after it, as documents.
+		if doc.Body != nil && doc.Body.Type() != ast.DirectiveType {
+			return c.node(doc.Body, "", start)
+		}
 	}
-	if len(file.Docs) == 0 || file.Docs[0].Body == nil {
-		fs.Add(start, "", "the file is empty")
-		return nil
-	}
-	return c.node(file.Docs[0].Body, "", start)
+	fs.Add(start, "", "the file is empty")
+	return nil
 }
 
 // lineBreaks of any system are one character. The library would keep that of Windows in a
@@ -44,8 +43,9 @@ var lineBreaks = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // converter turns the library's tree of a file into nodes.
 type converter struct {
-	fs   *Faults
-	file *File
+	fs      *Faults
+	file    *File
+	anchors map[string]*Node
 }
 
 // checkText refuses what is no text at all.
@@ -80,6 +80,10 @@ func (c converter) parse(text string) (file *ast.File, ok bool) {
 	tokens := lexer.Tokenize(text)
 	if at, deep := c.tooDeep(tokens); deep {
 		c.fs.Add(at, "", "nested more than %d deep", maxDepth)
+		return nil, false
+	}
+	if marker := secondDocument(tokens); marker != nil {
+		c.fs.Add(c.place(marker), "", "found a second YAML document; remove the %s or move the rest to an included file", marker.Value)
 		return nil, false
 	}
 	if c.misread(tokens) {
@@ -124,17 +128,27 @@ func (c converter) place(t *token.Token) Position {
 	return Position{c.file, t.Position.Line, t.Position.Column}
 }
 
-func (c converter) documentPosition(doc *ast.DocumentNode) Position {
-	switch {
-	case doc.Start != nil:
-		return c.place(doc.Start)
-	case doc.Body != nil:
-		return c.place(doc.Body.GetToken())
+// secondDocument returns the marker that separates two documents with content, or nil. It
+// inspects tokens because the parser silently drops whatever follows an empty document.
+func secondDocument(tokens token.Tokens) (marker *token.Token) {
+	content, directiveLine := false, 0
+	for _, t := range tokens {
+		switch {
+		case t.Type == token.DirectiveType:
+			directiveLine = t.Position.Line
+		case t.Type == token.CommentType, t.Position.Line == directiveLine:
+		case t.Type == token.DocumentHeaderType, t.Type == token.DocumentEndType:
+			if content {
+				marker = t
+			}
+		case marker != nil:
+			return marker
+		default:
+			content = true
+		}
 	}
-	return Position{c.file, 1, 1}
+	return nil
 }
-
-const noAnchors = "anchors and aliases are not supported: use defaults for what namespaces share"
 
 func (c converter) node(n ast.Node, path string, key Position) *Node {
 	out := &Node{Path: path, Key: key, At: key}
@@ -157,11 +171,9 @@ func (c converter) node(n ast.Node, path string, key Position) *Node {
 	case *ast.StringNode:
 		out.Kind, out.Text = Scalar, v.Value
 	case *ast.AnchorNode:
-		c.fs.Add(out.At, path, noAnchors)
-		return c.node(v.Value, path, key)
+		return c.anchor(v, path, key)
 	case *ast.AliasNode:
-		c.fs.Add(out.At, path, noAnchors)
-		out.Kind = Broken
+		return c.alias(v, out)
 	case *ast.TagNode:
 		c.fs.Add(out.At, path, "tags (%s) are not supported", v.GetToken().Value)
 		return c.node(v.Value, path, key)
@@ -181,9 +193,11 @@ func (c converter) list(out *Node, v *ast.SequenceNode) {
 		if item != nil {
 			at = c.place(item.GetToken())
 		}
-		out.Items = append(out.Items, c.node(item, fmt.Sprintf("%s[%d]", out.Path, i), at))
+		out.Items = append(out.Items, c.node(item, itemPath(out.Path, i), at))
 	}
 }
+
+func itemPath(list string, i int) string { return fmt.Sprintf("%s[%d]", list, i) }
 
 func (c converter) mapping(out *Node, values []*ast.MappingValueNode) {
 	out.Kind = Mapping
@@ -191,6 +205,7 @@ func (c converter) mapping(out *Node, values []*ast.MappingValueNode) {
 		out.At = c.place(values[0].Key.GetToken())
 	}
 	seen := map[string]Position{}
+	var merged []Entry
 	for _, v := range values {
 		name, at, ok := c.key(out.Path, v.Key)
 		if !ok {
@@ -202,7 +217,17 @@ func (c converter) mapping(out *Node, values []*ast.MappingValueNode) {
 			continue
 		}
 		seen[name] = at
+		if _, merge := v.Key.(*ast.MergeKeyNode); merge {
+			merged = c.mergedEntries(v, out.Path)
+			continue
+		}
 		out.Entries = append(out.Entries, Entry{name, c.node(v.Value, path, at)})
+	}
+	for _, e := range merged {
+		if _, overridden := seen[e.Name]; !overridden {
+			seen[e.Name] = e.Value.Key
+			out.Entries = append(out.Entries, e)
+		}
 	}
 }
 
@@ -214,11 +239,7 @@ func (c converter) key(parent string, key ast.MapKeyNode) (string, Position, boo
 	switch v := key.(type) {
 	case *ast.StringNode:
 		return v.Value, at, true
-	case *ast.MergeKeyNode:
-		c.fs.Add(at, parent, "merge keys (<<) are not supported: use defaults for what namespaces share")
-	case *ast.AnchorNode, *ast.AliasNode:
-		c.fs.Add(at, parent, noAnchors)
-	case *ast.TagNode, *ast.MappingKeyNode:
+	case *ast.AnchorNode, *ast.AliasNode, *ast.TagNode, *ast.MappingKeyNode:
 		c.fs.Add(at, parent, "a key must be plain text")
 	default:
 		if t.Type != token.ImplicitNullType {

@@ -62,7 +62,7 @@ func (s *Source) Fields(chosen string) field.Section {
 		}).When(chosen == js)},
 		{Name: process, Doc: "a program that is trusted with what this process may do", Value: field.Nested(field.Section{
 			{Name: "file", Required: true, Doc: "path, relative to this file", Example: "users-loader", Value: s.file(&s.Process.File)},
-			{Name: "args", Doc: "its arguments", Value: field.Texts(&s.Process.Args, field.AnyText, nil)},
+			{Name: "args", Doc: "its arguments", Value: field.Arguments(&s.Process.Args)},
 			{Name: "sha256", Doc: "of the file; required unless dev", Example: exampleSum, Value: digest(&s.Process.Sum)},
 			{Name: "auto-mtls", Doc: "whether the connection to it is encrypted; false for those not built with the Go library", Value: field.Switch(&s.Process.AutoMTLS)},
 			{Name: "dev", Doc: "whether sha256 may be left out, for a program that changes", Value: field.Switch(&s.Process.Dev)},

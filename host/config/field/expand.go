@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/internal/textfile"
 	"github.com/cocache/cocache/runtime/units"
 )
 
@@ -54,9 +55,10 @@ func (r *Reader) lookup(n *document.Node, inner string) (string, error) {
 	}
 	name, def, hasDefault := strings.Cut(inner, ":-")
 	if !variable.MatchString(name) {
-		return "", fmt.Errorf("between ${ and } stands VAR, VAR:-default or file:/path: write $$ for a plain $")
+		return "", invalidSubstitution(inner)
 	}
 	value, set := r.env(name)
+	value = strings.TrimPrefix(value, "\uFEFF") // variables are often filled from files
 	switch {
 	case value == "" && hasDefault:
 		return def, nil
@@ -66,6 +68,24 @@ func (r *Reader) lookup(n *document.Node, inner string) (string, error) {
 		return "", fmt.Errorf("environment variable %s holds a NUL", name)
 	}
 	return value, nil
+}
+
+// otherSyntax matches the ways in which other tools write a default: ${A:b}, ${A-b}, ${A:=b}.
+var otherSyntax = regexp.MustCompile(`^([A-Za-z_]\w*)(?::=|[:=-])([^?+].*)$`)
+
+// invalidSubstitution suggests a correction. It repeats a default only if that is a duration,
+// because anything else may be a secret.
+func invalidSubstitution(inner string) error {
+	m := otherSyntax.FindStringSubmatch(inner)
+	switch {
+	case m == nil:
+		return fmt.Errorf("invalid substitution; use ${VAR}, ${VAR:-default} or ${file:/path}, or $$ for a literal $")
+	case m[1] == "env" && variable.MatchString(m[2]):
+		return fmt.Errorf("invalid substitution; did you mean ${%s}?", m[2])
+	case !Duration.Pattern.MatchString(m[2]):
+		m[2] = "default"
+	}
+	return fmt.Errorf("invalid substitution; did you mean ${%s:-%s}?", m[1], m[2])
 }
 
 // References are the variables and files that a text names, without their defaults.
@@ -84,7 +104,7 @@ func (r *Reader) text(n *document.Node, path string) (string, error) {
 	if path == "" || strings.Contains(path, "\x00") {
 		return "", fmt.Errorf("${file:…} names no file")
 	}
-	data, err := r.File(Resolve(n, path), MaxText)
+	data, err := r.TextFile(Resolve(n, path))
 	if err != nil {
 		return "", fmt.Errorf("file %s: %w", path, err)
 	}
@@ -95,6 +115,12 @@ func (r *Reader) text(n *document.Node, path string) (string, error) {
 		return text, nil
 	}
 	return strings.TrimSuffix(string(data), "\n"), nil
+}
+
+// TextFile reads a file of at most MaxText bytes and decodes it by its byte order mark.
+func (r *Reader) TextFile(path string) ([]byte, error) {
+	data, err := r.File(path, MaxText)
+	return textfile.Decode(data), err
 }
 
 // File reads a whole file of at most limit bytes. Its errors leave out the

@@ -28,7 +28,7 @@ func (k Kind) Check(advice string) func(string) (string, error) {
 }
 
 const (
-	unit     = `(ms|s|m|h|d)`
+	unit     = ` ?(ms|s|m|h|d) ?`
 	anyTime  = `[0-9]+(\.[0-9]+)?` + unit
 	someTime = `(0*[1-9][0-9]*(\.[0-9]+)?|[0-9]+\.0*[1-9][0-9]*)` + unit
 )
@@ -36,12 +36,12 @@ const (
 // Kinds that more than one section has.
 var (
 	AnyText    = Kind{Name: "text", Plain: []string{"number", "boolean"}}
-	Boolean    = Kind{Name: "boolean", Pattern: regexp.MustCompile(`^(true|false)$`), Plain: []string{"boolean"}}
+	Boolean    = Kind{Name: "boolean", Pattern: regexp.MustCompile(`^(true|True|TRUE|false|False|FALSE)$`), Plain: []string{"boolean"}}
 	Number     = Kind{Name: "number", Pattern: regexp.MustCompile(`^(0|[1-9][0-9]*)$`), Plain: []string{"integer"}}
-	Percentage = Kind{Name: "percentage", Pattern: regexp.MustCompile(`^(0|[1-9][0-9]*)%$`)}
-	Size       = Kind{Name: "size", Pattern: regexp.MustCompile(`^[1-9][0-9]*([KMG]i?)?B$`)}
+	Percentage = Kind{Name: "percentage", Pattern: regexp.MustCompile(`^(0|(0|[1-9][0-9]*) ?%)$`)}
+	Size       = Kind{Name: "size", Pattern: regexp.MustCompile(`^([1-9][0-9]*( *[Bb])?|([1-9][0-9]*(\.[0-9]+)?|0\.[0-9]+) *[KMGTkmgt]([Ii][Bb]?|[Bb]))$`)}
 	Duration   = Kind{Name: "duration", Pattern: regexp.MustCompile(`^(` + anyTime + `)*` + someTime + `(` + anyTime + `)*$`)}
-	Pause      = Kind{Name: "pause", Pattern: regexp.MustCompile(`^(` + anyTime + `)+$`)}
+	Pause      = Kind{Name: "pause", Pattern: regexp.MustCompile(`^(0|(` + anyTime + `)+)$`)}
 	SHA256     = Kind{Name: "sha256", Pattern: regexp.MustCompile(`^(sha256:)?[0-9a-fA-F]{64}$`), Plain: []string{"number"}}
 	Word       = Kind{Name: "word"}
 	Script     = Kind{Name: "script"} // in which ${…} means nothing to us

@@ -37,12 +37,12 @@ func TestKinds(t *testing.T) {
 		v         Value
 		good, bad []string
 	}{
-		{Time(&d), []string{"1ms", "1d2h3m4s5ms", "0.5s", "007s", "0h1m", "1m0s", "10s"}, []string{"", "1", "0s", "0.0s", "-1s", "1 s", "1w", "0h0m", "s"}},
-		{TimeOrNone(&d), []string{"0s", "0h1m", "1.5s"}, []string{"", "0", "-1s"}},
-		{Bytes(&n), []string{"1B", "64MiB", "1KB", "10GB"}, []string{"", "0B", "1", "1.5KiB", "01B", "1kb", "-1B"}},
-		{Percent(&n), []string{"0%", "10%"}, []string{"", "10", "1.5%", "-1%"}},
+		{Time(&d), []string{"1ms", "1d2h3m4s5ms", "0.5s", "007s", "0h1m", "1m0s", "10s", "1 s", "1h 30m"}, []string{"", "1", "0s", "0.0s", "-1s", "1 0s", "0", "1w", "0h0m", "s"}},
+		{TimeOrNone(&d), []string{"0s", "0h1m", "1.5s", "0"}, []string{"", "1", "-1s"}},
+		{Bytes(&n), []string{"1B", "64MiB", "1KB", "10GB", "1", "1.5KiB", "1kb", "64 Mi", "0.5Ti"}, []string{"", "0B", "0", "1.5", "1.5B", "01B", "64M", "1,5GiB", "1iB", "-1B"}},
+		{Percent(&n), []string{"0%", "10%", "0", "10 %"}, []string{"", "10", "1.5%", "-1%"}},
 		{Count(&n, 0), []string{"0", "10"}, []string{"", "01", "-1", "1.5", "1e3"}},
-		{Switch(&b), []string{"true", "false"}, []string{"", "yes", "True"}},
+		{Switch(&b), []string{"true", "false", "True", "FALSE"}, []string{"", "yes", "tRUE"}},
 	} {
 		for i, text := range append(c.good, c.bad...) {
 			r := NewReader(testEnv)

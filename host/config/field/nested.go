@@ -1,9 +1,11 @@
 package field
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
 )
@@ -39,7 +41,11 @@ func (v Value) OrOff(off func() bool) Value {
 		if n.Kind != document.Scalar {
 			read(r, n)
 		} else if text, ok := r.Scalar(n); ok && text != "off" {
-			r.Fail(n, "must be a mapping (field: value) or off, is %q", text)
+			example := v.Fields[0].Example
+			if number := strings.TrimSuffix(text, "/s"); number != "0" && Number.Pattern.MatchString(number) {
+				example = number
+			}
+			r.Fail(n, "expected a mapping such as { %s: %s } or off, got %q", v.Fields[0].Name, example, text)
 		}
 	}
 	v.Text = func() (string, bool) { return "off", off() }
@@ -69,7 +75,8 @@ func Verbatim(dst *string) Value {
 	return v
 }
 
-// Items is a list of scalars.
+// Items is a list of scalars. A single scalar is a list of one: Read turns its node into that
+// list, so that later checks find the position of every item in the same way.
 func Items[T any](dst *[]T, kind Kind, parse func(string) (T, error), show func(T) string) Value {
 	return Value{Shape: List, Kind: kind,
 		Items: func() []string {
@@ -83,6 +90,10 @@ func Items[T any](dst *[]T, kind Kind, parse func(string) (T, error), show func(
 			if n.Kind == document.Broken {
 				return
 			}
+			if n.Kind == document.Scalar {
+				item := *n
+				n.Kind, n.Text, n.Items = document.List, "", []*document.Node{&item}
+			}
 			if n.Kind != document.List {
 				r.Fail(n, "must be a list ([a, b]), is %s", n.Kind)
 				return
@@ -90,11 +101,37 @@ func Items[T any](dst *[]T, kind Kind, parse func(string) (T, error), show func(
 			out := make([]T, 0, len(n.Items))
 			for _, item := range n.Items {
 				var v T
-				Parsed(&v, kind, parse, nil).Read(r, item)
+				Parsed(&v, kind, withListHint(parse), nil).Read(r, item)
 				out = append(out, v)
 			}
 			*dst = out
 		}}
+}
+
+// withListHint extends the error for an item that looks like several.
+func withListHint[T any](parse func(string) (T, error)) func(string) (T, error) {
+	return func(s string) (T, error) {
+		v, err := parse(s)
+		if err != nil && strings.Contains(s, ",") {
+			err = fmt.Errorf("%w; write several values as a list: [a, b]", err)
+		}
+		return v, err
+	}
+}
+
+// Arguments is a list of command-line arguments. A single string with spaces is rejected,
+// because it could mean one argument or several.
+func Arguments(dst *[]string) Value {
+	v := Texts(dst, AnyText, nil)
+	read := v.Read
+	v.Read = func(r *Reader, n *document.Node) {
+		single := n.Kind == document.Scalar
+		read(r, n)
+		if single && len(strings.Fields((*dst)[0])) > 1 {
+			r.Fail(n, "arguments are not split at spaces; write them as a list: [a, b]")
+		}
+	}
+	return v
 }
 
 // Texts is a list of texts that a function accepts; nil accepts any.
@@ -143,7 +180,11 @@ type Names struct {
 
 // Check refuses a name that the pattern does not match.
 func (ns Names) Check(r *Reader, e document.Entry) {
-	if !ns.Pattern.MatchString(e.Name) {
-		r.FailKey(e.Value, "%q cannot be a name: write %s", e.Name, ns.Rule)
+	switch lower := strings.ToLower(e.Name); {
+	case ns.Pattern.MatchString(e.Name):
+	case ns.Pattern.MatchString(lower):
+		r.FailKey(e.Value, "invalid name %q: names must be lowercase; use %q", e.Name, lower)
+	default:
+		r.FailKey(e.Value, "invalid name %q: use %s", e.Name, ns.Rule)
 	}
 }

@@ -100,6 +100,8 @@ func (r *Reader) unknown(e document.Entry, fields Section) {
 		hint = "did you mean \"" + meant + "\"?"
 	} else if below := fields.below(e.Name); len(below) > 0 {
 		hint = "did you mean " + OrList(below) + "?"
+	} else if e.Value.Path == e.Name {
+		hint += "; a key that only holds anchors must start with " + document.ExtensionPrefix
 	}
 	r.FailKey(e.Value, "unknown field; %s", hint)
 }

@@ -63,6 +63,9 @@ func SecretText(dst *string) Value {
 		if *dst == n.Text && *dst != "" {
 			r.Warn(n, "a secret stands in the file: write ${file:/path} or ${VAR}")
 		}
+		if trimmed := strings.TrimSpace(*dst); trimmed != *dst && !strings.Contains(trimmed, "\n") {
+			r.Warn(n, "the secret starts or ends with whitespace, which is kept as part of it")
+		}
 	})
 	v.Secret = true
 	return v
@@ -73,12 +76,12 @@ func Switch(dst *bool) Value { return Parsed(dst, Boolean, parseBoolean, strconv
 
 func parseBoolean(s string) (bool, error) {
 	switch s {
-	case "true":
+	case "true", "True", "TRUE":
 		return true, nil
-	case "false":
+	case "false", "False", "FALSE":
 		return false, nil
 	}
-	return false, fmt.Errorf("%q is neither true nor false", s)
+	return false, fmt.Errorf("%q is not a boolean; use true or false", s)
 }
 
 // Not is a switch whose place holds its opposite.
@@ -120,16 +123,31 @@ func parseDuration(s string) (time.Duration, error) {
 	case s == "off":
 		return 0, fmt.Errorf("cannot be switched off: write a duration, for example 30s")
 	}
-	d, err := units.ParseDuration(s)
+	d, err := parsePause(s)
 	if err == nil && d < time.Millisecond {
 		return 0, fmt.Errorf("%q is under 1ms", s)
 	}
 	return d, err
 }
 
+func parsePause(s string) (time.Duration, error) { return units.ParseDuration(compactDuration(s)) }
+
+// compactDuration rewrites the spellings that only a configuration allows: "0" and "1h 30 m".
+func compactDuration(s string) string {
+	switch {
+	case s == "0":
+		return "0s"
+	case Pause.Pattern.MatchString(s):
+		return strings.ReplaceAll(s, " ", "")
+	}
+	return s
+}
+
+func parseTTL(s string) (time.Duration, error) { return units.ParseTTL(compactDuration(s)) }
+
 // TimeOrNone is a duration that may be nothing.
 func TimeOrNone(dst *time.Duration) Value {
-	return Parsed(dst, Pause, units.ParseDuration, policy.Text)
+	return Parsed(dst, Pause, parsePause, policy.Text)
 }
 
 // TimeOrOff is a duration that can be switched off.
@@ -150,7 +168,7 @@ func TimeOrOff(dst *time.Duration) Value {
 
 // Life is a duration or forever.
 func Life(dst *time.Duration) Value {
-	v := Parsed(dst, Duration, units.ParseTTL, policy.Text)
+	v := Parsed(dst, Duration, parseTTL, policy.Text)
 	v.Words = []string{"forever"}
 	return v
 }
@@ -200,9 +218,10 @@ func CountOr(dst *int, none int) Value {
 func Percent(dst *int) Value {
 	v := Parsed(dst, Percentage, func(s string) (int, error) {
 		number, hasSign := strings.CutSuffix(s, "%")
+		number = strings.TrimSuffix(number, " ")
 		n, err := strconv.Atoi(number)
 		switch {
-		case s == "off" || s == "0%":
+		case s == "off" || s == "0" || hasSign && number == "0":
 			return policy.NoJitter, nil
 		case Number.Pattern.MatchString(s):
 			return 0, fmt.Errorf("%q has no percent sign: write %s%%", s, s)

@@ -17,7 +17,7 @@ func Authorities(r *field.Reader, n *document.Node, path string) []byte {
 	if n == nil || r.Failed(n) || path == "" {
 		return nil
 	}
-	data, err := r.File(field.Resolve(n, path), field.MaxText)
+	data, err := r.TextFile(field.Resolve(n, path))
 	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(data) {
 		err = errors.New("holds no certificate in PEM")
 	}
@@ -36,7 +36,7 @@ func Pair(r *field.Reader, n *document.Node, certFile, keyFile string) (cert, ke
 	if atKey == nil || r.Failed(atKey) || keyFile == "" {
 		return nil, nil
 	}
-	key, err := r.File(field.Resolve(atKey, keyFile), field.MaxText)
+	key, err := r.TextFile(field.Resolve(atKey, keyFile))
 	if err != nil {
 		r.Fail(atKey, "file %s: %s", keyFile, err)
 	}

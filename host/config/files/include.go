@@ -4,16 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/textfile"
 	"github.com/cocache/cocache/runtime/units"
 )
 
 const (
 	// MaxConfiguration bounds each file of a configuration.
 	MaxConfiguration = 1 << 20
+	// MaxScript limits a script file. Compiling it takes hundreds of times as much memory.
+	MaxScript = 2 << 20
 	// maxIncluded bounds how many files one configuration includes, and maxText how much
 	// they hold together.
 	maxIncluded = 10_000
@@ -21,7 +23,7 @@ const (
 )
 
 // Text is a file's, without the mark that some editors put before it.
-func Text(data []byte) string { return strings.TrimPrefix(string(data), "\uFEFF") }
+func Text(data []byte) string { return string(textfile.Decode(data)) }
 
 // inclusion is what a configuration includes.
 type inclusion struct {

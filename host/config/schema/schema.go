@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 )
 
@@ -23,6 +24,7 @@ func Of(title string, whole field.Value) any {
 		"type":        "string", "pattern": `\$\{`,
 	}}}
 	out := w.value(whole, nil)
+	out["patternProperties"] = object{"^" + document.ExtensionPrefix: object{"description": "ignored; use it to define YAML anchors"}}
 	out["$schema"], out["title"], out["$defs"] = "https://json-schema.org/draft/2020-12/schema", title, w.defs
 	return out
 }
@@ -34,7 +36,7 @@ type writer struct{ defs object }
 func (w writer) value(v field.Value, from field.Section) object {
 	switch v.Shape {
 	case field.List:
-		return object{"type": "array", "items": w.single(v)}
+		return object{"anyOf": []any{object{"type": "array", "items": w.single(v)}, w.single(v)}}
 	case field.Named:
 		return w.named(v)
 	case field.Mapping:
@@ -90,6 +92,12 @@ func (w writer) define(k field.Kind) {
 	for _, plain := range k.Plain {
 		options = append(options, object{"type": plain})
 	}
+	switch k.Name {
+	case field.Size.Name:
+		options = append(options, object{"type": "integer", "minimum": 1})
+	case field.Pause.Name, field.Percentage.Name:
+		options = append(options, object{"const": 0})
+	}
 	w.defs[k.Name] = object{"anyOf": options}
 }
 
@@ -128,7 +136,7 @@ func (w writer) mapping(v field.Value, from field.Section) object {
 		out["anyOf"] = eachRequired(v.Some)
 	}
 	if kind := v.Fields.Find("type"); kind != nil && kind.Shape == field.Single {
-		out["allOf"] = byType(v.Fields, from, kind.Words)
+		out["allOf"] = byType(v.Fields, from, kind.Value)
 	}
 	return out
 }
@@ -170,16 +178,18 @@ func required(fields, from field.Section, kind string) []string {
 }
 
 // byType refuses the fields that a type does not have.
-func byType(fields, from field.Section, kinds []string) []any {
+func byType(fields, from field.Section, types field.Value) []any {
+	defaultType, _ := types.Text()
 	var rules []any
-	for _, kind := range kinds {
+	for _, kind := range types.Words {
 		then := without(fields, kind)
 		set(then, "required", required(fields, from, kind))
 		if len(then) > 0 {
-			rules = append(rules, object{
-				"if":   object{"required": []string{"type"}, "properties": object{"type": object{"const": kind}}},
-				"then": then,
-			})
+			condition := object{"properties": object{"type": object{"const": kind}}}
+			if kind != defaultType {
+				condition["required"] = []string{"type"}
+			}
+			rules = append(rules, object{"if": condition, "then": then})
 		}
 	}
 	return rules

@@ -59,7 +59,7 @@ func judge(t *testing.T, s *jsonschema.Schema, text []byte) error {
 // beyondShape are files of which only reading finds the fault: in the relation of two
 // fields, in another file, in a variable.
 var beyondShape = strings.Fields(`
-	allow-sets anchors certificates directive include-files inflight-bytes listener-all-interfaces listener-beyond-loopback listener-port loader-timeout
+	allow-sets certificates include-files inflight-bytes listener-all-interfaces listener-beyond-loopback listener-port loader-timeout
 	max-memory-of-trusted-script missing-file no-namespaces no-tokens nul-byte only-copy redis-cluster-db redis-embedded redis-sentinel redis-sentinel-mode redis-sharded
 	redis-standalone refresh-window-over-ttl relations-with-defaults tab-in-text tokens-and-anybody two-documents
 	under-a-millisecond unset-variable wrong-sha256`)

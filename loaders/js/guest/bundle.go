@@ -16,8 +16,8 @@ import (
 // maxDiagnostics limits the errors, and the warnings, reported for one bundle.
 const maxDiagnostics = 20
 
-// Bundle combines the script in the file entry and its imports into one script that
-// Compile accepts. It writes nothing: output is only the path to which the file names in
+// Bundle combines the script in the file entry and its imports into one script for
+// Compile. It writes nothing: output is only the path to which the file names in
 // the inline source map are relative.
 //
 // Bundle reads any file that the script imports, so a service must not call it on a
@@ -50,14 +50,7 @@ func Bundle(entry, output string, minify bool) (script []byte, warnings []string
 	if len(result.Errors) > 0 {
 		return nil, nil, fmt.Errorf("bundle %s:\n%s", entry, strings.Join(diagnostics(result.Errors), "\n"))
 	}
-	script = result.OutputFiles[0].Contents
-	if _, err := Compile(output, script); err != nil {
-		if len(script) > maxSource && !minify {
-			err = fmt.Errorf("%w; try --minify", err)
-		}
-		return nil, nil, err
-	}
-	return script, diagnostics(result.Warnings), nil
+	return result.OutputFiles[0].Contents, diagnostics(result.Warnings), nil
 }
 
 // inspectEntry reports whether the entry point is a CommonJS module. It rejects one

@@ -19,8 +19,7 @@ import (
 const maxSource = 4 << 20
 
 const (
-	adviceBundle = "a loader is one file; bundle it, e.g. esbuild --bundle --format=esm"
-	adviceAwait  = "await is not available outside functions; await inside load, or bundle without it"
+	adviceAwait = "await is not available outside functions; await inside load, or bundle without it"
 )
 
 // The script becomes the body of a function, so that its top level is not the
@@ -103,7 +102,7 @@ func refuseImports(name string, source []byte, language api.Loader) (module bool
 		b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 			switch a.Kind {
 			case api.ResolveJSImportStatement, api.ResolveJSDynamicImport:
-				return api.OnResolveResult{}, fmt.Errorf("import %.100q: %s", a.Path, adviceBundle)
+				return api.OnResolveResult{}, importError(a.Path)
 			}
 			return api.OnResolveResult{Path: a.Path, External: true}, nil
 		})

@@ -1,10 +1,15 @@
 version: 1
-limits: &l { max-batch-keys: 5 }
+x-number: &number 5
+x-common: &common { ttl: 60 }
+x-api: &api { key: hunter2 }
+templates: {}
 namespaces:
-  users: &u { type: cache }
-  orders: *u
+  early: *late
+  late: &late { loader: { js: { file: files/users.js }, secrets: *api } }
+  cycle: &cycle { local: *cycle }
+  scalar: { <<: *number }
   carts:
-    <<: *u
+    <<: *common
     type: !!str cache
   ? shops
   : { type: cache }

@@ -8,7 +8,7 @@ defaults:
   loader:
     wasm: { file: files/users.wasm }
     process: { file: files/program }
-    limits: { max-memory: 5 }
+    limits: { max-memory: 5M }
 namespaces:
   users: { type: cache }
   orders:

@@ -1,0 +1,93 @@
+package document
+
+import (
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+)
+
+// Limits on what aliases expand to in all files of a configuration together. Without them,
+// a few lines of nested aliases could use all memory.
+const (
+	maxAliasValues = 500_000
+	maxAliasBytes  = 64 << 20
+)
+
+// expansion counts what aliases have copied.
+type expansion struct{ values, bytes int }
+
+func (e expansion) exceeded() bool { return e.values > maxAliasValues || e.bytes > maxAliasBytes }
+
+// anchor converts an anchored value and makes it available to later aliases.
+func (c converter) anchor(v *ast.AnchorNode, path string, key Position) *Node {
+	name := v.Name.GetToken().Value
+	c.anchors[name] = nil // an alias inside the value would be a cycle
+	n := c.node(v.Value, path, key)
+	c.anchors[name] = n
+	return n
+}
+
+// alias returns a copy of the anchored value to put in place of site.
+func (c converter) alias(v *ast.AliasNode, site *Node) *Node {
+	name := v.Value.GetToken().Value
+	switch target, defined := c.anchors[name]; {
+	case !defined: // the name is not shown: it may be a password that starts with *
+		c.fs.Add(site.At, site.Path, "undefined alias; define its anchor (&name) earlier in this file, or quote a string that starts with *")
+	case target == nil:
+		c.fs.Add(site.At, site.Path, "alias *%s refers to a value that contains it", name)
+	case !c.fs.aliases.exceeded():
+		n := c.copyTo(target, site.Path, site.At)
+		if !c.fs.aliases.exceeded() {
+			n.At, n.Key = site.At, site.Key
+			return n
+		}
+		c.fs.Add(site.At, site.Path, "aliases expand to more than %d values or %dMiB; move shared settings to defaults", maxAliasValues, maxAliasBytes>>20)
+	}
+	site.Kind = Broken
+	return site
+}
+
+// copyTo copies n to another path. Errors in the copy point at the anchored text, except
+// for secrets: excerpts are masked by the enclosing keys, which an anchor may not have.
+func (c converter) copyTo(n *Node, path string, alias Position) *Node {
+	out := &Node{Kind: n.Kind, Path: path, At: n.At, Key: n.Key, Text: n.Text}
+	if Secretive(path) || strings.Contains(path, ".sha256") {
+		out.At, out.Key = alias, alias
+	}
+	c.fs.aliases.values++
+	c.fs.aliases.bytes += len(path) + len(n.Text)
+	for i := 0; i < len(n.Items) && !c.fs.aliases.exceeded(); i++ {
+		out.Items = append(out.Items, c.copyTo(n.Items[i], itemPath(path, i), alias))
+	}
+	for i := 0; i < len(n.Entries) && !c.fs.aliases.exceeded(); i++ {
+		e := n.Entries[i]
+		out.Entries = append(out.Entries, Entry{e.Name, c.copyTo(e.Value, Join(path, e.Name), alias)})
+	}
+	return out
+}
+
+// mergedEntries returns the entries that a merge key (<<) offers to the mapping at path,
+// in order of precedence.
+func (c converter) mergedEntries(v *ast.MappingValueNode, path string) []Entry {
+	sources := []ast.Node{v.Value}
+	if list, ok := v.Value.(*ast.SequenceNode); ok {
+		sources = list.Values
+	}
+	var entries []Entry
+	for _, source := range sources {
+		n := c.node(source, path, c.place(v.Key.GetToken()))
+		if n.Kind != Mapping && n.Kind != Broken {
+			c.fs.Add(n.At, path, "a merge key (<<) requires a mapping or a list of mappings, but this is %s", n.Kind)
+		}
+		entries = append(entries, n.Entries...)
+	}
+	return entries
+}
+
+// ExtensionPrefix starts the top-level keys that are ignored, so that they can hold anchors.
+const ExtensionPrefix = "x-"
+
+// WithoutExtensions returns the mapping without the keys that start with ExtensionPrefix.
+func (n *Node) WithoutExtensions() *Node {
+	return n.filter(func(name string) bool { return !strings.HasPrefix(name, ExtensionPrefix) })
+}

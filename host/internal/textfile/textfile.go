@@ -1,0 +1,29 @@
+// Package textfile decodes text files that start with a byte order mark, as Windows editors
+// and PowerShell write them.
+package textfile
+
+import (
+	"os"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// Decode removes a leading byte order mark, and converts to UTF-8 if the mark is that of
+// UTF-16. Other data is returned unchanged.
+func Decode(data []byte) []byte {
+	if len(data) == 0 || data[0] < 0xEF {
+		return data // not copied: many namespaces may share one script
+	}
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	if err != nil {
+		return data
+	}
+	return text
+}
+
+// Read reads and decodes a file.
+func Read(name string) ([]byte, error) {
+	data, err := os.ReadFile(name)
+	return Decode(data), err
+}
