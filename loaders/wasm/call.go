@@ -17,8 +17,10 @@ type call struct {
 	memory *memory // of the instance that is called
 }
 
-func (l *single) begin(ctx context.Context) *call {
-	return &call{Call: l.host.Begin(ctx), spec: &l.spec}
+func (l *single) begin(ctx context.Context, s *slot) *call {
+	s.call = &call{Call: l.host.Begin(ctx), spec: &l.spec}
+	s.call.SetResources(s)
+	return s.call
 }
 
 // budget is how many milliseconds the guest has, at least 1.

@@ -30,33 +30,102 @@ const (
 	Native ABI = "cocache"
 	// Extism is that of Extism's plug-ins.
 	Extism ABI = "extism"
+	// WASI is a WASI command that reads the key from standard input and writes
+	// the value to standard output.
+	WASI ABI = "wasi"
 )
 
 // settleABI finds out which ABI a module has, and refuses one that does not fit
 // into it.
-func (s *Spec) settleABI(m *gate.Module) error {
-	native := slices.ContainsFunc(m.Exports, func(f gate.Function) bool { return f.Name == abi.Marker })
-	plugin := slices.ContainsFunc(m.Imports, func(f gate.Function) bool { return extism.Owns(f.Module) })
+func (s *Spec) settleABI(m *gate.Module) (err error) {
 	if s.ABI == Auto {
-		if native && plugin {
-			return errors.New("the module looks like a loader and like an Extism plug-in: say which it is, with loader.wasm.abi")
-		}
-		s.ABI = Native
-		if plugin {
-			s.ABI = Extism
+		if s.ABI, err = detectABI(m, s.Entry); err != nil {
+			return err
 		}
 	}
-	if s.ABI == Extism {
-		return inspectExports(m.Exports, []export{{s.Entry, true, gate.Signature{Results: []byte{i32}}}})
+	switch s.ABI {
+	case Extism:
+		return inspectEntry(m, s.Entry)
+	case WASI:
+		return inspectExports(m.Exports, []export{{commandEntry, true, gate.Signature{}}})
+	default:
+		return inspectNative(m)
 	}
-	if slices.ContainsFunc(m.Exports, func(f gate.Function) bool { return f.Name == "_start" }) {
-		return errors.New("the module exports _start, so it is a program and not a loader: build a reactor, " +
+}
+
+// isCommand reports whether a load runs the module's main function.
+func (s *Spec) isCommand() bool { return s.ABI == WASI || s.ABI == Extism && s.Entry == commandEntry }
+
+func detectABI(m *gate.Module, entry string) (ABI, error) {
+	native := abiVersion(m) != ""
+	plugin := slices.ContainsFunc(m.Imports, func(f gate.Function) bool { return extism.Owns(f.Module) })
+	switch {
+	case native && plugin:
+		return "", errors.New("the module uses both the cocache ABI and the Extism ABI; choose one with loader.wasm.abi")
+	case native:
+		return Native, nil
+	case plugin || entry != extism.Entry && entry != commandEntry:
+		return Extism, nil
+	case entry == commandEntry || hasExport(m, commandEntry) && !hasExport(m, abi.Load):
+		return WASI, nil
+	}
+	return Native, nil
+}
+
+func hasExport(m *gate.Module, name string) bool {
+	return slices.ContainsFunc(m.Exports, func(f gate.Function) bool { return f.Name == name })
+}
+
+// abiVersion returns the version in the module's first ABI marker, or "".
+func abiVersion(m *gate.Module) string {
+	for _, f := range m.Exports {
+		if version, ok := strings.CutPrefix(f.Name, "cocache_abi_v"); ok {
+			return version
+		}
+	}
+	return ""
+}
+
+// inspectVersion rejects a module that supports only other ABI versions. It runs
+// before imports and exports are checked, since those may differ between versions.
+func inspectVersion(m *gate.Module) error {
+	if version := abiVersion(m); version != "" && !hasExport(m, abi.Marker) {
+		return fmt.Errorf("unsupported ABI version %.20s: this release supports version 1 (%s); "+
+			"rebuild the module with this release's SDK or upgrade cocache", loader.Clean(version), abi.Marker)
+	}
+	return nil
+}
+
+func inspectNative(m *gate.Module) error {
+	if !hasExport(m, abi.Marker) {
+		return fmt.Errorf("the module does not export the function %s; build it with a cocache SDK or as a WASI command, "+
+			"or set loader.wasm.entry (--entry) if it is an Extism plug-in", abi.Marker)
+	}
+	if hasExport(m, commandEntry) {
+		return errors.New("the module uses the cocache ABI but was built as a command (it exports _start); build a reactor " +
 			"with -buildmode=c-shared (Go, TinyGo), crate-type cdylib (Rust) or -mexec-model=reactor (clang)")
 	}
-	if !native {
-		return fmt.Errorf("the module does not export the function %s, which says that it was built for this ABI: export one", abi.Marker)
-	}
 	return inspectExports(m.Exports, exports())
+}
+
+// inspectEntry checks the entry function of an Extism plug-in, which may return a
+// status code or nothing.
+func inspectEntry(m *gate.Module, entry string) error {
+	withStatus := gate.Signature{Results: []byte{i32}}
+	var candidates []string
+	for _, f := range m.Exports {
+		if f.Equal(withStatus) || f.Equal(gate.Signature{}) {
+			candidates = append(candidates, f.Name)
+		}
+	}
+	switch {
+	case slices.Contains(candidates, entry):
+		return nil
+	case len(candidates) == 0 || hasExport(m, entry):
+		return inspectExports(m.Exports, []export{{entry, true, withStatus}})
+	}
+	return fmt.Errorf("the module does not export the function %s %s; set loader.wasm.entry (--entry) to one of: %s",
+		entry, typeText(withStatus), loader.Clean(strings.Join(candidates, ", ")))
 }
 
 // typeText is a function's type in words.

@@ -14,7 +14,8 @@ import (
 // memory with each starts anew before it runs out.
 const maxCalls = 100_000
 
-// dialect is how an instance is spoken to: in frames, or as an Extism plug-in.
+// dialect is how an instance is spoken to: in frames, as an Extism plug-in, or as
+// a WASI command.
 type dialect interface {
 	// bind finds the functions that call needs.
 	bind(mod api.Module)
@@ -31,6 +32,7 @@ type instance struct {
 	fuel   api.MutableGlobal
 
 	calls int
+	stack int32  // the stack allowance, which grows up to maxStack
 	begun uint32 // the size of the memory when it had started
 	limit uint32 // the size at which it counts as grown
 	image *image // for Reset, when there can be one
@@ -39,9 +41,9 @@ type instance struct {
 func newInstance(d dialect, mod api.Module, mem *memory, spec *Spec) *instance {
 	d.bind(mod)
 	// A start section had the gate's room, which is that of the default.
-	mutable(mod, gate.StackGlobal).Set(api.EncodeI32(maxStack(spec.MaxMemory)))
+	mutable(mod, gate.StackGlobal).Set(api.EncodeI32(initialStack))
 	return &instance{
-		dialect: d, module: mod, memory: mem, fuel: mutable(mod, gate.FuelGlobal), limit: uint32(min(spec.MaxMemory/2, 1<<31)),
+		dialect: d, module: mod, memory: mem, stack: initialStack, fuel: mutable(mod, gate.FuelGlobal), limit: uint32(min(spec.MaxMemory/2, 1<<31)),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
 	"github.com/cocache/cocache/runtime/loader"
@@ -20,6 +21,7 @@ type single struct {
 	giveBack func() error // the program
 	pool     *pool
 	holdings holdings
+	usage    *budget.Entry
 	tally    tally.Tally
 }
 
@@ -67,6 +69,7 @@ func batchLen(reqs []loader.Request) int {
 // Close implements Loader.
 func (l *single) Close() error {
 	l.pool.close()
+	l.usage.Remove()
 	return l.giveBack()
 }
 
@@ -78,12 +81,13 @@ func (l *single) try(ctx context.Context) error {
 		return err
 	}
 	defer l.pool.release(slot)
-	c := l.begin(ctx)
+	c := l.begin(ctx, slot)
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
 		return err
 	}
 	slot.retire()
+	l.usage.Update()
 	return nil
 }
 
@@ -96,7 +100,7 @@ func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) 
 	defer l.pool.release(slot)
 	// The guest's time starts when it has an instance: waiting is bounded by
 	// the caller's context alone.
-	c := l.begin(ctx)
+	c := l.begin(ctx, slot)
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
 		return nil, err
@@ -133,14 +137,14 @@ func (l *single) Figures() tally.Figures {
 
 // start gives the slot an instance if it has none.
 func (l *single) start(c *call, s *slot) error {
+	l.usage.Touch()
 	if s.inst != nil {
 		return nil
 	}
-	inst, err := l.program.instantiate(c, &l.holdings)
-	if err != nil {
+	if err := l.program.instantiate(c, s, &l.holdings); err != nil {
 		return l.lost(c.failure(err))
 	}
-	s.inst = inst
+	l.usage.Update()
 	return nil
 }
 

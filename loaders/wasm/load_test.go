@@ -184,7 +184,7 @@ func TestClose(t *testing.T) {
 
 // The instance that came back last is lent first.
 func TestPoolIsLIFO(t *testing.T) {
-	p := newPool(2)
+	p := newPool(limitsOf(&Spec{MaxInstances: 2}))
 	a, _ := p.acquire(t.Context())
 	b, _ := p.acquire(t.Context())
 	a.inst, b.inst = &instance{calls: 1}, &instance{calls: 2}

@@ -23,6 +23,10 @@ type memory struct {
 	size     uint64 // what the guest has of them
 	free     func()
 	refused  bool
+
+	// grow reserves what the memory needs beyond its initial size; see slot.grow.
+	grow    func(bytes int64) error
+	initial uint64
 }
 
 var (
@@ -41,6 +45,9 @@ func (m *memory) Allocate(_, most uint64) experimental.LinearMemory {
 func (m *memory) Reallocate(size uint64) []byte {
 	if size > uint64(len(m.bytes)) {
 		m.refused = true
+		return nil
+	}
+	if have := max(m.size, m.initial); size > have && m.grow(int64(size-have)) != nil {
 		return nil
 	}
 	m.resize(size)

@@ -1,5 +1,5 @@
 // Package wasm runs loaders that are WebAssembly modules of ABI version 1, see
-// package sdk/abi.
+// package sdk/abi, Extism plug-ins or WASI commands.
 //
 // Package gate rewrites each module, so that whatever it computes is counted and
 // can be ended; here the module is compiled, once for all loaders that run it, and
@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/extism"
 	"github.com/cocache/cocache/loaders/wasm/gate"
@@ -57,8 +58,8 @@ type Spec struct {
 	// MaxMemory bounds the linear memory of one instance, in bytes; it is
 	// rounded down to pages of 64 KiB. 0 is DefaultMaxMemory.
 	MaxMemory int64
-	// MaxInstances bounds the calls that run at once; 0 is
-	// DefaultMaxInstances.
+	// MaxInstances bounds the calls that run at once, each of which may use
+	// MaxMemory. With 0, up to 256 calls share DefaultMaxInstances times MaxMemory.
 	MaxInstances int
 	// MaxOutput bounds the bytes of one value; 0 is DefaultMaxOutput.
 	MaxOutput int64
@@ -69,13 +70,15 @@ type Spec struct {
 	// Extism plug-in: "load" when empty.
 	ABI   ABI
 	Entry string
-	// Isolation is Pooled when empty.
+	// Isolation is Pooled when empty, and always Fresh for a command.
 	Isolation    Isolation
 	Capabilities capability.Set
 	// Lines has traps name lines of the source; see gate.Options.
 	Lines bool
 	// Library holds the compiled module; nil is one of this loader's own.
 	Library *Library
+	// Budget is the memory limit shared by all loaders of the process; nil is unlimited.
+	Budget *budget.Budget
 }
 
 // Loader is an open module. It is a loader.BatchLoader if, and only if, the
@@ -111,11 +114,15 @@ func open(ctx context.Context, spec Spec) (Loader, error) {
 	if err := spec.settleABI(program.gated); err != nil {
 		return nil, errors.Join(err, giveBack())
 	}
+	if spec.isCommand() {
+		spec.Isolation = Fresh
+	}
 	if need := int64(program.gated.Memory) * pageSize; need > spec.MaxMemory {
 		return nil, errors.Join(fmt.Errorf("the module declares a memory of %s, more than %s = %s: raise the limit or build it with less",
 			units.SizeText(need), loader.LimitMemory, units.SizeText(spec.MaxMemory)), giveBack())
 	}
-	l := &single{spec: spec, program: program, giveBack: giveBack, pool: newPool(spec.MaxInstances)}
+	l := &single{spec: spec, program: program, giveBack: giveBack, pool: newPool(limitsOf(&spec))}
+	l.usage = spec.Budget.Add(l.holdings.bytes.Load, l.pool.closeIdle)
 	l.spec.Module = nil // compiled
 	if program.unkept != nil {
 		spec.Capabilities.Log.Warn("the compiled module is not kept for the next start", "error", loader.Clean(program.unkept.Error()))
@@ -127,7 +134,7 @@ func open(ctx context.Context, spec Spec) (Loader, error) {
 	if err := l.try(ctx); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	if spec.ABI == Native && program.exports(abi.LoadAll) {
+	if spec.ABI == Native && hasExport(program.gated, abi.LoadAll) {
 		return &batch{l}, nil
 	}
 	return l, nil
@@ -141,7 +148,6 @@ func maxStack(memory int64) int32 { return int32(min(max(memory/8, 1<<20), 64<<2
 func (s *Spec) complete() error {
 	s.Timeout = cmp.Or(s.Timeout, DefaultTimeout)
 	s.MaxMemory = cmp.Or(s.MaxMemory, DefaultMaxMemory)
-	s.MaxInstances = cmp.Or(s.MaxInstances, DefaultMaxInstances)
 	s.MaxOutput = cmp.Or(s.MaxOutput, DefaultMaxOutput)
 	s.Isolation = cmp.Or(s.Isolation, Pooled)
 	s.ABI = cmp.Or(s.ABI, Auto)
@@ -156,12 +162,12 @@ func (s *Spec) complete() error {
 		return fmt.Errorf("%s = %s: a module needs at least one page of 64KiB", loader.LimitMemory, units.SizeText(s.MaxMemory))
 	case s.MaxMemory > maxMemory:
 		return fmt.Errorf("%s = %s: a module's memory cannot be larger than 4GiB", loader.LimitMemory, units.SizeText(s.MaxMemory))
-	case s.MaxInstances < 1:
+	case s.MaxInstances < 0:
 		return fmt.Errorf("loader.limits.max-instances = %d: must be 1 or more", s.MaxInstances)
 	case s.MaxFuel < 0:
 		return fmt.Errorf("loader.wasm.max-fuel = %d: must be 0 or more", s.MaxFuel)
-	case s.ABI != Auto && s.ABI != Native && s.ABI != Extism:
-		return fmt.Errorf("loader.wasm.abi = %s: must be auto, cocache or extism", s.ABI)
+	case s.ABI != Auto && s.ABI != Native && s.ABI != Extism && s.ABI != WASI:
+		return fmt.Errorf("loader.wasm.abi = %s: must be auto, cocache, extism or wasi", s.ABI)
 	case s.Isolation != Pooled && s.Isolation != Reset && s.Isolation != Fresh:
 		return fmt.Errorf("loader.wasm.isolation = %s: must be pooled, reset or fresh", s.Isolation)
 	case s.MaxOutput < 1:

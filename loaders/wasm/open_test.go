@@ -41,9 +41,12 @@ func TestOpenRefuses(t *testing.T) {
 		"program": {good().with(func(a *assembly) {
 			a.funcs = append(a.funcs, function{export: "_start"})
 		}).bytes(), "build a reactor"},
+		"newer ABI with its own imports": {good().with(func(a *assembly) {
+			a.funcs[0].export, a.imports = "cocache_abi_v9", []imported{{module: "cocache", name: "stream"}}
+		}).bytes(), "unsupported ABI version 9: this release supports version 1"},
 		"unknown import": {good().with(func(a *assembly) {
-			a.imports = []imported{{module: wasi, name: "path_open"}}
-		}).bytes(), "wasi_snapshot_preview1.path_open"},
+			a.imports = []imported{{module: wasi, name: "sock_open"}}
+		}).bytes(), "wasi_snapshot_preview1.sock_open"},
 		"unknown module": {good().with(func(a *assembly) {
 			a.imports = []imported{{module: "evil\nmodule", name: "f"}}
 		}).bytes(), "imports the function evil module.f"},

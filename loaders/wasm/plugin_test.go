@@ -42,9 +42,9 @@ func TestABI(t *testing.T) {
 		abi    ABI
 		want   string
 	}{
-		"looks like both":     {both, "", "say which it is, with loader.wasm.abi"},
+		"looks like both":     {both, "", "choose one with loader.wasm.abi"},
 		"is no plug-in":       {good(), Extism, "does not export the function load () -> (i32)"},
-		"an unknown word":     {good(), "v2", "must be auto, cocache or extism"},
+		"an unknown word":     {good(), "v2", "must be auto, cocache, extism or wasi"},
 		"said to be a loader": {both, Native, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

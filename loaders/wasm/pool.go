@@ -3,28 +3,75 @@ package wasm
 import (
 	"context"
 	"errors"
+	"math"
+	"runtime"
+	"slices"
 	"sync"
+	"time"
+
+	"github.com/cocache/cocache/loaders/internal/budget"
 )
 
 var errClosed = errors.New("the wasm loader is closed")
 
-// pool bounds how many instances there are and lends each to one call at a
-// time. The one that came back last goes out first: its memory is warm, and
-// under light load the others stay idle.
-type pool struct {
-	tokens chan struct{} // as many as there may be calls
-	closed chan struct{}
-	once   sync.Once
+const (
+	// defaultMaxCalls is the number of concurrent calls when MaxInstances is not set.
+	defaultMaxCalls = 256
+	// overflowSlots is the number of instances that may run outside the shared
+	// memory budget, bounded by the per-instance limits alone. They never wait for
+	// memory, so instances that all need to grow cannot deadlock.
+	overflowSlots = 2
+	// idleTimeout is how long an unused instance is kept. The most recently used
+	// one does not expire, so a quiet namespace keeps its module state.
+	idleTimeout = 30 * time.Second
+)
 
-	mu   sync.Mutex
-	idle []*instance // guarded by mu
+// poolLimits decide when a pool admits another call.
+type poolLimits struct {
+	calls int // calls in flight
+	// computing limits admission by the calls that are not waiting for I/O. More
+	// of them would only share the CPUs until all of them time out.
+	computing int
+	memory    int64          // bytes shared by all instances but those in overflow slots
+	process   *budget.Budget // while it is exceeded, the pool does not grow beyond one instance
 }
 
-// slot is the right to have one instance; inst is nil when there is none yet.
-type slot struct{ inst *instance }
+func limitsOf(s *Spec) poolLimits {
+	if s.MaxInstances > 0 {
+		return poolLimits{calls: s.MaxInstances, computing: s.MaxInstances, memory: math.MaxInt64, process: s.Budget}
+	}
+	return poolLimits{
+		calls:     defaultMaxCalls,
+		computing: max(DefaultMaxInstances, runtime.GOMAXPROCS(0)),
+		memory:    (DefaultMaxInstances - overflowSlots) * s.MaxMemory,
+		process:   s.Budget,
+	}
+}
 
-func newPool(size int) *pool {
-	return &pool{tokens: make(chan struct{}, size), closed: make(chan struct{})}
+// pool lends instances to one call at a time. It grows with demand inside its
+// limits and shrinks when instances stay idle. The most recently used instance is
+// lent first: its memory is warm, and under light load the others expire.
+type pool struct {
+	limits poolLimits
+	// queue is held by the caller that is admitted next, which keeps waiting callers
+	// in order and wakes only one of them per change.
+	queue chan struct{}
+
+	mu        sync.Mutex // guards the fields below and the accounting fields of slots
+	idle      []*slot    // least recently used first
+	calls     int
+	computing int
+	reserved  int64 // of limits.memory
+	overflow  int   // overflow slots in use
+	starved   int   // running calls that wait for memory
+	typical   int64 // moving average of the memory that a call ended with
+	closed    bool
+	changed   chan struct{} // closed to wake waiters; nil if there are none
+	expiry    *time.Timer   // nil if no idle instance can expire
+}
+
+func newPool(limits poolLimits) *pool {
+	return &pool{limits: limits, queue: make(chan struct{}, 1)}
 }
 
 // acquire waits for a slot until ctx ends.
@@ -33,64 +80,171 @@ func (p *pool) acquire(ctx context.Context) (*slot, error) {
 		return nil, err
 	}
 	select {
-	case p.tokens <- struct{}{}:
-		return p.enter()
-	case <-p.closed:
-		return nil, errClosed
+	case p.queue <- struct{}{}:
+		defer func() { <-p.queue }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-}
-
-// enter is for who has a token. A caller that waited may get one after the pool
-// was closed, since both came at once.
-func (p *pool) enter() (*slot, error) {
-	select {
-	case <-p.closed:
-		<-p.tokens
-		return nil, errClosed
-	default:
-		return &slot{inst: p.pop()}, nil
-	}
-}
-
-func (p *pool) pop() *instance {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n := len(p.idle)
-	if n == 0 {
+	for !p.closed {
+		if s := p.admit(); s != nil {
+			p.calls++
+			p.computing++
+			return s, nil
+		}
+		if err := p.wait(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return nil, errClosed
+}
+
+// admit returns an idle or a new slot, or nil if the caller has to wait. A new slot
+// reserves what calls typically need, so that calls wait for memory here and
+// not while their timeout runs.
+func (p *pool) admit() *slot {
+	if p.calls >= p.limits.calls || p.computing >= p.limits.computing || p.starved > 0 {
 		return nil
 	}
-	inst := p.idle[n-1]
-	p.idle = p.idle[:n-1]
-	return inst
-}
-
-// release gives a slot back, with its instance unless that was retired.
-func (p *pool) release(s *slot) {
-	if s.inst != nil {
-		p.mu.Lock()
-		p.idle = append(p.idle, s.inst)
-		p.mu.Unlock()
+	if n := len(p.idle); n > 0 {
+		s := p.idle[n-1]
+		p.idle = slices.Delete(p.idle, n-1, n)
+		return s
 	}
-	<-p.tokens
+	if p.calls > 0 && p.limits.process.Exceeded() {
+		return nil
+	}
+	if s := (&slot{pool: p}); p.cover(s, p.typical) {
+		return s
+	}
+	return nil
 }
 
-// retire closes the slot's instance; the next call gets a fresh one.
-func (s *slot) retire() {
-	s.inst.close()
-	s.inst = nil
+// cover tries to raise the reservation of s to size. If the shared budget is short,
+// it closes idle instances and then falls back to an overflow slot.
+func (p *pool) cover(s *slot, size int64) bool {
+	for !s.overflow && size > s.reserved {
+		switch {
+		case size-s.reserved <= p.limits.memory-p.reserved:
+			p.setReserved(s, size)
+		case len(p.idle) > 0:
+			p.evictOldest()
+		case p.overflow < overflowSlots:
+			p.overflow++
+			s.overflow = true
+			p.setReserved(s, 0)
+			p.notify()
+		default:
+			return false
+		}
+	}
+	return true
 }
 
-// close refuses new calls, waits for those that run and closes the instances.
+func (p *pool) setReserved(s *slot, size int64) {
+	p.reserved += size - s.reserved
+	s.reserved = size
+}
+
+// release returns a slot after its call has ended. Its instance stays in the pool
+// unless it was retired.
+func (p *pool) release(s *slot) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer p.notify()
+	p.calls--
+	p.computing--
+	if used := s.instanceBytes + s.callBytes; p.typical == 0 {
+		p.typical = used
+	} else {
+		p.typical += (used - p.typical) / 8
+	}
+	s.call, s.callBytes = nil, 0
+	if s.inst == nil {
+		p.free(s)
+		return
+	}
+	p.setReserved(s, min(s.reserved, s.instanceBytes))
+	s.idleSince = time.Now()
+	p.idle = append(p.idle, s)
+	p.scheduleExpiry()
+}
+
+// free returns everything that a slot without an instance has reserved.
+func (p *pool) free(s *slot) {
+	p.setReserved(s, 0)
+	if s.overflow {
+		p.overflow--
+	}
+}
+
+func (p *pool) evictOldest() {
+	s := p.idle[0]
+	p.idle = slices.Delete(p.idle, 0, 1)
+	s.retire()
+	p.free(s)
+}
+
+func (p *pool) scheduleExpiry() {
+	if p.expiry == nil && len(p.idle) > 1 {
+		p.expiry = time.AfterFunc(idleTimeout-time.Since(p.idle[0].idleSince), p.expire)
+	}
+}
+
+func (p *pool) expire() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.idle) > 1 && time.Since(p.idle[0].idleSince) >= idleTimeout {
+		p.evictOldest()
+	}
+	p.expiry = nil
+	p.scheduleExpiry()
+}
+
+// wait unlocks p.mu until the next notify or the end of ctx.
+func (p *pool) wait(ctx context.Context) error {
+	if p.changed == nil {
+		p.changed = make(chan struct{})
+	}
+	changed := p.changed
+	p.mu.Unlock()
+	defer p.mu.Lock()
+	select {
+	case <-changed:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (p *pool) notify() {
+	if p.changed != nil {
+		close(p.changed)
+		p.changed = nil
+	}
+}
+
+// closeIdle closes every instance that is not in use.
+func (p *pool) closeIdle() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.idle) > 0 {
+		p.evictOldest()
+	}
+}
+
+// close rejects new calls, waits for running calls and closes the instances.
 func (p *pool) close() {
-	p.once.Do(func() {
-		close(p.closed)
-		for range cap(p.tokens) {
-			p.tokens <- struct{}{}
-		}
-		for inst := p.pop(); inst != nil; inst = p.pop() {
-			inst.close()
-		}
-	})
+	p.mu.Lock()
+	p.closed = true
+	p.notify()
+	for p.calls > 0 {
+		_ = p.wait(context.Background()) // this context never ends
+	}
+	if p.expiry != nil {
+		p.expiry.Stop()
+	}
+	p.mu.Unlock()
+	p.closeIdle()
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"sync"
 	"time"
 
@@ -48,6 +47,9 @@ func compile(ctx context.Context, f *folder, module []byte, o gate.Options) (p *
 	}
 	gated, err := gate.Rewrite(module, o)
 	if err != nil {
+		return nil, err
+	}
+	if err := inspectVersion(gated); err != nil {
 		return nil, err
 	}
 	if err := inspectImports(gated); err != nil {
@@ -100,10 +102,6 @@ func (p *program) startEngine(ctx context.Context, dir string) (err error) {
 	return nil
 }
 
-func (p *program) exports(name string) bool {
-	return slices.ContainsFunc(p.gated.Exports, func(f gate.Function) bool { return f.Name == name })
-}
-
 func (p *program) compile(ctx context.Context) (err error) {
 	if err := errors.Join(hostcall.Instantiate(ctx, p.runtime), extism.Instantiate(ctx, p.runtime)); err != nil {
 		return err
@@ -118,49 +116,79 @@ func (p *program) compile(ctx context.Context) (err error) {
 	return nil
 }
 
-// instantiate makes a fresh instance, which is one of h. A start section and the
-// initializer run under the limits of the call.
-func (p *program) instantiate(c *call, h *holdings) (*instance, error) {
-	mem := &memory{holdings: h, limit: uint64(c.spec.MaxMemory)}
-	c.memory = mem
-	var (
-		d   dialect         = &frames{}
-		ctx context.Context = c
-	)
-	if c.spec.ABI == Extism {
-		plugin := newPlugin(c.spec)
-		d, ctx = plugin, plugin.Begin(c)
+// instantiate starts an instance in s and counts it in h. A start section and the
+// initializers run under the limits of the call.
+func (p *program) instantiate(c *call, s *slot, h *holdings) error {
+	initial := int64(p.gated.Memory) * pageSize
+	if err := s.grow(initial + p.gated.Overhead + stackFactor*initialStack); err != nil {
+		return err
 	}
+	if p.gated.HasStart {
+		if err := s.Reserve(c, gate.Stack); err != nil {
+			return err
+		}
+		defer s.Release(gate.Stack)
+	}
+	mem := &memory{holdings: h, limit: uint64(c.spec.MaxMemory), grow: s.grow, initial: uint64(initial)}
+	c.memory = mem
+	d, ctx := newDialect(c, s)
 	// No name, so that there may be many, and no start functions: which one
 	// there is was checked, and it is called below.
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions()
 	mod, err := p.runtime.InstantiateModule(experimental.WithMemoryAllocator(ctx, mem), p.module, config)
 	if err != nil {
 		mem.Free()
-		return nil, fmt.Errorf("start module: %w", err)
+		return fmt.Errorf("start module: %w", err)
 	}
-	inst := newInstance(d, mod, mem, c.spec)
-	if start := initializer(mod, c.spec.ABI); start != nil {
-		if _, err := start.Call(ctx); err != nil {
-			inst.close()
-			return nil, err
-		}
+	s.inst = newInstance(d, mod, mem, c.spec)
+	if err := initialize(ctx, mod, c.spec); err != nil {
+		s.retire()
+		return err
 	}
-	inst.started(c)
+	s.inst.started(c)
 	if c.spec.Isolation == Reset && !p.gated.Lasting && c.spec.ABI == Native { // a plug-in has vars in its host
-		inst.takeImage(p.gated.Globals)
+		if err := s.grow(int64(s.inst.begun)); err != nil {
+			s.retire()
+			return err
+		}
+		s.inst.takeImage(p.gated.Globals)
 	}
-	return inst, nil
+	return nil
 }
 
-// initializer is what is called once before the first load; nil when there is
-// none. Plug-ins made by older compilers have it under another name.
-func initializer(mod api.Module, spoken ABI) api.Function {
-	start := mod.ExportedFunction(abi.Initialize)
-	if start == nil && spoken == Extism {
-		start = mod.ExportedFunction("__wasm_call_ctors")
+// newDialect returns the dialect of a new instance and the context to start it with.
+func newDialect(c *call, s *slot) (dialect, context.Context) {
+	switch c.spec.ABI {
+	case Extism:
+		plugin := newPlugin(c.spec)
+		plugin.OnGrow(s.grow)
+		return plugin, plugin.Begin(c)
+	case WASI:
+		return &command{}, c
+	default:
+		return &frames{}, c
 	}
-	return start
+}
+
+// initialize calls the exports that must run once before the first load.
+func initialize(ctx context.Context, mod api.Module, spec *Spec) error {
+	if spec.isCommand() { // which initializes itself
+		return nil
+	}
+	start := mod.ExportedFunction(abi.Initialize)
+	if start == nil && spec.ABI == Extism {
+		start = mod.ExportedFunction("__wasm_call_ctors") // from older compilers
+	}
+	if start != nil {
+		if _, err := start.Call(ctx); err != nil {
+			return err
+		}
+	}
+	if haskell := mod.ExportedFunction("hs_init"); haskell != nil && spec.ABI == Extism {
+		_, err := haskell.Call(ctx, 0, 0) // no argc, no argv
+		return err
+	}
+	return nil
 }
 
 // close frees the compiled code. Closing takes no context: it is to be done

@@ -12,5 +12,6 @@ func reserve(size uint64) (bytes []byte, free func()) {
 	if err != nil {
 		return make([]byte, size), nil
 	}
+	disableHugePages(b)
 	return b, func() { _ = syscall.Munmap(b) }
 }

@@ -15,16 +15,18 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/sys"
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
 // Entry is the export that loads a key unless the configuration names another.
-// It takes nothing and answers an i32, 0 for success.
+// It takes nothing and answers an i32, 0 for success, or nothing.
 const Entry = "load"
 
 // The vars by which a plug-in says more than a value. They are removed before
@@ -74,9 +76,13 @@ func New(l Limits) *Plugin {
 	return &Plugin{limits: l, memory: memory{most: uint64(max(l.MaxMemory, 0))}}
 }
 
+// OnGrow sets a function that is called before the plug-in's memory in its host
+// exceeds its previous peak, with the difference. An error stops the plug-in.
+func (p *Plugin) OnGrow(reserve func(bytes int64) error) { p.memory.reserve = reserve }
+
 // Begin is the context for what of an instance runs before its first load: its
 // start section, and then _initialize or, without one, __wasm_call_ctors. As with
-// Extism's other hosts, _start is not called, though many plug-ins export one.
+// Extism's other hosts, _start is not called unless it is the entry.
 func (p *Plugin) Begin(h Host) context.Context { return p.begin(h, "") }
 
 func (p *Plugin) begin(h Host, key string) *call {
@@ -95,10 +101,20 @@ func (p *Plugin) Load(h Host, entry api.Function, key string) (loader.Outcome, e
 	c := p.begin(h, key)
 	defer p.memory.freeBlocks()
 	if err := entry.CallWithStack(c, c.answer[:]); err != nil {
-		return loader.Outcome{}, c.ended(err)
+		if !commandSucceeded(entry, err) {
+			return loader.Outcome{}, c.ended(err)
+		}
+		c.answer[0] = 0
 	}
 	r, err := c.result(api.DecodeI32(c.answer[0]))
 	return loader.Outcome{Result: r, Err: err}, nil
+}
+
+// commandSucceeded reports whether entry is the main function of a WASI command
+// and err is its exit with code 0.
+func commandSucceeded(entry api.Function, err error) bool {
+	exit, ok := errors.AsType[*sys.ExitError](err)
+	return ok && exit.ExitCode() == 0 && slices.Contains(entry.Definition().ExportNames(), "_start")
 }
 
 // ended prefers what the plug-in had to say before it trapped or exited, which

@@ -33,6 +33,9 @@ type memory struct {
 	freed int     // how many of them are
 	last  int     // the one that was used last: most accesses are in a row
 	vars  map[string][]byte
+
+	reserve  func(bytes int64) error // see Plugin.OnGrow
+	reserved uint64
 }
 
 type block struct {
@@ -47,6 +50,12 @@ func (b *block) has(offset uint64) bool { return offset-b.offset < uint64(len(b.
 func (m *memory) need(size uint64) {
 	if left := m.most - min(m.most, m.held+m.kept); size > left || left-size < overhead {
 		panic(loader.Limitf(loader.LimitMemory, units.SizeText(int64(m.most)), "the plug-in asks its host for too much memory"))
+	}
+	if total := m.held + m.kept + size + overhead; total > m.reserved && m.reserve != nil {
+		if m.reserve(int64(total-m.reserved)) != nil {
+			panic(errOver)
+		}
+		m.reserved = total
 	}
 }
 

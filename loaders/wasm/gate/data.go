@@ -33,6 +33,7 @@ func (m *module) rewriteData() ([]byte, error) {
 	if m.dataCount == nil { // else instructions may name them by their numbers
 		segments = joined(segments, len(r.data))
 	}
+	m.writtenSegments = len(segments)
 	out := binary.AppendUvarint(nil, uint64(len(segments)))
 	for _, s := range segments {
 		out = append(binary.AppendUvarint(append(out, s.head...), uint64(len(s.bytes))), s.bytes...)

@@ -51,6 +51,11 @@ type Module struct {
 	// Lasting says that the guest can change what cannot be set back from
 	// outside, such as a table.
 	Lasting bool
+	// Overhead estimates the bytes that an instance needs besides its linear
+	// memory and its stack.
+	Overhead int64
+	// HasStart reports whether the module has a start section.
+	HasStart bool
 }
 
 // Options of Rewrite.
@@ -75,7 +80,7 @@ func Rewrite(module []byte, o Options) (*Module, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Module{Binary: binary, Imports: m.imports, Exports: m.exported(), Lasting: m.lasting}
+	out := &Module{Binary: binary, Imports: m.imports, Exports: m.exported(), Lasting: m.lasting, Overhead: m.overhead(), HasStart: m.start != nil}
 	for _, g := range m.mutable() {
 		out.Globals = append(out.Globals, g.name)
 	}

@@ -60,6 +60,7 @@ func (f *function) count(i *instruction) {
 	case opMemoryGrow, opTableGrow:
 		f.callCount++ // of the gate's own functions, as below
 		f.run += growCost
+		f.m.growsTables = f.m.growsTables || i.op == opTableGrow
 	case opMemoryFill, opMemoryCopy, opMemoryInit, opTableInit, opTableCopy, opTableFill:
 		f.callCount++
 		f.run += callCost

@@ -105,6 +105,9 @@ type module struct {
 	work       float64 // of the compiler, see limits
 	locals     int     // of all functions
 	entries    int     // of all element segments
+
+	writtenSegments int // of data, after joining
+	growsTables     bool
 }
 
 // parse reads everything but the elements, the code and the data.

@@ -1,6 +1,6 @@
 // Package hostcall is what a WebAssembly guest may call in its host: the module
-// cocache of ABI version 1, what compilers import by themselves of WASI preview
-// 1 and AssemblyScript, and the pauses that package gate puts into a guest.
+// cocache of ABI version 1, WASI preview 1, the imports of
+// AssemblyScript, and the pauses that package gate puts into a guest.
 //
 // It owns these functions and what a call of a guest holds in its host: time,
 // fuel, handles and log lines, all bounded. What a guest hands over is checked
@@ -65,6 +65,8 @@ type Call struct {
 	handles     handles
 	log         *capability.Log
 	stdio       [2]*capability.Output // standard output and error, once used
+	streams     *Streams              // nil unless redirected
+	resources   Resources
 }
 
 var _ context.Context = (*Call)(nil)
@@ -74,7 +76,7 @@ type callKey struct{}
 // Begin starts the time of a call.
 func (h *Host) Begin(ctx context.Context) *Call {
 	now := time.Now()
-	c := &Call{host: h, parent: ctx, deadline: now.Add(h.Timeout), turn: now, fuel: fuel{ration: firstRation, since: now}}
+	c := &Call{host: h, parent: ctx, resources: unshared{}, deadline: now.Add(h.Timeout), turn: now, fuel: fuel{ration: firstRation, since: now}}
 	if d, ok := ctx.Deadline(); ok && d.Before(c.deadline) {
 		c.deadline = d
 	}
@@ -150,6 +152,8 @@ func (c *Call) Setting(name string) (text string, ok bool) {
 
 // Fetch performs a request within what one load may ask for.
 func (c *Call) Fetch(r capability.FetchRequest) (capability.FetchResponse, error) {
+	c.resources.SetBlocked(true)
+	defer c.resources.SetBlocked(false)
 	return c.requests().Do(c.waiting(), r)
 }
 
@@ -187,9 +191,5 @@ func (c *Call) output(fd uint32, b []byte) {
 func (c *Call) sleep(d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-c.Done():
-		panic(errOver)
-	}
+	await(c, t.C)
 }

@@ -100,7 +100,7 @@ func (c *Call) leaveProcessor() {
 // pause is where a guest comes by that is busy.
 func pause(c *Call, _ api.Memory, stack []uint64) {
 	left, room := int32(stack[0]), int32(stack[1])
-	if room < 0 {
+	if room < 0 && !c.resources.GrowStack(-room) {
 		l := c.host.MaxStack
 		panic(loader.Limitf(l.Name, l.Value, "the guest's calls are nested too deep"))
 	}

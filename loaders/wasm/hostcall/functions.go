@@ -68,7 +68,7 @@ func types(n int) []api.ValueType {
 
 // functions is every function that a guest may import, of all modules.
 func functions() []function {
-	return slices.Concat(ownFunctions(), wasiFunctions(), assemblyScriptFunctions())
+	return slices.Concat(ownFunctions(), wasiFunctions(), deniedFunctions(), assemblyScriptFunctions())
 }
 
 // Offers are the functions that a guest may import.

@@ -32,12 +32,13 @@ const (
 // handle is something that a guest reads: the response of a fetch, or another
 // namespace's value.
 type handle struct {
-	cancel context.CancelFunc
-	done   chan struct{} // closed when the fields below are set
-	info   string
-	rest   []byte // what read has not given away yet
-	err    error
-	logged bool // err is in the log
+	cancel   context.CancelFunc
+	done     chan struct{} // closed when the fields below are set
+	info     string
+	rest     []byte // what read has not given away yet
+	err      error
+	logged   bool  // err is in the log
+	reserved int64 // bytes to release when it is closed
 }
 
 // handles are those of one call, which dies with them.
@@ -78,16 +79,19 @@ func hostFetch(c *Call, mem api.Memory, a []uint32) int32 {
 	if !ok {
 		return abi.ErrBadArgument
 	}
+	size := 2 * int64(len(b)) // the text and a copy of its body
+	c.reserve(size)
 	req, ok := parseFetch(string(b))
 	if !ok {
+		c.resources.Release(size)
 		return abi.ErrBadArgument
 	}
-	return c.handles.fetch(c.waiting(), c.requests(), req)
+	return c.handles.fetch(c.waiting(), c.requests(), req, size)
 }
 
-func (h *handles) fetch(ctx context.Context, budget *capability.FetchBudget, req capability.FetchRequest) int32 {
+func (h *handles) fetch(ctx context.Context, budget *capability.FetchBudget, req capability.FetchRequest, reserved int64) int32 {
 	ctx, cancel := context.WithCancel(ctx)
-	x := &handle{cancel: cancel, done: make(chan struct{})}
+	x := &handle{cancel: cancel, done: make(chan struct{}), reserved: reserved}
 	h.running.Go(func() {
 		defer close(x.done)
 		resp, err := budget.Do(ctx, req)
@@ -152,16 +156,20 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	if c.handles.full() {
 		return abi.ErrLimit
 	}
+	c.resources.SetBlocked(true)
 	v, found, err := c.host.Capabilities.Namespaces.Read(c.waiting(), namespace, key)
+	c.resources.SetBlocked(false)
 	if err != nil {
 		return c.refusal("get "+namespace, err)
 	}
 	if !found {
 		return abi.ErrNotFound
 	}
+	size := int64(len(v.Value))
+	c.reserve(size)
 	done := make(chan struct{})
 	close(done)
-	return c.handles.add(&handle{cancel: func() {}, done: done, info: getInfo(v), rest: []byte(v.Value)})
+	return c.handles.add(&handle{cancel: func() {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size})
 }
 
 func getInfo(v capability.Read) string {
@@ -178,11 +186,7 @@ func (c *Call) wait(id uint32) (*handle, int32) {
 	if !ok {
 		return nil, abi.ErrBadArgument
 	}
-	select {
-	case <-h.done:
-	case <-c.Done():
-		panic(errOver)
-	}
+	await(c, h.done)
 	if h.err == nil {
 		return h, 0
 	}
@@ -248,6 +252,7 @@ func hostClose(c *Call, _ api.Memory, a []uint32) int32 {
 		return abi.ErrBadArgument
 	}
 	h.cancel()
+	c.resources.Release(h.reserved)
 	delete(c.handles.open, int32(a[0]))
 	return 0
 }
