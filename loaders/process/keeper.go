@@ -35,34 +35,62 @@ type state struct {
 	over    chan struct{} // closed when there is a newer state
 }
 
-// keep starts the first process; ctx bounds that alone.
+// keep starts the first process; ctx bounds that alone. With spec.Late, a process
+// that is slow to become ready continues to start after keep has returned.
 func keep(ctx context.Context, spec *Spec, pause func(time.Duration) time.Duration) (*keeper, error) {
-	life, end := context.WithCancel(context.Background())
-	stopped := context.AfterFunc(ctx, end)
-	p, err := start(life, spec)
-	if !stopped() {
-		end()
-		if p != nil {
-			_ = p.wait() // its error is ctx's
-		}
-		return nil, ctx.Err()
-	}
-	if err != nil && (spec.Late == nil || !tally.Crashed(err)) {
-		end()
+	k := &keeper{spec: spec, loadAll: true, pause: pause, stopped: make(chan struct{}), now: state{over: make(chan struct{})}}
+	k.life, k.end = context.WithCancel(context.Background())
+	spawned, first, accepted := make(chan struct{}), make(chan state, 1), make(chan struct{})
+	go func() {
+		defer close(k.stopped)
+		p, err := start(k.life, spec, func() { close(spawned) })
+		k.set(state{process: p, err: err})
+		first <- state{process: p, err: err}
+		<-accepted
+		k.run(p, err)
+	}()
+	if err := k.awaitFirst(ctx, spawned, first); err != nil {
+		k.end() // before run, which would otherwise log a restart
+		close(accepted)
+		<-k.stopped
 		return nil, err
 	}
-	if err != nil {
-		spec.Late(err)
-	}
-	k := &keeper{spec: spec, loadAll: p == nil || p.loadAll, pause: pause, life: life, end: end, stopped: make(chan struct{})}
-	k.now = state{process: p, over: make(chan struct{})}
-	go k.run(p, err)
+	close(accepted)
 	return k, nil
 }
 
-// run is the goroutine that close waits for. err is why there is no first process.
+// awaitFirst waits for the result of the first start and returns the error that
+// Open must report. The grace period begins once the process exists, so a missing
+// file or a wrong checksum is always reported.
+func (k *keeper) awaitFirst(ctx context.Context, spawned <-chan struct{}, first <-chan state) error {
+	var graceOver <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-spawned:
+			if spawned = nil; k.spec.Late != nil {
+				graceOver = time.After(k.spec.startGrace)
+			}
+		case <-graceOver:
+			k.spec.Capabilities.Log.Info("the plug-in is not ready yet; it continues to start in the background")
+			return nil
+		case s := <-first:
+			switch {
+			case s.err == nil:
+				k.loadAll = s.process.loadAll
+			case k.spec.Late != nil && tally.Crashed(s.err):
+				k.spec.Late(s.err)
+			default:
+				return s.err
+			}
+			return nil
+		}
+	}
+}
+
+// run restarts the process until the keeper is closed. err is why there is no first process.
 func (k *keeper) run(p *process, err error) {
-	defer close(k.stopped)
 	if p == nil {
 		p = k.restart(err, 0)
 	}
@@ -76,7 +104,7 @@ func (k *keeper) run(p *process, err error) {
 func (k *keeper) restart(err error, lived time.Duration) *process {
 	for k.rest(err, k.pause(lived)) {
 		began := time.Now()
-		p, failed := start(k.life, k.spec)
+		p, failed := start(k.life, k.spec, func() {})
 		if failed == nil {
 			k.set(state{process: p})
 			return p

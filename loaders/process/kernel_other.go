@@ -2,6 +2,5 @@
 
 package process
 
-// awaitEnd does not wait: where the memory of a process cannot be bounded, it is
-// ended as soon as it was started.
+// awaitEnd is never called: Open rejects process loaders on this system.
 func awaitEnd(int) {}

@@ -130,6 +130,7 @@ func TestChangedFile(t *testing.T) {
 func TestLateProgram(t *testing.T) {
 	s, database := hostile("early"), filepath.Join(t.TempDir(), "database")
 	s.Args = append(s.Args, database)
+	s.startGrace = time.Minute
 	var late error
 	s.Late = func(err error) { late = err }
 	l := mustOpen(t, s).(loader.BatchLoader)

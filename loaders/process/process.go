@@ -17,6 +17,7 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -26,13 +27,25 @@ import (
 	"github.com/cocache/cocache/runtime/units"
 )
 
+// DefaultMaxInstances was the default of Spec.MaxInstances.
+//
+// Deprecated: the default is now 256.
+const DefaultMaxInstances = 8
+
 // What a Spec's zero fields mean.
 const (
 	DefaultTimeout      = 2 * time.Second
 	DefaultStartTimeout = 10 * time.Second
 	DefaultMaxMemory    = 64 << 20
-	DefaultMaxInstances = 8
 	DefaultMaxOutput    = 8 << 20
+)
+
+const (
+	// defaultMaxCalls is the number of concurrent calls when MaxInstances is not set.
+	// They share one process and its memory limit.
+	defaultMaxCalls = 256
+	// defaultStartGrace is how long Open waits for a starting process when Spec.Late is set.
+	defaultStartGrace = 500 * time.Millisecond
 )
 
 // Spec is one namespace's program and its limits.
@@ -61,8 +74,7 @@ type Spec struct {
 	// it is ready, in bytes; 0 is DefaultMaxMemory. Each process that it starts
 	// may have as much.
 	MaxMemory int64
-	// MaxInstances bounds the calls that run at once, all in one process; 0 is
-	// DefaultMaxInstances.
+	// MaxInstances bounds the calls that run at once, all in one process; 0 is 256.
 	MaxInstances int
 	// MaxOutput bounds the bytes of one value; 0 is DefaultMaxOutput.
 	MaxOutput int64
@@ -72,10 +84,13 @@ type Spec struct {
 	// Late is told why the program could not run when it was opened; it is then started again
 	// like one that ends later, and that is no error of Open. It is not told of what no other
 	// try mends, such as a file that is not there. Nil: Open fails.
+	// With Late, Open also waits at most 500ms for the process to become ready.
 	Late func(error)
 	// Trace is a call's place in a trace, as W3C's headers traceparent and tracestate;
 	// nil or empty: none.
 	Trace func(ctx context.Context) (parent, state string)
+
+	startGrace time.Duration // 0 is defaultStartGrace
 }
 
 // Loader is an open program. It is a loader.BatchLoader if, and only if, the
@@ -101,6 +116,10 @@ func Open(ctx context.Context, spec Spec) (Loader, error) {
 
 // open takes the pause that follows a process which lived that long.
 func open(ctx context.Context, spec Spec, pause func(lived time.Duration) time.Duration) (Loader, error) {
+	if runtime.GOOS != "linux" {
+		return nil, fmt.Errorf("process loaders are unsupported on %s because their memory can only be limited on Linux; "+
+			"use a wasm or js loader, or run cocache in a Linux container", runtime.GOOS)
+	}
 	if err := spec.complete(); err != nil {
 		return nil, err
 	}
@@ -120,7 +139,8 @@ func (s *Spec) complete() (err error) {
 	s.Timeout = cmp.Or(s.Timeout, DefaultTimeout)
 	s.StartTimeout = cmp.Or(s.StartTimeout, DefaultStartTimeout)
 	s.MaxMemory = cmp.Or(s.MaxMemory, DefaultMaxMemory)
-	s.MaxInstances = cmp.Or(s.MaxInstances, DefaultMaxInstances)
+	s.MaxInstances = cmp.Or(s.MaxInstances, defaultMaxCalls)
+	s.startGrace = cmp.Or(s.startGrace, defaultStartGrace)
 	s.MaxOutput = cmp.Or(s.MaxOutput, DefaultMaxOutput)
 	s.Capabilities.Log = cmp.Or(s.Capabilities.Log, slog.New(slog.DiscardHandler))
 	switch {

@@ -42,6 +42,7 @@ type runner struct {
 	end     context.CancelCauseFunc // ends the process; the first reason counts
 	folder  string                  // where the socket has to be
 	cmd     *exec.Cmd
+	spawned func() // called once cmd has started
 
 	greeting *io.PipeReader // the handshake's line
 	greeter  *io.PipeWriter
@@ -84,6 +85,7 @@ func (r *runner) Start(context.Context) error {
 	if err := child.Limit(r.cmd, r.spec.MaxMemory+startRoom); err != nil {
 		r.end(err)
 	}
+	r.spawned()
 	go func() { // process.wait waits for it
 		defer close(r.ended)
 		awaitEnd(r.cmd.Process.Pid)

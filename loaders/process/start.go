@@ -33,12 +33,14 @@ type process struct {
 	loadAll bool
 }
 
-// start starts a process that is ready for loads. It ends with life.
-func start(life context.Context, spec *Spec) (*process, error) {
+// start starts a process that is ready for loads. It ends with life. spawned is
+// called as soon as the process exists.
+func start(life context.Context, spec *Spec, spawned func()) (*process, error) {
 	if err := spec.verify(); err != nil {
 		return nil, err
 	}
 	r := newRunner(life, spec)
+	r.spawned = spawned
 	p := &process{spec: spec, began: time.Now(), runner: r, plugin: plugin.NewClient(clientConfig(spec, r))}
 	late := time.AfterFunc(spec.StartTimeout, func() {
 		r.end(fmt.Errorf("the process was not ready after %s", units.DurationText(spec.StartTimeout)))
