@@ -2,6 +2,7 @@ package capability
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"regexp"
 	"strings"
@@ -22,6 +23,8 @@ var traceparent = regexp.MustCompile(`^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16
 type Place struct {
 	// Parent and State are the headers traceparent and tracestate that lead there.
 	Parent, State string
+	// Headers, if not nil, are sent to origins instead of traceparent and tracestate.
+	Headers http.Header
 	// Request gives a request that the load makes a place of its own, and is told how it
 	// ended: with a status, 0 when none came, and an error. Its origin is the one that the
 	// configuration allows, * included: a whole name might hold a key. Nil: requests
@@ -61,6 +64,15 @@ func (f *Fetcher) follow(ctx context.Context, h *hop, header http.Header) (ended
 	if p.Request != nil {
 		allowed, _ := f.origins.find(h.origin)
 		p, ended = p.Request(h.method, allowed.String())
+	}
+	if p.Headers != nil {
+		for name := range p.Headers {
+			if _, own := header[name]; own {
+				return ended
+			}
+		}
+		maps.Copy(header, p.Headers.Clone())
+		return ended
 	}
 	if _, own := header[traceHeader]; own || p.Parent == "" {
 		return ended

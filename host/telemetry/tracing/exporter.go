@@ -27,23 +27,30 @@ const (
 	overGRPC exporter = "otlp/grpc"
 )
 
-// exporterOf reads the environment. Where nobody names a collector there is none: a cache
+// exportersOf reads the environment. Where nobody names a collector there is none: a cache
 // does not go looking for one.
-func exporterOf(getenv func(string) string) exporter {
+func exportersOf(getenv func(string) string) (kinds []exporter) {
 	if strings.EqualFold(getenv("OTEL_SDK_DISABLED"), "true") {
-		return none
+		return nil
 	}
-	word := getenv("OTEL_TRACES_EXPORTER")
-	named := cmp.Or(getenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"), getenv("OTEL_EXPORTER_OTLP_ENDPOINT")) != ""
-	switch {
-	case word == "" && !named:
-		return none
-	case word != "" && word != "otlp":
-		return exporter(word)
-	case cmp.Or(getenv("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"), getenv("OTEL_EXPORTER_OTLP_PROTOCOL")) == "grpc":
-		return overGRPC
+	names := enumList(getenv("OTEL_TRACES_EXPORTER"))
+	if len(names) == 0 && cmp.Or(getenv("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"), getenv("OTEL_EXPORTER_OTLP_ENDPOINT")) != "" {
+		names = []string{"otlp"}
 	}
-	return overHTTP
+	protocol := cmp.Or(getenv("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"), getenv("OTEL_EXPORTER_OTLP_PROTOCOL"))
+	for _, name := range names {
+		switch {
+		case exporter(name) == none:
+			return nil
+		case name != "otlp":
+			kinds = append(kinds, exporter(name))
+		case strings.EqualFold(strings.TrimSpace(protocol), "grpc"):
+			kinds = append(kinds, overGRPC)
+		default:
+			kinds = append(kinds, overHTTP)
+		}
+	}
+	return kinds
 }
 
 func (e exporter) open(ctx context.Context) (sdk.SpanExporter, error) {

@@ -23,7 +23,7 @@ func TestTheEndDoesNotWaitForAReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reader := make(stalled)
 		defer close(reader)
-		tracer := newTracer(t.Context(), reader, Options{Logger: slog.New(slog.DiscardHandler)})
+		tracer := newTracer(t.Context(), Options{Logger: slog.New(slog.DiscardHandler)}, reader)
 		_, ended := tracer.Request(httptest.NewRequest("GET", "/", nil), "get")
 		ended(httpapi.Answer{Status: 200})
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)

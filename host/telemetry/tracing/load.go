@@ -90,7 +90,7 @@ func (f followed) begin(ctx context.Context, about attribute.KeyValue) (context.
 		options = append(options, trace.WithLinks(trace.Link{SpanContext: cause}))
 	}
 	ctx, span := f.tracer.spans.Start(joined(ctx), "load", options...)
-	place := placeOf(span)
+	place := f.tracer.placeOf(span)
 	if span.IsRecording() {
 		place.Request = f.tracer.fetches(ctx)
 	}
@@ -152,7 +152,7 @@ func (t *Tracer) fetches(load context.Context) func(string, string) (capability.
 			about = append(about, attribute.String("url.scheme", u.Scheme), attribute.String("server.address", u.Hostname()), portOf(u))
 		}
 		_, span := t.spans.Start(load, name, trace.WithSpanKind(trace.SpanKindClient), trace.WithAttributes(about...))
-		return placeOf(span), func(status int, err error) { endFetch(span, status, err) }
+		return t.placeOf(span), func(status int, err error) { endFetch(span, status, err) }
 	}
 }
 

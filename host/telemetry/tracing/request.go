@@ -22,7 +22,7 @@ func (t *Tracer) Request(r *http.Request, operation string) (*http.Request, func
 		scheme = "https"
 	}
 	_, verb := method(r.Method)
-	ctx, span := t.spans.Start(joined(r.Context()), operation, trace.WithSpanKind(trace.SpanKindServer),
+	ctx, span := t.spans.Start(t.extract(r), operation, trace.WithSpanKind(trace.SpanKindServer),
 		trace.WithAttributes(verb, attribute.String("url.scheme", scheme)))
 	return r.WithContext(ctx), func(a httpapi.Answer) {
 		defer span.End()

@@ -14,6 +14,7 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"sync"
 
 	"github.com/go-logr/logr"
 	"go.opentelemetry.io/otel"
@@ -22,6 +23,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
+	"go.opentelemetry.io/otel/trace/noop"
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
@@ -36,33 +38,62 @@ type Options struct {
 
 // Tracer makes spans. It is safe for concurrent use.
 type Tracer struct {
-	spans   trace.Tracer
-	batches sdk.SpanProcessor
-	sender  *sender
+	spans      trace.Tracer
+	propagator propagation.TextMapPropagator // nil for the default; see propagatorOf
+	exports    *exports                      // nil if the Tracer only propagates
 }
 
-// Open reads the environment; the answer is nil when that asks for no traces, or for
-// some that cannot be made, which the log says then. The library that does the work has
+// exports are the pipelines that spans leave by, one for each exporter.
+type exports struct {
+	batches []sdk.SpanProcessor
+	senders []*sender
+}
+
+// Open reads the environment; the answer is nil when that selects no usable exporter and
+// the default propagator. Unusable values are logged. The library that does the work has
 // one logger for the whole process, which is from now on o.Logger.
 func Open(ctx context.Context, o Options) *Tracer {
-	kind := exporterOf(os.Getenv)
-	if kind == none {
+	var t *Tracer
+	propagator := propagatorOf(os.Getenv("OTEL_PROPAGATORS"), o.Logger)
+	switch exporters := openExporters(ctx, o.Logger); {
+	case len(exporters) > 0:
+		t = newTracer(ctx, o, exporters...)
+	case propagator != nil:
+		t = &Tracer{spans: noop.Tracer{}}
+	default:
 		return nil
 	}
-	otel.SetErrorHandler(&complaints{log: o.Logger})
-	otel.SetLogger(logr.FromSlogHandler(o.Logger.Handler()))
-	exporter, err := kind.open(ctx)
-	if err != nil {
-		o.Logger.Error("no traces are made: the environment asks for some that cannot be sent", "error", loader.Clean(err.Error()))
-		return nil
-	}
-	return newTracer(ctx, exporter, o)
+	t.propagator = propagator
+	return t
 }
 
-func newTracer(ctx context.Context, to sdk.SpanExporter, o Options) *Tracer {
-	t := &Tracer{sender: newSender(to, o.Logger)}
-	t.batches = sdk.NewBatchSpanProcessor(t.sender)
-	provider := sdk.NewTracerProvider(sdk.WithSpanProcessor(t.batches), sdk.WithResource(about(ctx, o.Version)))
+func openExporters(ctx context.Context, log *slog.Logger) (opened []sdk.SpanExporter) {
+	kinds := exportersOf(os.Getenv)
+	if len(kinds) == 0 {
+		return nil
+	}
+	otel.SetErrorHandler(&complaints{log: log})
+	otel.SetLogger(logr.FromSlogHandler(log.Handler()))
+	for _, kind := range kinds {
+		exporter, err := kind.open(ctx)
+		if err != nil {
+			log.Error("cannot create a trace exporter; continuing without it", "error", loader.Clean(err.Error()))
+			continue
+		}
+		opened = append(opened, exporter)
+	}
+	return opened
+}
+
+func newTracer(ctx context.Context, o Options, exporters ...sdk.SpanExporter) *Tracer {
+	t := &Tracer{exports: &exports{}}
+	provider := sdk.NewTracerProvider(sdk.WithResource(about(ctx, o.Version)))
+	for _, to := range exporters {
+		s := newSender(to, o.Logger)
+		batches := sdk.NewBatchSpanProcessor(s)
+		provider.RegisterSpanProcessor(batches)
+		t.exports.batches, t.exports.senders = append(t.exports.batches, batches), append(t.exports.senders, s)
+	}
 	t.spans = provider.Tracer("github.com/cocache/cocache", trace.WithInstrumentationVersion(o.Version))
 	return t
 }
@@ -80,11 +111,17 @@ func about(ctx context.Context, version string) *resource.Resource {
 
 // Close sends what is left, until ctx ends. Spans that end later are lost.
 func (t *Tracer) Close(ctx context.Context) {
-	if t == nil {
+	if t == nil || t.exports == nil {
 		return
 	}
-	t.batches.Shutdown(ctx) // what was not sent the sender has told
-	t.sender.end()
+	var flushes sync.WaitGroup
+	for i, batches := range t.exports.batches {
+		flushes.Go(func() {
+			_ = batches.Shutdown(ctx) // the sender has logged any failure
+			t.exports.senders[i].end()
+		})
+	}
+	flushes.Wait()
 }
 
 // complaints are errors of the library.
@@ -120,8 +157,8 @@ func joined(ctx context.Context) context.Context {
 }
 
 // placeOf is a span as the headers that lead to it.
-func placeOf(span trace.Span) capability.Place {
+func (t *Tracer) placeOf(span trace.Span) capability.Place {
 	headers := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(trace.ContextWithSpan(context.Background(), span), headers)
-	return capability.Place{Parent: headers["traceparent"], State: headers["tracestate"]}
+	return capability.Place{Parent: headers["traceparent"], State: headers["tracestate"], Headers: t.headers(span)}
 }

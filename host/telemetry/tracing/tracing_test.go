@@ -185,7 +185,7 @@ func words(attributes []*common.KeyValue) string {
 func recorded(t *testing.T) (*Tracer, *kept) {
 	t.Helper()
 	k := &kept{}
-	return newTracer(t.Context(), k, Options{Logger: slog.New(slog.DiscardHandler)}), k
+	return newTracer(t.Context(), Options{Logger: slog.New(slog.DiscardHandler)}, k), k
 }
 
 // kept keeps spans beyond its Shutdown.
@@ -325,20 +325,21 @@ func TestPanicsAndUnsampledTraces(t *testing.T) {
 }
 
 func TestEnvironment(t *testing.T) {
-	for env, want := range map[string]exporter{
-		"":                             none,
-		"OTEL_SERVICE_NAME=x":          none,
-		"OTEL_TRACES_EXPORTER=otlp":    overHTTP,
-		"OTEL_TRACES_EXPORTER=console": console,
-		"OTEL_TRACES_EXPORTER=zipkin":  "zipkin",
-		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4318":                                                                   overHTTP,
-		"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=http://c:4318":                                                            overHTTP,
-		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4318 OTEL_TRACES_EXPORTER=none":                                         none,
-		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4318 OTEL_SDK_DISABLED=TRUE":                                            none,
-		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4317 OTEL_EXPORTER_OTLP_PROTOCOL=grpc":                                  overGRPC,
-		"OTEL_TRACES_EXPORTER=otlp OTEL_EXPORTER_OTLP_PROTOCOL=grpc OTEL_EXPORTER_OTLP_TRACES_PROTOCOL=http/protobuf": overHTTP,
+	for env, want := range map[string][]exporter{
+		"OTEL_TRACES_EXPORTER=OTLP,Console,otlp OTEL_EXPORTER_OTLP_PROTOCOL=GRPC": {overGRPC, console},
+		"":                             nil,
+		"OTEL_SERVICE_NAME=x":          nil,
+		"OTEL_TRACES_EXPORTER=otlp":    {overHTTP},
+		"OTEL_TRACES_EXPORTER=console": {console},
+		"OTEL_TRACES_EXPORTER=zipkin":  {"zipkin"},
+		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4318":                                                                   {overHTTP},
+		"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=http://c:4318":                                                            {overHTTP},
+		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4318 OTEL_TRACES_EXPORTER=none":                                         nil,
+		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4318 OTEL_SDK_DISABLED=TRUE":                                            nil,
+		"OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4317 OTEL_EXPORTER_OTLP_PROTOCOL=grpc":                                  {overGRPC},
+		"OTEL_TRACES_EXPORTER=otlp OTEL_EXPORTER_OTLP_PROTOCOL=grpc OTEL_EXPORTER_OTLP_TRACES_PROTOCOL=http/protobuf": {overHTTP},
 	} {
-		got := exporterOf(func(name string) string {
+		got := exportersOf(func(name string) string {
 			for _, line := range strings.Fields(env) {
 				if value, ok := strings.CutPrefix(line, name+"="); ok {
 					return value
@@ -346,7 +347,7 @@ func TestEnvironment(t *testing.T) {
 			}
 			return ""
 		})
-		if got != want {
+		if !slices.Equal(got, want) {
 			t.Errorf("%s: %s, want %s", env, got, want)
 		}
 	}
