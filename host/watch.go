@@ -44,7 +44,7 @@ func marksOf(files []string) marks {
 	for _, name := range files {
 		m[name] = "missing"
 		if info, err := os.Stat(name); err == nil {
-			m[name] = fmt.Sprint(info.ModTime().UnixNano(), info.Size(), info.Mode())
+			m[name] = fmt.Sprint(info.ModTime().UnixNano(), info.Size(), info.Mode(), fileID(name))
 		}
 	}
 	return m
