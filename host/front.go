@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/endpoint"
+	"github.com/cocache/cocache/host/internal/fdlimit"
 	"github.com/cocache/cocache/host/listen"
 )
 
@@ -40,6 +41,9 @@ func (s webServer) Shutdown(ctx context.Context) error {
 
 // openFronts takes the addresses.
 func (h *Host) openFronts(on config.Listen) error {
+	if openFiles := fdlimit.OpenFiles(); !fdlimit.Apply(&on, openFiles) {
+		h.log.Warn("max-connections leaves few file descriptors for loaders and Redis; lower it or raise the open file limit (ulimit -n)", "openFiles", openFiles)
+	}
 	for _, f := range []struct {
 		name string
 		at   config.Listener

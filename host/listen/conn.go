@@ -117,5 +117,6 @@ func (c *conn) Close() error {
 func (c *conn) hangUp() error {
 	defer c.crowd.all.Done()
 	defer c.crowd.giveBack(c)
+	defer c.crowd.sockets.Add(-1)
 	return c.duplex.Close()
 }

@@ -14,6 +14,7 @@ import (
 type crowd struct {
 	max     int // places; 0: any number
 	waiting atomic.Int32
+	sockets atomic.Int32   // open descriptors, including those of evicted connections
 	left    chan struct{}  // a place was given back
 	all     sync.WaitGroup // of those without a place too
 
@@ -26,12 +27,14 @@ func newCrowd(max int) *crowd {
 	return &crowd{max: max, left: make(chan struct{}, 1), conns: map[*conn]struct{}{}}
 }
 
-// enter returns when there is a place for a connection.
-func (w *crowd) enter(c *conn) {
+// enter returns when there is a place for a connection. It calls full before it waits.
+func (w *crowd) enter(c *conn, full func()) {
+	w.sockets.Add(1)
 	w.all.Add(1)
 	if w.take(c) {
 		return
 	}
+	full()
 	w.waiting.Add(1)
 	defer w.waiting.Add(-1)
 	for !w.take(c) {
@@ -78,6 +81,9 @@ func (w *crowd) makeRoom(while time.Duration) bool {
 		return false
 	}
 	w.giveBack(c)
+	if w.max > 0 && int(w.sockets.Load())-w.max > max(w.max/8, 8) {
+		c.ended.Store(true) // too many evicted connections still hold descriptors: close without lingering
+	}
 	_ = c.Close() // fails only for one that has ended itself
 	return true
 }

@@ -106,7 +106,11 @@ func (l *Listener) Accept() (net.Conn, error) {
 // within their deadlines.
 func (l *Listener) admit(raw duplex) net.Conn {
 	c := &conn{duplex: raw, crowd: l.crowd, patience: l.patience}
-	l.crowd.enter(c)
+	l.crowd.enter(c, func() {
+		if l.refused.Due() {
+			l.log.Warn("connection limit reached; new clients wait. Raise max-connections or the open file limit (ulimit -n)", "limit", l.crowd.max)
+		}
+	})
 	if l.identity != nil {
 		return l.identity.server(c)
 	}
