@@ -45,7 +45,7 @@ if not matches then return {'unmatched', clock, digest} end
 local ends = ARGV[6] == '-1' and 999999999999999 or now + tonumber(ARGV[6])
 local entry = '\255\204' .. ARGV[5] .. string.rep('\0', 24) .. string.rep('0', 15)
   .. string.format('%015.0f', ends) .. string.rep('0', 65) .. ARGV[7]
-if ARGV[5] == '1T' then redis.call('DEL', KEYS[1]) end
+if ARGV[5] == '1T' and (exists or head ~= '') then redis.call('DEL', KEYS[1]) end -- on a full Redis a tombstone may replace a key, but not add one
 if ARGV[6] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else

@@ -37,7 +37,10 @@ if size + #ARGV - 5 > most then
   if size + new > most then return {'full', clock} end
 end
 
-if foreign then redis.call('DEL', KEYS[1]) end
+if foreign then
+  redis.call('SET', KEYS[1], '', 'XX') -- a full Redis rejects this, but nothing after a DEL
+  redis.call('DEL', KEYS[1])
+end
 local added = 0
 for first = 6, #ARGV, 1000 do -- more do not fit Lua's stack
   added = added + redis.call('SADD', KEYS[1], unpack(ARGV, first, math.min(first + 999, #ARGV)))

@@ -20,6 +20,8 @@ local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
+-- Redis checks maxmemory only at a script's first write, and DEL always passes that check.
+if #ARGV > 4 then redis.call('SET', KEYS[1], '', 'XX') end
 redis.call('DEL', KEYS[1])
 for first = 5, #ARGV, 1000 do -- more do not fit Lua's stack
   redis.call('SADD', KEYS[1], unpack(ARGV, first, math.min(first + 999, #ARGV)))
