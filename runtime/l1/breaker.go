@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/runtime/internal/redisconn"
 	"github.com/redis/rueidis"
 )
 
@@ -68,11 +69,15 @@ func unanswered(err error) bool {
 		return false
 	}
 	answer, ok := rueidis.IsRedisErr(err)
-	return !ok || answer.IsLoading() || isReadOnly(answer) || hasPrefix(answer, "BUSY ") || hasPrefix(answer, "MASTERDOWN ") ||
+	return !ok || answer.IsLoading() || needsRedial(answer) || hasPrefix(answer, "BUSY ") || hasPrefix(answer, "MASTERDOWN ") ||
 		hasPrefix(answer, "CLUSTERDOWN ")
 }
 
-func isReadOnly(e *rueidis.RedisError) bool { return hasPrefix(e, "READONLY ") }
+// needsRedial reports whether only a new client can get past the error: the server has become a
+// replica, or has stopped accepting RESP3.
+func needsRedial(e *rueidis.RedisError) bool {
+	return hasPrefix(e, "READONLY ") || redisconn.IsNoProto(e)
+}
 
 // hasPrefix reports how an error begins. Redis 6 puts words of its own before that of a command
 // in a script.
@@ -102,7 +107,7 @@ func (c *Client) judge(conn *connection, errs []error) {
 		}
 		return
 	}
-	answered, replica := false, false
+	answered, redial := false, false
 	var last error
 	for _, err := range errs {
 		if !unanswered(err) {
@@ -110,11 +115,11 @@ func (c *Client) judge(conn *connection, errs []error) {
 			continue
 		}
 		last = err
-		if e, ok := rueidis.IsRedisErr(err); ok && isReadOnly(e) {
-			replica = true
+		if e, ok := rueidis.IsRedisErr(err); ok && needsRedial(e) {
+			redial = true
 		}
 	}
-	if c.breaker.record(answered, replica) {
+	if c.breaker.record(answered, redial) {
 		c.trouble.Store(new(last))
 		c.opts.Logger.Warn(Trouble(last)+"; continuing without Redis", "error", last)
 		c.background(c.recover)

@@ -49,6 +49,9 @@ type Options struct {
 	Username, Password string
 	Sentinels          Sentinels   // of mode Sentinel
 	TLS                *tls.Config // to sentinels, too
+	// Credentials, if set, is called for every new connection and once a minute for open ones.
+	// Its result replaces the user names, passwords and TLS above. It is called concurrently.
+	Credentials func() Credentials
 	// Dial replaces the network, for a server in this process.
 	Dial           func(ctx context.Context) (net.Conn, error)
 	CommandTimeout time.Duration // 1s

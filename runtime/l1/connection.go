@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"net"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/runtime/internal/redisconn"
 	"github.com/cocache/cocache/runtime/watch"
 	"github.com/redis/rueidis"
 )
@@ -24,6 +26,8 @@ type connection struct {
 	tells    bool           // scripts may publish
 	bulk     *connection    // for long trips
 	watcher  *watch.Watcher // nil where the server is this process's own
+
+	singleKey atomic.Bool // the server rejects scripts with several keys
 }
 
 func (conn *connection) Close() {
@@ -51,7 +55,7 @@ func (c *Client) dialClient(ctx context.Context) (conn *connection, err error) {
 		return nil, err
 	}
 	if c.opts.Mode == Cluster && !conn.cluster {
-		err = errors.New("the mode is cluster, but the server is not a Redis Cluster node")
+		err = errNotCluster
 	}
 	for _, step := range []func(context.Context, *connection) error{c.findMaster, c.accept, c.mayTell, c.addBulk} {
 		if err == nil {
@@ -105,7 +109,7 @@ func (c *Client) newConnection(servers []string, o rueidis.ClientOption) (*conne
 func (c *Client) newClient(servers []string, o rueidis.ClientOption) (rueidis.Client, error) {
 	o.InitAddress = servers
 	o.SelectDB = c.opts.DB
-	o.Username, o.Password = c.opts.Username, c.opts.Password
+	o.AuthCredentialsFn = c.serverAuth(o.DisableAutoPipelining)
 	o.DialCtxFn = c.dial
 	o.TLSConfig = c.opts.TLS // by which it chooses among the ports of a cluster's server
 	o.ForceSingleClient = c.opts.Mode == Standalone || c.opts.Mode == Sentinel || c.opts.Dial != nil
@@ -114,7 +118,14 @@ func (c *Client) newClient(servers []string, o rueidis.ClientOption) (rueidis.Cl
 	o.ReadBufferEachConn, o.WriteBufferEachConn = connBuffer, connBuffer
 	o.Dialer.Timeout = c.opts.CommandTimeout
 	o.ClientSetInfo = rueidis.DisableClientSetInfo
-	client, err := rueidis.NewClient(o)
+	client, err := redisconn.NewClient(o)
+	if !o.ForceSingleClient && rejectsClusterCommand(err) {
+		if len(servers) > 1 {
+			return nil, fmt.Errorf("%w: %w", errNotCluster, err)
+		}
+		o.ForceSingleClient = true
+		client, err = redisconn.NewClient(o)
+	}
 	if err != nil {
 		if client != nil { // a forced single client comes even without a connection
 			client.Close()
@@ -124,23 +135,32 @@ func (c *Client) newClient(servers []string, o rueidis.ClientOption) (rueidis.Cl
 	return client, nil
 }
 
-// dialError marks a connection that was never made: nothing was sent on it.
-type dialError struct{ err error }
+// errNotCluster is reported rather than picking one of several servers: without an election,
+// two instances could pick different primaries and miss each other's invalidations.
+var errNotCluster = errors.New("the Redis server is not a cluster node: several addresses need a cluster or mode: sentinel; " +
+	"for a single server, list only the primary and use mode: standalone")
 
-func (e *dialError) Error() string { return e.err.Error() }
-func (e *dialError) Unwrap() error { return e.err }
+// rejectsClusterCommand reports whether connecting failed because CLUSTER is disabled or unknown.
+func rejectsClusterCommand(err error) bool {
+	reply, ok := errors.AsType[*rueidis.RedisError](err)
+	if !ok || faultOf(reply) != faultAnswer {
+		return false
+	}
+	text := strings.ToLower(reply.Error())
+	return strings.Contains(text, "cluster") || strings.Contains(text, "command")
+}
 
-func (c *Client) dial(ctx context.Context, address string, d *net.Dialer, tlsConfig *tls.Config) (conn net.Conn, err error) {
-	switch {
-	case c.opts.Dial != nil:
-		conn, err = c.opts.Dial(ctx)
-	case c.opts.TLS != nil:
-		conn, err = (&tls.Dialer{NetDialer: d, Config: c.opts.TLS}).DialContext(ctx, "tcp", address)
-	default:
-		conn, err = d.DialContext(ctx, "tcp", address)
+// dialError marks a connection that failed before the command was sent.
+type dialError = redisconn.NotSentError
+
+func (c *Client) dial(ctx context.Context, address string, d *net.Dialer, _ *tls.Config) (conn net.Conn, err error) {
+	if c.opts.Dial == nil {
+		conn, err = redisconn.Dial(ctx, address, d, c.credentials().TLS)
+	} else if conn, err = c.opts.Dial(ctx); err != nil {
+		err = &dialError{Err: err}
 	}
 	if err != nil {
-		return nil, &dialError{err}
+		return nil, err
 	}
 	c.reviewSoon()
 	return yielding{conn, &c.trips}, nil

@@ -160,11 +160,32 @@ type Remains struct {
 // Invalidate removes keys and tells every instance. It answers one error per key, nil
 // where it was done.
 func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []error {
-	errs := make([]error, 0, len(keys))
-	size := frame.MaxKeys
-	if n.client.Cluster() {
-		size = 1 // keys of one script must share a slot, and whole keys are hashed
+	conn := n.client.conn.Load()
+	if conn == nil || conn.cluster || conn.singleKey.Load() || len(keys) == 1 {
+		return n.invalidate(ctx, keys, 1, r) // keys of one script must share a slot, and whole keys are hashed
 	}
+	errs := n.invalidate(ctx, keys, frame.MaxKeys, r)
+	// A sharded database behind one endpoint looks like a single server but rejects scripts that
+	// span shards, with CROSSSLOT or in a proxy's own words. Invalidating twice is harmless.
+	rejected := indexes(errs, func(err error) bool {
+		reply, ok := answer(err)
+		return ok && faultOf(reply) == faultAnswer
+	})
+	if len(rejected) == 0 {
+		return errs
+	}
+	for i, err := range n.invalidate(ctx, pick(keys, rejected), 1, r) {
+		if err == nil && !conn.singleKey.Swap(true) {
+			n.client.opts.Logger.Info("Redis rejects scripts with several keys; sending one key per script", "error", errs[rejected[i]])
+		}
+		errs[rejected[i]] = err
+	}
+	return errs
+}
+
+// invalidate sends scripts of up to size keys each in one round trip.
+func (n *Namespace) invalidate(ctx context.Context, keys []string, size int, r Remains) []error {
+	errs := make([]error, 0, len(keys))
 	var writes []telling
 	for start := 0; start < len(keys); start += size {
 		writes = append(writes, telling{script: invalidateScript, names: keys[start:min(start+size, len(keys))],

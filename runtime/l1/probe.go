@@ -45,7 +45,7 @@ func (c *Client) probeWrite(ctx context.Context, conn *connection) error {
 		return c.probeMasters(ctx, conn)
 	}
 	err := c.run(ctx, conn, storeScript)
-	if said, ok := errors.AsType[*rueidis.RedisError](err); ok && isReadOnly(said) { // which hits do not find out
+	if said, ok := errors.AsType[*rueidis.RedisError](err); ok && needsRedial(said) { // which hits do not find out
 		c.judge(conn, []error{said})
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/runtime/internal/redisconn"
 	"github.com/redis/rueidis"
 )
 
@@ -44,14 +45,13 @@ func (c *Client) openSentinels() {
 func (c *Client) newSentinel(address string) sentinel {
 	return sentinel{address, sync.OnceValue(func() rueidis.Client {
 		// A forced single client comes without a connection, too: the first question tells why.
-		client, _ := rueidis.NewClient(rueidis.ClientOption{
+		client, _ := redisconn.NewClient(rueidis.ClientOption{
 			InitAddress:         []string{address},
 			ForceSingleClient:   true,
 			PipelineMultiplex:   -1, // one connection
 			ReadBufferEachConn:  16 << 10,
 			WriteBufferEachConn: 1 << 10,
-			Username:            c.opts.Sentinels.Username,
-			Password:            c.opts.Sentinels.Password,
+			AuthCredentialsFn:   c.sentinelAuth,
 			ClientName:          "cocache",
 			ClientSetInfo:       rueidis.DisableClientSetInfo,
 			DialCtxFn:           c.dial,

@@ -16,7 +16,7 @@ func Trouble(err error) string {
 	if errors.As(err, new(unfitError)) {
 		return "the Redis maxmemory-policy can evict store data"
 	}
-	for _, known := range []error{errNoMaster, errNotWhole} {
+	for _, known := range []error{errNoMaster, errNotWhole, errNotCluster} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}
