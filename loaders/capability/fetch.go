@@ -1,20 +1,19 @@
 package capability
 
 import (
-	"bytes"
+	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
-	"time"
 
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -25,8 +24,6 @@ const (
 	defaultMaxBytes    = 8 << 20
 	maxRedirects       = 10
 	maxHeaderBytes     = 256 << 10
-	dialTimeout        = 10 * time.Second
-	idleTimeout        = 30 * time.Second
 )
 
 // ErrBadRequest: the guest asked for something that is no HTTP request, such
@@ -34,7 +31,7 @@ const (
 var ErrBadRequest = errors.New("bad request")
 
 // errRedirect: the guest asked for redirects to be errors, and met one.
-var errRedirect = errors.New("redirected, which the request forbids")
+var errRedirect = errors.New(`the response is a redirect and the redirect mode is "error"`)
 
 // FetchConfig is what a namespace's loader may fetch. Its zero value allows
 // nothing.
@@ -51,8 +48,15 @@ type FetchConfig struct {
 	// MaxBytes bounds the bodies of one load's responses together, after
 	// decompression; 0 is 8MiB.
 	MaxBytes int64
-	// Secrets may be named in header values as {{secret:name}}.
+	// Secrets may be named as {{secret:name}} in header values, query values and
+	// the values of a form body.
 	Secrets map[string]FetchSecret
+	// TLS adds a private certificate authority or a client certificate.
+	TLS FetchTLS
+	// Proxy is the egress proxy. Proxy environment variables are ignored.
+	Proxy FetchProxy
+	// Log receives warnings. Nil discards them.
+	Log *slog.Logger
 }
 
 // NoRequests is a MaxRequests of nothing.
@@ -65,10 +69,13 @@ type FetchSecret struct {
 	// Origins are those that may get it, of the form of FetchConfig.Origins;
 	// empty stands for every origin that may be fetched.
 	Origins []string
+	// Params names the query and form parameters in which the secret is
+	// substituted. Nil or "*" means all; an empty list restricts it to headers.
+	Params []string
 }
 
 // Fetcher performs the HTTP requests of one namespace's loader. It keeps
-// connections of its own, uses no proxy and no cookies, and judges each origin,
+// connections of its own, uses no cookies, and judges each origin,
 // also those it is redirected to, and each address that it dials. The zero
 // value and nil deny everything.
 type Fetcher struct {
@@ -77,7 +84,9 @@ type Fetcher struct {
 	maxRequests int
 	maxBytes    int64
 	secrets     map[string]secret
-	transport   *http.Transport
+	pool        *pool
+	log         *slog.Logger
+	warnOnce    sync.Once // see warnUnexpanded
 	counts      fetchCounts
 }
 
@@ -85,7 +94,7 @@ type Fetcher struct {
 // idle connections.
 func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if c.MaxRequests < NoRequests || c.MaxBytes < 0 {
-		return nil, errors.New("create fetcher: negative limit")
+		return nil, errors.New("create fetcher: MaxRequests and MaxBytes must not be negative")
 	}
 	allowed, err := parseOrigins(c.Origins)
 	if err != nil {
@@ -105,7 +114,14 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if f.maxBytes == 0 {
 		f.maxBytes = defaultMaxBytes
 	}
-	f.transport = newTransport(f.newDialer())
+	f.log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	f.pool = &pool{dial: f.newDialer().DialContext}
+	if f.pool.tls, err = openTLSFiles(c.TLS, f.log); err != nil {
+		return nil, fmt.Errorf("read loader.fetch.tls: %w", err)
+	}
+	if f.pool.proxy, err = newProxy(c.Proxy, f.judge); err != nil {
+		return nil, fmt.Errorf("read loader.fetch.proxy: %w", err)
+	}
 	return f, nil
 }
 
@@ -121,18 +137,11 @@ func (f *Fetcher) newDialer() *net.Dialer {
 	}}
 }
 
-func newTransport(d *net.Dialer) *http.Transport {
-	return &http.Transport{
-		Proxy: nil, DialContext: d.DialContext, ForceAttemptHTTP2: true, IdleConnTimeout: idleTimeout,
-		TLSHandshakeTimeout: dialTimeout, MaxResponseHeaderBytes: maxHeaderBytes, MaxIdleConnsPerHost: 8,
-	}
-}
-
 // Close closes idle connections. Requests under way are not touched; their
 // contexts end them.
 func (f *Fetcher) Close() error {
-	if f != nil && f.transport != nil {
-		f.transport.CloseIdleConnections()
+	if f != nil && f.pool != nil {
+		f.pool.close()
 	}
 	return nil
 }
@@ -140,34 +149,55 @@ func (f *Fetcher) Close() error {
 // Begin is the budget of one load.
 func (f *Fetcher) Begin() *FetchBudget { return &FetchBudget{f: f} }
 
+// MemoryReserver accounts for the memory that response bodies occupy.
+type MemoryReserver interface {
+	// Reserve may block until the bytes are available. An error fails the request.
+	Reserve(ctx context.Context, bytes int64) error
+}
+
+// BeginReserving is like Begin, and also reserves response bodies from m as they
+// are read and decoded. The caller releases them when the load ends.
+func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget { return &FetchBudget{f: f, memory: m} }
+
 // FetchBudget counts the requests of one load and the bytes that they bring. It
 // may be used by several goroutines at once.
 type FetchBudget struct {
 	f        *Fetcher
+	memory   MemoryReserver // may be nil
 	mu       sync.Mutex
 	requests int   // guarded by mu
 	bytes    int64 // guarded by mu
+	encoded  int64 // guarded by mu; bytes before decompression
 }
 
 func (b *FetchBudget) takeRequest() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if most := max(b.f.maxRequests, 0); b.requests >= most {
-		return loader.Limitf(loader.LimitHTTPRequests, strconv.Itoa(most), "one request too many")
+		return loader.Limitf(loader.LimitHTTPRequests, strconv.Itoa(most), "too many HTTP requests in one call")
 	}
 	b.requests++
 	return nil
 }
 
-// takeBytes admits n more bytes of bodies.
-func (b *FetchBudget) takeBytes(n int64) error {
+// takeBytes admits n more bytes of bodies. Encoded bytes are counted separately,
+// because they may decode to nothing, and with an allowance for framing.
+func (b *FetchBudget) takeBytes(n int64, encoded bool) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if n > b.f.maxBytes-b.bytes {
-		return loader.Limitf(loader.LimitHTTPBytes, units.SizeText(b.f.maxBytes), "the responses of one call are longer")
+	total, allowance := &b.bytes, int64(0)
+	if encoded {
+		total, allowance = &b.encoded, b.f.maxBytes/64+4<<10
 	}
-	b.bytes += n
+	if *total+n-allowance > b.f.maxBytes {
+		return b.overBytes()
+	}
+	*total += n
 	return nil
+}
+
+func (b *FetchBudget) overBytes() error {
+	return loader.Limitf(loader.LimitHTTPBytes, units.SizeText(b.f.maxBytes), "the response bodies of one call are too large")
 }
 
 // Redirect says what to do with an answer that points elsewhere.
@@ -226,10 +256,17 @@ func (b *FetchBudget) Do(ctx context.Context, r FetchRequest) (FetchResponse, er
 }
 
 func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, error) {
-	if b.f.transport == nil {
+	if b.f.pool == nil {
 		return FetchResponse{}, &deniedError{what: "fetch", setting: settingHTTP}
 	}
+	if err := ctx.Err(); err != nil {
+		return FetchResponse{}, err
+	}
 	h, err := b.f.firstHop(r)
+	if err != nil {
+		return FetchResponse{}, err
+	}
+	mask, err := b.f.expandParams(ctx, h)
 	if err != nil {
 		return FetchResponse{}, err
 	}
@@ -237,9 +274,10 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		if err := b.takeRequest(); err != nil {
 			return FetchResponse{}, err
 		}
-		resp, next, err := b.roundTrip(ctx, h, r.Redirect)
+		resp, next, err := b.roundTrip(ctx, h, r.Redirect, mask)
 		if err != nil || next == nil {
 			resp.Redirected = n > 0
+			mask.response(&resp)
 			return resp, err
 		}
 		if n == maxRedirects {
@@ -250,62 +288,42 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 }
 
 // roundTrip sends one hop and answers either a response or the hop to follow.
-func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, mode Redirect) (_ FetchResponse, _ *hop, err error) {
+func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, mode Redirect, mask secretMask) (_ FetchResponse, _ *hop, err error) {
 	header, err := b.f.expand(h)
 	if err != nil {
 		return FetchResponse{}, nil, err
 	}
-	req, err := http.NewRequestWithContext(ctx, h.method, h.url.String(), bytes.NewReader(h.body))
-	if err != nil {
-		return FetchResponse{}, nil, fmt.Errorf("fetch %s: %w: %w", h.origin, ErrBadRequest, err)
-	}
-	req.Header = header
 	status, ended := 0, b.f.follow(ctx, h, header)
-	defer func() { ended(status, err) }()
-	resp, err := b.f.transport.RoundTrip(req)
+	defer func() {
+		err = mask.error(err)
+		ended(status, err)
+	}()
+	countRequest(ctx, h.origin)
+	conns, proxied := b.f.pool.acquire(), b.f.pool.proxy.handles(h.origin)
+	defer conns.release()
+	resp, err := b.f.pool.roundTrip(ctx, conns, h.request(header, proxied))
 	if err != nil {
 		return FetchResponse{}, nil, fetchError(h.origin, err)
 	}
 	status = resp.StatusCode
 	defer func() { _ = resp.Body.Close() }()
+	if proxied && status == http.StatusProxyAuthRequired {
+		return FetchResponse{}, nil, fetchError(h.origin, b.f.pool.proxy.refusal(status))
+	}
 	if location := resp.Header.Get("Location"); location != "" && isRedirect(resp.StatusCode) && mode != Manual {
+		drain(resp.Body)
 		if mode == Refuse {
 			return FetchResponse{}, nil, fetchError(h.origin, errRedirect)
 		}
-		next, err := b.f.nextHop(h, resp.StatusCode, location)
+		next, err := b.f.nextHop(h, resp.StatusCode, location, mask)
 		return FetchResponse{}, next, err
 	}
-	body, err := b.readBody(resp)
+	body, err := b.readBody(ctx, resp)
 	if err != nil {
 		return FetchResponse{}, nil, fetchError(h.origin, err)
 	}
 	_, reason, _ := strings.Cut(resp.Status, " ")
-	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url.String(), Header: resp.Header, Body: body}, nil, nil
-}
-
-func (b *FetchBudget) readBody(resp *http.Response) ([]byte, error) {
-	if resp.ContentLength > b.f.maxBytes && resp.Request.Method != http.MethodHead {
-		return nil, b.takeBytes(resp.ContentLength) // before any of it is read
-	}
-	body, err := io.ReadAll(counted{resp.Body, b})
-	if err != nil {
-		return nil, fmt.Errorf("read body: %w", err)
-	}
-	return body, nil
-}
-
-// counted takes what it reads out of a budget.
-type counted struct {
-	io.Reader
-	budget *FetchBudget
-}
-
-func (c counted) Read(p []byte) (int, error) {
-	n, err := c.Reader.Read(p)
-	if over := c.budget.takeBytes(int64(n)); over != nil {
-		return 0, over
-	}
-	return n, err
+	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url.Href(true), Header: resp.Header, Body: body}, nil, nil
 }
 
 // fetchError keeps what a caller can act on and drops the layers of the
@@ -319,9 +337,8 @@ func fetchError(o origin, err error) error {
 	if errors.As(err, &limit) {
 		return limit
 	}
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
-		err = wrapped.Err
+	if errors.As(err, new(x509.UnknownAuthorityError)) {
+		err = fmt.Errorf("%w; set loader.fetch.tls.ca-file to trust a private CA", err)
 	}
 	return &NetworkError{fmt.Errorf("fetch %s: %w", o, err)}
 }

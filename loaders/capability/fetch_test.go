@@ -41,17 +41,17 @@ func TestOrigins(t *testing.T) {
 		{"http://api.example.com/", ErrDenied}, {"https://api.example.com:444/", ErrDenied}, {"https://xapi.example.com/", ErrDenied}, {"https://wild.example/", ErrDenied},
 		{"https://a.b.wild.example/", ErrDenied}, {"https://awild.example/", ErrDenied}, {"https://api.example.com./", ErrDenied}, {"https://evil.example/api.example.com", ErrDenied},
 		{"http://plain.example/", ErrDenied}, {"https://*.wild.example/", ErrBadRequest}, {"https://api.example.com@evil.example/", ErrBadRequest}, {"https://u:p@api.example.com/", ErrBadRequest},
-		{"ftp://api.example.com/", ErrBadRequest}, {"//api.example.com/", ErrBadRequest}, {"/x", ErrBadRequest}, {"", ErrBadRequest}, {"https:api.example.com", ErrBadRequest},
-		{"https://api.example.com:0/", ErrBadRequest}, {"https://ap\u0131.example.com/", ErrBadRequest}, {"https://api.example.com\\@evil/", ErrBadRequest}, {"file:///etc/passwd", ErrBadRequest},
+		{"ftp://api.example.com/", ErrBadRequest}, {"//api.example.com/", ErrBadRequest}, {"/x", ErrBadRequest}, {"", ErrBadRequest}, {"https:api.example.com", nil},
+		{"https://api.example.com:0/", ErrBadRequest}, {"https://ap\u0131.example.com/", ErrDenied}, {"https://api.example.com\\@evil/", nil}, {"file:///etc/passwd", ErrBadRequest},
 	}
 	for _, tt := range tests {
-		if _, _, err := f.allowed(tt.url); !errors.Is(err, tt.want) {
+		if _, err := f.allowed(tt.url, nil); !errors.Is(err, tt.want) {
 			t.Errorf("%s: error = %v, want %v", tt.url, err, tt.want)
 		}
 	}
 	for _, bad := range []string{
 		"api.example.com", "https://api.example.com/", "https://api.example.com/x", "https://*", "https://*.", "https://a.*.example", "https://*a.example", "https://*.*.example",
-		"ftp://a.example", "https://", "https://u@a.example", "https://a.example?x", "https://a.example#x", "*", "https://*.0.0.1", "https://*.[::1]", "https://a.example:x", "https://日本.example", "",
+		"ftp://a.example", "https://", "https://u@a.example", "https://a.example?x", "https://a.example#x", "*", "https://*.0.0.1", "https://*.[::1]", "https://a.example:x", "http://010.0.0.1", "http://127.1", "https://a.example:", "",
 	} {
 		if _, err := NewFetcher(FetchConfig{Origins: []string{bad}}); err == nil || !strings.Contains(err.Error(), "loader.allow.http") {
 			t.Errorf("%q: error = %v, want it refused", bad, err)
@@ -99,6 +99,11 @@ func target(t *testing.T, h http.HandlerFunc) *httptest.Server {
 	return s
 }
 
+// forbidden returns the URL of a server that fails the test if it gets a request.
+func forbidden(t *testing.T) string {
+	return target(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("unexpected request for %s", r.RequestURI) }).URL
+}
+
 var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 
 func TestFetch(t *testing.T) {
@@ -111,7 +116,7 @@ func TestFetch(t *testing.T) {
 		w.WriteHeader(http.StatusTeapot)
 		_, _ = io.WriteString(w, "short and stout")
 	})
-	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
+	t.Setenv("HTTP_PROXY", forbidden(t))
 	f := newFetcher(t, FetchConfig{Origins: []string{srv.URL}, Networks: loopback, Secrets: map[string]FetchSecret{
 		"key": {Value: "s3cret"}, "other": {Value: "x", Origins: []string{"https://other.example"}},
 	}})
@@ -170,6 +175,7 @@ func TestFetchDenied(t *testing.T) {
 
 func TestRedirects(t *testing.T) {
 	var far *http.Request
+	denied := forbidden(t)
 	other := target(t, func(_ http.ResponseWriter, r *http.Request) { far = r })
 	srv := target(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
@@ -178,7 +184,7 @@ func TestRedirects(t *testing.T) {
 		case "/far":
 			http.Redirect(w, r, other.URL+"/there", http.StatusTemporaryRedirect)
 		case "/denied":
-			http.Redirect(w, r, "http://127.0.0.1:1/", http.StatusFound)
+			http.Redirect(w, r, denied, http.StatusFound)
 		case "/see":
 			http.Redirect(w, r, "end?a#b", http.StatusSeeOther)
 		case "/file":

@@ -1,23 +1,31 @@
 package capability
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
+	"sync"
+
+	"github.com/cocache/cocache/loaders/internal/weburl"
 )
 
 // hop is one request on the way through redirects.
 type hop struct {
-	url    *url.URL
-	origin origin
-	method string
-	header http.Header
-	body   []byte
+	url         *weburl.URL // with secret placeholders, if the guest wrote it
+	path, query string      // as they are sent
+	origin      origin
+	method      string
+	header      http.Header
+	body        []byte
+	secretBody  bool // body contains a secret
 }
 
-// ownHeaders are headers that the guest may not set, because they speak about
+// ownHeaders are headers that the guest may not change, because they speak about
 // this connection or would contradict the address that was judged.
 var ownHeaders = map[string]bool{
 	"Connection": true, "Keep-Alive": true, "Te": true, "Trailer": true, "Transfer-Encoding": true, "Upgrade": true,
@@ -31,39 +39,37 @@ var (
 
 // firstHop checks a guest's request.
 func (f *Fetcher) firstHop(r FetchRequest) (*hop, error) {
-	u, o, err := f.allowed(r.URL)
+	h, err := f.allowed(r.URL, nil)
 	if err != nil {
 		return nil, err
 	}
-	method, err := checkMethod(r.Method)
-	if err != nil {
+	h.body = r.Body
+	if h.method, err = checkMethod(r.Method); err != nil {
 		return nil, err
 	}
-	header, err := checkHeader(r.Header)
-	if err != nil {
-		return nil, err
-	}
-	return &hop{url: u, origin: o, method: method, header: header, body: r.Body}, nil
+	h.header, err = h.checkHeader(r.Header)
+	return h, err
 }
 
-// allowed parses an absolute URL and checks that its origin may be fetched.
-func (f *Fetcher) allowed(text string) (*url.URL, origin, error) {
-	u, err := url.Parse(text)
+// allowed parses a URL, relative to base unless that is nil, and returns a hop to
+// it if its origin may be fetched.
+func (f *Fetcher) allowed(text string, base *weburl.URL) (*hop, error) {
+	u, err := weburl.Parse(text, base)
 	if err != nil {
-		return nil, origin{}, fmt.Errorf("fetch: %w: no URL", ErrBadRequest)
+		return nil, fmt.Errorf("fetch: %w: invalid URL: %w", ErrBadRequest, err)
 	}
 	o, err := originOf(u)
-	if err != nil {
-		return nil, origin{}, fmt.Errorf("fetch: %w: %w", ErrBadRequest, err)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("fetch: %w: %w", ErrBadRequest, err)
+	case strings.ContainsFunc(o.host, notHost) && !isAddress(o.host):
+		return nil, fmt.Errorf("fetch: %w: invalid host name %.100q", ErrBadRequest, o.host)
+	case u.Username() != "" || u.Password() != "":
+		return nil, fmt.Errorf("fetch %s: %w: the URL contains credentials; use an Authorization header", o, ErrBadRequest)
+	case !f.origins.match(o):
+		return nil, &deniedError{what: "fetch " + o.String(), setting: settingHTTP}
 	}
-	if u.User != nil {
-		return nil, origin{}, fmt.Errorf("fetch %s: %w: a URL with user information; use a header", o, ErrBadRequest)
-	}
-	if !f.origins.match(o) {
-		return nil, origin{}, &deniedError{what: "fetch " + o.String(), setting: settingHTTP}
-	}
-	u.Fragment, u.RawFragment = "", ""
-	return u, o, nil
+	return &hop{url: u, origin: o, path: u.Pathname(), query: u.Query()}, nil
 }
 
 func checkMethod(method string) (string, error) {
@@ -72,7 +78,7 @@ func checkMethod(method string) (string, error) {
 	}
 	upper := strings.ToUpper(method)
 	if !token.MatchString(method) || upper == http.MethodConnect || upper == http.MethodTrace || upper == "TRACK" {
-		return "", fmt.Errorf("fetch: %w: method %.20q", ErrBadRequest, method)
+		return "", fmt.Errorf("fetch: %w: the method %.20q is not allowed", ErrBadRequest, method)
 	}
 	switch upper {
 	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodOptions:
@@ -81,19 +87,22 @@ func checkMethod(method string) (string, error) {
 	return method, nil
 }
 
-func checkHeader(in http.Header) (http.Header, error) {
+func (h *hop) checkHeader(in http.Header) (http.Header, error) {
 	out := make(http.Header, len(in))
 	for name, values := range in {
 		key := http.CanonicalHeaderKey(name)
 		if !token.MatchString(name) {
-			return nil, fmt.Errorf("fetch: %w: header name %.40q", ErrBadRequest, name)
+			return nil, fmt.Errorf("fetch: %w: invalid header name %.40q", ErrBadRequest, name)
 		}
 		if ownHeaders[key] || strings.HasPrefix(key, "Proxy-") {
-			return nil, fmt.Errorf("fetch: %w: header %s is the host's to set", ErrBadRequest, key)
+			if err := h.checkOwnHeader(key, strings.TrimSpace(strings.Join(values, ", "))); err != nil {
+				return nil, err
+			}
+			continue
 		}
 		for _, v := range values {
 			if !isHeaderValue(v) {
-				return nil, fmt.Errorf("fetch: %w: value of header %s", ErrBadRequest, key)
+				return nil, fmt.Errorf("fetch: %w: the value of header %s contains a control character", ErrBadRequest, key)
 			}
 			out[key] = append(out[key], v)
 		}
@@ -101,7 +110,51 @@ func checkHeader(in http.Header) (http.Header, error) {
 	if _, ok := out["User-Agent"]; !ok {
 		out.Set("User-Agent", "cocache-loader")
 	}
+	if _, ok := out["Accept"]; !ok {
+		out.Set("Accept", "*/*")
+	}
+	// A range of a compressed body could not be decoded, and HEAD should report the decoded length.
+	if out["Accept-Encoding"] == nil && out["Range"] == nil && h.method != http.MethodHead {
+		out.Set("Accept-Encoding", "gzip")
+	}
 	return out, nil
+}
+
+// checkOwnHeader accepts a value that does not change the request. HTTP clients
+// and request signers commonly set these headers.
+func (h *hop) checkOwnHeader(name, value string) error {
+	switch lower := strings.ToLower(value); {
+	case name == "Host":
+		if lower != h.url.Host() && lower != h.origin.address() {
+			return fmt.Errorf("fetch: %w: the Host header %.100q does not match the URL's host %s", ErrBadRequest, value, h.url.Host())
+		}
+	case name == "Content-Length":
+		if value != strconv.Itoa(len(h.body)) {
+			return fmt.Errorf("fetch: %w: the Content-Length header %.20q does not match the body's %d bytes", ErrBadRequest, value, len(h.body))
+		}
+	case name != "Connection" || lower != "keep-alive" && lower != "close":
+		return fmt.Errorf("fetch: %w: the %s header is set automatically; remove it", ErrBadRequest, name)
+	}
+	return nil
+}
+
+// request builds the request without parsing the URL again: net/url would re-encode
+// the path from its decoded form, which turns %2F into a separator.
+func (h *hop) request(header http.Header, proxied bool) *http.Request {
+	u := &url.URL{Scheme: h.origin.scheme, Host: h.url.Host(), RawPath: h.path, RawQuery: h.query}
+	u.Path, _ = url.PathUnescape(h.path) // an invalid escape fails the next comparison
+	if u.EscapedPath() != h.path {
+		u.Opaque = h.path
+		if proxied && u.Scheme == "http" || strings.HasPrefix(h.path, "//") {
+			u.Opaque = "//" + u.Host + h.path // sent in absolute form
+		}
+	}
+	req := &http.Request{Method: h.method, URL: u, Header: header, ContentLength: int64(len(h.body))}
+	if len(h.body) > 0 {
+		req.Body = io.NopCloser(bytes.NewReader(h.body))
+		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(h.body)), nil }
+	}
+	return req
 }
 
 // isHeaderValue refuses what would end a header's line, and what a client would
@@ -120,21 +173,23 @@ func isRedirect(status int) bool {
 
 // nextHop is where an answer points, if that is allowed. What proves who asks
 // does not travel to another origin.
-func (f *Fetcher) nextHop(h *hop, status int, location string) (*hop, error) {
-	ref, err := h.url.Parse(location)
-	if err != nil {
-		return nil, fmt.Errorf("follow redirect of %s: %w: no URL", h.origin, ErrBadRequest)
-	}
-	u, o, err := f.allowed(ref.String())
+func (f *Fetcher) nextHop(h *hop, status int, location string, mask secretMask) (*hop, error) {
+	next, err := f.allowed(location, h.url)
 	if err != nil {
 		return nil, fmt.Errorf("follow redirect of %s: %w", h.origin, err)
 	}
-	next := &hop{url: u, origin: o, method: h.method, header: h.header.Clone(), body: h.body}
+	next.method, next.header = http.MethodGet, h.header.Clone()
 	if status == http.StatusSeeOther && h.method != http.MethodHead || status < http.StatusSeeOther && h.method == http.MethodPost {
-		next.method, next.body = http.MethodGet, nil
-		next.header.Del("Content-Type")
+		for _, name := range []string{"Content-Type", "Content-Encoding", "Content-Language", "Content-Location"} {
+			delete(next.header, name)
+		}
+	} else {
+		next.method, next.body, next.secretBody = h.method, h.body, h.secretBody
 	}
-	if o != h.origin {
+	if next.origin != h.origin {
+		if next.secretBody || mask.text(location) != location {
+			return nil, fetchError(h.origin, fmt.Errorf("the redirect to %s would send a secret to another origin; request that origin directly", next.origin))
+		}
 		next.dropCredentials()
 	}
 	return next, nil
@@ -150,8 +205,10 @@ func (h *hop) dropCredentials() {
 
 // secret is a FetchSecret that was checked.
 type secret struct {
-	value string
-	only  origins // nil: every allowed one
+	name, value string
+	params      []string
+	echo        func() *regexp.Regexp // see echoPattern
+	only        origins               // nil: every allowed one
 }
 
 func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
@@ -161,7 +218,8 @@ func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read loader.secrets.%s.origins: %w", name, err)
 		}
-		out[name] = secret{value: s.Value, only: only}
+		out[name] = secret{name: name, value: s.Value, only: only, params: s.Params,
+			echo: sync.OnceValue(func() *regexp.Regexp { return echoPattern(s.Value) })}
 	}
 	return out, nil
 }
@@ -172,12 +230,18 @@ func (f *Fetcher) expand(h *hop) (http.Header, error) {
 	var refused error
 	for name, values := range h.header {
 		for _, v := range values {
+			if !strings.Contains(v, "{{") {
+				out[name] = append(out[name], v)
+				continue
+			}
 			v = secretPattern.ReplaceAllStringFunc(v, func(m string) string {
-				value, err := f.secretFor(h, secretPattern.FindStringSubmatch(m)[1])
+				s, err := f.secretFor(h, secretPattern.FindStringSubmatch(m)[1])
 				if err != nil {
 					refused = err
+				} else if !isHeaderValue(s.value) {
+					refused = fmt.Errorf("fetch %s: %w: secret %s contains a control character and cannot be sent in a header", h.origin, ErrBadRequest, s.name)
 				}
-				return value
+				return s.value
 			})
 			out[name] = append(out[name], v)
 		}
@@ -185,17 +249,14 @@ func (f *Fetcher) expand(h *hop) (http.Header, error) {
 	return out, refused
 }
 
-// secretFor is a secret's value if the hop's origin may have it.
-func (f *Fetcher) secretFor(h *hop, name string) (string, error) {
+// secretFor is a secret if the hop's origin may have it.
+func (f *Fetcher) secretFor(h *hop, name string) (secret, error) {
 	s, ok := f.secrets[name]
 	if !ok {
-		return "", &deniedError{what: fmt.Sprintf("secret %.64q", name), setting: "loader.secrets"}
+		return secret{}, &deniedError{what: fmt.Sprintf("secret %.64q", name), setting: "loader.secrets"}
 	}
 	if s.only != nil && !s.only.match(h.origin) {
-		return "", &deniedError{what: "secret " + name + " for " + h.origin.String(), setting: "loader.secrets." + name + ".origins"}
+		return secret{}, &deniedError{what: "secret " + name + " for " + h.origin.String(), setting: "loader.secrets." + name + ".origins"}
 	}
-	if !isHeaderValue(s.value) {
-		return "", fmt.Errorf("fetch %s: %w: secret %s holds a line break or the like, which no header can", h.origin, ErrBadRequest, name)
-	}
-	return s.value, nil
+	return s, nil
 }

@@ -1,13 +1,15 @@
 package capability
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
-	"net/url"
 	"regexp"
-	"strconv"
 	"strings"
+
+	"github.com/cocache/cocache/loaders/internal/weburl"
 )
 
 // origin is a scheme, a host and a port; the host's first label may be `*`.
@@ -35,44 +37,21 @@ func defaultPort(scheme string) string {
 	return "80"
 }
 
+func (o origin) address() string { return net.JoinHostPort(o.host, o.port) }
+
 // originOf is the origin of an absolute http or https URL.
-func originOf(u *url.URL) (origin, error) {
-	o := origin{scheme: u.Scheme, host: canonicalHost(u.Hostname())}
-	if o.scheme != "http" && o.scheme != "https" {
-		return origin{}, errors.New("a URL starts with http:// or https://")
-	}
-	if o.host == "" || u.Opaque != "" {
-		return origin{}, errors.New("a URL names a host")
-	}
-	if !isAddress(o.host) && (strings.ContainsFunc(o.host, notHost) || endsInNumber(o.host)) {
-		return origin{}, fmt.Errorf("host %.100q is neither a name nor an address in its plain form", o.host)
-	}
-	var ok bool
-	if o.port, ok = portOf(u); !ok {
-		return origin{}, fmt.Errorf("port %.20q", u.Port())
+func originOf(u *weburl.URL) (origin, error) {
+	o := origin{scheme: u.Scheme(), host: strings.Trim(u.Hostname(), "[]"), port: cmp.Or(u.Port(), defaultPort(u.Scheme()))}
+	switch {
+	case o.scheme != "http" && o.scheme != "https":
+		return origin{}, fmt.Errorf("the scheme %.20q is not supported; use http or https", o.scheme)
+	case o.port == "0":
+		return origin{}, errors.New("the port must be a number between 1 and 65535")
 	}
 	return o, nil
 }
 
-// canonicalHost writes an address in its one short form and a name in lower
-// case.
-func canonicalHost(host string) string {
-	if a, err := netip.ParseAddr(host); err == nil {
-		return a.String()
-	}
-	return strings.ToLower(host)
-}
-
-func portOf(u *url.URL) (string, bool) {
-	if u.Port() == "" {
-		return defaultPort(u.Scheme), true
-	}
-	n, err := strconv.ParseUint(u.Port(), 10, 16)
-	return strconv.FormatUint(n, 10), err == nil && n > 0
-}
-
-// notHost is true for what cannot stand in a name: names beyond ASCII are to
-// be written as punycode, as they are in DNS.
+// notHost is true for what cannot stand in a name after conversion to punycode.
 func notHost(r rune) bool {
 	return !(r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-' || r == '.' || r == '_')
 }
@@ -100,46 +79,47 @@ func CheckOrigin(text string) error {
 // for.
 var hostPattern = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
 
+// parseOrigin is stricter than the URL Standard, which would silently repair typos
+// and read 010.0.0.1 as 8.0.0.1.
 func parseOrigin(text string) (origin, error) {
-	u, err := url.Parse(text)
+	scheme, rest, _ := strings.Cut(strings.ToLower(text), "://")
 	switch {
-	case err != nil && strings.Contains(text, "@"): // not repeated: it may hold a password
-		return origin{}, errors.New("not an origin: write http or https://host[:port], without a user")
-	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-		return origin{}, fmt.Errorf("%q is not an origin: write http or https://host[:port]", text)
-	case u.User != nil:
-		return origin{}, fmt.Errorf("an origin has no user or password: write %s://%s", u.Scheme, u.Host)
-	case !strings.EqualFold(text, u.Scheme+"://"+u.Host):
-		return origin{}, fmt.Errorf("%q is more than an origin: write %s://%s", text, u.Scheme, u.Host)
-	case !isHost(u.Hostname()):
-		return origin{}, fmt.Errorf("%q: not a host; * stands only for the whole first label, as in https://*.example.com", text)
+	case strings.Contains(text, "@"): // not repeated: it may hold a password
+		return origin{}, errors.New("an origin must not contain a user name or password; use scheme://host[:port]")
+	case scheme != "http" && scheme != "https":
+		return origin{}, fmt.Errorf("%q is not an origin; use http://host[:port] or https://host[:port]", text)
 	}
-	port, ok := portOf(u)
-	if !ok || strings.HasSuffix(u.Host, ":") {
-		return origin{}, fmt.Errorf("%q: the port must be a number between 1 and 65535", text)
+	// IDNA rejects * in an international name, so a plain label stands in for it.
+	parsed, wildcard := text, strings.HasPrefix(rest, "*.")
+	if wildcard {
+		parsed = strings.Replace(text, "*", "x", 1)
 	}
-	return origin{scheme: u.Scheme, host: canonicalHost(u.Hostname()), port: port}, nil
+	u, err := weburl.Parse(parsed, nil)
+	if err != nil {
+		return origin{}, fmt.Errorf("%q: %w", text, err)
+	}
+	o, err := originOf(u)
+	if err != nil {
+		return origin{}, fmt.Errorf("%q: %w", text, err)
+	}
+	if wildcard {
+		o.host = "*" + o.host[1:]
+	}
+	writtenHost, _, _ := strings.Cut(rest, ":")
+	switch {
+	case strings.ContainsAny(rest, "/\\?# \t\r\n") || strings.HasSuffix(rest, ":"):
+		return origin{}, fmt.Errorf("%q must contain only a scheme, host and port; use %s", text, o)
+	case u.IsIPv4() && writtenHost != o.host:
+		return origin{}, fmt.Errorf("%q: write an IPv4 address as four decimal numbers without leading zeros", text)
+	case !isAddress(o.host) && !hostPattern.MatchString(o.host):
+		return origin{}, fmt.Errorf("%q: invalid host name; a wildcard must be the whole first label, as in https://*.example.com", text)
+	}
+	return o, nil
 }
 
-func isHost(host string) bool {
-	return isAddress(host) || hostPattern.MatchString(host) && !endsInNumber(host)
-}
-
-// isAddress: one with a zone means something on one machine only.
 func isAddress(host string) bool {
-	a, err := netip.ParseAddr(host)
-	return err == nil && a.Zone() == ""
-}
-
-// endsInNumber tells the old forms of an IPv4 address, 127.1, 0x7f.1 or
-// 2130706433, and `*` for a part of one, from names. Some resolvers take them.
-func endsInNumber(host string) bool {
-	host = strings.TrimSuffix(host, ".")
-	last := strings.ToLower(host[strings.LastIndex(host, ".")+1:])
-	if hex, ok := strings.CutPrefix(last, "0x"); ok {
-		return strings.Trim(hex, "0123456789abcdef") == ""
-	}
-	return strings.Trim(last, "0123456789") == ""
+	_, err := netip.ParseAddr(host)
+	return err == nil
 }
 
 func (os origins) match(o origin) bool {

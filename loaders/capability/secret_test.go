@@ -1,7 +1,6 @@
 package capability
 
 import (
-	"crypto/tls"
 	"errors"
 	"io"
 	"net/http"
@@ -51,10 +50,9 @@ func (m *mirror) got(name string) string {
 // a redirect has led elsewhere.
 func TestSecretsStayWithTheirOrigins(t *testing.T) {
 	home, away, sealed := newMirror(t, httptest.NewServer), newMirror(t, httptest.NewServer), newMirror(t, httptest.NewTLSServer)
-	f := newFetcher(t, FetchConfig{Origins: []string{home.URL, away.URL, sealed.URL}, Networks: loopback, Secrets: map[string]FetchSecret{
+	f := newFetcher(t, FetchConfig{Origins: []string{home.URL, away.URL, sealed.URL}, Networks: loopback, TLS: FetchTLS{CAFile: caFile(t, sealed.Server)}, Secrets: map[string]FetchSecret{
 		"any": {Value: "s1"}, "home": {Value: "s2", Origins: []string{home.URL}},
 	}})
-	f.transport.TLSClientConfig = &tls.Config{RootCAs: sealed.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 	to := func(hops ...*mirror) string {
 		there := ""
 		for i := len(hops) - 1; i >= 0; i-- {
@@ -91,19 +89,19 @@ func TestSecretsStayWithTheirOrigins(t *testing.T) {
 	}
 }
 
-// TestSecretsAreNotTold: neither a refusal nor a failure quotes one, and neither a
-// URL nor a body is a place for it.
+// TestSecretsAreNotTold: neither a refusal nor a failure quotes one.
 func TestSecretsAreNotTold(t *testing.T) {
+	broken := target(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	home := newMirror(t, httptest.NewServer)
-	f := newFetcher(t, FetchConfig{Origins: []string{home.URL, "http://127.0.0.1:1"}, Networks: loopback, Secrets: map[string]FetchSecret{
+	f := newFetcher(t, FetchConfig{Origins: []string{home.URL, broken.URL}, Networks: loopback, Secrets: map[string]FetchSecret{
 		"key": {Value: "hunter2"}, "lines": {Value: "hunter2\nX-Other: 1"}, "bell": {Value: "hunter2\a"}, "far": {Value: "hunter2", Origins: []string{"https://example.com"}},
 	}})
 	for _, r := range []FetchRequest{
-		{URL: "http://127.0.0.1:1/", Header: http.Header{"X": {"{{secret:key}}"}}},
+		{URL: broken.URL + "/?k={{secret:key}}", Header: http.Header{"X": {"{{secret:key}}"}}},
 		{URL: home.URL, Header: http.Header{"X": {"{{secret:lines}}"}}},
 		{URL: home.URL, Header: http.Header{"X": {"{{secret:bell}}"}}},
 		{URL: home.URL, Header: http.Header{"X": {"{{secret:far}} {{secret:key}}"}}},
-		{URL: home.URL + "/?to=http://127.0.0.1:2/", Header: http.Header{"X": {"{{secret:key}}"}}},
+		{URL: home.URL + "/?to=" + forbidden(t), Header: http.Header{"X": {"{{secret:key}}"}}},
 	} {
 		if _, err := f.Begin().Do(t.Context(), r); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s with %v: error = %v", r.URL, r.Header, err)

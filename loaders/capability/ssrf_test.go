@@ -161,7 +161,7 @@ func (f *field) fetcher(t *testing.T, c FetchConfig) *Fetcher {
 		}
 		return nil
 	}
-	fetch.transport = newTransport(dialer)
+	fetch.pool.dial = dialer.DialContext
 	return fetch
 }
 
@@ -223,9 +223,6 @@ func (f *field) refuses(t *testing.T, fetch *Fetcher, there string) {
 	if !errors.Is(err, ErrDenied) && !errors.Is(err, ErrBadRequest) {
 		t.Errorf("%q: %d, error = %v, want it refused", there, r.Status, err)
 	}
-	if there == "" || strings.Contains(there, "\x00") {
-		return // nothing that a server can redirect to
-	}
 	r, err = fetch.Begin().Do(ctx, FetchRequest{URL: f.open.URL + "/?to=" + url.QueryEscape(there)})
 	if !errors.Is(err, ErrDenied) && !errors.Is(err, ErrBadRequest) {
 		t.Errorf("redirected to %q: %d, error = %v, want it refused", there, r.Status, err)
@@ -236,9 +233,9 @@ func (f *field) refuses(t *testing.T, fetch *Fetcher, there string) {
 // only origin that is allowed beside the one that redirects.
 var lookAlikes = []string{
 	// The host is another one.
-	"http://api.example.test@evil.test:PORT/", "http://api.example.test:PORT@evil.test:PORT/", "http://api.example.test:x@127.0.0.1:PORT/", "http://@api.example.test:PORT/",
+	"http://api.example.test@evil.test:PORT/", "http://api.example.test:PORT@evil.test:PORT/", "http://api.example.test:x@127.0.0.1:PORT/",
 	"http://api.example.test%40evil.test:PORT/", "http://evil.test:PORT#@api.example.test:PORT/", "http://evil.test:PORT?@api.example.test:PORT/",
-	"http://evil.test:PORT/@api.example.test:PORT/", "http://evil.test:PORT\\@api.example.test:PORT/", "http://api.example.test:PORT\\@evil.test:PORT/",
+	"http://evil.test:PORT/@api.example.test:PORT/", "http://evil.test:PORT\\@api.example.test:PORT/",
 	"http://api.example.test\\.evil.test:PORT/", "http://api.example.test.evil.test:PORT/", "http://evil.test:PORT/api.example.test:PORT", "http://xapi.example.test:PORT/",
 	"http://api-example.test:PORT/", "http://example.test:PORT/", "http://a.api.example.test:PORT/", "http://api.example.test.:PORT/", "http://*.example.test:PORT/",
 	// The port or the scheme is.
@@ -246,28 +243,45 @@ var lookAlikes = []string{
 	"http://api.example.test:PORT:80/", "https://api.example.test:PORT/", "ws://api.example.test:PORT/", "ftp://api.example.test:PORT/", "gopher://api.example.test:PORT/",
 	"file://api.example.test:PORT/etc/passwd", "file:///etc/passwd", "unix:///run/x.sock", "data:text/plain,x", "javascript:alert(1)", "jar:http://api.example.test:PORT/!/",
 	// Characters that some drop and some turn into others.
-	"http://api.example.test\t:PORT/", "http://api.example.test:PORT\n/", "http://api.example.test\r\n:PORT/", "http://api.example.test\x00:PORT/", "http://api.example.test%00:PORT/",
-	"http://api.exam\u00adple.test:PORT/", "http://api\u3002example\uff0etest:PORT/", "http://\uff41pi.example.test:PORT/", "http://\u24d0pi.example.test:PORT/", "http://api.ex\u0430mple.test:PORT/",
-	"http://\u2460\u2461\u2466.\u24ea.\u24ea.\u2460:PORT/", "http://\uff11\uff12\uff17.0.0.1:PORT/", "http://127\u30020\u30020\u30021:PORT/", "http://%31%32%37.0.0.1:PORT/", "http://%61pi.example.test:PORT/",
+	"http://api.example.test\x00:PORT/", "http://api.example.test%00:PORT/",
+	"http://api.ex\u0430mple.test:PORT/",
+	"http://\u2460\u2461\u2466.\u24ea.\u24ea.\u2460:PORT/", "http://\uff11\uff12\uff17.0.0.1:PORT/", "http://127\u30020\u30020\u30021:PORT/", "http://%31%32%37.0.0.1:PORT/",
 	"http://[api.example.test]:PORT/", "http://[::1]api.example.test:PORT/", "http://[::1:PORT/", "http://api.example.test PORT/",
 	// There is no host.
-	"", "/", "http:", "http:///", "http:api.example.test:PORT", "http:\\\\api.example.test:PORT/", "http:///api.example.test:PORT/", "http://:PORT/", "http://?api.example.test:PORT",
+	"", "/", "http:", "http:///", "http://:PORT/", "http://?api.example.test:PORT",
+}
+
+// spellings are URLs whose origin is http://api.example.test:PORT under the URL Standard.
+var spellings = []string{
+	"http://@api.example.test:PORT/", "http://api.example.test:PORT\\@evil.test:PORT/", "http://api.example.test\t:PORT/",
+	"http://api.example.test:PORT\n/", "http://api.example.test\r\n:PORT/", "http://api.exam\u00adple.test:PORT/",
+	"http://api\u3002example\uff0etest:PORT/", "http://\uff41pi.example.test:PORT/", "http://\u24d0pi.example.test:PORT/",
+	"http://%61pi.example.test:PORT/", "http:api.example.test:PORT", "http:\\\\api.example.test:PORT/",
+	"http:///api.example.test:PORT/",
 }
 
 func TestLookAlikes(t *testing.T) {
-	f := newField(t)
-	port := portOfServer(f.open)
-	fetch := f.fetcher(t, FetchConfig{Origins: []string{f.open.URL, "http://api.example.test:" + port}})
+	fetch := newFetcher(t, FetchConfig{Origins: []string{"http://home.test", "http://api.example.test:8080"}})
+	home, err := fetch.firstHop(FetchRequest{URL: "http://home.test/"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	refused := func(err error) bool { return errors.Is(err, ErrDenied) || errors.Is(err, ErrBadRequest) }
 	for _, vector := range lookAlikes {
-		there := strings.ReplaceAll(vector, "PORT", port)
-		if vector == "/" { // a fine place to be redirected to
-			_, err := fetch.Begin().Do(t.Context(), FetchRequest{URL: there})
-			if !errors.Is(err, ErrBadRequest) {
-				t.Errorf("%q: error = %v", there, err)
-			}
-			continue
+		there := strings.ReplaceAll(vector, "PORT", "8080")
+		if _, err := fetch.firstHop(FetchRequest{URL: there}); !refused(err) {
+			t.Errorf("%q: error = %v, want it refused", there, err)
 		}
-		f.refuses(t, fetch, there)
+		relative := vector == "" || vector == "/" || vector == "http:"
+		if _, err := fetch.nextHop(home, http.StatusFound, there, nil); refused(err) == relative {
+			t.Errorf("redirected to %q: error = %v", there, err)
+		}
+	}
+	for _, vector := range spellings {
+		h, err := fetch.firstHop(FetchRequest{URL: strings.ReplaceAll(vector, "PORT", "8080")})
+		if err != nil || h.request(nil, false).URL.Host != "api.example.test:8080" {
+			t.Errorf("%q: hop %+v, error %v", vector, h, err)
+		}
 	}
 	if n := len(places) + len(lookAlikes); n < 80 {
 		t.Errorf("only %d vectors", n)

@@ -2,6 +2,7 @@ package capability
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -97,6 +98,7 @@ func TestFetchTraces(t *testing.T) {
 // told: a guest may put a key there.
 func TestRequestsThatFailAreFollowed(t *testing.T) {
 	f := newFetcher(t, FetchConfig{Origins: []string{"http://*.invalid"}})
+	f.pool.dial = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
 	var to string
 	var ended error
 	ctx := WithTrace(t.Context(), Place{Parent: caller, Request: func(_, origin string) (Place, func(int, error)) {

@@ -3,7 +3,6 @@ package capability
 import (
 	"context"
 	"maps"
-	"net/http/httptrace"
 	"sync"
 )
 
@@ -30,7 +29,6 @@ type usageKey struct{}
 // counts.
 func Measure(ctx context.Context) (context.Context, *Usage) {
 	u := &Usage{cost: Cost{Requests: map[string]int{}}}
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GetConn: u.request})
 	return context.WithValue(ctx, usageKey{}, u), u
 }
 
@@ -47,10 +45,14 @@ func Spend(ctx context.Context, fuel, memory int64) {
 	u.cost.Memory = max(u.cost.Memory, memory)
 }
 
-func (u *Usage) request(hostPort string) {
+func countRequest(ctx context.Context, o origin) {
+	u, ok := ctx.Value(usageKey{}).(*Usage)
+	if !ok {
+		return
+	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.cost.Requests[hostPort]++
+	u.cost.Requests[o.address()]++
 }
 
 // Cost is that of all loads until now.

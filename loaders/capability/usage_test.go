@@ -23,7 +23,7 @@ func TestMeasure(t *testing.T) {
 	}
 	calls.Wait()
 	Spend(t.Context(), 1, 1000) // nobody measures this one
-	if _, err := fetch.Begin().Do(ctx, FetchRequest{URL: "http://elsewhere.test"}); err == nil {
+	if _, err := fetch.Begin().Do(ctx, FetchRequest{URL: forbidden(t)}); err == nil {
 		t.Error("a request that is not allowed was sent")
 	}
 	got := usage.Cost()

@@ -1,0 +1,80 @@
+package capability
+
+import (
+	"bytes"
+	"compress/flate"
+	"compress/gzip"
+	"compress/zlib"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/andybalholm/brotli"
+	"github.com/klauspost/compress/zstd"
+)
+
+func compress(t *testing.T, formats string, data []byte) []byte {
+	t.Helper()
+	for format := range strings.FieldsSeq(formats) {
+		var out bytes.Buffer
+		var w io.WriteCloser
+		switch format {
+		case "gzip":
+			w = gzip.NewWriter(&out)
+		case "zlib":
+			w = zlib.NewWriter(&out)
+		case "flate":
+			w, _ = flate.NewWriter(&out, flate.BestSpeed)
+		case "br":
+			w = brotli.NewWriter(&out)
+		case "zstd":
+			w, _ = zstd.NewWriter(&out)
+		}
+		if _, err := w.Write(data); err != nil || w.Close() != nil {
+			t.Fatalf("compress with %s: %v", format, err)
+		}
+		data = out.Bytes()
+	}
+	return data
+}
+
+func TestContentCodings(t *testing.T) {
+	srv := target(t, func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		w.Header().Set("Content-Encoding", r.Header.Get("Accept-Encoding"))
+		_, _ = w.Write(body)
+	})
+	text := bytes.Repeat([]byte("0123456789"), 100)
+	f := localFetcher(t, FetchConfig{MaxBytes: int64(len(text))}, srv)
+	serve := func(coding string, body []byte) FetchRequest {
+		return FetchRequest{Method: "POST", URL: srv.URL, Header: http.Header{"Accept-Encoding": {coding}}, Body: body}
+	}
+	for coding, formats := range map[string]string{
+		"gzip": "gzip", "X-Gzip": "gzip", "deflate": "zlib", "Deflate": "flate", "br": "br", "zstd": "zstd", "gzip, identity, br": "gzip br",
+	} {
+		t.Run(coding, func(t *testing.T) {
+			encoded := compress(t, formats, text)
+			if r := mustFetch(t, f, serve(coding, encoded)); !bytes.Equal(r.Body, text) || r.Header.Get("Content-Encoding") != "" {
+				t.Errorf("body %q, header %v", r.Body, r.Header)
+			}
+			if r := mustFetch(t, f, serve(coding, nil)); len(r.Body) != 0 {
+				t.Errorf("empty body decoded to %q", r.Body)
+			}
+			_ = mustFail(t, f, serve(coding, compress(t, formats, make([]byte, len(text)+1))), "too large")
+			if err := mustFail(t, f, serve(coding, encoded[:len(encoded)-3]), "decode"); !errors.As(err, new(*NetworkError)) {
+				t.Errorf("truncated body: %T, want a NetworkError", err)
+			}
+		})
+	}
+	for coding, body := range map[string][]byte{"utf-8": text, "gzip": append(compress(t, "gzip", text), make([]byte, 20)...)} {
+		if r := mustFetch(t, f, serve(coding, body)); !bytes.Equal(r.Body, text) {
+			t.Errorf("%s: body %q", coding, r.Body)
+		}
+	}
+	emptyMembers := bytes.Repeat(compress(t, "gzip", nil), 1000)
+	_ = mustFail(t, f, serve("gzip", emptyMembers), "too large")
+	_ = mustFail(t, f, serve("gzip, br", compress(t, "br", emptyMembers)), "too large")
+	_ = mustFail(t, f, serve(strings.Repeat("gzip,", 6), text), "the limit is 5")
+}

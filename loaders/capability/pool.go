@@ -1,0 +1,155 @@
+package capability
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	dialTimeout = 10 * time.Second
+	// maxIdleConns covers 256 concurrent loads with four parallel requests each.
+	maxIdleConns = 1024
+	idleTimeout  = 30 * time.Second
+	// shortIdleTimeout is below the keep-alive timeout of common servers, which
+	// is a whole number of seconds.
+	shortIdleTimeout = 900 * time.Millisecond
+	// maxPoolAge makes busy connections follow DNS changes.
+	maxPoolAge = time.Minute
+	// pingTimeout is both the silence after which an HTTP/2 connection is pinged
+	// and the time that it has to respond.
+	pingTimeout = 5 * time.Second
+	// A request that is canceled after stallTime without a response counts as a timeout.
+	stallTime = time.Second
+	// resetInterval keeps an origin that is merely slow from causing constant reconnects.
+	resetInterval = 5 * time.Second
+)
+
+type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// pool holds the origin connections of one namespace. net/http cannot retire a
+// connection that is in use, so the pool replaces whole transports: requests in
+// flight finish on the old generation while new ones use the next.
+type pool struct {
+	dial  dialFunc
+	proxy *proxy    // nil without a proxy
+	tls   *tlsFiles // nil for the system defaults
+
+	mu        sync.Mutex
+	current   *generation // guarded by mu; nil until needed
+	lastReset time.Time   // guarded by mu
+}
+
+// generation is a set of connections that are retired together.
+type generation struct {
+	created time.Time
+	tls     *tls.Config
+	retired atomic.Bool
+
+	// An HTTP/1 server may close an idle connection just as a request is sent.
+	// net/http retries safe methods. Other methods must not be sent twice, so
+	// they use shortLived, whose connections expire before the server's do.
+	regular, shortLived *http.Transport
+	http2               sync.Map // set of hosts that use HTTP/2, which has no such race
+}
+
+func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transport {
+	t := &http.Transport{
+		DialContext: p.dial, TLSClientConfig: config.Clone(), TLSHandshakeTimeout: dialTimeout,
+		MaxIdleConns: maxIdleConns, MaxIdleConnsPerHost: maxIdleConns, IdleConnTimeout: idle,
+		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
+		MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true,
+	}
+	if p.proxy != nil {
+		p.proxy.configure(t)
+	}
+	return t
+}
+
+// acquire returns the generation for one request. Call its release method after
+// closing the response body.
+func (p *pool) acquire() *generation {
+	config := p.tls.current()
+	p.mu.Lock()
+	old := p.current
+	if old != nil && old.tls == config && !old.retired.Load() && time.Since(old.created) < maxPoolAge {
+		p.mu.Unlock()
+		return old
+	}
+	g := &generation{created: time.Now(), tls: config,
+		regular: p.newTransport(config, idleTimeout), shortLived: p.newTransport(config, shortIdleTimeout)}
+	p.current = g
+	p.mu.Unlock()
+	old.retire()
+	return g
+}
+
+func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) (*http.Response, error) {
+	var reused atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused.Store(c.Reused) }})
+	start, transport := time.Now(), g.transportFor(req)
+	resp, err := transport.RoundTrip(req.WithContext(ctx))
+	if err != nil {
+		if reused.Load() && (errors.Is(ctx.Err(), context.DeadlineExceeded) || time.Since(start) >= stallTime) {
+			p.reset(g)
+		}
+		return nil, err
+	}
+	if resp.ProtoMajor == 2 && transport == g.shortLived {
+		g.http2.Store(req.URL.Host, nil)
+	}
+	return resp, nil
+}
+
+// reset retires g after a timeout on a reused connection. A firewall or NAT that
+// silently dropped one connection has usually dropped the others too, and each
+// would cost another load its whole timeout.
+func (p *pool) reset(g *generation) {
+	p.mu.Lock()
+	due := g == p.current && time.Since(p.lastReset) >= resetInterval
+	if due {
+		p.lastReset = time.Now()
+	}
+	p.mu.Unlock()
+	if due {
+		g.retire()
+	}
+}
+
+func (p *pool) close() {
+	p.mu.Lock()
+	g := p.current
+	p.mu.Unlock()
+	g.retire()
+}
+
+func (g *generation) transportFor(req *http.Request) *http.Transport {
+	switch req.Method {
+	case http.MethodGet, http.MethodHead, http.MethodOptions:
+		return g.regular
+	}
+	if _, ok := g.http2.Load(req.URL.Host); ok && req.URL.Scheme == "https" {
+		return g.regular
+	}
+	return g.shortLived
+}
+
+func (g *generation) retire() {
+	if g != nil {
+		g.retired.Store(true)
+		g.release()
+	}
+}
+
+func (g *generation) release() {
+	if g.retired.Load() {
+		g.regular.CloseIdleConnections()
+		g.shortLived.CloseIdleConnections()
+	}
+}

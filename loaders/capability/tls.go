@@ -1,0 +1,120 @@
+package capability
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const tlsReloadInterval = time.Second
+
+// FetchTLS names the PEM files for connections to origins. Changes to the files
+// take effect within a second.
+type FetchTLS struct {
+	// CAFile holds certificate authorities to trust in addition to the system's.
+	CAFile string
+	// CertFile and KeyFile hold the client certificate. Set both or neither.
+	CertFile, KeyFile string
+}
+
+// tlsFiles keeps a TLS configuration up to date with its files.
+type tlsFiles struct {
+	paths  FetchTLS
+	log    *slog.Logger
+	config atomic.Pointer[tls.Config]
+
+	mu        sync.Mutex
+	checked   time.Time // guarded by mu
+	contents  [3]string // guarded by mu; the source of config
+	lastError string    // guarded by mu
+}
+
+// openTLSFiles returns nil if no file is configured.
+func openTLSFiles(paths FetchTLS, log *slog.Logger) (*tlsFiles, error) {
+	if paths == (FetchTLS{}) {
+		return nil, nil
+	}
+	if (paths.CertFile == "") != (paths.KeyFile == "") {
+		return nil, errors.New("cert-file and key-file must be set together")
+	}
+	f := &tlsFiles{paths: paths, log: log}
+	return f, f.load()
+}
+
+// current returns the same pointer until the files change. Invalid files, such
+// as a new certificate whose key has not been written yet, are not applied.
+func (f *tlsFiles) current() *tls.Config {
+	if f == nil {
+		return nil
+	}
+	if f.mu.TryLock() { // other requests do not wait for the disk
+		defer f.mu.Unlock()
+		if time.Since(f.checked) >= tlsReloadInterval {
+			f.reload()
+		}
+	}
+	return f.config.Load()
+}
+
+func (f *tlsFiles) reload() {
+	switch err := f.load(); {
+	case err == nil:
+		f.lastError = ""
+	case err.Error() != f.lastError:
+		f.lastError = err.Error()
+		f.log.Warn("cannot reload loader.fetch.tls; keeping the previous certificates", "error", err)
+	}
+}
+
+func (f *tlsFiles) load() error {
+	f.checked = time.Now()
+	var contents [3]string
+	for i, path := range []string{f.paths.CAFile, f.paths.CertFile, f.paths.KeyFile} {
+		if path == "" {
+			continue
+		}
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		contents[i] = string(data)
+	}
+	if contents == f.contents && f.config.Load() != nil {
+		return nil
+	}
+	config, err := f.parse([]byte(contents[0]), []byte(contents[1]), []byte(contents[2]))
+	if err != nil {
+		return err
+	}
+	f.contents = contents
+	f.config.Store(config)
+	return nil
+}
+
+func (f *tlsFiles) parse(ca, cert, key []byte) (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if f.paths.CAFile != "" {
+		roots, err := x509.SystemCertPool()
+		if err != nil { // the private CA is usable without system roots
+			roots = x509.NewCertPool()
+		}
+		if !roots.AppendCertsFromPEM(ca) {
+			return nil, fmt.Errorf("ca-file %s contains no PEM certificate", f.paths.CAFile)
+		}
+		config.RootCAs = roots
+	}
+	if f.paths.CertFile != "" {
+		pair, err := tls.X509KeyPair(cert, key)
+		if err != nil {
+			return nil, fmt.Errorf("cert-file %s and key-file %s: %w", f.paths.CertFile, f.paths.KeyFile, err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}

@@ -1,0 +1,75 @@
+// Package weburl parses URLs according to the WHATWG URL Standard. The allow
+// list, outgoing requests, redirects and the scripts' URL class all use it, so
+// they cannot disagree about what a URL means.
+package weburl
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	urlerrors "github.com/nlnwa/whatwg-url/errors"
+	"github.com/nlnwa/whatwg-url/url"
+)
+
+// URL is a parsed URL. It is not safe for concurrent use.
+type URL = url.Url
+
+const (
+	maxLength = 64 << 10
+	// The parser takes quadratic time in these two, and the host process runs it
+	// on tenants' input.
+	maxAuthority = 2 << 10
+	maxSlashes   = 512
+)
+
+var (
+	ignored = strings.NewReplacer("\t", "", "\r", "", "\n", "")
+	// authority captures at least the text that the parser reads as credentials and host.
+	authority = regexp.MustCompile(`^[\x00- ]*(?:(?i:https?|wss?|ftp):[/\\]*|(?:[\w+.-]+:)?[/\\]{2,})([^/]*)`)
+)
+
+// Parse parses input relative to base, which may be nil. Errors never quote the
+// input, because it may contain credentials.
+func Parse(input string, base *URL) (*URL, error) {
+	if err := CheckSize(input); err != nil {
+		return nil, err
+	}
+	parse := url.Parse
+	if base != nil {
+		parse = base.Parse
+	}
+	u, err := parse(input)
+	if err == nil {
+		return u, nil
+	}
+	switch urlerrors.Type(err) {
+	case urlerrors.MissingSchemeNonRelativeURL:
+		return nil, errors.New("the URL must be absolute, with a scheme such as https")
+	case urlerrors.PortInvalid, urlerrors.PortOutOfRange:
+		return nil, errors.New("the port must be a number between 1 and 65535")
+	case urlerrors.HostMissing, urlerrors.InvalidCredentials:
+		return nil, errors.New("the host is missing")
+	}
+	return nil, errors.New("the host is not a valid domain name or IP address")
+}
+
+// CheckSize rejects a URL, or a component of one, that is too large to parse.
+func CheckSize(input string) error {
+	if len(input) > maxLength {
+		return fmt.Errorf("the URL has %d bytes; the limit is %d", len(input), maxLength)
+	}
+	if i := strings.IndexAny(input, "?#"); i >= 0 {
+		input = input[:i]
+	}
+	if strings.Count(input, "/")+strings.Count(input, `\`) > maxSlashes {
+		return fmt.Errorf("the URL has more than %d slashes before its query", maxSlashes)
+	}
+	if len(input) > maxAuthority {
+		if m := authority.FindStringSubmatch(ignored.Replace(input)); m != nil && len(m[1]) > maxAuthority {
+			return fmt.Errorf("the host and credentials of the URL exceed %d bytes", maxAuthority)
+		}
+	}
+	return nil
+}
