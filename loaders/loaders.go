@@ -66,11 +66,13 @@ type Spec struct {
 	Late func(error)
 
 	Settings   map[string]string
-	Secrets    map[string]capability.FetchSecret // for the headers of its requests
+	Secrets    map[string]capability.FetchSecret // for its requests
 	Exposed    map[string]string                 // secrets that the loader itself may read
 	Origins    []string                          // that fetch may reach
 	Networks   []netip.Prefix                    // private addresses that fetch may reach
 	Namespaces capability.Reader                 // nil: it may read none
+	FetchTLS   capability.FetchTLS
+	FetchProxy capability.FetchProxy
 	Limits     Limits
 	Log        *slog.Logger // for the guest's lines
 }
@@ -105,6 +107,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	}
 	fetch, err := capability.NewFetcher(capability.FetchConfig{
 		Origins: s.Origins, Networks: s.Networks, Secrets: s.Secrets,
+		TLS: s.FetchTLS, Proxy: s.FetchProxy, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes,
 	})
 	if err != nil {
@@ -174,7 +177,7 @@ type guarded struct {
 }
 
 func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
-	r, err := g.Loader.Load(ctx, req)
+	r, err := g.Loader.Load(capability.WithKey(ctx, req.Key), req)
 	return r, g.secrets.Error(err)
 }
 
@@ -191,6 +194,9 @@ type guardedBatch struct {
 }
 
 func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
+	for _, req := range reqs {
+		ctx = capability.WithKey(ctx, req.Key)
+	}
 	out, err := g.batch.LoadAll(ctx, reqs)
 	for i := range out {
 		out[i].Err = g.secrets.Error(out[i].Err)

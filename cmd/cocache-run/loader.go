@@ -88,13 +88,18 @@ type subject struct {
 
 // grants are what a loader gets that is in no configuration.
 type grants struct {
-	Codec         string            `placeholder:"NAME" help:"What values are: json, string, msgpack or raw."`
-	Settings      map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"A text for the loader. This flag and the following can be repeated."`
-	Secret        map[string]string `mapsep:"none" placeholder:"NAME=FILE" help:"A secret for the headers of its requests."`
-	ExposeSecrets bool              `help:"Let the loader itself read the secrets."`
-	Allow         []string          `sep:"none" placeholder:"ORIGIN" help:"Where it may fetch from: scheme://host[:port]."`
-	AllowNetwork  []string          `sep:"none" placeholder:"CIDR" help:"Private network in which an origin may lie, such as 127.0.0.0/8."`
-	Timeout       time.Duration     `help:"Of a call; left out, what a service has."`
+	Codec          string            `placeholder:"NAME" help:"What values are: json, string, msgpack or raw."`
+	Settings       map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"A text for the loader. This flag and the following can be repeated."`
+	Secret         map[string]string `mapsep:"none" placeholder:"NAME=FILE" help:"Secret to substitute for {{secret:NAME}} in requests."`
+	ExposeSecrets  bool              `help:"Let the loader itself read the secrets."`
+	Allow          []string          `sep:"none" placeholder:"ORIGIN" help:"Where it may fetch from: scheme://host[:port]."`
+	AllowNetwork   []string          `sep:"none" placeholder:"CIDR" help:"Private network in which an origin may lie, such as 127.0.0.0/8."`
+	CAFile         string            `name:"ca-file" placeholder:"FILE" help:"Additional certificate authorities to trust for HTTPS origins (PEM)."`
+	CertFile       string            `placeholder:"FILE" help:"Client certificate for HTTPS origins (PEM)."`
+	KeyFile        string            `placeholder:"FILE" help:"Private key of the client certificate (PEM)."`
+	Proxy          string            `placeholder:"URL" help:"Egress proxy: http[s]://[user:password@]host:port."`
+	ProxyRemoteDNS bool              `name:"proxy-remote-dns" help:"Let only the proxy resolve origin names."`
+	Timeout        time.Duration     `help:"Of a call; left out, what a service has."`
 }
 
 // open finds the loader and the keys.
@@ -115,6 +120,7 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 	}
 	l, err := author.FromFile(*s.File, io.in, author.Grants{
 		Codec: s.Codec, Settings: s.Settings, Secrets: s.Secret, Expose: s.ExposeSecrets,
+		CAFile: s.CAFile, CertFile: s.CertFile, KeyFile: s.KeyFile, Proxy: s.Proxy, ProxyRemoteDNS: s.ProxyRemoteDNS,
 		Origins: s.Allow, Networks: s.AllowNetwork, Timeout: s.Timeout,
 	}, worker)
 	return l, keys, err

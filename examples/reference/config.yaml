@@ -133,16 +133,29 @@ namespaces:                                  # at least one, here or in included
         # dev: false                         # whether sha256 may be left out, for a program that changes
       # settings:                            # texts for the loader
         # table: users
-      ## texts that the host puts in place of {{secret:name}} in headers of the loader's requests
+      ## values substituted for {{secret:name}} in request headers, query strings and form bodies
       # secrets:
         # api-key:
           # value: "${API_KEY:-}"            # the secret itself, as ${file:/path} or ${VAR}
           # expose: false                    # whether the loader itself may read it
           # origins: []                      # that may be sent it; left out: all that allow.http names
+          # params: ["*"]                    # query and form parameters that may carry the secret; [] for headers only
       allow:                                 # what the loader may reach; nothing unless named
         # http: ["https://api.example.com"]  # origins: scheme://host[:port], * as the whole first label
         # networks: [10.0.0.0/8]             # private networks in which an origin may lie, as CIDR
         namespaces: []                       # others whose values it may read
+      # fetch:                               # how the loader's HTTP requests connect to origins
+        # tls:                               # PEM files for HTTPS origins; changes apply within a second
+          # ca-file: ca.pem                  # certificate authorities to trust in addition to the system's
+          # cert-file: client.pem            # client certificate
+          # key-file: client-key.pem         # private key of the client certificate
+        # proxy:                             # egress proxy; allow still applies, and HTTP_PROXY is ignored
+          # url: "http://proxy.internal:3128" # http://host:port or https://host:port; empty for no proxy
+          # username: ""                     # user name for Basic authentication
+          # password: ""                     # password for Basic authentication
+          # bypass: []                       # origins to connect to directly, written as in allow.http
+          ## let only the proxy resolve names; allow.networks then covers only IP literals
+          # remote-dns: false
       limits:                                # of one call of the loader
         # timeout: 2s                        # at most loads.timeout; left out: the smaller of 2s and that
         max-memory: 64MiB                    # of one instance; not for trusted scripts

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +26,10 @@ type Grants struct {
 	Origins  []string          // loader.allow.http
 	Networks []string          // loader.allow.networks
 	Timeout  time.Duration     // loader.limits.timeout; 0 is its default
+
+	CAFile, CertFile, KeyFile string // loader.fetch.tls
+	Proxy                     string // loader.fetch.proxy.url, optionally with user:password@
+	ProxyRemoteDNS            bool   // loader.fetch.proxy.remote-dns
 }
 
 // trial is the namespace of a loader that no configuration names.
@@ -42,6 +49,9 @@ func FromFile(name string, stdin io.Reader, g Grants, worker []string) (*Loader,
 	// the defaults that it would have there.
 	l := tree{engine: source, "settings": escaped(g.Settings), "secrets": g.secrets(), "allow": g.allow()}
 	ns := tree{"type": "cache", "loader": l}
+	if fetch := g.fetch(); len(fetch) > 0 {
+		l["fetch"] = fetch
+	}
 	if g.Codec != "" {
 		ns["codec"] = g.Codec
 	}
@@ -101,6 +111,25 @@ func (g Grants) allow() tree {
 	}
 	if len(g.Networks) > 0 {
 		out["networks"] = g.Networks
+	}
+	return out
+}
+
+// fetch returns the loader.fetch section, without the fields that were not given.
+func (g Grants) fetch() tree {
+	out := tree{}
+	tls := map[string]string{"ca-file": g.CAFile, "cert-file": g.CertFile, "key-file": g.KeyFile}
+	maps.DeleteFunc(tls, func(_, path string) bool { return path == "" })
+	if len(tls) > 0 {
+		out["tls"] = escaped(tls)
+	}
+	if g.Proxy != "" {
+		proxy := map[string]string{"url": g.Proxy, "remote-dns": strconv.FormatBool(g.ProxyRemoteDNS)}
+		if u, err := url.Parse(g.Proxy); err == nil && u.User != nil {
+			proxy["url"], proxy["username"] = u.Scheme+"://"+u.Host, u.User.Username()
+			proxy["password"], _ = u.User.Password()
+		}
+		out["proxy"] = escaped(proxy)
 	}
 	return out
 }

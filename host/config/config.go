@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/config/engines"
 	"github.com/cocache/cocache/host/config/policies"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -229,7 +230,9 @@ type Loader struct {
 	Secrets         map[string]Secret
 	AllowHTTP       []string // origins: scheme://host[:port]
 	AllowNetworks   []netip.Prefix
-	AllowNamespaces []string // others of this configuration
+	AllowNamespaces []string            // others of this configuration
+	FetchTLS        capability.FetchTLS // with absolute paths
+	FetchProxy      capability.FetchProxy
 	Limits          LoaderLimits
 
 	// At is where the file names the loader, without a message: a fault that
@@ -244,6 +247,7 @@ type Secret struct {
 	Value   string
 	Expose  bool     // to the loader itself
 	Origins []string // that may be sent it; empty: all that the loader may reach
+	Params  []string // see capability.FetchSecret
 }
 
 // LoaderLimits bound one call of a loader; 0 where its engine has no such limit.

@@ -8,6 +8,7 @@ import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/units"
 )
 
@@ -122,8 +123,9 @@ func (r *reader) program(n *document.Node, l *Loader, s *engines.Source) {
 func (r *reader) programLimits(n *document.Node, l *Loader) {
 	allow, limits := n.Get("allow"), n.Get("limits")
 	r.without("a process asks nothing of its host: its network is its own, to be confined by the system",
-		allow.Get("http"), allow.Get("networks"), allow.Get("namespaces"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
+		n.Get("fetch"), allow.Get("http"), allow.Get("networks"), allow.Get("namespaces"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
 	l.AllowHTTP, l.AllowNetworks, l.AllowNamespaces = nil, nil, nil
+	l.FetchTLS, l.FetchProxy = capability.FetchTLS{}, capability.FetchProxy{}
 	l.Limits.MaxHTTPRequests, l.Limits.MaxHTTPBytes = 0, 0
 	for name, s := range l.Secrets {
 		at := n.Get("secrets", name)

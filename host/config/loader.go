@@ -25,7 +25,7 @@ func (l *Loader) fields() field.Section {
 	limits := &l.Limits
 	return field.Section{
 		{Name: "settings", Doc: "texts for the loader", Value: field.Settings(&l.Settings)},
-		{Name: "secrets", Doc: "texts that the host puts in place of {{secret:name}} in headers of the loader's requests", Value: secrets(&l.Secrets)},
+		{Name: "secrets", Doc: "values substituted for {{secret:name}} in request headers, query strings and form bodies", Value: secrets(&l.Secrets)},
 		{Name: "allow", Doc: "what the loader may reach; nothing unless named", Value: field.Nested(field.Section{
 			{Name: "http", Doc: "origins: scheme://host[:port], * as the whole first label", Example: "https://api.example.com",
 				Value: endpoint.Origins(&l.AllowHTTP)},
@@ -33,6 +33,7 @@ func (l *Loader) fields() field.Section {
 				Value: endpoint.Networks(&l.AllowNetworks)},
 			{Name: "namespaces", Doc: "others whose values it may read", Value: field.Texts(&l.AllowNamespaces, field.AnyText, nil)},
 		})},
+		{Name: "fetch", Doc: "how the loader's HTTP requests connect to origins", Value: l.fetchValue()},
 		{Name: "limits", Doc: "of one call of the loader", Value: field.Nested(field.Section{
 			{Name: "timeout", Doc: "at most loads.timeout; left out: the smaller of 2s and that", Example: "2s", Value: field.Unless(&limits.Timeout, field.Time(&limits.Timeout))},
 			{Name: "max-memory", Doc: "of one instance; not for trusted scripts", Value: field.Unless(&limits.MaxMemory, field.Bytes(&limits.MaxMemory))},
@@ -49,6 +50,7 @@ func (s *Secret) fields() field.Section {
 		{Name: "value", Required: true, Doc: "the secret itself, as ${file:/path} or ${VAR}", Example: "${API_KEY:-}", Value: field.SecretText(&s.Value)},
 		{Name: "expose", Doc: "whether the loader itself may read it", Value: field.Switch(&s.Expose)},
 		{Name: "origins", Doc: "that may be sent it; left out: all that allow.http names", Value: endpoint.Origins(&s.Origins)},
+		{Name: "params", Doc: "query and form parameters that may carry the secret; [] for headers only", Example: "*", Value: secretParams(&s.Params)},
 	}
 }
 

@@ -5,6 +5,9 @@ func (c *Config) Secrets() []string {
 	all := []string{c.Redis.Password, c.Redis.Sentinels.Password}
 	for _, ns := range c.Namespaces {
 		if code := ns.Code(); code != nil {
+			if password := code.FetchProxy.Password; password != "" {
+				all = append(all, password)
+			}
 			for _, s := range code.Secrets {
 				all = append(all, s.Value)
 			}

@@ -16,13 +16,14 @@ func Spec(ns config.Namespace) loaders.Spec {
 		Isolation: l.Isolation, ABI: l.ABI, Entry: l.Entry, MaxFuel: l.MaxFuel,
 		Path: l.File, Args: l.Args, SHA256: l.SHA256, AutoMTLS: l.AutoMTLS,
 		Settings: l.Settings, Secrets: map[string]capability.FetchSecret{}, Exposed: map[string]string{},
+		FetchTLS: l.FetchTLS, FetchProxy: l.FetchProxy,
 		Origins: l.AllowHTTP, Networks: l.AllowNetworks, Limits: loaders.Limits(l.Limits),
 	}
 	if ns.Join != nil {
 		s.KeyFunction, s.Codec = true, ""
 	}
 	for name, secret := range l.Secrets {
-		s.Secrets[name] = capability.FetchSecret{Value: secret.Value, Origins: secret.Origins}
+		s.Secrets[name] = capability.FetchSecret{Value: secret.Value, Origins: secret.Origins, Params: secret.Params}
 		if secret.Expose {
 			s.Exposed[name] = secret.Value
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -17,7 +18,8 @@ func TestSpecHasEverything(t *testing.T) {
 	ns := config.Namespace{Name: "users", Policy: policy.Policy{Codec: policy.JSON}, Loader: &config.Loader{
 		Engine: config.Wasm, File: "f", Name: "f", Source: []byte("s"), SHA256: "0", ABI: "auto", Entry: "e", Isolation: "fresh", MaxFuel: 1,
 		Args: []string{"a"}, AutoMTLS: true, Settings: map[string]string{"a": "b"},
-		Secrets:   map[string]config.Secret{"hidden": {Value: "h"}, "shown": {Value: "s", Expose: true}},
+		Secrets:  map[string]config.Secret{"hidden": {Value: "h"}, "shown": {Value: "s", Expose: true}},
+		FetchTLS: capability.FetchTLS{CAFile: "ca.pem"}, FetchProxy: capability.FetchProxy{URL: "http://proxy.test"},
 		AllowHTTP: []string{"http://a.test"}, AllowNetworks: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
 		Limits: config.LoaderLimits{Timeout: 1},
 	}}

@@ -1,7 +1,7 @@
 // Package redact leaves secrets out of texts that others read: what a loader says when it
 // fails, and the log.
 //
-// It finds a secret as it stands, and not what was made of it, such as its Base64. One of
+// It finds a secret as it stands or percent-encoded, but not in other forms such as Base64. One of
 // several lines is found line by line, since messages and log lines have no breaks. Those
 // under six bytes stay: they are in too many words, and a gap there would tell them.
 package redact
@@ -9,6 +9,7 @@ package redact
 import (
 	"cmp"
 	"errors"
+	"net/url"
 	"slices"
 	"strings"
 	"unicode"
@@ -35,7 +36,8 @@ func New(secrets ...string) *Redactor {
 	for _, secret := range secrets {
 		for _, line := range strings.FieldsFunc(secret, unseen) {
 			if line = strings.TrimSpace(line); len(line) >= least {
-				r.lines = append(r.lines, line)
+				encoded := url.QueryEscape(line)
+				r.lines = append(r.lines, line, encoded, strings.ReplaceAll(encoded, "+", "%20"))
 			}
 		}
 	}

@@ -1,0 +1,65 @@
+package config
+
+import (
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/endpoint"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/loaders/capability"
+)
+
+// fetchValue describes loader.fetch.
+func (l *Loader) fetchValue() field.Value {
+	hasTLS, hasProxy := l.FetchTLS != capability.FetchTLS{}, l.FetchProxy.URL != ""
+	return field.Nested(field.Section{
+		{Name: "tls", Doc: "PEM files for HTTPS origins; changes apply within a second", Value: fetchTLS(&l.FetchTLS).When(hasTLS)},
+		{Name: "proxy", Doc: "egress proxy; allow still applies, and HTTP_PROXY is ignored", Value: fetchProxy(&l.FetchProxy).When(hasProxy)},
+	}).When(hasTLS || hasProxy)
+}
+
+func fetchTLS(t *capability.FetchTLS) field.Value {
+	path := func(dst *string) field.Value { return field.Unless(dst, field.Text(dst)) }
+	return field.Nested(field.Section{
+		{Name: "ca-file", Doc: "certificate authorities to trust in addition to the system's", Example: "ca.pem", Value: path(&t.CAFile)},
+		{Name: "cert-file", Needs: "key-file", Doc: "client certificate", Example: "client.pem", Value: path(&t.CertFile)},
+		{Name: "key-file", Needs: "cert-file", Doc: "private key of the client certificate", Example: "client-key.pem", Value: path(&t.KeyFile)},
+	}).Then(func(r *field.Reader, n *document.Node) {
+		files.Authorities(r, n.Get("ca-file"), t.CAFile)
+		files.Pair(r, n, t.CertFile, t.KeyFile)
+		for name, dst := range map[string]*string{"ca-file": &t.CAFile, "cert-file": &t.CertFile, "key-file": &t.KeyFile} {
+			if *dst != "" {
+				*dst = files.Absolute(field.Resolve(n.Get(name), *dst))
+			}
+		}
+	})
+}
+
+func fetchProxy(p *capability.FetchProxy) field.Value {
+	return field.Nested(field.Section{
+		{Name: "url", Required: true, Doc: "http://host:port or https://host:port; empty for no proxy", Example: "http://proxy.internal:3128",
+			Value: field.Unless(&p.URL, field.Checked(&p.URL, field.AnyText, proxyURL))},
+		{Name: "username", Doc: "user name for Basic authentication", Value: field.Text(&p.Username)},
+		{Name: "password", Doc: "password for Basic authentication", Value: field.SecretText(&p.Password)},
+		{Name: "bypass", Doc: "origins to connect to directly, written as in allow.http", Value: endpoint.Origins(&p.Bypass)},
+		{Name: "remote-dns", Doc: "let only the proxy resolve names; allow.networks then covers only IP literals", Value: field.Switch(&p.RemoteDNS)},
+	})
+}
+
+func proxyURL(s string) (string, error) {
+	if s == "" {
+		return "", nil
+	}
+	return s, capability.CheckProxy(s)
+}
+
+// secretParams shows the default as ["*"], because an empty list means headers only.
+func secretParams(dst *[]string) field.Value {
+	v := field.Texts(dst, field.AnyText, nil)
+	v.Items = func() []string {
+		if *dst == nil {
+			return []string{"*"}
+		}
+		return *dst
+	}
+	return v
+}
