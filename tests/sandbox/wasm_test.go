@@ -21,6 +21,9 @@ const (
 	hostSleep
 	hostWrite
 	hostYield
+	hostRead
+	hostStat
+	hostExit
 	ownFunctions // are numbered from here
 )
 
@@ -35,6 +38,7 @@ func imports() []function {
 		hostFetch: host("cocache.fetch", 2, typeI32), hostInfo: host("cocache.info", 3, typeI32),
 		hostClose: host("cocache.close", 1, typeI32), hostGet: host("cocache.get", 4, typeI32), hostSleep: host(wasi+"poll_oneoff", 4, typeI32),
 		hostWrite: host(wasi+"fd_write", 4, typeI32), hostYield: host(wasi+"sched_yield", 0, typeI32),
+		hostRead: host(wasi+"fd_read", 4, typeI32), hostStat: host(wasi+"path_filestat_get", 5, typeI32), hostExit: host(wasi+"proc_exit", 1),
 	}
 }
 
@@ -170,7 +174,9 @@ func wasm(name, end string, harm code, change ...func(*module)) hostile {
 	return hostile{name: name, make: guest(harm, change...), ends: []string{end}}
 }
 
-func modules() []hostile { return slices.Concat(busyModules(), lyingModules(), askingModules()) }
+func modules() []hostile {
+	return slices.Concat(busyModules(), lyingModules(), askingModules(), commands())
+}
 
 // busyModules compute, and take what memory they get.
 func busyModules() []hostile {

@@ -148,8 +148,12 @@ func (f *function) open(i *instruction) {
 }
 
 func (f *function) push(i *instruction, paid int) {
-	if len(f.blocks) == maxNesting {
-		f.r.failf("blocks are nested more than %d deep", maxNesting)
+	limit := maxNesting
+	if i.op == opBlock {
+		limit = maxBlockNesting
+	}
+	if len(f.blocks) >= limit {
+		f.r.failf("blocks are nested more than %d deep", limit)
 	}
 	if i.number >= 0 {
 		t := f.m.types[i.number]

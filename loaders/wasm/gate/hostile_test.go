@@ -277,7 +277,8 @@ func TestRefused(t *testing.T) {
 		"the gate's own function": {body(0, func(c *code) { c.with(opCall, 1) }), "there is no function 1"},
 		"an outer block":          {body(0, func(c *code) { c.with(opBr, 1) }), "there is no block 1"},
 		"too many variables":      {body(maxLocals, func(c *code) { c.with(opLocalGet, 0) }), "more than 10000 local variables"},
-		"too deep":                {body(0, nested(opBlock, maxNesting)), "nested more than 1000 deep"},
+		"too deep":                {body(0, nested(opBlock, maxBlockNesting)), "nested more than 4000 deep"},
+		"loops too deep":          {body(0, nested(opLoop, maxNesting)), "nested more than 1000 deep"},
 		"a compiler bomb":         {body(1000, nested(opLoop, 50)), "the module takes too long to compile"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -20,6 +20,9 @@ const (
 	maxInstructions = 200_000
 	maxLocals       = 10_000
 	maxNesting      = 1_000
+	// maxBlockNesting applies to plain blocks, whose depth costs the compiler
+	// nothing. A switch nests one per case, and GHC emits more than 3,000.
+	maxBlockNesting = 4_000
 	// maxCarried is for the values that calls, branches and blocks take and
 	// leave: the compiler keeps some hundred bytes for each.
 	maxCarried = 500_000
