@@ -11,7 +11,6 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
-	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -23,8 +22,9 @@ func (h *Host) openRedis(cfg *config.Config) error {
 		return err
 	}
 	if r.Embedded() {
-		h.embedded = embedded.New()
-		h.embedded.InSteps()
+		if err := h.openEmbedded(r); err != nil {
+			return err
+		}
 		options.Mode, options.Addresses, options.Dial = l1.Standalone, []string{"embedded"}, h.embedded.Dial
 		h.log.Warn("redis is embedded: entries live in this process only, are gone when it ends, " +
 			"and no other instance shares them")

@@ -93,18 +93,19 @@ const (
 
 // Redis says where L1 is.
 type Redis struct {
-	Mode           Mode
-	Addresses      []string // host:port; none when embedded
-	DB             int
-	Username       string
-	Password       string
-	Sentinels      Sentinels
-	TLS            TLS
-	KeyPrefix      string
-	CommandTimeout time.Duration
-	Heartbeat      time.Duration // between two signs of life on the invalidation channel
-	Broadcast      Broadcast
-	EvictionPolicy Eviction
+	Mode             Mode
+	Addresses        []string // host:port; none when embedded
+	DB               int
+	Username         string
+	Password         string
+	Sentinels        Sentinels
+	TLS              TLS
+	KeyPrefix        string
+	CommandTimeout   time.Duration
+	Heartbeat        time.Duration // between two signs of life on the invalidation channel
+	Broadcast        Broadcast
+	EmbeddedMaxBytes int64 // 0: DefaultEmbeddedMaxBytes
+	EvictionPolicy   Eviction
 }
 
 // Broadcast is how instances are told of changes.

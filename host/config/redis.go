@@ -11,6 +11,9 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 )
 
+// DefaultEmbeddedMaxBytes is the default size limit of the embedded store.
+const DefaultEmbeddedMaxBytes = 128 << 20
+
 // ofServer are fields that a Redis inside this process does not have.
 var ofServer = []string{"addresses", "db", "username", "password", "sentinel", "tls", "broadcast", "eviction-policy"}
 
@@ -51,6 +54,8 @@ func (c *Redis) fields() field.Section {
 			Value: field.OneOf(&c.Broadcast, string(PubSub), string(Sharded))},
 		{Name: "eviction-policy", Doc: "of stores on a server that may evict any key (maxmemory-policy allkeys-*)",
 			Value: field.OneOf(&c.EvictionPolicy, string(Refuse), string(Warn))},
+		{Name: "embedded-max-bytes", Doc: "size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is",
+			Example: "128MiB", Value: field.Unless(&c.EmbeddedMaxBytes, field.Bytes(&c.EmbeddedMaxBytes))},
 	}
 }
 
@@ -82,6 +87,9 @@ func (c *Redis) check(r *field.Reader, n *document.Node) {
 		r.Add(n.Key, document.Join(n.Path, "sentinel.master"), "is missing: the name by which the sentinels know the servers")
 	case c.Mode != Sentinel && sentinel != nil:
 		r.FailKey(sentinel, "needs mode: sentinel, where the addresses are those of sentinels")
+	}
+	if limit := n.Get("embedded-max-bytes"); limit != nil {
+		r.FailKey(limit, "requires mode: embedded; limit an external Redis with its maxmemory setting")
 	}
 	if db := n.Get("db"); c.Mode == Cluster && c.DB != 0 {
 		r.Fail(db, "a cluster has only database 0")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/join"
 	"github.com/cocache/cocache/runtime/loader"
@@ -159,6 +160,9 @@ func loaderFault(e *loader.Error) *Problem {
 func writeFault(e *cache.WriteError) *Problem {
 	p := &Problem{Status: http.StatusServiceUnavailable, Code: "write-failed", Detail: "Redis did not take the write",
 		Members: Members{OutcomeUnknown: &e.OutcomeUnknown}, Cause: e, Level: slog.LevelDebug}
+	if text, full := embedded.Refusal(e); full {
+		p.Detail = text
+	}
 	if e.OutcomeUnknown {
 		p.Detail = "the write may have been carried out, or not, or not have been told to everybody"
 		if e.WriteID != (entry.Token{}) {

@@ -20,13 +20,16 @@ type Server struct {
 	closed atomic.Bool
 	ended  chan struct{} // closed by Close
 	steps  sync.WaitGroup
+
+	expire  func(elapsed time.Duration)
+	limiter *limiter // nil without a Limit
 }
 
 // New makes a server whose keys expire with the clock.
 func New() *Server {
 	server := miniredis.NewMiniRedis()
 	server.ClockTTL(true)
-	return &Server{redis: server, ended: make(chan struct{})}
+	return &Server{redis: server, ended: make(chan struct{}), expire: server.FastForward}
 }
 
 // InSteps lets keys expire up to a step early or late. To be exact, the server looks
@@ -45,7 +48,7 @@ func (s *Server) InSteps() {
 				return
 			}
 			now := time.Now()
-			s.redis.FastForward(now.Sub(last))
+			s.expire(now.Sub(last))
 			last = now
 			timer.Reset(max(least, share*time.Since(now)))
 		}
@@ -73,7 +76,13 @@ func (s *Server) Dial(context.Context) (net.Conn, error) {
 }
 
 // Refuse answers every command with an error, such as "LOADING …", to try what its clients do then; "" ends that.
-func (s *Server) Refuse(text string) { s.redis.SetError(text) }
+func (s *Server) Refuse(text string) {
+	if text == "" && s.limiter != nil { // errors and the limit share one hook
+		s.limiter.server.SetPreHook(s.limiter.intercept)
+		return
+	}
+	s.redis.SetError(text)
+}
 
 // Close ends the server and every connection to it.
 func (s *Server) Close() {

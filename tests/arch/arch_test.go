@@ -40,7 +40,7 @@ var layers = []layer{
 	{"runtime/notice", nil, "a limit of log lines"},
 	{"runtime/pending", []string{"runtime/frame"}, "a queue tries nothing"},
 	{"runtime/l2", []string{"runtime/stamp"}, "L2 knows no Redis and no loader"},
-	{"runtime/embedded", nil, "a server knows no client"},
+	{"runtime/embedded", []string{"runtime/entry", "runtime/units"}, "a server knows no client"},
 	{"runtime/internal/redisconn", nil, "the transport is independent of the cache protocol"},
 	{"runtime/watch", []string{"runtime/entry"}, "a hint knows no namespaces"},
 	{"runtime/l1", []string{"lua", "runtime/audit", "runtime/codec", "runtime/entry", "runtime/frame", "runtime/internal/redisconn", "runtime/members", "runtime/notice", "runtime/policy", "runtime/stack", "runtime/watch"},
