@@ -7,7 +7,7 @@
 -- ARGV
 --   1 token      24 bytes, of the lease or refresh
 --   2 state      V or M behind the entry's format, as in 1V
---   3 ttl        ms; -1: never expires
+--   3 ttl        ms; -1: never expires; 0: already expired
 --   4 tail       the entry from its version field on
 --   5 versions   1 where they count, else 0
 -- Replies
@@ -49,6 +49,7 @@ if ARGV[5] == '1' then
     return {'outdated', clock}
   end
 end
+if ARGV[3] == '0' then floor_left = math.max(floor_left, 1) end -- PX must be positive
 
 local ends = ARGV[3] == '-1' and 999999999999999 or now + tonumber(ARGV[3])
 local entry = '\255\204' .. ARGV[2] .. NONE .. pad(ends) .. floor .. string.rep('0', 30) .. tail

@@ -71,6 +71,8 @@ redis:
   broadcast: pubsub
   ## refuse | warn: of stores on a server that may evict any key (maxmemory-policy allkeys-*)
   eviction-policy: refuse
+  ## size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is
+  # embedded-max-bytes: 128MiB
 
 auth:                                        # who may ask; left out: everybody on this machine, and nobody else
   anonymous: false                           # whether everybody may do everything, from other machines too
@@ -165,7 +167,7 @@ namespaces:                                  # at least one, here or in included
         max-http-bytes: 8MiB                 # bodies of one call together; not for programs
     ttl: 10m                                 # life of a value, or forever, as in stores that leave it out
     max-ttl: forever                         # longest ttl a caller or loader may name; or forever
-    absent-ttl: 30s                          # life of the knowledge that a key does not exist; or forever
+    absent-ttl: 30s                          # forever | off: how long "not found" is cached; off or 0s disables it
     unknown-read: error                      # error | absent: answer of a read that could learn nothing
     local:                                   # copies in this process
       enabled: true                          # whether to keep any
@@ -177,7 +179,8 @@ namespaces:                                  # at least one, here or in included
     compress:                                # which values are kept compressed in Redis, where that saves an eighth
       kind: off                              # off | zstd: how; switch it on when every instance knows it
       min-bytes: 1KiB                        # the shortest
-    ttl-jitter: 10%                          # by which fills spread their ttl both ways; or off
+    ## random variation of ttl; a TTL set by the loader is only shortened; or off
+    ttl-jitter: 10%
     refresh-window: off                      # last part of a life in which a hit starts a refresh; or off
     ## how long a value may be shown on after its invalidation, to readers who would wait; or off
     stale-ttl: off

@@ -184,7 +184,8 @@ func (c *Cache) check(res loader.Result) (loaded, error) {
 }
 
 // fillTTL is the life of what was loaded: the loader's own ttl or the
-// namespace's, spread by the jitter for a value, and at most max-ttl.
+// namespace's, spread by the jitter for a value, and at most max-ttl. A loader's ttl is
+// an upper bound, so jitter only shortens it. policy.Off means that nothing is kept.
 func (c *Cache) fillTTL(res loader.Result) (time.Duration, error) {
 	ttl := res.TTL
 	switch {
@@ -196,17 +197,17 @@ func (c *Cache) fillTTL(res loader.Result) (time.Duration, error) {
 		}
 		return min(ttl, c.policy.MaxTTL), nil
 	case ttl == 0:
-		ttl = c.policy.TTL
+		return min(jitter(c.policy.TTL, c.policy.TTLJitter, 2*rand.Float64()-1), c.policy.MaxTTL), nil
 	}
-	return min(jitter(ttl, c.policy.TTLJitter), c.policy.MaxTTL), nil
+	return min(jitter(ttl, c.policy.TTLJitter, -rand.Float64()), c.policy.MaxTTL), nil
 }
 
-// jitter spreads ttl by up to percent both ways.
-func jitter(ttl time.Duration, percent int) time.Duration {
+// jitter moves ttl by percent times factor, which is between -1 and 1.
+func jitter(ttl time.Duration, percent int, factor float64) time.Duration {
 	if percent <= 0 || ttl == Forever {
 		return ttl
 	}
-	spread := float64(ttl) * float64(percent) / 100 * (2*rand.Float64() - 1)
+	spread := float64(ttl) * float64(percent) / 100 * factor
 	if moved := float64(ttl) + spread; moved < float64(Forever) {
 		return max(time.Duration(moved), time.Millisecond)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // load loads under a lease (step 5): a lease that comes to nothing is released
@@ -74,6 +75,11 @@ func (r *read) filled(token entry.Token, loaded loaded, sent l2.Instant, done l1
 	r.counts.fills[fillStored].Add(1)
 	loaded.Version = done.Version
 	found := r.fresh(loaded)
+	if loaded.TTL == policy.Off { // the fill only removed what the key held
+		r.cleared = true
+		r.l2.Drop(r.key, r.noted)
+		return found
+	}
 	found.StoredL1, found.TTL = true, loaded.TTL
 	found.LocalTTL = r.store(r.copyFor(found, sent))
 	return found

@@ -32,6 +32,7 @@ type read struct {
 
 	floor    uint64 // the least version that the key takes, as far as L1 said
 	outdated bool   // what was loaded is older than that, or than what it was to replace
+	cleared  bool   // an absent result emptied the key, because negative caching is off
 }
 
 // through reads L1, asking for the lease, until there is an answer (steps 3-8).

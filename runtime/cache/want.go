@@ -82,7 +82,7 @@ func (r *read) replace(reading l1.Reading) (Lookup, error) {
 	r.floor = max(reading.Floor, reading.Entry.Version)
 	found, err := r.load(reading.Token)
 	found.PassedL1 = reading.Kind == l1.Hit && err == nil
-	if !found.StoredL1 {
+	if !found.StoredL1 && !r.cleared {
 		return found, err
 	}
 	r.l2.Invalidate(r.key)

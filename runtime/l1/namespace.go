@@ -58,7 +58,7 @@ func (n *Namespace) Watch(key string) (changed <-chan struct{}, stop func()) {
 // Fill is what a load or a writer brought.
 type Fill struct {
 	State   entry.State   // Value or Negative
-	TTL     time.Duration // or policy.Forever
+	TTL     time.Duration // or policy.Forever; for a fill also policy.Off, which stores an expired entry
 	Version uint64
 	// Versions count: one that is too old is refused, and none is the least there may be.
 	Versions bool
@@ -221,6 +221,9 @@ func milliseconds(d time.Duration) string {
 func ttl(d time.Duration) string {
 	if d == policy.Forever {
 		return "-1"
+	}
+	if d == policy.Off {
+		return "0"
 	}
 	return milliseconds(max(d, time.Millisecond))
 }

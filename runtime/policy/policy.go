@@ -82,8 +82,8 @@ type Policy struct {
 	Type      Type          // Cache
 	TTL       time.Duration // of a value; 10m, Forever where Redis holds the only copy; or Forever
 	MaxTTL    time.Duration // longest ttl a caller or loader may name; Forever
-	TTLJitter int           // percent by which fills spread their ttl both ways; 10; or NoJitter
-	AbsentTTL time.Duration // of a negative entry; 30s; or Forever
+	TTLJitter int           // percent by which fills spread TTL both ways, and shorten a loader's; 10; or NoJitter
+	AbsentTTL time.Duration // of a negative entry; 30s; Forever; or Off
 
 	// RefreshWindow is the last part of a value's life in which a hit starts
 	// a refresh in the background; Off.

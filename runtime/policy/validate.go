@@ -36,7 +36,9 @@ func (p Policy) Validate() Errors {
 	var v validator
 	v.lifetime("ttl", p.TTL, true)
 	v.lifetime("max-ttl", p.MaxTTL, true)
-	v.lifetime("absent-ttl", p.AbsentTTL, true)
+	if p.AbsentTTL != Off {
+		v.lifetime("absent-ttl", p.AbsentTTL, true)
+	}
 	v.lifetime("tombstone-ttl", p.TombstoneTTL, false)
 	v.lifetime("lease-ttl", p.LeaseTTL, false)
 	v.lifetime("lease-poll.min", p.LeasePoll.Min, false)

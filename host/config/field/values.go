@@ -173,6 +173,18 @@ func Life(dst *time.Duration) Value {
 	return v
 }
 
+// LifeOrOff is a TTL that "off" or a zero duration disables.
+func LifeOrOff(dst *time.Duration) Value {
+	v := Parsed(dst, Pause, func(s string) (time.Duration, error) {
+		if d, err := units.ParseDuration(s); s == "off" || err == nil && d == 0 {
+			return policy.Off, nil
+		}
+		return parseTTL(s)
+	}, policy.Text)
+	v.Words = []string{"forever", "off"}
+	return v
+}
+
 // Count is a whole number of at least least.
 func Count[T int | int64](dst *T, least T) Value {
 	v := Parsed(dst, Number, func(s string) (T, error) {

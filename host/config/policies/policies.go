@@ -37,7 +37,7 @@ func Kept(p *policy.Policy) field.Section {
 		field.Of(keepers, field.Section{
 			{Name: "ttl", Doc: "life of a value, or forever, as in stores that leave it out", Value: field.Life(&p.TTL)},
 			{Name: "max-ttl", Doc: "longest ttl a caller or loader may name", Value: field.Life(&p.MaxTTL)},
-			{Name: "absent-ttl", Doc: "life of the knowledge that a key does not exist", Value: field.Life(&p.AbsentTTL)},
+			{Name: "absent-ttl", Doc: "how long \"not found\" is cached; off or 0s disables it", Value: field.LifeOrOff(&p.AbsentTTL)},
 			{Name: "unknown-read", Doc: "answer of a read that could learn nothing",
 				Value: field.OneOf(&p.UnknownRead, string(policy.ErrorUnknown), string(policy.AbsentUnknown))},
 			{Name: "local", Doc: "copies in this process", Value: field.Nested(slices.Concat(
@@ -64,7 +64,7 @@ func Kept(p *policy.Policy) field.Section {
 // Loaded are the fields about loads, and about Redis as one of two places to read from.
 func Loaded(p *policy.Policy) field.Section {
 	return field.Of(Caches, field.Section{
-		{Name: "ttl-jitter", Doc: "by which fills spread their ttl both ways", Value: field.Percent(&p.TTLJitter)},
+		{Name: "ttl-jitter", Doc: "random variation of ttl; a TTL set by the loader is only shortened", Value: field.Percent(&p.TTLJitter)},
 		{Name: "refresh-window", Doc: "last part of a life in which a hit starts a refresh", Value: field.TimeOrOff(&p.RefreshWindow)},
 		{Name: "stale-ttl", Doc: "how long a value may be shown on after its invalidation, to readers who would wait", Value: field.TimeOrOff(&p.StaleTTL)},
 		{Name: "lease-ttl", Doc: "how long one instance may load before another takes over", Value: field.Time(&p.LeaseTTL)},
