@@ -88,6 +88,9 @@ func (h *Host) openNew(ctx context.Context, next, old *generation) error {
 		if err := h.reloads.room(ctx, ns.Name); err != nil {
 			return err
 		}
+		if err := h.reloads.backlogs.admit(ns); err != nil {
+			return err
+		}
 		n, err := h.openNamespace(ctx, ns, next.sources[ns.Name], nil)
 		if err != nil {
 			return err
@@ -152,7 +155,7 @@ func (g *generation) has(name string) bool { return g.namespaces[name] != nil }
 
 // close closes what next does not take over, side by side, so that each namespace has all
 // of ctx's time. Loaders that were replaced end first: they may read a namespace that goes.
-func (g *generation) close(ctx context.Context, next *generation) error {
+func (g *generation) close(ctx context.Context, next *generation, b *backlogs) error {
 	var kept, gone []string
 	for name := range g.namespaces {
 		if next.has(name) {
@@ -163,14 +166,14 @@ func (g *generation) close(ctx context.Context, next *generation) error {
 	}
 	return errors.Join(
 		sideBySide(kept, func(name string) error { return g.sources[name].GiveWay(ctx, next.sources[name]) }),
-		sideBySide(gone, func(name string) error { return g.end(ctx, name) }))
+		sideBySide(gone, func(name string) error { return g.end(ctx, name, b) }))
 }
 
-// end closes a namespace with all that it has.
-func (g *generation) end(ctx context.Context, name string) (err error) {
+// end closes a namespace with all that it has, and leaves its pending invalidations to b.
+func (g *generation) end(ctx context.Context, name string, b *backlogs) (err error) {
 	n := g.namespaces[name]
 	if n.space != nil {
-		err = n.space.Close(ctx)
+		err = b.retire(ctx, name, n.space)
 	}
 	err = errors.Join(err, g.sources[name].GiveWay(ctx, nil))
 	n.counted.Close()

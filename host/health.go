@@ -28,9 +28,15 @@ var lives = [...]string{starting: admin.Starting, serving: admin.Serving, leavin
 // Redis lost later only degrades, as a part of a cluster always does, unless it is required.
 // lost is why Redis cannot be used.
 func (h *Host) judge(lost error, feedUp bool) admin.Readiness {
-	reason := "invalidations do not arrive"
-	if lost != nil {
+	reason := "the invalidation subscription is down"
+	pending := h.reloads.backlogs.err(h.now.Load())
+	switch rejected := h.feed.Err(); {
+	case lost != nil:
 		reason = l1.Trouble(lost)
+	case rejected != nil:
+		reason += ": " + l1.Trouble(rejected)
+	case pending != nil:
+		reason = "invalidations are pending: " + l1.Trouble(pending)
 	}
 	switch life := h.life.Load(); {
 	case life == starting:
@@ -39,6 +45,9 @@ func (h *Host) judge(lost error, feedUp bool) admin.Readiness {
 		return admin.Readiness{Status: admin.NotReady, Reason: "shutting down"}
 	case lost == nil && feedUp:
 		h.stood.Store(true)
+		if pending != nil {
+			return admin.Readiness{Status: admin.Degraded, Reason: reason}
+		}
 		return admin.Readiness{Status: admin.Ready}
 	case !h.stood.Load() && !l1.InPart(lost), h.now.Load().cfg.Readiness.RequireRedis:
 		return admin.Readiness{Status: admin.NotReady, Reason: reason}

@@ -82,7 +82,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 		opener: loading.NewOpener(o.Logger, o.Worker), manager: notify.New(o.Logger)}
 	h.stays, h.leave = context.WithCancelCause(context.Background())
 	h.lasts, h.cutOff = context.WithCancel(context.Background())
-	h.reloads = newReloads(h.lasts)
+	h.reloads = newReloads(h.lasts, h.log)
 	h.now.Store(h.starting(cfg))
 	defer context.AfterFunc(ctx, h.Drain)()
 	if err := h.open(cfg); err != nil {
@@ -119,12 +119,13 @@ func (h *Host) open(cfg *config.Config) error {
 
 // Close ends everything that Open opened, the namespaces first so that their
 // leases are given back while Redis is there. What is under way has what Run has left of
-// shutdown.timeout.
+// shutdown.timeout, and so have pending invalidations.
 func (h *Host) Close() error {
 	h.Drain() // no reload begins any more
 	err := h.shut()
 	h.reloads.wait()
-	err = errors.Join(err, h.late(h.now.Load().close(h.lasts, &generation{})))
+	err = errors.Join(err, h.late(h.now.Load().close(h.lasts, &generation{}, h.reloads.backlogs)))
+	h.reloads.backlogs.flushing.Wait()
 	if h.feed != nil {
 		h.feed.Close()
 	}

@@ -253,6 +253,7 @@ func (h *Host) adopt(next *generation) {
 			n.counted.Hand(n.figures)
 		} else {
 			n.counted = h.metrics.Watch(name, n.figures)
+			h.reloads.backlogs.handOver(n)
 		}
 	}
 	for _, s := range next.sources {

@@ -17,7 +17,8 @@ type reloads struct {
 
 	lasts    context.Context // ends when the service has no time left
 	leftover sync.WaitGroup  // generations that end
-	left     chan struct{}   // guarded by one; closed when all requests of earlier generations have ended
+	backlogs *backlogs
+	left     chan struct{} // guarded by one; closed when all requests of earlier generations have ended
 
 	mu     sync.Mutex
 	ending map[string]chan struct{} // guarded by mu; closed when the namespace of that name is
@@ -29,8 +30,8 @@ type attempt struct {
 	err error
 }
 
-func newReloads(lasts context.Context) *reloads {
-	r := &reloads{lasts: lasts, ending: map[string]chan struct{}{}, left: make(chan struct{})}
+func newReloads(lasts context.Context, log *slog.Logger) *reloads {
+	r := &reloads{lasts: lasts, backlogs: newBacklogs(log), ending: map[string]chan struct{}{}, left: make(chan struct{})}
 	close(r.left)
 	return r
 }
@@ -52,7 +53,7 @@ func (r *reloads) retire(old, next *generation, log *slog.Logger) {
 		r.awaitRequests(old, next.cfg.Shutdown.Timeout)
 		<-before // they use what old took over
 		close(left)
-		if err := old.close(r.lasts, next); err != nil {
+		if err := old.close(r.lasts, next, r.backlogs); err != nil {
 			log.Warn("what a reload replaced did not end well", "generation", old.number, "error", err)
 		}
 		r.mu.Lock()

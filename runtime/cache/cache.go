@@ -105,6 +105,7 @@ type notices struct {
 	unreleased  notice.Notice // leases
 	unrefreshed notice.Notice // values
 	dropped     notice.Notice // invalidations
+	retrying    notice.Notice // invalidations
 	untold      notice.Notice // loads that were demanded
 }
 
@@ -155,6 +156,8 @@ type core struct {
 	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
 	places   places
 	pending  pending.Queue
+	retrier  *retrier
+	current  atomic.Pointer[Cache] // the latest one, whose policy retries follow
 	own      own
 	notices  notices
 	wrote    ownWrites
@@ -198,6 +201,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open namespace %s: %w", o.Name, err)
 	}
+	c.current.Store(c)
 	return c, nil
 }
 
@@ -228,7 +232,7 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	}
 	stamps, rules := stamp.NewTable(), c.policy.Local
 	c.core = &core{name: o.Name, l1: o.L1, feed: o.Feed, node: o.Node, log: o.Logger.With("namespace", o.Name),
-		stamps: stamps, l2: l2.New(boundsOf(rules), stamps)}
+		stamps: stamps, l2: l2.New(boundsOf(rules), stamps), retrier: newRetrier()}
 	c.rules.Store(&rules)
 	c.places.limit(c.policy.Loads)
 	c.life, c.stop = context.WithCancel(context.Background())
@@ -257,11 +261,24 @@ func (c *core) join(ctx context.Context) error {
 // Close stops the background work, waits until ctx ends for what is under way,
 // and gives up the subscription. Loads that are still running then are cut
 // short, so that their leases do not outlive them, and it is an error.
+// Pending invalidations get one more attempt; use Retire to keep retrying them.
 func (c *core) Close(ctx context.Context) error {
+	c.refuseWork()
+	c.retrier.stop()
+	c.retrier.wait(ctx)
+	return c.shutDown(ctx)
+}
+
+// refuseWork stops refreshes and rejects new loads and retries.
+func (c *core) refuseWork() {
 	c.mu.Lock()
 	c.closed = true
 	c.mu.Unlock()
 	c.stop()
+}
+
+// shutDown waits for running tasks and releases everything but the retrier.
+func (c *core) shutDown(ctx context.Context) error {
 	idle := make(chan struct{})
 	go func() { c.tasks.Wait(); close(idle) }()
 	var err error

@@ -29,20 +29,11 @@ func (o *own) except(key string, until time.Time) {
 	}
 	if len(o.until) >= maxOwn {
 		o.all = until
-		o.forgetLocked(time.Now())
+		clear(o.until) // all covers them
 	} else {
 		o.until[key] = until
 	}
 	o.some.Store(true)
-}
-
-// forgetLocked removes what has ended.
-func (o *own) forgetLocked(now time.Time) {
-	for key, end := range o.until {
-		if !end.After(now) {
-			delete(o.until, key)
-		}
-	}
 }
 
 // counts reports whether an own message on key must evict.

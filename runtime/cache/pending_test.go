@@ -3,7 +3,6 @@ package cache_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -65,29 +64,7 @@ func TestInvalidationRetried(t *testing.T) {
 	})
 }
 
-// Eight attempts, 100 ms to 10 s apart, then it is counted as dropped.
-func TestInvalidationGivenUp(t *testing.T) {
-	bubble(t, func(w *world) {
-		a := w.instance()
-		a.stage.breakOff("invalidate", refusedByRedis)
-		a.Invalidate(ctx, "k")
-		a.stage.commands()
-		time.Sleep(22 * time.Second)
-		if sent := a.stage.commands(); sent != "invalidate 7" {
-			t.Errorf("sent %q in 22 s", sent)
-		}
-		time.Sleep(time.Second)
-		if sent := a.stage.commands(); sent != "invalidate 1" {
-			t.Errorf("then %q", sent)
-		}
-		time.Sleep(time.Minute)
-		if s := a.Stats(); s.Pending != 0 || s.Dropped != 1 || a.stage.commands() != "" {
-			t.Errorf("%d pending, %d dropped", s.Pending, s.Dropped)
-		}
-	})
-}
-
-// While Redis is known to be away nothing is sent, so no attempt is used up; when
+// While Redis is known to be away nothing is sent, and the backoff does not grow; when
 // it is back the invalidation goes out at once, however long it was gone.
 func TestPendingOutlastsOutage(t *testing.T) {
 	for name, away := range map[string]error{"never there": l1.ErrAway, "silent": l1.ErrDown} {
@@ -113,35 +90,6 @@ func TestPendingOutlastsOutage(t *testing.T) {
 			})
 		})
 	}
-}
-
-// The queue is bounded: a key that finds no room fails with the write error.
-func TestPendingIsBounded(t *testing.T) {
-	bubble(t, func(w *world) {
-		a := w.instance()
-		a.stage.breakOff("invalidate", refusedByRedis)
-		keys := make([]string, 10_001)
-		for i := range keys {
-			keys[i] = fmt.Sprint(i)
-		}
-		failed := 0
-		for _, gone := range a.InvalidateAll(ctx, keys) {
-			var e *cache.WriteError
-			if errors.As(gone.Err, &e) {
-				failed++
-			} else if !gone.Queued {
-				t.Errorf("got %+v", gone)
-			}
-		}
-		if s := a.Stats(); failed != 1 || s.Pending != 10_000 || s.Dropped != 1 {
-			t.Errorf("%d failed, %d pending, %d dropped", failed, s.Pending, s.Dropped)
-		}
-		a.stage.breakOff("invalidate", nil)
-		time.Sleep(time.Second)
-		if s := a.Stats(); s.Pending != 0 {
-			t.Errorf("%d pending", s.Pending)
-		}
-	})
 }
 
 // A write sent after the failure makes the retry needless; one sent before does
@@ -349,7 +297,7 @@ func TestCloseTriesPending(t *testing.T) {
 	}
 }
 
-// An attempt that is under way as the cache closes is carried out, be it the last one.
+// An attempt that is under way as the cache closes is carried out.
 func TestCloseCutsNoAttemptShort(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.source.set("k", "v")
@@ -357,7 +305,7 @@ func TestCloseCutsNoAttemptShort(t *testing.T) {
 		a.get(t, "k")
 		a.stage.breakOff("invalidate", refusedByRedis)
 		a.Invalidate(ctx, "k")
-		time.Sleep(22 * time.Second) // seven attempts
+		time.Sleep(22 * time.Second)
 		a.stage.breakOff("invalidate", nil)
 		closed := make(chan error, 1)
 		a.stage.stageBefore("invalidate", func() {

@@ -149,7 +149,7 @@ func TestNothingStaleAfterOwnWrite(t *testing.T) {
 			a.Invalidate(ctx, "k")
 			time.Sleep(6 * time.Second)
 			a.stage.breakOff("invalidate", nil)
-			time.Sleep(time.Second)
+			time.Sleep(2 * time.Second)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

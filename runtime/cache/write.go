@@ -177,7 +177,7 @@ func (c *Cache) invalidated(key string, err error) Invalidation {
 	if c.queue(key) {
 		return Invalidation{Queued: true}
 	}
-	c.drop(1, "not taken for another try")
+	c.drop(1, "the namespace is closed")
 	return Invalidation{Err: failed}
 }
 

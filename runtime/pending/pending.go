@@ -8,6 +8,7 @@
 package pending
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,45 +18,53 @@ import (
 
 // Bounds of the queue and of the tries.
 const (
-	MaxKeys  = 10_000
-	Attempts = 8
-	first    = 100 * time.Millisecond
-	last     = 10 * time.Second
-	away     = 500 * time.Millisecond // between two looks while Redis is known to be away
+	MaxKeys = 10_000
+	first   = 100 * time.Millisecond
+	last    = 2 * time.Second
+	away    = 500 * time.Millisecond // between two looks while Redis is known to be away
+	slack   = first / 2              // a retry may be this early, to share a batch with one that is due
 )
+
+// Attempts was the number of retries after which an invalidation was dropped.
+//
+// Deprecated: invalidations are retried until they succeed or the namespace closes.
+const Attempts = 8
 
 // Queue is the failures of one namespace; the zero Queue is empty. It is safe for
 // concurrent use.
 type Queue struct {
-	count atomic.Int64 // len(keys), for reads
+	count atomic.Int64 // Len, for reads
 	mu    sync.Mutex
 	keys  map[string]*Failure // guarded by mu
+	dirty *Failure            // guarded by mu; see MarkDirty
 	runs  bool                // guarded by mu; somebody works the queue
 }
 
 // Failure is one failed invalidation; its identity tells it from a later one of
 // the same key.
 type Failure struct {
-	Key      string
-	attempts int
-	due      time.Time
+	Key       string
+	namespace bool
+	final     bool
+	backoff   time.Duration
+	due       time.Time
 }
 
 // LastTry reports whether no attempt follows the next.
-func (f *Failure) LastTry() bool { return f.attempts >= Attempts }
+func (f *Failure) LastTry() bool { return f.final }
 
-// Find is the key's failure, nil without one.
+// Find is the key's failure, or else the marker of a dirty namespace; nil without either.
 func (q *Queue) Find(key string) *Failure {
 	if q.count.Load() == 0 {
 		return nil
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.keys[key]
+	return cmp.Or(q.keys[key], q.dirty)
 }
 
-// Add queues the key anew; false when the queue is full. start is true when
-// nobody works the queue yet: the caller must.
+// Add queues the key anew; false when the queue is full (see MarkDirty). start is true
+// when nobody works the queue yet: the caller must.
 func (q *Queue) Add(key string) (queued, start bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -66,7 +75,7 @@ func (q *Queue) Add(key string) (queued, start bool) {
 		q.keys = map[string]*Failure{}
 	}
 	q.keys[key] = &Failure{Key: key, due: time.Now().Add(first)}
-	q.count.Store(int64(len(q.keys)))
+	q.recountLocked()
 	start, q.runs = !q.runs, true
 	return true, start
 }
@@ -82,7 +91,7 @@ func (q *Queue) Settle(f *Failure) {
 	if q.keys[f.Key] == f {
 		delete(q.keys, f.Key)
 	}
-	q.count.Store(int64(len(q.keys)))
+	q.recountLocked()
 }
 
 // Due takes no more than a frame's worth of failures whose time has come; when
@@ -91,19 +100,27 @@ func (q *Queue) Settle(f *Failure) {
 func (q *Queue) Due() (now []*Failure, wait time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.keys) == 0 {
+	if q.Len() == 0 {
 		q.runs = false
 		return nil, 0
 	}
 	wait = last
+	at := time.Now()
 	for _, f := range q.keys {
-		left := time.Until(f.due)
-		if left <= 0 && len(now) < frame.MaxKeys {
+		left := f.due.Sub(at)
+		if left <= slack && len(now) < frame.MaxKeys {
 			now = append(now, f)
 		}
-		wait = min(wait, max(left, time.Millisecond))
+		wait = min(wait, left)
 	}
-	return now, wait
+	// A scan is expensive, so it waits until some key has shown that Redis accepts writes.
+	if wait > 0 && q.dirty != nil && len(q.keys) < MaxKeys {
+		now, wait = []*Failure{q.dirty}, min(wait, q.dirty.due.Sub(at))
+	}
+	if wait > 0 {
+		return nil, wait
+	}
+	return now, time.Millisecond
 }
 
 // Away puts failures off whose attempt was not even sent, because Redis is known
@@ -116,23 +133,25 @@ func (q *Queue) Away(failures []*Failure) {
 	}
 }
 
-// Failed puts failures off, and returns those that have used up their attempts,
-// taken off the queue.
+// Failed doubles the backoff of failures, up to a cap. Only those that had their
+// last attempt (see Last) are taken off the queue; it returns them.
 func (q *Queue) Failed(failures []*Failure) (given []*Failure) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, f := range failures {
-		if q.keys[f.Key] != f {
-			continue
-		}
-		if f.attempts++; f.attempts >= Attempts {
+		switch {
+		case !f.final:
+			f.backoff = min(2*max(f.backoff, first), last)
+			f.due = time.Now().Add(f.backoff)
+		case q.dirty == f:
+			q.dirty = nil
+			given = append(given, f)
+		case q.keys[f.Key] == f:
 			delete(q.keys, f.Key)
 			given = append(given, f)
-			continue
 		}
-		f.due = time.Now().Add(min(first<<f.attempts, last))
 	}
-	q.count.Store(int64(len(q.keys)))
+	q.recountLocked()
 	return given
 }
 
@@ -141,12 +160,16 @@ func (q *Queue) Failed(failures []*Failure) (given []*Failure) {
 func (q *Queue) Last() (failures []*Failure) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.runs = len(q.keys) > 0
+	q.runs = q.Len() > 0
+	if len(q.keys) == 0 && q.dirty != nil {
+		q.dirty.final = true
+		return []*Failure{q.dirty}
+	}
 	for _, f := range q.keys {
 		if len(failures) == frame.MaxKeys {
 			break
 		}
-		f.attempts = Attempts
+		f.final = true
 		failures = append(failures, f)
 	}
 	return failures
@@ -156,12 +179,20 @@ func (q *Queue) Last() (failures []*Failure) {
 func (q *Queue) Abandon() (keys int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	keys = len(q.keys)
-	clear(q.keys)
+	keys = q.Len()
+	q.keys, q.dirty = nil, nil
 	q.count.Store(0)
 	q.runs = false
 	return keys
 }
 
-// Len is how many keys are queued.
+// Len is how many keys are queued, plus one while the namespace is dirty.
 func (q *Queue) Len() int { return int(q.count.Load()) }
+
+func (q *Queue) recountLocked() {
+	n := len(q.keys)
+	if q.dirty != nil {
+		n++
+	}
+	q.count.Store(int64(n))
+}

@@ -8,17 +8,15 @@ func TestANewerFailureStays(t *testing.T) {
 	for name, end := range map[string]func(*Queue, *Failure){
 		"settled": func(q *Queue, old *Failure) { q.Settle(old) },
 		"given up": func(q *Queue, old *Failure) {
-			for range Attempts {
-				if given := q.Failed([]*Failure{old}); len(given) != 0 {
-					t.Errorf("gave %q up", given[0].Key)
-				}
+			if given := q.Failed([]*Failure{old}); len(given) != 0 {
+				t.Errorf("gave %q up", given[0].Key)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var q Queue
 			q.Add("k")
-			old := q.Find("k")
+			old := q.Last()[0]
 			q.Add("k")
 			newer := q.Find("k")
 			end(&q, old)

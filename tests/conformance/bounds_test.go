@@ -164,23 +164,18 @@ var bounds = []claim{
 		b.follows("k", "v2", 0)
 	}, everywhere},
 
-	{"I8 I17", "an invalidation that is given up leaves the value to its end in L1, and is counted and logged as an error", func(w *world) {
+	{"I8 I17", "an invalidation that is given up at shutdown leaves the value to its end in L1, and is counted and logged as an error", func(w *world) {
 		a, b := w.instance(), w.instance()
 		w.source.set("k", "v1")
 		w.source.ttl("k", 500*time.Millisecond)
 		began := time.Now()
 		b.want("k", "v1")
 		a.cut()
-		full := make([]string, 10_000)
-		for n := range full {
-			full[n] = "other " + strconv.Itoa(n)
-		}
-		a.InvalidateAll(ctx, full)
 		w.source.set("k", "v2")
-		var failed *cache.WriteError
-		if o := a.InvalidateAll(ctx, []string{"k"})[0]; o.Queued || !errors.As(o.Err, &failed) {
-			w.Fatalf("one that finds no room is %+v", o)
+		if o := a.InvalidateAll(ctx, []string{"k"})[0]; !o.Queued {
+			w.Fatalf("the invalidation is %+v", o)
 		}
+		a.close()
 		if n := a.Stats().Dropped; n != 1 {
 			w.Errorf("%d are counted as dropped", n)
 		}
@@ -191,7 +186,6 @@ var bounds = []claim{
 			b.want("k", "v1")
 		}
 		b.follows("k", "v2", 500*time.Millisecond-time.Since(began))
-		a.mend()
 	}, everywhere},
 
 	{"I9 I12", "a change that nobody told is seen when the value, or the negative entry, ends in L1", func(w *world) {

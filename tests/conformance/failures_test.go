@@ -264,28 +264,25 @@ var failures = []claim{
 		}
 	}, everywhere},
 
-	{"H12", "at most 10,000 failed invalidations wait; one more is an error, and dropped", func(w *world) {
+	{"H12", "at most 10,000 failed invalidations wait; one more makes the whole namespace pending", func(w *world) {
 		a := w.instance()
+		a.put("k", "v")
 		a.away()
 		keys := make([]string, 10_001)
 		for i := range keys {
 			keys[i] = fmt.Sprint(i)
 		}
-		var failed []error
-		for _, gone := range a.InvalidateAll(ctx, keys) {
+		for _, gone := range a.InvalidateAll(ctx, append(keys, "k")) {
 			if !gone.Queued {
-				failed = append(failed, gone.Err)
+				w.Fatalf("the invalidation: %+v", gone)
 			}
 		}
-		if len(failed) != 1 {
-			w.Fatalf("%d failed", len(failed))
-		}
-		var err *cache.WriteError
-		if s := a.Stats(); !errors.As(failed[0], &err) || s.Pending != 10_000 || s.Dropped != 1 {
-			w.Fatalf("failed with %v; %d pending, %d dropped", failed[0], s.Pending, s.Dropped)
+		if s := a.Stats(); s.Pending != 10_001 || s.Dropped != 0 {
+			w.Fatalf("%d pending, %d dropped", s.Pending, s.Dropped)
 		}
 		a.wire.Down(nil)
 		w.until("all are made good", func() bool { return a.Stats().Pending == 0 })
+		w.wantHeld("k", "")
 	}, everywhere},
 
 	{"H13 H28", "with invalidate-failure: error the caller is told, and nothing is tried again", func(w *world) {

@@ -113,7 +113,7 @@ func (w *world) judge(p *process, namespace int, key string, began checker.Momen
 	case cache.FromStale:
 		a.Where = checker.Stale
 	}
-	if p.wasQueued(n, key) && p.caches[namespace].Stats().Dropped > 0 {
+	if p.wasQueued(n, key) && p.isEnding() { // only a closing process may give up
 		n.Forgive(p.number, key)
 	}
 	w.note("process %d read %s %q since %v: version %d, from %v", p.number, n.name, key, began, a.Version, found.Source)

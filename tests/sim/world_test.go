@@ -288,7 +288,7 @@ func (w *world) heal() {
 }
 
 // nothingIsLeft: some time after all faults have ended no lease is held, and every
-// invalidation that was queued has been made good or given up.
+// invalidation that was queued has been made good.
 func (w *world) nothingIsLeft() {
 	for i, n := range w.namespaces {
 		if names := n.Unreleased(w.now()); len(names) > 0 {
@@ -297,6 +297,9 @@ func (w *world) nothingIsLeft() {
 		for _, p := range w.running() {
 			if pending := p.caches[i].Stats().Pending; pending > 0 {
 				w.failed("process %d, namespace %s: %d invalidations are still queued", p.number, n.name, pending)
+			}
+			if dropped := p.caches[i].Stats().Dropped; dropped > 0 {
+				w.failed("process %d, namespace %s: %d invalidations were dropped", p.number, n.name, dropped)
 			}
 		}
 	}
