@@ -2,16 +2,13 @@ package guest
 
 import (
 	"context"
-	"log/slog"
 	"math"
 	"math/big"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dop251/goja"
 
-	"github.com/cocache/cocache/loaders/js/encode"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -82,7 +79,7 @@ func (c *scriptContext) function(name string) native {
 	case "retry":
 		return c.retry
 	case "fetch":
-		return c.fetch
+		return c.realm.ContextFetch
 	case "get":
 		return c.get
 	case "sleep":
@@ -134,53 +131,6 @@ func (r *run) newTexts(m map[string]string) *goja.Object {
 		r.set(o, name, v)
 	}
 	return r.frozen(o)
-}
-
-func (r *run) newLog() *goja.Object {
-	o := r.rt.NewObject()
-	for name, level := range map[string]slog.Level{
-		"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError,
-	} {
-		r.set(o, name, r.logAt(level))
-	}
-	return r.frozen(o)
-}
-
-func (r *run) newConsole() *goja.Object {
-	log, o := r.newLog(), r.rt.NewObject()
-	for _, name := range []string{"debug", "info", "warn", "error"} {
-		r.set(o, name, log.Get(name))
-	}
-	r.set(o, "log", log.Get("info"))
-	r.set(o, "trace", log.Get("debug"))
-	return o
-}
-
-func (r *run) logAt(level slog.Level) native {
-	return func(c goja.FunctionCall) goja.Value {
-		parts := make([]string, len(c.Arguments))
-		for i, v := range c.Arguments {
-			parts[i] = r.logText(v)
-		}
-		r.host.Log(r.ctx, level, loader.Clean(strings.Join(parts, " ")))
-		return goja.Undefined()
-	}
-}
-
-// logText is one value for a log line: texts as they are, what has JSON as
-// that, of anything else the sort.
-func (r *run) logText(v goja.Value) string {
-	o, ok := v.(*goja.Object)
-	if !ok {
-		return v.String()
-	}
-	if o.ClassName() == "Error" {
-		return errorText(o)
-	}
-	if b, err := r.vs.Encode(v, "json"); err == nil {
-		return string(b)
-	}
-	return "(" + encode.Describe(v) + ")"
 }
 
 func (r *run) sleep(c goja.FunctionCall) goja.Value {

@@ -171,7 +171,10 @@ type run struct {
 	// builtin is the engine's own global object, which scripts do not get.
 	builtin *goja.Object
 	vs      *encode.Values
+	realm   *web.Realm
 	exports entry
+
+	lastTimerID int64
 
 	answerProto *goja.Object
 	freeze      goja.Callable
@@ -191,7 +194,7 @@ func (r *run) furnish() {
 	r.answerProto, r.builtin = r.rt.NewObject(), r.rt.GlobalObject()
 	r.freeze, _ = goja.AssertFunction(r.builtin.Get("Object").ToObject(r.rt).Get("freeze"))
 	r.vs = encode.New(r.rt, r.script.MaxOutput, func() error { return r.ctx.Err() })
-	web.Install(r.rt, r.script.Program.platform, r.vs, r.global)
+	r.realm = web.NewRealm(r.rt, r.script.Program.platform, r.vs, r.global, webHost{r})
 	if r.script.Program.buildsPatterns {
 		r.rt.Get("RegExp")
 	}
@@ -203,6 +206,12 @@ func (r *run) global(name string, builtin goja.Value) goja.Value {
 	switch name {
 	case "console":
 		return r.newConsole()
+	case "setTimeout":
+		return r.rt.ToValue(r.setTimeout)
+	case "setInterval":
+		return r.rt.ToValue(r.setInterval)
+	case "clearTimeout", "clearInterval":
+		return r.rt.ToValue(r.clearTimer)
 	case "Map":
 		r.mapForEach, _ = goja.AssertFunction(builtin.ToObject(r.rt).Get("prototype").ToObject(r.rt).Get("forEach"))
 	}

@@ -38,9 +38,7 @@ func (r *run) guarded(f func() error) error {
 // async starts work on a goroutine of its own and returns the promise of what
 // finish makes of it. finish runs on the script's goroutine.
 func (r *run) async(work func(ctx context.Context) (finish func() (goja.Value, error))) goja.Value {
-	if r.pending == maxPending {
-		panic(r.newError(loader.Failf("more than %d operations at once", maxPending)))
-	}
+	r.checkPending()
 	promise, resolve, reject := r.rt.NewPromise()
 	c := r.callState
 	c.pending++
@@ -54,13 +52,11 @@ func (r *run) async(work func(ctx context.Context) (finish func() (goja.Value, e
 	return r.rt.ToValue(promise)
 }
 
-// settled is the promise of what finish makes right now.
-func (r *run) settled(finish func() (goja.Value, error)) goja.Value {
-	promise, resolve, reject := r.rt.NewPromise()
-	if err := r.finish(finish, resolve, reject); err != nil {
-		panic(err)
+// checkPending throws if the call cannot start another operation.
+func (r *run) checkPending() {
+	if r.pending >= maxPending {
+		panic(r.newError(loader.Failf("more than %d operations are pending (requests, reads and timers); await some before starting more", maxPending)))
 	}
-	return r.rt.ToValue(promise)
 }
 
 type settle = func(any) error
@@ -90,17 +86,22 @@ func (r *run) await(v goja.Value, what string) (goja.Value, error) {
 	if err != nil {
 		return nil, err
 	}
-	for promise.State() == goja.PromiseStatePending {
+	for promise.State() == goja.PromiseStatePending && r.uncaught == nil {
 		finish, err := r.suspend(promise, what)
 		if err != nil {
 			return nil, err
 		}
 		if finish != nil {
 			r.pending--
-			if err := finish(); err != nil {
-				return nil, r.failure(err)
-			}
+		} else {
+			finish = r.fireTimer
 		}
+		if err := finish(); err != nil {
+			return nil, r.failure(err)
+		}
+	}
+	if r.uncaught != nil {
+		return nil, r.thrown(r.uncaught)
 	}
 	if promise.State() == goja.PromiseStateRejected {
 		return nil, r.thrown(promise.Result())
@@ -125,8 +126,10 @@ func (r *run) promiseOf(v goja.Value) (*goja.Promise, error) {
 
 // newError is an Error that a script can catch. If it does not, err is what
 // the call fails with.
-func (r *run) newError(err error) *goja.Object {
-	o, e := r.rt.New(r.builtin.Get("Error"), r.rt.ToValue(messageOf(err)))
+func (r *run) newError(err error) *goja.Object { return r.hostError("Error", err) }
+
+func (r *run) hostError(class string, err error) *goja.Object {
+	o, e := r.rt.New(r.builtin.Get(class), r.rt.ToValue(messageOf(err)))
 	if e != nil {
 		panic(e)
 	}

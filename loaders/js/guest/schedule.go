@@ -33,10 +33,12 @@ type callState struct {
 	call Call
 	ctx  context.Context
 
-	pending    int               // operations whose promises are not settled
+	pending    int               // timers, and operations whose promises are not settled
 	done       chan func() error // completions of those operations
 	wg         sync.WaitGroup    // their goroutines
 	hostErrors map[*goja.Object]error
+	timers     []*timer   // in the order in which they fire
+	uncaught   goja.Value // thrown by a callback; it fails the call
 
 	awaited *goja.Promise // while the call is suspended
 	wake    chan struct{} // another call has settled awaited, or nothing can any more
@@ -132,7 +134,7 @@ func (r *run) deadlocked() bool {
 }
 
 // suspend releases the runtime until an operation of the current call completes, and returns
-// the completion. It returns nil if the call was woken to look at the promise again.
+// the completion. It returns nil if the call was woken to look at the promise and its timers.
 func (r *run) suspend(promise *goja.Promise, what string) (finish func() error, err error) {
 	c := r.holder
 	if c.pending == 0 {
@@ -141,9 +143,11 @@ func (r *run) suspend(promise *goja.Promise, what string) (finish func() error, 
 		}
 	}
 	c.awaited = promise
+	alarm := c.alarm()
 	r.unlock(c)
 	select {
 	case finish = <-c.done:
+	case <-alarm:
 	case <-c.wake:
 	case <-c.ctx.Done():
 	}

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"time"
+
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/js/encode"
@@ -13,12 +15,18 @@ type Own func(name string, builtin goja.Value) goja.Value
 
 // Install gives a fresh runtime its global object. own may be nil.
 func Install(rt *goja.Runtime, p *Platform, vs *encode.Values, own Own) {
-	g := &global{Realm: Realm{natives: natives{rt, vs}, platform: p, builtin: rt.GlobalObject()}, own: own, given: map[string]bool{}}
+	NewRealm(rt, p, vs, own, nil)
+}
+
+// NewRealm is like Install, and connects the APIs that do I/O to a host.
+func NewRealm(rt *goja.Runtime, p *Platform, vs *encode.Values, own Own, host Host) *Realm {
+	g := &global{Realm: Realm{natives: natives{rt, vs}, platform: p, host: host, created: time.Now(), builtin: rt.GlobalObject()}, own: own, given: map[string]bool{}}
 	g.object = rt.CreateObject(rt.NewDynamicObject(g))
 	rt.SetGlobalObject(g.object)
 	for _, name := range p.preload {
 		g.require(name)
 	}
+	return &g.Realm
 }
 
 // global is the prototype of the global object. It is asked for what the object
@@ -64,8 +72,6 @@ func (g *global) make(name string) goja.Value {
 	switch name {
 	case "URL", "URLSearchParams":
 		return g.part(g.platform.url(), name)
-	case "TextEncoder", "TextDecoder":
-		return g.part(g.platform.text(), name)
 	case "crypto":
 		return g.part(g.platform.crypto(), name)
 	case "RegExp":

@@ -1,5 +1,7 @@
 package web
 
+import "path"
+
 // part is a group of APIs that is installed in a runtime on first use.
 type part struct {
 	// name identifies the part. If scripts/<name>.cjs exists, it runs as a
@@ -16,6 +18,15 @@ type part struct {
 	triggers []string
 }
 
+// script returns the path of the part's script. The names of generated scripts
+// include their extension.
+func (p part) script() string {
+	if path.Ext(p.name) != "" {
+		return "scripts/" + p.name
+	}
+	return "scripts/" + p.name + ".cjs"
+}
+
 // members are the properties of an object, converted by goja.Runtime.ToValue.
 type members map[string]any
 
@@ -23,6 +34,34 @@ func parts() []part {
 	return []part{
 		{name: "exception", globals: []string{"DOMException"}},
 		{name: "base64", globals: []string{"atob", "btoa"}, natives: base64Natives},
+		{name: "scope", globals: []string{"self", "Navigator", "navigator", "Performance", "performance", "queueMicrotask", "reportError"}, natives: scopeNatives},
+		{name: "console", natives: consoleNatives},
+		{name: "clone", globals: []string{"structuredClone"}, natives: cloneNatives},
+
+		// Events.
+		{name: "events", globals: []string{"Event", "EventTarget"}, natives: scopeNatives},
+		{name: "abort", globals: []string{"AbortController", "AbortSignal"}},
+		{name: "messages", globals: []string{"CustomEvent", "ErrorEvent", "MessageEvent", "PromiseRejectionEvent", "MessageChannel", "MessagePort"}},
+
+		// Bytes, text and streams.
+		{name: "bytes", natives: bytesNatives},
+		{name: "encoding", globals: []string{"TextEncoder", "TextDecoder"}, natives: encodingNatives},
+		{name: "blob", globals: []string{"Blob", "File"}},
+		{name: "transforms", globals: []string{"TextEncoderStream", "TextDecoderStream", "CompressionStream", "DecompressionStream"}, natives: compressionNatives},
+		{name: "streams.gen.js", globals: []string{
+			"ReadableStream", "ReadableStreamDefaultController", "ReadableStreamDefaultReader",
+			"ReadableByteStreamController", "ReadableStreamBYOBReader", "ReadableStreamBYOBRequest",
+			"WritableStream", "WritableStreamDefaultController", "WritableStreamDefaultWriter",
+			"TransformStream", "TransformStreamDefaultController", "ByteLengthQueuingStrategy", "CountQueuingStrategy",
+		}},
+
+		// Fetch.
+		{name: "fetch", globals: []string{"fetch"}, natives: fetchNatives},
+		{name: "headers", globals: []string{"Headers"}, natives: headersNatives},
+		{name: "body", natives: bodyNatives},
+		{name: "request", globals: []string{"Request"}, natives: requestNatives},
+		{name: "response", globals: []string{"Response"}, natives: responseNatives},
+		{name: "formdata", globals: []string{"FormData"}, natives: formDataNatives},
 
 		// URLs and cryptography.
 
@@ -31,5 +70,3 @@ func parts() []part {
 		// Language features that the engine lacks.
 	}
 }
-
-func base64Natives(r *Realm) members { return members{"atob": r.atob, "btoa": r.btoa} }

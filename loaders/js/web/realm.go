@@ -1,11 +1,24 @@
 package web
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/loaders/capability"
 )
+
+// Host connects a Realm to the call that is running.
+type Host interface {
+	// Fetch starts a request and returns a promise of respond's result. respond
+	// runs on the runtime's goroutine. Calling cancel is optional.
+	Fetch(req capability.FetchRequest, respond func(capability.FetchResponse) goja.Value) (promise goja.Value, cancel context.CancelFunc)
+	// Uncaught reports an exception from a callback that has no caller to catch it.
+	Uncaught(thrown goja.Value)
+}
 
 // Realm holds the parts that are installed in one runtime. Its methods must be
 // called on the runtime's goroutine, and they throw script exceptions by
@@ -15,7 +28,10 @@ type Realm struct {
 	platform *Platform
 	// builtin is the engine's global object, which scripts cannot reach.
 	builtin *goja.Object
-	exports map[string]*goja.Object
+	host    Host // may be nil
+	created time.Time
+
+	exports, prototypes map[string]*goja.Object // by part
 }
 
 // require returns the exports of a part, installing it if necessary.
@@ -100,4 +116,25 @@ func (r *Realm) construct(class goja.Value, args ...goja.Value) *goja.Object {
 		r.throw(err)
 	}
 	return o
+}
+
+// must throws err unless it is nil.
+func (r *Realm) must(err error) {
+	if err != nil {
+		r.throw(err)
+	}
+}
+
+func (r *Realm) put(o *goja.Object, name string, v any) { r.must(o.Set(name, v)) }
+
+// promise returns a promise that is settled with what f returns or throws.
+func (r *Realm) promise(f func() goja.Value) goja.Value {
+	promise, resolve, reject := r.rt.NewPromise()
+	var v goja.Value
+	if thrown := r.rt.Try(func() { v = f() }); thrown != nil {
+		r.must(reject(thrown.Value()))
+	} else {
+		r.must(resolve(v))
+	}
+	return r.rt.ToValue(promise)
 }

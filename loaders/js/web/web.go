@@ -1,11 +1,9 @@
-// Package web is what scripts find beside the language, and in its place: URL,
-// URLSearchParams, TextEncoder, TextDecoder, atob, btoa and crypto; a JSON.parse
-// that cannot end the process, and a RegExp that refuses what the engine answers
-// wrongly.
+// Package web provides the standard web APIs to scripts, and patches the
+// built-in objects where the engine differs from the language. parts.go lists them.
 //
-// What holds state is JavaScript, what is about bytes is Go. Nothing here does
-// I/O. Each part is made when a script first names it, since making them all
-// would take longer than most scripts do.
+// Classes are JavaScript, and work on bytes is Go. All I/O goes through a Host.
+// Each part is installed when a script first names it, because installing them
+// all would take longer than most scripts do.
 package web
 
 import (
@@ -21,7 +19,7 @@ import (
 	"github.com/dop251/goja/parser"
 )
 
-//go:embed *.js scripts/*.cjs
+//go:embed *.js scripts/*.cjs scripts/*.gen.js
 var files embed.FS
 
 // Source is the name under which this package's script code is in stacks.
@@ -30,7 +28,7 @@ const Source = "platform.js"
 // Platform is this package's script code, each part compiled when it is first
 // needed. It may be shared.
 type Platform struct {
-	url, text, crypto, regexp func() *goja.Program
+	url, crypto, regexp func() *goja.Program
 
 	byName   map[string]compiledPart
 	byGlobal map[string]string // the name of the part that exports each global
@@ -49,11 +47,11 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 // whose members the script's source mentions.
 func NewPlatformFor(script string) *Platform {
 	p := &Platform{
-		url: lazyProgram("url.js"), text: lazyProgram("text.js"), crypto: lazyProgram("crypto.js"), regexp: lazyProgram("regexp.js"),
+		url: lazyProgram("url.js"), crypto: lazyProgram("crypto.js"), regexp: lazyProgram("regexp.js"),
 		byName: map[string]compiledPart{}, byGlobal: map[string]string{},
 	}
 	for _, part := range parts() {
-		p.byName[part.name] = compiledPart{part, lazyProgram("scripts/" + part.name + ".cjs")}
+		p.byName[part.name] = compiledPart{part, lazyProgram(part.script())}
 		for _, name := range part.globals {
 			p.byGlobal[name] = part.name
 		}
@@ -68,7 +66,9 @@ func NewPlatformFor(script string) *Platform {
 // use, including those of the language.
 func Globals() []string {
 	names := goja.New().GlobalObject().GetOwnPropertyNames()
-	names = append(names, "console", "URL", "URLSearchParams", "TextEncoder", "TextDecoder", "crypto")
+	names = append(names, "URL", "URLSearchParams", "crypto")
+	// These belong to a call, so package guest provides them.
+	names = append(names, "console", "setTimeout", "setInterval", "clearTimeout", "clearInterval")
 	for _, part := range parts() {
 		names = append(names, part.globals...)
 	}
@@ -76,16 +76,20 @@ func Globals() []string {
 	return slices.Compact(names)
 }
 
+// programs caches the results of lazyProgram, so a process compiles each file once.
+var programs sync.Map
+
 // lazyProgram panics when a file of ours cannot be compiled, which the first
 // test that needs it shows.
 func lazyProgram(name string) func() *goja.Program {
-	return sync.OnceValue(func() *goja.Program {
+	once, _ := programs.LoadOrStore(name, sync.OnceValue(func() *goja.Program {
 		program, err := compile(name)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			panic(fmt.Errorf("compile %s: %w", name, err))
 		}
 		return program
-	})
+	}))
+	return once.(func() *goja.Program)
 }
 
 func compile(name string) (*goja.Program, error) {
@@ -94,7 +98,7 @@ func compile(name string) (*goja.Program, error) {
 		return nil, err
 	}
 	code := string(source)
-	if strings.HasSuffix(name, ".cjs") {
+	if strings.HasPrefix(name, "scripts/") {
 		code = "(function (require, module) {" + code + "})"
 	}
 	tree, err := goja.Parse(Source, code, parser.WithDisableSourceMaps)

@@ -1,0 +1,84 @@
+package web
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/dop251/goja"
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/loaders/js/encode"
+)
+
+const httpWhitespace = " \t\r\n"
+
+func headersNatives(r *Realm) members {
+	return members{
+		"normalizeName": func(c goja.FunctionCall) goja.Value {
+			name := c.Argument(0).String()
+			if !httpguts.ValidHeaderFieldName(name) {
+				panic(r.rt.NewTypeError("invalid header name %.64q", name))
+			}
+			return r.rt.ToValue(strings.ToLower(name))
+		},
+		"normalizeValue": func(c goja.FunctionCall) goja.Value {
+			value := strings.Trim(c.Argument(0).String(), httpWhitespace)
+			if strings.ContainsAny(value, "\x00\r\n") {
+				panic(r.rt.NewTypeError("the value of header %.64q contains a line break or NUL", c.Argument(1).String()))
+			}
+			return r.rt.ToValue(value)
+		},
+		"pairs": func(c goja.FunctionCall) goja.Value {
+			var pairs []any
+			r.eachHeader(c.Argument(0), func(name, value goja.Value) { pairs = append(pairs, r.rt.NewArray(name, value)) })
+			return r.rt.NewArray(pairs...)
+		},
+	}
+}
+
+// eachHeader visits a HeadersInit, which is a record or an iterable of pairs.
+func (r *Realm) eachHeader(init goja.Value, visit func(name, value goja.Value)) {
+	o, ok := init.(*goja.Object)
+	if !ok {
+		panic(r.rt.NewTypeError("headers must be an object or an iterable of pairs, got %s", encode.Describe(init)))
+	}
+	if !isPresent(o.GetSymbol(goja.SymIterator)) {
+		for _, name := range o.Keys() {
+			if value := o.Get(name); value != nil {
+				visit(r.rt.ToValue(name), value)
+			}
+		}
+		return
+	}
+	r.rt.ForOf(o, func(item goja.Value) bool {
+		var pair []goja.Value
+		if _, ok := item.(*goja.Object); ok {
+			r.rt.ForOf(item, func(v goja.Value) bool {
+				pair = append(pair, v)
+				return len(pair) <= 2
+			})
+		}
+		if len(pair) != 2 {
+			panic(r.rt.NewTypeError("each header must be a [name, value] pair"))
+		}
+		visit(pair[0], pair[1])
+		return true
+	})
+}
+
+// newHeaders returns the immutable Headers of a response.
+func (r *Realm) newHeaders(header http.Header, fromContext bool) goja.Value {
+	fields := r.rt.CreateObject(nil)
+	for name, values := range header {
+		items := make([]any, len(values))
+		for i, value := range values {
+			items[i] = strings.ToValidUTF8(value, "\ufffd")
+		}
+		r.put(fields, strings.ToLower(name), r.rt.NewArray(items...))
+	}
+	factory := "immutable"
+	if fromContext {
+		factory = "forContext"
+	}
+	return r.call(r.require("headers").Get(factory), fields)
+}

@@ -1,0 +1,55 @@
+/**
+ * @type {{
+ *   encode(text: string): Uint8Array<ArrayBuffer>,
+ *   decode(bytes: Uint8Array): string,
+ *   wellFormed(text: string): string,
+ * }}
+ */
+const native = require("native");
+
+/**
+ * @param {unknown} value
+ * @returns {value is ArrayBuffer | ArrayBufferView}
+ */
+function isBufferSource(value) {
+  return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+}
+
+/**
+ * Returns a byte view of a buffer without copying it.
+ * @param {unknown} source
+ * @param {string} caller
+ */
+function view(source, caller) {
+  if (source instanceof ArrayBuffer) return new Uint8Array(source);
+  if (ArrayBuffer.isView(source)) return new Uint8Array(source.buffer, source.byteOffset, source.byteLength);
+  throw new TypeError(`${caller}: expected an ArrayBuffer, a typed array or a DataView, got ${typeof source}`);
+}
+
+/** @param {Uint8Array[]} chunks */
+function concat(chunks) {
+  const all = new Uint8Array(chunks.reduce((size, chunk) => size + chunk.length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    all.set(chunk, offset);
+    offset += chunk.length;
+  }
+  return all;
+}
+
+/**
+ * Returns a byte stream of a copy of the bytes.
+ * @param {Uint8Array} bytes
+ */
+function toStream(bytes) {
+  const { ReadableStream } = require("./streams.gen.js");
+  return new ReadableStream({
+    type: "bytes",
+    start(controller) {
+      if (bytes.length > 0) controller.enqueue(bytes.slice());
+      controller.close();
+    },
+  });
+}
+
+module.exports = { encode: native.encode, decode: native.decode, wellFormed: native.wellFormed, isBufferSource, view, concat, toStream };

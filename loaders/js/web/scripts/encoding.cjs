@@ -1,0 +1,55 @@
+/**
+ * @type {{
+ *   newDecoder(label: string, fatal: boolean, ignoreBOM: boolean):
+ *     {encoding: string, decode(bytes: Uint8Array, stream: boolean): string},
+ *   encodeInto(text: string, target: Uint8Array): [number, number],
+ * }}
+ */
+const native = require("native");
+const { encode, view } = require("./bytes.cjs");
+
+class TextEncoder {
+  get encoding() { return "utf-8"; }
+  encode(text = "") { return encode(String(text)); }
+
+  /**
+   * @param {string} text
+   * @param {Uint8Array} target
+   */
+  encodeInto(text, target) {
+    if (!(target instanceof Uint8Array)) throw new TypeError("TextEncoder.encodeInto: the destination must be a Uint8Array");
+    const [read, written] = native.encodeInto(String(text), target);
+    return { read, written };
+  }
+
+  get [Symbol.toStringTag]() { return "TextEncoder"; }
+}
+
+class TextDecoder {
+  #decoder;
+  #fatal;
+  #ignoreBOM;
+
+  /** @param {TextDecoderOptions} [options] */
+  constructor(label = "utf-8", options) {
+    this.#fatal = Boolean(options?.fatal);
+    this.#ignoreBOM = Boolean(options?.ignoreBOM);
+    this.#decoder = native.newDecoder(`${label}`, this.#fatal, this.#ignoreBOM);
+  }
+
+  get encoding() { return this.#decoder.encoding; }
+  get fatal() { return this.#fatal; }
+  get ignoreBOM() { return this.#ignoreBOM; }
+
+  /**
+   * @param {unknown} source
+   * @param {{stream?: boolean}} [options]
+   */
+  decode(source = new Uint8Array(0), options) {
+    return this.#decoder.decode(view(source, "TextDecoder.decode"), Boolean(options?.stream));
+  }
+
+  get [Symbol.toStringTag]() { return "TextDecoder"; }
+}
+
+module.exports = { TextEncoder, TextDecoder };

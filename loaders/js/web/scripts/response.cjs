@@ -1,0 +1,90 @@
+/* global URL */
+/** @type {{fetchedPrototype: object}} */
+const native = require("native");
+const { Body, extract, tee } = require("./body.cjs");
+const { Headers, copy, immutable } = require("./headers.cjs");
+
+/** @typedef {{status: number, statusText?: string, type?: string, url?: string, redirected?: boolean}} Head */
+
+/** A constructor argument that bypasses validation. */
+class Prepared {
+  /**
+   * @param {Head} head
+   * @param {InstanceType<typeof Headers>} headers
+   * @param {import("./body.cjs").Content} content
+   */
+  constructor(head, headers, content = {}) {
+    this.head = head;
+    this.headers = headers;
+    this.content = content;
+  }
+}
+
+/**
+ * @param {unknown} body
+ * @param {ResponseInit} [init]
+ */
+function prepare(body, init) {
+  if (init != null && typeof init !== "object") throw new TypeError(`Response: the options must be an object, got ${typeof init}`);
+  const { status: code = 200, statusText = "", headers } = init ?? {};
+  const status = Math.trunc(code);
+  if (!(status >= 200 && status <= 599)) throw new RangeError(`Response: status must be between 200 and 599, got ${code}`);
+  if (/[^\t -~\x80-\xff]/.test(statusText)) throw new TypeError("Response: statusText contains an invalid character");
+  if (body != null && [204, 205, 304].includes(status)) throw new TypeError(`Response: status ${status} cannot have a body`);
+  return new Prepared({ status, statusText: `${statusText}` }, new Headers(headers), extract(body));
+}
+
+// Responses from fetch inherit from this class without running its constructor.
+// They have their own properties in place of the getters that use private fields.
+class Response extends Body {
+  #head;
+
+  /**
+   * @param {unknown} [body]
+   * @param {ResponseInit} [init]
+   */
+  constructor(body, init) {
+    const { head, headers, content } = body instanceof Prepared ? body : prepare(body, init);
+    super(content, headers);
+    this.#head = head;
+  }
+
+  get status() { return this.#head.status; }
+  get ok() { return this.status >= 200 && this.status < 300; }
+  get statusText() { return this.#head.statusText ?? ""; }
+  get type() { return this.#head.type ?? "default"; }
+  get url() { return this.#head.url ?? ""; }
+  get redirected() { return this.#head.redirected ?? false; }
+  get [Symbol.toStringTag]() { return "Response"; }
+
+  /** @returns {Response} */
+  clone() {
+    const { status, statusText, type, url, redirected } = this;
+    return new Response(new Prepared({ status, statusText, type, url, redirected }, copy(this.headers), tee(this)));
+  }
+
+  static error() { return new Response(new Prepared({ status: 0, type: "error" }, immutable(Object.create(null)))); }
+
+  /** @param {string} url */
+  static redirect(url, status = 302) {
+    const fields = Object.assign(Object.create(null), { location: [new URL(url).href] });
+    if (![301, 302, 303, 307, 308].includes(status)) throw new RangeError(`Response.redirect: ${status} is not a redirect status`);
+    return new Response(new Prepared({ status }, immutable(fields)));
+  }
+
+  /**
+   * @param {unknown} value
+   * @param {ResponseInit} [init]
+   */
+  static json(value, init) {
+    const text = JSON.stringify(value);
+    if (text === undefined) throw new TypeError(`Response.json: cannot serialize a value of type ${typeof value}`);
+    const prepared = prepare(text, init);
+    prepared.content.type = "application/json";
+    return new Response(prepared);
+  }
+}
+
+Object.setPrototypeOf(native.fetchedPrototype, Response.prototype);
+
+module.exports = { Response };
