@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -29,6 +30,8 @@ type Report struct {
 	Memory int64 `json:"memoryBytes,omitempty"`
 	// Wants are the settings without which some of its imports answer nothing.
 	Wants []string `json:"wants,omitempty"`
+	// Warnings name the globals that a script uses and that do not exist.
+	Warnings []string `json:"warnings,omitempty"`
 	// Log is what it said when it was started.
 	Log []Line `json:"log,omitempty"`
 }
@@ -39,6 +42,9 @@ func (l *Loader) Check(ctx context.Context) (Report, error) {
 	r := Report{Name: source.Name, Engine: string(source.Engine)}
 	if source.Engine == config.Wasm {
 		r.describe(source.Source)
+	}
+	if source.Engine == config.JS {
+		r.Warnings, _ = guest.UndefinedGlobals(source.Name, source.Source) // open reports a syntax error
 	}
 	log := &lines{}
 	h, err := l.open(ctx, slog.New(log))

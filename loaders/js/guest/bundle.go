@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// maxDiagnostics limits the errors, and the warnings, reported for one bundle.
+// maxDiagnostics limits the errors, and the warnings, reported for one script.
 const maxDiagnostics = 20
 
 // Bundle combines the script in the file entry and its imports into one script for
@@ -84,10 +84,7 @@ func inspectEntry(metafile, output string) (commonJS bool, err error) {
 
 func diagnostics(messages []api.Message) []string {
 	var lines []string
-	for i, m := range messages {
-		if i == maxDiagnostics {
-			return append(lines, fmt.Sprintf("and %d more", len(messages)-i))
-		}
+	for _, m := range messages {
 		text := m.Text
 		if strings.HasPrefix(text, "Could not resolve") {
 			text += "; check the path, or install the package with npm"
@@ -96,6 +93,13 @@ func diagnostics(messages []api.Message) []string {
 			text = fmt.Sprintf("%s:%d:%d: %s", at.File, at.Line, at.Column+1, text)
 		}
 		lines = append(lines, loader.Clean(text))
+	}
+	return truncateDiagnostics(lines)
+}
+
+func truncateDiagnostics(lines []string) []string {
+	if more := len(lines) - maxDiagnostics; more > 0 {
+		return append(lines[:maxDiagnostics], fmt.Sprintf("and %d more", more))
 	}
 	return lines
 }

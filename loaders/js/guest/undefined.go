@@ -1,0 +1,229 @@
+package guest
+
+import (
+	"fmt"
+	"net/url"
+	"reflect"
+
+	"github.com/dop251/goja"
+	"github.com/dop251/goja/ast"
+	"github.com/dop251/goja/file"
+	"github.com/dop251/goja/parser"
+	"github.com/dop251/goja/token"
+
+	"github.com/cocache/cocache/loaders/js/web"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// alternatives are suggested for globals of Node and browsers.
+var alternatives = map[string]string{
+	"require":        `; bundle imports with "cocache-run loader build"`,
+	"process":        "; read configuration from ctx.settings",
+	"Buffer":         "; use Uint8Array, TextEncoder or btoa",
+	"XMLHttpRequest": "; use fetch",
+	"setImmediate":   "; use setTimeout",
+	"global":         "; use globalThis",
+	"window":         "; use globalThis",
+}
+
+// UndefinedGlobals returns a warning for each global variable that a script uses and that
+// does not exist, once per source file. It skips variables that the script assigns, those
+// that the same file tests for, and code that is conditional on such a test.
+func UndefinedGlobals(name string, source []byte) ([]string, error) {
+	language, err := languageOf(name)
+	if err != nil {
+		return nil, err
+	}
+	code, mapping, err := transform(name, source, language, false)
+	if err != nil {
+		return nil, err
+	}
+	tree, err := goja.Parse(name, code+"\n//# sourceMappingURL="+mapName,
+		parser.WithSourceMapLoader(func(string) ([]byte, error) { return mapping, nil }))
+	if err != nil {
+		return nil, engineError(name, err)
+	}
+	s := globalScan{file: tree.File, declared: map[string]bool{"arguments": true}, silenced: map[fileVariable]bool{}}
+	inspectTree(tree.Body, s.collectDeclarations)
+	inspectTree(tree.Body, s.collectUses)
+	return s.warnings(), nil
+}
+
+// globalScan finds free variables without tracking scopes: esbuild has renamed every local
+// variable that had the name of a free one.
+type globalScan struct {
+	file     *file.File
+	declared map[string]bool
+	silenced map[fileVariable]bool // tested for, or already reported
+	tests    int                   // feature tests seen so far
+	uses     []*ast.Identifier
+}
+
+type fileVariable struct{ file, name string }
+
+func (s *globalScan) collectDeclarations(node any) bool {
+	var target any
+	switch n := node.(type) {
+	case *ast.Binding:
+		target = n.Target
+	case *ast.ForDeclaration:
+		target = n.Target
+	case *ast.ParameterList:
+		target = n.Rest
+	case *ast.CatchStatement:
+		target = n.Parameter
+	case *ast.FunctionLiteral:
+		target = n.Name
+	case *ast.ClassLiteral:
+		target = n.Name
+	case *ast.LabelledStatement:
+		target = n.Label
+	case *ast.AssignExpression:
+		target = n.Left
+	}
+	inspectTree(target, s.declare)
+	return true
+}
+
+// declare records the variables in a binding or assignment target.
+func (s *globalScan) declare(node any) bool {
+	switch n := node.(type) {
+	case *ast.Identifier:
+		s.declared[n.Name.String()] = true
+	case *ast.PropertyShort:
+		s.declare(&n.Name)
+	case *ast.DotExpression, *ast.BracketExpression: // a polyfill
+		s.declared[globalProperty(n)] = true
+	case *ast.ArrayPattern, *ast.ObjectPattern, *ast.PropertyKeyed:
+		return true
+	}
+	return false
+}
+
+func (s *globalScan) collectUses(node any) bool {
+	if name := testedVariable(node); name != "" && !s.declared[name] {
+		s.silenced[fileVariable{s.position(node.(ast.Node)).Filename, name}] = true
+		s.tests++
+		return false
+	}
+	switch n := node.(type) {
+	case *ast.Identifier:
+		if !s.declared[n.Name.String()] {
+			s.uses = append(s.uses, n)
+		}
+	case *ast.PropertyShort:
+		s.collectUses(&n.Name)
+	case *ast.MetaProperty: // new.target
+		return false
+	case *ast.IfStatement:
+		s.conditional(n.Test, n.Consequent, n.Alternate)
+		return false
+	case *ast.ConditionalExpression:
+		s.conditional(n.Test, n.Consequent, n.Alternate)
+		return false
+	case *ast.BinaryExpression:
+		if n.Operator == token.LOGICAL_AND || n.Operator == token.LOGICAL_OR {
+			s.conditional(n.Left, n.Right)
+			return false
+		}
+	}
+	return true
+}
+
+// conditional scans the branches unless the condition is a feature test.
+func (s *globalScan) conditional(condition ast.Node, branches ...ast.Node) {
+	before := s.tests
+	inspectTree(condition, s.collectUses)
+	if s.tests == before {
+		inspectTree(branches, s.collectUses)
+	}
+}
+
+// testedVariable returns x for `typeof x`, `"x" in globalThis` and `globalThis.x`.
+func testedVariable(node any) string {
+	switch n := node.(type) {
+	case *ast.UnaryExpression:
+		if id, ok := n.Operand.(*ast.Identifier); ok && n.Operator == token.TYPEOF {
+			return id.Name.String()
+		}
+	case *ast.BinaryExpression:
+		if name, ok := n.Left.(*ast.StringLiteral); ok && n.Operator == token.IN && isGlobalObject(n.Right) {
+			return name.Value.String()
+		}
+	}
+	return globalProperty(node)
+}
+
+// globalProperty returns x for `globalThis.x` and `globalThis["x"]`.
+func globalProperty(node any) string {
+	switch n := node.(type) {
+	case *ast.DotExpression:
+		if isGlobalObject(n.Left) {
+			return n.Identifier.Name.String()
+		}
+	case *ast.BracketExpression:
+		if name, ok := n.Member.(*ast.StringLiteral); ok && isGlobalObject(n.Left) {
+			return name.Value.String()
+		}
+	}
+	return ""
+}
+
+func isGlobalObject(e ast.Expression) bool {
+	id, ok := e.(*ast.Identifier)
+	return ok && (id.Name == "globalThis" || id.Name == "self")
+}
+
+// position returns the place of n in the original source.
+func (s *globalScan) position(n ast.Node) file.Position {
+	at := s.file.Position(int(n.Idx0()) - s.file.Base())
+	at.Column++ // source maps count from 0
+	if name, err := url.PathUnescape(at.Filename); err == nil {
+		at.Filename = name
+	}
+	return at
+}
+
+func (s *globalScan) warnings() []string {
+	for _, name := range web.Globals() {
+		s.declared[name] = true
+	}
+	var lines []string
+	for _, use := range s.uses {
+		name := use.Name.String()
+		if s.declared[name] {
+			continue
+		}
+		at := s.position(use)
+		if v := (fileVariable{at.Filename, name}); !s.silenced[v] {
+			s.silenced[v] = true
+			lines = append(lines, loader.Clean(fmt.Sprintf("%s: global %s is not defined%s", at, name, alternatives[name])))
+		}
+	}
+	return truncateDiagnostics(lines)
+}
+
+// inspectTree calls visit for each node under root, and skips the children of a node for
+// which it returns false. It uses reflection because goja has no visitor.
+func inspectTree(root any, visit func(node any) bool) { inspectValue(reflect.ValueOf(root), visit) }
+
+func inspectValue(v reflect.Value, visit func(node any) bool) {
+	switch v.Kind() {
+	case reflect.Interface:
+		inspectValue(v.Elem(), visit)
+	case reflect.Pointer:
+		if !v.IsNil() && visit(v.Interface()) {
+			inspectValue(v.Elem(), visit)
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			inspectValue(v.Index(i), visit)
+		}
+	case reflect.Struct:
+		for f, value := range v.Fields() {
+			if f.IsExported() && f.Name != "DeclarationList" { // which repeats nodes of the body
+				inspectValue(value, visit)
+			}
+		}
+	}
+}
