@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/client"
+	"github.com/cocache/cocache/host/config/files"
 )
 
 // tokenVariable has the token of the admin plane, which is never an argument: others see
@@ -31,7 +32,7 @@ func (p plane) open() (*client.Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--token-file: %w", err)
 		}
-		token = strings.TrimSpace(string(text))
+		token = strings.TrimSpace(files.Text(text))
 	}
 	c, err := client.New(p.Admin, token)
 	if err != nil {

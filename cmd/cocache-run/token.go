@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/tenant"
 	"golang.org/x/term"
 )
@@ -71,7 +72,7 @@ func readToken(in *streams) (string, error) {
 	if err == nil && len(text) == maxToken {
 		err = errors.New("standard input is longer than a token")
 	}
-	return strings.TrimRight(string(text), "\r\n"), err
+	return strings.TrimRight(files.Text(text), "\r\n"), err
 }
 
 func digestOf(token string) string {

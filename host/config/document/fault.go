@@ -100,7 +100,7 @@ func (fs *Faults) Add(at Position, path, format string, args ...any) {
 		return
 	}
 	f := Place(at, path)
-	f.Message = printable(fmt.Sprintf(format, args...))
+	f.Message = printable(fmt.Sprintf(format, args...)) + lookalikeHint(at)
 	if !slices.Contains(fs.list, noted{f, at}) {
 		fs.list = append(fs.list, noted{f, at})
 	}

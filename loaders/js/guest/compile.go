@@ -79,7 +79,7 @@ func Compile(name string, source []byte) (*Program, error) {
 // languageOf goes by the extension. What an inline script is called has none, though the
 // namespace in it may have a point: "eu.users (inline)".
 func languageOf(name string) (api.Loader, error) {
-	ext := path.Ext(name)
+	ext := strings.ToLower(path.Ext(name))
 	if strings.Contains(ext, " ") {
 		ext = ""
 	}

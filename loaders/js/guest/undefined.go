@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"bytes"
 	"fmt"
 	"net/url"
 	"reflect"
@@ -38,6 +39,9 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	// goja's source map reader drops a mapping to the first character of a file, so this
+	// leading segment moves all positions down one line. position moves them back.
+	mapping = bytes.Replace(mapping, []byte(`"mappings": ";`), []byte(`"mappings": "AACA;`), 1)
 	tree, err := goja.Parse(name, code+"\n//# sourceMappingURL="+mapName,
 		parser.WithSourceMapLoader(func(string) ([]byte, error) { return mapping, nil }))
 	if err != nil {
@@ -177,6 +181,7 @@ func isGlobalObject(e ast.Expression) bool {
 // position returns the place of n in the original source.
 func (s *globalScan) position(n ast.Node) file.Position {
 	at := s.file.Position(int(n.Idx0()) - s.file.Base())
+	at.Line--
 	at.Column++ // source maps count from 0
 	if name, err := url.PathUnescape(at.Filename); err == nil {
 		at.Filename = name
