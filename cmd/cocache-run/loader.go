@@ -64,6 +64,7 @@ func (c loaderCheck) Run(ctx context.Context, io *streams) error {
 		err = writeJSON(io.out, report)
 	} else {
 		_, err = fmt.Fprintln(io.out, report)
+		err = errors.Join(err, printWarnings(io, report.Warnings))
 		for _, line := range report.Log {
 			fmt.Fprintln(io.err, line)
 		}
@@ -123,7 +124,10 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 		CAFile: s.CAFile, CertFile: s.CertFile, KeyFile: s.KeyFile, Proxy: s.Proxy, ProxyRemoteDNS: s.ProxyRemoteDNS,
 		Origins: s.Allow, Networks: s.AllowNetwork, Timeout: s.Timeout,
 	}, worker)
-	return l, keys, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return l, keys, printWarnings(io, l.Warnings())
 }
 
 func (s subject) configured(io *streams, worker []string) (*author.Loader, []string, error) {

@@ -33,6 +33,7 @@ type Loader struct {
 	namespace config.Namespace
 	all       []config.Namespace // of the configuration
 	worker    []string
+	warnings  []string
 }
 
 // FromConfig finds the loader of a configuration's namespace. worker is the
@@ -49,7 +50,7 @@ func FromConfig(cfg *config.Config, namespace string, worker []string) (*Loader,
 	if cfg.Namespaces[i].Loader == nil {
 		return nil, Misuse("the namespace %s has no loader", namespace)
 	}
-	return &Loader{cfg.Namespaces[i], cfg.Namespaces, worker}, nil
+	return &Loader{namespace: cfg.Namespaces[i], all: cfg.Namespaces, worker: worker}, nil
 }
 
 // open opens the loader, and those of the namespaces that it may read.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/textfile"
 )
 
 // Grants are what a loader gets that no configuration names. They mean what the
@@ -66,8 +67,20 @@ func FromFile(name string, stdin io.Reader, g Grants, worker []string) (*Loader,
 	if err != nil {
 		return nil, &UsageError{inWords(err)}
 	}
-	return FromConfig(cfg, trial, worker)
+	found, err := FromConfig(cfg, trial, worker)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range cfg.Warnings {
+		if secret, ok := strings.CutSuffix(w.Path, ".value"); ok {
+			found.warnings = append(found.warnings, strings.TrimPrefix(secret, "namespaces."+trial+".")+": "+w.Message)
+		}
+	}
+	return found, nil
 }
+
+// Warnings describe likely mistakes in the secret files that FromFile read.
+func (l *Loader) Warnings() []string { return l.warnings }
 
 // sourceOf is what a configuration says of a loader's file.
 func sourceOf(name string, stdin io.Reader) (engine string, source tree, err error) {
@@ -76,14 +89,14 @@ func sourceOf(name string, stdin io.Reader) (engine string, source tree, err err
 		if err != nil {
 			return "", nil, fmt.Errorf("read script from standard input: %w", err)
 		}
-		return "js", tree{"inline": string(script)}, nil
+		return "js", tree{"inline": string(textfile.Decode(script))}, nil
 	}
 	info, err := os.Stat(name)
 	if err != nil {
 		return "", nil, Misuse("find loader: %w", err)
 	}
 	file := strings.ReplaceAll(name, "$", "$$")
-	switch filepath.Ext(name) {
+	switch strings.ToLower(filepath.Ext(name)) {
 	case ".wasm":
 		return "wasm", tree{"file": file}, nil
 	case ".js", ".mjs", ".cjs", ".ts", ".mts", ".cts":
