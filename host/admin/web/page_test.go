@@ -19,7 +19,7 @@ func TestPage(t *testing.T) {
 		{"modules", modules}, {"figures", readFigures}, {"search", search}, {"crowd", crowded}, {"keys", keys},
 		{"token", askForToken}, {"reload", failedReload}, {"lost", loseConnection}, {"degraded", degrade}, {"hidden", rest},
 		{"hostile", hostileTexts}, {"namespace", lookAtNamespace}, {"types", everyType}, {"actions", act},
-		{"sizes", fitScreens}, {"contrast", readInLightAndDark}, {"screenshot", screenshot},
+		{"sizes", fitScreens}, {"contrast", readInLightAndDark},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(t, browser) })
 	}
@@ -66,8 +66,8 @@ func readFigures(t *testing.T, browser context.Context) {
 		t.Error("row:", got)
 	}
 	for panel, want := range map[string]string{
-		"Reads":     "L2 180/s, L1 12/s, loader 6.0/s, stale 0/s, nothing held 0/s, failed 2.0/s",
-		"Hit ratio": "L2 90.0 %, L1 6.0 %, loader 3.0 %, stale 0 %",
+		"Reads":     "L2 180/s, L1 12/s, loader 6.0/s, stale 0/s, not cached 0/s, failed 2.0/s",
+		"Hit ratio": "L2 90.0 %, L1 6.0 %",
 		"Waiting":   "readers 34, loads running 0, loads queued 0",
 		"Errors":    "reads 2.0/s, loads 2.0/s, invalidations 0/s",
 	} {
@@ -75,13 +75,15 @@ func readFigures(t *testing.T, browser context.Context) {
 			t.Errorf("%s says %q, want %q", panel, got, want)
 		}
 	}
+	p.until(`document.querySelector(".history-note").innerText.includes("since the page was opened")`)
+	p.until(`document.querySelector("thead").textContent.includes("L2 size")`)
 	// What failed once is counted once, and drawn at the bottom and not along the sum.
 	if errors := value[string](p, `[...document.querySelectorAll(".panel header")].find((panel) => panel.textContent.startsWith("Errors")).lastChild.textContent`); errors != "2.0/s" {
 		t.Errorf("there are %s errors", errors)
 	}
 	p.until(`document.querySelector(".plot .curve.red").getBBox().y > document.querySelector(".plot .curve.teal").getBBox().y`)
 	top := plain(value[string](p, `document.querySelector(".top").innerText.replaceAll(/\n+/g, " ")`))
-	if want := "cocache Ready Redis up Subscription up Version v0.9.0 Up 3 d 4 h Configuration 7, for 3 h 0 min Live"; top != want {
+	if want := "cocache Ready Redis up Subscription up Version v0.9.0 Uptime 3 d 4 h Configuration 7, loaded 3 h 0 min ago Live"; top != want {
 		t.Errorf("the top says %q, want %q", top, want)
 	}
 }
@@ -96,7 +98,7 @@ func (p tab) row(name string) string {
 // panel is what a chart reads out.
 func (p tab) panel(title string) string {
 	p.Helper()
-	return plain(value[string](p, fmt.Sprintf(`document.querySelector('[aria-label="%s, moment"]')?.getAttribute("aria-valuetext") ?? "no such panel"`, title)))
+	return plain(value[string](p, fmt.Sprintf(`document.querySelector('[aria-label="%s, time cursor"]')?.getAttribute("aria-valuetext") ?? "no such panel"`, title)))
 }
 
 func plain(text string) string { return strings.ReplaceAll(text, "\u202f", " ") }

@@ -33,7 +33,6 @@ type service struct {
 	reload *admin.Reload
 	posts  []string
 	looks  bool // the token is for looking only
-	events map[time.Duration]func(now time.Duration)
 }
 
 func serve(t *testing.T, spaces []*space) *service {
@@ -111,10 +110,6 @@ func (s *service) namespaces(*http.Request) any {
 		took = time.Second
 	}
 	s.passed += took
-	if happen := s.events[s.passed.Truncate(time.Minute)]; happen != nil {
-		happen(s.passed)
-		delete(s.events, s.passed.Truncate(time.Minute))
-	}
 	for _, space := range s.spaces {
 		space.pass(s.passed, took)
 	}

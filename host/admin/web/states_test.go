@@ -46,7 +46,7 @@ func failedReload(t *testing.T, browser context.Context) {
 	})
 	p.until(`document.querySelectorAll(".reload li").length === 2`)
 	said := value[string](p, `document.querySelector(".reload").innerText`)
-	for _, want := range []string{"configuration 7 goes on", "config.yaml:12:5", "namespaces.users.ttl", "0s: must be longer", "listen.http.address"} {
+	for _, want := range []string{"configuration 7 is still active", "config.yaml:12:5", "namespaces.users.ttl", "0s: must be longer", "listen.http.address"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in %q", want, said)
 		}
@@ -201,7 +201,7 @@ func act(t *testing.T, browser context.Context) {
 	p.do(chromedp.Click(chromedp.CSS(".actions .grave")), chromedp.Click(chromedp.CSS("dialog .grave")))
 	p.until(`document.querySelector(".notices").textContent.includes("users: 12034 keys invalidated")`)
 	p.do(chromedp.Click(chromedp.CSS(".actions button")), chromedp.Click(chromedp.CSS("dialog .grave")))
-	p.until(`document.querySelector(".notices").textContent.includes("users: local copies cleared")`)
+	p.until(`document.querySelector(".notices").textContent.includes("users: local cache cleared")`)
 	s.with(func() {
 		if !slices.Equal(s.posts, []string{"users invalidate-all", "users clear-local"}) {
 			t.Errorf("posted: %v", s.posts)
@@ -211,7 +211,7 @@ func act(t *testing.T, browser context.Context) {
 	p.do(chromedp.Click(chromedp.CSS(".actions button")), chromedp.Click(chromedp.CSS("dialog .grave")))
 	p.until(`document.querySelector("dialog [role=alert]")?.textContent === "the token does not have the scope admin"`)
 	p.do(chromedp.KeyEvent(kb.Escape))
-	p.until(`document.querySelector(".notices").textContent.includes("clear local copies failed: the token does not have the scope admin")`)
+	p.until(`document.querySelector(".notices").textContent.includes("clear local cache failed: the token does not have the scope admin")`)
 }
 
 // readInLightAndDark checks the contrast of every text and curve in both, and that nothing

@@ -77,7 +77,7 @@ func crowded(t *testing.T, browser context.Context) {
 	value[bool](p, `scrollTo(0, 0), true`)
 	p.until(`document.querySelector("tbody tr:nth-child(2)").getAttribute("aria-rowindex") === "2"`)
 	moment, _, _ := strings.Cut(last, ": ")
-	p.until(fmt.Sprintf(`!document.querySelector('[aria-label="Reads, moment"]').ariaValueText.startsWith(%q)`, moment))
+	p.until(fmt.Sprintf(`!document.querySelector('[aria-label="Reads, time cursor"]').ariaValueText.startsWith(%q)`, moment))
 
 	p.do(chromedp.MouseEvent("mouseMoved", 300, 700))
 	before := p.rows()

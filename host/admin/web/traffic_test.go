@@ -180,12 +180,3 @@ func timed(h figures.Histogram, n uint64, each time.Duration) figures.Histogram 
 func (s *space) some(n float64) uint64 {
 	return uint64(max(0, n*(0.94+0.12*s.dice.Float64())+s.dice.Float64()))
 }
-
-// lose drops the copies, as after a lost connection.
-func (s *space) lose(now time.Duration) {
-	if s.Type == "join" {
-		return
-	}
-	s.reset = now
-	s.Figures.Resets["heartbeat"]++
-}

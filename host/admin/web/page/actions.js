@@ -9,18 +9,18 @@ const DERIVED = ["cache", "versioned-cache"] // whose every value can be loaded 
 
 const clear = {
   path: "clear-local",
-  label: "Clear local copies",
-  title: (name) => `Clear the local copies of ${name}?`,
-  text: "L2 is emptied in this process only. No value is lost: the next reads go to Redis.",
-  doing: "clearing local copies…",
-  done: () => "local copies cleared",
+  label: "Clear local cache",
+  title: (name) => `Clear the local cache of ${name}?`,
+  text: "This clears L2 on this instance only. No data is lost: the next reads go to Redis.",
+  doing: "clearing local cache…",
+  done: () => "local cache cleared",
 }
 const invalidate = {
   path: "invalidate-all",
   label: "Invalidate all",
   grave: true,
   title: (name) => `Invalidate all keys of ${name}?`,
-  text: "Redis and every instance drop what they hold. Each key is loaded again when it is next read, which its source will feel.",
+  text: "This removes every entry from Redis and from all instances. Each key is reloaded on its next read, which increases the load on the origin.",
   doing: "invalidating all keys…",
   done: ({ invalidated }) => `${some(invalidated, "key")} invalidated`,
 }

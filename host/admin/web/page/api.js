@@ -44,7 +44,7 @@ export class Api {
       response = await fetch(`admin/v1/${path}`, { ...options, headers, cache: "no-store" })
       if (response.ok) return response.status === 204 ? {} : await response.json()
     } catch (fault) {
-      throw new Problem(0, { TimeoutError: "no answer in 10 seconds", SyntaxError: "an answer that is no JSON" }[fault.name] ?? "no answer")
+      throw new Problem(0, { TimeoutError: "no response in 10 seconds", SyntaxError: "the response is not valid JSON" }[fault.name] ?? "no response")
     }
     throw await problemOf(response)
   }

@@ -5,6 +5,8 @@ import { Chart } from "./chart.js"
 import { element } from "./element.js"
 
 const STEPS = { ArrowLeft: -1, ArrowRight: 1, PageUp: -30, PageDown: 30, Home: -Infinity, End: Infinity }
+const HISTORY_NOTE = "Charts show this instance since the page was opened, up to 15 minutes, and pause while the tab is hidden. " +
+  "For earlier data, scrape /metrics."
 
 export class Board {
   #charts
@@ -15,7 +17,9 @@ export class Board {
 
   constructor(panels) {
     this.#charts = panels.map((panel) => new Chart(panel))
-    this.element = element("div", { class: "board" }, ...this.#charts.map((chart) => chart.element))
+    this.element = element("div", {},
+      element("div", { class: "board" }, ...this.#charts.map((chart) => chart.element)),
+      element("p", { class: "history-note" }, HISTORY_NOTE))
     for (const chart of this.#charts) this.#listen(chart)
     new ResizeObserver(() => this.#resize()).observe(this.element)
     const watch = new IntersectionObserver((changes) => this.#look(changes))

@@ -31,7 +31,7 @@ export class Chart {
     }))
     this.#drawn = this.#series.filter(({ aside }) => !aside)
     if (panel.stacked) this.#drawn.sort((a, b) => Boolean(b.alarming) - Boolean(a.alarming))
-    this.plot = drawing("svg", { class: "plot", tabindex: 0, role: "slider", "aria-label": `${panel.title}, moment` }, this.#grid,
+    this.plot = drawing("svg", { class: "plot", tabindex: 0, role: "slider", "aria-label": `${panel.title}, time cursor` }, this.#grid,
       ...this.#drawn.map(({ fill }) => fill), ...this.#drawn.map(({ curve }) => curve).reverse(), this.#hair)
     this.element = element("section", { class: "panel" },
       element("header", {}, element("h3", { title: panel.hint }, panel.title), this.#lead),

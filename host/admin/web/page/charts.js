@@ -11,38 +11,38 @@ const tiers = [
   { label: "stale", tone: "violet", of: ["reads.stale"] },
 ]
 const unanswered = [
-  { label: "nothing held", tone: "grey", of: ["reads.none"] },
+  { label: "not cached", tone: "grey", of: ["reads.none"] },
   { label: "failed", tone: "red", of: ["reads.error"], alarming: true },
 ]
 
-// answers are two panels: how many reads each of some tiers answered, and what share.
+// answers are two panels: how many reads each of some tiers answered, and the share of hits.
 const answers = (tiers, ...more) => [
   {
-    title: "Reads", hint: "Answers by where they came from", unit: "rate", stacked: true,
+    title: "Reads", hint: "Reads per second by source", unit: "rate", stacked: true,
     lead: tiers.length + unanswered.length, series: [...tiers, ...unanswered, ...more],
   },
   {
-    title: "Hit ratio", hint: "Share of all reads that each tier answered; the number is L2 and L1 together",
-    unit: "share", stacked: true, lead: 2, series: tiers.map((tier) => ({ ...tier, whole: ["reads"] })),
+    title: "Hit ratio", hint: "Share of reads served from L2 (in process) or L1 (Redis)",
+    unit: "share", stacked: true, series: tiers.slice(0, 2).map((tier) => ({ ...tier, whole: ["reads"] })),
   },
 ]
 const waiting = {
-  title: "Waiting", hint: "Readers who wait for an answer, and loads", unit: "count", lead: 1, series: [
+  title: "Waiting", hint: "Reads waiting for a result, and loads that are running or queued", unit: "count", lead: 1, series: [
     { label: "readers", tone: "blue", of: ["readers.waiters"] },
     { label: "loads running", tone: "amber", of: ["loads.inFlight"] },
     { label: "loads queued", tone: "red", of: ["loads.queued"] },
   ],
 }
 const limits = {
-  title: "Limits hit", hint: "Requests and loads that were refused", unit: "rate", series: [
+  title: "Limits hit", hint: "Requests and loads rejected by a limit", unit: "rate", series: [
     { label: "rate limit", tone: "violet", of: ["requests.rateLimited"] },
     { label: "bytes in flight", tone: "blue", of: ["requests.inflightLimited"] },
     { label: "queue full", tone: "red", of: ["loads.rejected"] },
-    { label: "loader’s limits", tone: "amber", of: ["loads.limit"] },
+    { label: "loader limits", tone: "amber", of: ["loads.limit"] },
   ],
 }
 const invalidations = {
-  title: "Invalidations", hint: "Messages between instances; pending ones are tried again, dropped ones were given up",
+  title: "Invalidations", hint: "Invalidation messages between instances. Pending ones are being retried; dropped ones were never delivered",
   unit: "rate", lead: 2, series: [
     { label: "sent", tone: "blue", of: ["invalidations.sent"] },
     { label: "received", tone: "teal", of: ["invalidations.received"] },
@@ -51,7 +51,7 @@ const invalidations = {
   ],
 }
 const resets = {
-  title: "Resets", hint: "Times that L2 was emptied because a message may have been missed, by cause",
+  title: "Resets", hint: "How often L2 was cleared because an invalidation may have been missed, by cause",
   unit: "events", stacked: true, series: [
     { label: "subscribed", tone: "blue", of: ["resets.subscribed"] },
     { label: "heartbeat", tone: "amber", of: ["resets.heartbeat"] },
@@ -65,16 +65,16 @@ const resets = {
 export const everything = [
   ...answers(tiers),
   {
-    title: "Loads", hint: "Calls of loaders, by how they ended", unit: "rate", stacked: true, series: [
+    title: "Loads", hint: "Loader calls by outcome", unit: "rate", stacked: true, series: [
       { label: "value", tone: "amber", of: ["loads.value"] },
-      { label: "absent", tone: "grey", of: ["loads.absent"] },
+      { label: "not found", tone: "grey", of: ["loads.absent"] },
       { label: "retry later", tone: "violet", of: ["loads.retry"] },
       { label: "failed", tone: "red", of: ["loads.error", "loads.timeout", "loads.limit"], alarming: true },
     ],
   },
   waiting,
   {
-    title: "Errors", hint: "Reads and loads that failed, and invalidations that were given up; the number is of reads",
+    title: "Errors", hint: "Failed reads, failed loads and dropped invalidations. The headline number counts reads",
     unit: "rate", lead: 1, series: [
       { label: "reads", tone: "red", of: ["reads.error"], alarming: true },
       { label: "loads", tone: "amber", of: ["loads.error", "loads.timeout"], alarming: true },
@@ -86,9 +86,9 @@ export const everything = [
 
 const loading = [
   {
-    title: "Loads", hint: "Calls of the loader, by how they ended", unit: "rate", stacked: true, series: [
+    title: "Loads", hint: "Loader calls by outcome", unit: "rate", stacked: true, series: [
       { label: "value", tone: "amber", of: ["loads.value"] },
-      { label: "absent", tone: "grey", of: ["loads.absent"] },
+      { label: "not found", tone: "grey", of: ["loads.absent"] },
       { label: "retry later", tone: "violet", of: ["loads.retry"] },
       { label: "canceled", tone: "blue", of: ["loads.canceled"] },
       { label: "error", tone: "red", of: ["loads.error"], alarming: true },
@@ -97,7 +97,7 @@ const loading = [
   },
   waiting, limits,
   {
-    title: "Leases", hint: "Who may load a missing key, among all instances", unit: "rate", lead: 1, series: [
+    title: "Leases", hint: "Leases by outcome. A lease lets one instance load a missing key while the others wait", unit: "rate", lead: 1, series: [
       { label: "granted", tone: "blue", of: ["leases.granted"] },
       { label: "waited for", tone: "teal", of: ["leases.waited"] },
       { label: "released", tone: "grey", of: ["leases.released"] },
@@ -107,17 +107,17 @@ const loading = [
     ],
   },
   {
-    title: "Fills refused", hint: "Loaded values that L1 did not take: older than an invalidation, or it could not be reached",
+    title: "Rejected fills", hint: "Loaded values not stored in Redis, because the key changed during the load or Redis was unavailable",
     unit: "rate", lead: 2, series: [
-      { label: "refused", tone: "amber", of: ["fills.refused"] },
+      { label: "rejected", tone: "amber", of: ["fills.refused"] },
       { label: "failed", tone: "red", of: ["fills.failed"], alarming: true },
       { label: "stored", of: ["fills.stored"], aside: true },
     ],
   },
   {
-    title: "Refreshes", hint: "Loads ahead of the end of a value’s life", unit: "rate", stacked: true, series: [
+    title: "Refreshes", hint: "Background reloads of values that are about to expire", unit: "rate", stacked: true, series: [
       { label: "loaded", tone: "teal", of: ["refreshes.loaded"] },
-      { label: "by another", tone: "blue", of: ["refreshes.followed"] },
+      { label: "other instance", tone: "blue", of: ["refreshes.followed"] },
       { label: "gone", tone: "grey", of: ["refreshes.gone"] },
       { label: "failed", tone: "red", of: ["refreshes.failed"], alarming: true },
     ],
@@ -128,23 +128,23 @@ const rateLimited = { label: "rate limited", of: ["requests.rateLimited"], aside
 
 const copies = [
   {
-    title: "Copies", hint: "What L2 holds in this process: keys and values", unit: "bytes", stacked: true, lead: 1, series: [
-      { label: "memory", tone: "teal", of: ["l2.bytes"] },
+    title: "L2 size", hint: "Size of the keys and values in this instance’s L2", unit: "bytes", stacked: true, lead: 1, series: [
+      { label: "size", tone: "teal", of: ["l2.bytes"] },
       { label: "entries", of: ["l2.entries"], unit: "count", aside: true },
     ],
   },
   {
-    title: "Evictions", hint: "Copies that gave way for room", unit: "rate", series: [
-      { label: "copies", tone: "violet", of: ["l2.evictions"] },
+    title: "Evictions", hint: "Entries evicted from L2 to stay within its limits", unit: "rate", series: [
+      { label: "entries", tone: "violet", of: ["l2.evictions"] },
     ],
   },
 ]
 
 const changes = [
   {
-    title: "Writes", hint: "What clients wrote, invalidated or deleted, by what became of it", unit: "rate", stacked: true, series: [
+    title: "Writes", hint: "Writes, invalidations and deletes by outcome", unit: "rate", stacked: true, series: [
       { label: "applied", tone: "teal", of: ["writes.applied"] },
-      { label: "refused", tone: "grey", of: ["writes.refused"] },
+      { label: "rejected", tone: "grey", of: ["writes.refused"] },
       { label: "not sent", tone: "amber", of: ["writes.not-sent"], alarming: true },
       { label: "unknown", tone: "red", of: ["writes.unknown"], alarming: true },
     ],
@@ -153,9 +153,9 @@ const changes = [
 ]
 
 const degraded = {
-  title: "Degraded reads", hint: "Answers in which L1 had no part, by why", unit: "rate", stacked: true, series: [
+  title: "Degraded reads", hint: "Reads that bypassed Redis, by reason", unit: "rate", stacked: true, series: [
     { label: "Redis down", tone: "red", of: ["degraded.redis-down"], alarming: true },
-    { label: "fill refused", tone: "amber", of: ["degraded.fill-refused"] },
+    { label: "fill rejected", tone: "amber", of: ["degraded.fill-refused"] },
     { label: "lease wait", tone: "blue", of: ["degraded.lease-wait"] },
     { label: "invalidating", tone: "violet", of: ["degraded.pending-invalidation"] },
     { label: "unreadable", tone: "grey", of: ["degraded.unreadable", "degraded.newer-format"] },
@@ -164,7 +164,7 @@ const degraded = {
 
 const time = (label, tone, what) => ({ label, tone, of: [`times.${what}.nanoseconds`], whole: [`times.${what}.count`] })
 const readTime = time("reads from L1", "blue", "reads.l1")
-const times = (...series) => ({ title: "Mean times", hint: "Hits in L2 are not timed", unit: "time", lead: 1, series })
+const times = (...series) => ({ title: "Mean latency", hint: "Hits in L2 are not timed", unit: "time", lead: 1, series })
 const loadTimes = times(time("loads", "amber", "loads"), time("lease waits", "violet", "leaseWaits"), readTime)
 
 export const hasLoader = ({ loader }) => Boolean(loader?.engine)

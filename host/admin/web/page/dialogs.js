@@ -27,7 +27,7 @@ export async function confirmed({ title, text, action }) {
 export function askToken(why, { needed }) {
   const input = element("input", {
     id: "token", type: "password", autocomplete: "off", autofocus: true, required: true,
-    pattern: "[!-~]+", title: "letters, digits and signs, no blanks", // what a header can carry
+    pattern: "[!-~]+", title: "printable ASCII characters without spaces", // what a header can carry
   })
   const cancel = element("button", { type: "button", click: () => dialog.close("") }, "Cancel")
   const given = (event) => {
@@ -36,9 +36,9 @@ export function askToken(why, { needed }) {
   }
   const dialog = element("dialog", { "aria-labelledby": "question", closedby: needed && "none" },
     element("form", { submit: given },
-      element("h2", { id: "question" }, "This service asks for a token"), element("p", { role: "alert" }, why),
-      element("label", { for: "token" }, "Token with scope observe to look, admin to change things"), input,
-      element("p", { class: "hint" }, "It is kept in this page’s memory only, until the page is closed or loaded again."),
+      element("h2", { id: "question" }, "Access token required"), element("p", { role: "alert" }, why),
+      element("label", { for: "token" }, "Token (scope observe to view, admin to make changes)"), input,
+      element("p", { class: "hint" }, "The token is kept in memory only, until you close or reload the page."),
       element("footer", {}, ...(needed ? [] : [cancel]), element("button", { class: "main" }, "Continue"))))
   return shown(dialog)
 }

@@ -83,8 +83,8 @@ export class NamespacePage {
     if (!namespace.type) return [element("p", { class: "empty" }, "The running configuration has no namespace of this name.")]
     const section = (title, list) => element("section", { class: "facts" }, element("h2", {}, title), list)
     return [
-      this.#board?.element ?? element("div", { class: "empty" }, element("p", {}, "A join keeps nothing and counts nothing."), this.#sides),
-      element("div", {}, ...(hasLoader(namespace) ? [section("Loader", this.#loader)] : []), section("Policy in effect", this.#policy)),
+      this.#board?.element ?? element("div", { class: "empty" }, element("p", {}, "A join stores no data and has no statistics of its own."), this.#sides),
+      element("div", {}, ...(hasLoader(namespace) ? [section("Loader", this.#loader)] : []), section("Effective configuration", this.#policy)),
     ]
   }
 

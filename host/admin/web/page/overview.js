@@ -94,7 +94,7 @@ export class Overview {
     if (!this.#range) return // nothing is known yet
     const all = some(this.#rows.size, "namespace")
     const found = rows.length === this.#rows.size ? all : `${rows.length} of ${all}`
-    write(this.#told, `${found}. Rates of the last minute, errors of the last ${duration(this.#range)}`)
+    write(this.#told, `${found}. Rates cover the last minute, errors the last ${duration(this.#range)}`)
     const none = this.#rows.size ? "No namespace matches." : "The running configuration has no namespaces."
     write(this.#empty, rows.length ? "" : none)
   }

@@ -4,7 +4,7 @@
 import { element, mark, write } from "./element.js"
 import { NOTHING, clock, duration, moment } from "./format.js"
 
-const ITEMS = ["Redis", "Subscription", "Version", "Up", "Configuration"]
+const ITEMS = ["Redis", "Subscription", "Version", "Uptime", "Configuration"]
 const WORDS = { ready: "Ready", degraded: "Degraded", "not-ready": "Not ready" }
 
 export class Status {
@@ -25,7 +25,7 @@ export class Status {
 
   // draw shows an answer; lost says since when there is none, and why.
   draw(status, lost) {
-    write(this.#live, lost ? `Connection lost at ${clock(lost.since)}: ${lost.why}. Trying again` : "Live")
+    write(this.#live, lost ? `Connection lost at ${clock(lost.since)}: ${lost.why}. Retrying` : "Live")
     mark(this.#live, "data-is", lost && "alarm")
     if (lost) return this.#forget()
     const { redis = {}, subscription = {}, configuration = {} } = status
@@ -34,15 +34,15 @@ export class Status {
     this.#say("Redis", redis.embedded ? "embedded" : redis.up ? "up" : "down", !redis.up)
     this.#say("Subscription", subscription.up ? "up" : "down", !subscription.up)
     this.#say("Version", status.version)
-    this.#say("Up", duration(Date.now() - Date.parse(status.started)))
-    this.#say("Configuration", `${configuration.generation}, for ${duration(Date.now() - Date.parse(configuration.since))}`)
+    this.#say("Uptime", duration(Date.now() - Date.parse(status.started)))
+    this.#say("Configuration", `${configuration.generation}, loaded ${duration(Date.now() - Date.parse(configuration.since))} ago`)
     this.#drawReload(configuration)
   }
 
   // forget takes back what may have changed since the last answer.
   #forget() {
     this.#judge("unknown", "Unknown", "")
-    for (const name of ["Redis", "Subscription", "Up"]) this.#say(name, NOTHING)
+    for (const name of ["Redis", "Subscription", "Uptime"]) this.#say(name, NOTHING)
   }
 
   #judge(status, word, reason) {
@@ -69,7 +69,7 @@ export class Status {
 function faults(generation, { at, errors = [] }) {
   const place = ({ file, line, column }) => [file, line, column].filter(Boolean).join(":")
   return [
-    element("h2", {}, `The reload at ${moment(Date.parse(at))} failed; configuration ${generation} goes on`),
+    element("h2", {}, `The reload at ${moment(Date.parse(at))} failed; configuration ${generation} is still active`),
     element("ul", {}, ...errors.map((error) => element("li", {},
       ...[place(error), error.path].filter(Boolean).map((text) => element("code", {}, text)), error.message))),
   ]
