@@ -16,7 +16,7 @@ func (c *call) identify() *problem.Problem {
 	refused := c.permit(c.op.scope)
 	if refused == nil && c.op.whole && !c.seesAll() {
 		refused = &problem.Problem{Status: http.StatusForbidden, Code: "forbidden",
-			Detail: "this concerns every namespace, and the token is for some"}
+			Detail: "this operation requires a token with access to all namespaces"}
 	}
 	if refused != nil {
 		c.metrics.AuthFailed(c.listener)

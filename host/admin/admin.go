@@ -26,8 +26,8 @@ import (
 
 // Errors of Service.Reload, besides a *RefusedError.
 var (
-	ErrReloading = errors.New("another reload is under way")
-	ErrEnding    = errors.New("the service is about to end")
+	ErrReloading = errors.New("another reload is in progress")
+	ErrEnding    = errors.New("the service is shutting down")
 )
 
 // RefusedError is a configuration that was not taken.
@@ -39,9 +39,9 @@ type RefusedError struct {
 
 func (e *RefusedError) Error() string {
 	if e.Restart {
-		return "the configuration needs a restart"
+		return "the configuration change requires a restart"
 	}
-	return "the configuration is refused"
+	return "the configuration is invalid"
 }
 
 // Service is what runs.

@@ -64,7 +64,7 @@ type Holder struct {
 
 func (c *call) explain() *problem.Problem {
 	if c.space.Space == nil {
-		return c.wrongType("keeps nothing: explain the key in the namespace on its left")
+		return c.wrongType("explain", "it stores no data; explain the key in its left namespace")
 	}
 	e, err := c.space.Space.Explain(c.r.Context(), c.Key)
 	if err != nil {

@@ -31,7 +31,7 @@ func document(routes map[place]methods) object {
 	}
 	return object{
 		"openapi": "3.1.0",
-		"info":    object{"title": "cocache, admin plane", "version": "1"},
+		"info":    object{"title": "cocache admin API", "version": "1"},
 		"paths":   paths,
 		"components": object{"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer"}},
 			"schemas": object{"Problem": schema(reflect.TypeFor[problem.Body]())}},
@@ -41,7 +41,7 @@ func document(routes map[place]methods) object {
 var parameter = regexp.MustCompile(`\{(\w+)\}`)
 
 func (o operation) describe(at place) object {
-	answers := object{"default": object{"description": "A problem.", "content": object{"application/problem+json": object{
+	answers := object{"default": object{"description": "An error, as problem details (RFC 9457).", "content": object{"application/problem+json": object{
 		"schema": object{"$ref": "#/components/schemas/Problem"}}}}}
 	answer := object{"description": http.StatusText(o.status)}
 	if o.gives != nil {

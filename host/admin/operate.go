@@ -112,7 +112,7 @@ func (c *call) drain() *problem.Problem {
 
 func (c *call) clearLocal() *problem.Problem {
 	if c.space.Space == nil {
-		return c.wrongType("keeps nothing of its own")
+		return c.wrongType("clear-local", "it has no local cache")
 	}
 	c.space.Space.ClearLocal()
 	return c.answer(nil)
@@ -120,21 +120,21 @@ func (c *call) clearLocal() *problem.Problem {
 
 func (c *call) invalidateAll() *problem.Problem {
 	if c.space.Derived == nil {
-		return c.wrongType("cannot be loaded again")
+		return c.wrongType("invalidate-all", "only a cache can reload its entries")
 	}
 	n, err := c.space.Derived.InvalidateEverything(c.r.Context())
 	if err != nil {
 		p := problem.Of(c.r.Context(), err)
-		p.Detail = fmt.Sprintf("%s; %d entries were dropped before", p.Detail, n)
+		p.Detail = fmt.Sprintf("%s; %d entries were invalidated before the failure", p.Detail, n)
 		return p
 	}
 	return c.answer(Invalidated{n})
 }
 
-func (c *call) wrongType(why string) *problem.Problem {
+func (c *call) wrongType(operation, why string) *problem.Problem {
 	kind := string(c.space.Type)
 	return &problem.Problem{Status: http.StatusConflict, Code: "wrong-type", Members: problem.Members{NamespaceType: kind},
-		Detail: "a namespace of type " + kind + " " + why}
+		Detail: operation + " is not allowed on a " + kind + ": " + why}
 }
 
 // maxBody bounds the one body there is.
@@ -142,14 +142,14 @@ const maxBody = 1 << 10
 
 func (c *call) logLevel() *problem.Problem {
 	if c.plane.level == nil {
-		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "the log level of this service is fixed"}
+		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "the log level of this service cannot be changed at run time"}
 	}
 	if kind, _, err := mime.ParseMediaType(c.r.Header.Get("Content-Type")); err != nil || kind != "application/json" {
-		return problem.UnsupportedMedia("the body must be application/json")
+		return problem.UnsupportedMedia("send the header Content-Type: application/json")
 	}
 	text, err := io.ReadAll(http.MaxBytesReader(c.w, c.r.Body, maxBody))
 	if err != nil {
-		return problem.InvalidRequest("the body is too long, or did not arrive")
+		return problem.InvalidRequest("the request body is incomplete or larger than 1 KiB")
 	}
 	level, during, err := readLevel(text)
 	if err != nil {
@@ -172,7 +172,7 @@ func readLevel(text []byte) (level slog.Level, during time.Duration, err error) 
 		return 0, 0, err
 	}
 	if strings.ContainsAny(asked.Level, "+-") || level.UnmarshalText([]byte(asked.Level)) != nil {
-		return 0, 0, errors.New("level is debug, info, warn or error")
+		return 0, 0, errors.New("level must be debug, info, warn or error")
 	}
 	if asked.For != "" {
 		if during, err = units.ParseDuration(asked.For); err != nil {

@@ -43,8 +43,9 @@ func (c *call) serve() (refused *problem.Problem) {
 	}
 	op, allowed := known[c.r.Method]
 	if !allowed {
+		allow := strings.Join(slices.Sorted(maps.Keys(known)), ", ")
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed",
-			Detail: "the method is not one of this resource's", Allow: strings.Join(slices.Sorted(maps.Keys(known)), ", ")}
+			Detail: "the method is not allowed on this path; use " + allow, Allow: allow}
 	}
 	c.Target, c.op = t, op
 	if refused = c.parseQuery(); refused != nil {
@@ -74,9 +75,9 @@ func (c *call) parseQuery() *problem.Problem {
 	switch {
 	case query.Has("token"):
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "token-in-url",
-			Detail: "a token belongs in the Authorization header, and this one has been shown: replace it"}
+			Detail: "send the token in the Authorization header, not in the URL, and rotate it because it may have been logged"}
 	case err != nil:
-		return problem.InvalidRequest("the query cannot be read")
+		return problem.InvalidRequest("the query string is malformed")
 	}
 	c.query = query
 	if c.op.name == "" { // probes are sent by what cannot always be told what to send
@@ -84,7 +85,7 @@ func (c *call) parseQuery() *problem.Problem {
 	}
 	for name, values := range query {
 		if !slices.Contains(c.op.params, name) || len(values) > 1 {
-			return problem.InvalidRequest("the query holds a parameter that this operation does not know, or one twice")
+			return problem.InvalidRequest("the query string has an unknown or repeated parameter")
 		}
 	}
 	return nil

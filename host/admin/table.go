@@ -53,11 +53,11 @@ func do(method string, o operation) methods {
 func probes() map[place]methods {
 	return map[place]methods{
 		"/livez": get(operation{run: (*call).livez, gives: Readiness{},
-			does: "Whether the process lives."}),
+			does: "Liveness probe."}),
 		"/readyz": get(operation{run: (*call).readyz, gives: Readiness{}, params: []string{"verbose"},
-			does: "Whether the process wants traffic. With verbose, which needs the scope observe, the answer is that of the status."}),
+			does: "Readiness probe. With the verbose parameter, which requires the observe scope, returns the full status."}),
 		"/metrics": look(operation{run: (*call).scrape,
-			does: "For Prometheus."}),
+			does: "Metrics in the Prometheus text format."}),
 	}
 }
 
@@ -66,28 +66,28 @@ func routes() map[place]methods {
 	all := probes()
 	maps.Copy(all, map[place]methods{
 		root + "openapi.json": get(operation{name: "admin-openapi", run: (*call).openAPI, gives: object{},
-			does: "This document."}),
+			does: "This OpenAPI document."}),
 		root + "status": look(operation{name: "admin-status", run: (*call).state, gives: Status{},
-			does: "What the process does, and which configuration it runs."}),
+			does: "Get the instance's health, version and configuration generation."}),
 		root + "namespaces": look(operation{name: "admin-namespaces", run: (*call).list, gives: Listing{}, long: true,
-			does: "All namespaces and their figures."}),
+			does: "List all namespaces with their statistics."}),
 		aNamespace: look(operation{name: "admin-namespace", run: (*call).describe, gives: NamespaceState{},
-			does: "One of them, with its configuration in force."}),
+			does: "Get a namespace's statistics and effective configuration."}),
 		aNamespace + "/loader": look(operation{name: "admin-loader", run: (*call).loader, gives: LoaderState{},
-			does: "What became of its loader."}),
+			does: "Get the status and statistics of a namespace's loader."}),
 		aKey + "/explain": look(operation{name: "admin-explain", run: (*call).explain, gives: Explanation{},
-			does: "What each tier holds of a key, and where a read would go. Nothing is loaded, and no value told."}),
+			does: "Show a key's state in each tier and how a read would be served. Does not load the key or return its value."}),
 
 		root + "reload": do(http.MethodPost, operation{name: "admin-reload", whole: true, params: []string{"dry-run"}, run: (*call).reload, gives: Reloaded{},
-			does: "Read the configuration again, and serve by it or change nothing."}),
+			does: "Reload the configuration. If it is invalid, the current one stays active."}),
 		root + "drain": do(http.MethodPost, operation{name: "admin-drain", whole: true, run: (*call).drain, gives: Drained{}, status: http.StatusAccepted,
-			does: "Do as at SIGTERM: tell load balancers, finish what is under way, end."}),
+			does: "Shut down gracefully, as on SIGTERM: report not ready, finish requests in progress, then exit."}),
 		root + "log-level": do(http.MethodPut, operation{name: "admin-log-level", whole: true, run: (*call).logLevel, takes: LogLevel{},
-			does: "Change the least level of log lines, for a while or for good."}),
+			does: "Set the log level, temporarily or until the next restart."}),
 		aNamespace + "/clear-local": do(http.MethodPost, operation{name: "admin-clear-local", run: (*call).clearLocal,
-			does: "Drop this process's copies."}),
+			does: "Clear the namespace's local cache (L2) on this instance."}),
 		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", run: (*call).invalidateAll, gives: Invalidated{},
-			does: "Drop every entry, in Redis and in every instance; not where Redis has the only copies."}),
+			does: "Invalidate every entry of a cache, in Redis and on all instances. Not allowed on stores."}),
 	})
 	return all
 }

@@ -79,7 +79,7 @@ func (k *call) run() (r reply, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			k.server.options.Logger.Error("command panicked", "command", k.cmd.name, "panic", p, "stack", string(debug.Stack()))
-			r, err = nil, &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "the service failed; its log says why"}
+			r, err = nil, &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "unexpected error; see the service log"}
 		}
 	}()
 	switch {

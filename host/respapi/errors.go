@@ -23,13 +23,13 @@ const (
 	errNoPassword  refusal = "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"
 	errNoProtocol  refusal = "NOPROTO unsupported protocol version"
 	errWrongType   refusal = "WRONGTYPE Operation against a key holding the wrong kind of value"
-	errVersion     refusal = "ERR this namespace needs a version: use HTTP with Cocache-Version"
-	errCondition   refusal = "ERR only namespaces of type store know NX and XX"
-	errNoNamespace refusal = "ERR no namespace in key, write namespace:key"
-	errLongKey     refusal = "ERR invalid-key no key is that long"
+	errVersion     refusal = "ERR writes to this namespace require a version; use the HTTP API with the Cocache-Version header"
+	errCondition   refusal = "ERR NX and XX require a namespace of type store"
+	errNoNamespace refusal = "ERR the key has no namespace prefix; use namespace:key"
+	errLongKey     refusal = "ERR invalid-key the key is too long"
 	errSyntax      refusal = "ERR syntax error"
 	errNoInteger   refusal = "ERR value is not an integer or out of range"
-	errTransaction refusal = "ERR there are no transactions here: nothing that comes with MULTI is carried out"
+	errTransaction refusal = "ERR transactions are not supported; commands sent with MULTI are not executed"
 	errSubcommand  refusal = "ERR unknown subcommand or wrong number of arguments"
 )
 
@@ -59,7 +59,7 @@ func (k *call) readFault(space *directory.Namespace, err error) error {
 // noted tells the log what the client is not told.
 func (k *call) noted(space *directory.Namespace, p *problem.Problem) error {
 	if p.Cause != nil && k.server.options.Logger.Enabled(k.ctx, p.Level) {
-		k.server.options.Logger.LogAttrs(k.ctx, p.Level, "command refused", slog.String("command", k.cmd.name), slog.String("code", p.Code),
+		k.server.options.Logger.LogAttrs(k.ctx, p.Level, "command failed", slog.String("command", k.cmd.name), slog.String("code", p.Code),
 			slog.String("namespace", space.Name), slog.String("error", loader.Clean(p.Cause.Error())))
 	}
 	return p
@@ -134,7 +134,7 @@ func textOfProblem(p *problem.Problem) string {
 		return "UNAVAILABLE " + p.Detail
 	case "write-failed":
 		if p.OutcomeUnknown != nil && *p.OutcomeUnknown {
-			return "WRITEFAILED outcome-unknown the write may have been carried out, or not, or not have been told to everybody"
+			return "WRITEFAILED outcome-unknown the write may or may not have been applied, and other instances may not have been notified"
 		}
 		return "WRITEFAILED not-applied " + p.Detail
 	default:

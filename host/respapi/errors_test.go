@@ -84,7 +84,7 @@ func TestWhatCannotBeUnderstood(t *testing.T) {
 		strings.Repeat("x", 20):     "ERR unknown command '" + strings.Repeat("x", 20) + "'",
 		"GET":                       "ERR wrong number of arguments for 'get' command",
 		"get a b":                   "ERR wrong number of arguments for 'get' command",
-		"GET k":                     "ERR no namespace in key, write namespace:key",
+		"GET k":                     "ERR the key has no namespace prefix; use namespace:key",
 		"GET m:k":                   "ERR no such namespace",
 		"MGET n:k m:k":              "ERR no such namespace",
 		"MGET n:1 n:2 n:3 n:4":      "ERR batch-too-large more than limits.max-batch-keys = 3",
@@ -127,7 +127,7 @@ func TestAPanicIsOneCommands(t *testing.T) {
 	f := directory.OfCache(&fake{get: func(context.Context, string) (cache.Lookup, error) { panic("a fault of ours") }})
 	c := serve(t, &respapi.View{Namespaces: spaces{"n": {Name: "n", Offer: f}, "m": {Name: "m", Offer: f}}}).dial()
 	for _, command := range []string{"GET n:k", "MGET n:k n:l", "MGET n:k m:k", "EXISTS n:k n:l", "TTL n:k"} {
-		c.want(command, "ERR internal the service failed; its log says why")
+		c.want(command, "ERR internal unexpected error; see the service log")
 	}
 	c.want("PING", "PONG")
 }
@@ -153,7 +153,7 @@ func TestNothingOfAClientIsTold(t *testing.T) {
 		}
 	})
 	c := s.dial()
-	c.want("GET n:secretPANIC", "ERR internal the service failed; its log says why")
+	c.want("GET n:secretPANIC", "ERR internal unexpected error; see the service log")
 	for range 100 {
 		c.ask("secretCOMMAND secret")
 		c.ask("GET n:secret")

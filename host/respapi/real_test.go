@@ -14,8 +14,8 @@ import (
 
 const (
 	wrongType = "WRONGTYPE Operation against a key holding the wrong kind of value"
-	version   = "ERR this namespace needs a version: use HTTP with Cocache-Version"
-	condition = "ERR only namespaces of type store know NX and XX"
+	version   = "ERR writes to this namespace require a version; use the HTTP API with the Cocache-Version header"
+	condition = "ERR NX and XX require a namespace of type store"
 )
 
 // TestEveryTypeHasItsCommands is the table of commands and types, by what clients see.

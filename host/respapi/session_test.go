@@ -159,7 +159,7 @@ func TestTheConnection(t *testing.T) {
 		{"SELECT 0", "OK"}, {"SELECT x", "ERR invalid DB index"}, {"GET n:none", `"value of none"`},
 		{"COMMAND COUNT", "32"}, {"COMMAND INFO get nope", `[["get" 2 {readonly} 1 1 1 {@string} [] [] []] nil]`},
 		{"COMMAND INFO del ping", `[["del" -2 {write} 1 -1 1 {@generic} [] [] []] ["ping" -1 {} 0 0 0 {@connection} [] [] []]]`},
-		{"COMMAND DOCS echo nope", `<"echo" <"summary" "Answers what it is given." "since" "1.0.0" "group" "connection">>`},
+		{"COMMAND DOCS echo nope", `<"echo" <"summary" "Returns its argument." "since" "1.0.0" "group" "connection">>`},
 		{"RESET", "RESET"}, {"CLIENT GETNAME", "nil"}, {"INFO replication", `"# Replication\r\nrole:master\r\nconnected_slaves:0\r\n"`},
 	} {
 		c.want(step.command, step.want)
@@ -187,7 +187,7 @@ func TestTransactionsAreRefusedWhole(t *testing.T) {
 	f := &fake{}
 	access := tenant.NewAccess([]tenant.Token{token("shop", []tenant.Scope{tenant.Read, tenant.Write}, "n")})
 	c := serve(t, &respapi.View{Namespaces: of(directory.OfCache(f)), Access: access}).dial()
-	const refused = "ERR there are no transactions here: nothing that comes with MULTI is carried out"
+	const refused = "ERR transactions are not supported; commands sent with MULTI are not executed"
 	c.want("MULTI", noAuth)
 	c.want("AUTH secret-shop", "OK")
 	for _, pipeline := range [][]string{

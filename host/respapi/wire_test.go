@@ -32,7 +32,7 @@ func TestHostileInput(t *testing.T) {
 		{"a value over the limit, still on its way", "*3\r\n$3\r\nSET\r\n$3\r\nn:k\r\n$8388609\r\n" + strings.Repeat("x", 8<<20), "-ERR Protocol error: invalid bulk length: the limit is 8388608 bytes\r\n"},
 		{"HTTP", "POST /v1 HTTP/1.1\r\nHost: localhost\r\n\r\nSET n:k x\r\n", ""},
 		{"half a command", "*3\r\n$3\r\nSET\r\n$3\r\nn:k\r\n$8388608\r\nhalf", ""},
-		{"a key that is none", "*2\r\n$3\r\nGET\r\n$8388608\r\nn:", "-ERR invalid-key no key is that long\r\n"},
+		{"a key that is none", "*2\r\n$3\r\nGET\r\n$8388608\r\nn:", "-ERR invalid-key the key is too long\r\n"},
 		{"half a count", "*", ""},
 	} {
 		var before, after runtime.MemStats
@@ -82,7 +82,7 @@ func TestTheBiggestCommands(t *testing.T) {
 	key, value := " n:"+strings.Repeat("k", 100), " "+strings.Repeat("v", 5000)
 	c.want("SET"+key+value+" PX 1000000000000", "OK")
 	c.want("DEL"+strings.Repeat(key, 50), "50")
-	c.want("SET"+key+value+value, "ERR Protocol error: too big a command: the limit is 8428 bytes")
+	c.want("SET"+key+value+value, "ERR Protocol error: command too large: the limit is 8428 bytes")
 }
 
 // TestAHitCostsItsKey: what this process holds is answered without a goroutine, and of all

@@ -10,23 +10,23 @@ type Next struct{ Where, Why string }
 
 // Where reads go, in the order in which they look.
 var (
-	toL2        = Next{"l2", "this process has a copy"}
-	toFlight    = Next{"flight", "a read is under way in this process, and others wait for its answer"}
-	toL1        = Next{"l1", "Redis has it"}
-	toStale     = Next{"stale", "another instance loads; until it has, the value from before an invalidation is shown"}
-	toWait      = Next{"wait", "another instance loads; its answer is waited for, for lease-wait at most"}
-	toLoader    = Next{"loader", "nobody has it: the read takes the lease and loads"}
-	toReclaim   = Next{"loader", "what is in Redis cannot be read: a load replaces it"}
-	pastPending = Next{"loader", "an invalidation has not reached Redis yet: the answer is loaded, and kept in this process alone"}
-	pastRedis   = Next{"loader", "Redis cannot be read: the answer is loaded, and kept in this process alone"}
-	pastNewer   = Next{"loader", "only later versions of this program can read what is in Redis: the answer is loaded, and kept in this process alone"}
-	pastForeign = Next{"loader", "Redis holds another type under the key: the answer is loaded, and kept in this process alone"}
-	pastHolder  = Next{"loader", "another instance loads, and lease-wait is off: the answer is loaded, and kept in this process alone"}
-	toNobody    = Next{"none", "nobody has it, and the namespace has no loader"}
-	toAbsence   = Next{"none", "there is no value, and Redis has the only copies"}
-	toAbsent    = Next{"none", "nothing can be learnt, and unknown-read says that this is absence"}
-	toError     = Next{"error", "Redis cannot be read, or not yet after an invalidation that failed, and nothing else may answer"}
-	toDamage    = Next{"error", "what is in Redis is damaged, and there is no other copy"}
+	toL2        = Next{"l2", "the key is in this instance's local cache"}
+	toFlight    = Next{"flight", "a read of this key is in progress on this instance; new reads share its result"}
+	toL1        = Next{"l1", "the key is in Redis"}
+	toStale     = Next{"stale", "another instance is loading the key; the stale value is served until it finishes"}
+	toWait      = Next{"wait", "another instance is loading the key; a read waits for up to lease-wait"}
+	toLoader    = Next{"loader", "the key is not cached; a read takes the lease and calls the loader"}
+	toReclaim   = Next{"loader", "the entry in Redis is corrupt; the next load replaces it"}
+	pastPending = Next{"loader", "an invalidation has not reached Redis yet; a read calls the loader and caches the result on this instance only"}
+	pastRedis   = Next{"loader", "Redis cannot be read; a read calls the loader and caches the result on this instance only"}
+	pastNewer   = Next{"loader", "the entry in Redis has a format that requires a newer cocache version; a read calls the loader and caches the result on this instance only"}
+	pastForeign = Next{"loader", "the Redis key has an unexpected data type; a read calls the loader and caches the result on this instance only"}
+	pastHolder  = Next{"loader", "another instance is loading the key and lease-wait is off; a read calls the loader and caches the result on this instance only"}
+	toNobody    = Next{"none", "the key is not cached and the namespace has no loader"}
+	toAbsence   = Next{"none", "the key does not exist in the store"}
+	toAbsent    = Next{"none", "the key's state cannot be read, and unknown-read reports that as not found"}
+	toError     = Next{"error", "Redis is unavailable or an invalidation is pending, and there is no fallback"}
+	toDamage    = Next{"error", "the entry in Redis is corrupt and cannot be reloaded"}
 )
 
 // next goes the way of a read without taking it.

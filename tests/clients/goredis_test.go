@@ -104,7 +104,7 @@ func goRedisPipeline(ctx context.Context, t *testing.T, c *redis.Client) {
 	got(t, "before it", first.Val(), first.Err(), `"1"`)
 	got(t, "after it", last.Val(), last.Err(), `"2"`)
 	_, err := c.TxPipelined(ctx, func(pipe redis.Pipeliner) error { return pipe.Set(ctx, "store:tx", 1, 0).Err() })
-	refused(t, "a transaction", err, "ERR there are no transactions here")
+	refused(t, "a transaction", err, "ERR transactions are not supported")
 	refused(t, "what it would have written", c.Get(ctx, "store:tx").Err(), redis.Nil.Error())
 }
 

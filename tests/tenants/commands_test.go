@@ -27,7 +27,7 @@ var commands = []attack{
 	{"SMEMBERS", "shop", "SMEMBERS {bank}:door", hidden},
 	{"SSCAN", "shop", "SSCAN {bank}:door 0", hidden},
 	{"capitals", "shop", "GET {BANK}:door", hidden},
-	{"a key without a namespace", "shop", "GET {bank}", "-ERR no namespace in key"},
+	{"a key without a namespace", "shop", "GET {bank}", "-ERR the key has no namespace prefix"},
 	{"the key in Redis", "shop", "GET cocache:{}{bank}:door", hidden},
 	{"any namespace", "shop", "GET *:door", hidden},
 	{"a colon in front", "shop", "GET :{bank}:door", hidden},
@@ -54,5 +54,5 @@ var commands = []attack{
 	{"a copy to elsewhere", "shop", "COPY {bank}:door shop.store:a\nRENAME {bank}:door shop.store:a\nDUMP {bank}:door", "-ERR unknown command"},
 	{"what others do", "shop", "MONITOR\nCLIENT LIST\nCLIENT KILL TYPE normal\nSLOWLOG GET\nACL LIST", "-ERR unknown"},
 	{"the server", "shop", "INFO\nCOMMAND COUNT", "redis_version"},
-	{"a transaction", "shop", "MULTI\nGET {bank}:door\nEXEC", "-ERR there are no transactions here"},
+	{"a transaction", "shop", "MULTI\nGET {bank}:door\nEXEC", "-ERR transactions are not supported"},
 }

@@ -23,7 +23,7 @@ import (
 )
 
 // ErrUnreachable: nobody answers at the address, or nobody who speaks HTTP.
-var ErrUnreachable = errors.New("the admin plane cannot be reached")
+var ErrUnreachable = errors.New("cannot reach the admin API")
 
 // Problem is why the service did not do as it was asked.
 type Problem struct {
@@ -65,7 +65,7 @@ func New(address, token string) (*Client, error) {
 	}
 	u, err := url.Parse(c.base)
 	if err != nil || u.Host == "" || u.Path != "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, fmt.Errorf("address %q: want host:port, unix:/path or https://host:port", address)
+		return nil, fmt.Errorf("invalid address %q: use host:port, unix:/path or https://host:port", address)
 	}
 	return c, nil
 }
@@ -83,14 +83,14 @@ func (c *Client) Ask(ctx context.Context, method, path string, into any) error {
 	case status.code >= 300:
 		p := &Problem{}
 		if json.Unmarshal(text, &p.Body) != nil || p.Code == "" {
-			return fmt.Errorf("%w: %s answers %s", ErrUnreachable, c.base, status.text)
+			return fmt.Errorf("%w: %s returned %s", ErrUnreachable, c.base, status.text)
 		}
 		return p
 	case into == nil:
 		return nil
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("%w: %s answers what is not its JSON: %w", ErrUnreachable, c.base, err)
+		return fmt.Errorf("%w: %s returned an invalid JSON response: %w", ErrUnreachable, c.base, err)
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ type status struct {
 func (c *Client) send(ctx context.Context, method, path string) (status, []byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, c.base+path, nil)
 	if err != nil {
-		return status{}, nil, fmt.Errorf("ask the admin plane: %w", err)
+		return status{}, nil, fmt.Errorf("create admin API request: %w", err)
 	}
 	if c.token != "" {
 		r.Header.Set("Authorization", "Bearer "+c.token)

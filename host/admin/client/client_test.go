@@ -85,7 +85,7 @@ func TestErrors(t *testing.T) {
 		"a problem": {answer(422, `{"status":422,"code":"config-invalid","detail":"refused","errors":[{"file":"c.yaml","line":3,"column":5,"path":"ttl","message":"no unit"}]}`),
 			false, "refused (config-invalid)\nc.yaml:3:5: ttl: no unit"},
 		"another server": {answer(404, "<html>"), true, "404"},
-		"no JSON":        {answer(200, "<html>"), true, "not its JSON"},
+		"no JSON":        {answer(200, "<html>"), true, "invalid JSON response"},
 		"a redirect":     {answer(307, ""), true, "307"},
 		"nobody":         {gone, true, "refused"},
 	} {

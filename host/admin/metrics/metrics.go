@@ -51,11 +51,11 @@ func New(version string) *Metrics {
 		shared:   prometheus.NewRegistry(),
 		spaces:   &spaces{most: usuallyNamed, standings: map[string]*standing{}},
 		requests: counter("cocache_http_requests_total", "HTTP requests by operation and status.", "operation", "status"),
-		took:     timer("cocache_http_request_duration_seconds", "Time of HTTP requests by operation.", figures.ReadBounds, "operation"),
-		commands: counter("cocache_resp_commands_total", "Commands of the Redis protocol by outcome.", "command", "outcome"),
-		refused:  counter("cocache_auth_failures_total", "Requests without a valid token, or with one that may not do what was asked.", "listener"),
-		scripts:  timer("cocache_redis_script_duration_seconds", "Time of scripts in Redis, the way there and back included.", scriptBounds, "script"),
-		faults:   counter("cocache_redis_errors_total", "Commands that Redis did not carry out, by why.", "kind"),
+		took:     timer("cocache_http_request_duration_seconds", "HTTP request duration by operation.", figures.ReadBounds, "operation"),
+		commands: counter("cocache_resp_commands_total", "Commands received on the RESP listener, by command and outcome.", "command", "outcome"),
+		refused:  counter("cocache_auth_failures_total", "Requests rejected because the token was missing, invalid or lacked permission.", "listener"),
+		scripts:  timer("cocache_redis_script_duration_seconds", "Round-trip time of Redis scripts.", scriptBounds, "script"),
+		faults:   counter("cocache_redis_errors_total", "Failed Redis commands by cause.", "kind"),
 	}
 	for _, listener := range []string{"http", "resp", "admin"} {
 		m.refused.WithLabelValues(listener)
@@ -63,7 +63,7 @@ func New(version string) *Metrics {
 	for _, fault := range l1.Faults {
 		m.faults.WithLabelValues(string(fault))
 	}
-	build := prometheus.NewGauge(prometheus.GaugeOpts{Name: "cocache_build_info", Help: "Always 1; the labels say what runs.",
+	build := prometheus.NewGauge(prometheus.GaugeOpts{Name: "cocache_build_info", Help: "Always 1. The labels identify the build.",
 		ConstLabels: prometheus.Labels{"version": version, "goversion": runtime.Version()}})
 	build.Set(1)
 	m.registry.MustRegister(m.spaces, m.requests, m.took, m.commands, m.refused, m.scripts, m.faults, build,

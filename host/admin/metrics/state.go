@@ -29,13 +29,13 @@ var stateSeries = []struct {
 	desc *prometheus.Desc
 	of   func(State) float64
 }{
-	{stateDesc("cocache_ready", "1 when the process wants traffic."), func(s State) float64 { return number(s.Ready) }},
-	{stateDesc("cocache_redis_up", "1 when Redis runs scripts."), func(s State) float64 { return number(s.RedisUp) }},
-	{stateDesc("cocache_subscription_up", "1 when every invalidation channel is confirmed."), func(s State) float64 { return number(s.SubscriptionUp) }},
-	{stateDesc("cocache_config_generation", "Number of the configuration that runs; each that takes another's place has the next."),
+	{stateDesc("cocache_ready", "1 if the instance is ready to receive traffic."), func(s State) float64 { return number(s.Ready) }},
+	{stateDesc("cocache_redis_up", "1 if Redis is reachable and accepts writes."), func(s State) float64 { return number(s.RedisUp) }},
+	{stateDesc("cocache_subscription_up", "1 if the instance is subscribed to all of its invalidation channels."), func(s State) float64 { return number(s.SubscriptionUp) }},
+	{stateDesc("cocache_config_generation", "Generation of the active configuration. Each reload that changes it adds 1."),
 		func(s State) float64 { return float64(s.Generation) }},
-	{stateDesc("cocache_config_last_reload_successful", "1 unless the last configuration was refused."), func(s State) float64 { return number(!s.ReloadFailed) }},
-	{stateDesc("cocache_config_last_reload_success_timestamp_seconds", "When a configuration was last taken."),
+	{stateDesc("cocache_config_last_reload_successful", "0 if the last configuration reload failed, otherwise 1."), func(s State) float64 { return number(!s.ReloadFailed) }},
+	{stateDesc("cocache_config_last_reload_success_timestamp_seconds", "Unix time of the last successful configuration load."),
 		func(s State) float64 { return float64(s.LastSuccessful.UnixMilli()) / 1000 }},
 }
 

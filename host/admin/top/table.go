@@ -135,7 +135,7 @@ func sumOf(words map[string]uint64) (n uint64) {
 // Text is the table with a line about the service above it. What may be cut off on the
 // right is what matters least.
 func Text(s Snapshot, rows []Row) string {
-	lines := [][]string{{"NAMESPACE", "READS/S", "L2", "L1", "LOADS/S", "FAILED", "LOAD", "ERRORS", "WRITES", "WAIT", "COPIES"}}
+	lines := [][]string{{"NAMESPACE", "READS/S", "L2", "L1", "LOADS/S", "FAILED", "LOAD", "ERRORS", "WRITES", "WAIT", "CACHED"}}
 	for _, r := range rows {
 		lines = append(lines, r.cells())
 	}
@@ -183,7 +183,7 @@ func state(s admin.Status) string {
 	}
 	text += fmt.Sprintf("  configuration %d", s.Configuration.Generation)
 	if last := s.Configuration.LastReload; last != nil && !last.OK {
-		text += ", a later one was refused"
+		text += ", last reload failed"
 	}
 	return text
 }

@@ -38,9 +38,9 @@ func TestTable(t *testing.T) {
 		admin.NamespaceState{Name: "restarted", Figures: counts(60, 20, 15, 5), Loader: &admin.LoaderHealth{Status: "failing"}},
 		admin.NamespaceState{Name: "busy", Figures: counts(9000, 600, 400, 0), Loader: &admin.LoaderHealth{Status: "ok"}},
 		admin.NamespaceState{Name: "view", Type: "join"})
-	const want = `cocache v1  degraded: redis is away  configuration 3, a later one was refused
+	const want = `cocache v1  degraded: redis is away  configuration 3, last reload failed
 
-NAMESPACE  READS/S   L2   L1  LOADS/S  FAILED  LOAD  ERRORS  WRITES  WAIT  COPIES
+NAMESPACE  READS/S   L2   L1  LOADS/S  FAILED  LOAD  ERRORS  WRITES  WAIT  CACHED
 busy          1000  90%   6%       40      0%  10ms       0      60     3       7
 restarted       10  60%  20%      2.0     25%  10ms     0.5     2.0     3       7
 calm             0    -    -        0       -     -       0       0     3       7

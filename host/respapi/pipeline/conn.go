@@ -108,7 +108,7 @@ func (c *Conn) serve() {
 
 // refuse answers what is not the protocol.
 func (c *Conn) refuse(err error) {
-	c.server.options.Logger.Debug("connection refused", "error", err)
+	c.server.options.Logger.Debug("closing the connection after a protocol error", "error", err)
 	var wrong resp.Error
 	switch {
 	case err == resp.ErrForeign:

@@ -97,10 +97,10 @@ func (s *Server) Serve(l net.Listener) error {
 		case s.draining.Load():
 			return nil
 		case errors.Is(err, net.ErrClosed):
-			return fmt.Errorf("take connections: %w", err)
+			return fmt.Errorf("accept connection: %w", err)
 		default: // such as too many open files: it passes
 			if s.notice.Due() {
-				s.options.Logger.Warn("connections cannot be taken", "error", err)
+				s.options.Logger.Warn("failed to accept a connection", "error", err)
 			}
 			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
 			time.Sleep(pause)
@@ -169,7 +169,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.cut()
 	s.each(func(c *Conn) { c.net.Close() })
 	<-ended
-	return fmt.Errorf("drain connections: commands still under way: %w", ctx.Err())
+	return fmt.Errorf("drain connections: commands are still in progress: %w", ctx.Err())
 }
 
 // drain takes no more connections, and wakes those that wait for a client.

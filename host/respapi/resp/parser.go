@@ -28,14 +28,14 @@ func (e Error) Error() string { return string(e) }
 const (
 	// ErrForeign is another protocol's request: who sends it was sent by somebody else,
 	// as a browser is by a web page, and must get no answer.
-	ErrForeign Error = "another protocol is spoken here"
+	ErrForeign Error = "this port only accepts the Redis protocol"
 
 	errArgs    Error = "invalid multibulk length"
 	errLength  Error = "invalid bulk length"
 	errBulk    Error = "expected '$'"
-	errEnd     Error = "a bulk string is longer than it says"
-	errInline  Error = "commands are arrays of bulk strings; only PING and QUIT may be plain text"
-	errTooLong Error = "too big a command"
+	errEnd     Error = "bulk string exceeds its declared length"
+	errInline  Error = "inline commands other than PING and QUIT are not supported; send an array of bulk strings"
+	errTooLong Error = "command too large"
 )
 
 const (

@@ -41,7 +41,7 @@ equal(c.sismember("set-store:s", "x"), False)
 equal(sorted(c.sscan_iter("set-store:s", match="?")), [b"a", b"b"])
 
 transaction = c.pipeline().set("store:t", 2).incr("store:t")
-refused(transaction.execute, "there are no transactions here")
+refused(transaction.execute, "transactions are not supported")
 equal(c.get("store:t"), b"1")
 
 many = c.pipeline(transaction=False)
