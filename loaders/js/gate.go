@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/runtime/units"
 )
 
-// gate lets in as many calls at once as there are instances, and none once it
+// gate lets in as many calls at once as MaxInstances allows, and none once it
 // is closed.
 type gate struct {
 	name    string // of the script

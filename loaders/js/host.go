@@ -11,6 +11,7 @@ import (
 
 // host answers one call's wishes out of the namespace's capabilities.
 type host struct {
+	guest.Observer
 	set   *capability.Set
 	fetch *capability.FetchBudget
 	log   *capability.Log
@@ -19,9 +20,9 @@ type host struct {
 var _ guest.Host = (*host)(nil)
 
 // host begins the budgets of a call, so each call takes its own.
-func (l *single) host() *host {
+func (l *single) host(o guest.Observer) *host {
 	c := &l.spec.Capabilities
-	return &host{set: c, fetch: c.Fetch.Begin(), log: capability.NewLog(c.Log, 0)}
+	return &host{Observer: o, set: c, fetch: c.Fetch.Begin(), log: capability.NewLog(c.Log, 0)}
 }
 
 func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {

@@ -1,6 +1,6 @@
 // Package js runs loaders written in TypeScript or JavaScript.
 //
-// Each call starts from a fresh global state, under the limits of its Spec, and
+// Each call starts from a fresh global state unless that is Pooled, runs under the limits of its Spec, and
 // gets nothing but what its capabilities allow. By default a call runs in a
 // worker, a process that can neither open a file nor a socket, whose memory the
 // kernel bounds and which is killed when the call does not end in time (package
@@ -14,9 +14,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/loaders/tally"
@@ -26,7 +28,7 @@ import (
 const (
 	defaultTimeout      = 2 * time.Second
 	defaultMaxOutput    = 8 << 20
-	defaultMaxInstances = 8
+	defaultMaxInstances = 256
 	defaultMaxMemory    = 64 << 20
 
 	// closeGrace is what Close waits for beyond the time of a call.
@@ -44,6 +46,16 @@ const (
 	Process Isolation = "process"
 	// Trusted runs them in this one.
 	Trusted Isolation = "trusted"
+)
+
+// State says whether a script's module state outlives a call.
+type State string
+
+const (
+	// Fresh runs the top level again for every call; the default.
+	Fresh State = "fresh"
+	// Pooled runs the top level once per instance. The calls of an instance share its variables.
+	Pooled State = "pooled"
 )
 
 // Spec is a script and what it may do.
@@ -69,15 +81,19 @@ type Spec struct {
 	Timeout time.Duration
 	// MaxOutput bounds the bytes of one value; 0 is 8MiB.
 	MaxOutput int64
-	// MaxInstances bounds the calls that run at once; 0 is 8.
+	// MaxInstances bounds the calls that run at once; 0 is 256.
 	MaxInstances int
 	// Isolation is Process when empty.
 	Isolation Isolation
+	// State is Fresh when empty.
+	State State
+	// Supervisor manages the workers of all scripts in this process. It may be nil.
+	Supervisor *Supervisor
 	// Worker is the command line of a worker, a program that calls
 	// worker.Serve. Only for Process, which needs it.
 	Worker []string
-	// MaxMemory is what one call may use, in bytes; 0 is 64MiB. Only for
-	// Process.
+	// MaxMemory is what one worker, and so one call, may use, in bytes; 0 is
+	// 64MiB. Only for Process.
 	MaxMemory int64
 	// Unconfined is called once if the system cannot hold the workers back
 	// from its files and network, or cannot bound their memory. May be nil.
@@ -97,59 +113,45 @@ type Loader interface {
 	Figures() tally.Figures
 }
 
-// engine runs calls, several at once, each within the time limit.
-type engine interface {
-	// run has an instance do a call. It returns soon after ctx, or the time of
-	// the call, has ended; what call did is to be used only when the error is
-	// nil.
-	run(ctx context.Context, call func(context.Context, instance) error) error
-	// holds is how many instances there are, and their memory as far as it is known.
-	holds() (instances int, memory int64)
-	// rest gives up what is only kept for the next call.
-	rest()
-	close() error
-}
-
-// instance runs a call: the script in this process, or a worker.
+// instance runs calls, several at once: a worker, or the script in this process.
+// Inspect and Run return soon after ctx has ended.
 type instance interface {
 	Inspect(ctx context.Context, h guest.Host, c guest.Call) (guest.Exports, error)
 	Run(ctx context.Context, h guest.Host, c guest.Call) ([]loader.Outcome, error)
+	Ended() bool
+	Crashed() bool
+	Close()
 }
-
-var (
-	_ instance = (*guest.Script)(nil)
-	_ instance = (*worker.Process)(nil)
-)
 
 // Open compiles a script and runs its top level once, to see what it exports.
 func Open(ctx context.Context, s Spec) (Loader, error) {
 	if err := s.complete(); err != nil {
 		return nil, fmt.Errorf("open script %s: %w", s.Name, err)
 	}
-	counts := &tally.Tally{}
-	e, err := openEngine(&s, counts)
-	if err != nil {
-		return nil, fmt.Errorf("open script: %w", err)
+	l := &single{spec: s, gate: newGate(&s)}
+	start := l.startWorker
+	if s.Isolation == Trusted {
+		program, err := guest.Compile(s.Name, s.Source)
+		if err != nil {
+			return nil, fmt.Errorf("open script: %w", err)
+		}
+		start = func(context.Context) (instance, error) { return newTrusted(&s, program), nil }
 	}
-	l := &single{spec: s, engine: e, tally: counts}
+	l.pool = newPool(&l.spec, &l.tally, start)
 	exports, err := s.Library.exports(&s, func() (guest.Exports, error) { return l.inspect(ctx) })
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), e.close())
+		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), l.Close())
 	}
 	if s.Library != nil {
-		e.rest()
+		l.pool.reset()
+	}
+	if s.Isolation != Trusted {
+		s.Supervisor.keepSpares()
 	}
 	if exports.LoadAll {
 		return &batch{l}, nil
 	}
 	return l, nil
-}
-
-func openEngine(s *Spec, counts *tally.Tally) (engine, error) {
-	if s.Isolation == Trusted {
-		return openTrusted(s)
-	}
-	return openWorkers(s, counts), nil
 }
 
 func (s *Spec) complete() error {
@@ -158,6 +160,9 @@ func (s *Spec) complete() error {
 	}
 	if err := s.completeIsolation(); err != nil {
 		return err
+	}
+	if s.State != "" && s.State != Fresh && s.State != Pooled {
+		return fmt.Errorf("unknown state %q: use fresh or pooled", s.State)
 	}
 	switch s.Codec {
 	case "":
@@ -201,14 +206,21 @@ func (s *Spec) completeIsolation() error {
 // script is the part of the Spec that a call sees.
 func (s *Spec) script() guest.Script {
 	c := s.Capabilities
-	return guest.Script{Namespace: c.Namespace, Codec: s.Codec, Settings: c.Settings, Secrets: c.Secrets, MaxOutput: s.MaxOutput}
+	script := guest.Script{Namespace: c.Namespace, Codec: s.Codec, Settings: c.Settings, Secrets: c.Secrets, MaxOutput: s.MaxOutput}
+	if s.State == Pooled {
+		script.Pooled = &guest.PooledState{}
+	}
+	return script
 }
 
 // single is a script without loadAll.
 type single struct {
-	spec   Spec
-	engine engine
-	tally  *tally.Tally
+	spec  Spec
+	gate  *gate
+	pool  *pool
+	tally tally.Tally
+	scale child.Scale
+	warn  sync.Once // calls Spec.Unconfined
 }
 
 // batch is a script with loadAll.
@@ -234,20 +246,46 @@ func (l *batch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Ou
 }
 
 // Close is that of Loader.
-func (l *single) Close() error { return l.engine.close() }
+func (l *single) Close() error {
+	defer l.pool.close()
+	return l.gate.close()
+}
 
 // Figures is that of Loader.
 func (l *single) Figures() tally.Figures {
 	f := l.tally.Figures(l.spec.Capabilities.Fetch)
-	f.Instances, f.MemoryBytes = l.engine.holds()
+	if l.spec.Isolation == Trusted {
+		f.Instances = len(l.gate.places)
+		return f
+	}
+	pids := l.pool.pids()
+	f.Instances, f.MemoryBytes = len(pids), l.scale.Weigh(pids)
 	return f
 }
 
-func (l *single) inspect(ctx context.Context) (exports guest.Exports, err error) {
-	err = l.engine.run(ctx, func(ctx context.Context, i instance) (err error) {
-		c := guest.Call{Derive: l.spec.KeyFunction}
-		c.Deadline, _ = ctx.Deadline()
-		exports, err = i.Inspect(ctx, l.host(), c)
+func (l *single) startWorker(ctx context.Context) (instance, error) {
+	s := &l.spec
+	p, err := s.Supervisor.start(ctx, &worker.Spec{Command: s.Worker, Name: s.Name, Source: s.Source, Script: s.script(), MaxMemory: s.MaxMemory})
+	if err != nil {
+		return nil, err
+	}
+	l.warnUnconfined(p.Unconfined)
+	return p, nil
+}
+
+func (l *single) warnUnconfined(reason error) {
+	if reason != nil && l.spec.Unconfined != nil {
+		l.warn.Do(func() { l.spec.Unconfined(reason) })
+	}
+}
+
+func (l *single) inspect(ctx context.Context) (guest.Exports, error) {
+	exports, ok := l.spec.Supervisor.precheck(ctx, &l.spec, l.warnUnconfined)
+	if ok {
+		return exports, nil
+	}
+	err := l.execute(ctx, guest.Call{Derive: l.spec.KeyFunction}, func(ctx context.Context, i instance, h guest.Host, c guest.Call) (err error) {
+		exports, err = i.Inspect(ctx, h, c)
 		return err
 	})
 	return exports, err
@@ -255,14 +293,13 @@ func (l *single) inspect(ctx context.Context) (exports guest.Exports, err error)
 
 func (l *single) run(ctx context.Context, c guest.Call) ([]loader.Outcome, error) {
 	var out []loader.Outcome
-	err := l.engine.run(ctx, func(ctx context.Context, i instance) (err error) {
-		c.Deadline, _ = ctx.Deadline()
-		out, err = i.Run(ctx, l.host(), c)
+	err := l.execute(ctx, c, func(ctx context.Context, i instance, h guest.Host, c guest.Call) (err error) {
+		out, err = i.Run(ctx, h, c)
 		return err
 	})
 	if err != nil {
 		l.tally.Load(err)
-		return nil, err // out may still be written to
+		return nil, err
 	}
 	l.tally.Loads(out)
 	return out, nil

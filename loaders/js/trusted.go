@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/stack"
 )
 
@@ -14,51 +15,53 @@ const grace = 50 * time.Millisecond
 // trusted runs scripts in this process. A call that is over time is answered in
 // time even when the engine does not stop at once; until it does it counts as
 // one of the instances.
-type trusted struct {
-	gate   *gate
-	script *guest.Script
+type trusted struct{ script guest.Script }
+
+func newTrusted(s *Spec, program *guest.Program) *trusted {
+	t := &trusted{s.script()}
+	t.script.Program = program
+	return t
 }
 
-func openTrusted(s *Spec) (*trusted, error) {
-	program, err := guest.Compile(s.Name, s.Source)
-	if err != nil {
-		return nil, err
-	}
-	script := s.script()
-	script.Program = program
-	return &trusted{gate: newGate(s), script: &script}, nil
+func (t *trusted) Inspect(ctx context.Context, h guest.Host, c guest.Call) (guest.Exports, error) {
+	return detach(ctx, func() (guest.Exports, error) { return t.script.Inspect(ctx, h, c) })
 }
 
-func (t *trusted) run(ctx context.Context, call func(context.Context, instance) error) error {
-	if err := t.gate.enter(ctx); err != nil {
-		return err
-	}
-	limited, cancel := context.WithTimeout(ctx, t.gate.timeout)
-	ended := make(chan error, 1)
-	go func() { // close waits for it
-		defer t.gate.leave()
-		defer cancel()
+func (t *trusted) Run(ctx context.Context, h guest.Host, c guest.Call) ([]loader.Outcome, error) {
+	return detach(ctx, func() ([]loader.Outcome, error) { return t.script.Run(ctx, h, c) })
+}
+
+func (*trusted) Ended() bool   { return false }
+func (*trusted) Crashed() bool { return false }
+func (*trusted) Close()        {}
+
+// stillRunningError wraps the context's error for a call that has not stopped yet.
+type stillRunningError struct {
+	error
+	stopped <-chan struct{}
+}
+
+func (e *stillRunningError) Unwrap() error { return e.error }
+
+// detach runs call on another goroutine, and stops waiting for it soon after ctx ends.
+func detach[T any](ctx context.Context, call func() (T, error)) (T, error) {
+	var result, zero T
+	var err error
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
 		stack.Grow()
-		ended <- call(limited, t.script)
+		result, err = call()
 	}()
 	select {
-	case err := <-ended:
-		return t.gate.verdict(ctx, limited, err)
-	case <-limited.Done():
+	case <-stopped:
+		return result, err
+	case <-ctx.Done():
 	}
-	late := time.NewTimer(grace)
-	defer late.Stop()
 	select {
-	case err := <-ended:
-		return t.gate.verdict(ctx, limited, err)
-	case <-late.C:
-		return t.gate.verdict(ctx, limited, limited.Err())
+	case <-stopped:
+		return result, err
+	case <-time.After(grace):
+		return zero, &stillRunningError{ctx.Err(), stopped}
 	}
 }
-
-// holds counts the calls that run: what they hold is part of this process.
-func (t *trusted) holds() (instances int, memory int64) { return len(t.gate.places), 0 }
-
-func (t *trusted) rest() {}
-
-func (t *trusted) close() error { return t.gate.close() }

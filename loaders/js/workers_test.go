@@ -2,6 +2,7 @@ package js
 
 import (
 	"errors"
+	"log/slog"
 	"os"
 	"syscall"
 	"testing"
@@ -11,59 +12,47 @@ import (
 )
 
 // openInWorkers opens a script whose workers are this test's binary.
-func openInWorkers(t *testing.T) (Loader, *workers) {
+func openInWorkers(t *testing.T) (Loader, *pool) {
 	t.Helper()
 	l, err := Open(t.Context(), Spec{
-		Name: "a.js", Worker: []string{os.Args[0], "js-worker"}, Source: []byte(`async function load(key, ctx) { await ctx.sleep(Number(key)); return 1 }`),
+		Name: "a.js", Worker: []string{os.Args[0], "js-worker"}, Source: []byte(`async function load(key, ctx) { ctx.log.info("began"); await ctx.sleep(Number(key)); return 1 }`),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
-	return l, l.(*single).engine.(*workers)
+	return l, l.(*single).pool
 }
 
-func (w *workers) counted() int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.idle)
+// logSignal receives a value for each line that is logged.
+type logSignal chan struct{}
+
+func (s logSignal) Write(b []byte) (int, error) {
+	s <- struct{}{}
+	return len(b), nil
 }
 
 func TestWorkersAreUsedAgain(t *testing.T) {
 	l, w := openInWorkers(t)
-	load := func(key string) {
+	load := func() *member {
 		t.Helper()
-		if _, err := l.Load(t.Context(), loader.Request{Key: key}); err != nil {
-			t.Error(err)
+		if _, err := l.Load(t.Context(), loader.Request{Key: "0"}); err != nil || len(w.members) != 1 {
+			t.Fatalf("error = %v with %d workers", err, len(w.members))
 		}
+		return w.members[0]
 	}
-	first := w.idle[0].Process // that of Open
-	load("0")
-	if w.counted() != 1 || w.idle[0].Process != first {
-		t.Fatalf("%d workers after one call at a time", w.counted())
+	first := w.members[0] // that of Open
+	if load() != first {
+		t.Error("the worker was replaced")
 	}
-	ended := make(chan struct{})
-	go func() {
-		load("1000")
-		close(ended)
-	}()
-	for w.counted() > 0 {
-		time.Sleep(time.Millisecond)
-	}
-	load("0")
-	<-ended
-	if w.counted() != 2 {
-		t.Fatalf("%d workers after two calls at once", w.counted())
-	}
-	w.idle[1].Close() // as one that dies with nothing to do
-	load("0")
-	other := w.idle[0].Process
+	first.Close() // as one that dies with nothing to do
+	other := load()
 	w.retire(other)
-	if w.counted() != 0 || other == first {
-		t.Errorf("%d workers are left", w.counted())
+	if len(w.members) != 0 || other == first {
+		t.Errorf("%d workers are left", len(w.members))
 	}
 	w.retire(other) // which has gone meanwhile
-	load("0")
+	load()
 }
 
 func TestFiguresOfWorkers(t *testing.T) {
@@ -71,21 +60,20 @@ func TestFiguresOfWorkers(t *testing.T) {
 	if f := l.Figures(); f.Instances != 1 || f.MemoryBytes < 1<<20 || f.Restarts != 0 {
 		t.Errorf("one worker that is ready: %+v", f)
 	}
-	pid, ended := w.idle[0].PID(), make(chan error)
+	began := make(logSignal)
+	l.(*single).spec.Capabilities.Log = slog.New(slog.NewTextHandler(began, nil))
+	pid, ended := w.pids()[0], make(chan error)
 	go func() {
 		_, err := l.Load(t.Context(), loader.Request{Key: "600000"})
 		ended <- err
 	}()
-	for w.counted() > 0 {
-		time.Sleep(time.Millisecond)
-	}
+	<-began
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-ended; err == nil {
 		t.Error("a call outlives its worker")
 	}
-	w.ending.Wait()
 	if f := l.Figures(); f.Instances != 0 || f.Restarts != 1 || f.Crashes != 1 {
 		t.Errorf("after its end: %+v", f)
 	}
@@ -103,7 +91,7 @@ func TestCrashesAreFollowedByPauses(t *testing.T) {
 	}
 
 	l, w := openInWorkers(t)
-	w.retire(w.idle[0].Process)
+	w.retire(w.members[0])
 	w.crashes.resume = time.Now().Add(time.Hour)
 	var e *loader.Error
 	if _, err := l.Load(t.Context(), loader.Request{Key: "0"}); !errors.As(err, &e) || e.Kind != loader.Retry || e.After < 50*time.Minute {

@@ -7,6 +7,7 @@ package budget
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"sync"
@@ -23,7 +24,7 @@ type Budget struct {
 	used  atomic.Int64 // the sum of the entries' sizes; written with mu held
 	clock atomic.Int64 // orders the uses of entries
 	check chan struct{}
-	stop  chan struct{}
+	stop  context.CancelFunc
 	wg    sync.WaitGroup
 
 	mu      sync.Mutex
@@ -41,9 +42,10 @@ type Entry struct {
 
 // New returns a budget of limit bytes. The caller must close it.
 func New(limit int64) *Budget {
-	b := &Budget{check: make(chan struct{}, 1), stop: make(chan struct{}), entries: map[*Entry]int64{}}
+	ctx, stop := context.WithCancel(context.Background())
+	b := &Budget{check: make(chan struct{}, 1), stop: stop, entries: map[*Entry]int64{}}
 	b.limit.Store(limit)
-	b.wg.Go(b.enforce)
+	b.wg.Go(func() { b.enforce(ctx) })
 	return b
 }
 
@@ -52,7 +54,7 @@ func (b *Budget) SetLimit(limit int64) { b.limit.Store(limit) }
 
 // Close stops enforcing the limit.
 func (b *Budget) Close() {
-	close(b.stop)
+	b.stop()
 	b.wg.Wait()
 }
 
@@ -118,12 +120,12 @@ func (e *Entry) measure() {
 	}
 }
 
-func (b *Budget) enforce() {
+func (b *Budget) enforce(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {
-		case <-b.stop:
+		case <-ctx.Done():
 			return
 		case <-b.check:
 		case <-tick.C:

@@ -11,22 +11,6 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// Activity is what a call is doing.
-type Activity uint8
-
-const (
-	// Waiting means that the call awaits I/O or a timer.
-	Waiting Activity = iota
-	// Computing means that the call executes script code.
-	Computing
-	// Blocked means that the call could continue, but another call occupies the pooled runtime.
-	Blocked
-)
-
-// Observer is optionally implemented by a Host that wants to follow its call's activity.
-// Observe may be called from several goroutines and must not block.
-type Observer interface{ Observe(Activity) }
-
 // callState is the state of one call.
 type callState struct {
 	host Host
@@ -40,15 +24,10 @@ type callState struct {
 	timers     []*timer   // in the order in which they fire
 	uncaught   goja.Value // thrown by a callback; it fails the call
 
-	awaited *goja.Promise // while the call is suspended
-	wake    chan struct{} // another call has settled awaited, or nothing can any more
-	locked  bool          // it holds the runtime's lock; only its own goroutine uses this
-}
-
-func (c *callState) report(a Activity) {
-	if o, ok := c.host.(Observer); ok && c.ctx.Err() == nil {
-		o.Observe(a)
-	}
+	activity activityFilter
+	awaited  *goja.Promise // while the call is suspended
+	wake     chan struct{} // another call has settled awaited, or nothing can any more
+	locked   bool          // it holds the runtime's lock; only its own goroutine uses this
 }
 
 // scheduler lets calls take turns on a runtime. Each call has its own goroutine, which holds

@@ -9,11 +9,16 @@ import (
 	"github.com/cocache/cocache/loaders/js/worker/wire"
 )
 
-var _ guest.Host = (*server)(nil)
+// remoteHost forwards one call's requests to the host process.
+type remoteHost struct {
+	*server
+	call  uint64
+	slots chan struct{} // one element per unanswered request
+}
 
 // Fetch is that of guest.Host: the host does it.
-func (s *server) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {
-	reply, err := s.ask(ctx, func(id uint64) wire.Message { return &wire.Fetch{ID: id, FetchRequest: r} })
+func (h *remoteHost) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {
+	reply, err := h.ask(ctx, func(id uint64) wire.Message { return &wire.Fetch{CallID: h.call, ID: id, FetchRequest: r} })
 	if err != nil {
 		return capability.FetchResponse{}, err
 	}
@@ -21,8 +26,8 @@ func (s *server) Fetch(ctx context.Context, r capability.FetchRequest) (capabili
 }
 
 // Get is that of guest.Host: the host does it.
-func (s *server) Get(ctx context.Context, namespace, key string) (capability.Read, bool, error) {
-	reply, err := s.ask(ctx, func(id uint64) wire.Message { return &wire.Get{ID: id, Namespace: namespace, Key: key} })
+func (h *remoteHost) Get(ctx context.Context, namespace, key string) (capability.Read, bool, error) {
+	reply, err := h.ask(ctx, func(id uint64) wire.Message { return &wire.Get{CallID: h.call, ID: id, Namespace: namespace, Key: key} })
 	if err != nil {
 		return capability.Read{}, false, err
 	}
@@ -30,22 +35,34 @@ func (s *server) Get(ctx context.Context, namespace, key string) (capability.Rea
 }
 
 // Log is that of guest.Host.
-func (s *server) Log(_ context.Context, level slog.Level, line string) {
-	_ = s.conn.Send(&wire.Log{Level: level, Line: line}) // a host that is gone is seen by lead
+func (h *remoteHost) Log(_ context.Context, level slog.Level, line string) {
+	h.send(&wire.Log{CallID: h.call, Level: level, Line: line})
 }
 
-// ask sends a question and waits for its reply or the end of the call.
-func (s *server) ask(ctx context.Context, question func(id uint64) wire.Message) (*wire.Reply, error) {
+// Observe implements guest.Observer.
+func (h *remoteHost) Observe(a guest.Activity) { h.send(&wire.Activity{CallID: h.call, Activity: a}) }
+
+// ask sends a question and waits for its reply. If ctx ends first, the host cancels its work.
+func (h *remoteHost) ask(ctx context.Context, question func(id uint64) wire.Message) (*wire.Reply, error) {
+	select {
+	case h.slots <- struct{}{}:
+		defer func() { <-h.slots }()
+	case <-ctx.Done():
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	reply := make(chan *wire.Reply, 1)
-	id := s.await(reply)
-	defer s.forget(id)
-	if err := s.conn.SendWithin(question(id), wire.MaxQuestion); err != nil {
+	id := h.await(reply)
+	defer h.forget(id)
+	if err := h.conn.SendWithin(question(id), wire.MaxQuestion); err != nil {
 		return nil, err
 	}
 	select {
 	case r := <-reply:
 		return r, nil
 	case <-ctx.Done():
+		h.send(&wire.Cancel{CallID: h.call, ID: id})
 		return nil, ctx.Err()
 	}
 }

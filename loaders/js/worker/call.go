@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// grace is what a call may take to stop before its process is killed.
+	// grace is what a call may take to stop before it counts as stuck.
 	grace = 50 * time.Millisecond
 	// maxQuestions is how many questions of one call are answered at once; more
-	// wait, and with them all that the worker says.
-	maxQuestions = 16
+	// wait in the worker.
+	maxQuestions = 64
 	// maxList is how many items a list may have that is no list of results.
 	maxList = 1 << 10
 	// aside is what may come with each value: a message, a content type.
@@ -40,99 +40,131 @@ func (p *Process) Run(ctx context.Context, h guest.Host, c guest.Call) ([]loader
 	if err != nil {
 		return nil, err
 	}
-	tooLong := func(o loader.Outcome) bool { return int64(len(o.Result.Value)) > p.spec.Script.MaxOutput }
-	if len(r.Outcomes) != len(c.Requests) || slices.ContainsFunc(r.Outcomes, tooLong) {
-		return nil, p.failure(ctx, fmt.Errorf("%w: other results than were asked for", wire.ErrMessage))
-	}
 	return r.Outcomes, nil
 }
 
-func (p *Process) call(ctx context.Context, h guest.Host, c *wire.Call) (*wire.Result, error) {
+// SharedExitError reports that a worker exited and that this call is not known to be the
+// cause. It matches guest.ErrDisplaced.
+type SharedExitError struct {
+	Calls int   // how many calls were running
+	Cause error // why the worker exited
+}
+
+func (e *SharedExitError) Error() string {
+	return fmt.Sprintf("the worker exited while running %d calls: %v", e.Calls, e.Cause)
+}
+
+func (e *SharedExitError) Unwrap() []error { return []error{guest.ErrDisplaced, e.Cause} }
+
+// call is the host's record of a call that the worker is running.
+type call struct {
+	ctx       context.Context
+	host      guest.Host
+	outcomes  int // how many the result must have
+	maxOutput int64
+	result    chan *wire.Result
+	slots     chan struct{}  // one element per request being performed
+	users     sync.WaitGroup // goroutines that use host
+
+	mu       sync.Mutex
+	requests map[uint64]context.CancelFunc // guarded by mu
+}
+
+// check rejects a result that a correct worker would not send.
+func (c *call) check(r *wire.Result) error {
+	tooLong := func(o loader.Outcome) bool { return int64(len(o.Result.Value)) > c.maxOutput }
+	if r.Err == nil && (len(r.Outcomes) != c.outcomes || slices.ContainsFunc(r.Outcomes, tooLong)) {
+		return fmt.Errorf("%w: the results do not match the request", wire.ErrMessage)
+	}
+	return nil
+}
+
+func (p *Process) call(ctx context.Context, h guest.Host, m *wire.Call) (*wire.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	defer p.until(ctx, p.stop)()
-	if err := p.conn.Send(c); err != nil {
-		return nil, p.failure(ctx, err)
+	active, cancel := context.WithCancel(ctx)
+	c := &call{
+		ctx: active, host: h, result: make(chan *wire.Result, 1),
+		slots: make(chan struct{}, maxQuestions), requests: map[uint64]context.CancelFunc{},
 	}
-	asked, cancel := context.WithCancel(ctx)
-	q := questions{ctx: asked, host: h, conn: p.conn, places: make(chan struct{}, maxQuestions)}
-	defer q.wg.Wait()
+	defer c.users.Wait()
 	defer cancel()
-	limits := p.limits(len(c.Requests))
-	for {
-		m, err := p.conn.ReceiveWithin(limits)
-		if err != nil {
-			return nil, p.failure(ctx, err)
-		}
-		if r, ok := m.(*wire.Result); ok {
-			return r, p.verdict(ctx, r.Err)
-		}
-		if !q.answer(m) {
-			return nil, p.failure(ctx, wire.ErrMessage)
-		}
+	if !p.register(c, m) {
+		return nil, guest.ErrDisplaced
 	}
-}
-
-// limits of what a worker may send during a call with n keys.
-func (p *Process) limits(n int) wire.Limits {
-	return wire.Limits{
-		Bytes: max(wire.MaxQuestion, min(int64(n)*(p.spec.Script.MaxOutput+aside), p.spec.MaxMemory)),
-		Items: max(n, maxList),
+	defer p.unregister(m.CallID)
+	p.send(ctx, m)
+	r := p.await(ctx, c)
+	if r == nil && ctx.Err() != nil {
+		r = p.stop(c, m.CallID)
 	}
-}
-
-// stop asks the worker to end its call, and leaves it a moment to do so.
-func (p *Process) stop() {
-	_ = p.socket.SetDeadline(time.Now().Add(grace)) // fails only for a closed socket
-	_ = p.conn.Send(&wire.Stop{})                   // what is wrong with the socket is seen by call
-}
-
-// verdict is the error of a call that came to its end. Only the host stops
-// calls, so a call that says it was stopped has seen ctx end.
-func (p *Process) verdict(ctx context.Context, err error) error {
-	if err == context.Canceled && ctx.Err() != nil {
-		return ctx.Err()
+	switch {
+	case ctx.Err() != nil && (r == nil || r.Err == context.Canceled):
+		return nil, ctx.Err()
+	case r != nil:
+		return r, r.Err
+	case p.exit.Calls > 1:
+		return nil, &p.exit
 	}
-	return err
+	return nil, p.exit.Cause
 }
 
-// questions are those of one call.
-type questions struct {
-	ctx    context.Context
-	host   guest.Host
-	conn   *wire.Conn
-	places chan struct{}
-	wg     sync.WaitGroup
-}
-
-// answer has the host answer a message. It is false for one that is no
-// question.
-func (q *questions) answer(m wire.Message) bool {
-	switch m := m.(type) {
-	case *wire.Log:
-		q.host.Log(q.ctx, m.Level, loader.Clean(m.Line))
-	case *wire.Fetch:
-		q.beside(m.ID, func(r *wire.Reply) { r.Response, r.Err = q.host.Fetch(q.ctx, m.FetchRequest) })
-	case *wire.Get:
-		q.beside(m.ID, func(r *wire.Reply) { r.Read, r.Found, r.Err = q.host.Get(q.ctx, m.Namespace, m.Key) })
-	default:
+// register assigns the call its ID. It returns false if the worker takes no more calls.
+func (p *Process) register(c *call, m *wire.Call) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.Ended() {
 		return false
+	}
+	if !m.Inspect {
+		c.outcomes, c.maxOutput = len(m.Requests), p.spec.Script.MaxOutput
+	}
+	m.CallID, p.calls[p.nextID] = p.nextID, c
+	p.nextID++
+	p.limits = wire.Limits{
+		Bytes: max(p.limits.Bytes, wire.MaxQuestion, min(int64(c.outcomes)*(c.maxOutput+aside), p.spec.MaxMemory)),
+		Items: max(p.limits.Items, c.outcomes, maxList),
 	}
 	return true
 }
 
-// beside answers a question while the call goes on.
-func (q *questions) beside(id uint64, ask func(*wire.Reply)) {
-	q.places <- struct{}{} // the host's answers end soon after ctx does
-	q.wg.Go(func() {
-		r := &wire.Reply{ID: id}
-		ask(r)
-		// Of what the end of the call cut off the script is not told: it would
-		// take that for a failure of the source.
-		if q.ctx.Err() == nil {
-			_ = q.conn.Send(r) // what is wrong with the socket is seen by call
-		}
-		<-q.places
-	})
+// unregister forgets a call. The last call to leave a worker with a stuck call kills it.
+func (p *Process) unregister(id uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.calls, id)
+	if p.stuck > 0 && len(p.calls) == 0 {
+		p.kill()
+	}
+}
+
+// await returns the call's result, or nil if ctx or the worker ends first.
+func (p *Process) await(ctx context.Context, c *call) *wire.Result {
+	select {
+	case r := <-c.result:
+		return r
+	case <-ctx.Done():
+	case <-p.failed:
+	}
+	if len(c.result) > 0 {
+		return <-c.result
+	}
+	return nil
+}
+
+// stop asks the worker to end a call. If the call is stuck in native code, the worker takes
+// no new calls but finishes the others.
+func (p *Process) stop(c *call, id uint64) *wire.Result {
+	ctx, cancel := context.WithTimeout(context.Background(), grace)
+	defer cancel()
+	p.send(ctx, &wire.Stop{CallID: id})
+	r := p.await(ctx, c)
+	if r == nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.stuck++
+		p.ended.Store(true)
+	}
+	return r
 }

@@ -22,6 +22,12 @@ func (w *lastWords) Write(b []byte) (int, error) {
 
 func (w *lastWords) memory() bool { return child.OutOfMemory(w.text.String()) }
 
+// threads reports whether the process ended because it could not create a thread.
+func (w *lastWords) threads() bool {
+	text := w.text.String()
+	return strings.Contains(text, "failed to create new OS thread") || strings.Contains(text, "pthread_create failed")
+}
+
 // reason is the line that says why the process ended: the runtime's own, if
 // there is one, else the last.
 func (w *lastWords) reason() string {

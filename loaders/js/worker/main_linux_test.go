@@ -34,7 +34,7 @@ var roles = map[string]func() error{
 	"deaf":     func() error { return pretend(func(*wire.Conn, *os.File) error { return stay() }) },
 	"garbage":  func() error { return pretend(say([]byte("no message at all"))) },
 	"claims":   func() error { return pretend(say([]byte{5, 0xff, 0xff, 0xff, 0xff})) },
-	"lists":    func() error { return pretend(say([]byte{5, 8, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0x0f})) },
+	"lists":    func() error { return pretend(say([]byte{5, 9, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0x0f})) },
 	"more":     func() error { return pretend(send(&wire.Result{Outcomes: make([]loader.Outcome, 2)})) },
 	"long": func() error {
 		return pretend(send(&wire.Result{Outcomes: []loader.Outcome{{Result: loader.Result{Value: make([]byte, 1<<20+1)}}}}))

@@ -61,14 +61,15 @@ func (d *data) size() (int64, error) {
 // what it uses now, so that garbage alone does not reach the kernel's limit. It
 // answers how much the process uses now.
 func (d *data) limit(max int64) (int64, error) {
-	startThreads()
-	debug.FreeOSMemory()
+	reserveThreads()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	debug.SetMemoryLimit(int64(m.Sys-m.HeapReleased) + max/2)
 	size, err := d.size()
 	return size - int64(m.HeapIdle), err // idle memory is counted and can be used again
 }
+
+var reserveThreads = sync.OnceFunc(startThreads)
 
 // startThreads has the runtime start all threads now. It keeps them, and the
 // stack of each, of which little is used, would else count as the script's.

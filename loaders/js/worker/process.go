@@ -2,8 +2,8 @@
 // do nothing but compute and ask its host.
 //
 // Serve is the worker's end: it gives up files, network and other processes
-// before it reads the script. Process is the host's end: it runs one call at a
-// time, answers what the script asks for, and ends the process when a call does
+// before it reads the script. Process is the host's end: it runs many calls at
+// once, answers what the script asks for, and ends the process when a call does
 // not stop, when memory runs out, or when the worker breaks the protocol. How
 // many workers there are and when they are started is up to its owner.
 package worker
@@ -14,6 +14,8 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/loaders/child"
@@ -31,7 +33,12 @@ const (
 	endTime = time.Second
 	// margin is what a process may need for itself as it grows.
 	margin = 16 << 20
+	// maxQueued is how many messages may wait to be written to a worker.
+	maxQueued = 64
 )
+
+// checkLimit is replaced by the test of a kernel that ignores memory limits.
+var checkLimit = child.CheckLimit
 
 // Spec is what a process runs.
 type Spec struct {
@@ -40,22 +47,39 @@ type Spec struct {
 	// Name and Source are those of guest.Compile.
 	Name   string
 	Source []byte
-	// Script is what goes with it; its Program is not used.
+	// Script is what goes with it; its Program is not used. If Pooled is set, the
+	// worker keeps a pooled state of its own.
 	Script guest.Script
 	// MaxMemory is what the script may use beyond what the process needs.
 	MaxMemory int64
 }
 
-// Process is a worker. Its methods are called by one goroutine at a time.
+// Process is a worker. Once its script is loaded, it is safe for concurrent use.
 type Process struct {
-	spec    *Spec
-	cmd     *exec.Cmd
-	socket  net.Conn
-	conn    *wire.Conn
-	stderr  *lastWords
-	exited  chan struct{} // closed once the process has been waited for
-	killed  bool          // by us
-	crashed bool
+	cmd    *exec.Cmd
+	socket net.Conn
+	conn   *wire.Conn
+	stderr *lastWords
+	outbox chan wire.Message
+	ready  chan *wire.Ready
+	wg     sync.WaitGroup
+
+	exited    chan struct{}   // closed once the process has been waited for
+	failed    chan struct{}   // closed once exit is set
+	exit      SharedExitError // why the connection ended
+	limited   bool            // the memory limit is set
+	ended     atomic.Bool     // it takes no more calls
+	killed    atomic.Bool     // by us
+	overLimit atomic.Bool     // killed for its resident memory
+	crashed   atomic.Bool
+
+	mu     sync.Mutex
+	spec   *Spec            // guarded by mu
+	calls  map[uint64]*call // guarded by mu
+	nextID uint64           // guarded by mu
+	stuck  int              // guarded by mu; calls that did not stop
+	limits wire.Limits      // guarded by mu; sufficient for the largest call so far
+
 	// Unconfined says why the kernel does not hold the process back; nil when
 	// it does.
 	Unconfined error
@@ -64,26 +88,44 @@ type Process struct {
 // Start starts a process and has it compile the script. It fails with what is
 // wrong with the script, or with ctx's error.
 func Start(ctx context.Context, spec *Spec) (*Process, error) {
-	p, err := launch(spec)
-	if err != nil {
-		return nil, fmt.Errorf("start worker: %w", err)
-	}
-	if err := p.load(ctx); err != nil {
-		p.Close()
-		return nil, err
-	}
-	return p, nil
+	return startAnd(spec.Command, func(p *Process) error { return p.Load(ctx, spec) })
 }
 
-func launch(spec *Spec) (*Process, error) {
+// StartSpare starts a process without a script and warms it up, so that Load is fast.
+func StartSpare(ctx context.Context, command []string) (*Process, error) {
+	return startAnd(command, func(p *Process) error {
+		_, err := p.prepare(ctx, &wire.Warm{}, "start worker")
+		return err
+	})
+}
+
+// startAnd launches a process and initializes it. It tries once more if a signal for the whole
+// service ended the process before it could ignore that signal.
+func startAnd(command []string, initialize func(*Process) error) (*Process, error) {
+	for retried := false; ; retried = true {
+		p, err := launch(command)
+		if err != nil {
+			return nil, fmt.Errorf("start worker: %w", child.StartError(err))
+		}
+		if err = initialize(p); err == nil {
+			return p, nil
+		}
+		if p.Close(); retried || !child.Terminated(p.cmd.ProcessState) {
+			return nil, err
+		}
+	}
+}
+
+func launch(command []string) (*Process, error) {
 	ours, theirs, err := socketPair()
 	if err != nil {
 		return nil, err
 	}
 	defer theirs.Close()
 	p := &Process{
-		spec: spec, cmd: exec.Command(spec.Command[0], spec.Command[1:]...),
-		socket: ours, conn: wire.NewConn(ours), stderr: &lastWords{}, exited: make(chan struct{}),
+		spec: &Spec{}, cmd: exec.Command(command[0], command[1:]...), socket: ours, conn: wire.NewConn(ours), stderr: &lastWords{},
+		outbox: make(chan wire.Message, maxQueued), ready: make(chan *wire.Ready, 1), calls: map[uint64]*call{},
+		exited: make(chan struct{}), failed: make(chan struct{}),
 	}
 	p.cmd.ExtraFiles = append(p.cmd.ExtraFiles, theirs)
 	p.cmd.Stderr, p.cmd.WaitDelay = p.stderr, endTime
@@ -91,116 +133,148 @@ func launch(spec *Spec) (*Process, error) {
 	if err := p.cmd.Start(); err != nil {
 		return nil, errors.Join(err, ours.Close())
 	}
-	go func() { // ends with the process, for which Close waits
+	p.wg.Go(func() {
 		_ = p.cmd.Wait() // how it ended is in cmd.ProcessState
 		close(p.exited)
-	}()
+	})
+	p.wg.Go(p.write)
+	p.wg.Go(func() { p.fail(p.receive()) })
 	return p, nil
 }
 
-func (p *Process) load(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, startTime)
-	defer cancel()
-	defer p.until(limited, func() { _ = p.socket.SetDeadline(time.Now()) })()
-	err := p.conn.Send(&wire.Script{
-		Name: p.spec.Name, Source: p.spec.Source, Namespace: p.spec.Script.Namespace, Codec: p.spec.Script.Codec,
-		Settings: p.spec.Script.Settings, Secrets: p.spec.Script.Secrets, MaxOutput: p.spec.Script.MaxOutput, MaxMemory: p.spec.MaxMemory,
-	})
-	if err != nil {
-		return p.failure(ctx, err)
+// Load compiles the script for later calls. It must not overlap with a call. A worker keeps
+// the memory limit of its first script. After an error the caller must close the process.
+func (p *Process) Load(ctx context.Context, spec *Spec) error {
+	p.mu.Lock()
+	p.spec = spec
+	p.mu.Unlock()
+	s := &spec.Script
+	ready, err := p.prepare(ctx, &wire.Script{
+		Name: spec.Name, Source: spec.Source, Namespace: s.Namespace, Codec: s.Codec, Settings: s.Settings, Secrets: s.Secrets,
+		MaxOutput: s.MaxOutput, MaxMemory: spec.MaxMemory, Pooled: s.Pooled != nil,
+	}, "compile "+spec.Name)
+	if err != nil || p.limited {
+		return err
 	}
-	m, err := p.conn.ReceiveWithin(wire.Limits{})
-	if err != nil {
-		if limited.Err() != nil && ctx.Err() == nil {
-			return loader.Failf("compile %s: it takes longer than %v", p.spec.Name, startTime)
-		}
-		return p.failure(ctx, err)
-	}
-	ready, ok := m.(*wire.Ready)
-	switch {
-	case !ok:
-		return p.failure(ctx, wire.ErrMessage)
-	case ready.Err != nil:
-		return ready.Err
-	case ready.Unconfined != "":
+	if ready.Unconfined != "" {
 		p.Unconfined = errors.New(ready.Unconfined)
 	}
-	if err := child.Limit(p.cmd, ready.Data+p.spec.MaxMemory+margin); err != nil {
-		p.Unconfined = errors.Join(p.Unconfined, err)
-	}
+	p.Unconfined, p.limited = errors.Join(p.Unconfined, p.limit(ready.Data, spec.MaxMemory+margin)), true
 	return nil
 }
 
-// until calls stop when ctx ends, and takes a deadline of the socket back
-// when what it returns is called.
-func (p *Process) until(ctx context.Context, stop func()) (release func()) {
-	stopped := make(chan struct{})
-	cancel := context.AfterFunc(ctx, func() {
-		defer close(stopped)
-		stop()
-	})
-	return func() {
-		if !cancel() {
-			<-stopped
-			_ = p.socket.SetDeadline(time.Time{}) // fails only for a closed socket
+// prepare sends a message and waits for the Ready that answers it.
+func (p *Process) prepare(ctx context.Context, m wire.Message, action string) (*wire.Ready, error) {
+	p.send(ctx, m)
+	select {
+	case ready := <-p.ready:
+		return ready, ready.Err
+	case <-p.failed:
+		return nil, p.exit.Cause
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(startTime):
+		return nil, loader.Failf("%s: timed out after %v", action, startTime)
+	}
+}
+
+// limit allows the process to grow by room. It returns an error if the kernel does not enforce that.
+func (p *Process) limit(data, room int64) error {
+	err := checkLimit()
+	if err == nil {
+		err = child.Limit(p.cmd, data+room)
+	}
+	if err == nil {
+		return nil
+	}
+	if resident, _, _ := child.Memory(p.PID()); resident > 0 { // 0: it cannot be measured either
+		p.wg.Go(func() {
+			if child.WatchMemory(p.PID(), resident+room, p.exited) {
+				p.overLimit.Store(true)
+				p.kill()
+			}
+		})
+	}
+	return err
+}
+
+// send queues a message, unless ctx or the worker ends first.
+func (p *Process) send(ctx context.Context, m wire.Message) {
+	select {
+	case p.outbox <- m:
+	case <-ctx.Done():
+	case <-p.failed:
+	}
+}
+
+// write sends the queued messages, so that no call blocks on a worker that does not read.
+func (p *Process) write() {
+	for {
+		select {
+		case m := <-p.outbox:
+			_ = p.conn.SendBatch(m, p.outbox) // receive notices a closed connection
+		case <-p.failed:
+			return
 		}
 	}
 }
 
 // kill ends the process without waiting for its end.
 func (p *Process) kill() {
-	p.killed = true
-	if !p.gone() { // else its number may be another's by now
+	p.killed.Store(true)
+	p.ended.Store(true)
+	select {
+	case <-p.exited: // its number may be another's by now
+	default:
 		child.Kill(p.cmd)
 	}
 }
 
-func (p *Process) gone() bool {
-	select {
-	case <-p.exited:
-		return true
-	default:
-		return false
-	}
-}
-
 // Ended is true once the process cannot take a call any more.
-func (p *Process) Ended() bool { return p.killed || p.gone() || p.conn.Broken() }
+func (p *Process) Ended() bool { return p.ended.Load() }
 
-// PID is the process's. Unlike the other methods it may be called at any time.
+// PID is the process's.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
 // Crashed is true for a process that ended for no limit's sake.
-func (p *Process) Crashed() bool { return p.crashed }
+func (p *Process) Crashed() bool { return p.crashed.Load() }
 
 // Close ends the process and waits until it is gone.
 func (p *Process) Close() {
 	p.kill()
 	<-p.exited
 	_ = p.socket.Close() // there is nobody left to lose anything
+	p.wg.Wait()
 }
 
-// failure is the error for what went wrong with the socket: ctx's when it has
-// ended, else the reason for which the process did.
-func (p *Process) failure(ctx context.Context, err error) error {
-	if errors.Is(err, wire.ErrMessage) {
-		p.kill()
-		p.crashed = true
-		return loader.Failf("the script's worker was ended: %s", err)
-	}
-	if ended := ctx.Err(); ended != nil {
-		p.kill()
-		return ended
-	}
-	select {
-	case <-p.exited:
-	case <-time.After(grace): // it has closed its socket and lives
+// fail ends the process after its connection failed with err, and records the reason for the
+// calls that were running.
+func (p *Process) fail(err error) {
+	defer close(p.failed)
+	p.mu.Lock()
+	p.ended.Store(true)
+	p.exit.Calls = len(p.calls) + p.stuck
+	maxMemory, starting := p.spec.MaxMemory, p.nextID == 0
+	p.mu.Unlock()
+	expected, malformed := p.killed.Load(), errors.Is(err, wire.ErrMessage)
+	if !malformed {
+		select {
+		case <-p.exited:
+		case <-time.After(grace): // it has closed its socket and lives
+		}
 	}
 	p.kill()
 	<-p.exited
-	if p.stderr.memory() {
-		return loader.Limitf(loader.LimitMemory, units.SizeText(p.spec.MaxMemory), "the script needs more memory")
+	switch {
+	case malformed:
+		p.crashed.Store(true)
+		p.exit.Cause = loader.Failf("the script's worker was killed: %s", err)
+	case starting && p.stderr.threads():
+		p.exit.Cause = fmt.Errorf("create a thread in a worker: %w", loader.ErrHostResources)
+	case p.overLimit.Load() || p.stderr.memory():
+		p.exit.Cause = loader.Limitf(loader.LimitMemory, units.SizeText(maxMemory), "the script ran out of memory")
+	default:
+		p.crashed.Store(!expected)
+		p.exit.Cause = loader.Failf("the script's worker ended with %s: %s", p.cmd.ProcessState, p.stderr.reason())
 	}
-	p.crashed = true
-	return loader.Failf("the script's worker ended with %s: %s", p.cmd.ProcessState, p.stderr.reason())
 }

@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"runtime"
 	"runtime/debug"
 	"sync"
+	"syscall"
 
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker/wire"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/stack"
 )
 
 const (
@@ -24,6 +28,9 @@ const (
 	// gcPercent lets the collector run more rarely than it does by default: what
 	// is live between two calls is little, and data.limit bounds the rest.
 	gcPercent = 400
+	// smallScript is the size up to which compiling leaves too little garbage to be worth
+	// collecting before the first call.
+	smallScript = 4 << 10
 )
 
 // Serve is the worker's end. A program that is started as a worker calls it
@@ -34,110 +41,135 @@ func Serve() error {
 	debug.SetTraceback("none")
 	debug.SetMaxStack(maxStack)
 	debug.SetGCPercent(gcPercent)
-	socket := os.NewFile(socketFD, "host")
+	// A service manager may signal every process of the service. The host ends its workers
+	// when it has drained.
+	signal.Ignore(syscall.SIGTERM, os.Interrupt)
+	socket, err := inheritedSocket()
+	if err != nil {
+		return fmt.Errorf("start worker: %w", err)
+	}
 	data, err := openData()
 	if err != nil {
 		return fmt.Errorf("start worker: %w", err)
 	}
-	unconfined := confine()
-	s := &server{conn: wire.NewConn(socket), replies: map[uint64]chan *wire.Reply{}, ended: make(chan error, 1)}
-	if err := s.load(data, unconfined); err != nil {
-		return fmt.Errorf("start worker: %w", err)
+	s := &server{
+		conn: wire.NewConn(socket), data: data, unconfined: confine(),
+		stops: map[uint64]context.CancelFunc{}, replies: map[uint64]chan *wire.Reply{},
 	}
-	go s.lead()
-	if err := <-s.ended; !errors.Is(err, io.EOF) {
+	if err := s.serve(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("serve host: %w", err)
 	}
 	return nil
 }
 
-// server runs one call at a time.
+// server runs each call on a goroutine of its own.
 type server struct {
-	conn   *wire.Conn
-	script *guest.Script
-	ended  chan error
+	conn       *wire.Conn
+	data       *data
+	unconfined error
+	script     *guest.Script
 
 	mu      sync.Mutex
-	stop    context.CancelFunc          // guarded by mu; of the last call
-	asked   uint64                      // guarded by mu; the last ID
-	replies map[uint64]chan *wire.Reply // guarded by mu; those that are waited for
+	stops   map[uint64]context.CancelFunc // guarded by mu; of the running calls
+	asked   uint64                        // guarded by mu; the last ID
+	replies map[uint64]chan *wire.Reply   // guarded by mu; those that are waited for
 }
 
-// load receives and compiles the script.
-func (s *server) load(data *data, unconfined error) error {
-	m, err := s.conn.Receive()
-	if err != nil {
-		return err
-	}
-	script, ok := m.(*wire.Script)
-	if !ok {
-		return fmt.Errorf("%w: no script", wire.ErrMessage)
-	}
-	ready := &wire.Ready{}
-	if unconfined != nil {
-		ready.Unconfined = unconfined.Error()
-	}
-	var program *guest.Program
-	if program, ready.Err = guest.Compile(script.Name, script.Source); ready.Err == nil {
-		s.script = &guest.Script{
-			Program: program, Namespace: script.Namespace, Codec: script.Codec,
-			Settings: script.Settings, Secrets: script.Secrets, MaxOutput: script.MaxOutput,
-		}
-		ready.Data, ready.Err = data.limit(script.MaxMemory)
-	}
-	return s.conn.Send(ready)
-}
-
-// lead receives messages until one is a call. That call it runs itself, and
-// leaves the receiving to another goroutine: so the thread that the message woke
-// goes on with it.
-func (s *server) lead() {
+// serve handles the host's messages until the connection ends.
+func (s *server) serve() error {
 	for {
 		m, err := s.conn.Receive()
 		if err != nil {
-			s.ended <- err
-			return
+			return err
 		}
 		switch m := m.(type) {
+		case *wire.Warm:
+			s.send(&wire.Ready{Err: warm()})
+		case *wire.Script:
+			s.send(s.load(m))
 		case *wire.Call:
-			ctx, stop := context.WithCancel(context.Background())
-			s.begin(stop)
-			go s.lead()
-			s.run(ctx, m)
-			stop()
-			return
+			if s.script == nil {
+				return fmt.Errorf("%w: a call arrived before the script", wire.ErrMessage)
+			}
+			go s.run(s.begin(m.CallID), s.script, m)
 		case *wire.Stop:
-			s.end()
+			s.end(m.CallID)
 		case *wire.Reply:
 			s.deliver(m)
 		}
 	}
 }
 
-func (s *server) begin(stop context.CancelFunc) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.stop = stop
+// send ignores errors, because serve notices a closed connection.
+func (s *server) send(m wire.Message) { _ = s.conn.Send(m) }
+
+// warm compiles and runs a small script, so that the tables which the compiler and the engine
+// build on first use are ready for the real one.
+func warm() error {
+	program, err := guest.Compile("warm.ts", []byte(`export default { async load(key: string) { return { key: JSON.stringify([key]) } } }`))
+	if err != nil {
+		return err
+	}
+	script := guest.Script{Program: program, Codec: "json"}
+	_, err = script.Run(context.Background(), nil, guest.Call{Requests: []loader.Request{{}}})
+	reserveThreads()
+	debug.FreeOSMemory()
+	return err
 }
 
-func (s *server) end() {
+// load compiles a script. The first one also sets the memory limit.
+func (s *server) load(m *wire.Script) *wire.Ready {
+	program, err := guest.Compile(m.Name, m.Source)
+	if err != nil {
+		return &wire.Ready{Err: err}
+	}
+	ready := &wire.Ready{}
+	if s.unconfined != nil {
+		ready.Unconfined = s.unconfined.Error()
+	}
+	if s.script == nil {
+		if len(m.Source) > smallScript {
+			debug.FreeOSMemory()
+		}
+		ready.Data, ready.Err = s.data.limit(m.MaxMemory)
+	}
+	s.script = &guest.Script{Program: program, Namespace: m.Namespace, Codec: m.Codec, Settings: m.Settings, Secrets: m.Secrets, MaxOutput: m.MaxOutput}
+	if m.Pooled {
+		s.script.Pooled = &guest.PooledState{}
+	}
+	return ready
+}
+
+func (s *server) begin(id uint64) context.Context {
+	ctx, stop := context.WithCancel(context.Background())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.stop != nil {
-		s.stop()
+	s.stops[id] = stop
+	return ctx
+}
+
+func (s *server) end(id uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if stop := s.stops[id]; stop != nil {
+		stop()
+		delete(s.stops, id)
 	}
 }
 
 // run answers a call.
-func (s *server) run(ctx context.Context, m *wire.Call) {
-	result := &wire.Result{}
+func (s *server) run(ctx context.Context, script *guest.Script, m *wire.Call) {
+	defer s.end(m.CallID)
+	stack.Grow()
+	host := &remoteHost{server: s, call: m.CallID, slots: make(chan struct{}, maxQuestions)}
+	result := &wire.Result{CallID: m.CallID}
 	if m.Inspect {
-		result.Exports, result.Err = s.script.Inspect(ctx, s, m.Call)
+		result.Exports, result.Err = script.Inspect(ctx, host, m.Call)
 	} else {
-		result.Outcomes, result.Err = s.script.Run(ctx, s, m.Call)
+		result.Outcomes, result.Err = script.Run(ctx, host, m.Call)
 	}
 	if result.Err != nil {
 		result.Outcomes = nil // they are not to be used
 	}
-	_ = s.conn.Send(result) // a host that is gone is seen by lead
+	s.send(result)
 }

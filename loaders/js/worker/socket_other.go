@@ -8,6 +8,8 @@ import (
 	"os"
 )
 
-func socketPair() (net.Conn, *os.File, error) {
-	return nil, nil, errors.New("workers need a Unix system; use isolation: trusted for scripts that are")
-}
+var errNotUnix = errors.New("JS workers require a Unix system; set isolation: trusted if you trust the script")
+
+func socketPair() (net.Conn, *os.File, error) { return nil, nil, errNotUnix }
+
+func inheritedSocket() (*os.File, error) { return nil, errNotUnix }

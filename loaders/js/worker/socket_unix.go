@@ -29,3 +29,12 @@ func socketPair() (net.Conn, *os.File, error) {
 	}
 	return ours, theirs, nil
 }
+
+// inheritedSocket opens the worker's end. It is non-blocking, so that waiting for a message
+// does not occupy a thread that could run a call.
+func inheritedSocket() (*os.File, error) {
+	if err := syscall.SetNonblock(socketFD, true); err != nil {
+		return nil, fmt.Errorf("open the socket to the host: %w", err)
+	}
+	return os.NewFile(socketFD, "host"), nil
+}

@@ -17,4 +17,6 @@ func (*data) limit(max int64) (int64, error) {
 	return 0, nil
 }
 
+func reserveThreads() {}
+
 func confine() error { return errors.New("system calls can be filtered on Linux only") }

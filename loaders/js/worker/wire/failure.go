@@ -18,6 +18,7 @@ const (
 	ofLoader
 	ofSyntax
 	stopped
+	displaced
 	other
 	ofNetwork
 )
@@ -43,6 +44,8 @@ func takeApart(err error) failure {
 		return failure{sort: ofSyntax, syntax: *syntax}
 	case errors.As(err, &network):
 		return failure{sort: ofNetwork, text: err.Error()}
+	case errors.Is(err, guest.ErrDisplaced):
+		return failure{sort: displaced}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return failure{sort: stopped}
 	}
@@ -57,6 +60,8 @@ func (f failure) err() error {
 	case ofSyntax:
 		e := f.syntax
 		return &e
+	case displaced:
+		return guest.ErrDisplaced
 	case stopped:
 		return context.Canceled
 	case other:
@@ -74,7 +79,7 @@ func (c *coder) failure(err *error) {
 	}
 	number(c, &f.sort)
 	switch f.sort {
-	case none, stopped:
+	case none, stopped, displaced:
 	case ofLoader:
 		c.loaderError(&f.loader)
 	case ofSyntax:

@@ -25,6 +25,9 @@ const (
 	getKind
 	replyKind
 	logKind
+	cancelKind
+	activityKind
+	warmKind
 )
 
 func kindOf(m Message) kind {
@@ -45,6 +48,12 @@ func kindOf(m Message) kind {
 		return getKind
 	case *Reply:
 		return replyKind
+	case *Cancel:
+		return cancelKind
+	case *Activity:
+		return activityKind
+	case *Warm:
+		return warmKind
 	}
 	return logKind
 }
@@ -70,11 +79,17 @@ func newMessage(k kind) Message {
 		return new(Reply)
 	case logKind:
 		return new(Log)
+	case cancelKind:
+		return new(Cancel)
+	case activityKind:
+		return new(Activity)
+	case warmKind:
+		return new(Warm)
 	}
 	return nil
 }
 
-// Script is the first message to a worker. Its answer is Ready.
+// Script gives a worker the script for the calls that follow. Its answer is Ready.
 type Script struct {
 	Name              string
 	Source            []byte
@@ -82,6 +97,7 @@ type Script struct {
 	Settings, Secrets map[string]string
 	MaxOutput         int64
 	MaxMemory         int64
+	Pooled            bool // calls share module state
 }
 
 func (m *Script) code(c *coder) {
@@ -93,6 +109,7 @@ func (m *Script) code(c *coder) {
 	table(c, &m.Secrets, c.text)
 	number(c, &m.MaxOutput)
 	number(c, &m.MaxMemory)
+	c.flag(&m.Pooled)
 }
 
 // Ready says that a worker takes calls, or why it never will.
@@ -113,14 +130,16 @@ func (m *Ready) code(c *coder) {
 }
 
 // Call asks for one call of the script. Its answer is Result; before it the
-// worker may send Fetch, Get and Log.
+// worker may send Fetch, Get, Cancel, Activity and Log with the same CallID.
 type Call struct {
+	CallID uint64
 	// Inspect asks for the exports only.
 	Inspect bool
 	guest.Call
 }
 
 func (m *Call) code(c *coder) {
+	c.uint(&m.CallID)
 	c.flag(&m.Inspect)
 	deadline := m.Deadline.UnixMilli()
 	number(c, &deadline)
@@ -134,19 +153,21 @@ func (m *Call) code(c *coder) {
 	})
 }
 
-// Stop ends the call under way. Its Result still comes.
-type Stop struct{}
+// Stop ends a call. Its Result still comes.
+type Stop struct{ CallID uint64 }
 
-func (*Stop) code(*coder) {}
+func (m *Stop) code(c *coder) { c.uint(&m.CallID) }
 
 // Result ends a call.
 type Result struct {
+	CallID   uint64
 	Err      error
 	Exports  guest.Exports // of an Inspect
 	Outcomes []loader.Outcome
 }
 
 func (m *Result) code(c *coder) {
+	c.uint(&m.CallID)
 	c.failure(&m.Err)
 	c.flag(&m.Exports.LoadAll)
 	c.flag(&m.Exports.Bytes)
@@ -168,11 +189,13 @@ func (c *coder) outcome(o *loader.Outcome) {
 
 // Fetch asks for an HTTP request. Its answer is the Reply with its ID.
 type Fetch struct {
-	ID uint64
+	CallID uint64
+	ID     uint64
 	capability.FetchRequest
 }
 
 func (m *Fetch) code(c *coder) {
+	c.uint(&m.CallID)
 	c.uint(&m.ID)
 	c.text(&m.Method)
 	c.text(&m.URL)
@@ -188,11 +211,13 @@ func (c *coder) header(h *http.Header) {
 // Get asks for a value of another namespace. Its answer is the Reply with its
 // ID.
 type Get struct {
+	CallID         uint64
 	ID             uint64
 	Namespace, Key string
 }
 
 func (m *Get) code(c *coder) {
+	c.uint(&m.CallID)
 	c.uint(&m.ID)
 	c.text(&m.Namespace)
 	c.text(&m.Key)
@@ -225,11 +250,58 @@ func (m *Reply) code(c *coder) {
 
 // Log is a line for the log.
 type Log struct {
-	Level slog.Level
-	Line  string
+	CallID uint64
+	Level  slog.Level
+	Line   string
 }
 
 func (m *Log) code(c *coder) {
+	c.uint(&m.CallID)
 	number(c, &m.Level)
 	c.text(&m.Line)
+}
+
+// Cancel withdraws the Fetch or Get with this ID. A Reply may still arrive.
+type Cancel struct{ CallID, ID uint64 }
+
+func (m *Cancel) code(c *coder) {
+	c.uint(&m.CallID)
+	c.uint(&m.ID)
+}
+
+// Activity reports a change in what a call is doing.
+type Activity struct {
+	CallID   uint64
+	Activity guest.Activity
+}
+
+func (m *Activity) code(c *coder) {
+	c.uint(&m.CallID)
+	if number(c, &m.Activity); m.Activity > guest.Blocked {
+		c.fail()
+	}
+}
+
+// Warm asks a worker without a script to initialize its compiler and engine. Its answer is Ready.
+type Warm struct{}
+
+func (*Warm) code(*coder) {}
+
+// CallOf returns the call that a worker's message belongs to, or false for any other message.
+func CallOf(m Message) (id uint64, ok bool) {
+	switch m := m.(type) {
+	case *Result:
+		return m.CallID, true
+	case *Fetch:
+		return m.CallID, true
+	case *Get:
+		return m.CallID, true
+	case *Log:
+		return m.CallID, true
+	case *Cancel:
+		return m.CallID, true
+	case *Activity:
+		return m.CallID, true
+	}
+	return 0, false
 }

@@ -45,13 +45,13 @@ type Conn struct {
 	to io.Writer
 
 	mu     sync.Mutex
-	out    []byte // guarded by mu; the last message, kept for its room
+	out    []byte // guarded by mu; messages that are not written yet
 	broken bool   // guarded by mu; a message may have been sent in part
 }
 
 // NewConn speaks over a stream.
 func NewConn(stream io.ReadWriter) *Conn {
-	return &Conn{in: bufio.NewReader(stream), to: stream}
+	return &Conn{in: bufio.NewReaderSize(stream, maxKept/2), to: stream}
 }
 
 // Send writes a message in one piece.
@@ -61,19 +61,53 @@ func (c *Conn) Send(m Message) error { return c.SendWithin(m, math.MaxUint32) }
 func (c *Conn) SendWithin(m Message, most int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w := coder{out: append(c.out[:0], byte(kindOf(m)), 0, 0, 0, 0)}
+	if err := c.encode(m, most); err != nil {
+		return err
+	}
+	return c.flush()
+}
+
+// SendBatch sends first and the messages that are ready in more with a single write.
+func (c *Conn) SendBatch(first Message, more <-chan Message) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	err := c.encode(first, math.MaxUint32)
+	for err == nil && len(more) > 0 && len(c.out) < maxKept/2 {
+		err = c.encode(<-more, math.MaxUint32)
+	}
+	return errors.Join(err, c.flush())
+}
+
+// encode appends a message to the buffer.
+func (c *Conn) encode(m Message, most int) error {
+	start := len(c.out)
+	w := coder{out: append(c.out, byte(kindOf(m)), 0, 0, 0, 0)}
 	m.code(&w)
-	size := len(w.out) - headerSize
-	if c.out = w.out; cap(c.out) > maxKept {
+	size := len(w.out) - start - headerSize
+	if size > most {
+		return fmt.Errorf("the request is %d bytes long; the limit is %d", size, most)
+	}
+	binary.LittleEndian.PutUint32(w.out[start+1:], uint32(size))
+	c.out = w.out
+	return nil
+}
+
+func (c *Conn) flush() error {
+	_, err := c.to.Write(c.out)
+	if c.out = c.out[:0]; cap(c.out) > maxKept {
 		c.out = nil
 	}
-	if size > most {
-		return fmt.Errorf("the request has %d bytes, which is more than %d", size, most)
-	}
-	binary.LittleEndian.PutUint32(w.out[1:], uint32(size))
-	if _, err := c.to.Write(w.out); err != nil {
+	if err != nil {
 		c.broken = true
 		return fmt.Errorf("send message: %w", err)
+	}
+	return nil
+}
+
+// Wait blocks until the next message begins to arrive.
+func (c *Conn) Wait() error {
+	if _, err := c.in.Peek(1); err != nil {
+		return fmt.Errorf("receive message: %w", err)
 	}
 	return nil
 }

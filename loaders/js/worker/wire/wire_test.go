@@ -26,7 +26,8 @@ var messages = []Message{
 	&Call{Inspect: true, Call: guest.Call{Deadline: time.UnixMilli(1234567890123), Batch: true, Derive: true, Requests: []loader.Request{
 		{Key: "\xff\x00", PreviousVersion: math.MaxUint64, Background: true}, {},
 	}}},
-	&Stop{},
+	&Stop{CallID: 3}, &Cancel{CallID: 3, ID: 4}, &Activity{CallID: 3, Activity: guest.Blocked}, &Warm{},
+	&Result{CallID: 3, Err: guest.ErrDisplaced, Outcomes: []loader.Outcome{}},
 	&Result{Err: context.Canceled, Outcomes: []loader.Outcome{}},
 	&Result{Exports: guest.Exports{LoadAll: true, Bytes: true}, Outcomes: []loader.Outcome{
 		{Result: loader.Result{Value: []byte("v"), TTL: loader.Forever, Version: 5, ContentType: "a/b", NoStore: true}},

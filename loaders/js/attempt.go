@@ -1,0 +1,124 @@
+package js
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/loaders/js/worker"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// A call that fails because of the calls it shares an instance with is run again: first among
+// fewer calls, then alone. A call that fails alone is at fault itself.
+const (
+	sharedAttempts = 2
+	maxAttempts    = 4
+)
+
+// attempt is one execution of a call. The pool's mutex guards its fields while it is queued
+// or running.
+type attempt struct {
+	pool     *pool
+	requests []loader.Request
+	isolated bool          // it needs an instance to itself
+	admitted chan struct{} // closed when it leaves the queue
+	member   *member       // nil after admission: it must start an instance
+	activity guest.Activity
+	overload int // pool.overloads when it began
+}
+
+// operation is Inspect or Run.
+type operation func(context.Context, instance, guest.Host, guest.Call) error
+
+// execute runs a call until it has an outcome of its own. Each attempt gets the full limits.
+func (l *single) execute(ctx context.Context, c guest.Call, op operation) error {
+	if err := l.gate.enter(ctx); err != nil {
+		return err
+	}
+	leave := l.gate.leave
+	defer func() { leave() }()
+	for n := range maxAttempts {
+		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts}
+		if err := l.pool.acquire(ctx, a); err != nil {
+			return err
+		}
+		limited, cancel := context.WithTimeout(ctx, l.spec.Timeout)
+		c.Deadline, _ = limited.Deadline()
+		err := op(limited, a.member.instance, l.host(a), c)
+		running, stuck := errors.AsType[*stillRunningError](err)
+		err = l.gate.verdict(ctx, limited, err)
+		cancel()
+		again := l.pool.release(a, err)
+		if stuck {
+			leave = func() { // Close waits for the goroutine
+				go func() {
+					<-running.stopped
+					l.gate.leave()
+				}()
+			}
+		}
+		if stuck || !again {
+			return err
+		}
+	}
+	return &loader.Error{Kind: loader.Retry, Message: "the call was interrupted repeatedly because the script's instances kept failing"}
+}
+
+// Observe implements guest.Observer.
+func (a *attempt) Observe(activity guest.Activity) {
+	p := a.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if a.member == nil { // it was released
+		return
+	}
+	a.member.activities[a.activity]--
+	a.member.activities[activity]++
+	a.activity = activity
+	if p.computing() > maxComputing {
+		p.overloads++
+	}
+	p.dispatch()
+}
+
+// assess decides whether a finished attempt is repeated, and adjusts the pool so that the
+// same failure does not hit other keys again. The caller holds the pool's mutex.
+func (p *pool) assess(a *attempt, err error) (again bool) {
+	var limit string
+	if failure, ok := errors.AsType[*loader.Error](err); ok {
+		limit = failure.Limit
+	}
+	timedOut := limit == loader.LimitTimeout
+	exit, shared := errors.AsType[*worker.SharedExitError](err)
+	switch {
+	case shared && limit == loader.LimitMemory:
+		p.density.reduce(exit.Calls / densityDivisor)
+		return true
+	case errors.Is(err, guest.ErrDisplaced), timedOut && a.activity == guest.Blocked:
+		return true
+	case timedOut && a.activity == guest.Computing && !a.isolated && a.overload != p.overloads:
+		p.density.reduce(1) // the call may only have lacked its share of the CPU
+		return true
+	case timedOut && a.activity == guest.Computing, limit == loader.LimitMemory:
+		p.blame(a)
+	case err != nil && a.member.Crashed():
+		if p.blame(a); !a.isolated {
+			p.crashes.count(time.Now())
+		}
+	case !a.member.Ended():
+		p.crashes = crashes{}
+		p.quarantine.remove(a.requests)
+	}
+	return false
+}
+
+// blame quarantines the keys of an attempt. A newly found bad key explains recent failures of
+// shared instances, so the other keys may share again.
+func (p *pool) blame(a *attempt) {
+	if !p.quarantine.contains(a.requests) {
+		p.density = density{}
+	}
+	p.quarantine.add(a.requests)
+}

@@ -1,0 +1,64 @@
+package guest
+
+import (
+	"sync"
+	"time"
+)
+
+// busyAfter is how long a call must compute or be blocked before its Observer is notified.
+const busyAfter = 50 * time.Millisecond
+
+// Activity is what a call is doing.
+type Activity uint8
+
+const (
+	// Waiting means that the call awaits I/O or a timer, or did so within the last 50ms.
+	Waiting Activity = iota
+	// Computing means that the call executes script code.
+	Computing
+	// Blocked means that the call could continue, but another call occupies the pooled runtime.
+	Blocked
+)
+
+// Observer is optionally implemented by a Host. Observe is called when the activity of the
+// host's call changes, which for most calls is never.
+type Observer interface{ Observe(Activity) }
+
+// activityFilter hides short bursts of work from an Observer.
+type activityFilter struct {
+	mu                sync.Mutex
+	current, reported Activity
+	timer             *time.Timer
+}
+
+func (c *callState) report(a Activity) {
+	o, ok := c.host.(Observer)
+	if !ok {
+		return
+	}
+	f := &c.activity
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	previous := f.current
+	f.current = a
+	switch {
+	case f.reported != Waiting:
+		c.publish(o)
+	case a == Waiting && f.timer != nil:
+		f.timer.Stop()
+	case a != Waiting && previous == Waiting:
+		f.timer = time.AfterFunc(busyAfter, func() {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			c.publish(o)
+		})
+	}
+}
+
+// publish notifies o of a change. The caller holds the filter's mutex.
+func (c *callState) publish(o Observer) {
+	if f := &c.activity; f.reported != f.current && c.ctx.Err() == nil {
+		f.reported = f.current
+		o.Observe(f.current)
+	}
+}

@@ -1,0 +1,274 @@
+package js
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/loaders/internal/budget"
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/loaders/js/worker"
+	"github.com/cocache/cocache/loaders/tally"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const (
+	// idleTime is how long a worker is kept without a call.
+	idleTime = time.Minute
+	// maxShared is how many instances a namespace may have for ordinary calls, unless
+	// MaxInstances needs more.
+	maxShared = 8
+	// maxIsolated is how many further instances may each run a single suspect call.
+	maxIsolated = 4
+	// maxComputing is the number of long computations at which a namespace's new calls wait.
+	// Starting more would only make all of them miss their timeout.
+	maxComputing = 8
+	// computingPerInstance is the number at which new calls go to another instance.
+	computingPerInstance = 2
+)
+
+// pool assigns one namespace's calls to instances. It fills the oldest instance first, so that
+// the others become idle and are closed when the demand falls.
+type pool struct {
+	spec    *Spec
+	tally   *tally.Tally
+	start   func(context.Context) (instance, error)
+	closing sync.WaitGroup // instances that are being closed
+
+	mu         sync.Mutex // guards the following fields and those of the members
+	members    []*member
+	queue      []*attempt
+	starting   bool // an attempt is starting an instance
+	closed     bool
+	lastUsed   time.Time
+	overloads  int // increases whenever more than maxComputing calls compute
+	density    density
+	quarantine quarantine
+	crashes    crashes
+}
+
+// member is an instance in a pool.
+type member struct {
+	instance
+	calls      int
+	activities [guest.Blocked + 1]int // the number of calls with each
+	isolated   bool                   // its one call must stay alone
+	idle       *time.Timer
+	memory     *budget.Entry
+	probation  *budget.Entry // until its second call, if the namespace was not in use before
+}
+
+func newPool(s *Spec, counts *tally.Tally, start func(context.Context) (instance, error)) *pool {
+	return &pool{spec: s, tally: counts, start: start, quarantine: quarantine{}}
+}
+
+// acquire waits until an instance can take the attempt, and sets a.member.
+func (p *pool) acquire(ctx context.Context, a *attempt) error {
+	a.admitted = make(chan struct{})
+	p.mu.Lock()
+	a.isolated = a.isolated || p.quarantine.contains(a.requests)
+	p.queue = append(p.queue, a)
+	p.dispatch()
+	p.mu.Unlock()
+	select {
+	case <-a.admitted:
+	case <-ctx.Done():
+		if p.dequeue(a) {
+			return ctx.Err()
+		}
+	}
+	if a.member != nil {
+		return nil
+	}
+	return p.grow(ctx, a)
+}
+
+// dequeue returns false if the attempt has been admitted already.
+func (p *pool) dequeue(a *attempt) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	i := slices.Index(p.queue, a)
+	if i >= 0 {
+		p.queue = slices.Delete(p.queue, i, i+1)
+	}
+	return i >= 0
+}
+
+// dispatch removes dead instances and admits queued attempts, oldest first. The caller holds mu.
+func (p *pool) dispatch() {
+	p.removeIdle(func(m *member) bool { return p.closed || m.Ended() })
+	p.queue = slices.DeleteFunc(p.queue, p.admit)
+}
+
+// admit assigns an attempt to an instance or lets it start one. It returns false if the
+// attempt has to wait.
+func (p *pool) admit(a *attempt) bool {
+	peers := 0 // instances of the kind that the attempt needs
+	for _, m := range p.members {
+		if m.isolated == a.isolated {
+			peers++
+		}
+	}
+	if a.isolated && peers >= maxIsolated || !a.isolated && p.computing() >= maxComputing {
+		return false
+	}
+	switch m := p.choose(a); {
+	case m != nil:
+		m.probation.Remove()
+		m.probation = nil
+		p.assign(a, m)
+	case p.starting, peers >= maxShared && peers*maxDensity >= p.spec.MaxInstances, peers > 0 && p.spec.Supervisor.Budget().Exceeded():
+		return false
+	default:
+		p.starting = true
+	}
+	close(a.admitted)
+	return true
+}
+
+// choose returns the oldest instance with room, or for an isolated attempt the newest idle one.
+func (p *pool) choose(a *attempt) (chosen *member) {
+	for _, m := range p.members {
+		switch {
+		case m.Ended() || m.isolated:
+		case a.isolated:
+			if m.calls == 0 {
+				chosen = m
+			}
+		case m.calls < p.density.limit() && !p.busy(m):
+			return m
+		}
+	}
+	return chosen
+}
+
+// busy reports whether a new call would have to wait for the instance's CPU.
+func (p *pool) busy(m *member) bool {
+	if p.spec.State == Pooled {
+		return m.activities[guest.Waiting] < m.calls
+	}
+	return m.activities[guest.Computing] >= computingPerInstance
+}
+
+func (p *pool) computing() (calls int) {
+	for _, m := range p.members {
+		if !m.isolated {
+			calls += m.activities[guest.Computing]
+		}
+	}
+	return calls
+}
+
+func (p *pool) assign(a *attempt, m *member) {
+	a.member, a.overload, m.isolated, p.lastUsed = m, p.overloads, a.isolated, time.Now()
+	m.calls++
+	m.activities[a.activity]++
+	m.memory.Touch()
+}
+
+// grow starts an instance and assigns the attempt to it.
+func (p *pool) grow(ctx context.Context, a *attempt) error {
+	m := &member{}
+	err := p.backOff(ctx)
+	if err == nil {
+		m.instance, err = p.start(ctx)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer p.dispatch()
+	if p.starting = false; err != nil {
+		return err
+	}
+	retire := func() { p.retire(m) }
+	m.idle = time.AfterFunc(idleTime, retire)
+	if process, ok := m.instance.(*worker.Process); ok {
+		m.memory, m.probation = p.spec.Supervisor.track(process, time.Since(p.lastUsed) > idleTime, retire)
+	}
+	p.members = append(p.members, m)
+	p.assign(a, m)
+	return nil
+}
+
+// backOff delays a start after repeated crashes. It fails if the delay exceeds a call's timeout.
+func (p *pool) backOff(ctx context.Context) error {
+	p.mu.Lock()
+	delay := time.Until(p.crashes.resume)
+	p.mu.Unlock()
+	if delay > p.spec.Timeout {
+		return &loader.Error{Kind: loader.Retry, After: delay, Message: "the script's workers keep crashing; waiting before the next restart"}
+	}
+	select {
+	case <-time.After(delay):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+// release ends an attempt with its result, and reports whether the call should run again.
+func (p *pool) release(a *attempt, err error) (again bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	again = p.assess(a, err)
+	m := a.member
+	a.member, m.isolated = nil, false
+	m.activities[a.activity]--
+	if m.calls--; m.calls == 0 {
+		m.idle.Reset(idleTime)
+	}
+	p.dispatch()
+	return again
+}
+
+// removeIdle closes the matching instances that have no call. The caller holds mu.
+func (p *pool) removeIdle(match func(*member) bool) {
+	p.members = slices.DeleteFunc(p.members, func(m *member) bool {
+		if m.calls > 0 || !match(m) {
+			return false
+		}
+		if m.Ended() {
+			p.tally.Lost(m.Crashed())
+		}
+		m.idle.Stop()
+		m.memory.Remove()
+		m.probation.Remove()
+		p.closing.Go(m.Close)
+		return true
+	})
+}
+
+// retire closes an instance if it is idle.
+func (p *pool) retire(m *member) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.removeIdle(func(other *member) bool { return other == m })
+}
+
+// reset closes the idle instances, waits for them, and forgets that the pool was used.
+func (p *pool) reset() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.removeIdle(func(*member) bool { return true })
+	p.lastUsed = time.Time{}
+	p.closing.Wait()
+}
+
+// close closes the idle instances now, and each other one when its calls have ended.
+func (p *pool) close() {
+	p.mu.Lock()
+	p.closed = true
+	p.mu.Unlock()
+	p.reset()
+}
+
+// pids returns the process IDs of the workers.
+func (p *pool) pids() (pids []int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, m := range p.members {
+		if process, ok := m.instance.(*worker.Process); ok {
+			pids = append(pids, process.PID())
+		}
+	}
+	return pids
+}

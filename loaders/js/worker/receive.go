@@ -1,0 +1,115 @@
+package worker
+
+import (
+	"context"
+
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/loaders/js/worker/wire"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/stack"
+)
+
+// receive dispatches the worker's messages until the connection fails.
+func (p *Process) receive() error {
+	for {
+		// The limits depend on calls that may start while the connection is idle.
+		if err := p.conn.Wait(); err != nil {
+			return err
+		}
+		p.mu.Lock()
+		limits := p.limits
+		p.mu.Unlock()
+		m, err := p.conn.ReceiveWithin(limits)
+		if err == nil {
+			err = p.dispatch(m)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (p *Process) dispatch(m wire.Message) error {
+	if ready, ok := m.(*wire.Ready); ok {
+		return deliverOnce(p.ready, ready)
+	}
+	id, ok := wire.CallOf(m)
+	if !ok {
+		return wire.ErrMessage
+	}
+	c := p.retain(id)
+	if c == nil {
+		return nil // the call did not stop in time and has been answered already
+	}
+	defer c.users.Done()
+	switch m := m.(type) {
+	case *wire.Result:
+		if err := c.check(m); err != nil {
+			return err
+		}
+		return deliverOnce(c.result, m)
+	case *wire.Log:
+		c.host.Log(c.ctx, m.Level, loader.Clean(m.Line))
+	case *wire.Activity:
+		if o, ok := c.host.(guest.Observer); ok {
+			o.Observe(m.Activity)
+		}
+	case *wire.Cancel:
+		c.cancelRequest(m.ID)
+	case *wire.Fetch:
+		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Response, r.Err = c.host.Fetch(ctx, m.FetchRequest) })
+	case *wire.Get:
+		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Read, r.Found, r.Err = c.host.Get(ctx, m.Namespace, m.Key) })
+	}
+	return nil
+}
+
+// deliverOnce passes on a message of which only one is expected.
+func deliverOnce[M wire.Message](to chan<- M, m M) error {
+	select {
+	case to <- m:
+		return nil
+	default:
+		return wire.ErrMessage
+	}
+}
+
+// retain returns a running call, or nil. The caller must call users.Done on it.
+func (p *Process) retain(id uint64) *call {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c := p.calls[id]
+	if c != nil {
+		c.users.Add(1)
+	}
+	return c
+}
+
+// answer performs a call's request in the background and sends the reply.
+func (p *Process) answer(c *call, id uint64, perform func(context.Context, *wire.Reply)) {
+	c.slots <- struct{}{} // a worker that keeps to the protocol stays within this limit
+	ctx, cancel := context.WithCancel(c.ctx)
+	c.mu.Lock()
+	c.requests[id] = cancel
+	c.mu.Unlock()
+	c.users.Go(func() {
+		stack.Grow()
+		r := &wire.Reply{ID: id}
+		perform(ctx, r)
+		// A canceled request gets no reply, which the script would take for the origin's failure.
+		if ctx.Err() == nil {
+			p.send(ctx, r)
+		}
+		c.cancelRequest(id)
+		<-c.slots
+	})
+}
+
+func (c *call) cancelRequest(id uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if cancel := c.requests[id]; cancel != nil {
+		cancel()
+		delete(c.requests, id)
+	}
+}
