@@ -18,6 +18,8 @@ const (
 	refillDelay = 10 * time.Millisecond
 	// refillRetry is the pause after a spare could not be started.
 	refillRetry = 5 * time.Second
+	// maxSlotTime is how long a script that is slow to compile can delay other namespaces' starts.
+	maxSlotTime = time.Second
 	// probationMemory limits the workers that have served a single call. A scan over many rarely
 	// used namespaces therefore neither fills the budget nor evicts the workers that are in use.
 	probationMemory = 192 << 20
@@ -78,7 +80,9 @@ func (s *Supervisor) start(ctx context.Context, spec *worker.Spec) (*worker.Proc
 	}
 	select {
 	case s.starts <- struct{}{}:
-		defer func() { <-s.starts }()
+		release := sync.OnceFunc(func() { <-s.starts })
+		defer release()
+		defer time.AfterFunc(maxSlotTime, release).Stop()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -1,0 +1,176 @@
+package js_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/js"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// barrier is a namespace whose reads block until it is opened. Scripts read it to stage a schedule.
+type barrier struct {
+	arrived chan string
+	opened  chan struct{}
+	reads   atomic.Int64
+}
+
+func (b *barrier) Read(ctx context.Context, _, key string) (capability.Read, bool, error) {
+	b.reads.Add(1)
+	b.arrived <- key
+	select {
+	case <-b.opened:
+		return capability.Read{Value: key, Codec: "string"}, true, nil
+	case <-ctx.Done():
+		return capability.Read{}, false, ctx.Err()
+	}
+}
+
+func (b *barrier) awaitReads(t *testing.T, n int) {
+	t.Helper()
+	for i := range n {
+		select {
+		case <-b.arrived:
+		case <-time.After(30 * time.Second):
+			t.Fatalf("only %d of %d reads arrived", i, n)
+		}
+	}
+}
+
+func openWithBarrier(t *testing.T, s js.Spec, source string) (js.Loader, *barrier) {
+	t.Helper()
+	b := &barrier{arrived: make(chan string, 4096), opened: make(chan struct{})}
+	s.Name, s.Source, s.Codec, s.Capabilities.Namespaces = "a.js", []byte(source), "string", b
+	if s.Timeout == 0 {
+		s.Timeout = 30 * time.Second
+	}
+	return open(t, s), b
+}
+
+func expectLoad(t *testing.T, l js.Loader, key, want string) {
+	t.Helper()
+	if r, err := l.Load(t.Context(), loader.Request{Key: key}); err != nil || string(r.Value) != want {
+		t.Errorf("load %q = %q, %v; want %q", key, r.Value, err, want)
+	}
+}
+
+func expectLimit(t *testing.T, l js.Loader, key, limit string) {
+	t.Helper()
+	_, err := l.Load(t.Context(), loader.Request{Key: key})
+	if e, ok := errors.AsType[*loader.Error](err); !ok || e.Limit != limit {
+		t.Errorf("load %q: error = %v, want the limit %s", key, err, limit)
+	}
+}
+
+// startEchoes starts n loads, each of which must return its key.
+func startEchoes(t *testing.T, l js.Loader, n int) (wait func()) {
+	var loads sync.WaitGroup
+	for i := range n {
+		loads.Go(func() { expectLoad(t, l, strconv.Itoa(i), strconv.Itoa(i)) })
+	}
+	t.Cleanup(loads.Wait)
+	return loads.Wait
+}
+
+func inBothStates(t *testing.T, test func(*testing.T, js.Spec)) {
+	for _, state := range []js.State{js.Fresh, js.Pooled} {
+		t.Run(string(state), func(t *testing.T) { test(t, js.Spec{State: state}) })
+	}
+}
+
+func withBadKey(body string) string {
+	return fmt.Sprintf(`export function load(key, ctx) { if (key === "bad") { %s } return ctx.get("barrier", key) }`, body)
+}
+
+func TestDefaultsAllow256WaitingCalls(t *testing.T) {
+	inBothStates(t, func(t *testing.T, s js.Spec) {
+		l, b := openWithBarrier(t, s, withBadKey(""))
+		wait := startEchoes(t, l, 256)
+		b.awaitReads(t, 256)
+		if n := l.Figures().Instances; n > 8 {
+			t.Errorf("%d workers, want at most 8", n)
+		}
+		close(b.opened)
+		wait()
+	})
+}
+
+func TestRequestsOfOneCallRunInParallel(t *testing.T) {
+	l, b := openWithBarrier(t, js.Spec{}, `export const load = async (key, ctx) =>
+		(await Promise.all(Array.from({ length: 100 }, () => ctx.get("barrier", key))))[99]`)
+	wait := startEchoes(t, l, 1)
+	b.awaitReads(t, 64)
+	close(b.opened)
+	wait()
+}
+
+func TestKeyThatExhaustsMemoryIsIsolated(t *testing.T) {
+	inBothStates(t, func(t *testing.T, s js.Spec) {
+		l, b := openWithBarrier(t, s, withBadKey(`"x".repeat(2 ** 30)`))
+		wait := startEchoes(t, l, 5)
+		b.awaitReads(t, 5)
+		for range 4 {
+			expectLimit(t, l, "bad", memory)
+		}
+		close(b.opened)
+		wait()
+		if n := b.reads.Load(); n > 2*5 {
+			t.Errorf("5 calls made %d reads; only the bad key's first failure may repeat them", n)
+		}
+	})
+}
+
+func TestCallsThatOnlyFitAloneSucceed(t *testing.T) {
+	l, b := openWithBarrier(t, js.Spec{}, `export async function load(key, ctx) {
+		const held = new Uint8Array(24 << 20)
+		await ctx.get("barrier", key)
+		return held.length && key
+	}`)
+	wait := startEchoes(t, l, 6)
+	b.awaitReads(t, 6)
+	close(b.opened)
+	wait()
+}
+
+func TestEndlessCallSparesItsNeighbors(t *testing.T) {
+	for name, body := range map[string]string{"loop": `for (;;);`, "native code": `/^((a+)\2?)+$/.test("a".repeat(40) + "b")`} {
+		t.Run(name, func(t *testing.T) {
+			inBothStates(t, func(t *testing.T, s js.Spec) {
+				s.Timeout = time.Second
+				l, b := openWithBarrier(t, s, withBadKey(`ctx.get("barrier", key);`+body))
+				wait := startEchoes(t, l, 5)
+				b.awaitReads(t, 5)
+				var bad sync.WaitGroup
+				bad.Go(func() { expectLimit(t, l, "bad", timeout) })
+				b.awaitReads(t, 1)
+				close(b.opened)
+				wait()
+				bad.Wait()
+				expectLoad(t, l, "next", "next")
+			})
+		})
+	}
+}
+
+func TestStuckWorkerFinishesItsOtherCalls(t *testing.T) {
+	l, b := openWithBarrier(t, js.Spec{}, withBadKey(`/^((a+)\2?)+$/.test("a".repeat(40) + "b")`))
+	wait := startEchoes(t, l, 5)
+	b.awaitReads(t, 5)
+	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+	defer cancel()
+	if _, err := l.Load(ctx, loader.Request{Key: "bad"}); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("error = %v", err)
+	}
+	close(b.opened)
+	wait()
+	if f, n := l.Figures(), b.reads.Load(); n != 5 || f.Restarts != 1 {
+		t.Errorf("%d reads and %d restarts, want 5 and 1", n, f.Restarts)
+	}
+}
