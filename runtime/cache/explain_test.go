@@ -27,22 +27,22 @@ func plain(*cache.Options) {}
 func noLoader(o *cache.Options) { o.Loader = nil }
 
 var situations = []situation{
-	{"nothing", plain, func(*world, *instance, *instance) {}, explain.Nothing, "loader", "nobody has it"},
+	{"nothing", plain, func(*world, *instance, *instance) {}, explain.Nothing, "loader", "takes the lease"},
 	{"nothing, and no loader", noLoader, func(*world, *instance, *instance) {}, explain.Nothing, "none", "no loader"},
-	{"a copy of our own", plain, func(w *world, a, b *instance) { a.get(w.t, "k") }, explain.Value, "l2", "has a copy"},
-	{"Redis has it", plain, func(w *world, a, b *instance) { b.get(w.t, "k") }, explain.Value, "l1", "Redis has it"},
+	{"a copy of our own", plain, func(w *world, a, b *instance) { a.get(w.t, "k") }, explain.Value, "l2", "local cache"},
+	{"Redis has it", plain, func(w *world, a, b *instance) { b.get(w.t, "k") }, explain.Value, "l1", "is in Redis"},
 	{"known to be absent", plain, func(w *world, a, b *instance) {
 		delete(w.source.rows, "k")
 		b.get(w.t, "k")
-	}, explain.Absent, "l1", "Redis has it"},
-	{"invalidated", plain, func(w *world, a, b *instance) { b.get(w.t, "k"); b.Invalidate(ctx, "k") }, explain.Nothing, "loader", "nobody"},
+	}, explain.Absent, "l1", "is in Redis"},
+	{"invalidated", plain, func(w *world, a, b *instance) { b.get(w.t, "k"); b.Invalidate(ctx, "k") }, explain.Nothing, "loader", "takes the lease"},
 	{"invalidated, shown on", func(o *cache.Options) { o.Policy.StaleTTL = time.Minute }, func(w *world, a, b *instance) {
 		b.get(w.t, "k")
 		b.Invalidate(ctx, "k")
-	}, explain.Stale, "loader", "nobody"},
+	}, explain.Stale, "loader", "takes the lease"},
 	{"text of others", plain, func(w *world, a, b *instance) { w.command("SET", "cocache:{}n:k", "text") }, explain.Unreadable, "loader", "replaces"},
 	{"text of others, and no loader", noLoader, func(w *world, a, b *instance) { w.command("SET", "cocache:{}n:k", "text") }, explain.Unreadable, "none", "no loader"},
-	{"a list of others", plain, func(w *world, a, b *instance) { w.command("RPUSH", "cocache:{}n:k", "item") }, explain.Foreign, "loader", "another type"},
+	{"a list of others", plain, func(w *world, a, b *instance) { w.command("RPUSH", "cocache:{}n:k", "item") }, explain.Foreign, "loader", "unexpected data type"},
 	{"an invalidation that failed", plain, func(w *world, a, b *instance) {
 		b.get(w.t, "k")
 		a.stage.breakOff("invalidate", l1.ErrAway)
@@ -52,7 +52,7 @@ var situations = []situation{
 		a.Put(ctx, "k", []byte("v"), cache.PutOptions{})
 		a.stage.breakOff("invalidate", l1.ErrAway)
 		a.Invalidate(ctx, "k")
-	}, explain.Value, "error", "after an invalidation"},
+	}, explain.Value, "error", "invalidation is pending"},
 	{"Redis away", plain, func(w *world, a, b *instance) { w.redis.Close() }, "", "loader", "Redis cannot be read"},
 	{"Redis away, and nothing else may answer", func(o *cache.Options) { o.Policy.ReadFailure = policy.Error },
 		func(w *world, a, b *instance) { w.redis.Close() }, "", "error", "nothing else"},
