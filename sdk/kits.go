@@ -8,5 +8,6 @@ import "embed"
 // in this folder.
 //
 //go:embed wasm/README.md c/cocache.h c/README.md rust/cocache.rs rust/README.md
-//go:embed assemblyscript/*.ts assemblyscript/README.md js/cocache.d.ts
+//go:embed assemblyscript/*.ts assemblyscript/README.md js/*.d.ts
+//go:embed abi/*.go wasm/*.go process/*.go process/loaderv1/*.go
 var Kits embed.FS

@@ -36,30 +36,37 @@ func Templates() []string {
 // kits are the files that a loader gets from the kit for its language: the place
 // in the kits, and the name beside the loader.
 var kits = map[string]map[string]string{
-	"go":             {"wasm/README.md": "cocache.md"},
+	"go":             {"wasm/README.md": "cocache.md", "wasm": "cocache/sdk/wasm", "abi": "cocache/sdk/abi"},
+	"go-process":     {"process": "cocache/sdk/process"},
 	"c":              {"c/cocache.h": "cocache.h", "c/README.md": "cocache.md"},
 	"rust":           {"rust/cocache.rs": "cocache.rs", "rust/README.md": "cocache.md"},
 	"assemblyscript": {"assemblyscript": "cocache"},
-	"ts":             {"js/cocache.d.ts": "cocache.d.ts"},
-	"js":             {"js/cocache.d.ts": "cocache.d.ts"},
+	"ts":             {"js/cocache.d.ts": "cocache.d.ts", "js/globals.d.ts": "globals.d.ts"},
+	"js":             {"js/cocache.d.ts": "cocache.d.ts", "js/globals.d.ts": "globals.d.ts"},
 }
 
 // New writes a loader into a new folder, and nothing into one that is there.
 func New(dir, template string) error {
 	if known := Templates(); !slices.Contains(known, template) {
-		return Misuse("no template %q: there are %s", template, strings.Join(known, ", "))
+		return Misuse("unknown template %q: choose one of %s", template, strings.Join(known, ", "))
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return fmt.Errorf("create folder: %w", err)
+		return fmt.Errorf("create directory: %w", err)
 	}
 	if err := os.Mkdir(dir, 0o755); errors.Is(err, fs.ErrExist) {
-		return Misuse("%s exists: name a folder that does not", dir)
+		return Misuse("%s already exists: choose a new directory", dir)
 	} else if err != nil {
-		return fmt.Errorf("create folder: %w", err)
+		return fmt.Errorf("create directory: %w", err)
 	}
 	err := copyTree(dir, templates, path.Join("templates", template))
 	for from, to := range kits[template] {
 		err = errors.Join(err, copyTree(filepath.Join(dir, to), sdk.Kits, from))
+	}
+	switch template {
+	case "go": // uses only the standard library
+		err = errors.Join(err, writeSDKModule(dir, nil))
+	case "go-process":
+		err = errors.Join(err, writeSDKModule(dir, buildDependencies()))
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", dir, err)
@@ -67,10 +74,10 @@ func New(dir, template string) error {
 	return nil
 }
 
-// copyTree writes a file, or a folder with all that is in it.
+// copyTree writes a file, or a folder with everything in it except Go tests.
 func copyTree(to string, files fs.FS, from string) error {
 	return fs.WalkDir(files, from, func(name string, e fs.DirEntry, err error) error {
-		if err != nil {
+		if err != nil || strings.HasSuffix(name, "_test.go") {
 			return err
 		}
 		target := filepath.Join(to, filepath.FromSlash(strings.TrimSuffix(strings.TrimPrefix(name, from), ".txt")))

@@ -4,10 +4,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/host/author"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // TestTemplates has each template of `loader new` build itself and pass the test
@@ -49,27 +49,27 @@ func (b builder) command(name string, args ...string) *exec.Cmd {
 func (b builder) prepare(t *testing.T, template string) {
 	t.Helper()
 	switch template {
-	case "go", "go-process":
-		b.need(t, "go", "mod", "edit", "-replace", "github.com/cocache/cocache="+sources, filepath.Join(b.dir, "go.mod"))
+	case "go-process": // known checksums spare the build a request to the checksum database
+		if out, err := b.command("cp", filepath.Join(sources, "go.sum"), b.dir).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
 	case "c":
-		b.need(t, "wasm-ld", "--version")
-		b.need(t, "clang", "--print-targets")
+		prereq.Program(t, "wasm-ld", "install the package lld")
+		prereq.Program(t, "clang", "install the package clang")
 	case "rust":
-		dir := b.need(t, "rustc", "--print", "target-libdir", "--target", "wasm32-unknown-unknown")
-		if _, err := os.Stat(strings.TrimSpace(dir)); err != nil {
-			t.Skipf("rustc has no target wasm32-unknown-unknown: %v", err)
+		if b.command("sh", "-c", `test -d "$(rustc --print target-libdir --target wasm32-unknown-unknown)"`).Run() != nil {
+			prereq.Missing(t, "Rust for WebAssembly", "run rustup target add wasm32-unknown-unknown")
 		}
 	case "assemblyscript":
-		b.need(t, "npm", "install", "--silent", "--no-fund", "--prefix", b.dir)
+		if err := os.Symlink(prereq.NodeModules(t, "../tools"), filepath.Join(b.dir, "node_modules")); err != nil {
+			t.Fatal(err)
+		}
+	case "js", "ts":
+		t.Run("type check", func(t *testing.T) {
+			tsc := filepath.Join(prereq.NodeModules(t, "../tools"), ".bin", "tsc")
+			if out, err := b.command(tsc, "--project", b.dir).CombinedOutput(); err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+		})
 	}
-}
-
-// need runs a tool, and skips the test when there is none or it cannot.
-func (b builder) need(t *testing.T, name string, args ...string) string {
-	t.Helper()
-	out, err := b.command("sh", append([]string{"-c", `exec "$@"`, "-", name}, args...)...).Output()
-	if err != nil {
-		t.Skipf("%s %s: %v", name, strings.Join(args, " "), err)
-	}
-	return string(out)
 }

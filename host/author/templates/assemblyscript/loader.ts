@@ -1,10 +1,10 @@
-// The loader of the namespace greetings.
+// The loader for the greetings namespace.
 import { Context, Result, absent, handle, text, value } from "./cocache";
-export * from "./cocache/exports"; // what the host calls
+export * from "./cocache/exports"; // the functions that the host calls
 
 handle(load);
 
-// Answers the value of one key, as JSON. A real one asks its source, e.g. with
+// Returns the value of a key as JSON. A real loader would query its origin with
 // fetch.
 function load(key: Uint8Array, ctx: Context): Result {
   if (text(key) == "hello") return value('"world"').ttl(3600 * 1000);

@@ -1,7 +1,7 @@
-/* The loader of the namespace greetings. */
+/* The loader for the greetings namespace. */
 #include "cocache.h"
 
-/* Answers the value of one key, as JSON. A real one asks its source, e.g. with
+/* Returns the value of a key as JSON. A real loader would query its origin with
  * cocache_fetch. */
 void cocache_handle(const cocache_request *ctx, cocache_answer *answer) {
   static const char world[] = "\"world\"";

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the program loader. -mod=mod writes what it needs into go.mod.
+# Builds ./loader. -mod=mod adds the SDK's dependencies to go.mod and go.sum.
 set -eu
 cd "$(dirname "$0")"
 go build -mod=mod -o loader .

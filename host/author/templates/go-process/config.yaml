@@ -5,4 +5,4 @@ namespaces:
     type: cache
     ttl: 10m
     loader:
-      process: { file: loader, dev: true } # instead of dev, the file's sha256 in production
+      process: { file: loader, dev: true } # in production, replace dev with the file's sha256

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds loader.wasm with Go; TinyGo makes a smaller one:
+# Builds loader.wasm with Go. TinyGo produces a smaller module:
 #   tinygo build -target=wasip1 -buildmode=c-shared -o loader.wasm .
 set -eu
 cd "$(dirname "$0")"

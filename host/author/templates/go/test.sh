@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the loader and asks for a key that exists and for one that does not.
+# Builds the loader, then loads one key that exists and one that does not.
 set -eu
 cd "$(dirname "$0")"
 ./build.sh

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Asks the loader for a key that exists and for one that does not.
+# Loads one key that exists and one that does not.
 set -eu
 cd "$(dirname "$0")"
 test "$(cocache-run loader call loader.js hello)" = '"world"'

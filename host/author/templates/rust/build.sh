@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds loader.wasm with rustc and its target wasm32-unknown-unknown:
+# Builds loader.wasm with rustc. Install its WebAssembly target with either of:
 #   rustup target add wasm32-unknown-unknown
 #   apt install rustc lld libstd-rust-dev-wasm32
 set -eu

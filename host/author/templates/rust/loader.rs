@@ -1,4 +1,4 @@
-//! The loader of the namespace greetings.
+//! The loader for the greetings namespace.
 mod cocache;
 
 use cocache::{absent, value, Context};
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 cocache::handle!(load);
 
-/// Answers the value of one key, as JSON. A real one asks its source, e.g. with
+/// Returns the value of a key as JSON. A real loader would query its origin with
 /// cocache::fetch.
 fn load(key: &[u8], _ctx: &Context) -> cocache::Result {
     match key {

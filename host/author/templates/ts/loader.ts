@@ -1,10 +1,10 @@
-// The loader of the namespace greetings.
+// The loader for the greetings namespace.
 import type { Context, Loader } from "./cocache"
 
 export default {
-  // Answers the value of one key. A real one asks its source, e.g. with ctx.fetch.
+  // Returns the value of a key. A real loader would query its origin with ctx.fetch.
   load(key: string, ctx: Context) {
     if (key === "hello") return ctx.value("world", { ttl: "1h" })
-    return null // there is no such key
+    return null // the key does not exist
   },
 } satisfies Loader
