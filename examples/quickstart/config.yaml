@@ -1,5 +1,5 @@
-# Three namespaces, one for each way to load. No `redis:` section: entries live
-# in this process. To share them between instances, start a Redis and add
+# Three namespaces with different loaders. Without a `redis:` section, entries are stored
+# in this process. To share them between instances, start Redis and add
 #   redis: { addresses: ["127.0.0.1:6379"] }
 version: 1
 
@@ -7,7 +7,7 @@ listen:
   http: { address: "127.0.0.1:8080" }
 
 namespaces:
-  countries: # a TypeScript file, its data in it
+  countries: # a TypeScript loader with built-in data
     type: cache
     ttl: 1h
     loader:
@@ -19,7 +19,7 @@ namespaces:
     loader:
       wasm: { file: wasm/airports.wasm }
 
-  clock: # a script that asks an HTTP origin: go run ./examples/quickstart/origin
+  clock: # a JavaScript loader that fetches from an HTTP origin: go run ./examples/quickstart/origin
     type: cache
     ttl: 1m
     absent-ttl: 10s
@@ -28,4 +28,4 @@ namespaces:
       settings: { origin: "http://127.0.0.1:8090" }
       allow:
         http: ["http://127.0.0.1:8090"]
-        networks: ["127.0.0.0/8"] # private addresses are refused unless named
+        networks: ["127.0.0.0/8"] # private addresses are blocked unless listed here

@@ -1,7 +1,7 @@
 // Countries and their time zones, from the tables iso3166.tab and zone.tab of
-// the tz database, which are in the public domain. A loader that needs no
-// source but itself: the key is an ISO 3166-1 code in any case, the value one
-// JSON text, and a code that nobody has is absent.
+// the tz database, which are in the public domain. This loader needs no origin.
+// The key is a case-insensitive ISO 3166-1 code and the value is a JSON object.
+// An unknown code is reported as absent.
 
 interface Country { code: string; name: string; zones: string[] }
 

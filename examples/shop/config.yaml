@@ -1,34 +1,34 @@
-# A shop that keeps each kind of its data in the type of namespace that fits. README.md
-# walks through it.
+# An online shop with one namespace of each type.
+# README.md has a walkthrough.
 version: 1
 listen:
   http: { address: "127.0.0.1:8080" }
-redis: { mode: embedded }   # for trying out: what the stores hold is gone with the process
+redis: { mode: embedded }   # for evaluation only: store data is lost when the process exits
 
 namespaces:
-  products:                 # copies of what the catalogue says
+  products:                 # a read-through cache of the product catalogue
     type: cache
     ttl: 1h
     loader:
       js: { file: products.ts }
 
-  prices:                   # copies that changes overtake: versions tell which is the later
+  prices:                   # versions prevent a slow load from overwriting a newer price
     type: versioned-cache
     ttl: 1h
     loader:
       js: { file: prices.js }
 
-  carts:                    # the only copy; two tabs of one customer do not undo each other
+  carts:                    # primary data; conditional writes prevent lost updates
     type: store
     ttl: 7d
 
-  stock:                    # the only copy of what a stream of counts says, in whatever order it comes
+  stock:                    # primary data; the highest version wins when updates arrive out of order
     type: versioned-store
 
-  tags:                     # sets that many add to at once
+  tags:                     # sets that support concurrent additions and removals
     type: set-store
 
-  offers:                   # a product with its price
+  offers:                   # each product joined with its price
     type: join
     left: products
     right: prices

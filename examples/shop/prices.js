@@ -1,5 +1,5 @@
-// Last night's export of the prices. Each row has the version that it had then, so
-// that a price which has changed since is not overwritten by the old one.
+// A nightly export of prices. Each row carries its version at export time, so a
+// load never overwrites a price that has been updated since.
 const exported = new Map([
   ["K-1", { cents: 2900, version: 10 }],
   ["T-7", { cents: 4500, version: 10 }],

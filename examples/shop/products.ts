@@ -1,4 +1,4 @@
-// A Map, since an object would also have what every object has: constructor, say.
+// A Map, because a plain object would also match inherited keys such as "constructor".
 const catalogue = new Map<string, { name: string; sku?: string }>([
   ["kettle", { name: "Kettle", sku: "K-1" }],
   ["teapot", { name: "Teapot", sku: "T-7" }],

@@ -1,6 +1,6 @@
-// Command origin is the HTTP source of the quickstart's namespace `clock`: it
-// tells the time in a zone of the tz database, and prints each request, so that
-// one sees which reads reach it.
+// Command origin is the HTTP origin for the quickstart's `clock` namespace. It
+// returns the current time in a time zone and logs each request, which shows
+// the reads that missed the cache.
 package main
 
 import (

@@ -1,6 +1,6 @@
 /*
- * A loader without a source: it answers an airport's IATA code with what the
- * table in airports.h knows, as JSON, and any other key with absent.
+ * Looks up an IATA airport code in the table in airports.h and returns the
+ * airport as JSON. Any other key is reported as absent.
  */
 #define COCACHE_BATCH
 #include "cocache.h"
@@ -38,7 +38,7 @@ static uint8_t *put(uint8_t *out, const char *text) {
   return out;
 }
 
-/* put_string writes a JSON string. UTF-8 goes through as it is. */
+/* put_string writes a JSON string. UTF-8 is copied unchanged. */
 static uint8_t *put_string(uint8_t *out, const char *text) {
   static const char hex[] = "0123456789abcdef";
   *out++ = '"';
@@ -57,8 +57,8 @@ static uint8_t *put_string(uint8_t *out, const char *text) {
   return out;
 }
 
-/* room is how many bytes the JSON of an airport takes at most: an escaped byte
- * becomes six. */
+/* room returns the maximum size of an airport's JSON. An escaped byte takes six
+ * bytes. */
 static uint32_t room(const airport *a) {
   uint32_t text = cocache_len(a->iata) + cocache_len(a->name) + cocache_len(a->city) + cocache_len(a->country);
   return 128 + 6 * text + cocache_len(a->latitude) + cocache_len(a->longitude);

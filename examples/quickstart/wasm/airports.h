@@ -1,7 +1,7 @@
 /*
- * Well-known airports, in the order of their IATA codes: facts of the kind that
- * OurAirports (ourairports.com/data) gives to the public domain, written down by
- * hand for an example and not for navigation.
+ * Well-known airports, sorted by IATA code. This is sample data and is not
+ * suitable for navigation. OurAirports (ourairports.com/data) publishes a
+ * complete public-domain data set.
  */
 #ifndef AIRPORTS_H
 #define AIRPORTS_H
