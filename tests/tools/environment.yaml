@@ -1,0 +1,7 @@
+# Prebuilt tools that .ci/run installs with micromamba.
+channels: [conda-forge]
+dependencies:
+  - docker-compose=5.5.1
+  - golangci-lint=2.12.2
+  - kustomize=5.8.1
+  - shellcheck=0.11.0

@@ -1,0 +1,14 @@
+import js from "@eslint/js"
+import ts from "typescript-eslint"
+
+export default [
+  js.configs.recommended,
+  ...ts.configs.recommended,
+  // tsc reports undefined names, and it knows which globals each project has.
+  { rules: { "no-undef": "off" } },
+  {
+    files: ["**/*.cjs"],
+    languageOptions: { sourceType: "commonjs" },
+    rules: { "@typescript-eslint/no-require-imports": "off" },
+  },
+]

@@ -1,0 +1,69 @@
+# shellcheck shell=bash
+# The lint suite. tests/run sources this file and provides check and need.
+
+release=$(cat tests/released/COMMIT)
+npm_bin=tests/tools/node_modules/.bin
+
+# added PATHSPEC... lists the files that the last release did not have, committed or not.
+added() {
+  git diff --name-only --find-renames --diff-filter=A "$release" -- "$@"
+  git ls-files --others --exclude-standard -- "$@"
+}
+
+lint_format() {
+  local files
+  files=$(find . -name node_modules -prune -o -name '*.go' -exec "$(go env GOROOT)/bin/gofmt" -l {} +) || return
+  [ -z "$files" ] || { printf 'Run gofmt -w on:\n%s\n' "$files" && false; }
+}
+
+# lint_go MODULE_DIR runs the standard linters. They analyze whole packages, so an
+# exclusion rule drops the findings in files that are not new.
+lint_go() (
+  new=$(added '*.go' | sed 's/\./[.]/g' | paste -s -d '|' -)
+  dir=$(mktemp -d) || exit
+  trap 'rm -rf "$dir"' EXIT
+  cat >"$dir/golangci.yaml" <<CONFIG
+version: "2"
+run: { relative-path-mode: gitroot, allow-serial-runners: true }
+issues: { max-issues-per-linter: 0, max-same-issues: 0 }
+linters:
+  default: standard
+  exclusions:
+    rules: [{ path-except: '^($new)\$', text: . }]
+CONFIG
+  cd "$1" && golangci-lint run --config "$dir/golangci.yaml" ./...
+)
+
+# lint_scripts runs tsc on every project, and ESLint on new scripts. A new script
+# outside testdata must belong to a project.
+lint_scripts() {
+  local project script checked='' scripts=()
+  for project in $(git ls-files --cached --others --exclude-standard '*tsconfig.json'); do
+    check "$npm_bin/tsc" --noEmit --project "$project"
+    checked+=$("$npm_bin/tsc" --listFilesOnly --project "$project")$'\n'
+  done
+  while read -r script; do
+    scripts+=("$script")
+    if [[ $script != */testdata/* && $checked != *"/$script"$'\n'* ]]; then
+      echo "$script is not type-checked: include it in a tsconfig.json"
+      check false
+    fi
+  done < <(added '*.'{js,cjs,mjs,ts} ':!*.'{gen,min}.js)
+  [ ${#scripts[@]} -eq 0 ] || check "$npm_bin/eslint" --config tests/tools/eslint.config.js --max-warnings 0 "${scripts[@]}"
+}
+
+check lint_format
+check go vet ./...
+check go vet -C tests/bench ./...
+if need "shellcheck: install the package shellcheck" command -v shellcheck; then
+  check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/release
+fi
+if need "git history: use a full clone, or run git fetch --unshallow" git cat-file -e "$release"; then
+  if need "golangci-lint: install the version in tests/tools/environment.yaml" command -v golangci-lint; then
+    check lint_go .
+    check lint_go tests/bench
+  fi
+  if need "npm packages: run npm ci --prefix tests/tools" "$npm_bin/tsc" --version; then
+    lint_scripts
+  fi
+fi
