@@ -1,0 +1,21 @@
+# Build from the repository root:
+#   docker build -f examples/deploy/Dockerfile -t cocache:dev .
+FROM --platform=$BUILDPLATFORM golang:1.26 AS build
+WORKDIR /src
+COPY go.mod go.sum ./
+RUN go mod download
+COPY . .
+ARG TARGETARCH
+ARG VERSION=devel
+RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath \
+    -ldflags "-s -w -X main.releaseVersion=$VERSION" -o /out/cocache-run ./cmd/cocache-run
+
+# This image has CA certificates but no shell or C library, so process plug-ins must be statically linked.
+FROM gcr.io/distroless/static-debian12:nonroot
+COPY --from=build /out/cocache-run /usr/local/bin/cocache-run
+USER 65532:65532
+ENV COCACHE_ADMIN=127.0.0.1:9090
+EXPOSE 8080 9090
+HEALTHCHECK --interval=10s --timeout=6s --start-period=60s CMD ["cocache-run", "healthcheck"]
+ENTRYPOINT ["cocache-run"]
+CMD ["serve", "--json", "/etc/cocache/config.yaml"]

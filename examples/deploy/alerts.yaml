@@ -1,0 +1,76 @@
+# Prometheus alerting rules. CocacheDown expects the scrape job to be named cocache.
+groups:
+  - name: cocache
+    rules:
+      - alert: CocacheDown
+        expr: up{job="cocache"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
+          description: Check that the process is running and that the scrape token has the observe scope.
+
+      - alert: CocacheNotReady
+        expr: cocache_ready == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          description: GET /readyz on the instance reports the cause.
+
+      - alert: CocacheRedisUnavailable
+        expr: cocache_redis_up == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use Redis"
+          description: Cache misses go straight to the origin and writes fail. GET /readyz reports the cause.
+
+      - alert: CocacheSubscriptionDown
+        expr: cocache_subscription_up == 0 and cocache_redis_up == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is not receiving invalidations"
+          description: Check the Redis user's channel permissions and any proxy in front of Redis.
+
+      - alert: CocacheInvalidationsPending
+        expr: cocache_invalidations_pending > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot deliver invalidations for {{ $labels.cocache_namespace }}"
+          description: Other instances may serve old values. Fix Redis before you restart this instance, because the retry queue is in memory.
+
+      - alert: CocacheInvalidationsDropped
+        expr: increase(cocache_invalidations_dropped_total[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} dropped invalidations for {{ $labels.cocache_namespace }}"
+          description: Other instances may serve old values. Check the log, and run cocache-run invalidate-all on the namespace once Redis is available.
+
+      - alert: CocacheLoaderFailing
+        expr: |
+          sum by (job, cocache_namespace) (rate(cocache_loads_total{outcome=~"error|limit|timeout"}[5m]))
+            / sum by (job, cocache_namespace) (rate(cocache_loads_total[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "More than 5% of loads fail in {{ $labels.cocache_namespace }}"
+          description: Check the origin, and look for the loader's errors in the log.
+
+      - alert: CocacheLoadsRejected
+        expr: sum by (job, cocache_namespace) (rate(cocache_loads_total{outcome="rejected"}[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.cocache_namespace }} is rejecting loads because its loader is saturated"
+          description: Check the latency of the origin, or raise loader.limits.max-instances and loads.max-concurrent.
+
+      - alert: CocacheReloadFailed
+        expr: cocache_config_last_reload_successful == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejected its new configuration"
+          description: The previous configuration is still active. Run cocache-run reload --dry-run to see the errors.

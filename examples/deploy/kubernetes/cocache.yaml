@@ -1,0 +1,69 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: cocache
+spec:
+  replicas: 2
+  selector:
+    matchLabels: { app.kubernetes.io/name: cocache }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: cocache }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 45
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: cocache
+          image: cocache
+          env:
+            - { name: REDIS_ADDRESS, value: "cocache-valkey:6379" }
+          envFrom:
+            - secretRef: { name: cocache-tokens }
+          ports:
+            - { name: http, containerPort: 8080 }
+            - { name: admin, containerPort: 9090 }
+          # /livez responds while loaders are still compiling, so no startup probe is needed.
+          livenessProbe:
+            httpGet: { path: /livez, port: admin }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /readyz, port: admin }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: { cpu: 500m, memory: 1Gi }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: config, mountPath: /etc/cocache, readOnly: true }
+            - { name: tmp, mountPath: /tmp } # sockets of process plug-ins
+      volumes:
+        - name: config
+          configMap: { name: cocache-config }
+        - name: tmp
+          emptyDir: {}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: cocache
+spec:
+  selector: { app.kubernetes.io/name: cocache }
+  ports:
+    - { name: http, port: 8080, targetPort: http }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: cocache
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: cocache }

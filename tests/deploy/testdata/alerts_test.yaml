@@ -1,0 +1,30 @@
+# Every series is healthy for 20 minutes and unhealthy for the next 20.
+rule_files: [../../../examples/deploy/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="cocache"}', values: 1x20 0x20 }
+      - { series: 'cocache_ready', values: 1x20 0x20 }
+      - { series: 'cocache_redis_up', values: 1x20 0x20 }
+      - { series: 'cocache_subscription_up{instance="b"}', values: 1x20 0x20 }
+      - { series: 'cocache_redis_up{instance="b"}', values: 1x41 }
+      - { series: 'cocache_invalidations_pending', values: 0x20 3x20 }
+      - { series: 'cocache_invalidations_dropped_total', values: 0x20 1+1x20 }
+      - { series: 'cocache_loads_total{outcome="value"}', values: 0+100x41 }
+      - { series: 'cocache_loads_total{outcome="error"}', values: 0+1x20 40+20x20 }
+      - { series: 'cocache_loads_total{outcome="rejected"}', values: 0x20 1+1x20 }
+      - { series: 'cocache_config_last_reload_successful', values: 1x20 0x20 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 20m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="CocacheDown"}', value: 1 }
+          - { labels: '{alertname="CocacheNotReady"}', value: 1 }
+          - { labels: '{alertname="CocacheRedisUnavailable"}', value: 1 }
+          - { labels: '{alertname="CocacheSubscriptionDown"}', value: 1 }
+          - { labels: '{alertname="CocacheInvalidationsPending"}', value: 1 }
+          - { labels: '{alertname="CocacheInvalidationsDropped"}', value: 1 }
+          - { labels: '{alertname="CocacheLoaderFailing"}', value: 1 }
+          - { labels: '{alertname="CocacheLoadsRejected"}', value: 1 }
+          - { labels: '{alertname="CocacheReloadFailed"}', value: 1 }

@@ -1,0 +1,179 @@
+// Package servicetest builds and runs cocache-run binaries for black-box tests.
+package servicetest
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+// timeout bounds every wait. It only has to catch a hang on a busy machine.
+const timeout = time.Minute
+
+// Build compiles cocache-run from the working tree and returns its path.
+func Build(t testing.TB) string {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "cocache-run")
+	Shell{}.Run(t, "go", "build", "-o", binary, "github.com/cocache/cocache/cmd/cocache-run")
+	return binary
+}
+
+// Shell runs commands in a directory, with additional environment variables.
+type Shell struct {
+	Dir string
+	Env []string
+}
+
+func (s Shell) command(name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(name, args...)
+	cmd.Dir = s.Dir
+	cmd.Env = append(cmd.Environ(), s.Env...)
+	return cmd
+}
+
+// Run returns the standard output of a command, and fails the test if the command fails.
+func (s Shell) Run(t testing.TB, name string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := s.command(name, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+	}
+	return string(out)
+}
+
+// Service holds the listen addresses of a running instance.
+type Service struct{ HTTP, RESP, Admin string }
+
+// Serve starts an instance, waits until it is ready, and stops it when the test
+// ends. The config file must listen on ${HTTP}, and may use ${RESP} and ${ADMIN}.
+func (s Shell) Serve(t testing.TB, binary, config string) Service {
+	t.Helper()
+	service := freeAddresses(t)
+	var log capture.Buffer
+	cmd := s.command(binary, config)
+	cmd.Env = append(cmd.Env, "HTTP="+service.HTTP, "RESP="+service.RESP, "ADMIN="+service.Admin)
+	cmd.Stderr = &log
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("%s: %v", cmd, err)
+		}
+	}()
+	t.Cleanup(func() {
+		_ = cmd.Process.Signal(syscall.SIGTERM)
+		defer time.AfterFunc(timeout, func() { _ = cmd.Process.Kill() }).Stop()
+		<-exited
+		if t.Failed() {
+			t.Logf("log of %s:\n%s", cmd, &log)
+		}
+	})
+	Eventually(t, "the service is ready", func() bool {
+		select {
+		case <-exited:
+			t.Fatal("the service exited during startup")
+		default:
+		}
+		response, err := Try(service.HTTP, "GET /readyz", "")
+		return err == nil && response.Status == http.StatusOK && strings.Contains(response.Body, `"ready"`)
+	})
+	return service
+}
+
+func freeAddresses(t testing.TB) Service {
+	free := func() string { return "127.0.0.1:" + strconv.Itoa(redistest.FreePort(t)) }
+	for {
+		if s := (Service{free(), free(), free()}); s.HTTP != s.RESP && s.HTTP != s.Admin && s.RESP != s.Admin {
+			return s
+		}
+	}
+}
+
+// Response is an HTTP response that has been read to its end.
+type Response struct {
+	Status int
+	Header http.Header
+	Body   string
+}
+
+// Do is [Try] for requests that must get a response.
+func Do(t testing.TB, address, request, body string, headers ...string) Response {
+	t.Helper()
+	response, err := Try(address, request, body, headers...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return response
+}
+
+// Try sends a request such as "GET /readyz". Headers have the form
+// "Name: value". The content type of a body defaults to JSON.
+func Try(address, request, body string, headers ...string) (Response, error) {
+	method, path, _ := strings.Cut(request, " ")
+	req, err := http.NewRequest(method, "http://"+address+path, strings.NewReader(body))
+	if err != nil {
+		return Response{}, err
+	}
+	if body != "" {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	for _, header := range headers {
+		if name, value, ok := strings.Cut(header, ": "); ok {
+			req.Header.Set(name, value)
+		}
+	}
+	req.Host, req.Close = req.Header.Get("Host"), true
+	response, err := (&http.Client{Timeout: timeout}).Do(req)
+	if err != nil {
+		return Response{}, err
+	}
+	defer func() { _ = response.Body.Close() }()
+	content, err := io.ReadAll(response.Body)
+	return Response{response.StatusCode, response.Header, string(content)}, err
+}
+
+// Eventually polls until a condition holds.
+func Eventually(t testing.TB, what string, holds func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(timeout); !holds(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("timed out after %s waiting until %s", timeout, what)
+		}
+	}
+}
+
+// ReadFile returns the content of a file.
+func ReadFile(t testing.TB, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+// WriteFile creates or replaces the file dir/name and returns its path.
+func WriteFile(t testing.TB, dir, name, content string) string {
+	t.Helper()
+	path := filepath.Join(dir, name)
+	if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
