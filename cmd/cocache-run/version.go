@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"runtime"
@@ -19,13 +20,16 @@ type build struct {
 	Dependencies map[string]string `json:"dependencies"`
 }
 
+// releaseVersion is set by the linker in release archives and container images.
+var releaseVersion string
+
 func buildVersion() build {
 	b := build{Version: "devel", Commit: "unknown", Go: runtime.Version(), Dependencies: map[string]string{}}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return b
 	}
-	if v := info.Main.Version; v != "" && v != "(devel)" {
+	if v := cmp.Or(releaseVersion, info.Main.Version); v != "" && v != "(devel)" {
 		b.Version = v
 	}
 	for _, s := range info.Settings {

@@ -1,0 +1,8 @@
+import type { Loader } from "./cocache"
+
+export default {
+  async load(key, ctx) {
+    const response = await ctx.fetch(`${ctx.settings.origin}/${encodeURIComponent(key)}`)
+    return ctx.bytes(await response.text())
+  },
+} satisfies Loader
