@@ -45,9 +45,7 @@ func TestThrown(t *testing.T) {
 		{`ctx.fetch("http://a.example/")`, "", ""}, {`await ctx.fetch("http://a.example/")`, "loader.allow.http", ""},
 		{`await ctx.get("other", "k")`, "loader.allow.namespaces", ""}, {`await ctx.get(5, "k")`, "a number", ""},
 		{`await ctx.sleep(-1)`, "milliseconds", ""}, {`ctx.retry("m", {after: "forever"})`, "forever", ""},
-		{`let c = "p"; return new RegExp("\\" + c + "{L}", "u")`, "not supported", ""},
-		{`return "x".match("\\p{L}")`, "not supported", ""}, {`return "x".search("\\P{L}")`, "not supported", ""}, {`return [..."x".matchAll(["\\p{L}"])]`, "not supported", ""},
-		{`return /a/.constructor("\\p{L}")`, "not supported", ""}, {`return eval("Reg" + "Exp")("\\p{L}")`, "not supported", ""},
+		{`return new RegExp("\\p{Nope}", "u")`, "SyntaxError", ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.body, func(t *testing.T) {

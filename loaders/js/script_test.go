@@ -19,13 +19,13 @@ func TestCompileErrors(t *testing.T) {
 		{"a.ts", "import x from 'x'\nexport function load() { return x }", `a.ts:1:15: import "x": a loader is one file; bundle it`},
 		{"a.ts", "export function load() {\n return import('x') }", `a.ts:2:16: import "x": a loader is one file; bundle it`},
 		{"a.ts", "export * from './y'", `import "./y"`},
-		{"a.mjs", "await 1; export function load() {}", "a.mjs:1:1: top-level await"},
-		{"a.js", "function load() {\n  return /\\p{L}/u }", `a.js:2:10: \p{…}`}, {"a.js", "x = new RegExp('\\\\p{L}', 'u')", `\p{…}`},
-		{"a.js", "x = { y: [z => class { m() { return /a\\P{L}/u } }] }", `\p{…}`},
+		{"a.mjs", "await Promise.reject(new Error('rejected')); export function load() {}", "rejected (at a.mjs:1:"},
+		{"a.mjs", "await new Promise(() => {}); export function load() {}", "top-level await"},
+		{"a.js", "function load() {\n  return /\\p{Nope}/u }", "a.js:2:10: invalid regular expression"},
 		{"a.js", "export const a = 1", "no load"}, {"a.js", "", "no load"}, {"a.js", "export default {}", "no load"},
 		{"a.js", "export const keys = 'text', load = () => 1", `"bytes"`}, {"a.js", "throw new Error('at the top')", "at the top"},
 		{"a.py", "x", ".py"}, {"a.js", "export function load() {", "a.js:1:25: "}, {"a.js", "}); evil(); (function () {", "a.js:1:1: "},
-		{"a.js", "\n\n  x = /(/", "a.js:3:7: Unterminated group"}, {"a.js", strings.Repeat(" ", 4<<20+1), "longer than 4MiB"},
+		{"a.js", "\n\n  x = /(/", "a.js:3:7: invalid regular expression: missing closing )"}, {"a.js", strings.Repeat(" ", 4<<20+1), "longer than 4MiB"},
 		{"a.js", "export const load = 5", "no load"}, {"a.js", "exports.load = require('fs')", "require"},
 	}
 	for _, tt := range tests {

@@ -34,7 +34,8 @@ func busyScripts() []hostile {
 		script("regular expression", `return /^((a+)\2?)+$/.test("a".repeat(40) + "b")`, timeout),
 		script("regular expression that looks ahead", `return /^(?=(a+)+$)a*c/.test("a".repeat(40) + "b")`, timeout),
 		script("repeat", `return "x".repeat(2 ** 30).length`, memoryLimit),
-		script("doubling", `let s = "x"; for (;;) s += s`, memoryLimit),
+		script("doubling", `let s = "x"; for (;;) (s += s).charCodeAt(0)`, memoryLimit),
+		script("doubling without reading", `let s = "x"; for (;;) s += s`, failed), // concatenation is lazy, so the maximum length comes first
 		script("fill", `return Array(2 ** 32 - 1).fill(0).length`, memoryLimit, timeout),
 		script("arrays", `const all = []; for (;;) all.push(new Array(1000).fill(1.5))`, memoryLimit, timeout),
 		script("buffer", `return new Uint8Array(2 ** 31).length`, memoryLimit, failed),

@@ -1,13 +1,16 @@
 package guest
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"strings"
 
 	"github.com/dop251/goja"
+	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/parser"
 	"github.com/evanw/esbuild/pkg/api"
 
@@ -18,26 +21,21 @@ import (
 // maxSource bounds a script: neither compiler can be interrupted.
 const maxSource = 4 << 20
 
-const (
-	adviceAwait = "await is not available outside functions; await inside load, or bundle without it"
-)
-
 // The script becomes the body of a function, so that its top level is not the
 // global one and a plain `function load` can be found.
 const (
 	head = "(function (exports, module) {"
-	tail = `;return {` +
-		`load: typeof load === "function" ? load : undefined, ` +
-		`loadAll: typeof loadAll === "function" ? loadAll : undefined};` + "\n})"
-	mapName = "compiled.map"
+	tail = ";return {" + plainFunctions + "};\n})"
+
+	plainFunctions = `load: typeof load === "function" ? load : undefined, ` +
+		`loadAll: typeof loadAll === "function" ? loadAll : undefined`
 )
 
 // Program is a compiled script. It holds no state and may be used by many
 // calls at once.
 type Program struct {
-	main           *goja.Program
-	platform       *web.Platform
-	buildsPatterns bool
+	main     *goja.Program
+	platform *web.Platform
 }
 
 // SyntaxError is a script that cannot be compiled.
@@ -69,11 +67,12 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
+	platform := web.NewPlatformFor(code) // first, because it configures the regular expression engine
 	main, err := compileCode(name, code, mapping)
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: web.NewPlatformFor(code), buildsPatterns: web.BuildsPatterns(code)}, nil
+	return &Program{main: main, platform: platform}, nil
 }
 
 // languageOf goes by the extension. What an inline script is called has none, though the
@@ -132,20 +131,33 @@ func refuseImports(name string, source []byte, language api.Loader) (module bool
 	return module, nil
 }
 
+// transform lowers a script to the syntax that goja supports. Positions follow the script's
+// inline source map if that is usable.
 func transform(name string, source []byte, language api.Loader, module bool) (code string, mapping []byte, err error) {
+	code, mapping, err = lower(name, string(source), language, module)
+	if (err != nil || emptyMappings.Match(mapping)) && bytes.Contains(source, []byte("sourceMappingURL=")) {
+		return lower(name, string(source)+ignoreInputMap, language, module)
+	}
+	return code, mapping, err
+}
+
+func lower(name, source string, language api.Loader, module bool) (string, []byte, error) {
 	banner := head
 	if module {
 		banner += `"use strict";`
 	}
-	r := api.Transform(string(source), api.TransformOptions{
+	options := api.TransformOptions{
 		Loader: language, Sourcefile: name, Format: api.FormatCommonJS, Platform: api.PlatformNeutral, Target: api.ES2017,
-		// A lowered pattern would be a text, in which the check of patterns
-		// has no position to name.
+		// A lowered pattern would be compiled each time it is evaluated.
 		Supported:   map[string]bool{"bigint": true, "regexp-unicode-property-escapes": true},
 		TreeShaking: api.TreeShakingFalse, LegalComments: api.LegalCommentsNone, Charset: api.CharsetUTF8,
 		LogLevel: api.LogLevelSilent, Banner: banner, Footer: tail, TsconfigRaw: "{}",
 		Sourcemap: api.SourceMapExternal, SourcesContent: api.SourcesContentExclude,
-	})
+	}
+	r := api.Transform(source, options)
+	if usesTopLevelAwait(r.Errors) {
+		r = transformAsync(source, options)
+	}
 	if len(r.Errors) > 0 {
 		return "", nil, syntaxError(name, r.Errors[0])
 	}
@@ -157,26 +169,29 @@ func syntaxError(name string, m api.Message) error {
 	if m.Location != nil {
 		e.Line, e.Column = m.Location.Line, m.Location.Column+1
 	}
-	if strings.HasPrefix(m.Text, "Top-level await") {
-		e.Message = "top-level await: " + adviceAwait
-	}
 	return e
 }
 
-func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
-	// Ours is the last line, so it is the one that is read; any other name, a
-	// script's own, opens nothing.
-	load := func(file string) ([]byte, error) {
-		if path.Base(file) == mapName {
-			return mapping, nil
-		}
-		return nil, errors.New("no such source map")
-	}
-	tree, err := goja.Parse(name, code+"\n//# sourceMappingURL="+mapName, parser.WithSourceMapLoader(load))
+// parseCode parses transformed code. It never opens a source map that the script names.
+func parseCode(name, code string, mapping []byte) (*ast.Program, error) {
+	positions, err := parseSourceMap(name, mapping)
 	if err != nil {
+		return nil, fmt.Errorf("compile %s: %w", name, err)
+	}
+	tree, err := goja.Parse(generatedName, code, parser.WithDisableSourceMaps)
+	if err != nil {
+		if syntax, ok := errors.AsType[*goja.CompilerSyntaxError](err); ok && syntax.File != nil {
+			syntax.File.SetSourceMap(positions)
+		}
 		return nil, engineError(name, err)
 	}
-	if err := checkPatterns(name, tree); err != nil {
+	tree.File.SetSourceMap(positions)
+	return tree, nil
+}
+
+func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
+	tree, err := parseCode(name, code, mapping)
+	if err != nil {
 		return nil, err
 	}
 	program, err := goja.CompileAST(tree, false)
@@ -186,18 +201,16 @@ func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
 	return program, nil
 }
 
+// patternError finds the cause in goja's message, which repeats the pattern three times.
+var patternError = regexp.MustCompile("^Invalid regular expression .*error parsing regexp: (.*?) in `.*")
+
 // engineError is what only the engine finds wrong, such as a regular
 // expression that it does not know.
 func engineError(name string, err error) error {
-	var list parser.ErrorList
-	if errors.As(err, &list) && len(list) > 0 {
-		p := list[0].Position
-		return &SyntaxError{File: name, Line: p.Line, Column: p.Column, Message: loader.Clean(list[0].Message)}
-	}
 	var compiler *goja.CompilerSyntaxError
 	if errors.As(err, &compiler) && compiler.File != nil {
 		p := compiler.File.Position(compiler.Offset)
-		return &SyntaxError{File: name, Line: p.Line, Column: p.Column + 1, Message: loader.Clean(compiler.Message)}
+		return &SyntaxError{File: name, Line: p.Line, Column: p.Column + 1, Message: loader.Clean(patternError.ReplaceAllString(compiler.Message, "invalid regular expression: $1"))}
 	}
 	return fmt.Errorf("compile %s: %s", name, loader.Clean(err.Error()))
 }

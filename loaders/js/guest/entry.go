@@ -2,6 +2,7 @@ package guest
 
 import (
 	"fmt"
+	"reflect"
 	"unicode/utf8"
 
 	"github.com/dop251/goja"
@@ -20,28 +21,40 @@ type entry struct {
 // enter runs the top level and finds load: in the default export, as it, among
 // the exports, or as a plain function, in this order.
 func (r *run) enter() (e entry, err error) {
-	exports, module := r.rt.NewObject(), r.rt.NewObject()
-	var plain goja.Value
-	err = r.guarded(func() error {
-		r.set(module, "exports", exports)
-		r.set(module, "define", r.define)
+	if r.module == nil { // with pooled state, an earlier call may still be awaiting the top level
+		if err := r.startTopLevel(); err != nil {
+			return entry{}, err
+		}
+	}
+	plain := r.topLevel
+	if plain.ExportType() == reflect.TypeFor[*goja.Promise]() {
+		if plain, err = r.await(plain, "the value of a top-level await"); err != nil {
+			return entry{}, err
+		}
+	}
+	// Exports are getters, and may be anything.
+	err = r.guarded(func() (err error) {
+		e, err = r.find(r.module.Get("exports"), plain)
+		return err
+	})
+	return e, err
+}
+
+func (r *run) startTopLevel() error {
+	r.furnish()
+	exports := r.rt.NewObject()
+	r.module = r.rt.NewObject()
+	return r.guarded(func() error {
+		r.set(r.module, "exports", exports)
+		r.set(r.module, "define", r.define)
 		wrapper, err := r.rt.RunProgram(r.script.Program.main)
 		if err != nil {
 			return err
 		}
 		call, _ := goja.AssertFunction(wrapper)
-		plain, err = call(goja.Undefined(), exports, module)
+		r.topLevel, err = call(goja.Undefined(), exports, r.module)
 		return err
 	})
-	if err != nil {
-		return entry{}, err
-	}
-	// Exports are getters, and may be anything.
-	err = r.guarded(func() (err error) {
-		e, err = r.find(module.Get("exports"), plain)
-		return err
-	})
-	return e, err
 }
 
 // define gives an object getters, which are the values of another one.

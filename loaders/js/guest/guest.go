@@ -123,7 +123,6 @@ func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, ent
 	defer context.AfterFunc(c.ctx, func() { r.interrupt(c) })()
 	defer r.recovered(ctx, &err)
 	if r.exports.load == nil {
-		r.furnish()
 		if r.exports, err = r.enter(); err != nil {
 			r.markBroken()
 			return err
@@ -169,10 +168,12 @@ type run struct {
 	script *Script
 	rt     *goja.Runtime
 	// builtin is the engine's own global object, which scripts do not get.
-	builtin *goja.Object
-	vs      *encode.Values
-	realm   *web.Realm
-	exports entry
+	builtin  *goja.Object
+	vs       *encode.Values
+	realm    *web.Realm
+	exports  entry
+	module   *goja.Object // nil until the top level starts
+	topLevel goja.Value   // its result, a promise if it awaits
 
 	lastTimerID int64
 
@@ -195,9 +196,6 @@ func (r *run) furnish() {
 	r.freeze, _ = goja.AssertFunction(r.builtin.Get("Object").ToObject(r.rt).Get("freeze"))
 	r.vs = encode.New(r.rt, r.script.MaxOutput, func() error { return r.ctx.Err() })
 	r.realm = web.NewRealm(r.rt, r.script.Program.platform, r.vs, r.global, webHost{r})
-	if r.script.Program.buildsPatterns {
-		r.rt.Get("RegExp")
-	}
 	r.context = r.rt.NewDynamicObject(&scriptContext{run: r, made: map[string]goja.Value{}})
 }
 

@@ -15,8 +15,9 @@ import (
 )
 
 var (
-	notCode  = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
-	position = regexp.MustCompile(`\bat ([^\n]*?[^\s(]+:\d+:\d+)\(\d+\)`)
+	notCode = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
+	// position matches "at function (file:1:2(3))" or "at file:1:2(3)". File names may contain parentheses.
+	position = regexp.MustCompile(`(?m)^\tat (?:(.*? )\((.*:\d+:\d+)\(\d+\)\)|(.*:\d+:\d+)\(\d+\))$`)
 )
 
 const maxCode = 64
@@ -141,8 +142,8 @@ func errorText(o *goja.Object) string {
 // place is the first one of the script's own in a stack.
 func place(stack string) string {
 	for _, m := range position.FindAllStringSubmatch(stack, 16) {
-		if !strings.Contains(m[1], web.Source+":") {
-			return strings.ReplaceAll(m[1], " (", " ")
+		if frame := m[1] + m[2] + m[3]; !strings.Contains(frame, web.Source+":") {
+			return frame
 		}
 	}
 	return ""

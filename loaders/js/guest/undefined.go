@@ -3,13 +3,10 @@ package guest
 import (
 	"bytes"
 	"fmt"
-	"net/url"
 	"reflect"
 
-	"github.com/dop251/goja"
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
-	"github.com/dop251/goja/parser"
 	"github.com/dop251/goja/token"
 
 	"github.com/cocache/cocache/loaders/js/web"
@@ -42,10 +39,9 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 	// goja's source map reader drops a mapping to the first character of a file, so this
 	// leading segment moves all positions down one line. position moves them back.
 	mapping = bytes.Replace(mapping, []byte(`"mappings": ";`), []byte(`"mappings": "AACA;`), 1)
-	tree, err := goja.Parse(name, code+"\n//# sourceMappingURL="+mapName,
-		parser.WithSourceMapLoader(func(string) ([]byte, error) { return mapping, nil }))
+	tree, err := parseCode(name, code, mapping)
 	if err != nil {
-		return nil, engineError(name, err)
+		return nil, err
 	}
 	s := globalScan{file: tree.File, declared: map[string]bool{"arguments": true}, silenced: map[fileVariable]bool{}}
 	inspectTree(tree.Body, s.collectDeclarations)
@@ -183,9 +179,6 @@ func (s *globalScan) position(n ast.Node) file.Position {
 	at := s.file.Position(int(n.Idx0()) - s.file.Base())
 	at.Line--
 	at.Column++ // source maps count from 0
-	if name, err := url.PathUnescape(at.Filename); err == nil {
-		at.Filename = name
-	}
 	return at
 }
 

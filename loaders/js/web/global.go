@@ -74,8 +74,6 @@ func (g *global) make(name string) goja.Value {
 		return g.part(g.platform.url(), name)
 	case "crypto":
 		return g.part(g.platform.crypto(), name)
-	case "RegExp":
-		return g.part(g.platform.regexp(), name)
 	}
 	v := g.builtin.Get(name)
 	if name == "JSON" {
@@ -94,7 +92,7 @@ func (g *global) part(program *goja.Program, name string) goja.Value {
 		g.throw(err)
 	}
 	call, _ := goja.AssertFunction(f)
-	made, err := call(goja.Undefined(), g.natives.object(), g.builtin.Get("RegExp"))
+	made, err := call(goja.Undefined(), g.natives.object())
 	if err != nil {
 		g.throw(err)
 	}

@@ -28,7 +28,7 @@ const Source = "platform.js"
 // Platform is this package's script code, each part compiled when it is first
 // needed. It may be shared.
 type Platform struct {
-	url, crypto, regexp func() *goja.Program
+	url, crypto func() *goja.Program
 
 	byName   map[string]compiledPart
 	byGlobal map[string]string // the name of the part that exports each global
@@ -46,8 +46,9 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 // NewPlatformFor returns a Platform that also patches the built-in objects
 // whose members the script's source mentions.
 func NewPlatformFor(script string) *Platform {
+	allowDeepBacktracking()
 	p := &Platform{
-		url: lazyProgram("url.js"), crypto: lazyProgram("crypto.js"), regexp: lazyProgram("regexp.js"),
+		url: lazyProgram("url.js"), crypto: lazyProgram("crypto.js"),
 		byName: map[string]compiledPart{}, byGlobal: map[string]string{},
 	}
 	for _, part := range parts() {
@@ -109,7 +110,9 @@ func compile(name string) (*goja.Program, error) {
 }
 
 // BuildsPatterns is true for a script that may make a regular expression of a
-// text. What refuses patterns then has to be there before the script runs.
+// text.
+//
+// Deprecated: patterns no longer need a check before the script runs.
 func BuildsPatterns(script string) bool {
 	for _, name := range []string{"RegExp", "constructor", "match", "search"} {
 		if strings.Contains(script, name) {

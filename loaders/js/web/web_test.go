@@ -52,7 +52,7 @@ func TestPlatform(t *testing.T) {
 		{`crypto.getRandomValues(new Uint32Array(8)).some((n) => n > 0)`, "true"}, {`crypto.getRandomValues([1])`, "throws TypeError"}, {`crypto.getRandomValues(new Uint8Array(65537))`, "throws RangeError"},
 		{`JSON.parse('{"a":[1,"x"]}', (k, v) => (v === 1 ? 2 : v)).a`, "2,x"}, {`JSON.parse("[".repeat(2e6))`, "throws TypeError"}, {`JSON.parse("{")`, "throws SyntaxError"},
 		{`JSON.parse('"' + "[".repeat(2000) + '"').length`, "2000"}, {`JSON.parse("[" .repeat(900) + "]".repeat(900)).length`, "1"},
-		{`new RegExp("\\p{L}", "u")`, "throws SyntaxError"}, {`RegExp("\\P{L}")`, "throws SyntaxError"}, {`new RegExp("\\\\p{2}").test("\\pp")`, "true"},
+		{`new RegExp("\\p{L}", "u").test("ë")`, "true"}, {`RegExp("\\P{L}").test("P{L}")`, "true"}, {`new RegExp("\\\\p{2}").test("\\pp")`, "true"},
 		{`[new RegExp("a") instanceof RegExp, /a/ instanceof RegExp, /a/.constructor === RegExp, "abc".split(/b/).length, new (class R extends RegExp {})("x").test("x")]`, "true,true,true,2,true"},
 		{`Object.keys(globalThis).length`, "0"}, {`(() => { globalThis.URL = 5; return URL + typeof URLSearchParams })()`, "5function"},
 	}
