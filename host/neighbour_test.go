@@ -85,7 +85,7 @@ func TestRecursion(t *testing.T) {
 `)
 	for _, namespace := range []string{"a", "b", "a", "x", "y", "z", "x"} {
 		a := s.get(namespace, "k")
-		if a.status != http.StatusBadGateway || !strings.Contains(a.detail(), "being loaded by who asks for it") || a.took > soon {
+		if a.status != http.StatusBadGateway || !strings.Contains(a.detail(), "recursive load: the key depends on itself") || a.took > soon {
 			t.Errorf("%s: %d %s after %s", namespace, a.status, a.body, a.took)
 		}
 	}

@@ -111,7 +111,7 @@ func unfit(v jsonform.Value) *problem.Problem {
 		return nil
 	}
 	return &problem.Problem{Status: http.StatusInternalServerError, Code: "internal",
-		Detail: "what is stored under the key is not a value of the namespace's codec"}
+		Detail: "the stored value is not valid for the namespace's codec"}
 }
 
 // startItems begins the answer of a batch, from here on a 200.

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"fmt"
 	"net/http"
 
 	"github.com/cocache/cocache/host/httpapi/jsonform"
@@ -62,7 +63,7 @@ func (c *call) readPuts() ([]putItem, *problem.Problem) {
 				return err
 			}
 			var it putItem
-			err := readPut(d, &it)
+			err := c.readPut(d, fmt.Sprintf("items[%d]", len(items)), &it)
 			items = append(items, it)
 			return err
 		})
@@ -70,13 +71,22 @@ func (c *call) readPuts() ([]putItem, *problem.Problem) {
 	return items, bodyFault(err)
 }
 
-func readPut(d strictjson.Document, into *putItem) error {
-	return d.Object("an item", strictjson.Members{
-		"key":         func() error { return into.key.Read(d, "a key") },
-		"value":       func() error { return into.value.Read(d) },
-		"ttl":         func() error { into.ttl = new(string); return d.Text("ttl", into.ttl) },
-		"contentType": func() error { return d.Text("contentType", &into.contentType) },
+func (c *call) readPut(d strictjson.Document, item string, into *putItem) error {
+	return d.Object(item, strictjson.Members{
+		"key": func() error { return into.key.Read(d, item+".key") },
+		"value": func() error {
+			if err := into.value.Read(d); err != nil {
+				return fmt.Errorf("%s.%w; %s", item, err, c.wrapHint())
+			}
+			return nil
+		},
+		"ttl":         func() error { into.ttl = new(string); return d.Text(item+".ttl", into.ttl) },
+		"contentType": func() error { return d.Text(item+".contentType", &into.contentType) },
 	}, "key", "value")
+}
+
+func (c *call) wrapHint() string {
+	return fmt.Sprintf("wrap the value as {%q: …}", jsonform.FormOf(c.space.CodecOf()))
 }
 
 // putOf judges one value as a PUT of it would be.
@@ -84,7 +94,7 @@ func (c *call) putOf(it putItem) (cache.Put, *problem.Problem) {
 	put := cache.Put{Key: it.key.Bytes, Value: []byte(it.value.Bytes), PutOptions: cache.PutOptions{ContentType: it.contentType}}
 	if want := jsonform.FormOf(c.space.CodecOf()); it.value.Form != want {
 		return put, &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-value",
-			Detail: "values of this namespace are given as " + string(want)}
+			Detail: "the value does not match the namespace's codec; " + c.wrapHint()}
 	}
 	if it.ttl != nil {
 		ttl, err := units.ParseTTL(*it.ttl)

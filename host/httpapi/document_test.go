@@ -129,7 +129,7 @@ func answers(method string, own object) object {
 		all[status] = answer
 	}
 	if method == "HEAD" {
-		all["default"] = object{"description": "A problem, of which a HEAD shows the status only"}
+		all["default"] = object{"description": "An error; HEAD returns only its status"}
 	}
 	return all
 }
@@ -178,5 +178,5 @@ func typesOf(op operation) string {
 			names = append(names, string(directory.Offer{Kind: kind}.Type()))
 		}
 	}
-	return "\n\nOf namespaces of type " + strings.Join(names, ", ") + "."
+	return "\n\nSupported namespace types: " + strings.Join(names, ", ") + "."
 }

@@ -150,7 +150,7 @@ func (c *call) guarded() (refused *problem.Problem) {
 		if c.status != begun {
 			panic(http.ErrAbortHandler)
 		}
-		refused = &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "the service failed; its log says why"}
+		refused = &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "internal error; see the server log for details"}
 	}()
 	return c.serve()
 }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"errors"
+	"strconv"
 
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
@@ -20,14 +21,14 @@ func (c *call) jsonBody() (strictjson.Document, *problem.Problem) {
 		return none, refused
 	}
 	if given == "" || codec.CheckContentType(policy.JSON, given) != nil {
-		return none, problem.UnsupportedMedia("the body must be application/json")
+		return none, problem.UnsupportedMedia("send the JSON body with the header Content-Type: application/json")
 	}
 	limit := c.limits.MaxBatchBytes
 	text, refused := c.body(limit, problem.TooLarge("batch-too-large", "limits.max-batch-bytes", limit))
 	if refused != nil {
 		return none, refused
 	}
-	d, err := strictjson.Read(text)
+	d, err := strictjson.Read(strictjson.TrimBOM(text))
 	return d, bodyFault(err)
 }
 
@@ -89,7 +90,7 @@ func (c *call) readNames(called string, most bound, further func(strictjson.Docu
 				return err
 			}
 			var n jsonform.Name
-			err := n.Read(d, "an element of "+called)
+			err := n.Read(d, called+"["+strconv.Itoa(len(all))+"]")
 			all = append(all, n)
 			return err
 		})

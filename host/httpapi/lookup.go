@@ -19,11 +19,11 @@ func missing(found cache.Lookup, want cache.Want) *problem.Problem {
 	case found.Kind == cache.Absent:
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	case want.Held && want.Anew:
-		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request takes nothing that is cached, and nothing that is not"}
+		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "Cache-Control: no-cache requires a load, but HEAD and only-if-cached never load"}
 	case want.Held:
-		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "no tier holds the key and nobody was asked to load it"}
+		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the key is not cached, and this request does not allow loading it"}
 	default:
-		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "nothing is held under the key"}
+		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "no value is stored for the key"}
 	}
 }
 
@@ -57,11 +57,4 @@ func version(n *directory.Namespace, found cache.Lookup) string {
 		return ""
 	}
 	return strconv.FormatUint(found.Version, 10)
-}
-
-func cacheControl(n *directory.Namespace) string {
-	if n.CacheControl == "" {
-		return "no-store"
-	}
-	return n.CacheControl
 }

@@ -79,7 +79,7 @@ func (c *call) get() *problem.Problem {
 	case refused != nil:
 		return refused
 	case unchanged:
-		c.setHeader("Cache-Control", cacheControl(c.space))
+		c.setHeader("Cache-Control", caching.Control(c.space.CacheControl, found.TTL))
 		c.head(http.StatusNotModified)
 		return nil
 	}
@@ -87,7 +87,7 @@ func (c *call) get() *problem.Problem {
 		c.setHeader("Content-Security-Policy", "sandbox")
 	}
 	c.setHeader("Content-Length", strconv.Itoa(len(found.Value)))
-	c.start(contentType(c.space, found), cacheControl(c.space))
+	c.start(contentType(c.space, found), caching.Control(c.space.CacheControl, found.TTL))
 	if !head {
 		io.WriteString(c.w, found.Value) // a client that does not take it has its own troubles
 	}
@@ -120,7 +120,7 @@ func (c *call) tell(found cache.Lookup) {
 	c.setHeader("Cocache-Ttl", caching.TTL(found.TTL))
 	c.setHeader("Etag", etag(c.space, found))
 	c.setHeader("Cocache-Version", version(c.space, found))
-	if !c.access.Open() && cacheControl(c.space) != "no-store" { // or a cache on the way could answer others with it
+	if !c.access.Open() && c.space.CacheControl != "" && c.space.CacheControl != "no-store" { // or a cache on the way could answer others with it
 		c.setHeader("Vary", "Authorization")
 	}
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -56,7 +57,7 @@ func (c *call) serve() *problem.Problem {
 	}
 	for name := range c.query {
 		if !slices.Contains(op.params, name) {
-			return problem.InvalidRequest("the query holds a parameter that this operation does not know")
+			return unknownParameter(op.params)
 		}
 	}
 	run, refused := c.choose(op)
@@ -71,6 +72,14 @@ func (c *call) serve() *problem.Problem {
 	return run(c)
 }
 
+// unknownParameter does not quote the parameter, which may be part of a key.
+func unknownParameter(known []string) *problem.Problem {
+	if len(known) == 0 {
+		return problem.InvalidRequest("this operation accepts no query parameters; write a ? in a key as %3F")
+	}
+	return problem.InvalidRequest("unknown query parameter; this operation accepts " + strings.Join(known, " and "))
+}
+
 // parseQuery refuses a token in the URL wherever it stands: logs and histories
 // keep URLs.
 func (c *call) parseQuery() *problem.Problem {
@@ -80,14 +89,14 @@ func (c *call) parseQuery() *problem.Problem {
 	query, err := url.ParseQuery(c.r.URL.RawQuery)
 	if query.Has("token") {
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "token-in-url",
-			Detail: "a token belongs in the Authorization header, and this one has been shown: replace it"}
+			Detail: "send the token in the Authorization header; replace this token, because URLs are often logged"}
 	}
 	if err != nil {
-		return problem.InvalidRequest("the query cannot be read")
+		return problem.InvalidRequest("the query string is malformed; percent-encode % and ; in it")
 	}
 	for _, values := range query {
 		if len(values) > 1 {
-			return problem.InvalidRequest("the query holds a parameter twice")
+			return problem.InvalidRequest("the query string repeats a parameter; send each parameter once")
 		}
 	}
 	c.query = query
@@ -98,16 +107,16 @@ func (c *call) parseQuery() *problem.Problem {
 func (c *call) route() (op operation, refused *problem.Problem) {
 	methods, known := c.table[c.Resource]
 	if !known {
-		return op, &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no such route"}
+		return op, &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no such route" + target.SlashHint(c.r.URL.Path)}
 	}
 	if refused = c.identify(); refused != nil {
 		return op, refused
 	}
 	op, allowed := methods[c.r.Method]
 	if !allowed {
+		allow := strings.Join(slices.Sorted(maps.Keys(methods)), ", ")
 		return op, &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed",
-			Detail: "the method is not one of this resource's",
-			Allow:  strings.Join(slices.Sorted(maps.Keys(methods)), ", ")}
+			Detail: fmt.Sprintf("%.20s is not allowed; use %s", c.r.Method, allow), Allow: allow}
 	}
 	if c.Resource == target.OpenAPI {
 		return op, nil

@@ -38,7 +38,7 @@ func (c *call) getSet() *problem.Problem {
 	if c.query.Has("limit") {
 		var ok bool
 		if limit, ok = condition.Digits(c.query.Get("limit")); !ok || limit < 1 || limit > maxPage {
-			return problem.InvalidRequest("limit is a number from 1 to 10000")
+			return problem.InvalidRequest("limit must be a number from 1 to 10000")
 		}
 	}
 	page, err := c.sets().Page(c.r.Context(), c.Key, c.query.Get("cursor"), int(limit))
@@ -107,7 +107,7 @@ func (c *call) getMember() *problem.Problem {
 	case err != nil:
 		return problem.Of(c.r.Context(), err)
 	case !held:
-		return &problem.Problem{Status: http.StatusNotFound, Code: "member-not-found", Detail: "the set does not have the member"}
+		return &problem.Problem{Status: http.StatusNotFound, Code: "member-not-found", Detail: "the member is not in the set"}
 	}
 	c.setHeader("Cache-Control", "no-store")
 	c.head(http.StatusNoContent)

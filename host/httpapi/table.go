@@ -120,14 +120,27 @@ func (c *call) choose(op operation) (handler, *problem.Problem) {
 	switch {
 	case !op.offered(c.space.Kind):
 		return nil, &problem.Problem{Status: http.StatusConflict, Code: "wrong-type", Members: problem.Members{NamespaceType: kind},
-			Detail: "namespaces of type " + kind + " do not have this operation"}
+			Detail: "namespaces of type " + kind + " do not support this operation"}
 	case given == condition.None:
 		return nil, &problem.Problem{Status: http.StatusPreconditionRequired, Code: "version-required",
-			Detail: "versions order the writes of this namespace: name this one's in Cocache-Version"}
+			Detail: "the Cocache-Version header is required for writes to a versioned namespace"}
 	default:
 		return nil, &problem.Problem{Status: http.StatusBadRequest, Code: "precondition-unsupported",
-			Detail: "namespaces of type " + kind + " cannot judge the conditions in the headers of this request"}
+			Detail: op.unsupported(given, kind)}
 	}
+}
+
+// unsupported explains why a namespace of the given type rejects a request's conditions.
+func (o operation) unsupported(given condition.Set, kind string) string {
+	switch _, exists := o.does[given]; {
+	case !exists:
+		return "this operation does not support the given combination of If-Match, If-None-Match and Cocache-Version"
+	case given == condition.IfNewer:
+		return "writes with Cocache-Version require type: versioned-cache or versioned-store; this namespace is a " + kind
+	case o.reads:
+		return "reads with If-Match require type: store; this namespace is a " + kind
+	}
+	return "conditional writes require type: store; this namespace is a " + kind
 }
 
 // offered reports whether a type has the operation, be it under conditions.

@@ -2,15 +2,18 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strconv"
 	"time"
 
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/httpapi/condition"
+	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/store"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -65,7 +68,11 @@ func (c *call) value() ([]byte, cache.PutOptions, *problem.Problem) {
 		return nil, cache.PutOptions{}, refused
 	}
 	if err := codec.CheckContentType(c.space.CodecOf(), given); err != nil {
-		return nil, cache.PutOptions{}, problem.UnsupportedMedia("content type: " + err.Error())
+		detail := "invalid Content-Type: " + err.Error()
+		if kind := c.space.CodecOf(); kind != policy.Raw {
+			detail = fmt.Sprintf("%.100q does not match the namespace's %s codec; send Content-Type: %s", given, kind, codec.ContentType(kind))
+		}
+		return nil, cache.PutOptions{}, problem.UnsupportedMedia(detail)
 	}
 	ttl, refused := c.ttl()
 	if refused != nil {
@@ -73,6 +80,9 @@ func (c *call) value() ([]byte, cache.PutOptions, *problem.Problem) {
 	}
 	limit := c.limits.MaxValueBytes
 	value, refused := c.body(limit, problem.TooLarge("value-too-large", "limits.max-value-bytes", limit))
+	if c.space.CodecOf() == policy.JSON {
+		value = strictjson.TrimBOM(value)
+	}
 	return value, cache.PutOptions{TTL: ttl, ContentType: given}, refused
 }
 

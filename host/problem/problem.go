@@ -81,7 +81,7 @@ func UnsupportedMedia(detail string) *Problem {
 // TooLarge is a request over the limit of a setting.
 func TooLarge(code, limit string, value int64) *Problem {
 	text := strconv.FormatInt(value, 10)
-	return &Problem{Status: http.StatusRequestEntityTooLarge, Code: code, Detail: "more than " + limit + " = " + text,
+	return &Problem{Status: http.StatusRequestEntityTooLarge, Code: code, Detail: "the request exceeds " + limit + " = " + text,
 		Members: Members{Limit: limit, Value: text}}
 }
 
@@ -97,7 +97,7 @@ func Starting() *Problem {
 
 // Unauthorized is a request without a token that is valid now.
 func Unauthorized() *Problem {
-	return &Problem{Status: http.StatusUnauthorized, Code: "unauthorized", Detail: "a valid token is needed"}
+	return &Problem{Status: http.StatusUnauthorized, Code: "unauthorized", Detail: "a valid token is required"}
 }
 
 // Forbidden is a request that needs a scope which its token does not have.

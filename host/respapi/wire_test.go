@@ -102,7 +102,7 @@ func TestARefusalCostsItsWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := serve(t, &respapi.View{Namespaces: spaces{"n": space}}).dial()
-	if each := c.allocations("*2\r\n$3\r\nGET\r\n$3\r\nn:k\r\n", "-LIMITED rate-limited more than rate-limit.per-second = 1\r\n"); each > 7.2 {
+	if each := c.allocations("*2\r\n$3\r\nGET\r\n$3\r\nn:k\r\n", "-LIMITED rate-limited the request rate exceeds rate-limit.per-second = 1\r\n"); each > 7.2 {
 		t.Errorf("%.2f allocations for each", each)
 	}
 }
@@ -116,7 +116,7 @@ func TestRefusalsTakeTurns(t *testing.T) {
 	c := serve(t, &respapi.View{Namespaces: spaces{"n": space}}).dial()
 	began := time.Now()
 	for range 300 {
-		c.want("GET n:k", "LIMITED rate-limited more than rate-limit.per-second = 1")
+		c.want("GET n:k", "LIMITED rate-limited the request rate exceeds rate-limit.per-second = 1")
 	}
 	if took := time.Since(began); took < 150*time.Millisecond {
 		t.Errorf("300 refusals took %v", took)

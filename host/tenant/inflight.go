@@ -19,7 +19,7 @@ func NewInflight(limited func()) *Inflight { return &Inflight{limited: limited} 
 type InflightError struct{ Max int64 }
 
 func (e *InflightError) Error() string {
-	return fmt.Sprintf("requests to the namespace hold limits.max-inflight-bytes = %d already, or would with this one", e.Max)
+	return fmt.Sprintf("concurrent requests to the namespace would exceed limits.max-inflight-bytes = %d; retry later", e.Max)
 }
 
 // Held is one request's part of an Inflight. The zero Held is nothing.

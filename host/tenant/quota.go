@@ -43,7 +43,7 @@ type LimitedError struct {
 }
 
 func (e *LimitedError) Error() string {
-	return "more than rate-limit.per-second = " + strconv.Itoa(e.PerSecond)
+	return "the request rate exceeds rate-limit.per-second = " + strconv.Itoa(e.PerSecond)
 }
 
 // Take takes keys from the quota, all or none; who is refused takes nothing, and costs

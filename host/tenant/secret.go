@@ -28,9 +28,9 @@ var sendable = regexp.MustCompile(`^[A-Za-z0-9._~+/-]+=*$`)
 func CheckToken(text string) error {
 	switch {
 	case len(text) < shortestToken:
-		return fmt.Errorf("a token has at least %d characters, not %d: a shorter one can be found from its digest", shortestToken, len(text))
+		return fmt.Errorf("a token must have at least %d characters to resist brute force; this one has %d", shortestToken, len(text))
 	case !sendable.MatchString(text):
-		return errors.New("a token has letters, digits and . _ ~ + / - only: others cannot be sent")
+		return errors.New("a token may contain only letters, digits and . _ ~ + / -")
 	}
 	return nil
 }

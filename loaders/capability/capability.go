@@ -18,7 +18,7 @@ var (
 	ErrDenied = errors.New("not allowed by the namespace's configuration")
 	// ErrRecursion: a load asked for a key that waits for this very load,
 	// directly or through the loaders of other namespaces.
-	ErrRecursion = errors.New("the key is being loaded by who asks for it")
+	ErrRecursion = errors.New("recursive load: the key depends on itself")
 )
 
 // Set is what one namespace's loader may use.

@@ -41,7 +41,7 @@ func (l *Log) Line(ctx context.Context, level slog.Level, text string) {
 	case n <= maxLogLines:
 		l.to.Log(ctx, level, loader.Clean(text))
 	case n == maxLogLines+1:
-		l.to.Log(ctx, slog.LevelWarn, "the loader logs too much: its further lines are left out for now")
+		l.to.Log(ctx, slog.LevelWarn, "the loader logs too much; dropping lines beyond the limit of 200")
 	}
 }
 

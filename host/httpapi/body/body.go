@@ -16,10 +16,10 @@ import (
 // Type is the one content type of a whole body, empty when none was given.
 func Type(r *http.Request) (string, *problem.Problem) {
 	if says(r, "Content-Range") {
-		return "", problem.InvalidRequest("a part cannot be written: Content-Range is refused")
+		return "", problem.InvalidRequest("partial writes are not supported; send the whole value without Content-Range")
 	}
 	if says(r, "Content-Encoding") {
-		return "", problem.UnsupportedMedia("an encoded body is refused: send it without Content-Encoding")
+		return "", problem.UnsupportedMedia("compressed request bodies are not supported; send the body without Content-Encoding")
 	}
 	given := r.Header.Values("Content-Type")
 	switch len(given) {
@@ -28,7 +28,7 @@ func Type(r *http.Request) (string, *problem.Problem) {
 	case 1:
 		return given[0], nil
 	default:
-		return "", problem.UnsupportedMedia("more than one Content-Type")
+		return "", problem.UnsupportedMedia("the request has more than one Content-Type header")
 	}
 }
 
@@ -43,7 +43,7 @@ func Read(w http.ResponseWriter, r *http.Request, limit int64, over *problem.Pro
 		return nil, ending(over)
 	}
 	if !hasEnd(r) {
-		return nil, problem.InvalidRequest("HTTP/1.0 has no other end of a body than Content-Length")
+		return nil, problem.InvalidRequest("an HTTP/1.0 request with a body requires Content-Length")
 	}
 	in := http.MaxBytesReader(w, r.Body, limit)
 	if r.ContentLength < 0 {
@@ -64,7 +64,7 @@ func Read(w http.ResponseWriter, r *http.Request, limit int64, over *problem.Pro
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return nil, &problem.Problem{Status: http.StatusRequestTimeout, Code: "request-timeout", Detail: "the body did not arrive in time", Close: true}
 	default:
-		return nil, ending(problem.InvalidRequest("the body ended before its end"))
+		return nil, ending(problem.InvalidRequest("the request body is truncated or malformed"))
 	}
 }
 

@@ -35,11 +35,11 @@ func New(loopback bool, hosts []string) Guard {
 func (g Guard) Check(r *http.Request) *problem.Problem {
 	if g.loopback && !g.local(r.Host) {
 		return &problem.Problem{Status: http.StatusMisdirectedRequest, Code: "misdirected-host",
-			Detail: "Host is neither localhost nor a loopback address nor one of the listener's hosts"}
+			Detail: "the Host header is not allowed; use localhost or add the name to the listener's hosts setting"}
 	}
 	if crossSite(r) {
 		return &problem.Problem{Status: http.StatusForbidden, Code: "cross-origin",
-			Detail: "requests from pages of other sites are refused"}
+			Detail: "cross-origin browser requests are not allowed"}
 	}
 	return nil
 }

@@ -8,6 +8,7 @@
 package caching
 
 import (
+	"iter"
 	"math"
 	"net/http"
 	"strconv"
@@ -28,8 +29,8 @@ func Wanted(header http.Header) cache.Want {
 	}
 	anyStale := false
 	for _, line := range lines {
-		for name, argument := range directives(line) {
-			switch name {
+		for directive := range splitDirectives(line) {
+			switch name, argument := parseDirective(directive); name {
 			case "only-if-cached":
 				w.Held = true
 			case "no-cache":
@@ -71,19 +72,17 @@ func stricter(a, b time.Duration) time.Duration {
 	return min(a, b)
 }
 
-// directives cuts a line at its commas, but for those inside quotes. Names are in lower
-// case; an argument may be quoted.
-func directives(line string) func(yield func(name, argument string) bool) {
-	return func(yield func(name, argument string) bool) {
-		quoted := false
-		for part := range strings.FieldsFuncSeq(line, func(r rune) bool {
-			quoted = quoted != (r == '"')
-			return r == ',' && !quoted
-		}) {
-			name, argument, _ := strings.Cut(part, "=")
-			if !yield(strings.ToLower(strings.TrimSpace(name)), strings.Trim(argument, " \t\"")) {
-				return
-			}
-		}
-	}
+// splitDirectives cuts a line at its commas, except those inside quotes.
+func splitDirectives(line string) iter.Seq[string] {
+	quoted := false
+	return strings.FieldsFuncSeq(line, func(r rune) bool {
+		quoted = quoted != (r == '"')
+		return r == ',' && !quoted
+	})
+}
+
+// parseDirective returns the name in lower case and the argument without quotes.
+func parseDirective(directive string) (name, argument string) {
+	name, argument, _ = strings.Cut(directive, "=")
+	return strings.ToLower(strings.TrimSpace(name)), strings.Trim(argument, " \t\"")
 }

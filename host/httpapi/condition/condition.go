@@ -58,7 +58,7 @@ func Version(header http.Header) (uint64, *problem.Problem) {
 		}
 	}
 	return 0, &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-version",
-		Detail: "Cocache-Version is one number from 1 to 18446744073709551615, without leading zeros"}
+		Detail: "Cocache-Version must be a single number from 1 to 18446744073709551615, without leading zeros"}
 }
 
 // Digits reads a number that is written as it would be answered.
@@ -82,7 +82,7 @@ func matchOf(header http.Header) (store.Match, *problem.Problem) {
 	if given, ok := header["If-None-Match"]; ok {
 		if !isAny(given) {
 			return store.Match{}, &problem.Problem{Status: http.StatusBadRequest, Code: "precondition-unsupported",
-				Detail: "If-None-Match of a write can only be *, which is that the key has no value"}
+				Detail: "If-None-Match on a write must be *, which writes only if the key does not exist"}
 		}
 		return store.Match{Absent: true}, nil
 	}
@@ -101,7 +101,7 @@ func writeID(header http.Header) (entry.Token, *problem.Problem) {
 	}
 	id, err := hex.DecodeString(given[0])
 	if err != nil || len(given) > 1 || len(id) != len(entry.Token{}) {
-		return entry.Token{}, problem.InvalidRequest("Cocache-Write-Id is the writeId of a problem, as it was")
+		return entry.Token{}, problem.InvalidRequest("Cocache-Write-Id must be the unmodified writeId from an earlier error response")
 	}
 	return entry.Token(id), nil
 }

@@ -21,7 +21,7 @@ func parseTags(header []string, weak bool) (tags []string, refused *problem.Prob
 	for {
 		tag := nextTag.FindStringSubmatch(rest)
 		if tag == nil {
-			return nil, problem.InvalidRequest("a condition is * or a list of entity tags, each in its quotes as ETag has it")
+			return nil, problem.InvalidRequest("If-Match and If-None-Match must be * or a list of quoted entity tags, as returned in ETag")
 		}
 		if weak || tag[1] == "" {
 			tags = append(tags, tag[2])

@@ -36,21 +36,21 @@ func (n Name) MarshalJSON() ([]byte, error) {
 // Read reads a name; errors call it what.
 func (n *Name) Read(d strictjson.Document, what string) error {
 	isText, err := d.TextOr(what, &n.Bytes, strictjson.Members{
-		"b64": func() error { return readB64(d, &n.Bytes) },
+		"b64": func() error { return readB64(d, what+".b64", &n.Bytes) },
 	}, "b64")
 	n.Binary = !isText
 	return err
 }
 
 // readB64 reads base64url as paths have it.
-func readB64(d strictjson.Document, into *string) error {
+func readB64(d strictjson.Document, what string, into *string) error {
 	var text string
-	if err := d.Text("b64", &text); err != nil {
+	if err := d.Text(what, &text); err != nil {
 		return err
 	}
 	decoded, ok := target.DecodeB64(text)
 	if !ok {
-		return errors.New("b64 must be canonical base64url without padding")
+		return errors.New(what + " must be canonical base64url without padding")
 	}
 	*into = decoded
 	return nil
@@ -83,7 +83,7 @@ type Value struct {
 	Bytes string
 }
 
-var errNotOne = errors.New("a value has exactly one of json, text and b64")
+var errNotOne = errors.New("value must have exactly one of the fields json, text and b64")
 
 // Read reads an object with exactly one member.
 func (v *Value) Read(d strictjson.Document) error {
@@ -98,8 +98,8 @@ func (v *Value) Read(d strictjson.Document) error {
 	}
 	err := d.Object("value", strictjson.Members{
 		"json": one(JSON, func() error { return d.Raw(&v.Bytes) }),
-		"text": one(Text, func() error { return d.Text("text", &v.Bytes) }),
-		"b64":  one(B64, func() error { return readB64(d, &v.Bytes) }),
+		"text": one(Text, func() error { return d.Text("value.text", &v.Bytes) }),
+		"b64":  one(B64, func() error { return readB64(d, "value.b64", &v.Bytes) }),
 	})
 	if err == nil && v.Form == "" {
 		return errNotOne

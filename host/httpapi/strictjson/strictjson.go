@@ -13,7 +13,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -27,21 +30,21 @@ func check(body []byte) error {
 		return errors.New("the body is not valid UTF-8")
 	}
 	if !json.Valid(body) {
-		return errors.New("the body is not one JSON text" + syntaxAt(body))
+		return errors.New("the body is not valid JSON" + syntaxAt(body))
 	}
 	depth := 0
 	for i := 0; i < len(body); i++ {
 		switch body[i] {
 		case '{', '[':
 			if depth++; depth > MaxDepth {
-				return fmt.Errorf("the body nests deeper than %d", MaxDepth)
+				return fmt.Errorf("the body is nested more than %d levels deep", MaxDepth)
 			}
 		case '}', ']':
 			depth--
 		case '"':
 			size, ok := scanString(body[i+1:])
 			if !ok {
-				return fmt.Errorf("the body holds half a surrogate pair in the string at byte %d", i)
+				return fmt.Errorf("the body has an unpaired UTF-16 surrogate in the string at byte %d", i)
 			}
 			i += size
 		}
@@ -94,6 +97,9 @@ func escapedUnit(text []byte) rune {
 // Document is a text that keeps the rules, read member by member in its order.
 type Document struct{ dec *json.Decoder }
 
+// TrimBOM removes the UTF-8 byte order mark that some Windows tools write.
+func TrimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
+
 // Read checks a text as a whole, before any of it has an effect.
 func Read(text []byte) (Document, error) {
 	if err := check(text); err != nil {
@@ -144,10 +150,10 @@ func (d Document) rest(what string, known Members, required ...string) error {
 		name, _ := d.token().(string)
 		read, ok := known[name]
 		if !ok {
-			return errors.New(what + " has a member that is not known here")
+			return errors.New(what + " has an unknown field; expected " + strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		}
 		if seen[name] {
-			return errors.New(what + " has " + name + " twice")
+			return errors.New(what + " has the field " + name + " twice")
 		}
 		seen[name] = true
 		if err := read(); err != nil {
@@ -157,7 +163,7 @@ func (d Document) rest(what string, known Members, required ...string) error {
 	d.token()
 	for _, name := range required {
 		if !seen[name] {
-			return errors.New(what + " lacks " + name)
+			return errors.New(what + " is missing the field " + name)
 		}
 	}
 	return nil
@@ -201,7 +207,7 @@ func (d Document) Bool(what string, into *bool) error {
 func (d Document) Raw(into *string) error {
 	var value json.RawMessage
 	if err := d.dec.Decode(&value); err != nil {
-		return errors.New("a value cannot be read")
+		return errors.New("the value is not valid JSON")
 	}
 	*into = string(value)
 	return nil

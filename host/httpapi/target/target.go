@@ -146,7 +146,7 @@ func split(parts []string, escaped string) ([]string, *Error) {
 	for part := range strings.SplitSeq(rest, "/") {
 		decoded, err := url.PathUnescape(part)
 		if err != nil {
-			return nil, &Error{Text: "the path holds a percent sign that is not followed by two hex digits"}
+			return nil, &Error{Text: "the path has an invalid percent escape; write a literal % as %25"}
 		}
 		parts = append(parts, decoded)
 	}
@@ -200,9 +200,23 @@ func checkClean(parts []string, found Resource) *Error {
 		return nil
 	case found > Namespace && isName(parts, at):
 		collection := strings.TrimSuffix(parts[at-1], "-b64")
-		return &Error{Key: true, Text: "clients rewrite paths that hold an empty part, a dot or two: name this one below " + collection + "-b64"}
+		return &Error{Key: true, Text: "an empty name, . or .. cannot be a path segment; encode it as base64url under " + collection + "-b64"}
 	}
-	return &Error{Text: "the path holds an empty part, a dot or two dots; nothing is redirected"}
+	hint := SlashHint("/" + strings.Join(parts, "/"))
+	if at == len(parts)-1 && parts[at] == "" {
+		return &Error{Text: "the path has a trailing slash" + hint}
+	}
+	return &Error{Text: "the path has an empty, . or .. segment" + hint}
+}
+
+// SlashHint returns advice to append to the error about a path that continues
+// after a key. It is empty for other paths.
+func SlashHint(path string) string {
+	parts := strings.SplitN(strings.TrimPrefix(path, "/"), "/", keyAt+2)
+	if len(parts) > keyAt+1 && strings.HasPrefix(path, "/v1/namespaces/") && (parts[keyAt-1] == "keys" || parts[keyAt-1] == "sets") {
+		return "; write a slash in a key or member as %2F"
+	}
+	return ""
 }
 
 func isUnclean(part string) bool { return part == "" || part == "." || part == ".." }
@@ -220,7 +234,7 @@ func named(parts []string, at int) (string, *Error) {
 	}
 	name, ok := DecodeB64(parts[at])
 	if !ok {
-		return "", &Error{Key: true, Text: "what stands below " + parts[at-1] + " is canonical base64url without padding; = when it is empty"}
+		return "", &Error{Key: true, Text: "the name after " + parts[at-1] + " must be canonical base64url without padding, or = for an empty name"}
 	}
 	return name, nil
 }

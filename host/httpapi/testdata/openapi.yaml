@@ -9,12 +9,12 @@ document:
     version: "1"
     summary: Namespaces of cached and stored values
     description: |
-      A key is one part of the path, percent-encoded once: any bytes but the empty key, `.` and `..`. Below `keys-b64` it is
-      base64url without padding, and `=` when it is empty; there any key works.
+      A key is one percent-encoded path segment; write a slash as `%2F`. For the empty key, `.` and `..`, use `keys-b64`, which takes any key as
+      base64url without padding, or `=` for the empty key.
 
-      Members of answers and words in them may be added: ignore what you do not know. Errors are `application/problem+json`; test their `code`.
+      Responses may gain fields and enum values; ignore unknown ones. Errors are `application/problem+json`; check their `code`.
 
-      What a namespace's type does not have is 409 `wrong-type`, a condition that it cannot judge 400 `precondition-unsupported`.
+      An operation that the namespace type does not support returns 409 `wrong-type`. An unsupported condition returns 400 `precondition-unsupported`.
   servers: [{ url: / }]
   security: [{ token: [] }, {}]
 
@@ -24,79 +24,79 @@ operations:
     responses:
       "200": { description: OpenAPI 3.1, content: { application/json: { schema: { type: object } } } }
   list-namespaces:
-    summary: The namespaces that the token sees
+    summary: List the namespaces that the token can access
     responses:
       "200":
-        description: Their names, in order
+        description: Sorted namespace names
         content:
           application/json:
             schema: { type: object, required: [namespaces], properties: { namespaces: { type: array, items: { type: string } } } }
   describe-namespace:
-    summary: What a client must know before it uses the namespace
+    summary: Describe a namespace
     responses:
-      "200": { description: "Its type, codec and limits", content: { application/json: { schema: { $ref: "#/components/schemas/Namespace" } } } }
+      "200": { description: "The type, codec and limits", content: { application/json: { schema: { $ref: "#/components/schemas/Namespace" } } } }
   stats:
-    summary: This instance's figures of the namespace
-    description: Counters since the process began, in the words of the metrics. A join keeps nothing and has none.
+    summary: Get the namespace's statistics on this instance
+    description: Counters since the process started, named as in the metrics. Joins have no statistics.
     responses:
-      "200": { description: The figures, content: { application/json: { schema: { $ref: "#/components/schemas/Figures" } } } }
+      "200": { description: The statistics, content: { application/json: { schema: { $ref: "#/components/schemas/Figures" } } } }
 
   get:
     summary: Read a value
     description: |
-      Reads through the tiers to the source. `Cache-Control` may ask more of the answer:
+      Reads from the local cache, then Redis, then the loader. The request's `Cache-Control` header can change this:
 
-      - `only-if-cached`: look, never load; 504 when no tier holds the key
-      - `max-age=N`: not from this instance's copy if Redis was asked for it N seconds ago or more. With 0 the answer shows every write that had returned, on whichever instance
-      - `no-cache`: load anew, for everybody; needs the scope write
-      - `max-stale=N`: of stale answers only those that were invalidated up to N seconds ago; without N any. Who says `max-age` or `no-cache` gets none without it
+      - `only-if-cached`: never call the loader; returns 504 if the key is not cached
+      - `max-age=N`: skip a local entry that is N seconds old or older. With 0, the response reflects every completed write on any instance
+      - `no-cache`: reload the key and replace the cached value; requires the write scope
+      - `max-stale=N`: accept a stale value that was invalidated at most N seconds ago, or any stale value if N is omitted. Otherwise `max-age` and `no-cache` exclude stale values
     headers: [If-None-Match, Cache-Control]
     responses:
       "200":
-        description: The value, as the codec has it
+        description: The value, encoded with the namespace's codec
         headers: &found
           Cache-Status: { $ref: "#/components/headers/Cache-Status" }
           Cocache-TTL: { $ref: "#/components/headers/Cocache-TTL" }
           Cocache-Version: { $ref: "#/components/headers/Cocache-Version" }
           ETag: { $ref: "#/components/headers/ETag" }
         content: { "*/*": {} }
-      "304": { description: The client has this value, headers: *found }
+      "304": { description: The value matches If-None-Match, headers: *found }
       "404":
-        description: There is no value
+        description: The key does not exist
         headers: *found
         content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } }
   head:
-    summary: Look for a value, never load it
+    summary: Check for a cached value without loading it
     headers: [If-None-Match, Cache-Control]
     responses:
-      "200": { description: A tier holds the value, headers: *found }
-      "304": { description: The client has this value, headers: *found }
-      "404": { description: It is known that there is no value, headers: *found }
-      "504": { description: No tier holds the key }
+      "200": { description: The value is cached, headers: *found }
+      "304": { description: The value matches If-None-Match, headers: *found }
+      "404": { description: The key is cached as absent, headers: *found }
+      "504": { description: The key is not cached }
   put:
     summary: Write a value
     description: |
-      Over whatever is there; with `Cocache-Version` if it is newer, which types with versions ask for; with `If-Match` if the key holds that value, with `If-None-Match: *` if it holds none.
-      The `Content-Type` is the codec's.
+      Replaces the current value. Versioned namespaces require a newer `Cocache-Version`. In a store, `If-Match` writes only if the entity tag matches, and `If-None-Match: *` only if the key does not exist.
+      The `Content-Type` must match the namespace's codec.
     body: { "*/*": {} }
     responses:
       "204": { description: Written, headers: &wrote { Cocache-Version: { $ref: "#/components/headers/Cocache-Version" }, ETag: { $ref: "#/components/headers/ETag" } } }
   delete:
-    summary: Invalidate a key, or delete it where Redis has the only copy
+    summary: Invalidate a key in a cache, or delete it from a store
     responses:
-      "202": { description: Redis could not be told yet; it is tried again }
+      "202": { description: The invalidation is queued and will be retried until Redis accepts it }
       "204": { description: "Done, whether there was a value or not", headers: *wrote }
   evict:
-    summary: Drop a value and remember its version
+    summary: Evict a value and keep its version
     responses: &done
       "204": { description: Done }
   purge:
-    summary: Forget a key and its version
+    summary: Remove a key and its version
     responses: *done
 
   batch-get:
     summary: Read many keys
-    description: An item has the status and code that the key would have alone. Past limits.max-batch-bytes of values the rest are 413.
+    description: Each item has the status and code of a single read. Once the values exceed limits.max-batch-bytes, the remaining items have status 413.
     body:
       application/json:
         schema:
@@ -105,10 +105,10 @@ operations:
           required: [keys]
           properties:
             keys: { $ref: "#/components/schemas/Names" }
-            onlyIfCached: { type: boolean, description: Look and never load }
+            onlyIfCached: { type: boolean, description: Never call the loader }
     responses:
       "200":
-        description: An item for each key, in their order
+        description: One item per key, in request order
         content:
           application/json:
             schema:
@@ -117,7 +117,7 @@ operations:
               properties: { items: { type: array, items: { $ref: "#/components/schemas/ReadItem" } } }
   batch-put:
     summary: Write many values
-    description: Nothing is written before the whole body was understood. Of two values for one key the later stays.
+    description: The whole body is parsed before anything is written. If a key is repeated, the last value wins.
     body:
       application/json:
         schema:
@@ -135,10 +135,10 @@ operations:
                   key: { $ref: "#/components/schemas/Name" }
                   value: { $ref: "#/components/schemas/Value" }
                   ttl: { $ref: "#/components/schemas/TTL" }
-                  contentType: { type: string, description: Of a raw value }
+                  contentType: { type: string, description: Content type of a raw value }
     responses: &written
       "200":
-        description: An item for each key, in their order
+        description: One item per key, in request order
         content:
           application/json:
             schema:
@@ -152,11 +152,11 @@ operations:
 
   set-get:
     summary: Read a page of a set
-    description: An absent set is an empty one. There is no order, and pages are no snapshot.
+    description: A missing set is empty. Members are unordered, and the set may change between pages.
     headers: [Cache-Control]
     responses:
       "200":
-        description: Members, and where to go on
+        description: The members and the cursor of the next page
         content:
           application/json:
             schema:
@@ -177,18 +177,18 @@ operations:
     body: *members
     responses: &changed
       "200":
-        description: How many members that changed
+        description: The number of members added or removed
         content: { application/json: { schema: { type: object, required: [changed], properties: { changed: { type: integer, minimum: 0 } } } } }
   set-remove:
     summary: Remove members
     body: *members
     responses: *changed
   member-get:
-    summary: Is it a member?
+    summary: Check membership
     headers: [Cache-Control]
     responses:
-      "204": { description: It is }
-      "404": { description: It is not, content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } } }
+      "204": { description: The member is in the set }
+      "404": { description: The member is not in the set, content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } } }
   member-put:
     summary: Add a member
     responses: *done
@@ -197,24 +197,24 @@ operations:
     responses: *done
 
 parameters:
-  namespace: { in: path, description: Its name, schema: { type: string, pattern: "^[a-z0-9][a-z0-9_.-]{0,62}$" } }
-  key: { in: path, description: "Percent-encoded, slashes too", schema: { type: string, minLength: 1 } }
-  member: { in: path, description: "Percent-encoded, slashes too", schema: { type: string, minLength: 1 } }
+  namespace: { in: path, description: Namespace name, schema: { type: string, pattern: "^[a-z0-9][a-z0-9_.-]{0,62}$" } }
+  key: { in: path, description: "Percent-encoded, including slashes", schema: { type: string, minLength: 1 } }
+  member: { in: path, description: "Percent-encoded, including slashes", schema: { type: string, minLength: 1 } }
   key-b64: { in: path, description: "base64url without padding; = for the empty key", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
   member-b64: { in: path, description: "base64url without padding; = for the empty member", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
-  ttl: { in: query, description: "How long to keep it; else as long as the namespace says", schema: { $ref: "#/components/schemas/TTL" } }
-  limit: { in: query, description: Members in a page, schema: { type: integer, minimum: 1, maximum: 10000, default: 1000 } }
-  cursor: { in: query, description: That of the page before, schema: { type: string } }
-  If-Match: { in: header, description: Entity tags of the value that the key must hold; or *, schema: { type: string } }
-  If-None-Match: { in: header, description: "Of a read, entity tags of values that the client has; of a write *, which is that there is no value", schema: { type: string } }
-  Cocache-Version: { in: header, description: The source's version of what is written, schema: { $ref: "#/components/schemas/Version" } }
-  Cocache-Write-Id: { in: header, description: The writeId of the problem after which this write is repeated, schema: { type: string, pattern: "^[0-9a-f]{48}$" } }
-  Cache-Control: { in: header, description: What the client asks of the answer, schema: { type: string } }
-  X-Request-Id: { in: header, description: "A name for the request in the answer, in problems and in the log; ignored unless it is up to 128 visible ASCII characters", schema: { type: string } }
+  ttl: { in: query, description: "Time to live; defaults to the namespace's ttl", schema: { $ref: "#/components/schemas/TTL" } }
+  limit: { in: query, description: Page size, schema: { type: integer, minimum: 1, maximum: 10000, default: 1000 } }
+  cursor: { in: query, description: The cursor returned with the previous page, schema: { type: string } }
+  If-Match: { in: header, description: Entity tags that the current value may have; * matches any value, schema: { type: string } }
+  If-None-Match: { in: header, description: "On a read, entity tags that the client has cached. On a write, * requires that the key does not exist", schema: { type: string } }
+  Cocache-Version: { in: header, description: The version of the value in the source system, schema: { $ref: "#/components/schemas/Version" } }
+  Cocache-Write-Id: { in: header, description: The writeId from the error response when retrying a write, schema: { type: string, pattern: "^[0-9a-f]{48}$" } }
+  Cache-Control: { in: header, description: Freshness requirements for the response, schema: { type: string } }
+  X-Request-Id: { in: header, description: "Request ID for responses and logs; ignored unless it consists of at most 128 visible ASCII characters", schema: { type: string } }
 
 problem:
   description: |
-    Why it was not done. By status, the codes:
+    The request failed. Error codes by status:
 
     - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, precondition-unsupported, token-in-url
     - 401 unauthorized
@@ -235,15 +235,15 @@ problem:
 
 components:
   securitySchemes:
-    token: { type: http, scheme: bearer, description: "Not needed where no tokens are configured. Reads need its scope read, writes write." }
+    token: { type: http, scheme: bearer, description: "Required if tokens are configured. Reads need the read scope and writes need the write scope." }
   headers:
-    Cache-Status: { description: "Where the answer came from (RFC 9211): a member for each tier that was asked, cocache-l1 (Redis) and cocache-l2 (this instance)", schema: { type: string } }
-    Cocache-TTL: { description: "Whole seconds for which Redis holds the answer, or forever. 0: do not keep it", schema: { type: string, pattern: "^([0-9]+|forever)$" } }
-    Cocache-Version: { description: "Of the value, where versions order writes", schema: { $ref: "#/components/schemas/Version" } }
-    ETag: { description: "Names a store's value as it was written: equal bytes written again have another", schema: { type: string } }
+    Cache-Status: { description: "Source of the response (RFC 9211), with one entry per tier consulted, cocache-l1 (Redis) and cocache-l2 (this instance)", schema: { type: string } }
+    Cocache-TTL: { description: "Remaining TTL in whole seconds, or forever. It caps max-age and s-maxage in Cache-Control; 0 implies no-store", schema: { type: string, pattern: "^([0-9]+|forever)$" } }
+    Cocache-Version: { description: "The value's version, in versioned namespaces", schema: { $ref: "#/components/schemas/Version" } }
+    ETag: { description: "Identifies one write to a store; writing the same bytes again changes it", schema: { type: string } }
   schemas:
     Name:
-      description: A key or a member. Answers repeat it in the form in which it was asked
+      description: A key or a member. Responses use the same form as the request
       oneOf:
         - { type: string }
         - { $ref: "#/components/schemas/Bytes" }
@@ -256,7 +256,7 @@ components:
       properties: { b64: { type: string, pattern: "^[A-Za-z0-9_-]*$", description: base64url without padding } }
     Value:
       type: object
-      description: "In the member of the namespace's codec: json, text for string, b64 for raw and msgpack"
+      description: "The field depends on the namespace's codec: json for json, text for string, b64 for raw and msgpack"
       additionalProperties: false
       minProperties: 1
       maxProperties: 1
@@ -298,7 +298,7 @@ components:
       properties:
         name: { type: string }
         type: { enum: [cache, versioned-cache, store, versioned-store, set-store, join] }
-        codec: { enum: [json, string, msgpack, raw], description: Not of sets }
+        codec: { enum: [json, string, msgpack, raw], description: Omitted for set stores }
         limits:
           type: object
           required: [maxKeyBytes, maxValueBytes, maxBatchKeys, maxBatchBytes]
@@ -314,7 +314,7 @@ components:
     Counters: { type: object, additionalProperties: { type: integer, minimum: 0 } }
     Problem:
       type: object
-      description: "RFC 9457, and what clients test: code"
+      description: "RFC 9457 problem details; clients should check code"
       required: [type, title, status, detail, code, requestId]
       properties:
         type: { const: "about:blank" }
@@ -324,11 +324,11 @@ components:
         code: { type: string }
         requestId: { type: string }
         namespace: { type: string }
-        limit: { type: string, description: The setting that was hit }
-        value: { type: string, description: And its value }
-        loaderCode: { type: string, description: The loader's own word }
-        outcomeUnknown: { type: boolean, description: The write may have been carried out }
-        writeId: { type: string, description: To repeat it with }
+        limit: { type: string, description: The limit that was exceeded }
+        value: { type: string, description: The configured value of that limit }
+        loaderCode: { type: string, description: The error code that the loader set }
+        outcomeUnknown: { type: boolean, description: The write may have been applied }
+        writeId: { type: string, description: Send this in Cocache-Write-Id to retry the write }
         currentVersion: { $ref: "#/components/schemas/Version" }
         currentEtag: { type: string }
-        namespaceType: { type: string, description: Which does not have the operation }
+        namespaceType: { type: string, description: The namespace type that does not support the operation }
