@@ -95,6 +95,10 @@ func (o *Opener) sources(ctx context.Context, cfg *config.Config, open Sources, 
 	return nil, errors.Join(&Error{faults}, sources.Abandon(open))
 }
 
+// maxPluginStarts is the number of process plug-ins that are opened at once. They have
+// their own limit, so that one that hangs does not hold up the other engines.
+const maxPluginStarts = 32
+
 // openAll answers a source or an error for each namespace with code; as many are opened side
 // by side as there are processors.
 func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, open Sources, patient bool) ([]*Source, []error) {
@@ -113,13 +117,18 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 	o.wanted.Store(int64(len(wanted)))
 	scripts := &js.Library{}
 	places := make(chan struct{}, runtime.GOMAXPROCS(0))
+	pluginSlots := make(chan struct{}, maxPluginStarts)
 	var opening sync.WaitGroup
 	for _, i := range wanted {
-		places <- struct{}{}
+		slots := places
+		if namespaces[i].Code().Engine == config.Process {
+			slots = pluginSlots
+		}
 		opening.Go(func() {
+			slots <- struct{}{}
 			found[i], errs[i] = o.open(ctx, namespaces[i], scripts, patient)
 			o.opened.Add(1)
-			<-places
+			<-slots
 		})
 	}
 	opening.Wait()
