@@ -159,7 +159,7 @@ func (c *Call) Fetch(r capability.FetchRequest) (capability.FetchResponse, error
 
 func (c *Call) requests() *capability.FetchBudget {
 	if c.budget == nil {
-		c.budget = c.host.Capabilities.Fetch.Begin()
+		c.budget = c.host.Capabilities.Fetch.BeginReserving(c.resources)
 	}
 	return c.budget
 }
