@@ -31,7 +31,7 @@ func (b loaderBuild) Run(io *streams) error {
 
 func printWarnings(io *streams, warnings []string) error {
 	for _, w := range warnings {
-		if _, err := fmt.Fprintln(io.err, "warning:", w); err != nil {
+		if _, err := fmt.Fprintln(io.err, "warning:", escapeControls(w)); err != nil {
 			return err
 		}
 	}

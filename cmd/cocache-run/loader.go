@@ -42,8 +42,9 @@ func (n loaderNew) Run(io *streams) error {
 }
 
 type loaderCheck struct {
-	File string `arg:"" help:"Module, script or program; - is a script on standard input."`
-	JSON bool   `name:"json" help:"Print JSON."`
+	Entry string `placeholder:"FUNCTION" help:"Exported function of an Extism plug-in that loads a key (default: load)."`
+	File  string `arg:"" help:"Module, script or program; - is a script on standard input."`
+	JSON  bool   `name:"json" help:"Print JSON."`
 }
 
 // Run opens the loader as a service would.
@@ -52,7 +53,7 @@ func (c loaderCheck) Run(ctx context.Context, io *streams) error {
 	if err != nil {
 		return err
 	}
-	l, err := author.FromFile(c.File, io.in, author.Grants{}, worker)
+	l, err := author.FromFile(c.File, io.in, author.Grants{Entry: c.Entry}, worker)
 	if err != nil {
 		return err
 	}
@@ -66,7 +67,7 @@ func (c loaderCheck) Run(ctx context.Context, io *streams) error {
 		_, err = fmt.Fprintln(io.out, report)
 		err = errors.Join(err, printWarnings(io, report.Warnings))
 		for _, line := range report.Log {
-			fmt.Fprintln(io.err, line)
+			fmt.Fprintln(io.err, escapeControls(line.String()))
 		}
 	}
 	if !report.Accepted {
@@ -89,6 +90,7 @@ type subject struct {
 
 // grants are what a loader gets that is in no configuration.
 type grants struct {
+	Entry          string            `placeholder:"FUNCTION" help:"Exported function of an Extism plug-in that loads a key (default: load)."`
 	Codec          string            `placeholder:"NAME" help:"What values are: json, string, msgpack or raw."`
 	Settings       map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"A text for the loader. This flag and the following can be repeated."`
 	Secret         map[string]string `mapsep:"none" placeholder:"NAME=FILE" help:"Secret to substitute for {{secret:NAME}} in requests."`
@@ -120,7 +122,7 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 		return nil, nil, err
 	}
 	l, err := author.FromFile(*s.File, io.in, author.Grants{
-		Codec: s.Codec, Settings: s.Settings, Secrets: s.Secret, Expose: s.ExposeSecrets,
+		Entry: s.Entry, Codec: s.Codec, Settings: s.Settings, Secrets: s.Secret, Expose: s.ExposeSecrets,
 		CAFile: s.CAFile, CertFile: s.CertFile, KeyFile: s.KeyFile, Proxy: s.Proxy, ProxyRemoteDNS: s.ProxyRemoteDNS,
 		Origins: s.Allow, Networks: s.AllowNetwork, Timeout: s.Timeout,
 	}, worker)
@@ -194,15 +196,15 @@ func (c loaderCall) Run(ctx context.Context, io *streams) error {
 func show(io *streams, calls []author.Call) error {
 	for _, call := range calls {
 		for _, line := range call.Log {
-			fmt.Fprintln(io.err, line)
+			fmt.Fprintln(io.err, escapeControls(line.String()))
 		}
 		for _, a := range call.Answers {
-			if _, err := fmt.Fprint(io.out, printed(a.Value)); err != nil {
+			if _, err := fmt.Fprint(io.out, escapeOnTerminal(io.out, printed(a.Value))); err != nil {
 				return err
 			}
-			fmt.Fprintln(io.err, a)
+			fmt.Fprintln(io.err, escapeControls(a.String()))
 		}
-		fmt.Fprintln(io.err, call)
+		fmt.Fprintln(io.err, escapeControls(call.String()))
 	}
 	return nil
 }
@@ -239,12 +241,15 @@ func (b loaderBench) Run(ctx context.Context, io *streams) error {
 	if b.JSON {
 		return writeJSON(io.out, result)
 	}
-	_, err = fmt.Fprintln(io.out, result)
+	_, err = fmt.Fprintln(io.out, escapeControls(result.String()))
 	return err
 }
 
 func writeJSON(to io.Writer, v any) error {
-	encoder := json.NewEncoder(to)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(v)
+	text, err := json.MarshalIndent(v, "", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(to, escapeControls(string(text)))
+	return err
 }

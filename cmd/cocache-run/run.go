@@ -119,7 +119,7 @@ func ended(stderr io.Writer, of *kong.Context, err error) int {
 	if err == nil {
 		return exitOK
 	}
-	fmt.Fprintf(stderr, "cocache-run: %v\n", err)
+	fmt.Fprintf(stderr, "cocache-run: %s\n", escapeControls(err.Error()))
 	code := exitFailed
 	var e *exit
 	var usage *author.UsageError

@@ -116,7 +116,8 @@ namespaces:                                  # at least one, here or in included
       # wasm:                                # a WebAssembly module
         # file: users.wasm                   # path, relative to this file
         # sha256: 93a44bbb96c751218e4c00d479e4c14358122a389acca16205b1e4d0dc5f9476 # of the file, if it must not change
-        # abi: auto                          # auto | cocache | extism: how it speaks to its host; auto asks its exports
+        ## auto | cocache | extism | wasi: how it speaks to its host; auto asks its exports
+        # abi: auto
         # entry: load                        # the function of an Extism plug-in that loads a key
         ## pooled | reset | fresh: what a call leaves to the next: all of the instance, nothing, or no instance
         # isolation: pooled

@@ -27,6 +27,7 @@ type Grants struct {
 	Origins  []string          // loader.allow.http
 	Networks []string          // loader.allow.networks
 	Timeout  time.Duration     // loader.limits.timeout; 0 is its default
+	Entry    string            // loader.wasm.entry
 
 	CAFile, CertFile, KeyFile string // loader.fetch.tls
 	Proxy                     string // loader.fetch.proxy.url, optionally with user:password@
@@ -45,6 +46,12 @@ func FromFile(name string, stdin io.Reader, g Grants, worker []string) (*Loader,
 	engine, source, err := sourceOf(name, stdin)
 	if err != nil {
 		return nil, err
+	}
+	if g.Entry != "" {
+		if engine != "wasm" {
+			return nil, Misuse("--entry applies only to Wasm modules, and %s is not one", name)
+		}
+		source["entry"] = strings.ReplaceAll(g.Entry, "$", "$$")
 	}
 	// The configuration of a service with this loader: so it has the checks and
 	// the defaults that it would have there.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -70,7 +71,7 @@ func (r Report) String() string {
 		words []string
 	}{{"exports", r.Exports}, {"imports", r.Imports}, {"wants", r.Wants}} {
 		if len(l.words) > 0 {
-			lines = append(lines, l.name+": "+strings.Join(l.words, ", "))
+			lines = append(lines, l.name+": "+joinNames(l.words))
 		}
 	}
 	if r.Memory > 0 {
@@ -80,4 +81,15 @@ func (r Report) String() string {
 		lines = append(lines, "batch: loads several keys in one call")
 	}
 	return strings.Join(lines, "\n")
+}
+
+// joinNames lists names from a module, quoting those that are not plain text.
+func joinNames(names []string) string {
+	shown := slices.Clone(names)
+	for i, name := range names {
+		if quoted := strconv.Quote(name); quoted != `"`+name+`"` {
+			shown[i] = quoted
+		}
+	}
+	return strings.Join(shown, ", ")
 }

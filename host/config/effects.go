@@ -28,7 +28,9 @@ var idle = []struct {
 	{"loader.allow.networks loader.limits.max-http-requests loader.limits.max-http-bytes",
 		func(ns *Namespace) bool { return ns.Loader != nil && len(ns.Loader.AllowHTTP) == 0 }, "loader.allow.http names no origin"},
 	{"loader.wasm.entry",
-		func(ns *Namespace) bool { return ns.Loader != nil && ns.Loader.ABI == "cocache" }, "only Extism plug-ins have one"},
+		func(ns *Namespace) bool {
+			return ns.Loader != nil && (ns.Loader.ABI == "cocache" || ns.Loader.ABI == "wasi")
+		}, "only Extism plug-ins have one"},
 	{"loader.process.dev",
 		func(ns *Namespace) bool { return ns.Loader != nil && ns.Loader.SHA256 != "" }, "the file must have its sha256 all the same"},
 }

@@ -49,7 +49,7 @@ func (s *Source) Fields(chosen string) field.Section {
 		{Name: wasm, Doc: "a WebAssembly module", Value: field.Nested(field.Section{
 			{Name: "file", Required: true, Doc: "path, relative to this file", Example: "users.wasm", Value: s.file(&s.Wasm.File)},
 			{Name: "sha256", Doc: "of the file, if it must not change", Example: exampleSum, Value: digest(&s.Wasm.Sum)},
-			{Name: "abi", Doc: "how it speaks to its host; auto asks its exports", Value: field.OneOf(&s.Wasm.ABI, "auto", "cocache", "extism")},
+			{Name: "abi", Doc: "how it speaks to its host; auto asks its exports", Value: field.OneOf(&s.Wasm.ABI, "auto", "cocache", "extism", "wasi")},
 			{Name: "entry", Doc: "the function of an Extism plug-in that loads a key", Value: field.Text(&s.Wasm.Entry)},
 			{Name: "isolation", Doc: "what a call leaves to the next: all of the instance, nothing, or no instance",
 				Value: field.OneOf(&s.Wasm.Isolation, "pooled", "reset", "fresh")},
