@@ -33,7 +33,7 @@ var (
 // Parse parses input relative to base, which may be nil. Errors never quote the
 // input, because it may contain credentials.
 func Parse(input string, base *URL) (*URL, error) {
-	if err := CheckSize(input); err != nil {
+	if err := checkSize(input); err != nil {
 		return nil, err
 	}
 	parse := url.Parse
@@ -55,10 +55,17 @@ func Parse(input string, base *URL) (*URL, error) {
 	return nil, errors.New("the host is not a valid domain name or IP address")
 }
 
-// CheckSize rejects a URL, or a component of one, that is too large to parse.
-func CheckSize(input string) error {
+// CheckLength rejects a URL, or a component of one, that is too long to parse.
+func CheckLength(input string) error {
 	if len(input) > maxLength {
 		return fmt.Errorf("the URL has %d bytes; the limit is %d", len(input), maxLength)
+	}
+	return nil
+}
+
+func checkSize(input string) error {
+	if err := CheckLength(input); err != nil {
+		return err
 	}
 	if i := strings.IndexAny(input, "?#"); i >= 0 {
 		input = input[:i]

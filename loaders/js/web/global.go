@@ -69,12 +69,6 @@ func (g *global) make(name string) goja.Value {
 	if part, ok := g.platform.byGlobal[name]; ok {
 		return g.require(part).Get(name)
 	}
-	switch name {
-	case "URL", "URLSearchParams":
-		return g.part(g.platform.url(), name)
-	case "crypto":
-		return g.part(g.platform.crypto(), name)
-	}
 	v := g.builtin.Get(name)
 	if name == "JSON" {
 		return g.json(v.ToObject(g.rt))
@@ -83,26 +77,6 @@ func (g *global) make(name string) goja.Value {
 		return g.own(name, v)
 	}
 	return v
-}
-
-// part runs one of this package's scripts, which may make several values.
-func (g *global) part(program *goja.Program, name string) goja.Value {
-	f, err := g.rt.RunProgram(program)
-	if err != nil {
-		g.throw(err)
-	}
-	call, _ := goja.AssertFunction(f)
-	made, err := call(goja.Undefined(), g.natives.object())
-	if err != nil {
-		g.throw(err)
-	}
-	values := made.ToObject(g.rt)
-	for _, other := range values.Keys() {
-		if other != name && !g.given[other] {
-			g.give(other, values.Get(other))
-		}
-	}
-	return values.Get(name)
 }
 
 // json is a copy of the engine's JSON with our parse. The engine's own stays

@@ -14,19 +14,6 @@ type natives struct {
 	vs *encode.Values
 }
 
-func (n natives) object() goja.Value {
-	o := n.rt.NewObject()
-	for name, f := range map[string]func(goja.FunctionCall) goja.Value{
-		"parseForm": n.parseForm, "formatForm": n.formatForm, "parseURL": n.parseURL, "setURL": n.setURL,
-		"randomUUID": n.randomUUID, "fillRandom": n.fillRandom,
-	} {
-		if err := o.Set(name, f); err != nil {
-			panic(err)
-		}
-	}
-	return o
-}
-
 // throw makes err the script's TypeError; an exception stays what it is.
 func (n natives) throw(err error) {
 	switch err := err.(type) {

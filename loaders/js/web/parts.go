@@ -64,6 +64,9 @@ func parts() []part {
 		{name: "formdata", globals: []string{"FormData"}, natives: formDataNatives},
 
 		// URLs and cryptography.
+		{name: "url", globals: []string{"URL", "URLSearchParams"}, natives: urlNatives},
+		{name: "crypto", globals: []string{"crypto", "Crypto"}, natives: cryptoNatives},
+		{name: "subtle", globals: []string{"CryptoKey", "SubtleCrypto"}, natives: subtleNatives},
 
 		// Internationalization.
 

@@ -19,7 +19,7 @@ import (
 	"github.com/dop251/goja/parser"
 )
 
-//go:embed *.js scripts/*.cjs scripts/*.gen.js
+//go:embed scripts/*.cjs scripts/*.gen.js
 var files embed.FS
 
 // Source is the name under which this package's script code is in stacks.
@@ -28,8 +28,6 @@ const Source = "platform.js"
 // Platform is this package's script code, each part compiled when it is first
 // needed. It may be shared.
 type Platform struct {
-	url, crypto func() *goja.Program
-
 	byName   map[string]compiledPart
 	byGlobal map[string]string // the name of the part that exports each global
 	preload  []string
@@ -48,7 +46,6 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 func NewPlatformFor(script string) *Platform {
 	allowDeepBacktracking()
 	p := &Platform{
-		url: lazyProgram("url.js"), crypto: lazyProgram("crypto.js"),
 		byName: map[string]compiledPart{}, byGlobal: map[string]string{},
 	}
 	for _, part := range parts() {
@@ -67,7 +64,6 @@ func NewPlatformFor(script string) *Platform {
 // use, including those of the language.
 func Globals() []string {
 	names := goja.New().GlobalObject().GetOwnPropertyNames()
-	names = append(names, "URL", "URLSearchParams", "crypto")
 	// These belong to a call, so package guest provides them.
 	names = append(names, "console", "setTimeout", "setInterval", "clearTimeout", "clearInterval")
 	for _, part := range parts() {

@@ -1,0 +1,66 @@
+package web_test
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"testing"
+)
+
+var urlTestData = flag.String("urltestdata", os.Getenv("COCACHE_URLTESTDATA"), "path of url/resources/urltestdata.json from the Web Platform Tests")
+
+func TestURLWebPlatformTests(t *testing.T) {
+	if *urlTestData == "" {
+		t.Skip("set -urltestdata or COCACHE_URLTESTDATA")
+	}
+	data, err := os.ReadFile(*urlTestData)
+	if err != nil {
+		t.Fatal(err)
+	}
+	output := eval(t, `JSON.stringify(`+string(data)+`.filter((c) => typeof c === "object").map((c) => {
+		const url = URL.parse(c.input, c.base ?? undefined)
+		const pass = c.failure ? !url : !!url && Object.keys(c).every((name) => !(name in url) || String(url[name]) === c[name])
+		return { pass, input: c.input, got: url, want: c.href }
+	}))`)
+	var results []struct {
+		Pass             bool
+		Input, Got, Want string
+	}
+	if err := json.Unmarshal([]byte(output), &results); err != nil {
+		t.Fatalf("%v: %.100s", err, output)
+	}
+	passed := 0
+	for _, r := range results {
+		if r.Pass {
+			passed++
+		} else {
+			t.Logf("%q: got %q, want %q", r.Input, r.Got, r.Want)
+		}
+	}
+	t.Logf("passed %d of %d", passed, len(results))
+	if passed == 0 || 100*passed < 97*len(results) {
+		t.Error("fewer than 97% passed")
+	}
+}
+
+func TestURL(t *testing.T) {
+	for source, want := range map[string]string{
+		`new URL("https://bücher.test/").host`:             "xn--bcher-kva.test",
+		`new URL("http:x", "http://a.test/d/")`:            "http://a.test/d/x",
+		`new URL("http://a\u0001b/")`:                      "throws TypeError",
+		`new URL("http://a/", "")`:                         "throws TypeError",
+		`new URL("file:///tmp/a")`:                         "file:///tmp/a",
+		`new URL("blob:https://a:1/b").origin`:             "https://a:1",
+		`new URL("http://a/" + "x".repeat(65536))`:         "throws TypeError",
+		`new URL("http://a/??b=1").searchParams`:           "%3Fb=1",
+		`new URLSearchParams([["a", undefined]])`:          "a=undefined",
+		`new URLSearchParams(["ab"])`:                      "throws TypeError",
+		`new URLSearchParams({"\ud800": 1}).get("\ufffd")`: "1",
+		`(u = new URL("http://a/?b"), u.searchParams.set("c", 1), u.search = "d", [u, u.searchParams])`:           "http://a/?d,d=",
+		`(u = new URL("http://a/?b"), u.searchParams.set("c", 1), u.href = "http://e", [u, u.searchParams.size])`: "http://e/,0",
+	} {
+		if got := eval(t, source); got != want {
+			t.Errorf("%s = %q, want %q", source, got, want)
+		}
+	}
+}
