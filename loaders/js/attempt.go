@@ -46,10 +46,12 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		}
 		limited, cancel := context.WithTimeout(ctx, l.spec.Timeout)
 		c.Deadline, _ = limited.Deadline()
-		err := op(limited, a.member.instance, l.host(a), c)
+		bodies := &bodyReservation{limiter: l.bodies}
+		err := op(limited, a.member.instance, l.host(a, bodies), c)
 		running, stuck := errors.AsType[*stillRunningError](err)
 		err = l.gate.verdict(ctx, limited, err)
 		cancel()
+		bodies.release()
 		again := l.pool.release(a, err)
 		if stuck {
 			leave = func() { // Close waits for the goroutine

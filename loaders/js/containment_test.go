@@ -54,3 +54,28 @@ func TestQuarantineIsBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestBufferedBodiesAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limiter := newBodyLimiter()
+		reserve := func(want error) *bodyReservation {
+			t.Helper()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			r := &bodyReservation{limiter: limiter}
+			if err := r.Reserve(ctx, sharedBodyBytes); err != want {
+				t.Fatalf("error = %v, want %v", err, want)
+			}
+			return r
+		}
+		var held []*bodyReservation
+		for range 1 + overflowCalls {
+			held = append(held, reserve(nil))
+		}
+		for _, r := range held {
+			reserve(context.DeadlineExceeded)
+			r.release()
+			reserve(nil)
+		}
+	})
+}

@@ -20,9 +20,9 @@ type host struct {
 var _ guest.Host = (*host)(nil)
 
 // host begins the budgets of a call, so each call takes its own.
-func (l *single) host(o guest.Observer) *host {
+func (l *single) host(o guest.Observer, bodies capability.MemoryReserver) *host {
 	c := &l.spec.Capabilities
-	return &host{Observer: o, set: c, fetch: c.Fetch.Begin(), log: capability.NewLog(c.Log, 0)}
+	return &host{Observer: o, set: c, fetch: c.Fetch.BeginReserving(bodies), log: capability.NewLog(c.Log, 0)}
 }
 
 func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {

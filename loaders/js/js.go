@@ -128,7 +128,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if err := s.complete(); err != nil {
 		return nil, fmt.Errorf("open script %s: %w", s.Name, err)
 	}
-	l := &single{spec: s, gate: newGate(&s)}
+	l := &single{spec: s, gate: newGate(&s), bodies: newBodyLimiter()}
 	start := l.startWorker
 	if s.Isolation == Trusted {
 		program, err := guest.Compile(s.Name, s.Source)
@@ -215,12 +215,13 @@ func (s *Spec) script() guest.Script {
 
 // single is a script without loadAll.
 type single struct {
-	spec  Spec
-	gate  *gate
-	pool  *pool
-	tally tally.Tally
-	scale child.Scale
-	warn  sync.Once // calls Spec.Unconfined
+	spec   Spec
+	gate   *gate
+	pool   *pool
+	bodies *bodyLimiter
+	tally  tally.Tally
+	scale  child.Scale
+	warn   sync.Once // calls Spec.Unconfined
 }
 
 // batch is a script with loadAll.

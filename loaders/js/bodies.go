@@ -1,0 +1,63 @@
+package js
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+)
+
+const (
+	// sharedBodyBytes is how many bytes of responses a namespace's calls may buffer together.
+	sharedBodyBytes = 64 << 20
+	// overflowCalls is how many calls may continue beyond that, each within its own
+	// max-http-bytes. Calls that hold partial bodies therefore cannot deadlock.
+	overflowCalls = 8
+)
+
+// bodyLimiter bounds the memory that one namespace's response bodies take in the host process.
+type bodyLimiter struct {
+	used     atomic.Int64
+	overflow chan struct{} // one element per call beyond sharedBodyBytes
+}
+
+func newBodyLimiter() *bodyLimiter { return &bodyLimiter{overflow: make(chan struct{}, overflowCalls)} }
+
+// bodyReservation is one call's share of a bodyLimiter.
+type bodyReservation struct {
+	limiter *bodyLimiter
+
+	mu       sync.Mutex
+	bytes    int64 // guarded by mu
+	overflow bool  // guarded by mu
+}
+
+// Reserve implements capability.MemoryReserver.
+func (r *bodyReservation) Reserve(ctx context.Context, bytes int64) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := ctx.Err(); err != nil || r.overflow {
+		return err
+	}
+	if r.limiter.used.Add(bytes) <= sharedBodyBytes {
+		r.bytes += bytes
+		return nil
+	}
+	r.limiter.used.Add(-bytes)
+	select {
+	case r.limiter.overflow <- struct{}{}:
+		r.overflow = true
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// release returns the share. The call's context must have ended.
+func (r *bodyReservation) release() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.limiter.used.Add(-r.bytes)
+	if r.overflow {
+		<-r.limiter.overflow
+	}
+}
