@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -142,9 +143,23 @@ func loadRequest(r loader.Request) *loaderv1.LoadRequest {
 	return &loaderv1.LoadRequest{Key: []byte(r.Key), Background: r.Background, PreviousVersion: r.PreviousVersion}
 }
 
-// call makes one call of the program's process, under its limits. A call that has
+// call runs rpc, and repeats it once on the restarted process if SIGTERM or SIGINT ended the
+// first. A service manager may send those to every process while the host is draining.
+func call[T any](ctx context.Context, l *single, rpc func(context.Context, *process) (T, error)) (T, error) {
+	var used *process
+	answer, err := callOnce(ctx, l, func(ctx context.Context, p *process) (T, error) {
+		used = p
+		return rpc(ctx, p)
+	})
+	if err != nil && used != nil && used.ended() && child.Terminated(used.runner.cmd.ProcessState) {
+		return callOnce(ctx, l, rpc)
+	}
+	return answer, err
+}
+
+// callOnce makes one call of the program's process, under its limits. A call that has
 // used up its time keeps its slot until the process has shown that it lives.
-func call[T any](ctx context.Context, l *single, rpc func(context.Context, *process) (T, error)) (answer T, err error) {
+func callOnce[T any](ctx context.Context, l *single, rpc func(context.Context, *process) (T, error)) (answer T, err error) {
 	if err := l.acquire(ctx); err != nil {
 		return answer, err
 	}

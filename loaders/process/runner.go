@@ -27,6 +27,8 @@ import (
 // handshake is how the line begins that a process prints when it is ready.
 var handshake = regexp.MustCompile(`^\d+\|\d+\|[a-z]+\|`)
 
+var errOverMemory = errors.New("the plug-in was killed because its resident memory exceeded the limit")
+
 // startRoom is what a runtime may reserve until its process is ready, in bytes.
 const startRoom = 256 << 20
 
@@ -105,9 +107,17 @@ func (r *runner) Start(context.Context) error {
 // touch: 120MiB for a small Go program. So the limit counts from here.
 func (r *runner) bound() error {
 	pid := r.cmd.Process.Pid
-	_, has, err := child.Memory(pid)
+	resident, has, err := child.Memory(pid)
 	if err != nil {
 		return err
+	}
+	if err := child.CheckLimit(); err != nil {
+		r.spec.Capabilities.Log.Warn("the plug-in's memory limit is approximate on this system", "reason", err)
+		go func() { // ends with the process
+			if child.WatchMemory(pid, resident+r.spec.MaxMemory, r.ended) {
+				r.end(errOverMemory)
+			}
+		}()
 	}
 	return child.Limit(r.cmd, has+r.spec.MaxMemory)
 }
@@ -139,6 +149,9 @@ func hasCertificate(line string) bool {
 func (r *runner) reason() *loader.Error {
 	said := r.journal.tail()
 	killed := r.cmd.ProcessState.ExitCode() == -1
+	if errors.Is(context.Cause(r.life), errOverMemory) {
+		return loader.Limitf(loader.LimitMemory, units.SizeText(r.spec.MaxMemory), "%v", errOverMemory)
+	}
 	if cause := context.Cause(r.life); cause != nil && killed {
 		return loader.Failf("%v%s", cause, said)
 	}
