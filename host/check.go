@@ -18,7 +18,9 @@ var ErrRedis = errors.New("redis cannot be reached")
 // tried under its limits and, unless offline, Redis runs a script. It reports
 // every loader that is broken. Of Options it needs the Logger and the Worker.
 func Check(ctx context.Context, cfg *config.Config, o Options, offline bool) error {
-	sources, err := loading.NewOpener(o.Logger, o.Worker).Open(ctx, cfg, nil)
+	opener := loading.NewSupervisedOpener(o.Logger, o.Worker)
+	defer opener.Close()
+	sources, err := opener.Open(ctx, cfg, nil)
 	err = errors.Join(err, sources.Abandon(nil))
 	if err != nil || offline || cfg.Redis.Embedded() {
 		return err

@@ -79,7 +79,7 @@ type Options struct {
 // before that is done, the error is ErrEnding.
 func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	h := &Host{o: o, log: o.Logger, metrics: metrics.New(o.Version), started: time.Now(), opened: make(chan struct{}),
-		opener: loading.NewOpener(o.Logger, o.Worker), manager: notify.New(o.Logger)}
+		opener: loading.NewSupervisedOpener(o.Logger, o.Worker), manager: notify.New(o.Logger)}
 	h.stays, h.leave = context.WithCancelCause(context.Background())
 	h.lasts, h.cutOff = context.WithCancel(context.Background())
 	h.reloads = newReloads(h.lasts, h.log)
@@ -125,6 +125,7 @@ func (h *Host) Close() error {
 	err := h.shut()
 	h.reloads.wait()
 	err = errors.Join(err, h.late(h.now.Load().close(h.lasts, &generation{}, h.reloads.backlogs)))
+	h.opener.Close()
 	h.reloads.backlogs.flushing.Wait()
 	if h.feed != nil {
 		h.feed.Close()

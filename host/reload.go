@@ -246,6 +246,7 @@ func (h *Host) adopt(next *generation) {
 	}
 	h.evictions.cfg.Store(next.cfg)
 	h.metrics.SetMaxNamespaces(next.cfg.Metrics.MaxNamespaces)
+	h.opener.SetMemoryBudget(next.cfg.Limits.MaxLoaderMemory)
 	old := h.now.Load()
 	for name, n := range next.namespaces {
 		if old.has(name) {

@@ -56,6 +56,9 @@ type Spec struct {
 	// Worker is the command line of a process that runs scripts.
 	Worker  []string
 	Scripts *js.Library // of loaders that are opened together; nil: there are no others
+	State   string      // of a script: "fresh" or "pooled"
+	// Supervisor manages script workers and holds the memory budget, which modules share. It may be nil.
+	Supervisor *js.Supervisor
 
 	Path     string // of a program, absolute
 	Args     []string
@@ -146,10 +149,12 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 	case Wasm:
 		return wasm.Open(ctx, wasm.Spec{Name: s.Name, Module: s.Source, SHA256: s.SHA256, Timeout: s.Limits.Timeout,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
-			MaxFuel: s.MaxFuel, ABI: wasm.ABI(s.ABI), Entry: s.Entry, Isolation: wasm.Isolation(s.Isolation), Lines: s.Lines, Library: s.Modules, Capabilities: granted})
+			MaxFuel: s.MaxFuel, ABI: wasm.ABI(s.ABI), Entry: s.Entry, Isolation: wasm.Isolation(s.Isolation), Lines: s.Lines, Library: s.Modules,
+			Budget: s.Supervisor.Budget(), Capabilities: granted})
 	case JS:
 		return js.Open(ctx, js.Spec{Name: s.Name, Source: s.Source, Codec: s.Codec, KeyFunction: s.KeyFunction, Timeout: s.Limits.Timeout,
 			Isolation: js.Isolation(s.Isolation), Worker: s.Worker, Library: s.Scripts, Unconfined: unconfined(s),
+			State: js.State(s.State), Supervisor: s.Supervisor,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
 			Capabilities: granted})
 	case Process:

@@ -91,6 +91,7 @@ type subject struct {
 // grants are what a loader gets that is in no configuration.
 type grants struct {
 	Entry          string            `placeholder:"FUNCTION" help:"Exported function of an Extism plug-in that loads a key (default: load)."`
+	State          string            `placeholder:"MODE" help:"Module state of a JS loader: fresh for every call (default) or pooled."`
 	Codec          string            `placeholder:"NAME" help:"What values are: json, string, msgpack or raw."`
 	Settings       map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"A text for the loader. This flag and the following can be repeated."`
 	Secret         map[string]string `mapsep:"none" placeholder:"NAME=FILE" help:"Secret to substitute for {{secret:NAME}} in requests."`
@@ -122,7 +123,7 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 		return nil, nil, err
 	}
 	l, err := author.FromFile(*s.File, io.in, author.Grants{
-		Entry: s.Entry, Codec: s.Codec, Settings: s.Settings, Secrets: s.Secret, Expose: s.ExposeSecrets,
+		Entry: s.Entry, State: s.State, Codec: s.Codec, Settings: s.Settings, Secrets: s.Secret, Expose: s.ExposeSecrets,
 		CAFile: s.CAFile, CertFile: s.CertFile, KeyFile: s.KeyFile, Proxy: s.Proxy, ProxyRemoteDNS: s.ProxyRemoteDNS,
 		Origins: s.Allow, Networks: s.AllowNetwork, Timeout: s.Timeout,
 	}, worker)

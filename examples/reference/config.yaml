@@ -92,6 +92,8 @@ limits:                                      # of requests
   max-batch-bytes: 64MiB                     # keys and values of a batch together
   ## bodies of a namespace's requests under way; memory takes some four times that
   max-inflight-bytes: 256MiB
+  ## memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory
+  # max-loader-memory: 2GiB
 
 shutdown:                                    # how the process ends
   delay: 0s                                  # not ready, and still serving
@@ -127,6 +129,8 @@ namespaces:                                  # at least one, here or in included
         # inline: "export function load(key) { return key }" # the script itself, taken as written
         ## process | trusted: in a confined process of its own, or, for scripts of the operator, in this one
         isolation: process
+        ## fresh | pooled: whether the top level runs for every call, or once per instance so that calls share its variables
+        state: fresh
       # process:                             # a program that is trusted with what this process may do
         # file: users-loader                 # path, relative to this file
         # args: []                           # its arguments
@@ -162,7 +166,8 @@ namespaces:                                  # at least one, here or in included
       limits:                                # of one call of the loader
         # timeout: 2s                        # at most loads.timeout; left out: the smaller of 2s and that
         max-memory: 64MiB                    # of one instance; not for trusted scripts
-        max-instances: 8                     # at the same time
+        ## maximum concurrent calls; default: 256, as far as they fit in 8 times max-memory
+        # max-instances: 8
         max-output-bytes: 8MiB               # length of an answer
         max-http-requests: 16                # of one call; not for programs
         max-http-bytes: 8MiB                 # bodies of one call together; not for programs

@@ -28,6 +28,7 @@ type Grants struct {
 	Networks []string          // loader.allow.networks
 	Timeout  time.Duration     // loader.limits.timeout; 0 is its default
 	Entry    string            // loader.wasm.entry
+	State    string            // loader.js.state
 
 	CAFile, CertFile, KeyFile string // loader.fetch.tls
 	Proxy                     string // loader.fetch.proxy.url, optionally with user:password@
@@ -46,6 +47,12 @@ func FromFile(name string, stdin io.Reader, g Grants, worker []string) (*Loader,
 	engine, source, err := sourceOf(name, stdin)
 	if err != nil {
 		return nil, err
+	}
+	if g.State != "" {
+		if engine != "js" {
+			return nil, Misuse("--state applies only to JS loaders, and %s is not one", name)
+		}
+		source["state"] = strings.ReplaceAll(g.State, "$", "$$")
 	}
 	if g.Entry != "" {
 		if engine != "wasm" {

@@ -147,6 +147,7 @@ type TLS struct {
 type Limits struct {
 	policy.Limits
 	MaxInflightBytes int64 // of all to a namespace that are under way
+	MaxLoaderMemory  int64 // of all JS workers and Wasm instances; 0: a third of the available memory
 }
 
 // Shutdown is how the process ends.
@@ -223,6 +224,7 @@ type Loader struct {
 	ABI       string // wasm: auto, cocache or extism
 	Entry     string // wasm: what an Extism plug-in loads a key with
 	Isolation string // wasm: pooled, reset or fresh; js: process or trusted
+	State     string // js: pooled, or empty for fresh state
 	MaxFuel   int64  // wasm: of one call; 0: time alone bounds it
 	Args      []string
 	AutoMTLS  bool // process: the connection to it is encrypted
@@ -255,7 +257,7 @@ type Secret struct {
 type LoaderLimits struct {
 	Timeout         time.Duration
 	MaxMemory       int64 // bytes of one instance
-	MaxInstances    int
+	MaxInstances    int   // 0: not set
 	MaxOutputBytes  int64
 	MaxHTTPRequests int // or capability.NoRequests
 	MaxHTTPBytes    int64

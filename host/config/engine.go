@@ -31,6 +31,9 @@ func (r *reader) loaderSource(n *document.Node, name string, l *Loader) {
 		r.module(n, l, s)
 	case JS:
 		l.Isolation = s.JS.Isolation
+		if s.JSState == "pooled" {
+			l.State = s.JSState
+		}
 		r.script(n.Get("js"), name, l)
 		r.scriptLimits(n, l)
 	case Process:

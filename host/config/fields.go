@@ -103,6 +103,8 @@ func (l *Limits) fields() field.Section {
 		{Name: "max-batch-keys", Doc: "keys of a batch", Value: field.Count(&l.MaxBatchKeys, 1)},
 		{Name: "max-batch-bytes", Doc: "keys and values of a batch together", Value: field.Bytes(&l.MaxBatchBytes)},
 		{Name: "max-inflight-bytes", Doc: "bodies of a namespace's requests under way; memory takes some four times that", Value: field.Bytes(&l.MaxInflightBytes)},
+		{Name: "max-loader-memory", Doc: "memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory",
+			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Bytes(&l.MaxLoaderMemory))},
 	}
 }
 

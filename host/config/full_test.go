@@ -93,7 +93,7 @@ func TestFull(t *testing.T) {
 			}},
 			{Name: "price-of-flag", Policy: view, CacheControl: "max-age=1", Join: &Join{Left: "flags", Right: "prices", Script: &Loader{
 				Engine: JS, File: "testdata/good/users.js", Name: "users.js", Source: script, SHA256: files.Sum(script), Isolation: "process",
-				Limits: LoaderLimits{Timeout: 2 * time.Second, MaxMemory: 64 << 20, MaxInstances: 8, MaxOutputBytes: 8 << 20,
+				Limits: LoaderLimits{Timeout: 2 * time.Second, MaxMemory: 64 << 20, MaxOutputBytes: 8 << 20,
 					MaxHTTPRequests: 16, MaxHTTPBytes: 8 << 20},
 				At: Fault{File: "testdata/good/full.yaml", Line: 106, Column: 7, Path: "namespaces.price-of-flag.on.js",
 					Excerpt: "        js: { file: users.js }\n        ^"},

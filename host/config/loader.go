@@ -16,7 +16,7 @@ import (
 
 func newLoader() *Loader {
 	return &Loader{source: engines.New(), Limits: LoaderLimits{
-		MaxMemory: 64 << 20, MaxInstances: 8, MaxOutputBytes: 8 << 20, MaxHTTPRequests: 16, MaxHTTPBytes: 8 << 20,
+		MaxMemory: 64 << 20, MaxOutputBytes: 8 << 20, MaxHTTPRequests: 16, MaxHTTPBytes: 8 << 20,
 	}}
 }
 
@@ -37,7 +37,8 @@ func (l *Loader) fields() field.Section {
 		{Name: "limits", Doc: "of one call of the loader", Value: field.Nested(field.Section{
 			{Name: "timeout", Doc: "at most loads.timeout; left out: the smaller of 2s and that", Example: "2s", Value: field.Unless(&limits.Timeout, field.Time(&limits.Timeout))},
 			{Name: "max-memory", Doc: "of one instance; not for trusted scripts", Value: field.Unless(&limits.MaxMemory, field.Bytes(&limits.MaxMemory))},
-			{Name: "max-instances", Doc: "at the same time", Value: field.Count(&limits.MaxInstances, 1)},
+			{Name: "max-instances", Doc: "maximum concurrent calls; default: 256, as far as they fit in 8 times max-memory", Example: "8",
+				Value: field.Unless(&limits.MaxInstances, field.Count(&limits.MaxInstances, 1))},
 			{Name: "max-output-bytes", Doc: "length of an answer", Value: field.Bytes(&limits.MaxOutputBytes)},
 			{Name: "max-http-requests", Doc: "of one call; not for programs", Value: field.Unless(&limits.MaxHTTPRequests, field.CountOr(&limits.MaxHTTPRequests, capability.NoRequests))},
 			{Name: "max-http-bytes", Doc: "bodies of one call together; not for programs", Value: field.Unless(&limits.MaxHTTPBytes, field.Bytes(&limits.MaxHTTPBytes))},

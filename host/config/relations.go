@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -12,7 +13,7 @@ import (
 // settle fills in what a namespace leaves out and compares its fields.
 func (r *reader) settle(n *document.Node, ns *Namespace) {
 	if l := ns.Loader; l != nil && ns.Policy.Loads.MaxConcurrent == 0 {
-		ns.Policy.Loads.MaxConcurrent = l.Limits.MaxInstances // more would wait for an instance, under a lease
+		ns.Policy.Loads.MaxConcurrent = l.maxCalls() // more would wait for an instance, under a lease
 	}
 	ns.Policy = ns.Policy.WithDefaults()
 	for _, f := range ns.Policy.Validate() {
@@ -24,6 +25,11 @@ func (r *reader) settle(n *document.Node, ns *Namespace) {
 	}
 	r.idleFields(n, ns)
 }
+
+// defaultMaxCalls is how many calls every engine runs at once if max-instances is not set.
+const defaultMaxCalls = 256
+
+func (l *Loader) maxCalls() int { return cmp.Or(l.Limits.MaxInstances, defaultMaxCalls) }
 
 // defaultTimeout of one call, which the whole load contains.
 const defaultTimeout = 2 * time.Second
@@ -44,9 +50,9 @@ func (r *reader) loaderWarnings(n *document.Node, l *Loader, p policy.Policy) {
 		r.relate(r.Warnings, n, "lease-ttl", policy.Text(p.LeaseTTL)+" is below loader.limits.timeout ("+
 			policy.Text(l.Limits.Timeout)+"): what a longer load brings is not stored, for others may load the key by then")
 	}
-	if p.Loads.MaxConcurrent > l.Limits.MaxInstances {
+	if p.Loads.MaxConcurrent > l.maxCalls() {
 		r.relate(r.Warnings, n, "loads.max-concurrent", fmt.Sprintf("%d is over loader.limits.max-instances (%d): loads beyond those "+
-			"wait for an instance up to loads.timeout, and not up to loads.queue-wait for their turn", p.Loads.MaxConcurrent, l.Limits.MaxInstances))
+			"wait for an instance up to loads.timeout, and not up to loads.queue-wait for their turn", p.Loads.MaxConcurrent, l.maxCalls()))
 	}
 }
 

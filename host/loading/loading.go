@@ -41,9 +41,10 @@ func (e *Error) Unwrap() error { return e.Faults }
 // Opener opens loaders. What it has compiled it keeps for the next one that needs it, and
 // for the next start.
 type Opener struct {
-	log     *slog.Logger
-	worker  []string
-	modules *wasm.Library
+	log        *slog.Logger
+	worker     []string
+	modules    *wasm.Library
+	supervisor *js.Supervisor // may be nil
 
 	opened, wanted atomic.Int64 // loaders of the last Open
 }
@@ -116,6 +117,9 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 	o.opened.Store(0)
 	o.wanted.Store(int64(len(wanted)))
 	scripts := &js.Library{}
+	if o.supervisor != nil {
+		defer o.supervisor.CloseCheckers()
+	}
 	places := make(chan struct{}, runtime.GOMAXPROCS(0))
 	pluginSlots := make(chan struct{}, maxPluginStarts)
 	var opening sync.WaitGroup
@@ -142,6 +146,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, scripts *js.Libr
 	s := &Source{of: ns, calls: drain.NewGroup()}
 	spec := Spec(ns)
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = o.modules, scripts, o.worker, logging.Bounded(o.log)
+	spec.Supervisor = o.supervisor
 	if patient {
 		spec.Late = func(err error) { s.Late = err }
 	}

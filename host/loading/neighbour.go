@@ -66,6 +66,8 @@ func neighbourFault(ctx context.Context, namespace string, err error) error {
 		return fmt.Errorf("read namespace %s: %w", namespace, capability.ErrRecursion)
 	case errors.As(err, &failure) && failure.Kind == loader.Retry:
 		return failure
+	case errors.Is(err, loader.ErrHostResources):
+		return &loader.Error{Kind: loader.Retry, Message: "read namespace " + namespace + ": " + loader.ErrHostResources.Error()}
 	case errors.As(err, &overloaded):
 		return &loader.Error{Kind: loader.Retry, After: overloaded.RetryAfter, Message: "read namespace " + namespace + ": " + overloaded.Error()}
 	case errors.As(err, &unreadable): // what Redis said names addresses

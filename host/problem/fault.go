@@ -76,6 +76,10 @@ func loadFault(err error) *Problem {
 		return &Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", Detail: overloaded.Error(),
 			RetryAfter: atLeastSecond(overloaded.RetryAfter), Members: Members{Limit: overloaded.Limit, Value: overloaded.Value}}
 	}
+	if errors.Is(err, loader.ErrHostResources) {
+		return &Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", Detail: loader.ErrHostResources.Error(),
+			RetryAfter: time.Second, Cause: err, Level: slog.LevelError}
+	}
 	if timeout, ok := errors.AsType[*cache.LoadTimeoutError](err); ok {
 		return &Problem{Status: http.StatusGatewayTimeout, Code: "load-timeout", Detail: timeout.Error(),
 			Members: Members{Limit: "loads.timeout", Value: policy.Text(timeout.Timeout)}}

@@ -243,7 +243,7 @@ func loadOutcome(loaded loaded, err error) int {
 		return loadTimedOut
 	case errors.Is(err, context.Canceled), errors.Is(err, flight.ErrAbandoned):
 		return loadCanceled
-	case errors.As(err, new(*OverloadedError)):
+	case errors.As(err, new(*OverloadedError)), errors.Is(err, loader.ErrHostResources):
 		return loadRejected
 	case !ofLoader:
 		return loadFailed

@@ -26,6 +26,7 @@ type Source struct {
 		MaxFuel                          int64
 	}
 	JS      struct{ File, Inline, Isolation string }
+	JSState string
 	Process struct {
 		File, Sum     string
 		Args          []string
@@ -38,7 +39,7 @@ type Source struct {
 func New() *Source {
 	s := &Source{}
 	s.Wasm.ABI, s.Wasm.Entry, s.Wasm.Isolation = "auto", "load", "pooled"
-	s.JS.Isolation = "process"
+	s.JS.Isolation, s.JSState = "process", "fresh"
 	s.Process.AutoMTLS = true
 	return s
 }
@@ -59,6 +60,9 @@ func (s *Source) Fields(chosen string) field.Section {
 		{Name: js, Doc: "a script, JavaScript or TypeScript", Value: s.Script("users.ts", "export function load(key) { return key }", field.Field{
 			Name: "isolation", Doc: "in a confined process of its own, or, for scripts of the operator, in this one",
 			Value: field.OneOf(&s.JS.Isolation, "process", "trusted"),
+		}, field.Field{
+			Name: "state", Doc: "whether the top level runs for every call, or once per instance so that calls share its variables",
+			Value: field.OneOf(&s.JSState, "fresh", "pooled"),
 		}).When(chosen == js)},
 		{Name: process, Doc: "a program that is trusted with what this process may do", Value: field.Nested(field.Section{
 			{Name: "file", Required: true, Doc: "path, relative to this file", Example: "users-loader", Value: s.file(&s.Process.File)},
