@@ -10,6 +10,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 const tlsReloadInterval = time.Second
@@ -83,7 +86,10 @@ func (f *tlsFiles) load() error {
 		if err != nil {
 			return err
 		}
-		contents[i] = string(data)
+		// A byte order mark would hide the first PEM block.
+		if contents[i], _, err = transform.String(unicode.BOMOverride(transform.Nop), string(data)); err != nil {
+			return err
+		}
 	}
 	if contents == f.contents && f.config.Load() != nil {
 		return nil
