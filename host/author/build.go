@@ -1,6 +1,7 @@
 package author
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -47,6 +48,10 @@ func Build(entry string, o BuildOptions) (Bundle, error) {
 	script, warnings, err := guest.Bundle(entry, o.Output, o.Minify)
 	if err != nil {
 		return Bundle{}, err
+	}
+	if len(script) > files.MaxScript {
+		script = script[:bytes.LastIndex(script, []byte("//# sourceMappingURL="))]
+		warnings = append(warnings, "the source map was omitted to fit the size limit, so errors will point into the bundle")
 	}
 	if len(script) > files.MaxScript {
 		return Bundle{}, fmt.Errorf("the bundle has %d bytes, and the limit for a script is %s; use --minify or import less", len(script), units.SizeText(files.MaxScript))

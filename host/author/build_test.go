@@ -1,0 +1,29 @@
+package author
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/host/config/files"
+)
+
+func TestBuildRespectsScriptLimit(t *testing.T) {
+	t.Chdir(t.TempDir())
+	build := func(size int) (Bundle, error) {
+		if err := os.WriteFile("a.js", []byte("export const load = () => '"+strings.Repeat("x", size)+"'"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return Build("a.js", BuildOptions{})
+	}
+	b, err := build(files.MaxScript - 100)
+	if err != nil || b.Bytes > files.MaxScript || len(b.Warnings) != 1 {
+		t.Fatalf("got %+v, %v; want a bundle without a source map", b, err)
+	}
+	if _, err := build(files.MaxScript); err == nil || !strings.Contains(err.Error(), "limit for a script is 2MiB") {
+		t.Errorf("got %v, want the size limit", err)
+	}
+	if kept, err := os.ReadFile(b.File); err != nil || files.Sum(kept) != b.SHA256 {
+		t.Errorf("the failed build changed the previous bundle (%v)", err)
+	}
+}
