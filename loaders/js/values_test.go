@@ -53,6 +53,10 @@ func TestEncode(t *testing.T) {
 		{"json", `ctx.value(null)`, `null`},
 		{"json", `(() => { const a = {x: 1}; return [a, a] })()`, `[{"x":1},{"x":1}]`},
 		{"json", `Promise.resolve({a: 1})`, `{"a":1}`},
+		{"json", `({nick: undefined, id: 1, list: [undefined, , 3]})`, `{"id":1,"list":[null,null,3]}`},
+		{"json", `new (class { id = 1; #secret = 2; nick; save = () => {}; get label() { return "" } })`, `{"id":1}`},
+		{"json", `({url: new URL("http://a/"), k: {toJSON: (key) => key}, gone: {toJSON() {}}})`, `{"url":"http://a/","k":"k"}`},
+		{"msgpack", `new (class { b = undefined; a = 1 })`, "81a16101"},
 		{"json", `({then: 1})`, `{"then":1}`},
 		{"string", `"é"`, "é"}, {"string", `""`, ""},
 		{"raw", `"é"`, "é"}, {"raw", `new Uint8Array([0, 255])`, "\x00\xff"}, {"raw", `new Uint8Array([1, 2, 3, 4]).buffer`, "\x01\x02\x03\x04"},
@@ -85,8 +89,8 @@ func TestEncodeRefuses(t *testing.T) {
 	everywhere := []struct{ value, message string }{
 		{`undefined`, "undefined"}, {`() => 1`, "a function"}, {`async () => 1`, "a function"}, {`class {}`, "a function"},
 		{`Symbol("x")`, "a Symbol"}, {`NaN`, "NaN"}, {`-Infinity`, "Infinity"}, {`new Map([[1, 2]])`, "a Map"}, {`new Set([1])`, "a Set"},
-		{`new (class A { x = 1 })`, "an object of a class"}, {`/x/`, "a RegExp"}, {`new Error("x")`, "an Error"}, {`new String("x")`, "a String"},
-		{`new Proxy({}, {})`, "a Proxy"}, {`new Float64Array(1)`, "an object of a class"}, {`new URL("http://a/")`, "an object of a class"},
+		{`new Headers()`, "an object of a class"}, {`/x/`, "a RegExp"}, {`new Error("x")`, "an Error"}, {`new String("x")`, "a String"},
+		{`new Proxy({}, {})`, "a Proxy"}, {`new Float64Array(1)`, "an object of a class"}, {`new WeakMap()`, "an object of a class"},
 		{`[new Promise(() => {})]`, "Promise"}, {`"\ud800"`, "surrogate"}, {`"a\udc00b"`, "surrogate"}, {`[ctx.value("a")]`, "an object of a class"},
 	}
 	for _, codec := range []string{"json", "string", "msgpack", "raw"} {
@@ -111,8 +115,9 @@ func TestEncodeRefuses(t *testing.T) {
 	}
 	tests := []struct{ codec, value, message string }{
 		{"json", `({items: [1, 2, 3, {price: NaN}]})`, ".items[3].price: NaN"},
-		{"json", `({"a b": {"": undefined}})`, `["a b"][""]: undefined`},
-		{"json", `[1, , 3]`, "[1]: undefined"},
+		{"json", `({"a b": {"": NaN}})`, `["a b"][""]: NaN`},
+		{"json", `({toJSON() { return {next: this} }})`, "nested deeper than 256"},
+		{"json", `({toJSON() { throw new Error("from toJSON") }})`, "from toJSON"},
 		{"json", `({a: () => 1})`, ".a: a function"},
 		{"json", `({"\ud800": 1})`, "surrogate"},
 		{"json", `new Uint8Array(1)`, "ctx.bytes"}, {"json", `({b: new ArrayBuffer(1)})`, ".b: bytes"},

@@ -36,15 +36,7 @@ func (vs *Values) NewText(b []byte) (goja.Value, error) {
 	return vs.rt.ToValue(string(b)), nil
 }
 
-// ParseJSON is JSON.parse, which may throw.
-func (vs *Values) ParseJSON(text goja.Value, more ...goja.Value) (goja.Value, error) {
-	if depth(text.String()) > MaxJSONDepth {
-		return nil, fmt.Errorf("the JSON text is nested deeper than %d", MaxJSONDepth)
-	}
-	return callable(vs.global("JSON"), "parse")(goja.Undefined(), append([]goja.Value{text}, more...)...)
-}
-
-// depth is how deep a JSON text is nested at most. The built-in parser
+// depth is how deep a JSON text is nested at most. The parser
 // recurses, and a goroutine's stack that overflows ends the whole process.
 func depth(s string) int {
 	if strings.Count(s, "[")+strings.Count(s, "{") <= MaxJSONDepth {

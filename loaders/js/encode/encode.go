@@ -2,7 +2,8 @@
 // stores, and back.
 //
 // A value is either encoded exactly or refused with an error that names where
-// in the value the trouble is: nothing is rounded, left out or replaced.
+// in the value the trouble is: nothing is rounded. Undefined members, class
+// instances and toJSON methods are treated as JSON.stringify treats them.
 // Walking a value runs script code (getters), so whatever is exported here is
 // to be called on the script's goroutine, inside a native function, and inside
 // the limits of the call; exceptions of the script pass through as panics of
@@ -129,7 +130,7 @@ type sink interface {
 // walk is one walk over one value.
 func (vs *Values) walk(v goja.Value, out sink) ([]byte, error) {
 	w := walk{Values: vs, out: out}
-	if err := w.value(v); err != nil {
+	if err := w.value(w.serializable(v, "")); err != nil {
 		return nil, err
 	}
 	if out.over() {
@@ -181,6 +182,27 @@ func (w *walk) value(v goja.Value) error {
 	return nil
 }
 
+// serializable returns the result of v's toJSON method if it has one, or else v.
+// Dates and bytes keep their own encoding, and errors are never values.
+func (w *walk) serializable(v goja.Value, key string) goja.Value {
+	if v == nil {
+		return goja.Undefined()
+	}
+	o, ok := v.(*goja.Object)
+	if !ok || o.ClassName() != "Object" || o.ExportType() == reflect.TypeFor[[]byte]() || o.ExportType() == reflect.TypeFor[goja.Proxy]() {
+		return v
+	}
+	toJSON, ok := goja.AssertFunction(o.Get("toJSON"))
+	if !ok {
+		return v
+	}
+	v, err := toJSON(o, w.rt.ToValue(key))
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
 func (w *walk) step() error {
 	if w.out.over() {
 		return ErrTooLarge
@@ -217,8 +239,8 @@ func (w *walk) objectValue(o *goja.Object) error {
 	switch kind := w.kind(o); kind {
 	case dateKind:
 		return w.dateValue(o)
-	case arrayKind, plainKind:
-		return w.container(o, kind == arrayKind)
+	case arrayKind, plainKind, instanceKind:
+		return w.container(o, kind)
 	}
 	return w.fail("%s", Describe(o))
 }
@@ -234,7 +256,7 @@ func (w *walk) dateValue(o *goja.Object) error {
 	return nil
 }
 
-func (w *walk) container(o *goja.Object, array bool) error {
+func (w *walk) container(o *goja.Object, kind kind) error {
 	if slices.Contains(w.above, o) {
 		return w.fail("a cycle")
 	}
@@ -243,10 +265,10 @@ func (w *walk) container(o *goja.Object, array bool) error {
 	}
 	w.above = append(w.above, o)
 	var err error
-	if array {
+	if kind == arrayKind {
 		err = w.array(o)
 	} else {
-		err = w.members(o)
+		err = w.members(o, kind == instanceKind)
 	}
 	w.above = w.above[:len(w.above)-1]
 	return err
@@ -259,7 +281,11 @@ func (w *walk) array(o *goja.Object) error {
 		w.out.element(i)
 		index := strconv.Itoa(i)
 		w.path = append(w.path, "["+index+"]")
-		if err := w.value(o.Get(index)); err != nil {
+		item := w.serializable(o.Get(index), index)
+		if goja.IsUndefined(item) {
+			item = goja.Null()
+		}
+		if err := w.value(item); err != nil {
 			return err
 		}
 		w.path = w.path[:len(w.path)-1]
@@ -268,16 +294,28 @@ func (w *walk) array(o *goja.Object) error {
 	return nil
 }
 
-func (w *walk) members(o *goja.Object) error {
+func (w *walk) members(o *goja.Object, instance bool) error {
 	names, err := w.names(o)
 	if err != nil {
 		return err
 	}
-	w.out.begin(false, len(names))
-	for i, name := range names {
+	kept, values := names[:0], make([]goja.Value, 0, len(names))
+	for _, name := range names {
+		if err := w.step(); err != nil {
+			return err
+		}
+		v := w.serializable(o.Get(name), name)
+		// A function is a method in an instance, but most likely a mistake in plain data.
+		if _, function := goja.AssertFunction(v); goja.IsUndefined(v) || function && instance {
+			continue
+		}
+		kept, values = append(kept, name), append(values, v)
+	}
+	w.out.begin(false, len(kept))
+	for i, name := range kept {
 		w.out.key(i, name)
 		w.path = append(w.path, segment(name))
-		if err := w.value(o.Get(name)); err != nil {
+		if err := w.value(values[i]); err != nil {
 			return err
 		}
 		w.path = w.path[:len(w.path)-1]

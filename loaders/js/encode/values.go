@@ -16,6 +16,7 @@ const (
 	otherKind kind = iota
 	arrayKind
 	plainKind
+	instanceKind
 	dateKind
 )
 
@@ -35,6 +36,10 @@ func (vs *Values) kind(o *goja.Object) kind {
 		// A Map and its like are of this class too, but not of this type.
 		if p := o.Prototype(); o.ExportType().Kind() == reflect.Map && (p == nil || p == vs.object) {
 			return plainKind
+		}
+		// Platform classes such as Headers have a tag, and keep their state out of sight.
+		if o.ExportType().Kind() == reflect.Map && o.GetSymbol(goja.SymToStringTag) == nil {
+			return instanceKind
 		}
 	}
 	return otherKind

@@ -1,0 +1,250 @@
+package encode
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"github.com/dop251/goja"
+)
+
+// ParseJSON implements JSON.parse; more may hold a reviver. Syntax errors and
+// the reviver's exceptions are returned as a *goja.Exception.
+//
+// The engine's own parser is several times slower, cannot be interrupted, and
+// replaces unpaired surrogates.
+func (vs *Values) ParseJSON(text goja.Value, more ...goja.Value) (v goja.Value, err error) {
+	source, wellFormed := Text(text)
+	if !wellFormed {
+		source = escapeSurrogates(text.(goja.String))
+	}
+	if depth(source) > MaxJSONDepth {
+		return nil, errTooDeep
+	}
+	p := jsonParser{Values: vs, text: source}
+	thrown := vs.rt.Try(func() {
+		p.validate()
+		if v = p.value(); len(more) > 0 {
+			v = p.applyReviver(v, more[0])
+		}
+	})
+	switch {
+	case thrown != nil:
+		return nil, thrown
+	case p.err != nil:
+		return nil, p.err
+	}
+	return v, nil
+}
+
+var errTooDeep = fmt.Errorf("the JSON text is nested deeper than %d levels", MaxJSONDepth)
+
+// escapeSurrogates returns an equivalent JSON text that has a UTF-8 form.
+func escapeSurrogates(s goja.String) string {
+	var out []byte
+	escaped := false
+	for i := range s.Length() {
+		c := rune(s.CharAt(i))
+		if utf16.IsSurrogate(c) && !escaped {
+			out = fmt.Appendf(out, `\u%04x`, c)
+		} else {
+			out = utf8.AppendRune(out, c)
+		}
+		escaped = c == '\\' && !escaped
+	}
+	return string(out)
+}
+
+// jsonParser builds script values from a text that encoding/json has validated,
+// so it checks no syntax. Strings without escapes share the text's memory.
+type jsonParser struct {
+	*Values
+	text  string // the unread input
+	items []any  // the elements of the open arrays
+	steps int
+	err   error // ends all loops
+}
+
+func (p *jsonParser) validate() {
+	b := []byte(p.text)
+	if json.Valid(b) {
+		return
+	}
+	err := json.Unmarshal(b, new(json.RawMessage))
+	message := "invalid JSON: " + err.Error()
+	if syntax, ok := err.(*json.SyntaxError); ok {
+		message += fmt.Sprintf(" at byte %d", syntax.Offset)
+	}
+	thrown, err := p.rt.New(p.global("SyntaxError"), p.rt.ToValue(message))
+	if err != nil {
+		panic(err)
+	}
+	panic(thrown)
+}
+
+func (p *jsonParser) check(err error) {
+	if p.err == nil {
+		p.err = err
+	}
+}
+
+// peek returns the first byte of the next value or closing bracket.
+func (p *jsonParser) peek() byte {
+	for i := 0; ; i++ {
+		if c := p.text[i]; c > ' ' && c != ',' && c != ':' {
+			p.text = p.text[i:]
+			return c
+		}
+	}
+}
+
+func (p *jsonParser) take(n int) (taken string) {
+	taken, p.text = p.text[:n], p.text[n:]
+	return taken
+}
+
+// more reports whether a container has another element, or else closes it.
+func (p *jsonParser) more(closing byte) bool {
+	if p.steps++; p.steps%checkEvery == 0 && p.stop != nil {
+		p.check(p.stop())
+	}
+	if p.err == nil && p.peek() == closing {
+		p.take(1)
+		return false
+	}
+	return p.err == nil
+}
+
+func (p *jsonParser) value() goja.Value {
+	switch p.peek() {
+	case '{':
+		return p.objectValue()
+	case '[':
+		return p.arrayValue()
+	case '"':
+		raw, escaped := p.quoted()
+		if escaped {
+			return unescapeJSON(raw)
+		}
+		return p.rt.ToValue(raw)
+	}
+	n := 0
+	for n < len(p.text) && p.text[n] > ' ' && p.text[n] != ',' && p.text[n] != ']' && p.text[n] != '}' {
+		n++
+	}
+	switch word := p.take(n); word {
+	case "null":
+		return goja.Null()
+	case "true", "false":
+		return p.rt.ToValue(word == "true")
+	default:
+		f, _ := strconv.ParseFloat(word, 64) // out of range is an infinity, as the language requires
+		return p.rt.ToValue(f)
+	}
+}
+
+func (p *jsonParser) arrayValue() goja.Value {
+	p.take(1)
+	start := len(p.items)
+	for p.more(']') {
+		item := p.value()
+		p.items = append(p.items, item)
+	}
+	array := p.rt.NewArray(p.items[start:]...)
+	p.items = p.items[:start]
+	return array
+}
+
+// objectValue sets the prototype last, so that no setter, such as __proto__, runs.
+func (p *jsonParser) objectValue() goja.Value {
+	p.take(1)
+	o := p.rt.CreateObject(nil)
+	for p.more('}') {
+		if name, escaped := p.quoted(); escaped {
+			p.setEscaped(o, unescapeJSON(name), p.value())
+		} else {
+			p.check(o.Set(name, p.value()))
+		}
+	}
+	p.check(o.SetPrototype(p.object))
+	return o
+}
+
+func (p *jsonParser) setEscaped(o *goja.Object, name, v goja.Value) {
+	if text, ok := Text(name); ok {
+		p.check(o.Set(text, v))
+		return
+	}
+	_, err := callable(p.global("Reflect"), "set")(goja.Undefined(), o, name, v)
+	p.check(err)
+}
+
+// quoted reads a string literal and returns what is between its quotes.
+func (p *jsonParser) quoted() (raw string, escaped bool) {
+	end := 1
+	for ; p.text[end] != '"'; end++ {
+		if p.text[end] == '\\' {
+			escaped = true
+			end++
+		}
+	}
+	return p.take(end + 1)[1:end], escaped
+}
+
+func unescapeJSON(raw string) goja.Value {
+	var out goja.StringBuilder
+	for {
+		plain, rest, found := strings.Cut(raw, `\`)
+		out.WriteUTF8String(plain)
+		if !found {
+			return out.String()
+		}
+		if rest[0] == 'u' {
+			unit, _ := strconv.ParseUint(rest[1:5], 16, 16)
+			out.WriteRune(rune(unit))
+			raw = rest[5:]
+		} else {
+			out.WriteRune(rune("\"\\/\b\f\n\r\t"[strings.IndexByte(`"\/bfnrt`, rest[0])]))
+			raw = rest[1:]
+		}
+	}
+}
+
+func (p *jsonParser) applyReviver(v, reviver goja.Value) goja.Value {
+	f, ok := goja.AssertFunction(reviver)
+	if !ok {
+		return v
+	}
+	root := p.rt.NewObject()
+	p.check(root.Set("", v))
+	return p.revive(f, root, "", 0)
+}
+
+func (p *jsonParser) revive(reviver goja.Callable, holder *goja.Object, name string, level int) goja.Value {
+	if level > MaxJSONDepth { // a reviver can insert a cycle
+		p.check(errTooDeep)
+	}
+	v := holder.Get(name)
+	if v == nil {
+		v = goja.Undefined()
+	}
+	if o, ok := v.(*goja.Object); ok && p.err == nil {
+		for _, key := range o.Keys() {
+			// The language ignores failures to update a frozen object here.
+			if revived := p.revive(reviver, o, key, level+1); p.err != nil {
+				break
+			} else if goja.IsUndefined(revived) {
+				_ = o.Delete(key)
+			} else {
+				_ = o.DefineDataProperty(key, revived, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE)
+			}
+		}
+	}
+	if p.err == nil {
+		v, p.err = reviver(holder, p.rt.ToValue(name), v)
+	}
+	return v
+}
