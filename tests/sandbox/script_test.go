@@ -23,7 +23,9 @@ func exporting(body string) string {
 	return `export async function load(key, ctx) { if (key === "") return 1; ` + body + ` }`
 }
 
-func scripts() []hostile { return slices.Concat(busyScripts(), askingScripts(), urlScripts(), cryptoScripts(), originScripts()) }
+func scripts() []hostile {
+	return slices.Concat(busyScripts(), askingScripts(), urlScripts(), cryptoScripts(), originScripts())
+}
 
 // busyScripts compute, or take memory. Where there are several ends, the machine decides
 // which comes first.

@@ -108,6 +108,7 @@ func (d decoder) value(depth int) (goja.Value, error) {
 		if err != nil {
 			return nil, err
 		}
+		d.rt.Get("Date") // the first read of the global switches Date.prototype to UTC
 		return d.rt.New(d.global("Date"), d.rt.ToValue(t.UnixMilli()))
 	}
 	v, err := d.dec.DecodeInterfaceLoose()

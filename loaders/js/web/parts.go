@@ -69,6 +69,9 @@ func parts() []part {
 		{name: "subtle", globals: []string{"CryptoKey", "SubtleCrypto"}, natives: subtleNatives},
 
 		// Internationalization.
+		{name: "intl", globals: []string{"Intl"}, natives: intlNatives},
+		{name: "locale", natives: dateNatives, triggers: []string{"toLocale", "localeCompare"}},
+		{name: "utc", globals: utcGlobals(), natives: dateNatives},
 
 		// Language features that the engine lacks.
 	}

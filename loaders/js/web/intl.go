@@ -1,0 +1,150 @@
+package web
+
+import (
+	"errors"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/dop251/goja"
+	"golang.org/x/text/cases"
+	"golang.org/x/text/language"
+
+	"github.com/cocache/cocache/loaders/js/internal/intl"
+)
+
+// maxTimeValue is the range of a Date, in milliseconds from the epoch.
+const maxTimeValue = 8.64e15
+
+// utcGlobals replaces Date unless this process runs in UTC. The engine's Date uses
+// time.Local, which belongs to the embedding program and must not be changed.
+func utcGlobals() []string {
+	now := time.Now()
+	name, offset := now.Zone()
+	if start, end := now.ZoneBounds(); name == "UTC" && offset == 0 && start.IsZero() && end.IsZero() {
+		return nil
+	}
+	return []string{"Date"}
+}
+
+func dateNatives(r *Realm) members { return members{"Date": r.builtin.Get("Date")} }
+
+func intlNatives(r *Realm) members {
+	parse := func(name string) language.Tag {
+		tag, err := intl.ParseLocale(name)
+		r.throwIntl(err)
+		return tag
+	}
+	return members{
+		"dateTimeFormat": r.newDateTimeFormat,
+		"numberFormat":   r.newNumberFormat,
+		"collator":       r.newCollator,
+		"canonical":      func(locale string) string { return parse(locale).String() },
+		"canFormat":      func(locale string) bool { return intl.CanFormat(parse(locale)) },
+		"canCollate":     func(locale string) bool { return intl.CanCollate(parse(locale)) },
+		"upper":          func(text, locale string) string { return cases.Upper(parse(locale)).String(text) },
+		"lower":          func(text, locale string) string { return cases.Lower(parse(locale)).String(text) },
+	}
+}
+
+func (r *Realm) newDateTimeFormat(locales string, options goja.Value, defaults string) *goja.Object {
+	f, err := intl.NewDateTimeFormat(strings.Fields(locales), r.intlOptions(options), intl.Defaults(defaults))
+	r.throwIntl(err)
+	return r.newFormatter(f.Resolved, func(v goja.Value) []intl.Part {
+		ms := v.ToFloat()
+		if math.IsNaN(ms) || math.Abs(ms) > maxTimeValue {
+			panic(r.newError("RangeError", "Invalid time value"))
+		}
+		return f.Format(time.UnixMilli(int64(ms)))
+	})
+}
+
+func (r *Realm) newNumberFormat(locales string, options goja.Value) *goja.Object {
+	f, err := intl.NewNumberFormat(strings.Fields(locales), r.intlOptions(options))
+	r.throwIntl(err)
+	return r.newFormatter(f.Resolved, func(v goja.Value) []intl.Part {
+		parts, err := f.Format(decimalText(v))
+		r.throwIntl(err)
+		return parts
+	})
+}
+
+// decimalText converts a value to a number in decimal notation. BigInts and
+// strings of digits keep their full precision.
+func decimalText(v goja.Value) string {
+	if goja.IsBigInt(v) {
+		return v.String()
+	}
+	number := v.ToNumber()
+	switch n := number.ToFloat(); {
+	case n == 0 && math.Signbit(n):
+		return "-0"
+	case goja.IsString(v) && n != 0 && !math.IsNaN(n) && strings.Trim(v.String(), "-.0123456789") == "":
+		return v.String()
+	}
+	return number.String()
+}
+
+func (r *Realm) newCollator(locales string, options goja.Value) *goja.Object {
+	c, err := intl.NewCollator(strings.Fields(locales), r.intlOptions(options))
+	r.throwIntl(err)
+	return r.newObject(members{
+		"resolvedOptions": func(goja.FunctionCall) goja.Value { return r.orderedObject(c.Resolved) },
+		"compare": func(call goja.FunctionCall) goja.Value {
+			return r.rt.ToValue(c.Compare(call.Argument(0).String(), call.Argument(1).String()))
+		},
+	})
+}
+
+func (r *Realm) newFormatter(resolved []intl.Property, format func(goja.Value) []intl.Part) *goja.Object {
+	return r.newObject(members{
+		"resolvedOptions": func(goja.FunctionCall) goja.Value { return r.orderedObject(resolved) },
+		"format": func(c goja.FunctionCall) goja.Value {
+			var text strings.Builder
+			for _, p := range format(c.Argument(0)) {
+				text.WriteString(p.Value)
+			}
+			return r.rt.ToValue(text.String())
+		},
+		"formatToParts": func(c goja.FunctionCall) goja.Value {
+			var parts []any
+			for _, p := range format(c.Argument(0)) {
+				parts = append(parts, r.orderedObject([]intl.Property{{Name: "type", Value: p.Type}, {Name: "value", Value: p.Value}}))
+			}
+			return r.rt.NewArray(parts...)
+		},
+	})
+}
+
+func (r *Realm) orderedObject(properties []intl.Property) *goja.Object {
+	o := r.rt.NewObject()
+	for _, p := range properties {
+		if err := o.DefineDataProperty(p.Name, r.rt.ToValue(p.Value), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE); err != nil {
+			r.throw(err)
+		}
+	}
+	return o
+}
+
+func (r *Realm) intlOptions(options goja.Value) intl.Options {
+	return func(name string) (text string, truthy, ok bool) {
+		if goja.IsUndefined(options) {
+			return "", false, false
+		}
+		v := options.ToObject(r.rt).Get(name)
+		if v == nil || goja.IsUndefined(v) {
+			return "", false, false
+		}
+		return v.String(), v.ToBoolean(), true
+	}
+}
+
+// throwIntl throws err, if there is one, as the error class that ECMA-402 specifies.
+func (r *Realm) throwIntl(err error) {
+	if _, ok := errors.AsType[intl.TypeError](err); ok {
+		panic(r.newError("TypeError", "%v", err))
+	}
+	if err != nil {
+		panic(r.newError("RangeError", "%v", err))
+	}
+}

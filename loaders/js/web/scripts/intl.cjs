@@ -1,0 +1,89 @@
+// Intl.DateTimeFormat, Intl.NumberFormat and Intl.Collator. The other constructors
+// are left undefined, because libraries test for them and have fallbacks.
+
+/**
+ * @typedef {{format(value: unknown): string, formatToParts(value: unknown): object[], resolvedOptions(): object}} Formatter
+ * @typedef {{compare(a: unknown, b: unknown): number, resolvedOptions(): object}} Collator
+ */
+
+/**
+ * Lists of locales are separated by spaces.
+ * @type {{
+ *   dateTimeFormat(locales: string, options: unknown, defaults: string): Formatter,
+ *   numberFormat(locales: string, options: unknown): Formatter,
+ *   collator(locales: string, options: unknown): Collator,
+ *   canonical(locale: string): string,
+ *   canFormat(locale: string): boolean,
+ *   canCollate(locale: string): boolean,
+ *   upper(text: string, locale: string): string,
+ *   lower(text: string, locale: string): string,
+ * }}
+ */
+const native = require("native");
+
+const maxLocales = 100;
+const state = Symbol("state");
+
+/** @param {unknown} locales */
+function getCanonicalLocales(locales = []) {
+  if (typeof locales === "string") return [native.canonical(locales)];
+  const list = /** @type {ArrayLike<unknown>} */ (locales);
+  if (list.length > maxLocales) throw new RangeError(`a list of locales may have at most ${maxLocales} entries`);
+  return [...new Set(Array.from(list, (locale) => native.canonical(`${locale}`)))];
+}
+
+/** @param {unknown} locales @param {unknown} options @returns {Formatter} */
+function dateTimeFormat(locales, options, defaults = "constructor") {
+  const formatter = native.dateTimeFormat(getCanonicalLocales(locales).join(" "), options, defaults);
+  return {
+    format: (date = Date.now()) => formatter.format(date),
+    formatToParts: (date = Date.now()) => formatter.formatToParts(date),
+    resolvedOptions: formatter.resolvedOptions,
+  };
+}
+
+/** @param {unknown} locales @param {unknown} options */
+const numberFormat = (locales, options) => native.numberFormat(getCanonicalLocales(locales).join(" "), options);
+
+/** @param {unknown} locales @param {unknown} options */
+const collator = (locales, options) => native.collator(getCanonicalLocales(locales).join(" "), options);
+
+/** @param {"upper" | "lower"} to @param {string} text @param {unknown} locales */
+const changeCase = (to, text, locales) => native[to](text, getCanonicalLocales(locales)[0] ?? "en");
+
+/**
+ * Defines a constructor that also works without `new`, as the standard requires.
+ * @param {string} name
+ * @param {(locales: unknown, options: unknown) => object} create
+ * @param {(locale: string) => boolean} supports
+ * @param {string} bound the method that can be passed as a callback
+ * @param {string[]} methods
+ */
+function service(name, create, supports, bound, methods) {
+  /** @param {unknown} locales @param {unknown} options @returns {object} */
+  function Service(locales, options) {
+    return Object.create((new.target ?? Service).prototype, { [state]: { value: create(locales, options) } });
+  }
+  Object.defineProperty(Service, "name", { value: name });
+  Service.supportedLocalesOf = (/** @type {unknown} */ locales) => getCanonicalLocales(locales).filter((locale) => supports(locale));
+  Object.defineProperty(Service.prototype, Symbol.toStringTag, { value: `Intl.${name}`, configurable: true });
+  Object.defineProperty(Service.prototype, bound, { get() { return this[state][bound]; }, configurable: true });
+  for (const method of methods) {
+    Object.defineProperty(Service.prototype, method, {
+      value(/** @type {unknown} */ argument) { return this[state][method](argument); },
+      writable: true,
+      configurable: true,
+    });
+  }
+  return Service;
+}
+
+const namespace = {
+  DateTimeFormat: service("DateTimeFormat", dateTimeFormat, native.canFormat, "format", ["formatToParts", "resolvedOptions"]),
+  NumberFormat: service("NumberFormat", numberFormat, native.canFormat, "format", ["formatToParts", "resolvedOptions"]),
+  Collator: service("Collator", collator, native.canCollate, "compare", ["resolvedOptions"]),
+  getCanonicalLocales,
+  [Symbol.toStringTag]: "Intl",
+};
+
+module.exports = { Intl: namespace, dateTimeFormat, numberFormat, collator, changeCase };

@@ -1,0 +1,75 @@
+// A Date whose local time zone is UTC, for processes that run in another zone.
+
+/** @type {{Date: DateConstructor}} */
+const native = require("native");
+
+require("./locale.cjs");
+
+const { prototype, UTC, now, parse: parseLocal } = native.Date;
+const { getTime, toUTCString } = prototype;
+
+/** @param {object} target @param {Record<string, unknown>} members */
+function define(target, members) {
+  for (const [name, value] of Object.entries(members)) {
+    Object.defineProperty(target, name, { value, writable: true, configurable: true });
+  }
+}
+
+/** @param {unknown} value */
+function parse(value) {
+  const text = `${value}`;
+  if (/^[+-]?[\d-]+T\d/.test(text)) return parseLocal(/T[\d:.,]+$/.test(text) ? `${text}Z` : text);
+  if (/^(\d{4}|[+-]\d{6})(-(0[1-9]|[1-9]\d)){0,2}$/.test(text)) return parseLocal(text); // always UTC
+  return parseLocal(`UTC ${text}`); // a zone in the text overrides this one
+}
+
+/** @param {unknown} value @returns {unknown} */
+function toPrimitive(value) {
+  const object = Object(value);
+  if (object !== value) return value;
+  if (object instanceof native.Date) return getTime.call(object);
+  if (object[Symbol.toPrimitive]) return object[Symbol.toPrimitive]("default");
+  return prototype[Symbol.toPrimitive].call(object, "number"); // valueOf, then toString
+}
+
+/** @param {unknown[]} args */
+function timeValue(args) {
+  if (args.length === 0) return now();
+  if (args.length > 1) return Reflect.apply(UTC, undefined, args);
+  const value = toPrimitive(args[0]);
+  return typeof value === "string" ? parse(value) : Number(value);
+}
+
+/** @param {unknown[]} args @returns {Date | string} */
+function UTCDate(...args) {
+  return new.target ? Reflect.construct(native.Date, [timeValue(args)], new.target) : new native.Date().toString();
+}
+
+/**
+ * Returns a method that rearranges the fields of "Thu, 01 Jan 1970 00:00:00 GMT".
+ * @param {string} layout
+ * @returns {(this: Date) => string}
+ */
+function formatter(layout) {
+  return function () {
+    return toUTCString.call(this).replace(/^(\w+), (\d+) (\w+) (\S+) (\S+) GMT$/, layout);
+  };
+}
+
+Object.defineProperties(UTCDate, { name: { value: "Date" }, length: { value: 7 }, prototype: { value: prototype, writable: false } });
+define(UTCDate, { UTC, now, parse });
+define(prototype, {
+  constructor: UTCDate,
+  toString: formatter("$1 $3 $2 $4 $5 GMT+0000 (UTC)"),
+  toDateString: formatter("$1 $3 $2 $4"),
+  toTimeString: formatter("$5 GMT+0000 (UTC)"),
+  getDay: prototype.getUTCDay,
+  getTimezoneOffset() {
+    return Number.isNaN(getTime.call(this)) ? NaN : 0;
+  },
+});
+for (const field of ["FullYear", "Month", "Date", "Hours", "Minutes", "Seconds", "Milliseconds"]) {
+  for (const verb of ["get", "set"]) Reflect.set(prototype, verb + field, Reflect.get(prototype, `${verb}UTC${field}`));
+}
+
+module.exports = { Date: UTCDate };
