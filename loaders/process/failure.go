@@ -24,7 +24,7 @@ func (p *process) failure(ctx context.Context, err error) error {
 		<-ctx.Done() // the process's clock was a moment faster
 	}
 	if s.Code() == codes.ResourceExhausted && strings.HasSuffix(s.Message(), fmt.Sprintf("vs. %d)", p.spec.maxAnswer())) {
-		return p.spec.tooLarge("the answer is larger")
+		return p.spec.tooLarge("the plug-in's response is too large")
 	}
 	if p.lost(ctx, s) {
 		return p.runner.failure

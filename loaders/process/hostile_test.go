@@ -39,11 +39,11 @@ func sockets(t *testing.T) {
 
 func TestBrokenStart(t *testing.T) {
 	for how, want := range map[string]string{
-		"exit":      "exit status 1; it said: no database at 10.0.0.1",
-		"silent":    "was not ready after 2s; it said: soon",
+		"exit":      "exit status 1; output: no database at 10.0.0.1",
+		"silent":    "was not ready after 2s; output: soon",
 		"closed":    "was not ready after 2s",
 		"deaf":      "was not ready after 2s",
-		"ghost":     "the process ended: exit status 1",
+		"ghost":     "the process exited: exit status 1",
 		"elsewhere": "/run/other.sock",
 		"tomorrow":  "Plugin version: 2",
 		"unready":   "configure: no table users",
@@ -124,7 +124,7 @@ func TestFamily(t *testing.T) {
 		"crashed": func(t *testing.T, l Loader) {
 			mustLoad(t, l, "third")
 			mustLoad(t, l, "third")
-			mustFail(t, l, "third", loader.Failed, "exit status 3; it said: the third is too much")
+			mustFail(t, l, "third", loader.Failed, "exit status 3; output: the third is too much")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestFlood(t *testing.T) {
 	if n := strings.Count(log.String(), "\n"); n < maxLines || n > 10*maxLines {
 		t.Errorf("%d lines were logged", n)
 	}
-	if !strings.Contains(log.String(), "logs too much") {
+	if !strings.Contains(log.String(), "exceeded its log rate limit") {
 		t.Error("the log does not say that lines are left out")
 	}
 }

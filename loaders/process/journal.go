@@ -48,7 +48,7 @@ func (j *journal) line(level slog.Level, line string) {
 	case n <= maxLines:
 		j.to.Log(context.Background(), level, loader.Clean(line))
 	case n == maxLines+1:
-		j.to.Warn("the program logs too much: its further lines of this second are left out")
+		j.to.Warn("the plug-in exceeded its log rate limit; dropping lines for the rest of this second")
 	}
 }
 
@@ -98,9 +98,9 @@ func (j *journal) tail() string {
 	case s == "":
 		return ""
 	case j.fatal:
-		return "; it said: " + s[:len(s)-over]
+		return "; output: " + s[:len(s)-over]
 	default:
-		return "; it said: " + s[over:]
+		return "; output: " + s[over:]
 	}
 }
 

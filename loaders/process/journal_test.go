@@ -49,13 +49,13 @@ func TestTail(t *testing.T) {
 		want  string
 	}{
 		"nothing":     {nil, ""},
-		"the last":    {numbered(12), "; it said: " + strings.Join(numbered(12)[2:], " / ")},
-		"the end":     {[]string{long + "end"}, "; it said: " + long[:maxTail-3] + "end"},
-		"a panic":     {append([]string{"before", "panic: boom"}, numbered(20)...), "; it said: panic: boom / " + strings.Join(numbered(9), " / ")},
-		"its start":   {[]string{"fatal error: " + long}, "; it said: fatal error: " + long[:maxTail-13]},
-		"of Node.js":  {[]string{"before", "FATAL ERROR: heap"}, "; it said: FATAL ERROR: heap"},
-		"no stack of": {[]string{"a panic: b", "c"}, "; it said: a panic: b / c"},
-		"no secret":   {[]string{"user:hunter2" + long[:maxTail-3]}, "; it said: et)" + long[:maxTail-3]},
+		"the last":    {numbered(12), "; output: " + strings.Join(numbered(12)[2:], " / ")},
+		"the end":     {[]string{long + "end"}, "; output: " + long[:maxTail-3] + "end"},
+		"a panic":     {append([]string{"before", "panic: boom"}, numbered(20)...), "; output: panic: boom / " + strings.Join(numbered(9), " / ")},
+		"its start":   {[]string{"fatal error: " + long}, "; output: fatal error: " + long[:maxTail-13]},
+		"of Node.js":  {[]string{"before", "FATAL ERROR: heap"}, "; output: FATAL ERROR: heap"},
+		"no stack of": {[]string{"a panic: b", "c"}, "; output: a panic: b / c"},
+		"no secret":   {[]string{"user:hunter2" + long[:maxTail-3]}, "; output: et)" + long[:maxTail-3]},
 	} {
 		j := &journal{to: slog.New(slog.DiscardHandler), secrets: redact.New("hunter2")}
 		for _, line := range c.lines {

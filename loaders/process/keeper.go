@@ -120,7 +120,7 @@ func (k *keeper) rest(err error, pause time.Duration) bool {
 		return false
 	}
 	k.tally.Lost(tally.Crashed(err))
-	k.spec.Capabilities.Log.Warn("the loader's process is started again", "after", pause, "error", err)
+	k.spec.Capabilities.Log.Warn("restarting the plug-in process", "after", pause, "error", err)
 	k.set(state{err: err, next: time.Now().Add(pause)})
 	select {
 	case <-k.life.Done():
@@ -166,7 +166,7 @@ func (k *keeper) running(ctx context.Context) (*process, error) {
 }
 
 func (s state) away() error {
-	message := "the program's process is being started"
+	message := "the plug-in process is starting"
 	if s.err != nil {
 		message = loader.Clean(message + " again: " + s.err.Error())
 	}

@@ -19,7 +19,7 @@ import (
 // maxRequest is where a batch is cut, in bytes: gRPC's servers refuse 4MiB.
 const maxRequest = 1 << 20
 
-var errClosed = errors.New("the program's loader is closed")
+var errClosed = errors.New("the process loader is closed")
 
 // single is a program that loads one key a call.
 type single struct {
@@ -106,7 +106,7 @@ func (b *batch) loadAll(ctx context.Context, r *loaderv1.LoadAllRequest) ([]load
 	case err != nil:
 		return nil, err
 	case len(answer.Results) != len(r.Loads):
-		return nil, loader.Failf("the program answered %d results for %d keys", len(answer.Results), len(r.Loads))
+		return nil, loader.Failf("the plug-in returned %d results for %d keys", len(answer.Results), len(r.Loads))
 	}
 	out := make([]loader.Outcome, len(answer.Results))
 	for i, a := range answer.Results {
@@ -126,7 +126,7 @@ func (b *batch) halves(ctx context.Context, loads []*loaderv1.LoadRequest) ([]lo
 }
 
 // errNoBatches: the program takes none, which was not known when it was opened.
-var errNoBatches = errors.New("the program takes no batches")
+var errNoBatches = errors.New("the plug-in does not support batches")
 
 // each makes a call for each key, as many at once as the limits allow.
 func (b *batch) each(ctx context.Context, loads []*loaderv1.LoadRequest) []loader.Outcome {
@@ -190,7 +190,7 @@ func callOnce[T any](ctx context.Context, l *single, rpc func(context.Context, *
 func (l *single) overtime() error {
 	return &loader.Error{
 		Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.spec.Timeout),
-		Message: "the program did not answer in time",
+		Message: "the plug-in did not respond in time",
 	}
 }
 

@@ -114,7 +114,7 @@ func TestChangedFile(t *testing.T) {
 	mustLoad(t, l, "third")
 	mustLoad(t, l, "third")
 	mustFail(t, l, "third", loader.Failed, "exit status 3")
-	mustFail(t, l, "k", loader.Retry, "has another sha256")
+	mustFail(t, l, "k", loader.Retry, "does not match loader.process.sha256")
 	replace(t, s.Path, program)
 	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
 		if _, err := l.Load(t.Context(), loader.Request{Key: "k"}); err == nil {
@@ -151,9 +151,9 @@ func TestLateProgram(t *testing.T) {
 
 	late = nil
 	for want, broken := range map[string]func(*Spec){
-		"no such file":       func(s *Spec) { s.Path += ".gone" },
-		"has another sha256": func(s *Spec) { s.SHA256 = strings.Repeat("00", sha256.Size) },
-		"permission denied":  func(s *Spec) { s.Path = database },
+		"no such file":                         func(s *Spec) { s.Path += ".gone" },
+		"does not match loader.process.sha256": func(s *Spec) { s.SHA256 = strings.Repeat("00", sha256.Size) },
+		"permission denied":                    func(s *Spec) { s.Path = database },
 	} {
 		never := s
 		broken(&never)
@@ -209,7 +209,7 @@ func TestCrashFailsCallsInFlight(t *testing.T) {
 		})
 	}
 	underWay(t, l, 3)
-	mustFail(t, l, "crash", loader.Failed, "exit status 2; it said: panic: out of all luck")
+	mustFail(t, l, "crash", loader.Failed, "exit status 2; output: panic: out of all luck")
 	wg.Wait()
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("the calls ended after %v", took)

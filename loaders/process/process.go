@@ -109,7 +109,7 @@ func Open(ctx context.Context, spec Spec) (Loader, error) {
 	var pace child.Backoff
 	l, err := open(ctx, spec, pace.Ended)
 	if err != nil {
-		return nil, fmt.Errorf("open program %s: %w", spec.Name, err)
+		return nil, fmt.Errorf("start plug-in %s: %w", spec.Name, err)
 	}
 	return l, nil
 }
@@ -147,7 +147,7 @@ func (s *Spec) complete() (err error) {
 	case s.Timeout < time.Millisecond:
 		return fmt.Errorf("%s = %v: must be 1ms or more", loader.LimitTimeout, s.Timeout)
 	case s.StartTimeout < time.Millisecond:
-		return fmt.Errorf("the time of a start is %v: must be 1ms or more", s.StartTimeout)
+		return fmt.Errorf("start timeout = %v: must be 1ms or more", s.StartTimeout)
 	case s.MaxMemory < 1:
 		return fmt.Errorf("%s = %d: must be 1B or more", loader.LimitMemory, s.MaxMemory)
 	case s.MaxInstances < 1:

@@ -33,7 +33,7 @@ func result(spec *Spec, r *loaderv1.Result) (loader.Result, error) {
 		f := outcome.Failure
 		return loader.Result{}, &loader.Error{Kind: loader.Failed, Message: message(f.GetMessage()), Code: code(f.GetCode())}
 	}
-	return loader.Result{}, loader.Failf("the answer has no outcome: neither value, absent, retry nor failure")
+	return loader.Result{}, loader.Failf("the result has no outcome; set one of value, absent, retry or failure")
 }
 
 func value(spec *Spec, v *loaderv1.Value) (loader.Result, error) {
@@ -77,7 +77,7 @@ func ttl(t *loaderv1.Ttl) (time.Duration, error) {
 		return 0, err
 	}
 	if after < time.Millisecond {
-		return 0, loader.Failf("the answer's ttl is %v: leave it out, or say 1ms or more", after)
+		return 0, loader.Failf("the result's ttl is %v; omit it or use at least 1ms", after)
 	}
 	return after, nil
 }
@@ -87,7 +87,7 @@ func duration(d *durationpb.Duration) (time.Duration, error) {
 		return 0, nil
 	}
 	if err := d.CheckValid(); err != nil {
-		return 0, loader.Failf("the answer's duration: %v", err)
+		return 0, loader.Failf("invalid duration in the result: %v", err)
 	}
 	return d.AsDuration(), nil
 }
@@ -104,7 +104,7 @@ func message(s string) string {
 	if m := loader.Clean(s); m != "" {
 		return m
 	}
-	return "the loader gave no message"
+	return "the loader returned no error message"
 }
 
 func code(s string) string { return loader.Clean(s[:min(len(s), maxCode)]) }

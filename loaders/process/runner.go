@@ -132,7 +132,7 @@ func (r *runner) listen() func(line string) {
 		}
 		r.greeted.Store(true)
 		if r.spec.AutoMTLS && !hasCertificate(line) {
-			r.end(errors.New("the process has no certificate: write auto-mtls: false for a program that was not built with go-plugin's Go library"))
+			r.end(errors.New("the handshake has no TLS certificate; set auto-mtls: false for a plug-in that was not built with go-plugin's Go library"))
 			return
 		}
 		_, _ = io.WriteString(r.greeter, line+"\n") // go-plugin reads to the end
@@ -156,26 +156,26 @@ func (r *runner) reason() *loader.Error {
 		return loader.Failf("%v%s", cause, said)
 	}
 	if child.OutOfMemory(said) {
-		return loader.Limitf(loader.LimitMemory, units.SizeText(r.spec.MaxMemory), "the process ended%s", said)
+		return loader.Limitf(loader.LimitMemory, units.SizeText(r.spec.MaxMemory), "the process exited%s", said)
 	}
 	if !r.greeted.Load() {
-		return loader.Failf("the process ended before it offered a loader: %v%s", r.cmd.ProcessState, said)
+		return loader.Failf("the process exited before the plug-in handshake: %v%s", r.cmd.ProcessState, said)
 	}
-	return loader.Failf("the process ended: %v%s", r.cmd.ProcessState, said)
+	return loader.Failf("the process exited: %v%s", r.cmd.ProcessState, said)
 }
 
 // PluginToHost checks where the process listens: the host must not connect to
 // whatever a program names.
 func (r *runner) PluginToHost(network, address string) (string, string, error) {
 	if network != "unix" || filepath.Dir(address) != filepath.Clean(r.folder) {
-		return "", "", fmt.Errorf("the process listens on %s %s: it has to be a unix socket in the folder PLUGIN_UNIX_SOCKET_DIR", network, address)
+		return "", "", fmt.Errorf("the process listens on %s %s; it must use a Unix socket in the directory PLUGIN_UNIX_SOCKET_DIR", network, address)
 	}
 	return network, address, nil
 }
 
 // HostToPlugin is for calls from the process to its host, of which there are none.
 func (r *runner) HostToPlugin(string, string) (string, string, error) {
-	return "", "", errors.New("the host serves nothing to its loaders' processes")
+	return "", "", errors.New("plug-ins cannot connect back to the host")
 }
 
 // Wait returns when the process has ended. go-plugin gives up a connection that

@@ -74,7 +74,7 @@ func (s *Spec) verify() error {
 		return fmt.Errorf("check sha256: %w", err)
 	}
 	if !same {
-		return fmt.Errorf("%s has another sha256 than the configuration says: it was changed", s.Path)
+		return fmt.Errorf("%s does not match loader.process.sha256; restore the file or update the checksum", s.Path)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (p *process) probe() {
 	health := grpc_health_v1.NewHealthClient(p.conn)
 	_, _ = health.Check(ctx, &grpc_health_v1.HealthCheckRequest{Service: plugin.GRPCServiceName})
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		p.runner.end(fmt.Errorf("the process answered nothing for %v after a call's deadline, and was ended", patience))
+		p.runner.end(fmt.Errorf("the process was killed because it was unresponsive for %v after a call timed out", patience))
 		<-p.runner.ended
 	}
 }

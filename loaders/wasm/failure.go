@@ -31,13 +31,13 @@ func (c *call) failure(err error) error {
 	}
 	var exit *sys.ExitError
 	if errors.As(err, &exit) {
-		return loader.Failf("the guest exited with code %d", exit.ExitCode())
+		return loader.Failf("the module exited with code %d", exit.ExitCode())
 	}
 	return loader.Failf("%s", trapLine(err.Error()))
 }
 
 func (c *call) outOfMemory() *loader.Error {
-	return loader.Limitf(loader.LimitMemory, units.SizeText(c.spec.MaxMemory), "the guest is out of memory")
+	return loader.Limitf(loader.LimitMemory, units.SizeText(c.spec.MaxMemory), "the module ran out of memory")
 }
 
 // trapLine makes one line of the engine's report: what happened, in which

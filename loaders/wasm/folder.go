@@ -53,11 +53,11 @@ func (f *folder) place(binary []byte) (string, error) {
 		f.tidy.Store(false)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("make folder for compiled modules: %w", err)
+		return "", fmt.Errorf("create compilation cache directory: %w", err)
 	}
 	now := time.Now()
 	if err := os.Chtimes(dir, now, now); err != nil {
-		return "", fmt.Errorf("note the use of a compiled module: %w", err)
+		return "", fmt.Errorf("update timestamp in compilation cache: %w", err)
 	}
 	return dir, nil
 }

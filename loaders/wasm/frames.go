@@ -53,7 +53,7 @@ func (f *frames) send(c *call, mem api.Memory, r *abi.Request) error {
 		return c.outOfMemory()
 	}
 	if !mem.Write(ptr, f.frame) {
-		return loader.Failf("bad frame: %s answered %d, which leaves no room for %d bytes", abi.Alloc, ptr, size)
+		return loader.Failf("bad frame: %s returned address %d, where %d bytes do not fit in memory", abi.Alloc, ptr, size)
 	}
 	f.stack = [2]uint64{uint64(ptr), uint64(size)}
 	return nil
@@ -65,7 +65,7 @@ func (f *frames) receive(c *call, mem api.Memory, answer uint64, keys int) ([]lo
 	ptr, size := abi.Unpack(answer)
 	frame, ok := mem.Read(ptr, size)
 	if !ok {
-		return nil, loader.Failf("bad frame: the response, %d bytes at %d, lies outside the memory", size, ptr)
+		return nil, loader.Failf("bad frame: the response, %d bytes at %d, is outside the module's memory", size, ptr)
 	}
 	answers, err := abi.DecodeResponse(frame, keys)
 	if err != nil {

@@ -30,7 +30,7 @@ func TestHostileAnswers(t *testing.T) {
 		// What the guest answers is its request, which is no response: its
 		// reserved field holds the kind and the flags of it.
 		"the request": {i64Const(abi.Pack(1024, 40)), loader.Failed, "bad frame"},
-		"recursion":   {[]byte{opLocalGet, 0, opLocalGet, 1, opCall, 2}, loader.Limited, "max-memory = 16MiB: the guest's calls are nested too deep"},
+		"recursion":   {[]byte{opLocalGet, 0, opLocalGet, 1, opCall, 2}, loader.Limited, "max-memory = 16MiB: stack overflow: calls are nested too deeply"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -167,7 +167,7 @@ func inspectExports(have []gate.Function, want []export) error {
 		case i < 0 && e.required:
 			return fmt.Errorf("the module does not export the function %s %s: export it", e.name, typeText(e.Signature))
 		case i >= 0 && !have[i].Equal(e.Signature):
-			return fmt.Errorf("the module's export %s has the type %s: make it %s", e.name, typeText(have[i].Signature), typeText(e.Signature))
+			return fmt.Errorf("the module's export %s has the type %s; expected %s", e.name, typeText(have[i].Signature), typeText(e.Signature))
 		}
 	}
 	return nil
@@ -180,14 +180,14 @@ func inspectImports(m *gate.Module) error {
 	for _, f := range m.Imports {
 		i := slices.IndexFunc(offers, func(o gate.Function) bool { return o.Module == f.Module && o.Name == f.Name })
 		if i < 0 {
-			return fmt.Errorf("the module imports the function %s, which no loader may use: build it without", loader.Clean(f.Module+"."+f.Name))
+			return fmt.Errorf("the module imports the function %s, which the host does not provide; only cocache, WASI preview 1 and Extism functions are available", loader.Clean(f.Module+"."+f.Name))
 		}
 		if want := offers[i].Signature; !f.Equal(want) {
-			return fmt.Errorf("the module imports %s.%s with the type %s: it is %s", f.Module, f.Name, typeText(f.Signature), typeText(want))
+			return fmt.Errorf("the module imports %s.%s with the type %s; expected %s", f.Module, f.Name, typeText(f.Signature), typeText(want))
 		}
 	}
 	if !m.HasMemory {
-		return fmt.Errorf("the module does not export its memory: export it as %q (wasm-ld does unless it is told not to)", abi.Memory)
+		return fmt.Errorf("the module does not export its memory: export it as %q (the default of wasm-ld)", abi.Memory)
 	}
 	return nil
 }

@@ -218,7 +218,7 @@ func ttl(ms uint32) (time.Duration, error) {
 	case abi.TTLForever:
 		return loader.Forever, nil
 	case 0:
-		return 0, loader.Failf("the answer's ttl is 0: leave it to the namespace (0xFFFFFFFF) or answer a value that is not to be stored (status 4)")
+		return 0, loader.Failf("the result's ttl is 0; use the namespace's default (0xFFFFFFFF) or return a no-store value (status 4)")
 	}
 	return time.Duration(ms) * time.Millisecond, nil
 }
@@ -234,7 +234,7 @@ func reported(a *abi.Answer) error {
 		return err
 	}
 	if after == loader.Forever {
-		return loader.Failf("the answer says to retry after forever")
+		return loader.Failf("the retry delay is forever; use a finite delay")
 	}
 	e.Kind, e.After = loader.Retry, after
 	return e
@@ -245,7 +245,7 @@ func message(b []byte) string {
 	if m := loader.Clean(string(b[:min(len(b), loader.MaxMessage+1)])); m != "" {
 		return m
 	}
-	return "the loader gave no message"
+	return "the loader returned no error message"
 }
 
 // maxCode is where an error code is cut, in bytes: it is a word.

@@ -118,14 +118,14 @@ func open(ctx context.Context, spec Spec) (Loader, error) {
 		spec.Isolation = Fresh
 	}
 	if need := int64(program.gated.Memory) * pageSize; need > spec.MaxMemory {
-		return nil, errors.Join(fmt.Errorf("the module declares a memory of %s, more than %s = %s: raise the limit or build it with less",
+		return nil, errors.Join(fmt.Errorf("the module declares a memory of %s, more than %s = %s: raise the limit or reduce the module's initial memory",
 			units.SizeText(need), loader.LimitMemory, units.SizeText(spec.MaxMemory)), giveBack())
 	}
 	l := &single{spec: spec, program: program, giveBack: giveBack, pool: newPool(limitsOf(&spec))}
 	l.usage = spec.Budget.Add(l.holdings.bytes.Load, l.pool.closeIdle)
 	l.spec.Module = nil // compiled
 	if program.unkept != nil {
-		spec.Capabilities.Log.Warn("the compiled module is not kept for the next start", "error", loader.Clean(program.unkept.Error()))
+		spec.Capabilities.Log.Warn("cannot cache the compiled module; it will be compiled again at the next start", "error", loader.Clean(program.unkept.Error()))
 	}
 	l.host = hostcall.NewHost(hostcall.Host{
 		Capabilities: spec.Capabilities, Timeout: spec.Timeout, MaxFuel: spec.MaxFuel,

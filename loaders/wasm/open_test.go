@@ -24,17 +24,17 @@ func TestOpenRefuses(t *testing.T) {
 	}{
 		"nothing":      {nil, "the module is empty"},
 		"no module":    {[]byte("#!/bin/sh"), "not a WebAssembly module"},
-		"cut":          {good().bytes()[:40], "ends in the middle"},
+		"cut":          {good().bytes()[:40], "unexpected end of the module"},
 		"no memory":    {good().with(func(a *assembly) { a.hideMemory = true }).bytes(), "does not export its memory"},
 		"no marker":    {good().with(func(a *assembly) { a.funcs[0].export = "" }).bytes(), "cocache_abi_v1"},
 		"no load":      {good().with(func(a *assembly) { a.funcs[2].export = "" }).bytes(), "cocache_load (i32, i32) -> (i64): export it"},
 		"wrong marker": {good().with(func(a *assembly) { a.funcs[0].params = []byte{i32} }).bytes(), "has the type (i32) -> ()"},
 		"wrong alloc": {good().with(func(a *assembly) {
 			a.funcs[1].params, a.funcs[1].body = []byte{i64}, i32Const(1)
-		}).bytes(), "make it (i32) -> (i32)"},
+		}).bytes(), "expected (i32) -> (i32)"},
 		"wrong load": {good().with(func(a *assembly) {
 			a.funcs[2].results, a.funcs[2].body = []byte{i32}, i32Const(1)
-		}).bytes(), "make it (i32, i32) -> (i64)"},
+		}).bytes(), "expected (i32, i32) -> (i64)"},
 		"wrong load_all": {good().with(func(a *assembly) {
 			a.funcs = append(a.funcs, function{export: "cocache_load_all"})
 		}).bytes(), "cocache_load_all has the type () -> ()"},
@@ -52,7 +52,7 @@ func TestOpenRefuses(t *testing.T) {
 		}).bytes(), "imports the function evil module.f"},
 		"import of another type": {good().with(func(a *assembly) {
 			a.imports = []imported{{module: "cocache", name: "log"}}
-		}).bytes(), "cocache.log with the type () -> (): it is (i32, i32, i32) -> ()"},
+		}).bytes(), "cocache.log with the type () -> (); expected (i32, i32, i32) -> ()"},
 		"4 GiB at the start": {good().with(func(a *assembly) { a.memory = pages(65536) }).bytes(), "declares a memory of 4GiB, more than loader.limits.max-memory = 16MiB"},
 		"shared memory":      {good().with(func(a *assembly) { a.memory = []byte{3, 1, 1} }).bytes(), "shared and 64-bit"},
 		"64 bit memory":      {good().with(func(a *assembly) { a.memory = []byte{4, 1} }).bytes(), "64-bit memories"},

@@ -39,7 +39,7 @@ const compileTimeout = time.Minute
 func compile(ctx context.Context, f *folder, module []byte, o gate.Options) (p *program, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			p, err = nil, fmt.Errorf("compile module: the compiler panics: %v", r)
+			p, err = nil, fmt.Errorf("compile module: the compiler panicked: %v", r)
 		}
 	}()
 	if len(module) == 0 {
@@ -94,7 +94,7 @@ func (p *program) startEngine(ctx context.Context, dir string) (err error) {
 	config := wazero.NewRuntimeConfig()
 	if dir != "" {
 		if p.cache, err = wazero.NewCompilationCacheWithDir(dir); err != nil {
-			return fmt.Errorf("open folder for compiled modules: %w", err)
+			return fmt.Errorf("open compilation cache: %w", err)
 		}
 		config = config.WithCompilationCache(p.cache)
 	}

@@ -62,7 +62,7 @@ const (
 // Status of an answer.
 type Status uint8
 
-// What a loader answers for a key.
+// Result statuses.
 const (
 	// StatusValue: the body is the value.
 	StatusValue Status = 0
@@ -77,7 +77,7 @@ const (
 	StatusNoStore Status = 4
 )
 
-// Words in the place of a time to live. Zero is an error; every other number
+// Special TTL values. Zero is an error; every other number
 // is milliseconds.
 const (
 	TTLDefault uint32 = 0xFFFFFFFF
@@ -86,13 +86,13 @@ const (
 	TTLMax uint32 = 0xFFFFFFFD
 )
 
-// Types of a TLV. A host skips those that it does not know.
+// Types of optional type-length-value (TLV) fields. The host skips unknown types.
 const (
 	TLVContentType uint16 = 1
 	TLVErrorCode   uint16 = 2
 )
 
-// What a host function answers instead of a length.
+// Error codes that host functions return.
 const (
 	ErrNotFound    int32 = -1
 	ErrDenied      int32 = -2

@@ -79,14 +79,14 @@ func TestResponseRefusals(t *testing.T) {
 		keys  int
 		want  string
 	}{
-		"nothing":            {"", 1, "shorter than"},
-		"two keys, one":      {"01000000 ffffffff 0000000000000000 00000000 00000000", 2, "shorter than"},
-		"bytes behind":       {"01000000 ffffffff 0000000000000000 00000000 00000000 00", 1, "behind the last"},
+		"nothing":            {"", 1, "too short"},
+		"two keys, one":      {"01000000 ffffffff 0000000000000000 00000000 00000000", 2, "too short"},
+		"bytes behind":       {"01000000 ffffffff 0000000000000000 00000000 00000000 00", 1, "after the last"},
 		"unknown status":     {"05000000 ffffffff 0000000000000000 00000000 00000000", 1, "status is unknown"},
 		"reserved":           {"00010000 ffffffff 0000000000000000 00000000 00000000", 1, "reserved"},
 		"reserved, far":      {"00000001 ffffffff 0000000000000000 00000000 00000000", 1, "reserved"},
-		"body too long":      {"00000000 ffffffff 0000000000000000 01000000 00000000", 1, "size does not fit"},
-		"sizes that wrap":    {"00000000 ffffffff 0000000000000000 ffffffff 01000000", 1, "size does not fit"},
+		"body too long":      {"00000000 ffffffff 0000000000000000 01000000 00000000", 1, "size is out of range"},
+		"sizes that wrap":    {"00000000 ffffffff 0000000000000000 ffffffff 01000000", 1, "size is out of range"},
 		"absent with body":   {"01000000 ffffffff 0000000000000000 01000000 00000000 00", 1, "has a body"},
 		"error with version": {"03000000 ffffffff 0100000000000000 00000000 00000000", 1, "has a version"},
 		"retry with version": {"02000000 ffffffff 0100000000000000 00000000 00000000", 1, "has a version"},

@@ -47,16 +47,16 @@ const (
 func Functions() []Function {
 	name, room, handle := Param{"name", Bytes}, Param{"buf", Room}, Param{"handle", Handle}
 	return []Function{
-		{"log", "Writes one line to the namespace's log, at one of the levels.", []Param{{"level", Number}, {"line", Bytes}}, Nothing},
-		{"setting", "A text of the namespace's configuration.", []Param{name, room}, Length},
+		{"log", "Writes one line to the namespace's log at the given level.", []Param{{"level", Number}, {"line", Bytes}}, Nothing},
+		{"setting", "Returns a value from loader.settings.", []Param{name, room}, Length},
 		{"secret", "A secret that the configuration exposes to the loader.", []Param{name, room}, Length},
 		{"now_ms", "The time, in milliseconds since 1970.", nil, Long},
-		{"random", "Fills all of buf with random bytes and answers 0.", []Param{room}, Length},
-		{"traceparent", "The trace that the load belongs to, as the header of that name has it.", []Param{room}, Length},
-		{"fetch", "Starts the HTTP request `METHOD URL\\n`, lines of `name: value\\n`, `\\n`, body, and answers a handle at once.", []Param{{"request", Bytes}}, Length},
-		{"get", "Reads a key of another namespace and answers a handle.", []Param{{"namespace", Bytes}, {"key", Bytes}}, Length},
-		{"info", "Waits for a fetch: `STATUS URL\\n`, lines of `name: value\\n`. Of a get, such lines with its ttl and version.", []Param{handle, room}, Length},
-		{"read", "The next bytes of a body or a value, 0 at the end.", []Param{handle, room}, Length},
-		{"close", "Lets go of a handle, which the end of the call does too.", []Param{handle}, Length},
+		{"random", "Fills all of buf with random bytes and returns 0.", []Param{room}, Length},
+		{"traceparent", "Returns the load's W3C traceparent header.", []Param{room}, Length},
+		{"fetch", "Starts the HTTP request `METHOD URL\\n`, lines of `name: value\\n`, `\\n`, body, and returns a handle without waiting.", []Param{{"request", Bytes}}, Length},
+		{"get", "Reads a key of another namespace and returns a handle.", []Param{{"namespace", Bytes}, {"key", Bytes}}, Length},
+		{"info", "Waits for a fetch: `STATUS URL\\n`, lines of `name: value\\n`. For a get, the lines are ttl and version.", []Param{handle, room}, Length},
+		{"read", "Reads the next bytes of a body or value and returns their count, or 0 at the end.", []Param{handle, room}, Length},
+		{"close", "Closes a handle. All handles are closed when the call ends.", []Param{handle}, Length},
 	}
 }

@@ -63,7 +63,7 @@ func DecodeRequest(b []byte) (*Request, error) {
 	}
 	header := int(binary.LittleEndian.Uint16(b))
 	if header < RequestHeader || header > len(b) {
-		return nil, frameError("the request's header size does not fit")
+		return nil, frameError("the request's header size is out of range")
 	}
 	r := &Request{
 		Kind:       Kind(b[2]),
@@ -73,13 +73,13 @@ func DecodeRequest(b []byte) (*Request, error) {
 	count := binary.LittleEndian.Uint32(b[8:])
 	b = b[header:]
 	if uint64(count)*RequestRecord > uint64(len(b)) {
-		return nil, frameError("the request's key count does not fit")
+		return nil, frameError("the request's key count is out of range")
 	}
 	r.Keys = make([]Key, count)
 	for i := range r.Keys {
 		var ok bool
 		if r.Keys[i], b, ok = cutKey(b); !ok {
-			return nil, frameError("a key's size does not fit")
+			return nil, frameError("a key's size is out of range")
 		}
 	}
 	return r, nil

@@ -56,7 +56,7 @@ func appendTLV(b []byte, kind uint16, value []byte) []byte {
 // answers point into b.
 func DecodeResponse(b []byte, keys int) ([]Answer, error) {
 	if uint64(keys)*ResponseRecord > uint64(len(b)) {
-		return nil, frameError("the response is shorter than one answer for each key")
+		return nil, frameError("the response is too short to hold one answer per key")
 	}
 	answers := make([]Answer, keys)
 	for i := range answers {
@@ -67,7 +67,7 @@ func DecodeResponse(b []byte, keys int) ([]Answer, error) {
 		b = rest
 	}
 	if len(b) > 0 {
-		return nil, frameError("the response has bytes behind the last answer")
+		return nil, frameError("the response has trailing bytes after the last answer")
 	}
 	return answers, nil
 }
@@ -86,7 +86,7 @@ func decodeAnswer(a *Answer, b []byte) (rest []byte, err error) {
 	tlvs := uint64(binary.LittleEndian.Uint32(b[20:]))
 	b = b[ResponseRecord:]
 	if body+tlvs > uint64(len(b)) {
-		return nil, frameError("an answer's size does not fit")
+		return nil, frameError("an answer's size is out of range")
 	}
 	a.Body = b[:body:body]
 	if err := a.checkStatus(); err != nil {
@@ -125,7 +125,7 @@ func (a *Answer) decodeTLVs(b []byte) error {
 		size := uint64(binary.LittleEndian.Uint32(b[4:]))
 		b = b[TLVHeader:]
 		if size > uint64(len(b)) {
-			return frameError("a TLV's size does not fit")
+			return frameError("a TLV's size is out of range")
 		}
 		if err := a.takeTLV(kind, b[:size:size]); err != nil {
 			return err

@@ -16,23 +16,23 @@ export const KIND_LOAD_ALL: u32 = 1;
 // Flags of a request.
 export const FLAG_BACKGROUND: u32 = 1;
 
-// What a loader answers for a key.
+// Result statuses.
 export const STATUS_VALUE: u32 = 0;
 export const STATUS_ABSENT: u32 = 1;
 export const STATUS_RETRY: u32 = 2;
 export const STATUS_ERROR: u32 = 3;
 export const STATUS_NO_STORE: u32 = 4;
 
-// Words in the place of a time to live. Zero is an error; every other number is milliseconds.
+// Special TTL values. Zero is an error; every other number is milliseconds.
 export const TTL_DEFAULT: u32 = 4294967295;
 export const TTL_FOREVER: u32 = 4294967294;
 export const TTL_MAX: u32 = 4294967293;
 
-// Types of a TLV. A host skips those that it does not know.
+// Types of optional type-length-value (TLV) fields. The host skips unknown types.
 export const TLV_CONTENT_TYPE: u32 = 1;
 export const TLV_ERROR_CODE: u32 = 2;
 
-// What a host function answers instead of a length.
+// Error codes that host functions return.
 export const ERR_NOT_FOUND: i32 = -1;
 export const ERR_DENIED: i32 = -2;
 export const ERR_LIMIT: i32 = -3;
@@ -47,10 +47,10 @@ export const LEVEL_INFO: u32 = 1;
 export const LEVEL_WARN: u32 = 2;
 export const LEVEL_ERROR: u32 = 3;
 
-/** Writes one line to the namespace's log, at one of the levels. */
+/** Writes one line to the namespace's log at the given level. */
 @external("cocache", "log")
 export declare function hostLog(level: u32, line: usize, lineSize: u32): void;
-/** A text of the namespace's configuration. */
+/** Returns a value from loader.settings. */
 @external("cocache", "setting")
 export declare function hostSetting(name: usize, nameSize: u32, buf: usize, bufSize: u32): i32;
 /** A secret that the configuration exposes to the loader. */
@@ -59,25 +59,25 @@ export declare function hostSecret(name: usize, nameSize: u32, buf: usize, bufSi
 /** The time, in milliseconds since 1970. */
 @external("cocache", "now_ms")
 export declare function hostNowMs(): i64;
-/** Fills all of buf with random bytes and answers 0. */
+/** Fills all of buf with random bytes and returns 0. */
 @external("cocache", "random")
 export declare function hostRandom(buf: usize, bufSize: u32): i32;
-/** The trace that the load belongs to, as the header of that name has it. */
+/** Returns the load's W3C traceparent header. */
 @external("cocache", "traceparent")
 export declare function hostTraceparent(buf: usize, bufSize: u32): i32;
-/** Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and answers a handle at once. */
+/** Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting. */
 @external("cocache", "fetch")
 export declare function hostFetch(request: usize, requestSize: u32): i32;
-/** Reads a key of another namespace and answers a handle. */
+/** Reads a key of another namespace and returns a handle. */
 @external("cocache", "get")
 export declare function hostGet(namespace: usize, namespaceSize: u32, key: usize, keySize: u32): i32;
-/** Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. Of a get, such lines with its ttl and version. */
+/** Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version. */
 @external("cocache", "info")
 export declare function hostInfo(handle: i32, buf: usize, bufSize: u32): i32;
-/** The next bytes of a body or a value, 0 at the end. */
+/** Reads the next bytes of a body or value and returns their count, or 0 at the end. */
 @external("cocache", "read")
 export declare function hostRead(handle: i32, buf: usize, bufSize: u32): i32;
-/** Lets go of a handle, which the end of the call does too. */
+/** Closes a handle. All handles are closed when the call ends. */
 @external("cocache", "close")
 export declare function hostClose(handle: i32): i32;
 

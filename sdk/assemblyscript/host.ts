@@ -27,7 +27,7 @@ export function log(level: u32, line: string): void {
   hostLog(level, b.dataStart, b.byteLength);
 }
 
-/** A text of the namespace's configuration, null when there is none of that name. */
+/** Returns a value from loader.settings, or null if it is not set. */
 export function setting(name: string): string | null {
   return lookUp(hostSetting, name);
 }
@@ -47,7 +47,7 @@ function lookUp(find: (name: usize, nameSize: u32, buf: usize, bufSize: u32) => 
   return text(b);
 }
 
-/** The trace that the load belongs to, as the header traceparent has it; null when there is none. */
+/** Returns the load's W3C traceparent header; null when there is none. */
 export function traceparent(): string | null {
   const size = hostTraceparent(0, 0);
   if (size < 0) return null;
@@ -61,14 +61,14 @@ export function now(): i64 {
   return hostNowMs();
 }
 
-/** So many random bytes. */
+/** Returns the given number of random bytes. */
 export function random(size: i32): Uint8Array {
   const b = new Uint8Array(size);
   hostRandom(b.dataStart, size);
   return b;
 }
 
-/** What an HTTP request has besides its URL. */
+/** Options of an HTTP request. */
 export class Init {
   method: string = "GET";
   /** Pairs of a name and a value. */
@@ -81,7 +81,7 @@ export function fetch(url: string, init: Init = {}): Response {
   return startFetch(url, init).response();
 }
 
-/** Starts a request and returns at once, so that several can run side by side. */
+/** Starts a request and returns at once, so that several can run concurrently. */
 export function startFetch(url: string, init: Init = {}): Pending {
   let head = `${init.method} ${url}\n`;
   for (let i = 0; i < init.headers.length; i++) head += `${init.headers[i][0]}: ${init.headers[i][1]}\n`;
@@ -125,7 +125,7 @@ function readHead(r: Response, head: string): void {
 export class Response {
   /** 0 when there is no response. */
   status: i32 = 0;
-  /** The one that answered, after redirects. */
+  /** The final URL, after redirects. */
   url: string = "";
   /** Pairs of a name and a value. */
   headers: string[][] = [];
@@ -201,13 +201,13 @@ function reason(failure: i32): string {
     case ERR_DENIED:
       return "not allowed by the namespace's configuration";
     case ERR_LIMIT:
-      return "a limit of the namespace is reached";
+      return "namespace limit exceeded";
     case ERR_DEADLINE:
       return "deadline exceeded";
     case ERR_BAD_ARGUMENT:
       return "bad argument";
     case ERR_RECURSION:
-      return "a namespace would read itself";
+      return "recursive namespace read";
   }
-  return "the log says why";
+  return "failed; see the namespace's log";
 }

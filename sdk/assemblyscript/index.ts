@@ -40,7 +40,7 @@ export {
 } from "./host";
 export { bytes, text } from "./text";
 
-/** What a handler knows of its call besides the key. */
+/** Information about the current load. */
 export class Context {
   constructor(
     /** True for a refresh that no reader waits for. */
@@ -55,7 +55,7 @@ export class Context {
 /** Loads one key. */
 export type Handler = (key: Uint8Array, ctx: Context) => Result;
 
-/** Loads several keys in one call and answers one Result for each, in their order. */
+/** Loads several keys in one call and returns one Result for each, in their order. */
 export type BatchHandler = (keys: Uint8Array[], ctx: Context) => Result[];
 
 let handler: Handler | null = null;
@@ -74,7 +74,7 @@ export function handleAll(loadAll: BatchHandler): void {
 /** @hidden What exports.ts calls for one key. */
 export function loadOne(key: Uint8Array, ctx: Context): Result {
   const load = handler;
-  return load ? load(key, ctx) : error("", "the module has no handler: call handle at its top");
+  return load ? load(key, ctx) : error("", "the module has no handler: call handle() at the top level");
 }
 
 /** @hidden What exports.ts calls for a batch; null when there is no handler for batches. */
@@ -96,13 +96,13 @@ export class Result {
     readonly body: Uint8Array,
   ) {}
 
-  /** How long the answer may be kept, in milliseconds. The host refuses 0. */
+  /** Sets how long the result may be cached, in milliseconds. The host refuses 0. */
   ttl(ms: i64): Result {
     this.ttlMs = <u32>min(max(ms, 0), <i64>TTL_MAX);
     return this;
   }
 
-  /** Lets the answer be kept without end. */
+  /** Caches the result with no expiry. */
   forever(): Result {
     this.ttlMs = TTL_FOREVER;
     return this;
@@ -120,7 +120,7 @@ export class Result {
     return this;
   }
 
-  /** Hands a value to its readers and keeps it nowhere. */
+  /** Returns the value to waiting readers without caching it. */
   noStore(): Result {
     if (this.status == STATUS_VALUE) this.status = STATUS_NO_STORE;
     return this;
@@ -133,7 +133,7 @@ export function value<T>(v: T): Result {
   if (idof<NonNullable<T>>() == idof<ArrayBuffer>())
     return new Result(STATUS_VALUE, Uint8Array.wrap(changetype<ArrayBuffer>(v)));
   if (idof<NonNullable<T>>() == idof<Uint8Array>()) return new Result(STATUS_VALUE, changetype<Uint8Array>(v));
-  return ERROR("a value is a string, a Uint8Array or an ArrayBuffer");
+  return ERROR("a value must be a string, a Uint8Array or an ArrayBuffer");
 }
 
 /** The key does not exist. */
@@ -141,13 +141,13 @@ export function absent(): Result {
   return new Result(STATUS_ABSENT, new Uint8Array(0));
 }
 
-/** The source has passing trouble. after is the earliest time for another try, in milliseconds, 0 when not known. */
+/** Reports a temporary failure. after is the minimum delay before a retry, in milliseconds, 0 when not known. */
 export function retry(message: string, after: i64 = 0): Result {
   const r = new Result(STATUS_RETRY, bytes(message));
   return after > 0 ? r.ttl(after) : r;
 }
 
-/** The load failed. The code is a word for the loader's callers and may be empty. */
+/** The load failed. The code is a short identifier for clients and may be empty. */
 export function error(code: string, message: string): Result {
   const r = new Result(STATUS_ERROR, bytes(message));
   r.code = bytes(code);

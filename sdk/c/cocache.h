@@ -4,7 +4,7 @@
  * Include it in one source file and define cocache_handle. It needs no C library.
  * README.md has a whole loader and how to build it.
  *
- * Define COCACHE_BATCH before the include to answer batches, too, key by key.
+ * Define COCACHE_BATCH before the include to also accept batches, which are loaded key by key.
  *
  * Memory from cocache_new lives until the call ends; there is no free. Static
  * variables live as long as the instance, of which there may be several.
@@ -18,9 +18,9 @@
 #define COCACHE_IMPORT(name) __attribute__((import_module("cocache"), import_name(#name)))
 #define COCACHE_EXPORT(name) __attribute__((export_name(#name)))
 
-/* A function that answers an int32_t gives a length or a handle, or one of the
+/* An int32_t result is a length or a handle, or one of the
  * COCACHE_ERR numbers. When a length is more than buf_size, nothing was written
- * or consumed: call again with more room. */
+ * or consumed: call again with a larger buffer. */
 
 /* Written by `go generate ./sdk/abi` from the package of that name. */
 
@@ -38,23 +38,23 @@
 /* Flags of a request. */
 #define COCACHE_FLAG_BACKGROUND 1u
 
-/* What a loader answers for a key. */
+/* Result statuses. */
 #define COCACHE_STATUS_VALUE 0u
 #define COCACHE_STATUS_ABSENT 1u
 #define COCACHE_STATUS_RETRY 2u
 #define COCACHE_STATUS_ERROR 3u
 #define COCACHE_STATUS_NO_STORE 4u
 
-/* Words in the place of a time to live. Zero is an error; every other number is milliseconds. */
+/* Special TTL values. Zero is an error; every other number is milliseconds. */
 #define COCACHE_TTL_DEFAULT 4294967295u
 #define COCACHE_TTL_FOREVER 4294967294u
 #define COCACHE_TTL_MAX 4294967293u
 
-/* Types of a TLV. A host skips those that it does not know. */
+/* Types of optional type-length-value (TLV) fields. The host skips unknown types. */
 #define COCACHE_TLV_CONTENT_TYPE 1u
 #define COCACHE_TLV_ERROR_CODE 2u
 
-/* What a host function answers instead of a length. */
+/* Error codes that host functions return. */
 #define COCACHE_ERR_NOT_FOUND (-1)
 #define COCACHE_ERR_DENIED (-2)
 #define COCACHE_ERR_LIMIT (-3)
@@ -69,10 +69,10 @@
 #define COCACHE_LEVEL_WARN 2u
 #define COCACHE_LEVEL_ERROR 3u
 
-/* Writes one line to the namespace's log, at one of the levels. */
+/* Writes one line to the namespace's log at the given level. */
 COCACHE_IMPORT(log)
 void cocache_log(uint32_t level, const void *line, uint32_t line_size);
-/* A text of the namespace's configuration. */
+/* Returns a value from loader.settings. */
 COCACHE_IMPORT(setting)
 int32_t cocache_setting(const void *name, uint32_t name_size, void *buf, uint32_t buf_size);
 /* A secret that the configuration exposes to the loader. */
@@ -81,25 +81,25 @@ int32_t cocache_secret(const void *name, uint32_t name_size, void *buf, uint32_t
 /* The time, in milliseconds since 1970. */
 COCACHE_IMPORT(now_ms)
 uint64_t cocache_now_ms(void);
-/* Fills all of buf with random bytes and answers 0. */
+/* Fills all of buf with random bytes and returns 0. */
 COCACHE_IMPORT(random)
 int32_t cocache_random(void *buf, uint32_t buf_size);
-/* The trace that the load belongs to, as the header of that name has it. */
+/* Returns the load's W3C traceparent header. */
 COCACHE_IMPORT(traceparent)
 int32_t cocache_traceparent(void *buf, uint32_t buf_size);
-/* Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and answers a handle at once. */
+/* Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting. */
 COCACHE_IMPORT(fetch)
 int32_t cocache_fetch(const void *request, uint32_t request_size);
-/* Reads a key of another namespace and answers a handle. */
+/* Reads a key of another namespace and returns a handle. */
 COCACHE_IMPORT(get)
 int32_t cocache_get(const void *namespace, uint32_t namespace_size, const void *key, uint32_t key_size);
-/* Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. Of a get, such lines with its ttl and version. */
+/* Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version. */
 COCACHE_IMPORT(info)
 int32_t cocache_info(int32_t handle, void *buf, uint32_t buf_size);
-/* The next bytes of a body or a value, 0 at the end. */
+/* Reads the next bytes of a body or value and returns their count, or 0 at the end. */
 COCACHE_IMPORT(read)
 int32_t cocache_read(int32_t handle, void *buf, uint32_t buf_size);
-/* Lets go of a handle, which the end of the call does too. */
+/* Closes a handle. All handles are closed when the call ends. */
 COCACHE_IMPORT(close)
 int32_t cocache_close(int32_t handle);
 
@@ -118,7 +118,7 @@ typedef struct {
   uint8_t batch;             /* one key of several */
 } cocache_request;
 
-/* An answer is a value of zero bytes until it is made something else. What its
+/* The result of a load, initially an empty value. The memory that its
  * fields point to must live until the call ends. */
 typedef struct {
   uint32_t status; /* one of the COCACHE_STATUS numbers */
@@ -137,7 +137,7 @@ void cocache_handle(const cocache_request *request, cocache_answer *answer);
 extern uint8_t __heap_base;
 static uint8_t *cocache_top;
 
-/* cocache_new answers len bytes that live until the call ends, or NULL. */
+/* cocache_new allocates len bytes that are valid until the call ends, or returns NULL. */
 static inline void *cocache_new(uint32_t len) {
   uint64_t begin = (uint32_t)(uintptr_t)cocache_top;
   uint64_t end = (begin + len + 7) & ~(uint64_t)7;
@@ -153,8 +153,8 @@ typedef struct {
   uint32_t len, cap;
 } cocache_buffer;
 
-/* cocache_room makes room for more bytes; 0 when there is none. What lies last
- * in memory grows where it is. */
+/* cocache_room reserves space for more bytes, or returns 0 if memory is exhausted.
+ * The most recent allocation grows in place. */
 static inline int cocache_room(cocache_buffer *b, uint64_t more) {
   uint64_t need = b->len + more;
   if (need <= b->cap) return 1;
@@ -195,12 +195,12 @@ static inline void cocache_absent(cocache_answer *a) {
   a->body.len = 0;
 }
 
-/* cocache_no_store hands the value to its readers and keeps it nowhere. */
+/* cocache_no_store returns the value to waiting readers without caching it. */
 static inline void cocache_no_store(cocache_answer *a) {
   if (a->status == COCACHE_STATUS_VALUE) a->status = COCACHE_STATUS_NO_STORE;
 }
 
-/* cocache_retry reports passing trouble; after_ms is the earliest time for another
+/* cocache_retry reports a temporary failure; after_ms is the minimum delay before another
  * try, 0 when that is not known. */
 static inline void cocache_retry(cocache_answer *a, const char *message, uint32_t after_ms) {
   a->status = COCACHE_STATUS_RETRY;
@@ -208,14 +208,14 @@ static inline void cocache_retry(cocache_answer *a, const char *message, uint32_
   a->ttl_ms = after_ms ? after_ms : COCACHE_TTL_DEFAULT;
 }
 
-/* cocache_error reports a failure; code is a word, or "". */
+/* cocache_error reports a failure; code is a short error code for clients, or "". */
 static inline void cocache_error(cocache_answer *a, const char *code, const char *message) {
   a->status = COCACHE_STATUS_ERROR;
   a->body = cocache_text(message);
   a->code = cocache_text(code);
 }
 
-/* cocache_is says whether bytes are those of a text. */
+/* cocache_is reports whether the bytes equal a C string. */
 static inline int cocache_is(cocache_bytes b, const char *text) {
   if (b.len != cocache_len(text)) return 0;
   for (uint32_t i = 0; i < b.len; i++)
@@ -223,7 +223,7 @@ static inline int cocache_is(cocache_bytes b, const char *text) {
   return 1;
 }
 
-/* cocache_read_all reads a handle to its end. It answers 0, or one of the
+/* cocache_read_all reads a handle to its end. It returns 0, or one of the
  * COCACHE_ERR numbers. */
 static inline int32_t cocache_read_all(int32_t handle, cocache_bytes *all) {
   cocache_buffer b = {0, 0, 0};
@@ -237,7 +237,7 @@ static inline int32_t cocache_read_all(int32_t handle, cocache_bytes *all) {
   }
 }
 
-/* cocache_status waits for a fetch and answers its HTTP status, or one of the
+/* cocache_status waits for a fetch and returns its HTTP status, or one of the
  * COCACHE_ERR numbers. */
 static inline int32_t cocache_status(int32_t handle) {
   int32_t status = 0, size = handle < 0 ? handle : cocache_info(handle, NULL, 0);

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// Context is what a handler knows of its call besides the key. It ends when
+// Context holds information about the current load. It ends when
 // nobody waits for the answer any more, at the latest at its Deadline: pass it
 // on to what the handler calls.
 type Context struct {
@@ -23,13 +23,13 @@ func (c *Context) PreviousVersion() uint64 { return c.previous }
 // Background is true for a refresh that no reader waits for.
 func (c *Context) Background() bool { return c.background }
 
-// Setting is a text of the namespace's configuration.
+// Setting returns a value from loader.settings.
 func (c *Context) Setting(name string) (string, bool) {
 	s, ok := c.config.Settings[name]
 	return s, ok
 }
 
-// Secret is a secret of the namespace's configuration.
+// Secret returns a value from loader.secrets.
 func (c *Context) Secret(name string) (string, bool) {
 	s, ok := c.config.Secrets[name]
 	return s, ok

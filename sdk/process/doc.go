@@ -18,7 +18,7 @@
 //		return process.Absent()
 //	}
 //
-// Calls come side by side. What the program prints goes to the namespace's log.
+// Handlers are called concurrently. What the program prints goes to the namespace's log.
 // A panic of a handler fails the keys that it was loading, with the panic's
 // text; the program goes on.
 //

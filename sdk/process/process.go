@@ -12,24 +12,24 @@ import (
 	"github.com/cocache/cocache/sdk/process/loaderv1"
 )
 
-// Handler loads one key. The key is the handler's to keep.
+// Handler loads one key. The handler may retain the key.
 type Handler func(key []byte, c *Context) Result
 
-// BatchHandler loads several keys in one call and answers one Result for each,
+// BatchHandler loads several keys in one call and returns one Result for each,
 // in their order.
 type BatchHandler func(keys [][]byte, c *Context) []Result
 
 // Loader is what a program serves.
 type Loader struct {
 	Load Handler
-	// LoadAll is asked for batches; nil: each key is a call of Load.
+	// LoadAll handles batches. If it is nil, Load is called for each key.
 	LoadAll BatchHandler
 	// Configure, if there is one, runs once and before any load, e.g. to
-	// connect to the source. Its error refuses the program, which is ended.
+	// connect to the source. If it returns an error, the host stops the plug-in.
 	Configure func(ctx context.Context, c Config) error
 }
 
-// Config is what the namespace's configuration says to its loader.
+// Config holds the namespace's name, settings and secrets.
 type Config struct {
 	Namespace string
 	Settings  map[string]string
@@ -62,5 +62,5 @@ func (s *served) GRPCServer(_ *plugin.GRPCBroker, g *grpc.Server) error {
 
 // GRPCClient is the host's side, which is not here.
 func (s *served) GRPCClient(context.Context, *plugin.GRPCBroker, *grpc.ClientConn) (any, error) {
-	return nil, errors.New("this program serves loads, it does not ask for them")
+	return nil, errors.New("a loader plug-in cannot be used as a gRPC client")
 }

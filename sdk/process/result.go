@@ -13,7 +13,7 @@ import (
 type Result struct{ answer *loaderv1.Result }
 
 // Value is the key's value, encoded as the namespace's codec says. The bytes
-// are not to be changed any more.
+// must not be modified afterwards.
 func Value(b []byte) Result {
 	return Result{&loaderv1.Result{Outcome: &loaderv1.Result_Value{Value: &loaderv1.Value{Data: b}}}}
 }
@@ -23,8 +23,8 @@ func Absent() Result {
 	return Result{&loaderv1.Result{Outcome: &loaderv1.Result_Absent{Absent: &loaderv1.Absent{}}}}
 }
 
-// Retry says that the source has passing trouble; after is the earliest time
-// for another try, 0 when that is not known.
+// Retry reports a temporary failure of the source; after is the minimum delay
+// before a retry, 0 when that is not known.
 func Retry(message string, after time.Duration) Result {
 	r := &loaderv1.Retry{Message: text(message)}
 	if after > 0 {
@@ -33,7 +33,7 @@ func Retry(message string, after time.Duration) Result {
 	return Result{&loaderv1.Result{Outcome: &loaderv1.Result_Retry{Retry: r}}}
 }
 
-// Error says that the load failed. The code is a word for the loader's callers
+// Error says that the load failed. The code is a short identifier for clients
 // and may be empty.
 func Error(code, message string) Result {
 	failure := &loaderv1.Failure{Message: text(message), Code: text(code)}
@@ -46,7 +46,7 @@ func (r Result) TTL(ttl time.Duration) Result {
 	return r.keep(&loaderv1.Ttl{Kind: &loaderv1.Ttl_After{After: durationpb.New(ttl)}})
 }
 
-// Forever lets a value or an absence be kept without end.
+// Forever caches a value or a not-found result with no expiry.
 func (r Result) Forever() Result {
 	return r.keep(&loaderv1.Ttl{Kind: &loaderv1.Ttl_Forever{Forever: true}})
 }
@@ -81,7 +81,7 @@ func (r Result) ContentType(contentType string) Result {
 	return r
 }
 
-// NoStore hands a value to its readers and keeps it nowhere.
+// NoStore returns the value to waiting readers without caching it.
 func (r Result) NoStore() Result {
 	if v := r.answer.GetValue(); v != nil {
 		v.NoStore = true

@@ -31,7 +31,7 @@ func (s *server) Configure(ctx context.Context, r *loaderv1.ConfigureRequest) (*
 	// program that crashes are lost. The host reads the real ones as well.
 	os.Stdout, os.Stderr = s.out, s.err
 	if s.loader.Load == nil {
-		return nil, status.Error(codes.FailedPrecondition, "the program has no handler: set Load of the Loader that it serves")
+		return nil, status.Error(codes.FailedPrecondition, "the plug-in has no handler: set Loader.Load before calling Serve")
 	}
 	config := Config{Namespace: r.Namespace, Settings: r.Settings, Secrets: r.Secrets}
 	if s.loader.Configure != nil {
@@ -107,7 +107,7 @@ func endIfStuck(ctx context.Context) func() bool {
 		return func() bool { return false }
 	}
 	return time.AfterFunc(time.Until(deadline)+patience, func() {
-		Log(LevelError, fmt.Sprintf("a load still runs %v after its deadline: the program ends itself; let handlers heed their Context", patience))
+		Log(LevelError, fmt.Sprintf("exiting because a load is still running %v after its deadline; handlers must return when their Context is done", patience))
 		os.Exit(1)
 	}).Stop
 }

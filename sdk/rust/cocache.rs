@@ -11,10 +11,10 @@ use std::cell::RefCell;
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
-/// What a load answers. `?` makes an `Error` of any other error.
+/// The result of a load. `?` converts any other error to an `Error`.
 pub type Result = std::result::Result<Answer, Error>;
 
-/// What a handler knows of its call besides the key.
+/// Information about the current load.
 #[derive(Clone, Copy)]
 pub struct Context {
     /// True for a refresh that no reader waits for.
@@ -26,7 +26,7 @@ pub struct Context {
     pub previous_version: u64,
 }
 
-/// What is known of a key. Make one with `value` or `absent`.
+/// A successful result. Create one with `value` or `absent`.
 pub struct Answer {
     status: u32,
     ttl_ms: u32,
@@ -46,12 +46,12 @@ pub fn absent() -> Answer {
 }
 
 impl Answer {
-    /// How long the answer may be kept. The host refuses less than a millisecond.
+    /// Sets how long the result may be cached. The host refuses less than a millisecond.
     pub fn ttl(self, ttl: Duration) -> Answer {
         Answer { ttl_ms: milliseconds(ttl), ..self }
     }
 
-    /// Lets the answer be kept without end.
+    /// Caches the result with no expiry.
     pub fn forever(self) -> Answer {
         Answer { ttl_ms: TTL_FOREVER, ..self }
     }
@@ -66,14 +66,14 @@ impl Answer {
         Answer { content_type: content_type.to_string(), ..self }
     }
 
-    /// Hands a value to its readers and keeps it nowhere.
+    /// Returns the value to waiting readers without caching it.
     pub fn no_store(self) -> Answer {
         let status = if self.status == STATUS_VALUE { STATUS_NO_STORE } else { self.status };
         Answer { status, ..self }
     }
 }
 
-/// Why there is no answer. Make one with `error` or `retry`.
+/// A failed load. Create one with `error` or `retry`.
 #[derive(Debug)]
 pub struct Error {
     status: u32,
@@ -82,12 +82,12 @@ pub struct Error {
     code: String,
 }
 
-/// The load failed. The code is a word for the loader's callers and may be empty.
+/// The load failed. The code is a short identifier for clients and may be empty.
 pub fn error(code: &str, message: impl Into<String>) -> Error {
     Error { status: STATUS_ERROR, after_ms: TTL_DEFAULT, message: message.into(), code: code.to_string() }
 }
 
-/// The source has passing trouble. `after` is the earliest time for another try,
+/// Reports a temporary failure. `after` is the minimum delay before a retry,
 /// zero when that is not known.
 pub fn retry(message: impl Into<String>, after: Duration) -> Error {
     let after_ms = if after.is_zero() { TTL_DEFAULT } else { milliseconds(after) };
@@ -180,23 +180,23 @@ pub const KIND_LOAD_ALL: u32 = 1;
 // Flags of a request.
 pub const FLAG_BACKGROUND: u32 = 1;
 
-// What a loader answers for a key.
+// Result statuses.
 pub const STATUS_VALUE: u32 = 0;
 pub const STATUS_ABSENT: u32 = 1;
 pub const STATUS_RETRY: u32 = 2;
 pub const STATUS_ERROR: u32 = 3;
 pub const STATUS_NO_STORE: u32 = 4;
 
-// Words in the place of a time to live. Zero is an error; every other number is milliseconds.
+// Special TTL values. Zero is an error; every other number is milliseconds.
 pub const TTL_DEFAULT: u32 = 4294967295;
 pub const TTL_FOREVER: u32 = 4294967294;
 pub const TTL_MAX: u32 = 4294967293;
 
-// Types of a TLV. A host skips those that it does not know.
+// Types of optional type-length-value (TLV) fields. The host skips unknown types.
 pub const TLV_CONTENT_TYPE: u32 = 1;
 pub const TLV_ERROR_CODE: u32 = 2;
 
-// What a host function answers instead of a length.
+// Error codes that host functions return.
 pub const ERR_NOT_FOUND: i32 = -1;
 pub const ERR_DENIED: i32 = -2;
 pub const ERR_LIMIT: i32 = -3;
@@ -214,35 +214,35 @@ pub const LEVEL_ERROR: u32 = 3;
 /// The host's functions as they are.
 mod host {
     imports! { "cocache"
-        /// Writes one line to the namespace's log, at one of the levels.
+        /// Writes one line to the namespace's log at the given level.
         pub fn log(level: u32, line: *const u8, line_size: usize);
-        /// A text of the namespace's configuration.
+        /// Returns a value from loader.settings.
         pub fn setting(name: *const u8, name_size: usize, buf: *mut u8, buf_size: usize) -> i32;
         /// A secret that the configuration exposes to the loader.
         pub fn secret(name: *const u8, name_size: usize, buf: *mut u8, buf_size: usize) -> i32;
         /// The time, in milliseconds since 1970.
         pub fn now_ms() -> u64;
-        /// Fills all of buf with random bytes and answers 0.
+        /// Fills all of buf with random bytes and returns 0.
         pub fn random(buf: *mut u8, buf_size: usize) -> i32;
-        /// The trace that the load belongs to, as the header of that name has it.
+        /// Returns the load's W3C traceparent header.
         pub fn traceparent(buf: *mut u8, buf_size: usize) -> i32;
-        /// Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and answers a handle at once.
+        /// Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting.
         pub fn fetch(request: *const u8, request_size: usize) -> i32;
-        /// Reads a key of another namespace and answers a handle.
+        /// Reads a key of another namespace and returns a handle.
         pub fn get(namespace: *const u8, namespace_size: usize, key: *const u8, key_size: usize) -> i32;
-        /// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. Of a get, such lines with its ttl and version.
+        /// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version.
         pub fn info(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
-        /// The next bytes of a body or a value, 0 at the end.
+        /// Reads the next bytes of a body or value and returns their count, or 0 at the end.
         pub fn read(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
-        /// Lets go of a handle, which the end of the call does too.
+        /// Closes a handle. All handles are closed when the call ends.
         pub fn close(handle: i32) -> i32;
     }
 }
 
 // End of what is written.
 
-/// What the host answers instead of a length: one of the `ERR` numbers. Its log
-/// says more.
+/// An error from a host function: one of the `ERR` codes. The namespace's log
+/// has details.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HostError(pub i32);
 
@@ -251,10 +251,10 @@ impl Display for HostError {
         f.write_str(match self.0 {
             ERR_NOT_FOUND => "not found",
             ERR_DENIED => "not allowed by the namespace's configuration",
-            ERR_LIMIT => "a limit of the namespace is reached",
+            ERR_LIMIT => "namespace limit exceeded",
             ERR_DEADLINE => "deadline exceeded",
             ERR_BAD_ARGUMENT => "bad argument",
-            ERR_RECURSION => "a namespace would read itself",
+            ERR_RECURSION => "recursive namespace read",
             _ => "failed",
         })
     }
@@ -279,7 +279,7 @@ pub fn log(level: u32, line: &str) {
     unsafe { host::log(level, line.as_ptr(), line.len()) }
 }
 
-/// A text of the namespace's configuration.
+/// Returns a value from loader.settings.
 pub fn setting(name: &str) -> Option<String> {
     text(|buf, size| unsafe { host::setting(name.as_ptr(), name.len(), buf, size) }).ok()
 }
@@ -289,7 +289,7 @@ pub fn secret(name: &str) -> Option<String> {
     text(|buf, size| unsafe { host::secret(name.as_ptr(), name.len(), buf, size) }).ok()
 }
 
-/// The trace that the load belongs to, as the header traceparent has it.
+/// Returns the load's W3C traceparent header.
 pub fn traceparent() -> Option<String> {
     text(|buf, size| unsafe { host::traceparent(buf, size) }).ok()
 }
@@ -304,7 +304,7 @@ pub fn random(buf: &mut [u8]) {
     unsafe { host::random(buf.as_mut_ptr(), buf.len()) };
 }
 
-/// An HTTP request. A URL alone is one, too.
+/// An HTTP request. A URL string converts to a GET request.
 #[derive(Default)]
 pub struct Request<'a> {
     /// GET when empty.
@@ -323,7 +323,7 @@ impl<'a> From<&'a str> for Request<'a> {
 /// A whole HTTP response.
 pub struct Response {
     pub status: u16,
-    /// The one that answered, after redirects.
+    /// The final URL, after redirects.
     pub url: String,
     pub headers: Vec<(String, String)>,
     pub body: Vec<u8>,
@@ -334,7 +334,7 @@ pub fn fetch<'a>(request: impl Into<Request<'a>>) -> std::result::Result<Respons
     start_fetch(request)?.response()
 }
 
-/// Starts a request and returns at once, so that several can run side by side.
+/// Starts a request and returns at once, so that several can run concurrently.
 pub fn start_fetch<'a>(request: impl Into<Request<'a>>) -> std::result::Result<Pending, HostError> {
     let r = request.into();
     let method = if r.method.is_empty() { "GET" } else { r.method };

@@ -8,7 +8,7 @@ import (
 	"github.com/cocache/cocache/sdk/abi"
 )
 
-// Context is what a handler knows of its call besides the key.
+// Context holds information about the current load.
 type Context struct {
 	background      bool
 	deadline        time.Time

@@ -11,10 +11,10 @@ import (
 	"github.com/cocache/cocache/sdk/abi"
 )
 
-// Handler loads one key. The key is the handler's to keep.
+// Handler loads one key. The handler may retain the key.
 type Handler func(key []byte, ctx *Context) Result
 
-// BatchHandler loads several keys in one call and answers one Result for each,
+// BatchHandler loads several keys in one call and returns one Result for each,
 // in their order.
 type BatchHandler func(keys [][]byte, ctx *Context) []Result
 
@@ -69,7 +69,7 @@ func respond(answer func(r *abi.Request) []Result) uint64 {
 	out := program.response[:0]
 	for _, result := range results {
 		if !result.made {
-			result = Error("", "the handler gave no result for this key")
+			result = Error("", "the handler returned no result for this key")
 		}
 		out = abi.AppendAnswer(out, &result.answer)
 	}
@@ -111,7 +111,7 @@ func allKeys(r *abi.Request) (results []Result) {
 	}
 	c := newContext(r)
 	if results = program.loadAll(keys, &c); len(results) != len(keys) {
-		failAll(Error("", "the handler gave "+strconv.Itoa(len(results))+" results for "+strconv.Itoa(len(keys))+" keys"))
+		failAll(Error("", "the handler returned "+strconv.Itoa(len(results))+" results for "+strconv.Itoa(len(keys))+" keys"))
 	}
 	return results
 }
@@ -138,7 +138,7 @@ func panicText(p any) string {
 	case interface{ String() string }:
 		return p.String()
 	}
-	return "with neither an error nor a text"
+	return "a value that is neither an error nor a string"
 }
 
 // logStack logs the calls between a handler and its panic, the innermost first, a

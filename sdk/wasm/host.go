@@ -12,15 +12,15 @@ import (
 	"github.com/cocache/cocache/sdk/abi"
 )
 
-// What the host may answer.
+// Errors that host functions return.
 var (
 	ErrNotFound    = errors.New("not found")
 	ErrDenied      = errors.New("not allowed by the namespace's configuration")
-	ErrLimit       = errors.New("a limit of the namespace is reached")
+	ErrLimit       = errors.New("namespace limit exceeded")
 	ErrDeadline    = errors.New("deadline exceeded")
 	ErrBadArgument = errors.New("bad argument")
 	ErrFailed      = errors.New("failed")
-	ErrRecursion   = errors.New("a namespace would read itself")
+	ErrRecursion   = errors.New("recursive namespace read")
 )
 
 func hostError(code int32) error {
@@ -55,7 +55,7 @@ const (
 // Log writes one line to the namespace's log.
 func Log(level Level, line string) { hostLog(uint32(level), text(line), uint32(len(line))) }
 
-// Setting is a text of the namespace's configuration.
+// Setting returns a value from loader.settings.
 func Setting(name string) (string, bool) {
 	s, err := fill(func(buf unsafe.Pointer, room uint32) int32 {
 		return hostSetting(text(name), uint32(len(name)), buf, room)
@@ -63,7 +63,7 @@ func Setting(name string) (string, bool) {
 	return s, err == nil
 }
 
-// Secret is a secret, if the configuration exposes it to the loader.
+// Secret returns a value from loader.secrets if it has expose: true.
 func Secret(name string) (string, bool) {
 	s, err := fill(func(buf unsafe.Pointer, room uint32) int32 {
 		return hostSecret(text(name), uint32(len(name)), buf, room)
@@ -71,8 +71,7 @@ func Secret(name string) (string, bool) {
 	return s, err == nil
 }
 
-// Traceparent is the trace that the load belongs to, as the header of that name
-// has it.
+// Traceparent returns the load's W3C traceparent header.
 func Traceparent() (string, bool) {
 	s, err := fill(hostTraceparent)
 	return s, err == nil
@@ -108,8 +107,8 @@ func Fetch(r Request) (*Response, error) {
 	return p.Response()
 }
 
-// StartFetch starts a request and returns at once, so that several can run side
-// by side.
+// StartFetch starts a request and returns at once, so that several can run
+// concurrently.
 func StartFetch(r Request) (*Pending, error) {
 	frame := r.frame()
 	h := hostFetch(text(frame), uint32(len(frame)))
@@ -191,7 +190,7 @@ func (p *Pending) Read(b []byte) (int, error) {
 	return int(n), nil
 }
 
-// Close lets go of it.
+// Close releases the handle and cancels a request that is still running.
 func (p *Pending) Close() error {
 	if n := hostClose(p.handle); n < 0 {
 		return hostError(n)

@@ -6,12 +6,12 @@ import "unsafe"
 
 // Written by `go generate ./sdk/abi` from abi.Functions.
 
-// Writes one line to the namespace's log, at one of the levels.
+// Writes one line to the namespace's log at the given level.
 //
 //go:wasmimport cocache log
 func hostLog(level uint32, line unsafe.Pointer, lineSize uint32)
 
-// A text of the namespace's configuration.
+// Returns a value from loader.settings.
 //
 //go:wasmimport cocache setting
 func hostSetting(name unsafe.Pointer, nameSize uint32, buf unsafe.Pointer, bufSize uint32) int32
@@ -26,37 +26,37 @@ func hostSecret(name unsafe.Pointer, nameSize uint32, buf unsafe.Pointer, bufSiz
 //go:wasmimport cocache now_ms
 func hostNowMs() int64
 
-// Fills all of buf with random bytes and answers 0.
+// Fills all of buf with random bytes and returns 0.
 //
 //go:wasmimport cocache random
 func hostRandom(buf unsafe.Pointer, bufSize uint32) int32
 
-// The trace that the load belongs to, as the header of that name has it.
+// Returns the load's W3C traceparent header.
 //
 //go:wasmimport cocache traceparent
 func hostTraceparent(buf unsafe.Pointer, bufSize uint32) int32
 
-// Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and answers a handle at once.
+// Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting.
 //
 //go:wasmimport cocache fetch
 func hostFetch(request unsafe.Pointer, requestSize uint32) int32
 
-// Reads a key of another namespace and answers a handle.
+// Reads a key of another namespace and returns a handle.
 //
 //go:wasmimport cocache get
 func hostGet(namespace unsafe.Pointer, namespaceSize uint32, key unsafe.Pointer, keySize uint32) int32
 
-// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. Of a get, such lines with its ttl and version.
+// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version.
 //
 //go:wasmimport cocache info
 func hostInfo(handle int32, buf unsafe.Pointer, bufSize uint32) int32
 
-// The next bytes of a body or a value, 0 at the end.
+// Reads the next bytes of a body or value and returns their count, or 0 at the end.
 //
 //go:wasmimport cocache read
 func hostRead(handle int32, buf unsafe.Pointer, bufSize uint32) int32
 
-// Lets go of a handle, which the end of the call does too.
+// Closes a handle. All handles are closed when the call ends.
 //
 //go:wasmimport cocache close
 func hostClose(handle int32) int32

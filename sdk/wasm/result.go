@@ -25,8 +25,8 @@ func Absent() Result {
 	return Result{abi.Answer{Status: abi.StatusAbsent, TTLMS: abi.TTLDefault}, true}
 }
 
-// Retry says that the source has passing trouble; after is the earliest time
-// for another try, 0 when that is not known.
+// Retry reports a temporary failure of the source; after is the minimum delay
+// before a retry, 0 when that is not known.
 func Retry(message string, after time.Duration) Result {
 	r := Result{abi.Answer{Status: abi.StatusRetry, TTLMS: abi.TTLDefault, Body: []byte(message)}, true}
 	if after > 0 {
@@ -35,20 +35,20 @@ func Retry(message string, after time.Duration) Result {
 	return r
 }
 
-// Error says that the load failed. The code is a word for the loader's callers
+// Error says that the load failed. The code is a short identifier for clients
 // and may be empty.
 func Error(code, message string) Result {
 	return Result{abi.Answer{Status: abi.StatusError, TTLMS: abi.TTLDefault, Body: []byte(message), Code: []byte(code)}, true}
 }
 
-// TTL sets how long the answer may be kept. The host refuses less than a
+// TTL sets how long the result may be cached. The host refuses less than a
 // millisecond.
 func (r Result) TTL(ttl time.Duration) Result {
 	r.answer.TTLMS = milliseconds(ttl)
 	return r
 }
 
-// Forever lets the answer be kept without end.
+// Forever caches the result with no expiry.
 func (r Result) Forever() Result {
 	r.answer.TTLMS = abi.TTLForever
 	return r
@@ -66,7 +66,7 @@ func (r Result) ContentType(contentType string) Result {
 	return r
 }
 
-// NoStore hands a value to its readers and keeps it nowhere.
+// NoStore returns the value to waiting readers without caching it.
 func (r Result) NoStore() Result {
 	if r.answer.Status == abi.StatusValue {
 		r.answer.Status = abi.StatusNoStore

@@ -22,13 +22,13 @@ func cPlugin(t testing.TB, h Host, l Limits) plugin {
 func TestLies(t *testing.T) {
 	h := newHost(t.Context(), new(bytes.Buffer))
 	p := cPlugin(t, h, Limits{MaxMemory: 1 << 20, MaxOutput: 100})
-	tooMuch := "loader limit: loader.limits.max-memory = 1MiB: the plug-in asks its host for too much memory"
+	tooMuch := "loader limit: loader.limits.max-memory = 1MiB: the plug-in's Extism memory blocks and vars exceed the limit"
 	for entry, want := range map[string]string{
 		"hoard":     tooMuch,
 		"grab":      tooMuch,
-		"overrun":   "loader failed: store_u64: 8 bytes at offset 65536 are not inside one block that alloc gave",
-		"overstate": "loader failed: output_set: 9 bytes at offset 65536 are not inside one block that alloc gave",
-		"reuse":     "loader failed: store_u64: 8 bytes at offset 65536 are not inside one block that alloc gave",
+		"overrun":   "loader failed: store_u64: 8 bytes at offset 65536 are not inside one block returned by alloc",
+		"overstate": "loader failed: output_set: 9 bytes at offset 65536 are not inside one block returned by alloc",
+		"reuse":     "loader failed: store_u64: 8 bytes at offset 65536 are not inside one block returned by alloc",
 	} {
 		_, err := p.Load(h, p.module.ExportedFunction(entry), "")
 		var e *loader.Error
@@ -151,7 +151,7 @@ func TestSmallOutputOfLargeBlock(t *testing.T) {
 func TestRequests(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"url": "http://a", "method": "PUT"`:             "read request: unexpected end of JSON input",
-		`{"url": "` + strings.Repeat("a", 256<<10) + `"}`: "the request without its body is longer than 256KiB",
+		`{"url": "` + strings.Repeat("a", 256<<10) + `"}`: "the request's URL and headers exceed 256KiB",
 	} {
 		if _, err := parseRequest([]byte(text)); err == nil || err.Error() != want {
 			t.Errorf("%.40s: %v", text, err)
@@ -195,7 +195,7 @@ func TestRetryAfter(t *testing.T) {
 	p.memory.setVar(Status, []byte("retry"))
 	for text, want := range map[string]error{
 		"5s":      &loader.Error{Kind: loader.Retry, After: 5 * time.Second},
-		"forever": failed("var cocache.ttl is forever: that is no time for another try"),
+		"forever": failed("var cocache.ttl is forever, but a retry delay must be finite"),
 	} {
 		p.memory.setVar(TTL, []byte(text))
 		if _, err := c.result(0); !reflect.DeepEqual(err, want) {

@@ -51,7 +51,7 @@ func httpRequest(c *call, stack []uint64) {
 
 func parseRequest(text []byte) (capability.FetchRequest, error) {
 	if len(text) > maxRequest {
-		return capability.FetchRequest{}, errors.New("the request without its body is longer than " + units.SizeText(maxRequest))
+		return capability.FetchRequest{}, errors.New("the request's URL and headers exceed " + units.SizeText(maxRequest))
 	}
 	var r request
 	if err := json.Unmarshal(text, &r); err != nil {

@@ -49,7 +49,7 @@ func (b *block) has(offset uint64) bool { return offset-b.offset < uint64(len(b.
 // need ends a plug-in that has no room for size more bytes.
 func (m *memory) need(size uint64) {
 	if left := m.most - min(m.most, m.held+m.kept); size > left || left-size < overhead {
-		panic(loader.Limitf(loader.LimitMemory, units.SizeText(int64(m.most)), "the plug-in asks its host for too much memory"))
+		panic(loader.Limitf(loader.LimitMemory, units.SizeText(int64(m.most)), "the plug-in's Extism memory blocks and vars exceed the limit"))
 	}
 	if total := m.held + m.kept + size + overhead; total > m.reserved && m.reserve != nil {
 		if m.reserve(int64(total-m.reserved)) != nil {

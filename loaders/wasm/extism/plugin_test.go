@@ -49,20 +49,20 @@ func TestResults(t *testing.T) {
 		{key: "set/cocache.status/absent", want: loader.Result{Status: loader.Absent}},
 		{key: "set/cocache.status/no-store", want: loader.Result{Value: set, NoStore: true}},
 		{key: "set/cocache.status/retry", err: &loader.Error{Kind: loader.Retry, Message: "was set"}},
-		{key: "set/cocache.status/asbent", err: failed(`var cocache.status is "asbent": it is absent, retry or no-store, or not set`)},
+		{key: "set/cocache.status/asbent", err: failed(`var cocache.status is "asbent"; expected absent, retry or no-store`)},
 		{key: "set/cocache.ttl/1d12h", want: loader.Result{Value: set, TTL: 36 * time.Hour}},
 		{key: "set/cocache.ttl/forever", want: loader.Result{Value: set, TTL: loader.Forever}},
 		{key: "set/cocache.ttl/30", err: failed(`var cocache.ttl: duration "30" has no unit (ms, s, m, h, d): write for example 30s`)},
 		{key: "set/cocache.version/18446744073709551615", want: loader.Result{Value: set, Version: 1<<64 - 1}},
-		{key: "set/cocache.version/-1", err: failed(`var cocache.version is "-1": it is a number in digits, up to 18446744073709551615`)},
+		{key: "set/cocache.version/-1", err: failed(`var cocache.version is "-1"; expected a decimal integer up to 18446744073709551615`)},
 		{key: "set/cocache.content-type/image/png", want: loader.Result{Value: set, ContentType: "image/png"}},
-		{key: "set/cocache.content-type/a\nb", err: failed(`var cocache.content-type is "a\nb": it is at most 127 printable ASCII characters`)},
+		{key: "set/cocache.content-type/a\nb", err: failed(`var cocache.content-type is "a\nb"; expected at most 127 printable ASCII characters`)},
 		{key: "config/greeting", want: loader.Result{Value: []byte("hello")}},
 		{key: "config/empty", want: loader.Result{}},
 		{key: "config/key", want: loader.Result{}}, // that of a secret
 		{key: "error/no\nluck", err: failed("no luck")},
 		{key: "fail/no luck", err: failed("no luck")},
-		{key: "code/-3", err: failed("the plug-in answered -3 and gave no message")},
+		{key: "code/-3", err: failed("the plug-in returned status -3 without an error message")},
 	}
 	eachKit(t, func(t *testing.T, module []byte) {
 		h := newHost(t.Context(), new(bytes.Buffer))

@@ -23,7 +23,7 @@ func (c *call) result(code int32) (loader.Result, error) {
 	case "retry":
 		return loader.Result{}, c.retry()
 	default:
-		return loader.Result{}, loader.Failf("var %s is %.40q: it is absent, retry or no-store, or not set", Status, status)
+		return loader.Result{}, loader.Failf("var %s is %.40q; expected absent, retry or no-store", Status, status)
 	}
 }
 
@@ -35,7 +35,7 @@ func (c *call) reported(code int32) *loader.Error {
 	if text := loader.Clean(c.failure); text != "" {
 		return &loader.Error{Kind: loader.Failed, Message: text}
 	}
-	return loader.Failf("the plug-in answered %d and gave no message", code)
+	return loader.Failf("the plug-in returned status %d without an error message", code)
 }
 
 // retry has the output as its message.
@@ -45,7 +45,7 @@ func (c *call) retry() error {
 		return err
 	}
 	if after == loader.Forever {
-		return loader.Failf("var %s is forever: that is no time for another try", TTL)
+		return loader.Failf("var %s is forever, but a retry delay must be finite", TTL)
 	}
 	return &loader.Error{Kind: loader.Retry, Message: loader.Clean(message(c.output)), After: after}
 }
@@ -56,7 +56,7 @@ func (c *call) value(noStore bool) (loader.Result, error) {
 	}
 	contentType := c.variable(ContentType)
 	if len(contentType) > maxContentType || strings.ContainsFunc(contentType, unprintable) {
-		return loader.Result{}, loader.Failf("var %s is %.40q: it is at most %d printable ASCII characters", ContentType, contentType, maxContentType)
+		return loader.Result{}, loader.Failf("var %s is %.40q; expected at most %d printable ASCII characters", ContentType, contentType, maxContentType)
 	}
 	return c.described(loader.Result{Value: c.handOver(), ContentType: contentType, NoStore: noStore})
 }
@@ -96,7 +96,7 @@ func parseVersion(text string) (uint64, error) {
 	}
 	v, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, loader.Failf("var %s is %.40q: it is a number in digits, up to 18446744073709551615", Version, text)
+		return 0, loader.Failf("var %s is %.40q; expected a decimal integer up to 18446744073709551615", Version, text)
 	}
 	return v, nil
 }

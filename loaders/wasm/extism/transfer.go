@@ -70,7 +70,7 @@ func store64(c *call, stack []uint64) {
 func (c *call) view(what string, offset, size uint64) []byte {
 	b, ok := c.memory.view(offset, size)
 	if !ok {
-		panic(loader.Failf("%s: %d bytes at offset %d are not inside one block that alloc gave", what, size, offset))
+		panic(loader.Failf("%s: %d bytes at offset %d are not inside one block returned by alloc", what, size, offset))
 	}
 	return b
 }

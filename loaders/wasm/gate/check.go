@@ -49,7 +49,7 @@ func lasts(m *module, i *instruction) bool {
 
 func (f *function) within(index uint32, count int, what string) {
 	if int64(index) >= int64(count) {
-		f.r.failf("there is no %s %d", what, index)
+		f.r.failf("unknown %s %d", what, index)
 	}
 }
 
@@ -73,7 +73,7 @@ func (f *function) checkTypes(i *instruction) {
 		}
 	case memoryAccess, memoryLane:
 		if i.a > 4 {
-			f.r.failf("an alignment of 2^%d is not possible", i.a)
+			f.r.failf("invalid alignment 2^%d", i.a)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (m *module) rewriteData() ([]byte, error) {
 	}
 	n := r.count(2, "data segments", maxSegments)
 	if m.dataCount != nil && int64(n) != int64(*m.dataCount) {
-		r.failf("%d data segments are announced, %d are there", *m.dataCount, n)
+		r.failf("the module declares %d data segments but contains %d", *m.dataCount, n)
 	}
 	segments := make([]dataSegment, 0, n)
 	for len(segments) < n && r.err == nil {

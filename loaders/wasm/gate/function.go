@@ -39,7 +39,7 @@ func (m *module) rewriteCode(own []helper) ([]byte, error) {
 	}
 	n := r.count(2, "function bodies", maxFunctions)
 	if n != len(m.functions) {
-		r.failf("%d functions are declared, %d have a body", len(m.functions), n)
+		r.failf("the module declares %d functions but contains %d function bodies", len(m.functions), n)
 	}
 	if r.err != nil {
 		return nil, r.err
@@ -185,7 +185,7 @@ func (m *module) carried(i *instruction) int {
 func (f *function) otherwise() {
 	top := &f.blocks[len(f.blocks)-1]
 	if top.op != opIf {
-		f.r.failf("an else stands without an if")
+		f.r.failf("else without a matching if")
 	}
 	top.op, f.current = opElse, top.paid
 	f.code.op(opElse)
@@ -271,7 +271,7 @@ func (f *function) label(n uint32) uint32 {
 // target is the block that a label names.
 func (f *function) target(n uint32) block {
 	if int64(n) >= int64(len(f.blocks)) {
-		f.r.failf("there is no block %d to leave", n)
+		f.r.failf("unknown branch label %d", n)
 		return block{}
 	}
 	return f.blocks[len(f.blocks)-1-int(n)]

@@ -24,7 +24,7 @@ func (r *reader) next(i *instruction) {
 	i.shape = shapeOf(i.op)
 	switch i.shape {
 	case unknown:
-		r.failf("instruction 0x%x is not known", uint16(i.op))
+		r.failf("unsupported instruction 0x%x", uint16(i.op))
 	case blockType:
 		i.number = r.signed(33)
 	case label, index:
@@ -58,7 +58,7 @@ func (r *reader) prefixed(prefix opcode) opcode {
 	from := r.at
 	sub := r.u32()
 	if sub > 0xff || r.at-from != len(binary.AppendUvarint(nil, uint64(sub))) {
-		r.failf("instruction 0x%x %d is not known", uint16(prefix), sub)
+		r.failf("unsupported instruction 0x%x %d", uint16(prefix), sub)
 		return prefix
 	}
 	return prefix<<8 | opcode(sub)

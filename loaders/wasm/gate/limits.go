@@ -51,7 +51,7 @@ func (f *function) limit() {
 		f.r.failf("the calls and blocks of a function pass more than %d values: split it, or pass them in memory", maxCarried)
 	}
 	if f.m.locals += int(f.locals); f.m.locals > maxAllLocals {
-		f.r.failf("the functions have more than %d local variables together", maxAllLocals)
+		f.r.failf("the functions have more than %d local variables in total", maxAllLocals)
 	}
 	if f.m.work += f.work(); f.m.work > maxWork {
 		f.r.failf("the module takes too long to compile: split functions that have many branches, loops or local variables")

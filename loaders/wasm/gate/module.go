@@ -124,7 +124,7 @@ func parse(binary []byte) (*module, error) {
 		part := r.part(int(r.u32()))
 		if id != sectionCustom {
 			if int(id) >= len(order) || order[id] <= last {
-				r.failf("section %d is not known or out of order", id)
+				r.failf("section %d is unknown or out of order", id)
 				break
 			}
 			last = order[id]
@@ -184,7 +184,7 @@ func (m *module) custom(r *reader) {
 func (m *module) readTypes(r *reader) {
 	for range r.count(3, "types", maxTypes) {
 		if form := r.byte(); form != 0x60 {
-			r.failf("type 0x%x is not a function's", form)
+			r.failf("type 0x%x is not a function type", form)
 			return
 		}
 		m.types = append(m.types, Signature{m.valueTypes(r, "parameters"), m.valueTypes(r, "results")})
@@ -220,7 +220,7 @@ func (r *reader) valueType(t byte) byte {
 
 func (r *reader) referenceType(t byte) byte {
 	if t != typeFuncref && t != typeExternref {
-		r.failf("value type 0x%x is not known", t)
+		r.failf("unsupported value type 0x%x", t)
 	}
 	return t
 }
@@ -229,7 +229,7 @@ func (m *module) readImports(r *reader) {
 	for range r.count(4, "imports", maxImports) {
 		f := Function{Module: r.name(), Name: r.name()}
 		if kind(r.byte()) != kindFunction {
-			r.failf("the module imports %.100q, which is no function: build it with a memory, tables and globals of its own", f.Module+"."+f.Name)
+			r.failf("the module imports %.100q, which is not a function; a module must define its own memory, tables and globals", f.Module+"."+f.Name)
 		}
 		f.Signature = m.signature(r, r.u32())
 		if r.err != nil {
@@ -241,7 +241,7 @@ func (m *module) readImports(r *reader) {
 
 func (m *module) signature(r *reader, index uint32) Signature {
 	if int64(index) >= int64(len(m.types)) {
-		r.failf("there is no type %d", index)
+		r.failf("unknown type %d", index)
 		return Signature{}
 	}
 	return m.types[index]
@@ -270,7 +270,7 @@ func (r *reader) limits() (l limits) {
 		l.most = r.u32()
 	}
 	if l.bounded && l.most < l.least {
-		r.failf("a maximum of %d is under the minimum of %d", l.most, l.least)
+		r.failf("maximum size %d is less than minimum size %d", l.most, l.least)
 	}
 	return l
 }
@@ -280,7 +280,7 @@ func (m *module) readTables(r *reader) {
 	for range r.count(3, "tables", maxTables) {
 		t := table{r.referenceType(r.byte()), r.limits()}
 		if room -= int64(t.least); room < 0 {
-			r.failf("the module's tables begin with more than %d entries", maxTableEntries)
+			r.failf("the module's tables have an initial size of more than %d entries", maxTableEntries)
 		}
 		m.tables = append(m.tables, t)
 	}
@@ -298,7 +298,7 @@ func (m *module) readGlobals(r *reader) {
 		g := global{valueType: r.valueType(r.byte())}
 		mutable := r.byte()
 		if mutable > 1 {
-			r.failf("a global's mutability is 0x%x", mutable)
+			r.failf("invalid global mutability 0x%x", mutable)
 		}
 		g.mutable = mutable == 1
 		if g.init = m.constant(r, nil); r.err != nil {
@@ -315,7 +315,7 @@ func (m *module) readExports(r *reader) {
 	for range r.count(3, "exports", maxExports) {
 		e := export{r.name(), kind(r.byte()), r.u32()}
 		if n, ok := spaces[e.kind]; !ok || int64(e.index) >= int64(n) {
-			r.failf("the export %.100q names something that is not there", e.name)
+			r.failf("the export %.100q refers to an undefined item", e.name)
 		}
 		if r.err != nil {
 			return

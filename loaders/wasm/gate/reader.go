@@ -31,7 +31,7 @@ func (r *reader) left() int { return len(r.data) - r.at }
 
 func (r *reader) byte() byte {
 	if r.at >= len(r.data) {
-		r.failf("the module ends in the middle of something")
+		r.failf("unexpected end of the module")
 		return 0
 	}
 	r.at++
@@ -41,7 +41,7 @@ func (r *reader) byte() byte {
 // bytes are the next n, not copied.
 func (r *reader) bytes(n int) []byte {
 	if n > r.left() {
-		r.failf("%d bytes are announced, %d are there", n, r.left())
+		r.failf("expected %d bytes but only %d remain", n, r.left())
 		return nil
 	}
 	r.at += n
@@ -109,7 +109,7 @@ func (r *reader) count(least int, items string, most int) int {
 		r.failf("the module has %d %s: at most %d are allowed", n, items, most)
 		return 0
 	case int64(n)*int64(least) > int64(r.left()):
-		r.failf("%d %s are announced, which the bytes cannot hold", n, items)
+		r.failf("the section is too short for the %d %s that it declares", n, items)
 		return 0
 	}
 	return int(n)
@@ -121,7 +121,7 @@ func (r *reader) name() string { return string(r.bytes(int(r.u32()))) }
 // end is the reader's error, or that something is left.
 func (r *reader) end() error {
 	if r.err == nil && r.left() > 0 {
-		r.failf("%d bytes too many", r.left())
+		r.failf("%d unexpected trailing bytes", r.left())
 	}
 	return r.err
 }

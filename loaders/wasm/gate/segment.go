@@ -29,7 +29,7 @@ func (m *module) constant(r *reader, out []byte) []byte {
 // stands behind the module's.
 func (m *module) renumbered(r *reader, function uint32) uint32 {
 	if int64(function) >= int64(len(m.imports)+len(m.functions)) {
-		r.failf("there is no function %d", function)
+		r.failf("unknown function %d", function)
 	}
 	if int(function) >= len(m.imports) {
 		function++
@@ -72,7 +72,7 @@ func (m *module) elementSegment(r *reader, out []byte) []byte {
 		if flags&expressions != 0 {
 			r.referenceType(kind)
 		} else if kind != 0 {
-			r.failf("an element segment is of kind 0x%x", kind)
+			r.failf("invalid element segment kind 0x%x", kind)
 		}
 		out = append(out, kind)
 	}
@@ -82,7 +82,7 @@ func (m *module) elementSegment(r *reader, out []byte) []byte {
 func (r *reader) flags(known byte) byte {
 	flags := r.u32()
 	if flags > uint32(known) {
-		r.failf("a segment has the flags 0x%x", flags)
+		r.failf("invalid segment flags 0x%x", flags)
 	}
 	return byte(flags)
 }
@@ -96,7 +96,7 @@ func (m *module) place(r *reader, out []byte, flags byte, count int, what string
 		out = binary.AppendUvarint(out, uint64(index))
 	}
 	if int64(index) >= int64(count) {
-		r.failf("there is no %s %d", what, index)
+		r.failf("unknown %s %d", what, index)
 	}
 	return m.constant(r, out)
 }
@@ -104,7 +104,7 @@ func (m *module) place(r *reader, out []byte, flags byte, count int, what string
 func (m *module) elementItems(r *reader, out []byte, constants bool) []byte {
 	n := r.count(1, "elements in one segment", maxTableEntries)
 	if m.entries += n; m.entries > maxTableEntries {
-		r.failf("the element segments have more than %d entries together", maxTableEntries)
+		r.failf("the element segments have more than %d entries in total", maxTableEntries)
 	}
 	out = binary.AppendUvarint(out, uint64(n))
 	for range n {

@@ -69,7 +69,7 @@ func (c *Call) comeBy() {
 		panic(errOver)
 	}
 	if most := c.host.MaxFuel; most > 0 && c.fuel.spent >= most {
-		panic(loader.Limitf(loader.LimitFuel, strconv.FormatInt(most, 10), "the guest computes too much"))
+		panic(loader.Limitf(loader.LimitFuel, strconv.FormatInt(most, 10), "the call ran out of fuel"))
 	}
 	c.giveWay()
 }
@@ -102,7 +102,7 @@ func pause(c *Call, _ api.Memory, stack []uint64) {
 	left, room := int32(stack[0]), int32(stack[1])
 	if room < 0 && !c.resources.GrowStack(-room) {
 		l := c.host.MaxStack
-		panic(loader.Limitf(l.Name, l.Value, "the guest's calls are nested too deep"))
+		panic(loader.Limitf(l.Name, l.Value, "stack overflow: calls are nested too deeply"))
 	}
 	c.Settle(left)
 	now := time.Now()
