@@ -64,6 +64,13 @@ define(prototype, {
   toDateString: formatter("$1 $3 $2 $4"),
   toTimeString: formatter("$5 GMT+0000 (UTC)"),
   getDay: prototype.getUTCDay,
+  getYear() {
+    return prototype.getUTCFullYear.call(this) - 1900;
+  },
+  setYear(/** @type {number} */ value) {
+    const year = Math.trunc(value);
+    return prototype.setUTCFullYear.call(this, year >= 0 && year <= 99 ? 1900 + year : year);
+  },
   getTimezoneOffset() {
     return Number.isNaN(getTime.call(this)) ? NaN : 0;
   },
