@@ -3,6 +3,9 @@ package wasm
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,6 +15,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/budget"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // heldNamespace answers reads once it is released. Unlike a sleep, this does not
@@ -91,6 +95,40 @@ func TestGrowingInstancesShareTheBudget(t *testing.T) {
 			t.Errorf("%d instances hold %d MiB, want %d with 384 to 512 MiB", f.Instances, f.MemoryBytes>>20, calls)
 		}
 	})
+}
+
+func TestHostMemoryCountsInTheBudget(t *testing.T) {
+	const size = 4 << 20
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, size)) }))
+	defer origin.Close()
+	fetcher, err := capability.NewFetcher(capability.FetchConfig{
+		Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = fetcher.Close() }()
+
+	for name, module := range map[string][]byte{
+		"response body": guestC(t),
+		"call stack":    guest([]byte{opLocalGet, 0, opLocalGet, 1, opCall, 2}).bytes(),
+		"Extism block": assembly{
+			memory:  pages(1),
+			imports: []imported{{"extism:host/env", "alloc", []byte{i64}, []byte{i64}}},
+			funcs:   []function{{export: "load", body: append(i64Const(size), opCall, 0, opDrop)}},
+		}.bytes(),
+	} {
+		l := mustOpen(t, Spec{Module: module, Timeout: time.Minute, Capabilities: capability.Set{Log: quiet().Log, Fetch: fetcher}})
+		if b, ok := l.(*batch); ok {
+			l = b.single
+		}
+		p := l.(*single).pool
+		p.typical = 0 // the next call sets it to what it was charged
+		_, err := l.Load(t.Context(), loader.Request{Key: "fetch/" + origin.URL})
+		if got := p.typical - l.Figures().MemoryBytes; got < size {
+			t.Errorf("%s: %d bytes were charged besides linear memory, want at least %d (load: %v)", name, got, size, err)
+		}
+	}
 }
 
 func TestPoolObeysProcessBudget(t *testing.T) {
