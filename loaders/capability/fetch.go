@@ -162,12 +162,13 @@ func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget { return &FetchB
 // FetchBudget counts the requests of one load and the bytes that they bring. It
 // may be used by several goroutines at once.
 type FetchBudget struct {
-	f        *Fetcher
-	memory   MemoryReserver // may be nil
-	mu       sync.Mutex
-	requests int   // guarded by mu
-	bytes    int64 // guarded by mu
-	encoded  int64 // guarded by mu; bytes before decompression
+	f         *Fetcher
+	memory    MemoryReserver // may be nil
+	preparing sync.Mutex     // see prepare
+	mu        sync.Mutex
+	requests  int   // guarded by mu
+	bytes     int64 // guarded by mu
+	encoded   int64 // guarded by mu; bytes before decompression
 }
 
 func (b *FetchBudget) takeRequest() error {
@@ -259,14 +260,7 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 	if b.f.pool == nil {
 		return FetchResponse{}, &deniedError{what: "fetch", setting: settingHTTP}
 	}
-	if err := ctx.Err(); err != nil {
-		return FetchResponse{}, err
-	}
-	h, err := b.f.firstHop(r)
-	if err != nil {
-		return FetchResponse{}, err
-	}
-	mask, err := b.f.expandParams(ctx, h)
+	h, mask, err := b.prepare(ctx, r)
 	if err != nil {
 		return FetchResponse{}, err
 	}
@@ -285,6 +279,22 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		}
 		h = next
 	}
+}
+
+// prepare handles one request of a load at a time. Parsing cannot be canceled, so
+// many large requests at once would occupy every core beyond the load's deadline.
+func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, secretMask, error) {
+	b.preparing.Lock()
+	defer b.preparing.Unlock()
+	if err := ctx.Err(); err != nil {
+		return nil, nil, err
+	}
+	h, err := b.f.firstHop(r)
+	if err != nil {
+		return nil, nil, err
+	}
+	mask, err := b.f.expandParams(ctx, h)
+	return h, mask, err
 }
 
 // roundTrip sends one hop and answers either a response or the hop to follow.

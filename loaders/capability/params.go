@@ -29,25 +29,40 @@ func WithKey(ctx context.Context, key string) context.Context {
 	return ctx
 }
 
+// maxPlaceholders bounds how much substitution can enlarge a request.
+const maxPlaceholders = 32
+
+// expansion substitutes secrets in the parameters of one request.
+type expansion struct {
+	fetcher      *Fetcher
+	hop          *hop
+	untrustedKey bool
+
+	count int // substitutions so far
+	mask  secretMask
+}
+
 // expandParams substitutes secrets in the query and form body of a guest's request.
 // It is not applied to redirects: an origin must not be able to ask for a secret.
-func (f *Fetcher) expandParams(ctx context.Context, h *hop) (mask secretMask, err error) {
+func (f *Fetcher) expandParams(ctx context.Context, h *hop) (_ secretMask, err error) {
+	e := expansion{fetcher: f, hop: h, untrustedKey: ctx.Value(untrustedKey{}) != nil}
 	if strings.Contains(h.query, "secret") {
-		if h.query, mask, err = f.expandForm(ctx, h, h.query); err != nil {
+		if h.query, err = e.form(h.query); err != nil {
 			return nil, err
 		}
 	}
 	f.warnUnexpanded(h.path)
 	if !bytes.Contains(h.body, []byte("secret")) {
-		return mask, nil
+		return e.mask, nil
 	}
 	if !h.hasFormBody() {
 		f.warnUnexpanded(string(h.body))
-		return mask, nil
+		return e.mask, nil
 	}
-	body, inBody, err := f.expandForm(ctx, h, string(h.body))
-	h.body, h.secretBody = []byte(body), len(inBody) > 0
-	return append(mask, inBody...), err
+	inQuery := e.count
+	body, err := e.form(string(h.body))
+	h.body, h.secretBody = []byte(body), e.count > inQuery
+	return e.mask, err
 }
 
 // hasFormBody also accepts name=value text with fetch's default content type.
@@ -57,62 +72,73 @@ func (h *hop) hasFormBody() bool {
 	case "application/x-www-form-urlencoded":
 		return true
 	case "", "text/plain":
-		return formStart.Match(h.body)
+		return formStart.Match(h.body[:min(len(h.body), 256)])
 	}
 	return false
 }
 
-// maxPlaceholders bounds how much substitution can enlarge a query or a form.
-const maxPlaceholders = 32
-
-// expandForm leaves every parameter without a secret exactly as it is.
-func (f *Fetcher) expandForm(ctx context.Context, h *hop, form string) (string, secretMask, error) {
+// form leaves every parameter without a secret exactly as it is.
+func (e *expansion) form(form string) (string, error) {
 	var out strings.Builder
-	var used secretMask
+	out.Grow(len(form) + 1)
 	for pair := range strings.SplitSeq(form, "&") {
 		if name, value, _ := strings.Cut(pair, "="); strings.Contains(value, "secret") {
-			expanded, err := f.expandValue(ctx, h, name, value, &used)
+			before := e.count
+			expanded, err := e.value(unescape(name), unescape(value))
 			if err != nil {
-				return "", nil, err
+				return "", err
 			}
-			pair = name + "=" + expanded
+			// Encoding the whole value keeps adjacent text, such as a stray %, from
+			// turning the secret into something that secretMask would miss.
+			if e.count > before {
+				pair = name + "=" + strings.ReplaceAll(url.QueryEscape(expanded), "+", "%20")
+			}
 		}
-		out.WriteString("&" + pair)
+		out.WriteByte('&')
+		out.WriteString(pair)
 	}
-	return out.String()[1:], used, nil
+	return out.String()[1:], nil
 }
 
-// expandValue re-encodes the whole value, so that adjacent text such as a stray %
-// cannot turn the secret into something that secretMask would miss.
-func (f *Fetcher) expandValue(ctx context.Context, h *hop, param, value string, used *secretMask) (_ string, err error) {
-	before := len(*used)
-	expanded := secretPattern.ReplaceAllStringFunc(unescape(value), func(match string) string {
-		name := match[len("{{secret:") : len(match)-len("}}")]
-		params := f.secrets[name].params
-		named := slices.Contains(params, unescape(param))
-		if err != nil || !named && params != nil && !slices.Contains(params, "*") {
-			return match
+func (e *expansion) value(param, value string) (string, error) {
+	var out strings.Builder
+	for {
+		before, rest, _ := strings.Cut(value, "{{secret:")
+		name, after, found := strings.Cut(rest, "}}")
+		if !found {
+			return out.String() + value, nil
 		}
-		if !named && ctx.Value(untrustedKey{}) != nil {
-			if _, exists := f.secrets[name]; exists {
-				err = &deniedError{what: "secret " + name + " in a parameter while loading a key that contains a secret placeholder",
-					setting: "loader.secrets." + name + ".params"}
-			}
-			return match
+		text, err := e.replacement(param, name)
+		if err != nil {
+			return "", err
 		}
-		if len(*used) == maxPlaceholders {
-			err = fmt.Errorf("fetch %s: %w: more than %d secret placeholders in a query or form", h.origin, ErrBadRequest, maxPlaceholders)
-			return match
-		}
-		var s secret
-		s, err = f.secretFor(h, name)
-		*used = append(*used, s)
-		return s.value
-	})
-	if len(*used) == before {
-		return value, err
+		out.WriteString(before + text)
+		value = after
 	}
-	return strings.ReplaceAll(url.QueryEscape(expanded), "+", "%20"), err
+}
+
+// replacement returns the secret, or its placeholder if that is ordinary text in param.
+func (e *expansion) replacement(param, name string) (string, error) {
+	s, exists := e.fetcher.secrets[name]
+	switch {
+	case e.count == maxPlaceholders:
+		return "", fmt.Errorf("fetch %s: %w: more than %d secret placeholders in parameters", e.hop.origin, ErrBadRequest, maxPlaceholders)
+	case param != "*" && slices.Contains(s.params, param):
+		// The configuration names the parameter, so the key does not matter.
+	case s.params != nil && !slices.Contains(s.params, "*"), e.untrustedKey && !exists:
+		return "{{secret:" + name + "}}", nil
+	case e.untrustedKey:
+		return "", &deniedError{what: "secret " + name + " in a parameter while loading a key that contains a secret placeholder",
+			setting: "loader.secrets." + name + ".params"}
+	}
+	if _, err := e.fetcher.secretFor(e.hop, name); err != nil {
+		return "", err
+	}
+	e.count++
+	if !slices.ContainsFunc(e.mask, func(used secret) bool { return used.name == name }) {
+		e.mask = append(e.mask, s)
+	}
+	return s.value, nil
 }
 
 // unescape treats text with an invalid escape as not encoded.

@@ -98,7 +98,7 @@ func TestURLLimits(t *testing.T) {
 	for input, want := range map[string]string{
 		"http://a.test/" + long + "?" + strings.Repeat("/", 600): "<nil>",
 		"http://a.test/?" + strings.Repeat(long, 22):             "the limit is 65536",
-		"http://a.test" + strings.Repeat(`/\`, 300):              "more than 512 slashes",
+		"http://a.test" + strings.Repeat(`/\`, 300):              "more than 128 slashes",
 		" ht\ttp:" + long + "@a.test":                            "exceed 2048 bytes",
 		"other://" + long:                                        "exceed 2048 bytes",
 	} {

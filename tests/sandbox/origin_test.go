@@ -31,10 +31,10 @@ func originScripts() []hostile {
 		}}
 	}
 	return []hostile{
-		fetching("sends a compression bomb", `await fetch(origin)`, loader.LimitHTTPBytes+" = 8MiB"),
-		fetching("with costly URLs", `const url = origin + "/" + "ä".repeat(30000) + "/".repeat(500)
+		fetching("sends a compression bomb", `await fetch(origin)`, loader.LimitHTTPBytes+" = 1MiB"),
+		fetching("with costly URLs", `const url = origin + "/" + "ä".repeat(30000) + "/".repeat(125)
 			for (;;) await Promise.allSettled(Array.from({length: 16}, () => fetch(url, {method: "HEAD"})))`, timeout),
-		fetching("with many placeholders", `await fetch(origin, {method: "POST", body: "a=" + "{{secret:k}}".repeat(2e5)})`, failed, timeout),
+		fetching("with many placeholders", `await fetch(origin, {method: "POST", body: "a=" + "{{secret:k}}".repeat(2e5)})`, failed),
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 	// The parser takes quadratic time in these two, and the host process runs it
 	// on tenants' input.
 	maxAuthority = 2 << 10
-	maxSlashes   = 512
+	maxSlashes   = 128
 )
 
 var (
@@ -38,6 +38,12 @@ func Parse(input string, base *URL) (*URL, error) {
 	}
 	parse := url.Parse
 	if base != nil {
+		// A chain of relative references must not grow the path without bound.
+		if !base.OpaquePath() {
+			if err := checkSize(base.Pathname()); err != nil {
+				return nil, err
+			}
+		}
 		parse = base.Parse
 	}
 	u, err := parse(input)
@@ -66,6 +72,9 @@ func CheckLength(input string) error {
 func checkSize(input string) error {
 	if err := CheckLength(input); err != nil {
 		return err
+	}
+	if rest, ok := strings.CutPrefix(input, "data:"); ok && rest != "" && rest[0] > '/' {
+		return nil // an opaque path has neither segments nor a host
 	}
 	if i := strings.IndexAny(input, "?#"); i >= 0 {
 		input = input[:i]
