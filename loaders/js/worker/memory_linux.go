@@ -66,7 +66,9 @@ func (d *data) limit(max int64) (int64, error) {
 	runtime.ReadMemStats(&m)
 	debug.SetMemoryLimit(int64(m.Sys-m.HeapReleased) + max/2)
 	size, err := d.size()
-	return size - int64(m.HeapIdle), err // idle memory is counted and can be used again
+	// Idle memory is counted and can be used again. Compiling a large script may leave more
+	// of it than max, and a limit below the current size would fail the runtime's next mapping.
+	return size - min(int64(m.HeapIdle), max), err
 }
 
 var reserveThreads = sync.OnceFunc(startThreads)
