@@ -161,7 +161,7 @@ func lower(name, source string, language api.Loader, module bool) (string, []byt
 	if len(r.Errors) > 0 {
 		return "", nil, syntaxError(name, r.Errors[0])
 	}
-	return withoutHelpers(string(r.Code)), r.Map, nil
+	return fixAsyncGenerators(withoutHelpers(string(r.Code))), r.Map, nil
 }
 
 func syntaxError(name string, m api.Message) error {

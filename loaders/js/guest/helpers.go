@@ -1,6 +1,9 @@
 package guest
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // The compiler puts helpers into each module that take longer than a small
 // loader. Each of these texts is replaced by a shorter one, or by none if nothing
@@ -35,4 +38,14 @@ func withoutHelpers(code string) string {
 		}
 	}
 	return code
+}
+
+// resumeAfterAwait matches the place where esbuild's async generator helper continues
+// after an await. The helper's variables get a number if the script uses their names.
+var resumeAfterAwait = regexp.MustCompile(` === "return" (\? k\d* : "next", (v\d*\[1\]) \? \{ done: )`)
+
+// fixAsyncGenerators lets a finally block continue after an await when the consumer
+// stops early. esbuild repeats the return() there, which is right only inside yield*.
+func fixAsyncGenerators(code string) string {
+	return resumeAfterAwait.ReplaceAllString(code, ` === "return" && $2 $1`)
 }

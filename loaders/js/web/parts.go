@@ -16,6 +16,8 @@ type part struct {
 	// triggers are for parts that patch built-in objects. The part is installed
 	// before any loader whose source contains one of these strings.
 	triggers []string
+	// detect is a trigger that needs more than a substring. It may be nil.
+	detect func(script string) bool
 }
 
 // script returns the path of the part's script. The names of generated scripts
@@ -74,5 +76,12 @@ func parts() []part {
 		{name: "utc", globals: utcGlobals(), natives: dateNatives},
 
 		// Language features that the engine lacks.
+		{name: "define"},
+		{name: "regexp", natives: regexpNatives, triggers: []string{"hasIndices", "unicodeSets"}, detect: mayUseNewFlags},
+		{name: "unicodesets"},
+		{name: "fromasync", triggers: []string{"fromAsync"}},
+		{name: "stacktrace", triggers: []string{"captureStackTrace"}},
+		{name: "weak", globals: []string{"WeakRef", "FinalizationRegistry"}},
+		{name: "dispose", globals: []string{"DisposableStack", "AsyncDisposableStack", "SuppressedError"}, triggers: []string{"Symbol.dispose", "Symbol.asyncDispose"}},
 	}
 }

@@ -1,9 +1,16 @@
 package web
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
 	"sync"
+	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/dlclark/regexp2/v2"
+	"github.com/dop251/goja"
 )
 
 // allowDeepBacktracking lifts regexp2's limit on the backtracking stack. goja
@@ -12,3 +19,82 @@ import (
 var allowDeepBacktracking = sync.OnceFunc(func() {
 	regexp2.DefaultOptimizationOptions.MaxBacktrackingStackSize = -1
 })
+
+// newFlags matches a string literal that could be flags including d or v.
+var newFlags = regexp.MustCompile("[\"'`}][gimsuy]{0,6}[dv][dgimsuvy]{0,6}[\"'`$]")
+
+func mayUseNewFlags(script string) bool {
+	return strings.Contains(script, "RegExp") && newFlags.MatchString(script)
+}
+
+func regexpNatives(r *Realm) members { return members{"groupLocator": r.groupLocator} }
+
+// groupLocator returns a function that repeats a match at a known index and reports
+// where its groups are. goja does not expose those positions, so the pattern is
+// compiled a second time with the same engine and options.
+func (r *Realm) groupLocator(c goja.FunctionCall) goja.Value {
+	options := regexp2.ECMAScript
+	byFlag := map[rune]regexp2.RegexOptions{'i': regexp2.IgnoreCase, 'm': regexp2.Multiline, 's': regexp2.Singleline, 'u': regexp2.Unicode}
+	for _, flag := range c.Argument(1).String() {
+		options |= byFlag[flag]
+	}
+	unicode := options&regexp2.Unicode != 0
+	var source strings.Builder
+	for _, char := range r.newSubject(c.Argument(0), unicode).chars {
+		if utf16.IsSurrogate(char) { // which UTF-8 cannot carry
+			fmt.Fprintf(&source, `\u%04x`, char)
+		} else {
+			source.WriteRune(char)
+		}
+	}
+	pattern, err := regexp2.Compile(source.String(), options)
+	if err != nil {
+		panic(r.newError("SyntaxError", "%v", err))
+	}
+	var input subject // kept because a global search passes the same string for each match
+	return r.rt.ToValue(func(c goja.FunctionCall) goja.Value {
+		if input.text == nil || !input.text.SameAs(c.Argument(0)) {
+			input = r.newSubject(c.Argument(0), unicode)
+		}
+		start, _ := slices.BinarySearch(input.offsets, int(c.Argument(1).ToInteger()))
+		match, err := pattern.FindRunesMatchStartingAt(input.chars, min(start, len(input.chars)))
+		if err != nil || match == nil {
+			panic(r.newError("Error", "cannot compute match indices for this regular expression"))
+		}
+		var groups []any
+		for _, g := range match.Groups() {
+			groups = append(groups, r.newObject(members{
+				"name": g.Name, "start": input.offsets[g.RuneIndex], "end": input.offsets[g.RuneIndex+g.RuneLength],
+			}))
+		}
+		return r.rt.NewArray(groups...)
+	})
+}
+
+// subject is a string as the regular expression engine sees it.
+type subject struct {
+	text    goja.String
+	chars   []rune // code points in Unicode mode, otherwise UTF-16 code units
+	offsets []int  // the UTF-16 index of each character, and of the end
+}
+
+func (r *Realm) newSubject(v goja.Value, unicode bool) subject {
+	text, ok := v.(goja.String)
+	if !ok {
+		panic(r.rt.NewTypeError("the argument must be a string"))
+	}
+	s, length := subject{text: text}, text.Length()
+	for i := 0; i < length; i++ {
+		char := rune(text.CharAt(i))
+		s.offsets = append(s.offsets, i)
+		if unicode && i+1 < length {
+			if pair := utf16.DecodeRune(char, rune(text.CharAt(i+1))); pair != utf8.RuneError {
+				char = pair
+				i++
+			}
+		}
+		s.chars = append(s.chars, char)
+	}
+	s.offsets = append(s.offsets, length)
+	return s
+}

@@ -53,7 +53,8 @@ func NewPlatformFor(script string) *Platform {
 		for _, name := range part.globals {
 			p.byGlobal[name] = part.name
 		}
-		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) {
+		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||
+			part.detect != nil && part.detect(script) {
 			p.preload = append(p.preload, part.name)
 		}
 	}

@@ -1,0 +1,94 @@
+// The d and v flags. esbuild turns literals that have them into constructor calls.
+
+/** @typedef {[start: number, end: number] | undefined} Span */
+/** @typedef {(input: string, index: number) => {name: string, start: number, end: number}[]} Locate */
+/** @type {{groupLocator(source: string, flags: string): Locate}} */
+const native = require("native");
+const { define } = require("./define.cjs");
+
+const Builtin = RegExp, prototype = Builtin.prototype;
+
+/** @type {WeakMap<RegExp, {source: string, flags: string, plainFlags: string, locate?: Locate}>} expressions with either flag */
+const extended = new WeakMap();
+
+/** @param {RegExp} regexp @param {string} flag */
+const hasFlag = (regexp, flag) => extended.get(regexp)?.flags.includes(flag) ?? false;
+
+/**
+ * @param {unknown} pattern
+ * @param {unknown} givenFlags
+ * @returns {RegExp}
+ */
+function ExtendedRegExp(pattern, givenFlags) {
+  let flags = givenFlags === undefined ? "" : `${givenFlags}`;
+  if (pattern instanceof Builtin) {
+    if (givenFlags === undefined && !new.target) return pattern;
+    if (givenFlags === undefined) flags = pattern.flags;
+    pattern = pattern.source;
+  }
+  const source = pattern === undefined ? "" : `${pattern}`;
+  const target = new.target ?? Builtin;
+  if (!flags.includes("d") && !flags.includes("v")) return Reflect.construct(Builtin, [source, flags], target);
+
+  const sorted = [...flags].sort().join("");
+  if (!/^d?g?i?m?s?[uv]?y?$/.test(sorted)) throw new SyntaxError(`Invalid flags supplied to RegExp constructor '${flags}'`);
+  const plainSource = flags.includes("v") ? require("./unicodesets.cjs").translate(source) : source;
+  const plainFlags = flags.replace("d", "").replace("v", "u");
+  const regexp = Reflect.construct(Builtin, [plainSource, plainFlags], target);
+  const locate = flags.includes("d") ? native.groupLocator(plainSource, plainFlags) : undefined;
+  extended.set(regexp, { source: plainSource === source ? regexp.source : source, flags: sorted, plainFlags, locate });
+  patchPrototype();
+  return regexp;
+}
+
+let patched = false;
+
+// Replacing exec disables the engine's fast paths, so it waits until a flag is used.
+function patchPrototype() {
+  if (patched) return;
+  patched = true;
+  const original = Object.create(null, Object.getOwnPropertyDescriptors(prototype));
+  define(prototype, {
+    get source() { return extended.get(this)?.source ?? Reflect.get(original, "source", this); },
+    get flags() { return extended.get(this)?.flags ?? Reflect.get(original, "flags", this); },
+    get unicode() { return !hasFlag(this, "v") && Reflect.get(original, "unicode", this); },
+
+    /** @param {unknown} input @param {unknown} limit */
+    [Symbol.split](input, limit) {
+      const state = extended.get(this);
+      return original[Symbol.split].call(state ? new Builtin(this, state.plainFlags) : this, input, limit);
+    },
+
+    /** @param {unknown} value */
+    exec(value) {
+      const input = `${value}`;
+      // Without a u in the flags, the engine's loops advance into surrogate pairs.
+      if (hasFlag(this, "v") && this.global && (input.codePointAt(this.lastIndex - 1) ?? 0) > 0xffff) this.lastIndex++;
+      const match = original.exec.call(this, input), locate = extended.get(this)?.locate;
+      if (match && locate) match.indices = indicesOf(match, locate);
+      return match;
+    },
+  });
+}
+
+/** @param {RegExpExecArray} match @param {Locate} locate */
+function indicesOf(match, locate) {
+  /** @type {Record<string, Span> | undefined} */
+  const groups = match.groups && Object.create(null);
+  const spans = locate(match.input, match.index).map(({ name, start, end }, i) => {
+    /** @type {Span} */
+    const span = match[i] === undefined ? undefined : [start, end];
+    if (groups && match.groups && name in match.groups) groups[name] ??= span;
+    return span;
+  });
+  return Object.assign(spans, { groups });
+}
+
+Object.setPrototypeOf(ExtendedRegExp, Builtin);
+Object.defineProperties(ExtendedRegExp, { name: { value: "RegExp" }, prototype: { value: prototype } });
+define(prototype, {
+  constructor: ExtendedRegExp,
+  get hasIndices() { return hasFlag(this, "d"); },
+  get unicodeSets() { return hasFlag(this, "v"); },
+});
+define(globalThis, { RegExp: ExtendedRegExp });
