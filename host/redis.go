@@ -26,8 +26,7 @@ func (h *Host) openRedis(cfg *config.Config) error {
 			return err
 		}
 		options.Mode, options.Addresses, options.Dial = l1.Standalone, []string{"embedded"}, h.embedded.Dial
-		h.log.Warn("redis is embedded: entries live in this process only, are gone when it ends, " +
-			"and no other instance shares them")
+		h.log.Warn("using the embedded store: data is not shared with other instances and is lost on exit")
 	}
 	options.Observer = h.metrics
 	h.redis = l1.Open(options)

@@ -136,7 +136,7 @@ func (c *Cache) fit(value string, room *int64) error {
 // be asked for again.
 func TooMuch(most int64) error {
 	return &InvalidError{What: "batch", Limit: "limits.max-batch-bytes", Value: fmt.Sprint(most),
-		Text: fmt.Sprintf("other values fill limits.max-batch-bytes = %d", most)}
+		Text: fmt.Sprintf("the batch's values exceed limits.max-batch-bytes = %d", most)}
 }
 
 // lead is one key that a batch leads: its flight, and the token to fill it

@@ -241,7 +241,7 @@ func TestGetAllOverdue(t *testing.T) {
 		answers := make(chan []cache.Item, 1)
 		go func() { answers <- a.GetAll(ctx, []string{"k", "bad"}) }()
 		time.Sleep(500 * time.Millisecond)
-		if found := <-async(a, "k"); found.Value != "error: the load did not end in time: loads.timeout = 1s" {
+		if found := <-async(a, "k"); found.Value != "error: the load timed out: loads.timeout = 1s" {
 			t.Errorf("the waiter got %+v", found)
 		}
 		if found := a.get(t, "k"); found.Value != "v2" {

@@ -210,7 +210,7 @@ func (c *Cache) succeed(instead Space) error {
 	old := instead.view()
 	was := old.policy
 	if was.Type != c.policy.Type || was.Codec != c.policy.Codec {
-		return fmt.Errorf("%s of %s cannot take the place of %s of %s: it would read its copies",
+		return fmt.Errorf("a %s with codec %s cannot replace a %s with codec %s while it is open",
 			c.policy.Type, c.policy.Codec, was.Type, was.Codec)
 	}
 	c.core = old.core
@@ -253,7 +253,7 @@ func (c *core) join(ctx context.Context) error {
 		if saidNo(err) {
 			return err
 		}
-		c.log.Warn("redis cannot be written to yet", "error", err)
+		c.log.Warn("Redis is not accepting writes yet", "error", err)
 	}
 	return nil
 }
@@ -286,7 +286,7 @@ func (c *core) shutDown(ctx context.Context) error {
 	case <-idle:
 	case <-ctx.Done():
 		if running, queued := c.places.now(); running+queued > 0 {
-			err = fmt.Errorf("close namespace %s: %d loads still under way: %w", c.name, running+queued, ctx.Err())
+			err = fmt.Errorf("close namespace %s: %d loads are still running: %w", c.name, running+queued, ctx.Err())
 		}
 		c.kill()
 		select {

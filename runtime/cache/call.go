@@ -28,7 +28,7 @@ type loaded struct {
 var errOverdue = errors.New("overdue")
 
 // errExited: a Go loader did not return, but ended the goroutine that it was called on.
-var errExited = loader.Failf("the loader ended its goroutine")
+var errExited = loader.Failf("the loader called runtime.Goexit")
 
 func (r *read) loadError(err error) error {
 	if errors.Is(err, errOverdue) {
@@ -173,7 +173,7 @@ func (c *Cache) check(res loader.Result) (loaded, error) {
 		return loaded{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))
 	}
 	if err := codec.Check(c.policy.Codec, res.Value); err != nil {
-		return loaded{}, loader.Failf("value does not fit codec %s: %v", c.policy.Codec, err)
+		return loaded{}, loader.Failf("value is invalid for codec %s: %v", c.policy.Codec, err)
 	}
 	if err := codec.CheckContentType(c.policy.Codec, res.ContentType); err != nil {
 		return loaded{}, loader.Failf("content type: %v", err)

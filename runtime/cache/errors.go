@@ -11,16 +11,16 @@ import (
 
 var (
 	// ErrRecursion: a loader asked for a key that its own load is loading.
-	ErrRecursion = errors.New("a loader may not read a key that it is being asked for")
+	ErrRecursion = errors.New("recursive load: a loader cannot read the key that it is loading")
 	// ErrClosed: the cache is closed or closing.
 	ErrClosed = errors.New("the namespace is closed")
 )
 
 // errPending: L1 may hold a value that this instance has invalidated.
-var errPending = errors.New("an invalidation of the key has not reached redis yet")
+var errPending = errors.New("an invalidation of the key has not reached Redis yet")
 
 // errNewer: a later version of this program wrote the value.
-var errNewer = errors.New("the value is of a format that only later versions can read")
+var errNewer = errors.New("the value was stored in a newer format; upgrade this instance to read it")
 
 // ReadError: Redis could not be read and nothing else may answer.
 type ReadError struct{ Err error }
@@ -47,7 +47,7 @@ func (e *WriteError) Unwrap() error { return e.Err }
 type NotNewerError struct{ Current uint64 }
 
 func (e *NotNewerError) Error() string {
-	return fmt.Sprintf("the key is at version %d already", e.Current)
+	return fmt.Sprintf("the key is already at version %d", e.Current)
 }
 
 // UnmatchedError: the key does not hold what the write was made for, and was left
@@ -59,14 +59,14 @@ type UnmatchedError struct {
 	OutcomeUnknown bool
 }
 
-func (e *UnmatchedError) Error() string { return "the key holds something else" }
+func (e *UnmatchedError) Error() string { return "the current value does not match the precondition" }
 
 // CorruptError: what is under the key is not what was stored, and Redis has the only
 // copy. A put or a delete replaces it.
 type CorruptError struct{ Key string }
 
 func (e *CorruptError) Error() string {
-	return fmt.Sprintf("what is stored under the key %q is damaged", e.Key)
+	return fmt.Sprintf("the value stored under key %q is corrupt; overwrite or delete it", e.Key)
 }
 
 // OverloadedError: no place for another load came free in time.
@@ -86,7 +86,7 @@ func (e *OverloadedError) Error() string {
 type LoadTimeoutError struct{ Timeout time.Duration }
 
 func (e *LoadTimeoutError) Error() string {
-	return "the load did not end in time: loads.timeout = " + policy.Text(e.Timeout)
+	return "the load timed out: loads.timeout = " + policy.Text(e.Timeout)
 }
 
 // InvalidError: the caller's argument cannot be taken.

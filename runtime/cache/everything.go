@@ -53,7 +53,7 @@ func (c *Cache) resetEverywhere(ctx context.Context) error {
 }
 
 // errQueued: Redis could not be told, and is told later.
-var errQueued = errors.New("redis cannot be told at the moment; some keys are tried again in the background")
+var errQueued = errors.New("Redis did not accept all invalidations; repeat the request when it has recovered")
 
 // dropped counts what was done. What is left to the background is a failure here: a second
 // try by hand is cheaper than a queue of all keys. A key that is too long by now is one

@@ -30,7 +30,7 @@ var situations = []situation{
 	{"nothing", plain, func(*world, *instance, *instance) {}, explain.Nothing, "loader", "takes the lease"},
 	{"nothing, and no loader", noLoader, func(*world, *instance, *instance) {}, explain.Nothing, "none", "no loader"},
 	{"a copy of our own", plain, func(w *world, a, b *instance) { a.get(w.t, "k") }, explain.Value, "l2", "local cache"},
-	{"Redis has it", plain, func(w *world, a, b *instance) { b.get(w.t, "k") }, explain.Value, "l1", "is in Redis"},
+	{"Redis has the entry", plain, func(w *world, a, b *instance) { b.get(w.t, "k") }, explain.Value, "l1", "is in Redis"},
 	{"known to be absent", plain, func(w *world, a, b *instance) {
 		delete(w.source.rows, "k")
 		b.get(w.t, "k")
@@ -55,9 +55,9 @@ var situations = []situation{
 	}, explain.Value, "error", "invalidation is pending"},
 	{"Redis away", plain, func(w *world, a, b *instance) { w.redis.Close() }, "", "loader", "Redis cannot be read"},
 	{"Redis away, and nothing else may answer", func(o *cache.Options) { o.Policy.ReadFailure = policy.Error },
-		func(w *world, a, b *instance) { w.redis.Close() }, "", "error", "nothing else"},
+		func(w *world, a, b *instance) { w.redis.Close() }, "", "error", "no fallback"},
 	{"Redis away, which is absence", func(o *cache.Options) { o.Loader, o.Policy.UnknownRead = nil, policy.AbsentUnknown },
-		func(w *world, a, b *instance) { w.redis.Close() }, "", "none", "this is absence"},
+		func(w *world, a, b *instance) { w.redis.Close() }, "", "none", "reports that as not found"},
 }
 
 // What is explained is what a read then does; and the explanation itself does nothing.

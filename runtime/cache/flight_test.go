@@ -122,7 +122,7 @@ func TestOverdue(t *testing.T) {
 		first := async(a, "k")
 		time.Sleep(800 * time.Millisecond)
 		late := async(a, "k")
-		if found := <-late; found.Value != "error: the load did not end in time: loads.timeout = 1s" {
+		if found := <-late; found.Value != "error: the load timed out: loads.timeout = 1s" {
 			t.Errorf("the waiter got %+v", found)
 		}
 		if took := time.Since(began); took != time.Second {

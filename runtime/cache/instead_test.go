@@ -237,7 +237,7 @@ func TestInsteadOfAnotherCodec(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
 		_, err := successor(a, w.source, func(p *policy.Policy) { p.Codec = policy.Raw })
-		if err == nil || !strings.Contains(err.Error(), "cannot take the place") {
+		if err == nil || !strings.Contains(err.Error(), "cannot replace") {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -107,7 +107,7 @@ func TestLiftLate(t *testing.T) {
 		})
 		leader := async(a, "k")
 		time.Sleep(500 * time.Millisecond)
-		if found := <-async(a, "k"); found.Value != "error: the load did not end in time: loads.timeout = 1s" {
+		if found := <-async(a, "k"); found.Value != "error: the load timed out: loads.timeout = 1s" {
 			t.Errorf("the waiter got %+v", found)
 		}
 		if found := a.get(t, "k"); found.Value != "v1" {
@@ -133,7 +133,7 @@ func TestLiftExits(t *testing.T) {
 			})
 		})
 		for _, answer := range []<-chan cache.Lookup{async(a, "k"), async(a, "l")} {
-			if found := <-answer; found.Value != "error: loader failed: the loader ended its goroutine" {
+			if found := <-answer; found.Value != "error: loader failed: the loader called runtime.Goexit" {
 				t.Errorf("got %+v", found)
 			}
 		}
@@ -172,7 +172,7 @@ func TestLiftFails(t *testing.T) {
 			found.Value != "error: too many loads: loads.max-queued = 0" {
 			t.Errorf("without a place: %+v", found)
 		}
-		if found := <-slow; found.Value != "error: the load did not end in time: loads.timeout = 1s" {
+		if found := <-slow; found.Value != "error: the load timed out: loads.timeout = 1s" {
 			t.Errorf("overdue: %+v", found)
 		}
 		synctest.Wait()

@@ -60,7 +60,7 @@ func (r *read) filled(token entry.Token, loaded loaded, sent l2.Instant, done l1
 	if err != nil {
 		r.counts.fills[fillFailed].Add(1)
 		if r.notices.unstored.Due() {
-			r.log.Warn("loaded value could not be stored in redis", "error", err)
+			r.log.Warn("loaded value could not be stored in Redis", "error", err)
 		}
 		if !outcomeUnknown(err) {
 			r.release(token)
@@ -129,7 +129,7 @@ func (r *read) giveBack(token entry.Token) {
 // givenBack takes how giving a token back went.
 func (c *Cache) givenBack(err error) {
 	if err != nil && c.notices.unreleased.Due() {
-		c.log.Warn("lease could not be released, it ends by itself", "error", err, "after", c.policy.LeaseTTL)
+		c.log.Warn("lease could not be released; it will expire", "error", err, "after", c.policy.LeaseTTL)
 	}
 }
 

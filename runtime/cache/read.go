@@ -109,7 +109,7 @@ func (c *Cache) AtHand(ctx context.Context, key string) (found Lookup, ok bool) 
 func (c *Cache) checkKey(key string) error {
 	if limit := c.policy.Limits.MaxKeyBytes; len(key) > limit {
 		return &InvalidError{What: "key", Limit: "limits.max-key-bytes", Value: fmt.Sprint(limit),
-			Text: fmt.Sprintf("%d bytes are over limits.max-key-bytes = %d", len(key), limit)}
+			Text: fmt.Sprintf("%d bytes exceed limits.max-key-bytes = %d", len(key), limit)}
 	}
 	return nil
 }

@@ -56,8 +56,8 @@ func (c *Cache) refresh(ctx context.Context, key string, copy *l2.Copy) {
 
 // Why what a refresh loaded is not stored.
 var (
-	errOutdated = errors.New("the loader brought an older version than the cache holds")
-	errNoStore  = errors.New("the loader brought a value that is not to be stored")
+	errOutdated = errors.New("the loader returned an older version than the cached one")
+	errNoStore  = errors.New("the loader returned a value marked no-store")
 )
 
 // renew loads under the refresh token, in a place that is free right now. After a
@@ -135,7 +135,7 @@ func (c *Cache) refreshFailed(err error) {
 	}
 	c.counts.refreshes[refreshFailed].Add(1)
 	if c.notices.unrefreshed.Due() {
-		c.log.Warn("refresh failed, the value stays until it expires", "error", err)
+		c.log.Warn("refresh failed; serving the cached value until it expires", "error", err)
 	}
 }
 

@@ -201,7 +201,7 @@ func (r *read) redisDown(err error) (Lookup, error) {
 		return r.unknown(err)
 	}
 	if saidNo(err) && r.notices.refused.Due() { // one that is away is told by its client
-		r.log.Warn("redis refuses to serve reads, going on without it", "error", err)
+		r.log.Warn("Redis rejected a read; loading from the source instead", "error", err)
 	}
 	return r.bypass(RedisDown)
 }
@@ -238,7 +238,7 @@ func (r *read) reclaim(content string) (Lookup, error) {
 	}
 	r.counts.leases[leaseReclaimed].Add(1)
 	if r.notices.unreadable.Due() {
-		r.log.Warn("unreadable content under a key is replaced by a load")
+		r.log.Warn("unreadable entry in Redis; replacing it with a loaded value")
 	}
 	return r.load(token)
 }

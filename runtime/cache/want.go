@@ -90,7 +90,7 @@ func (r *read) replace(reading l1.Reading) (Lookup, error) {
 	if err := r.l1.Tell(r.afterwards(), r.key); err == nil {
 		r.counts.sent.Add(1)
 	} else if r.notices.untold.Due() {
-		r.log.Warn("other instances were not told of a key that was loaded anew", "error", err)
+		r.log.Warn("could not publish the invalidation after a forced reload", "error", err)
 	}
 	return found, nil
 }

@@ -76,7 +76,7 @@ func (c *Cache) putFill(key string, value []byte, o PutOptions) (l1.Fill, error)
 	}
 	if limit := c.policy.Limits.MaxValueBytes; int64(len(value)) > limit {
 		return l1.Fill{}, &InvalidError{What: "value", Limit: "limits.max-value-bytes", Value: fmt.Sprint(limit),
-			Text: fmt.Sprintf("%d bytes are over limits.max-value-bytes = %d", len(value), limit)}
+			Text: fmt.Sprintf("%d bytes exceed limits.max-value-bytes = %d", len(value), limit)}
 	}
 	if err := codec.Check(c.policy.Codec, value); err != nil {
 		return l1.Fill{}, &InvalidError{What: "value", Text: err.Error()}
@@ -111,7 +111,7 @@ func (c *Cache) putTTL(ttl time.Duration) (time.Duration, error) {
 		return 0, &InvalidError{What: "ttl", Text: fmt.Sprintf("%s is under 1ms", ttl)}
 	case ttl > limit:
 		return 0, &InvalidError{What: "ttl", Limit: "max-ttl", Value: policy.Text(limit),
-			Text: fmt.Sprintf("%s is over max-ttl = %s", policy.Text(ttl), policy.Text(limit))}
+			Text: fmt.Sprintf("%s exceeds max-ttl = %s", policy.Text(ttl), policy.Text(limit))}
 	default:
 		return ttl, nil
 	}
@@ -195,7 +195,7 @@ func (c *Cache) written(op Op, err error) error {
 		return nil
 	}
 	if saidNo(err) && c.notices.denied.Due() { // one that is away is told by its client
-		c.log.Warn("redis refuses a write", "write", op.String(), "error", err)
+		c.log.Warn("Redis rejected a write", "write", op.String(), "error", err)
 	}
 	return &WriteError{Op: op.String(), OutcomeUnknown: outcomeUnknown(err), Err: err}
 }

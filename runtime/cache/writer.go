@@ -88,7 +88,7 @@ func (w Writer) ifNewer(ctx context.Context, key string, op Op, run func(context
 
 func checkVersion(version uint64) error {
 	if version == 0 {
-		return &InvalidError{What: "version", Text: "0 stands for none: versions begin at 1"}
+		return &InvalidError{What: "version", Text: "must be at least 1, got 0"}
 	}
 	return nil
 }

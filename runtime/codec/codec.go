@@ -71,21 +71,21 @@ func checkJSON(value []byte) error {
 	var syntax *json.SyntaxError
 	var any json.RawMessage
 	if err := json.Unmarshal(value, &any); errors.As(err, &syntax) {
-		return fmt.Errorf("not one JSON text: %s at byte %d", syntax.Error(), syntax.Offset)
+		return fmt.Errorf("not valid JSON: %s at byte %d", syntax.Error(), syntax.Offset)
 	}
-	return errors.New("not one JSON text")
+	return errors.New("not valid JSON")
 }
 
 func checkMsgpack(value []byte) error {
 	if len(value) == 0 {
-		return errors.New("not one msgpack value: empty")
+		return errors.New("not valid msgpack: empty")
 	}
 	r := bytes.NewReader(value)
 	if err := msgpack.NewDecoder(r).Skip(); err != nil {
-		return fmt.Errorf("not one msgpack value: %w", err)
+		return fmt.Errorf("not valid msgpack: %w", err)
 	}
 	if r.Len() > 0 {
-		return fmt.Errorf("not one msgpack value: %d trailing bytes", r.Len())
+		return fmt.Errorf("not valid msgpack: %d trailing bytes", r.Len())
 	}
 	return nil
 }
@@ -98,12 +98,12 @@ func CheckContentType(c policy.Codec, given string) error {
 	}
 	if c != policy.Raw {
 		if !sameType(given, ContentType(c)) {
-			return fmt.Errorf("%q is not the codec's %s", given, ContentType(c))
+			return fmt.Errorf("%q does not match the namespace's codec; use %s", given, ContentType(c))
 		}
 		return nil
 	}
 	if len(given) > entry.MaxContentType {
-		return fmt.Errorf("%d bytes are over %d", len(given), entry.MaxContentType)
+		return fmt.Errorf("%d bytes exceed the limit of %d", len(given), entry.MaxContentType)
 	}
 	for _, b := range []byte(given) {
 		if b < ' ' || b > '~' {

@@ -137,7 +137,7 @@ func (e Entry) Open(payload string) (Entry, error) {
 	}
 	text, err := fields(e.Version, e.WriteID, e.Body, DigestSize)
 	if err != nil || e.Digest != digest(text, e.ContentType+payload) {
-		return Entry{}, fmt.Errorf("%w: the digest is another's", ErrForeign)
+		return Entry{}, fmt.Errorf("%w: digest mismatch", ErrForeign)
 	}
 	return e, nil
 }
@@ -163,7 +163,7 @@ func Decode(s string) (Entry, error) {
 		return Entry{}, fmt.Errorf("%w: format %q", ErrForeign, f)
 	}
 	if len(s) < HeaderSize {
-		return Entry{}, fmt.Errorf("%w: header cut at %d bytes", ErrForeign, len(s))
+		return Entry{}, fmt.Errorf("%w: header truncated at %d bytes", ErrForeign, len(s))
 	}
 	return decodeFields(s)
 }
@@ -189,7 +189,7 @@ func decodeFields(s string) (Entry, error) {
 	} {
 		n, ok := digits(s[f.at : f.at+f.size])
 		if !ok {
-			return Entry{}, fmt.Errorf("%w: no digits at %d", ErrForeign, f.at)
+			return Entry{}, fmt.Errorf("%w: invalid number at offset %d", ErrForeign, f.at)
 		}
 		*f.into = int64(n)
 	}
@@ -197,7 +197,7 @@ func decodeFields(s string) (Entry, error) {
 	e.Version, ok1 = digits(s[versionAt : versionAt+versionSize])
 	e.Floor, ok2 = digits(s[floorAt : floorAt+versionSize])
 	if !ok1 || !ok2 {
-		return Entry{}, fmt.Errorf("%w: no version", ErrForeign)
+		return Entry{}, fmt.Errorf("%w: invalid version field", ErrForeign)
 	}
 	return decodeBody(e, s)
 }
@@ -207,21 +207,21 @@ func decodeBody(e Entry, s string) (Entry, error) {
 	size := int(binary.BigEndian.Uint32([]byte(s[sizeAt:HeaderSize])))
 	typeAt := HeaderSize + digestSize
 	if typeSize > MaxContentType || digestSize != 0 && digestSize != DigestSize || len(s) != typeAt+typeSize+size {
-		return Entry{}, fmt.Errorf("%w: bad sizes", ErrForeign)
+		return Entry{}, fmt.Errorf("%w: size fields do not match the length", ErrForeign)
 	}
 	e.Codec = s[codecAt]
 	e.Digest = s[HeaderSize:typeAt]
 	e.ContentType = s[typeAt : typeAt+typeSize]
 	if Format(s[formatAt]) == Compressed {
 		if size == 0 {
-			return Entry{}, fmt.Errorf("%w: nothing is compressed", ErrForeign)
+			return Entry{}, fmt.Errorf("%w: empty compressed payload", ErrForeign)
 		}
 		e.Compressed = s[typeAt+typeSize:]
 		return e, nil // the digest is that of the payload
 	}
 	e.Payload = s[typeAt+typeSize:]
 	if e.Digest != "" && e.Digest != digest(s[versionAt:HeaderSize], s[typeAt:]) {
-		return Entry{}, fmt.Errorf("%w: the digest is another's", ErrForeign)
+		return Entry{}, fmt.Errorf("%w: digest mismatch", ErrForeign)
 	}
 	return e, nil
 }
@@ -283,11 +283,11 @@ func tailOf(version uint64, writeID Token, b Body, digest string) (string, error
 // fields are the header's from the version on.
 func fields(version uint64, writeID Token, b Body, digestSize int) (string, error) {
 	if len(b.ContentType) > MaxContentType {
-		return "", fmt.Errorf("content type of %d bytes is over %d", len(b.ContentType), MaxContentType)
+		return "", fmt.Errorf("content type of %d bytes exceeds the limit of %d", len(b.ContentType), MaxContentType)
 	}
 	size := len(b.stored())
 	if size > math.MaxUint32 {
-		return "", fmt.Errorf("payload of %d bytes is over %d", size, uint32(math.MaxUint32))
+		return "", fmt.Errorf("payload of %d bytes exceeds the limit of %d", size, uint32(math.MaxUint32))
 	}
 	text := make([]byte, 0, HeaderSize-versionAt)
 	text = fmt.Appendf(text, "%020d", version)

@@ -28,7 +28,7 @@ func Now() Serial { return Serial(serials.Load()) }
 
 // ErrAbandoned is the cause of a flight's cancellation when nobody waits for
 // it any more.
-var ErrAbandoned = errors.New("nobody waits for this load any more")
+var ErrAbandoned = errors.New("the load was canceled because no caller is waiting for it")
 
 // Group is one namespace's register of flights; the zero Group is empty.
 type Group[R any] struct {

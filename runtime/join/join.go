@@ -213,9 +213,9 @@ func refused(err error) error {
 	var failure *loader.Error
 	switch {
 	case errors.As(err, &invalid):
-		return &Error{"the right side refuses the derived key: " + invalid.Error()}
+		return &Error{"the right namespace rejected the derived key: " + invalid.Error()}
 	case errors.As(err, &failure) && failure.Kind == loader.BadKey:
-		return &Error{"the right side's loader cannot take the derived key"}
+		return &Error{"the right namespace's loader rejected the derived key"}
 	}
 	return err
 }

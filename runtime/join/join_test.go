@@ -76,15 +76,15 @@ var found = map[string]struct {
 	"the loader's error": {left: value(`{"org":"o"}`, cache.FromL2, 1, 1), fails: context.DeadlineExceeded, err: context.DeadlineExceeded},
 	"no key": {
 		left: value(`{"org":{}}`, cache.FromL2, 1, 1),
-		err:  &Error{`the left value has an object at "/org"; the right side's key is a string or an integer`},
+		err:  &Error{`the left value has an object at "/org"; the join key must be a string or an integer`},
 	},
 	"a key that the right side refuses": {
 		left: value(`{"org":"o"}`, cache.FromL2, 1, 1), fails: &cache.InvalidError{What: "key", Text: "too long"},
-		err: &Error{"the right side refuses the derived key: invalid key: too long"},
+		err: &Error{"the right namespace rejected the derived key: invalid key: too long"},
 	},
 	"a key that its loader refuses": {
 		left: value(`{"org":"o"}`, cache.FromL2, 1, 1), fails: &loader.Error{Kind: loader.BadKey, Message: "o is none"},
-		err: &Error{"the right side's loader cannot take the derived key"},
+		err: &Error{"the right namespace's loader rejected the derived key"},
 	},
 }
 
@@ -171,7 +171,7 @@ func TestGetAll(t *testing.T) {
 		err        error
 	}{
 		{"a", `{"left":"o1","right":1}`, nil}, {"b", `{"left":"o2","right":2}`, nil}, {"c", `{"left":"o1","right":1}`, nil},
-		{"d", `{"left":null,"right":null}`, nil}, {"e", "", &Error{`the left value has a boolean at ""; the right side's key is a string or an integer`}},
+		{"d", `{"left":null,"right":null}`, nil}, {"e", "", &Error{`the left value has a boolean at ""; the join key must be a string or an integer`}},
 		{"f", "", context.Canceled}, {"g", "", away}, {"h", "", nil}, {"a", `{"left":"o1","right":1}`, nil},
 	}
 	var keys []string

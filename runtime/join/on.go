@@ -47,7 +47,7 @@ func Pointer(pointer string) (On, error) {
 		}
 		key, problem := keyOf(found)
 		if problem != "" {
-			return "", false, &Error{fmt.Sprintf("the left value has %s at %q; the right side's key is a string or an integer", problem, pointer)}
+			return "", false, &Error{fmt.Sprintf("the left value has %s at %q; the join key must be a string or an integer", problem, pointer)}
 		}
 		return key, true, nil
 	}, nil
@@ -61,12 +61,12 @@ func parse(pointer string) ([]string, error) {
 		return nil, nil // the whole value
 	}
 	if pointer[0] != '/' {
-		return nil, errors.New("it begins with a slash, as in /orgId")
+		return nil, errors.New("must start with a slash, as in /orgId")
 	}
 	names := strings.Split(pointer[1:], "/")
 	for i, name := range names {
 		if strings.Count(name, "~") != strings.Count(name, "~0")+strings.Count(name, "~1") {
-			return nil, errors.New("~ stands in it as ~0, and a slash inside a name as ~1")
+			return nil, errors.New("invalid escape: write ~0 for ~, and ~1 for a slash inside a name")
 		}
 		names[i] = unescape.Replace(name)
 	}
@@ -80,7 +80,7 @@ func keyOf(value string) (key, problem string) {
 	case '"':
 		text, ok := unquote(value)
 		if !ok {
-			return "", "a string with half a surrogate pair"
+			return "", "a string with an unpaired surrogate"
 		}
 		return strings.Clone(text), ""
 	case '{':

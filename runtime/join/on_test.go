@@ -51,7 +51,7 @@ func TestPointer(t *testing.T) {
 }
 
 func TestPointerRefuses(t *testing.T) {
-	for pointer, want := range map[string]string{"orgId": "begins with a slash", "#/orgId": "begins with a slash", "/a~": "~0", "/a~2b": "~0", "/~~0": "~0"} {
+	for pointer, want := range map[string]string{"orgId": "must start with a slash", "#/orgId": "must start with a slash", "/a~": "~0", "/a~2b": "~0", "/~~0": "~0"} {
 		if on, err := Pointer(pointer); on != nil || err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), strconv.Quote(pointer)) {
 			t.Errorf("%s: %v, want an error with %q", pointer, err, want)
 		}

@@ -77,15 +77,15 @@ func (v *validator) fail(path, format string, args ...any) {
 func (v *validator) lifetime(path string, d time.Duration, forever bool) {
 	switch {
 	case d == Forever && !forever:
-		v.fail(path, "must end: forever is not allowed here")
+		v.fail(path, "must be a finite duration: forever is not allowed here")
 	case d < time.Millisecond:
-		v.fail(path, "must be at least 1ms, is %s", Text(d))
+		v.fail(path, "must be at least 1ms, got %s", Text(d))
 	}
 }
 
 func (v *validator) relations(p Policy) {
 	if p.TTL > p.MaxTTL {
-		v.fail("ttl", "%s is over max-ttl (%s)", Text(p.TTL), Text(p.MaxTTL))
+		v.fail("ttl", "%s exceeds max-ttl (%s)", Text(p.TTL), Text(p.MaxTTL))
 	}
 	if p.RefreshWindow != Off && p.RefreshWindow >= p.TTL {
 		v.fail("refresh-window", "%s must be shorter than ttl (%s)", Text(p.RefreshWindow), Text(p.TTL))
@@ -94,23 +94,23 @@ func (v *validator) relations(p Policy) {
 		v.fail("loads.batch-window", "%s must be shorter than loads.timeout (%s)", Text(p.Loads.BatchWindow), Text(p.Loads.Timeout))
 	}
 	if p.LeaseTTL > MaxLeaseTTL {
-		v.fail("lease-ttl", "at most %s, is %s", Text(MaxLeaseTTL), Text(p.LeaseTTL))
+		v.fail("lease-ttl", "must be at most %s, got %s", Text(MaxLeaseTTL), Text(p.LeaseTTL))
 	}
 	if slowest := p.Loads.Timeout + p.LeaseTTL + max(p.StaleTTL, 0); p.Type == VersionedCache && p.TombstoneTTL <= slowest {
 		v.fail("tombstone-ttl", "%s must be longer than loads.timeout, lease-ttl and stale-ttl together (%s): "+
-			"a load must not outlive the version that refuses it", Text(p.TombstoneTTL), Text(slowest))
+			"otherwise a slow load could store an outdated version", Text(p.TombstoneTTL), Text(slowest))
 	}
 	if p.LeasePoll.Min > p.LeasePoll.Max {
-		v.fail("lease-poll.min", "%s is over lease-poll.max (%s)", Text(p.LeasePoll.Min), Text(p.LeasePoll.Max))
+		v.fail("lease-poll.min", "%s exceeds lease-poll.max (%s)", Text(p.LeasePoll.Min), Text(p.LeasePoll.Max))
 	}
 }
 
 func (v *validator) numbers(p Policy) {
 	if p.TTLJitter != NoJitter && (p.TTLJitter < 0 || p.TTLJitter > 50) {
-		v.fail("ttl-jitter", "must be between 0%% and 50%%, is %d%%", p.TTLJitter)
+		v.fail("ttl-jitter", "must be between 0%% and 50%%, got %d%%", p.TTLJitter)
 	}
 	if p.Loads.MaxQueued != NoQueue && p.Loads.MaxQueued < 0 {
-		v.fail("loads.max-queued", "must not be negative, is %d", p.Loads.MaxQueued)
+		v.fail("loads.max-queued", "must not be negative, got %d", p.Loads.MaxQueued)
 	}
 	for _, n := range []struct {
 		path  string
@@ -128,7 +128,7 @@ func (v *validator) numbers(p Policy) {
 		{"limits.max-batch-bytes", p.Limits.MaxBatchBytes},
 	} {
 		if n.value < 1 {
-			v.fail(n.path, "must be at least 1, is %d", n.value)
+			v.fail(n.path, "must be at least 1, got %d", n.value)
 		}
 	}
 	word(v, "type", p.Type, Cache, VersionedCache, Store, VersionedStore, SetStore)
@@ -149,5 +149,5 @@ func word[T ~string](v *validator, path string, given T, words ...T) {
 		texts[i] = string(w)
 	}
 	last := len(texts) - 1
-	v.fail(path, "must be %s or %s, is %q", strings.Join(texts[:last], ", "), texts[last], given)
+	v.fail(path, "must be %s or %s, got %q", strings.Join(texts[:last], ", "), texts[last], given)
 }

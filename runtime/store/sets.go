@@ -169,7 +169,7 @@ func (s *Sets) Scan(ctx context.Context, key string, cursor uint64, count int) (
 // big to copy a page may have a few members more, and a member may come twice.
 func (s *Sets) Page(ctx context.Context, key, cursor string, limit int) (Page, error) {
 	if limit < 1 {
-		return Page{}, &cache.InvalidError{What: "limit", Text: fmt.Sprintf("%d is under 1", limit)}
+		return Page{}, &cache.InvalidError{What: "limit", Text: fmt.Sprintf("must be at least 1, got %d", limit)}
 	}
 	if place, ok := strings.CutPrefix(cursor, cursorScan); ok {
 		return s.scan(ctx, key, place, limit)
@@ -213,7 +213,7 @@ func lastMember(cursor string) (string, error) {
 }
 
 func badCursor() error {
-	return &cache.InvalidError{What: "cursor", Text: "it is none that a page of this set gave"}
+	return &cache.InvalidError{What: "cursor", Text: "use the cursor from the previous page of this set"}
 }
 
 // scan is a page in Redis's own order.
@@ -257,7 +257,7 @@ func (s *Sets) checkMembers(list []string) error {
 	for _, member := range list {
 		if len(member) > most {
 			return &cache.InvalidError{What: "member", Limit: "limits.max-key-bytes", Value: strconv.Itoa(most),
-				Text: fmt.Sprintf("%d bytes are over limits.max-key-bytes = %d", len(member), most)}
+				Text: fmt.Sprintf("%d bytes exceed limits.max-key-bytes = %d", len(member), most)}
 		}
 	}
 	return nil

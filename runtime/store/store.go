@@ -70,7 +70,7 @@ func New(ctx context.Context, in L1, o cache.Options) (*Store, error) {
 // open opens what reads and writes for a type of this package.
 func open(ctx context.Context, in cache.L1, t policy.Type, o cache.Options) (*cache.Cache, error) {
 	if o.Loader != nil {
-		return nil, errors.New("open namespace " + o.Name + ": a " + string(t) + " has no loader: Redis has the only copy")
+		return nil, errors.New("open namespace " + o.Name + ": a " + string(t) + " cannot have a loader; use a cache type instead")
 	}
 	o.L1, o.Policy.Type = in, t
 	return cache.New(ctx, o)

@@ -65,7 +65,7 @@ func TestAStoreHasNoLoader(t *testing.T) {
 	bubble(t, func(w *world) {
 		i := w.instance()
 		i.Loader = loader.Func(nil)
-		if _, err := store.New(ctx, i.client.Namespace("n", i.Node), i.Options); err == nil || !strings.Contains(err.Error(), "a store has no loader") {
+		if _, err := store.New(ctx, i.client.Namespace("n", i.Node), i.Options); err == nil || !strings.Contains(err.Error(), "a store cannot have a loader") {
 			t.Error(err)
 		}
 	})

@@ -19,7 +19,7 @@ var stores = []claim{
 		_, _, err2 := launch(w, openVersionedStore, nil)
 		_, _, err3 := launch(w, openSets, nil)
 		for _, err := range []error{err1, err2, err3} {
-			if err == nil || !strings.Contains(err.Error(), "has no loader") {
+			if err == nil || !strings.Contains(err.Error(), "cannot have a loader") {
 				w.Errorf("opened with %v", err)
 			}
 		}
