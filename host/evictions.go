@@ -49,7 +49,8 @@ func (e *evictions) accept(policy string) error {
 			versioned = append(versioned, ns.Name)
 		}
 	}
-	if strings.HasPrefix(policy, "allkeys-") && len(sole) > 0 {
+	// Other servers have their own names for evicting any key, such as "eviction" and "optimistic-volatile".
+	if policy != "noeviction" && !strings.HasPrefix(policy, "volatile-") && len(sole) > 0 {
 		if cfg.Redis.EvictionPolicy == config.Refuse {
 			return &EvictionError{policy, sole}
 		}

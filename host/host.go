@@ -31,22 +31,23 @@ import (
 
 // Host is an open service.
 type Host struct {
-	o         Options
-	log       *slog.Logger
-	embedded  *embedded.Server // nil with a real Redis
-	redis     *l1.Client
-	feed      feed
-	evictions *evictions
-	opener    *loading.Opener
-	metrics   *metrics.Metrics
-	started   time.Time
-	fronts    []*front
-	served    chan error     // has one for each front that serves no more
-	servers   sync.WaitGroup // of the fronts
-	manager   *notify.Manager
-	life      atomic.Int32  // a lifeStage
-	stood     atomic.Bool   // Redis and every subscription were there once
-	opened    chan struct{} // closed when everything is open
+	o           Options
+	log         *slog.Logger
+	embedded    *embedded.Server // nil with a real Redis
+	redis       *l1.Client
+	feed        feed
+	evictions   *evictions
+	credentials *redisCredentials
+	opener      *loading.Opener
+	metrics     *metrics.Metrics
+	started     time.Time
+	fronts      []*front
+	served      chan error     // has one for each front that serves no more
+	servers     sync.WaitGroup // of the fronts
+	manager     *notify.Manager
+	life        atomic.Int32  // a lifeStage
+	stood       atomic.Bool   // Redis and every subscription were there once
+	opened      chan struct{} // closed when everything is open
 
 	stays  context.Context // ends when the service is to end: what it only prepares is given up
 	leave  context.CancelCauseFunc

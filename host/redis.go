@@ -28,6 +28,10 @@ func (h *Host) openRedis(cfg *config.Config) error {
 		options.Mode, options.Addresses, options.Dial = l1.Standalone, []string{"embedded"}, h.embedded.Dial
 		h.log.Warn("using the embedded store: data is not shared with other instances and is lost on exit")
 	}
+	h.credentials = &redisCredentials{log: h.log, redis: r, tls: options.TLS, tlsSource: r.TLS}
+	if !r.Embedded() {
+		options.Credentials = h.credentials.current
+	}
 	options.Observer = h.metrics
 	h.redis = l1.Open(options)
 	if refused := new(EvictionError); errors.As(h.redis.Probe(context.Background()), &refused) {

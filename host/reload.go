@@ -134,6 +134,9 @@ func (h *Host) reload(ctx context.Context, dryRun bool) (Reloaded, error) {
 		h.renewCertificates()
 	}
 	changed, err := changes(old.cfg, cfg)
+	if err == nil && len(changed) == 0 && !dryRun {
+		h.credentials.use(cfg.Redis) // the same values may now come from other files
+	}
 	if err != nil || len(changed) == 0 {
 		return done, err
 	}
@@ -147,8 +150,10 @@ func (h *Host) reload(ctx context.Context, dryRun bool) (Reloaded, error) {
 		done.Changed = changed
 		return done, h.try(ctx, cfg, old)
 	}
+	previous := h.credentials.use(cfg.Redis) // new namespaces need Redis, which may reject the old login by now
 	next, err := h.prepare(ctx, cfg)
 	if err != nil {
+		h.credentials.use(previous)
 		return done, err
 	}
 	h.adopt(next)

@@ -47,29 +47,30 @@ listen:                                      # where requests are taken; left ou
 
 ## where values are kept; left out: in this process, gone with it, which stores refuse
 redis:
-  ## auto | standalone | sentinel | cluster | embedded: how the nodes stand together; auto asks them
+  ## auto | standalone | sentinel | cluster | embedded: Redis topology; auto detects standalone or cluster
   mode: auto
-  ## host:port of one node or more, or of the sentinels; required unless embedded
+  ## host:port or redis[s]:// URL of the server, cluster nodes or sentinels; required unless embedded
   addresses: ["127.0.0.1:6379"]
-  db: 0                                      # number of the database
-  username: ""                               # for AUTH
-  password: ""                               # for AUTH
-  # sentinel:                                # what mode sentinel needs, and no other has
-    # master: mymaster                       # the name by which the sentinels know the servers
-    # username: ""                           # for AUTH at the sentinels
-    # password: ""                           # for AUTH at the sentinels
-  tls:                                       # of the connection, and of those to sentinels
-    enabled: false                           # whether the connection is encrypted
-    # ca-file: ca.pem                        # authorities to trust, PEM; left out: the system's
-    # cert-file: client.pem                  # the certificate to show, PEM
-    # key-file: client-key.pem               # its key, PEM
-    # server-name: redis.internal            # expected in the certificate; left out: the address's host
-  key-prefix: "cocache:"                     # before every key and channel; one prefix is one cache
-  command-timeout: 1s                        # of one command
-  heartbeat: 5s                              # between two signs of life on the invalidation channel
-  ## pubsub | sharded: of changes: every server passes on all of them, or each of a cluster its own (Redis 7)
+  db: 0                                      # database number
+  username: ""                               # ACL user name
+  password: ""                               # password; a ${file:...} is read again for each new connection
+  # sentinel:                                # settings for mode: sentinel
+    # master: mymaster                       # the master name in the sentinels' configuration
+    # username: ""                           # ACL user name for the sentinels
+    # password: ""                           # password for the sentinels
+  tls:                                       # TLS for connections to Redis and to sentinels
+    enabled: false                           # use TLS; required here unless the address is a rediss:// URL
+    # ca-file: ca.pem                        # trusted CA certificates (PEM); default: the system's
+    # cert-file: client.pem                  # client certificate (PEM)
+    # key-file: client-key.pem               # private key of the client certificate (PEM)
+    # server-name: redis.internal            # name to verify in the server's certificate; default: the host
+  ## prefix of all keys and channels; instances with the same prefix share data
+  key-prefix: "cocache:"
+  command-timeout: 1s                        # timeout per Redis command
+  heartbeat: 5s                              # heartbeat interval on the invalidation channel
+  ## pubsub | sharded: how invalidations are published: ordinary or sharded pub/sub (Redis 7 clusters)
   broadcast: pubsub
-  ## refuse | warn: of stores on a server that may evict any key (maxmemory-policy allkeys-*)
+  ## refuse | warn: what to do if there are stores and maxmemory-policy is neither noeviction nor volatile-*
   eviction-policy: refuse
   ## size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is
   # embedded-max-bytes: 128MiB

@@ -106,6 +106,9 @@ type Redis struct {
 	Broadcast        Broadcast
 	EmbeddedMaxBytes int64 // 0: DefaultEmbeddedMaxBytes
 	EvictionPolicy   Eviction
+
+	parsed []redisAddress // the items of Addresses, with the settings of their URLs
+	source *redisSource   // nil: Refresh has nothing to read
 }
 
 // Broadcast is how instances are told of changes.

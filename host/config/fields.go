@@ -50,7 +50,7 @@ func (c *Config) value(r *reader) field.Value {
 		{Name: "include", Doc: "more files, with namespaces and auth.tokens alone; * is any name in a folder", Value: included()},
 		{Name: "watch", Doc: "whether to read all files again when one changes", Value: field.Switch(&c.Watch)},
 		{Name: "listen", Restart: true, Doc: "where requests are taken; left out: HTTP on loopback", Value: c.Listen.value()},
-		{Name: "redis", Restart: true, Doc: "where values are kept; left out: in this process, gone with it, which stores refuse", Value: c.Redis.value()},
+		{Name: "redis", Doc: "where values are kept; left out: in this process, gone with it, which stores refuse", Value: c.Redis.value()},
 		{Name: "auth", Doc: "who may ask; left out: everybody on this machine, and nobody else", Value: c.Auth.value(r)},
 		{Name: "limits", Doc: "of requests", Value: field.Nested(c.Limits.fields())},
 		{Name: "shutdown", Doc: "how the process ends", Value: field.Nested(field.Section{

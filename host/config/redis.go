@@ -1,12 +1,12 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
 
 	"github.com/cocache/cocache/host/config/document"
-	"github.com/cocache/cocache/host/config/endpoint"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
 )
@@ -27,34 +27,36 @@ func (c *Redis) value() field.Value {
 	read := v.Read
 	v.Read = func(r *field.Reader, n *document.Node) {
 		if n.Kind == document.Null || n.Kind == document.Mapping && len(n.Entries) == 0 {
-			r.FailKey(n, "has nothing under it: leave it out for a Redis inside this process, or name addresses")
+			r.FailKey(n, "is empty; set addresses, or remove the section to use the embedded store")
 			return
 		}
+		earlier := r.Files()
 		read(r, n)
+		c.source = newRedisSource(r, n, earlier)
 	}
 	return v
 }
 
 func (c *Redis) fields() field.Section {
 	return field.Section{
-		{Name: "mode", Doc: "how the nodes stand together; auto asks them",
+		{Name: "mode", Restart: true, Doc: "Redis topology; auto detects standalone or cluster",
 			Value: field.OneOf(&c.Mode, string(Auto), string(Standalone), string(Sentinel), string(Cluster), string(Embedded))},
-		{Name: "addresses", Doc: "host:port of one node or more, or of the sentinels; required unless embedded", Example: "127.0.0.1:6379",
-			Value: field.Texts(&c.Addresses, endpoint.Server, endpoint.Call)},
-		{Name: "db", Doc: "number of the database", Value: field.Count(&c.DB, 0)},
-		{Name: "username", Doc: "for AUTH", Value: field.Text(&c.Username)},
-		{Name: "password", Doc: "for AUTH", Value: field.SecretText(&c.Password)},
-		{Name: "sentinel", Doc: "what mode sentinel needs, and no other has", Value: c.Sentinels.value().When(c.Mode == Sentinel)},
-		{Name: "tls", Doc: "of the connection, and of those to sentinels", Value: c.TLS.value()},
-		{Name: "key-prefix", Doc: "before every key and channel; one prefix is one cache",
+		{Name: "addresses", Restart: true, Doc: "host:port or redis[s]:// URL of the server, cluster nodes or sentinels; required unless embedded", Example: "127.0.0.1:6379",
+			Value: c.addressesValue()},
+		{Name: "db", Restart: true, Doc: "database number", Value: field.Count(&c.DB, 0)},
+		{Name: "username", Doc: "ACL user name", Value: field.Text(&c.Username)},
+		{Name: "password", Doc: "password; a ${file:...} is read again for each new connection", Value: field.SecretText(&c.Password)},
+		{Name: "sentinel", Doc: "settings for mode: sentinel", Value: c.Sentinels.value().When(c.Mode == Sentinel)},
+		{Name: "tls", Doc: "TLS for connections to Redis and to sentinels", Value: c.TLS.value()},
+		{Name: "key-prefix", Restart: true, Doc: "prefix of all keys and channels; instances with the same prefix share data",
 			Value: field.Checked(&c.KeyPrefix, prefix, prefix.Check("letters, digits and : _ . - only, at most 64 characters"))},
-		{Name: "command-timeout", Doc: "of one command", Value: field.Time(&c.CommandTimeout)},
-		{Name: "heartbeat", Doc: "between two signs of life on the invalidation channel", Value: field.Time(&c.Heartbeat)},
-		{Name: "broadcast", Doc: "of changes: every server passes on all of them, or each of a cluster its own (Redis 7)",
+		{Name: "command-timeout", Restart: true, Doc: "timeout per Redis command", Value: field.Time(&c.CommandTimeout)},
+		{Name: "heartbeat", Restart: true, Doc: "heartbeat interval on the invalidation channel", Value: field.Time(&c.Heartbeat)},
+		{Name: "broadcast", Restart: true, Doc: "how invalidations are published: ordinary or sharded pub/sub (Redis 7 clusters)",
 			Value: field.OneOf(&c.Broadcast, string(PubSub), string(Sharded))},
-		{Name: "eviction-policy", Doc: "of stores on a server that may evict any key (maxmemory-policy allkeys-*)",
+		{Name: "eviction-policy", Restart: true, Doc: "what to do if there are stores and maxmemory-policy is neither noeviction nor volatile-*",
 			Value: field.OneOf(&c.EvictionPolicy, string(Refuse), string(Warn))},
-		{Name: "embedded-max-bytes", Doc: "size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is",
+		{Name: "embedded-max-bytes", Restart: true, Doc: "size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is",
 			Example: "128MiB", Value: field.Unless(&c.EmbeddedMaxBytes, field.Bytes(&c.EmbeddedMaxBytes))},
 	}
 }
@@ -63,6 +65,10 @@ var prefix = field.Kind{Name: "prefix", Pattern: regexp.MustCompile(`^[A-Za-z0-9
 
 // check compares the fields with the mode.
 func (c *Redis) check(r *field.Reader, n *document.Node) {
+	c.applyURLs(r, n)
+	if tls := n.Get("tls"); tls != nil && tls.Kind == document.Mapping {
+		c.TLS.check(r, tls)
+	}
 	if r.Failed(n.Get("mode")) {
 		return
 	}
@@ -71,59 +77,59 @@ func (c *Redis) check(r *field.Reader, n *document.Node) {
 	case c.Embedded():
 		for _, name := range ofServer {
 			if f := n.Get(name); f != nil {
-				r.FailKey(f, "not with mode embedded, where Redis is inside this process")
+				r.FailKey(f, "is not allowed with mode: embedded; remove it or change the mode")
 			}
 		}
 		return
 	case addresses == nil:
-		r.Add(n.Key, document.Join(n.Path, "addresses"), "is missing: name one, or write mode: embedded for a Redis inside this process")
+		r.Add(n.Key, document.Join(n.Path, "addresses"), "is required; add an address, or set mode: embedded (in-process, not persistent)")
 	case addresses.Kind == document.List && len(addresses.Items) == 0:
-		r.Fail(addresses, "is empty: name one, or write mode: embedded for a Redis inside this process")
+		r.Fail(addresses, "is empty; add an address, or set mode: embedded (in-process, not persistent)")
 	case c.Mode == Standalone && len(c.Addresses) > 1:
-		r.Fail(addresses, "a standalone Redis has one address, here are %d", len(c.Addresses))
+		r.Fail(addresses, "mode: standalone takes exactly one address, got %d", len(c.Addresses))
 	}
 	switch sentinel := n.Get("sentinel"); {
 	case c.Mode == Sentinel && sentinel == nil:
-		r.Add(n.Key, document.Join(n.Path, "sentinel.master"), "is missing: the name by which the sentinels know the servers")
+		r.Add(n.Key, document.Join(n.Path, "sentinel.master"), "is required; set it to the master name in the sentinels' configuration")
 	case c.Mode != Sentinel && sentinel != nil:
-		r.FailKey(sentinel, "needs mode: sentinel, where the addresses are those of sentinels")
+		r.FailKey(sentinel, "requires mode: sentinel, with the sentinels listed in addresses")
 	}
 	if limit := n.Get("embedded-max-bytes"); limit != nil {
 		r.FailKey(limit, "requires mode: embedded; limit an external Redis with its maxmemory setting")
 	}
 	if db := n.Get("db"); c.Mode == Cluster && c.DB != 0 {
-		r.Fail(db, "a cluster has only database 0")
+		r.Fail(cmp.Or(db, addresses), "Redis Cluster supports only database 0")
 	}
 	if b := n.Get("broadcast"); c.Broadcast == Sharded && c.Mode != Cluster {
-		r.Fail(b, "sharded channels are a cluster's: write mode: cluster, or leave this out")
+		r.Fail(b, "sharded pub/sub requires mode: cluster")
 	}
 }
 
 func (s *Sentinels) value() field.Value {
 	return field.Nested(field.Section{
-		{Name: "master", Required: true, Doc: "the name by which the sentinels know the servers", Example: "mymaster",
+		{Name: "master", Restart: true, Required: true, Doc: "the master name in the sentinels' configuration", Example: "mymaster",
 			Value: field.Checked(&s.Master, field.AnyText, notEmpty)},
-		{Name: "username", Doc: "for AUTH at the sentinels", Value: field.Text(&s.Username)},
-		{Name: "password", Doc: "for AUTH at the sentinels", Value: field.SecretText(&s.Password)},
+		{Name: "username", Doc: "ACL user name for the sentinels", Value: field.Text(&s.Username)},
+		{Name: "password", Doc: "password for the sentinels", Value: field.SecretText(&s.Password)},
 	})
 }
 
 func notEmpty(s string) (string, error) {
 	if s == "" {
-		return "", errors.New("is empty")
+		return "", errors.New("must not be empty")
 	}
 	return s, nil
 }
 
 func (t *TLS) value() field.Value {
 	return field.Nested(field.Section{
-		{Name: "enabled", Required: true, Doc: "whether the connection is encrypted", Value: field.Switch(&t.Enabled)},
-		{Name: "ca-file", Doc: "authorities to trust, PEM; left out: the system's", Example: "ca.pem", Value: content(&t.CAFile, t.CA)},
-		{Name: "cert-file", Needs: "key-file", Doc: "the certificate to show, PEM", Example: "client.pem", Value: content(&t.CertFile, t.Cert)},
-		{Name: "key-file", Needs: "cert-file", Doc: "its key, PEM", Example: "client-key.pem", Value: content(&t.KeyFile, t.Key)},
-		{Name: "server-name", Doc: "expected in the certificate; left out: the address's host", Example: "redis.internal",
+		{Name: "enabled", Restart: true, Doc: "use TLS; required here unless the address is a rediss:// URL", Value: field.Switch(&t.Enabled)},
+		{Name: "ca-file", Doc: "trusted CA certificates (PEM); default: the system's", Example: "ca.pem", Value: content(&t.CAFile, t.CA)},
+		{Name: "cert-file", Needs: "key-file", Doc: "client certificate (PEM)", Example: "client.pem", Value: content(&t.CertFile, t.Cert)},
+		{Name: "key-file", Needs: "cert-file", Doc: "private key of the client certificate (PEM)", Example: "client-key.pem", Value: content(&t.KeyFile, t.Key)},
+		{Name: "server-name", Restart: true, Doc: "name to verify in the server's certificate; default: the host", Example: "redis.internal",
 			Value: field.Unless(&t.ServerName, field.Text(&t.ServerName))},
-	}).Then(t.check)
+	})
 }
 
 // content is a file that is a part of the configuration; empty text names none.
@@ -136,6 +142,9 @@ func content(path *string, data []byte) field.Value {
 }
 
 func (t *TLS) check(r *field.Reader, n *document.Node) {
+	if !t.Enabled && n.Get("enabled") == nil {
+		r.Add(n.Key, document.Join(n.Path, "enabled"), "is required unless the address is a rediss:// URL; set it to true or false")
+	}
 	if t.Enabled {
 		t.CA = files.Authorities(r, n.Get("ca-file"), t.CAFile)
 		t.Cert, t.Key = files.Pair(r, n, t.CertFile, t.KeyFile)

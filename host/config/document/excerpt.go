@@ -1,7 +1,6 @@
 package document
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -42,13 +41,6 @@ func (f *File) excerpt(at Position) string {
 	return "  " + strings.TrimRight(string(shown), " ") + "\n  " + pad + "^"
 }
 
-// ownToken is one of this service's, which is recognized wherever it was put, and login
-// what an address begins with that was copied from elsewhere: redis://user:password@host.
-var (
-	ownToken = regexp.MustCompile(`\bcck_[A-Za-z0-9_-]+`)
-	login    = regexp.MustCompile(`://\S+@`)
-)
-
 // printable keeps a file from steering the terminal that shows its faults, and
 // secrets out of it that have no field of their own.
 func printable(s string) string {
@@ -57,5 +49,5 @@ func printable(s string) string {
 			return utf8.RuneError
 		}
 		return r
-	}, login.ReplaceAllString(ownToken.ReplaceAllString(s, "(secret)"), "://(secret)@"))
+	}, redactCredentials(s))
 }

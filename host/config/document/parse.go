@@ -175,7 +175,7 @@ func (c converter) node(n ast.Node, path string, key Position) *Node {
 	case *ast.AliasNode:
 		return c.alias(v, out)
 	case *ast.TagNode:
-		c.fs.Add(out.At, path, "tags (%s) are not supported", v.GetToken().Value)
+		c.fs.Add(out.At, path, "YAML tags are not supported; quote a string that starts with !")
 		return c.node(v.Value, path, key)
 	case ast.ScalarNode: // numbers, booleans and the like
 		out.Kind, out.Text = Scalar, n.GetToken().Value

@@ -9,7 +9,7 @@ var (
 	keyPattern = regexp.MustCompile(`([\w-]+)["']?\s*:\s*`)
 	// reference is a value that names where a secret is and holds none.
 	reference = regexp.MustCompile(`^["']?\$\{(\w+|file:[^}]*)\}["']?\s*(,|\}|$|#)`)
-	secretish = regexp.MustCompile(`(?i)secret|pas+w|pwd|token|credential|^value$|^sha256$`)
+	secretish = regexp.MustCompile(`(?i)secret|pas+w|^(require)?pass$|pwd|token|credential|^value$|^sha256$`)
 	// harmless are tokens with fields of their own, and digests: what stands where a
 	// digest should may be the token.
 	harmless = regexp.MustCompile(`^(tokens["']?\s*:\s*\{|sha256["']?\s*:[\s\["',]*(sha256:)?[0-9a-fA-F]+["',\s]*((sha256:)?[0-9a-fA-F]+["',\s]*)*([]}#]|$|[\w-]+["']?\s*:))`)
@@ -20,10 +20,14 @@ func Secretive(name string) bool { return settingPattern.MatchString(name) }
 
 var settingPattern = regexp.MustCompile(`(?i)secret|pas+w|pwd|credential|(api|access|auth|private)[_.-]?(key|token)|^token$`)
 
+// misplacedPassword matches a password in redis.conf syntax, without a colon, or under auth.
+var misplacedPassword = regexp.MustCompile(`(?i)((?:^|[{,])\s*(?:(?:password|requirepass)\s+|auth:\s+))[^\s:{#].*`)
+
 // mask hides the value of whatever looks like a secret's key in a line, and
 // all that follows it. It works on the text, since a line with a secret may
 // be one that YAML cannot read.
 func mask(line string) string {
+	line = misplacedPassword.ReplaceAllString(line, "$1(secret)")
 	for _, m := range keyPattern.FindAllStringSubmatchIndex(line, -1) {
 		key, value := line[m[2]:m[3]], line[m[1]:]
 		if !secretish.MatchString(key) && !misspelt(key, "password") {

@@ -31,6 +31,9 @@ func NewReader(env func(string) (string, bool)) *Reader {
 	}
 }
 
+// Fresh returns a Reader with the same environment that has not read anything yet.
+func (r *Reader) Fresh() *Reader { return NewReader(r.env) }
+
 // Warn notes what is allowed and better done otherwise.
 func (r *Reader) Warn(n *document.Node, format string, args ...any) {
 	r.Warnings.Add(n.At, n.Path, format, args...)
@@ -57,9 +60,16 @@ func (r *Reader) Section(n *document.Node, fields Section) {
 	if !r.IsMapping(n, fields.names()...) {
 		return
 	}
+	afterSecret := false
 	for _, e := range n.Entries {
 		if f := fields.Find(e.Name); f != nil {
+			afterSecret = f.Secret
 			f.Read(r, e.Value)
+			continue
+		}
+		// In { password: a,b } and { password b }, YAML takes part of the secret for a field name.
+		if e.Value.Kind == document.Null && (afterSecret || document.Secretive(e.Name)) {
+			r.Add(e.Value.Key, n.Path, "unknown field without a value; write name: value, and quote a secret that contains a comma")
 			continue
 		}
 		r.unknown(e, fields)
