@@ -53,7 +53,7 @@ Time and memory are the most that a call took and that its host needed beyond wh
 |---|---|---|---|
 `
 
-func callers() []hostile { return slices.Concat(modules(), scripts(), programs()) }
+func callers() []hostile { return slices.Concat(modules(), scripts(), intlScripts(), programs()) }
 
 func tryCalls(t *testing.T, b *table) {
 	for _, h := range chosen(callers()) {
