@@ -143,7 +143,7 @@ func (s Spec) secrets() *redact.Redactor {
 
 func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 	if s.KeyFunction && s.Engine != JS {
-		return nil, fmt.Errorf("a key function is a script; the engine %s has none", s.Engine)
+		return nil, fmt.Errorf("a key function must be a JS script, but the engine is %s", s.Engine)
 	}
 	switch s.Engine {
 	case Wasm:
@@ -169,7 +169,7 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 // unconfined tells of a system on which scripts are less well confined.
 func unconfined(s Spec) func(error) {
 	return func(reason error) {
-		s.Log.Warn("scripts are not fully confined on this system: run only those that you trust", "namespace", s.Namespace, "reason", reason)
+		s.Log.Warn("the JS sandbox is incomplete on this system; run only scripts that you trust", "namespace", s.Namespace, "reason", reason)
 	}
 }
 

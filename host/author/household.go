@@ -134,7 +134,7 @@ type neighbours struct {
 func (n *neighbours) Read(ctx context.Context, namespace, key string) (capability.Read, bool, error) {
 	i := slices.IndexFunc(n.household.namespaces, func(ns config.Namespace) bool { return ns.Name == namespace })
 	if i < 0 || !slices.Contains(n.allowed, namespace) {
-		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; loader.allow.namespaces would allow it", namespace, capability.ErrDenied)
+		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied)
 	}
 	ns := n.household.namespaces[i]
 	r, err := n.household.load(ctx, ns, key)

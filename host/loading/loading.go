@@ -35,7 +35,7 @@ type Error struct {
 	Faults *config.Error
 }
 
-func (e *Error) Error() string { return "loaders cannot run\n" + e.Faults.Error() }
+func (e *Error) Error() string { return "failed to open loaders\n" + e.Faults.Error() }
 func (e *Error) Unwrap() error { return e.Faults }
 
 // Opener opens loaders. What it has compiled it keeps for the next one that needs it, and

@@ -33,20 +33,20 @@ func modulesDir(log *slog.Logger) string {
 // place: what lies there is run.
 func private(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("make folder: %w", err)
+		return fmt.Errorf("create directory: %w", err)
 	}
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
-		return fmt.Errorf("look at folder: %w", err)
+		return fmt.Errorf("inspect directory: %w", err)
 	}
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		if err != nil {
-			return fmt.Errorf("look at folder: %w", err)
+			return fmt.Errorf("inspect directory: %w", err)
 		}
 		sticky := at != dir && info.Mode()&fs.ModeSticky != 0 // /tmp: everybody has his own there
 		if !sticky && info.Mode().Perm()&0o022 != 0 || !ours(info) {
-			return fmt.Errorf("folder %s: others may write into %s", dir, at)
+			return fmt.Errorf("directory %s is unsafe: other users can write to %s", dir, at)
 		}
 		if at == filepath.Dir(at) {
 			return nil

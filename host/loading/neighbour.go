@@ -24,7 +24,7 @@ type neighbours struct {
 // to wait for one of them.
 func (n *neighbours) Read(ctx context.Context, namespace, key string) (capability.Read, bool, error) {
 	if !slices.Contains(n.allowed, namespace) {
-		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; loader.allow.namespaces would allow it", namespace, capability.ErrDenied)
+		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied)
 	}
 	space, err := n.find(namespace)
 	if err != nil {
@@ -47,7 +47,7 @@ func (n *neighbours) find(name string) (*directory.Namespace, error) {
 			return space, nil
 		}
 	}
-	return nil, fmt.Errorf("read namespace %s: it is not open yet: a loader can read it once it is asked for a key", name)
+	return nil, fmt.Errorf("read namespace %s: it is not open yet; read it during a load, not during initialization", name)
 }
 
 // neighbourFault is what a loader is told of a read that failed. A limit that

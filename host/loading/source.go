@@ -63,7 +63,7 @@ func (s *Source) GiveWay(ctx context.Context, next *Source) error {
 	}
 	s.next = next
 	if err := s.calls.Drain(ctx); err != nil {
-		return fmt.Errorf("close loader of %s: calls still under way: %w", s.of.Name, err)
+		return fmt.Errorf("close loader of %s: calls are still running: %w", s.of.Name, err)
 	}
 	err := s.loader.Close()
 	if s.counted != nil {
@@ -132,4 +132,4 @@ func (s *Source) enter() (*Source, error) {
 }
 
 // errGone is for a refresh whose namespace has lost its loader meanwhile.
-var errGone = &loader.Error{Kind: loader.Retry, Message: "the loader has been taken away"}
+var errGone = &loader.Error{Kind: loader.Retry, Message: "the loader was removed by a reload or shutdown"}

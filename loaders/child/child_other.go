@@ -16,5 +16,5 @@ func confine(*exec.Cmd) {}
 func kill(p *os.Process) { _ = p.Kill() }
 
 func limit(int, int64) error {
-	return errors.New("the memory of a process can be bounded on Linux only")
+	return errors.New("process memory limits are supported only on Linux")
 }

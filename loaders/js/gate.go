@@ -68,7 +68,7 @@ func (g *gate) close() error {
 	case <-ended:
 		return nil
 	case <-late.C:
-		return fmt.Errorf("close script %s: a call does not end", g.name)
+		return fmt.Errorf("close script %s: timed out waiting for a running call", g.name)
 	}
 }
 
@@ -83,6 +83,6 @@ func (g *gate) verdict(ctx, limited context.Context, err error) error {
 	}
 	return &loader.Error{
 		Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(g.timeout),
-		Message: "the script did not end in time",
+		Message: "the script timed out",
 	}
 }

@@ -31,7 +31,7 @@ func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability
 
 func (h *host) Get(ctx context.Context, namespace, key string) (capability.Read, bool, error) {
 	if h.set.Namespaces == nil {
-		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; loader.allow.namespaces would allow it", namespace, capability.ErrDenied)
+		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied)
 	}
 	return h.set.Namespaces.Read(ctx, namespace, key)
 }

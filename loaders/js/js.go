@@ -156,7 +156,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 
 func (s *Spec) complete() error {
 	if s.Timeout < 0 || s.MaxOutput < 0 || s.MaxInstances < 0 || s.MaxMemory < 0 {
-		return errors.New("negative limit")
+		return errors.New("negative limit: Timeout, MaxOutput, MaxInstances and MaxMemory must be 0 or more")
 	}
 	if err := s.completeIsolation(); err != nil {
 		return err
@@ -190,15 +190,15 @@ func (s *Spec) completeIsolation() error {
 	switch s.Isolation {
 	case "", Process:
 		if len(s.Worker) == 0 {
-			return errors.New("isolation process needs the command line of a worker; scripts that are trusted can have the isolation trusted")
+			return errors.New("isolation process needs the command line of a worker; set Worker, or use isolation trusted if you trust the script")
 		}
 		s.MaxMemory = cmp.Or(s.MaxMemory, defaultMaxMemory)
 	case Trusted:
 		if s.MaxMemory != 0 {
-			return errors.New("isolation trusted cannot bound the memory; leave max-memory out or use isolation process")
+			return errors.New("isolation trusted cannot limit memory; remove max-memory or use isolation process")
 		}
 	default:
-		return fmt.Errorf("unknown isolation %q: it is process or trusted", s.Isolation)
+		return fmt.Errorf("unknown isolation %q: use process or trusted", s.Isolation)
 	}
 	return nil
 }

@@ -36,11 +36,11 @@ func openData() (*data, error) {
 	}
 	var now unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_DATA, &now); err != nil {
-		return nil, fmt.Errorf("read the limit of data: %w", err)
+		return nil, fmt.Errorf("read RLIMIT_DATA: %w", err)
 	}
 	now.Cur = min(now.Max, uint64(size+compiling)) // the host sets the final one, which may be higher
 	if err := errors.Join(unix.Setrlimit(unix.RLIMIT_DATA, &now), unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{})); err != nil {
-		return nil, fmt.Errorf("limit data: %w", err)
+		return nil, fmt.Errorf("set RLIMIT_DATA: %w", err)
 	}
 	return d, nil
 }

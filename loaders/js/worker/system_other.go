@@ -19,4 +19,4 @@ func (*data) limit(max int64) (int64, error) {
 
 func reserveThreads() {}
 
-func confine() error { return errors.New("system calls can be filtered on Linux only") }
+func confine() error { return errors.New("system call filtering is supported only on Linux") }

@@ -142,7 +142,7 @@ func (c *Conn) ReceiveWithin(l Limits) (Message, error) {
 	r := coder{in: body, reading: true, items: l.Items}
 	m.code(&r)
 	if r.broken || len(r.in) > 0 {
-		return nil, fmt.Errorf("%w: the fields of kind %d", ErrMessage, header[0])
+		return nil, fmt.Errorf("%w: invalid fields for kind %d", ErrMessage, header[0])
 	}
 	return m, nil
 }
