@@ -23,7 +23,7 @@ func modulesDir(log *slog.Logger) string {
 	}
 	dir = filepath.Join(dir, "modules")
 	if err := private(dir); err != nil {
-		log.Warn("compiled modules are not kept", "error", err)
+		log.Warn("the Wasm compilation cache is disabled; modules will be compiled at every start", "error", err)
 		return ""
 	}
 	return dir

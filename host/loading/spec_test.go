@@ -16,7 +16,7 @@ import (
 // engines: a field that is new there has to be passed on here, too.
 func TestSpecHasEverything(t *testing.T) {
 	ns := config.Namespace{Name: "users", Policy: policy.Policy{Codec: policy.JSON}, Loader: &config.Loader{
-		Engine: config.Wasm, File: "f", Name: "f", Source: []byte("s"), SHA256: "0", ABI: "auto", Entry: "e", Isolation: "fresh", MaxFuel: 1,
+		Engine: config.Wasm, File: "f", Name: "f", Source: []byte("s"), SHA256: "0", ABI: "auto", Entry: "e", Isolation: "fresh", State: "pooled", MaxFuel: 1,
 		Args: []string{"a"}, AutoMTLS: true, Settings: map[string]string{"a": "b"},
 		Secrets:  map[string]config.Secret{"hidden": {Value: "h"}, "shown": {Value: "s", Expose: true}},
 		FetchTLS: capability.FetchTLS{CAFile: "ca.pem"}, FetchProxy: capability.FetchProxy{URL: "http://proxy.test"},
@@ -25,7 +25,7 @@ func TestSpecHasEverything(t *testing.T) {
 	}}
 	s := loading.Spec(ns)
 	for field, value := range reflect.ValueOf(s).Fields() {
-		elsewhere := []string{"Modules", "Scripts", "Namespaces", "Worker", "Late", "Log", "Lines", // what only a host can give
+		elsewhere := []string{"Modules", "Scripts", "Supervisor", "Namespaces", "Worker", "Late", "Log", "Lines", // what only a host can give
 			"KeyFunction"} // what only a join has
 		if value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s is left out", field.Name)

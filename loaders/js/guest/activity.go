@@ -6,13 +6,20 @@ import (
 )
 
 // busyAfter is how long a call must compute or be blocked before its Observer is notified.
-const busyAfter = 50 * time.Millisecond
+// The threshold is higher with pooled state, where a second instance repeats the initialization.
+func (s *Script) busyAfter(c Call) time.Duration {
+	limit := 50 * time.Millisecond
+	if s.Pooled != nil {
+		limit = 500 * time.Millisecond
+	}
+	return min(limit, max(time.Until(c.Deadline)/4, 10*time.Millisecond))
+}
 
 // Activity is what a call is doing.
 type Activity uint8
 
 const (
-	// Waiting means that the call awaits I/O or a timer, or did so within the last 50ms.
+	// Waiting means that the call awaits I/O or a timer, or did so a moment ago.
 	Waiting Activity = iota
 	// Computing means that the call executes script code.
 	Computing
@@ -26,6 +33,8 @@ type Observer interface{ Observe(Activity) }
 
 // activityFilter hides short bursts of work from an Observer.
 type activityFilter struct {
+	threshold time.Duration
+
 	mu                sync.Mutex
 	current, reported Activity
 	timer             *time.Timer
@@ -47,7 +56,7 @@ func (c *callState) report(a Activity) {
 	case a == Waiting && f.timer != nil:
 		f.timer.Stop()
 	case a != Waiting && previous == Waiting:
-		f.timer = time.AfterFunc(busyAfter, func() {
+		f.timer = time.AfterFunc(f.threshold, func() {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			c.publish(o)

@@ -107,6 +107,7 @@ func (s *Script) Run(ctx context.Context, h Host, c Call) (out []loader.Outcome,
 // the operations that the call started.
 func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, entry) error) (err error) {
 	c := &callState{host: h, call: call, done: make(chan func() error), wake: make(chan struct{}, 1), hostErrors: map[*goja.Object]error{}}
+	c.activity.threshold = s.busyAfter(call)
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithCancel(ctx)
 	defer c.wg.Wait()
