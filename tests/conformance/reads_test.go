@@ -66,7 +66,7 @@ var reads = []claim{
 
 	{"D4", "local.max-age must end", func(w *world) {
 		_, err := w.open(with(func(p *policy.Policy) { p.Local.MaxAge = policy.Forever }))
-		if err == nil || !strings.Contains(err.Error(), "local.max-age: must end") {
+		if err == nil || !strings.Contains(err.Error(), "local.max-age: must be a finite duration") {
 			w.Errorf("got %v", err)
 		}
 	}, everywhere},
