@@ -19,8 +19,8 @@ const tokenVariable = "COCACHE_ADMIN_TOKEN"
 
 // plane is a running service's admin plane.
 type plane struct {
-	Admin     string `env:"COCACHE_ADMIN" default:"unix:/run/cocache/admin.sock" placeholder:"ADDR" help:"Where the admin plane listens: host:port, unix:/path or https://host:port (${default})."`
-	TokenFile string `placeholder:"FILE" help:"File with the token; left out, it is in COCACHE_ADMIN_TOKEN, if one is needed."`
+	Admin     string `env:"COCACHE_ADMIN" default:"unix:/run/cocache/admin.sock" placeholder:"ADDR" help:"Address of the admin listener: host:port, unix:/path or https://host:port (default ${default})."`
+	TokenFile string `placeholder:"FILE" help:"File that contains the admin token (default: the token in COCACHE_ADMIN_TOKEN)."`
 	JSON      bool   `name:"json" help:"Print JSON."`
 }
 
@@ -74,7 +74,7 @@ func (p plane) show(io *streams, answer any, text string) error {
 
 type reload struct {
 	plane
-	DryRun bool `help:"Try the configuration, and change nothing."`
+	DryRun bool `help:"Validate the configuration and report the changes without applying them."`
 }
 
 // Run has the service read its configuration again.
@@ -90,11 +90,11 @@ func (r reload) Run(ctx context.Context, io *streams) error {
 	text := fmt.Sprintf("configuration %d", done.Generation)
 	switch {
 	case len(done.Changed) == 0:
-		text += ": nothing has changed"
+		text += ": no changes"
 	case r.DryRun:
-		text += " would change in " + strings.Join(done.Changed, ", ")
+		text += " would change: " + strings.Join(done.Changed, ", ")
 	default:
-		text += " is in force, changed in " + strings.Join(done.Changed, ", ")
+		text += " applied; changed: " + strings.Join(done.Changed, ", ")
 	}
 	return r.show(io, done, text)
 }
@@ -106,7 +106,7 @@ func (d drain) Run(ctx context.Context, io *streams) error {
 	if err := d.ask(ctx, "POST", "drain", nil); err != nil {
 		return err
 	}
-	return d.show(io, map[string]bool{"draining": true}, "the service finishes what is under way, and ends")
+	return d.show(io, map[string]bool{"draining": true}, "draining: the service will exit after in-flight requests finish")
 }
 
 type invalidateAll struct {
@@ -120,7 +120,7 @@ func (i invalidateAll) Run(ctx context.Context, io *streams) error {
 	if err := i.ask(ctx, "POST", client.Namespace(i.Namespace)+"/invalidate-all", &done); err != nil {
 		return err
 	}
-	return i.show(io, done, fmt.Sprintf("%d entries dropped", done.Invalidated))
+	return i.show(io, done, fmt.Sprintf("%d entries invalidated", done.Invalidated))
 }
 
 type healthcheck struct{ plane }

@@ -54,20 +54,20 @@ func TestCommandsAskTheService(t *testing.T) {
 		out    string // a part of it
 		err    string
 	}{
-		{"reload", 200, `{"generation":8,"changed":["namespaces.users.ttl"]}`, "POST reload", 0, "configuration 8 is in force, changed in namespaces.users.ttl", ""},
-		{"reload", 200, `{"generation":7,"changed":[]}`, "POST reload", 0, "configuration 7: nothing has changed", ""},
-		{"reload --dry-run", 200, `{"generation":7,"changed":["a"]}`, "POST reload?dry-run=true", 0, "would change in a", ""},
+		{"reload", 200, `{"generation":8,"changed":["namespaces.users.ttl"]}`, "POST reload", 0, "configuration 8 applied; changed: namespaces.users.ttl", ""},
+		{"reload", 200, `{"generation":7,"changed":[]}`, "POST reload", 0, "configuration 7: no changes", ""},
+		{"reload --dry-run", 200, `{"generation":7,"changed":["a"]}`, "POST reload?dry-run=true", 0, "would change: a", ""},
 		{"reload --json", 200, `{"generation":8,"changed":["a"]}`, "POST reload", 0, "\"changed\": [\n    \"a\"\n  ]", ""},
 		{"reload", 422, refused, "POST reload", 78, "", "c.yaml:3:5: ttl: no unit"},
 		{"reload", 409, `{"code":"reload-in-progress","detail":"another"}`, "POST reload", 1, "", "another (reload-in-progress)"},
-		{"drain", 202, ``, "POST drain", 0, "ends", ""},
+		{"drain", 202, ``, "POST drain", 0, "will exit", ""},
 		{"drain", 403, `{"code":"forbidden","detail":"no"}`, "POST drain", 1, "", "forbidden"},
-		{"invalidate-all users", 200, `{"invalidated":5}`, "POST namespaces/users/invalidate-all", 0, "5 entries dropped", ""},
+		{"invalidate-all users", 200, `{"invalidated":5}`, "POST namespaces/users/invalidate-all", 0, "5 entries invalidated", ""},
 		{"invalidate-all a/b", 404, `{"code":"namespace-not-found","detail":"no such namespace"}`, "POST namespaces/a%2Fb/invalidate-all", 1, "", "no such namespace"},
 		{"explain users a/b", 200, `{"next":"l1","why":"so","l1":{"state":"value","ttl":"forever","size":9,"lease":{"node":"01","own":false,"ttl":1.5}}}`,
-			"GET namespaces/users/keys/a%2Fb/explain", 0, "next read  l1: so\nl2         nothing\nl1         value, size 9, for forever\nlease      instance 01, for 1.5s\n", ""},
+			"GET namespaces/users/keys/a%2Fb/explain", 0, "next read  l1: so\nl2         nothing\nl1         value, size 9, ttl forever\nlease      instance 01, ttl 1.5s\n", ""},
 		{"explain users --key-b64 AP8", 200, `{"next":"l2","l2":{"kind":"value","ttl":3,"refreshIn":1},"pendingInvalidation":true}`,
-			"GET namespaces/users/keys-b64/AP8/explain", 0, "l2         value, for 3s, a read refreshes it in 1s\npending", ""},
+			"GET namespaces/users/keys-b64/AP8/explain", 0, "l2         value, ttl 3s, refresh window starts in 1s\npending", ""},
 		{"explain users --key-b64 = --json", 200, `{"next":"l2"}`, "GET namespaces/users/keys-b64/=/explain", 0, `"next": "l2"`, ""},
 	} {
 		s := newService(t, c.status, map[string]string{c.asked: c.answer})

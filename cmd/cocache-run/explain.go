@@ -11,8 +11,8 @@ import (
 
 type explain struct {
 	Namespace string  `arg:"" help:"Namespace of the key."`
-	Key       *string `arg:"" optional:"" help:"Key to look for."`
-	KeyB64    string  `name:"key-b64" placeholder:"KEY" help:"Key of any bytes, in base64url without padding; = is the empty one."`
+	Key       *string `arg:"" optional:"" help:"Key to inspect."`
+	KeyB64    string  `name:"key-b64" placeholder:"KEY" help:"Binary key in unpadded base64url; use = for the empty key."`
 	plane
 }
 
@@ -32,7 +32,7 @@ func (e explain) Run(ctx context.Context, io *streams) error {
 func (e explain) key() (string, error) {
 	switch {
 	case (e.Key == nil) == (e.KeyB64 == ""):
-		return "", misuse("name one key, as it is or with --key-b64")
+		return "", misuse("specify exactly one key, as an argument or with --key-b64")
 	case e.Key != nil:
 		return *e.Key, nil
 	}
@@ -45,10 +45,10 @@ func explained(e admin.Explanation) string {
 	text.line("next read", e.Next+": "+e.Why)
 	text.line("l2", copied(e.L2)...)
 	if f := e.Flight; f != nil {
-		text.line("flight", fmt.Sprintf("%d readers wait", f.Readers), word(f.Loading, "the loader runs", "the loader does not run yet"))
+		text.line("flight", fmt.Sprintf("%d readers waiting", f.Readers), word(f.Loading, "loader running", "loader not started"))
 	}
 	if e.PendingInvalidation {
-		text.line("pending", "an invalidation that Redis has not taken yet")
+		text.line("pending", "an invalidation has not reached Redis yet")
 	}
 	text.line("l1", shared(e.L1)...)
 	text.holder("lease", e.L1.Lease)
@@ -65,7 +65,7 @@ func (s *sheet) line(name string, known ...string) {
 
 func (s *sheet) holder(of string, h *admin.Holder) {
 	if h != nil {
-		s.line(of, word(h.Own, "this instance", "instance "+h.Node), "for "+life(h.TTL))
+		s.line(of, word(h.Own, "this instance", "instance "+h.Node), "ttl "+life(h.TTL))
 	}
 }
 
@@ -75,10 +75,10 @@ func copied(c *admin.ExplainedL2) []string {
 	}
 	known := append([]string{c.Kind}, held(c.Size, c.Version, c.TTL)...)
 	if c.Degraded {
-		known = append(known, "made past Redis")
+		known = append(known, "loaded without Redis")
 	}
 	if c.RefreshIn != nil {
-		known = append(known, "a read refreshes it in "+life(c.RefreshIn))
+		known = append(known, "refresh window starts in "+life(c.RefreshIn))
 	}
 	return known
 }
@@ -89,10 +89,10 @@ func shared(e admin.ExplainedL1) []string {
 		known = append(known, "codec "+e.Codec)
 	}
 	if e.Floor != "" {
-		known = append(known, "no version before "+e.Floor)
+		known = append(known, "minimum version "+e.Floor)
 	}
 	if e.Stale != nil {
-		known = append(known, "the old value may be shown for "+life(e.Stale))
+		known = append(known, "stale value may be served for "+life(e.Stale))
 	}
 	return known
 }
@@ -105,7 +105,7 @@ func held(size int, version string, ttl any) (known []string) {
 		known = append(known, "version "+version)
 	}
 	if ttl != nil {
-		known = append(known, "for "+life(ttl))
+		known = append(known, "ttl "+life(ttl))
 	}
 	return known
 }

@@ -10,7 +10,7 @@ import (
 
 // file is the configuration that a command works on.
 type file struct {
-	File string `arg:"" help:"Configuration file; - is standard input."`
+	File string `arg:"" help:"Configuration file, or - for standard input."`
 }
 
 // read reads the configuration.
@@ -40,7 +40,7 @@ func warn(io *streams, cfg *config.Config) {
 // refuse gives a configuration that cannot be used its exit code.
 func refuse(err error) error {
 	if faults := new(config.Error); errors.As(err, &faults) {
-		err = fmt.Errorf("configuration refused\n%w", err)
+		err = fmt.Errorf("invalid configuration\n%w", err)
 	}
 	return &exit{exitConfig, err}
 }

@@ -11,7 +11,7 @@ func keyFromB64(text string) (string, error) {
 	}
 	key, ok := target.DecodeB64(text)
 	if !ok || text == "" {
-		return "", misuse("--key-b64=%s: not base64url without padding", text)
+		return "", misuse("--key-b64=%s: expected base64url without padding", text)
 	}
 	return key, nil
 }

@@ -16,16 +16,16 @@ import (
 
 // loaderCommands are for authors of loaders.
 type loaderCommands struct {
-	New   loaderNew   `cmd:"" help:"Write a small loader that builds and passes its own test."`
+	New   loaderNew   `cmd:"" help:"Create a loader project from a template."`
 	Build loaderBuild `cmd:"" help:"Bundle a JavaScript or TypeScript loader and its imports into one file."`
-	Check loaderCheck `cmd:"" help:"Say what a loader exports, imports and wants, and whether a service would take it."`
-	Call  loaderCall  `cmd:"" help:"Load keys under the limits of a service. Values go to standard output, all else that is known to standard error."`
-	Bench loaderBench `cmd:"" help:"Load a key again and again, and say how fast that was."`
+	Check loaderCheck `cmd:"" help:"Check that the service would accept a loader, and list its exports, imports and required settings."`
+	Call  loaderCall  `cmd:"" help:"Call a loader with the service's limits. Values go to standard output; logs and metadata go to standard error."`
+	Bench loaderBench `cmd:"" help:"Measure a loader's throughput and latency for one key."`
 }
 
 type loaderNew struct {
-	Dir      string `arg:"" help:"Folder to write, which must not exist."`
-	Template string `required:"" placeholder:"NAME" help:"Language: go, ts, js, assemblyscript, c, rust or go-process, a program that the service starts."`
+	Dir      string `arg:"" help:"Directory to create. It must not exist."`
+	Template string `required:"" placeholder:"NAME" help:"Template: go, ts, js, assemblyscript, c, rust or go-process (a process plug-in)."`
 	JSON     bool   `name:"json" help:"Print JSON."`
 }
 
@@ -37,13 +37,13 @@ func (n loaderNew) Run(io *streams) error {
 	if n.JSON {
 		return writeJSON(io.out, map[string]string{"dir": n.Dir, "template": n.Template})
 	}
-	_, err := fmt.Fprintf(io.out, "%s: README.md says how to build it and try it\n", n.Dir)
+	_, err := fmt.Fprintf(io.out, "created %s; see its README.md for how to build and test it\n", n.Dir)
 	return err
 }
 
 type loaderCheck struct {
 	Entry string `placeholder:"FUNCTION" help:"Exported function of an Extism plug-in that loads a key (default: load)."`
-	File  string `arg:"" help:"Module, script or program; - is a script on standard input."`
+	File  string `arg:"" help:"Wasm module, script or process plug-in, or - for a script on standard input."`
 	JSON  bool   `name:"json" help:"Print JSON."`
 }
 
@@ -79,11 +79,11 @@ func (c loaderCheck) Run(ctx context.Context, io *streams) error {
 // subject is what a command loads: keys, by the loader of a file or of a
 // configuration's namespace.
 type subject struct {
-	File      *string  `arg:"" optional:"" help:"Module, script or program; - is a script on standard input. With --config, the first key."`
-	Keys      []string `arg:"" optional:"" help:"What to load."`
-	KeyB64    []string `name:"key-b64" placeholder:"KEY" help:"Key of any bytes, in base64url without padding; = is the empty one."`
-	Config    string   `placeholder:"FILE" help:"Configuration that has the loader and all that it gets."`
-	Namespace string   `placeholder:"NAME" help:"Its namespace there."`
+	File      *string  `arg:"" optional:"" help:"Wasm module, script or process plug-in, or - for a script on standard input. With --config, this is the first key."`
+	Keys      []string `arg:"" optional:"" help:"Keys to load."`
+	KeyB64    []string `name:"key-b64" placeholder:"KEY" help:"Binary key in unpadded base64url; use = for the empty key."`
+	Config    string   `placeholder:"FILE" help:"Take the loader and its settings from this configuration file."`
+	Namespace string   `placeholder:"NAME" help:"Namespace whose loader to use with --config."`
 	JSON      bool     `name:"json" help:"Print JSON."`
 	grants
 }
@@ -92,18 +92,18 @@ type subject struct {
 type grants struct {
 	Entry          string            `placeholder:"FUNCTION" help:"Exported function of an Extism plug-in that loads a key (default: load)."`
 	State          string            `placeholder:"MODE" help:"Module state of a JS loader: fresh for every call (default) or pooled."`
-	Codec          string            `placeholder:"NAME" help:"What values are: json, string, msgpack or raw."`
-	Settings       map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"A text for the loader. This flag and the following can be repeated."`
-	Secret         map[string]string `mapsep:"none" placeholder:"NAME=FILE" help:"Secret to substitute for {{secret:NAME}} in requests."`
-	ExposeSecrets  bool              `help:"Let the loader itself read the secrets."`
-	Allow          []string          `sep:"none" placeholder:"ORIGIN" help:"Where it may fetch from: scheme://host[:port]."`
-	AllowNetwork   []string          `sep:"none" placeholder:"CIDR" help:"Private network in which an origin may lie, such as 127.0.0.0/8."`
+	Codec          string            `placeholder:"NAME" help:"Value encoding: json (default), string, msgpack or raw."`
+	Settings       map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"Setting to pass to the loader. Repeatable."`
+	Secret         map[string]string `mapsep:"none" placeholder:"NAME=FILE" help:"Secret to read from a file and substitute for {{secret:NAME}} in requests. Repeatable."`
+	ExposeSecrets  bool              `help:"Let the loader's code read the secrets."`
+	Allow          []string          `sep:"none" placeholder:"ORIGIN" help:"Origin that the loader may fetch from: scheme://host[:port]. Repeatable."`
+	AllowNetwork   []string          `sep:"none" placeholder:"CIDR" help:"Private network that allowed origins may resolve to, such as 127.0.0.0/8. Repeatable."`
 	CAFile         string            `name:"ca-file" placeholder:"FILE" help:"Additional certificate authorities to trust for HTTPS origins (PEM)."`
 	CertFile       string            `placeholder:"FILE" help:"Client certificate for HTTPS origins (PEM)."`
 	KeyFile        string            `placeholder:"FILE" help:"Private key of the client certificate (PEM)."`
 	Proxy          string            `placeholder:"URL" help:"Egress proxy: http[s]://[user:password@]host:port."`
 	ProxyRemoteDNS bool              `name:"proxy-remote-dns" help:"Let only the proxy resolve origin names."`
-	Timeout        time.Duration     `help:"Of a call; left out, what a service has."`
+	Timeout        time.Duration     `help:"Timeout per call (default 2s)."`
 }
 
 // open finds the loader and the keys.
@@ -116,7 +116,7 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 		return s.configured(io, worker)
 	}
 	if s.File == nil || s.Namespace != "" {
-		return nil, nil, misuse("name the loader: its file, or --config and --namespace")
+		return nil, nil, misuse("specify a loader file, or both --config and --namespace")
 	}
 	keys, err := s.keys()
 	if err != nil {
@@ -135,7 +135,7 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 
 func (s subject) configured(io *streams, worker []string) (*author.Loader, []string, error) {
 	if !reflect.ValueOf(s.grants).IsZero() {
-		return nil, nil, misuse("what a loader gets is in its configuration: leave out --config, or the flags that say it")
+		return nil, nil, misuse("--config cannot be combined with flags that configure the loader, such as --allow or --timeout")
 	}
 	if s.File != nil {
 		s.Keys = append([]string{*s.File}, s.Keys...)
@@ -162,7 +162,7 @@ func (s subject) keys() ([]string, error) {
 		keys = append(keys, key)
 	}
 	if len(keys) == 0 {
-		return nil, misuse("name a key to load")
+		return nil, misuse("specify at least one key to load")
 	}
 	return keys, nil
 }
@@ -230,7 +230,7 @@ type loaderBench struct {
 func (b loaderBench) Run(ctx context.Context, io *streams) error {
 	l, keys, err := b.open(io)
 	if err == nil && len(keys) > 1 {
-		err = misuse("a benchmark has one key, not %d", len(keys))
+		err = misuse("loader bench takes one key, got %d", len(keys))
 	}
 	if err != nil {
 		return err

@@ -26,20 +26,20 @@ const (
 // commands is the command line.
 type commands struct {
 	Serve    serve          `cmd:"" default:"withargs" help:"Run the service (the default command)."`
-	Validate validate       `cmd:"" help:"Check a configuration: schema, files, checksums, every loader opened, Redis reachable."`
-	Config   showConfig     `cmd:"" help:"Print a configuration with its defaults, without its secrets, and where each value came from."`
+	Validate validate       `cmd:"" help:"Validate a configuration, open every loader and check the connection to Redis."`
+	Config   showConfig     `cmd:"" help:"Print the effective configuration and the source of each value, with secrets redacted."`
 	Schema   schemaOf       `cmd:"" help:"Print the JSON Schema of a configuration, for editors."`
-	Loader   loaderCommands `cmd:"" help:"Begin, check, try and measure a loader."`
-	Token    tokenCommands  `cmd:"" help:"Make a token for auth.tokens, or the digest of one."`
+	Loader   loaderCommands `cmd:"" help:"Create, bundle, check, call and benchmark loaders."`
+	Token    tokenCommands  `cmd:"" help:"Generate or hash a token for auth.tokens."`
 
-	Explain       explain       `cmd:"" help:"Say what each tier of a running service holds of a key, and where a read would go."`
-	Top           topTable      `cmd:"" help:"Watch the namespaces of a running service, the busiest first."`
-	Reload        reload        `cmd:"" help:"Have a running service read its configuration again."`
-	Drain         drain         `cmd:"" help:"Have a running service finish what is under way, and end."`
-	InvalidateAll invalidateAll `cmd:"" help:"Drop every entry of a namespace, in Redis and in every instance."`
-	Healthcheck   healthcheck   `cmd:"" help:"Exit with 0 if a running service wants traffic, else with 1."`
+	Explain       explain       `cmd:"" help:"Show a key's state in each cache tier of a running service, and what the next read would do."`
+	Top           topTable      `cmd:"" help:"Show live statistics for the namespaces of a running service, busiest first."`
+	Reload        reload        `cmd:"" help:"Reload the configuration of a running service."`
+	Drain         drain         `cmd:"" help:"Shut down a running service after its in-flight requests finish."`
+	InvalidateAll invalidateAll `cmd:"" help:"Invalidate every entry of a namespace, in Redis and in every instance."`
+	Healthcheck   healthcheck   `cmd:"" help:"Exit with 0 if a running service is ready, otherwise with 1."`
 
-	Version version `cmd:"" help:"Print version, commit, Go and dependencies."`
+	Version version `cmd:"" help:"Print the version, commit, Go version and dependencies."`
 }
 
 // streams are where a command reads and writes.
@@ -68,7 +68,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	var c commands
 	code := -1
 	parser, err := kong.New(&c, kong.Name("cocache-run"), kong.Writers(stdout, stderr),
-		kong.Description("Hosts tenants' caches: loaders behind a leased cache on Redis."),
+		kong.Description("A multi-tenant read-through cache on Redis, with JavaScript, Wasm and process loaders."),
 		kong.Exit(func(n int) { code = n }))
 	if err != nil {
 		return ended(stderr, nil, err)
@@ -96,7 +96,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 // unknown refuses a first word that is no command, and no file either for the default one.
 func unknown(app *kong.Node, args []string) error {
 	if len(args) == 0 {
-		return misuse("name a configuration file, or a command")
+		return misuse("specify a configuration file or a command")
 	}
 	if strings.HasPrefix(args[0], "-") || strings.ContainsAny(args[0], "./") {
 		return nil

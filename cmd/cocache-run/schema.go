@@ -6,14 +6,14 @@ import (
 )
 
 type schemaOf struct {
-	Included bool `help:"Of a file that another one includes."`
-	JSON     bool `name:"json" help:"Print JSON, as without this flag."`
+	Included bool `help:"Print the schema for included files."`
+	JSON     bool `name:"json" help:"Print JSON (the default)."`
 }
 
 // Run prints the schema.
 func (s schemaOf) Run(io *streams) error {
 	if s.Included {
-		return writeJSON(io.out, schema.Of("cocache: a file that is included", config.IncludedFields()))
+		return writeJSON(io.out, schema.Of("cocache included file", config.IncludedFields()))
 	}
 	return writeJSON(io.out, schema.Of("cocache", config.Fields()))
 }

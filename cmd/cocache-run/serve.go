@@ -19,7 +19,7 @@ import (
 type serve struct {
 	file
 	JSON     bool   `name:"json" help:"Write log lines as JSON."`
-	LogLevel string `enum:"debug,info,warn,error" default:"info" help:"Least level of log lines: debug, info, warn or error."`
+	LogLevel string `enum:"debug,info,warn,error" default:"info" help:"Minimum log level: debug, info, warn or error."`
 }
 
 // Run serves until ctx ends.
@@ -58,13 +58,13 @@ func (s serve) Run(ctx context.Context, io *streams) error {
 	h, err := host.Open(ctx, cfg, options)
 	switch {
 	case errors.Is(err, host.ErrEnding):
-		log.Info("ended before it served")
+		log.Info("stopped during startup")
 		return nil
 	case err != nil:
 		return openFailed(ctx, err)
 	}
 	if err = errors.Join(h.Run(ctx), h.Close()); err == nil {
-		log.Info("ended")
+		log.Info("stopped")
 	}
 	return err
 }

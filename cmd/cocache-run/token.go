@@ -16,12 +16,12 @@ import (
 // tokenCommands are for who writes auth.tokens. A configuration has digests, and a token
 // is nowhere but with its holder.
 type tokenCommands struct {
-	New  tokenNew  `cmd:"" help:"Make a token. It is printed this once; its digest, for the configuration, goes to standard error."`
+	New  tokenNew  `cmd:"" help:"Generate a token and print it once. Its digest, for the configuration, goes to standard error."`
 	Hash tokenHash `cmd:"" help:"Print the digest of the token on standard input."`
 }
 
 type tokenNew struct {
-	JSON bool `name:"json" help:"Print both as JSON."`
+	JSON bool `name:"json" help:"Print the token and its digest as JSON."`
 }
 
 // Run makes one.
@@ -70,7 +70,7 @@ func readToken(in *streams) (string, error) {
 	}
 	text, err := io.ReadAll(io.LimitReader(in.in, maxToken))
 	if err == nil && len(text) == maxToken {
-		err = errors.New("standard input is longer than a token")
+		err = errors.New("standard input is 4KiB or longer; pass only the token")
 	}
 	return strings.TrimRight(files.Text(text), "\r\n"), err
 }

@@ -13,14 +13,14 @@ import (
 )
 
 type topTable struct {
-	Every time.Duration `default:"2s" help:"Time between two looks."`
+	Every time.Duration `default:"2s" help:"Refresh interval."`
 	plane
 }
 
 // Run draws a table that renews itself, or, where nobody can watch, prints it once.
 func (t topTable) Run(ctx context.Context, io *streams) error {
 	if t.Every < 100*time.Millisecond {
-		return misuse("--every: at least 100ms")
+		return misuse("--every must be at least 100ms")
 	}
 	c, err := t.open()
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 type validate struct {
 	file
-	Offline bool `help:"Do not ask whether Redis can be reached."`
-	JSON    bool `name:"json" help:"Print faults and warnings as JSON."`
+	Offline bool `help:"Skip the Redis connection check."`
+	JSON    bool `name:"json" help:"Print errors and warnings as JSON."`
 }
 
 // Run checks what serve would need.

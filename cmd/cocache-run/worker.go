@@ -30,7 +30,7 @@ func workerCommand() ([]string, error) {
 	}
 	program, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find this program's file, which runs scripts: %w", err)
+		return nil, fmt.Errorf("locate the cocache-run executable to start script workers: %w", err)
 	}
 	return []string{program, workerArgument}, nil
 }

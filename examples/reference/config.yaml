@@ -1,51 +1,55 @@
-# Every field of a configuration, and what it means. Left out, a field has the value that stands
-# here. Behind a # stands what has no default, or is another choice; ## only explains.
+# Reference for every configuration field. Optional fields show their defaults. A commented-out
+# field is an alternative or an example; lines that start with ## describe the next field.
 #
-# This file is written from the fields that configurations are read by:
+# This file is generated from the field definitions:
 #   go test ./host/config -run TestReference -update
 
-version: 1                                   # version of this format
+version: 1                                   # version of the configuration format
 
-## more files, with namespaces and auth.tokens alone; * is any name in a folder
-include: []
+include: []                                  # paths or glob patterns of files with more namespaces and auth.tokens
 
-watch: false                                 # whether to read all files again when one changes
+watch: false                                 # reload when this file or any file it refers to changes
 
-listen:                                      # where requests are taken; left out: HTTP on loopback
-  http:                                      # the HTTP interface
+listen:                                      # network listeners (default: HTTP on loopback)
+  http:                                      # listener for the HTTP API
     address: "127.0.0.1:8080"                # host:port or unix:/path
-    # mode: "0660"                           # permissions of a unix socket; left out: as the process makes files
-    # tls:                                   # files that are read again when they change
-      # cert-file: server.pem                # certificate with those between it and its authority, PEM
-      # key-file: server-key.pem             # its key, PEM
-      ## authorities of which clients must show a certificate, PEM; a token is asked for all the same
+    # mode: "0660"                           # file mode of a Unix socket (default: determined by the umask)
+    # tls:                                   # TLS settings; the files are reloaded when they change
+      # cert-file: server.pem                # server certificate and its intermediate certificates (PEM)
+      # key-file: server-key.pem             # private key of the certificate (PEM)
+      ## require client certificates signed by these CAs (PEM); this does not replace tokens
       # client-ca-file: clients.pem
-    # max-connections: 10000                 # at the same time; left out: any number
-    # hosts: [cache.internal]                # names beside localhost under which a loopback address is reached
-    h2c: false                               # whether to speak HTTP/2 without TLS, too
-  # resp:                                    # the interface for clients of Redis
+    ## maximum open connections; further clients wait (default: derived from the open file limit)
+    # max-connections: 10000
+    ## Host header values that a loopback listener accepts in addition to localhost
+    # hosts: [cache.internal]
+    h2c: false                               # also accept HTTP/2 without TLS
+  # resp:                                    # listener for the Redis protocol (RESP)
     # address: "127.0.0.1:6380"              # host:port or unix:/path
-    # mode: "0660"                           # permissions of a unix socket; left out: as the process makes files
-    # tls:                                   # files that are read again when they change
-      # cert-file: server.pem                # certificate with those between it and its authority, PEM
-      # key-file: server-key.pem             # its key, PEM
-      ## authorities of which clients must show a certificate, PEM; a token is asked for all the same
+    # mode: "0660"                           # file mode of a Unix socket (default: determined by the umask)
+    # tls:                                   # TLS settings; the files are reloaded when they change
+      # cert-file: server.pem                # server certificate and its intermediate certificates (PEM)
+      # key-file: server-key.pem             # private key of the certificate (PEM)
+      ## require client certificates signed by these CAs (PEM); this does not replace tokens
       # client-ca-file: clients.pem
-    # max-connections: 10000                 # at the same time; left out: any number
-  ## health, metrics and administration; left out: health and metrics with http
+    ## maximum open connections; further clients wait (default: derived from the open file limit)
+    # max-connections: 10000
+  ## listener for health, metrics and the admin API (default: only health and metrics, on the http listener)
   # admin:
     # address: "127.0.0.1:9090"              # host:port or unix:/path
-    # mode: "0660"                           # permissions of a unix socket; left out: as the process makes files
-    # tls:                                   # files that are read again when they change
-      # cert-file: server.pem                # certificate with those between it and its authority, PEM
-      # key-file: server-key.pem             # its key, PEM
-      ## authorities of which clients must show a certificate, PEM; a token is asked for all the same
+    # mode: "0660"                           # file mode of a Unix socket (default: determined by the umask)
+    # tls:                                   # TLS settings; the files are reloaded when they change
+      # cert-file: server.pem                # server certificate and its intermediate certificates (PEM)
+      # key-file: server-key.pem             # private key of the certificate (PEM)
+      ## require client certificates signed by these CAs (PEM); this does not replace tokens
       # client-ca-file: clients.pem
-    # max-connections: 10000                 # at the same time; left out: any number
-    # hosts: [cache.internal]                # names beside localhost under which a loopback address is reached
-    # h2c: false                             # whether to speak HTTP/2 without TLS, too
+    ## maximum open connections; further clients wait (default: derived from the open file limit)
+    # max-connections: 10000
+    ## Host header values that a loopback listener accepts in addition to localhost
+    # hosts: [cache.internal]
+    # h2c: false                             # also accept HTTP/2 without TLS
 
-## where values are kept; left out: in this process, gone with it, which stores refuse
+## the shared Redis (default: embedded and not persistent; stores require an explicit setting)
 redis:
   ## auto | standalone | sentinel | cluster | embedded: Redis topology; auto detects standalone or cluster
   mode: auto
@@ -75,83 +79,88 @@ redis:
   ## size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is
   # embedded-max-bytes: 128MiB
 
-auth:                                        # who may ask; left out: everybody on this machine, and nobody else
-  anonymous: false                           # whether everybody may do everything, from other machines too
-  # tokens:                                  # by a name for messages; cocache-run token new makes one
+## authentication (default: none, which allows only loopback and Unix socket listeners)
+auth:
+  anonymous: false                           # allow every operation without a token, even from other machines
+  # tokens:                                  # access tokens by name; generate one with cocache-run token new
     # shop:
-      ## digests of the token, which itself is in no file; two when one is to take the other's place
+      ## SHA-256 digests of the token; list two while rotating it
       # sha256: ["sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"]
-      ## read | write | observe | admin: what it may do; admin implies observe, and nothing else is implied
+      ## read | write | observe | admin: permissions of the token; admin includes observe, but not read or write
       # scopes: [read]
-      # namespaces: ["*"]                    # in which it may read and write; "*" is all of them
-      # expires: "2030-01-01T00:00:00Z"      # after which it is refused; left out: never
+      # namespaces: ["*"]                    # namespaces that the token may access; "*" means all
+      # expires: "2030-01-01T00:00:00Z"      # time after which the token is rejected (default: never)
 
-limits:                                      # of requests
-  max-key-bytes: 4KiB                        # length of a key, and of a member of a set
-  max-value-bytes: 8MiB                      # length of a value
-  max-batch-keys: 1000                       # keys of a batch
-  max-batch-bytes: 64MiB                     # keys and values of a batch together
-  ## bodies of a namespace's requests under way; memory takes some four times that
+limits:                                      # size and resource limits
+  max-key-bytes: 4KiB                        # maximum size of a key or a set member
+  max-value-bytes: 8MiB                      # maximum size of a value
+  max-batch-keys: 1000                       # maximum number of keys in a batch
+  max-batch-bytes: 64MiB                     # maximum total size of the keys and values in a batch
+  ## maximum total size of in-flight request bodies per namespace; memory use is about four times this
   max-inflight-bytes: 256MiB
   ## memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory
   # max-loader-memory: 2GiB
 
-shutdown:                                    # how the process ends
-  delay: 0s                                  # not ready, and still serving
-  timeout: 30s                               # for requests under way
+shutdown:                                    # graceful shutdown
+  delay: 0s                                  # how long to keep serving after reporting not ready
+  timeout: 30s                               # how long to wait for in-flight requests
 
-readiness:                                   # when the process asks for traffic
-  require-redis: false                       # not ready while Redis is away
+readiness:                                   # conditions for /readyz
+  require-redis: false                       # report not ready while Redis is unavailable
 
-metrics:                                     # how many there are
-  max-namespaces: 200                        # with series of their own, the busiest; the others share one name
+metrics:                                     # Prometheus metrics
+  ## how many of the busiest namespaces get their own series; the rest are aggregated
+  max-namespaces: 200
 
-## of all caches; stores take rate-limit and local from here, joins rate-limit and cache-control
+## defaults for caches; stores inherit only rate-limit and local, joins only rate-limit and cache-control
 # defaults:
-  ## or any other field of users below, but for its type and where its loader is
-  # ttl: 10m
+  # ttl: 10m                                 # or any other field of users below, except type and the loader's code
 
-namespaces:                                  # at least one, here or in included files
+namespaces:                                  # namespaces by name; at least one is required, here or in an included file
   users:
-    ## cache | versioned-cache | store | versioned-store | set-store | join: what the namespace is
+    ## cache | versioned-cache | store | versioned-store | set-store | join: type of the namespace
     type: cache
-    loader:                                  # what reads the source; left out: values are put from outside
+    loader:                                  # code that loads a key on a miss; without it, clients write the values
       # wasm:                                # a WebAssembly module
         # file: users.wasm                   # path, relative to this file
-        # sha256: 93a44bbb96c751218e4c00d479e4c14358122a389acca16205b1e4d0dc5f9476 # of the file, if it must not change
-        ## auto | cocache | extism | wasi: how it speaks to its host; auto asks its exports
+        ## expected SHA-256 checksum of the file
+        # sha256: 93a44bbb96c751218e4c00d479e4c14358122a389acca16205b1e4d0dc5f9476
+        ## auto | cocache | extism | wasi: interface that the module implements; auto detects it from the exports
         # abi: auto
-        # entry: load                        # the function of an Extism plug-in that loads a key
-        ## pooled | reset | fresh: what a call leaves to the next: all of the instance, nothing, or no instance
+        # entry: load                        # exported function to call in an Extism plug-in
+        ## pooled | reset | fresh: whether an instance is reused as is, reset after each call, or created for each call
         # isolation: pooled
-        # max-fuel: 500000000                # steps of one call; left out: time alone bounds it
-      js:                                    # a script, JavaScript or TypeScript
+        # max-fuel: 500000000                # maximum execution steps per call (default: limited only by the timeout)
+      js:                                    # a JavaScript or TypeScript loader
         file: users.ts                       # path, relative to this file
-        # inline: "export function load(key) { return key }" # the script itself, taken as written
-        ## process | trusted: in a confined process of its own, or, for scripts of the operator, in this one
+        # inline: "export function load(key) { return key }" # source code of the script; ${…} is not substituted
+        ## process | trusted: run in a sandboxed worker process, or inside the service (only for scripts you trust)
         isolation: process
         ## fresh | pooled: whether the top level runs for every call, or once per instance so that calls share its variables
         state: fresh
-      # process:                             # a program that is trusted with what this process may do
+      ## a process plug-in: an executable that runs unsandboxed, with the service's privileges
+      # process:
         # file: users-loader                 # path, relative to this file
-        # args: []                           # its arguments
-        # sha256: 93a44bbb96c751218e4c00d479e4c14358122a389acca16205b1e4d0dc5f9476 # of the file; required unless dev
-        ## whether the connection to it is encrypted; false for those not built with the Go library
+        # args: []                           # command-line arguments
+        ## expected SHA-256 checksum of the file; required unless dev is true
+        # sha256: 93a44bbb96c751218e4c00d479e4c14358122a389acca16205b1e4d0dc5f9476
+        ## use mutual TLS to the plug-in; set to false if it is not built with the Go SDK
         # auto-mtls: true
-        # dev: false                         # whether sha256 may be left out, for a program that changes
-      # settings:                            # texts for the loader
+        # dev: false                         # allow sha256 to be omitted during development
+      # settings:                            # string settings passed to the loader
         # table: users
       ## values substituted for {{secret:name}} in request headers, query strings and form bodies
       # secrets:
         # api-key:
-          # value: "${API_KEY:-}"            # the secret itself, as ${file:/path} or ${VAR}
-          # expose: false                    # whether the loader itself may read it
-          # origins: []                      # that may be sent it; left out: all that allow.http names
+          # value: "${API_KEY:-}"            # the secret, usually given as ${file:/path} or ${VAR}
+          # expose: false                    # let the loader's code read the secret
+          # origins: []                      # origins that may receive the secret (default: all of allow.http)
           # params: ["*"]                    # query and form parameters that may carry the secret; [] for headers only
-      allow:                                 # what the loader may reach; nothing unless named
-        # http: ["https://api.example.com"]  # origins: scheme://host[:port], * as the whole first label
-        # networks: [10.0.0.0/8]             # private networks in which an origin may lie, as CIDR
-        namespaces: []                       # others whose values it may read
+      allow:                                 # what the loader may access; everything else is denied
+        ## allowed origins as scheme://host[:port]; the first label of the host may be *
+        # http: ["https://api.example.com"]
+        # networks: [10.0.0.0/8]             # private networks (CIDR) that allowed origins may resolve to
+        namespaces: []                       # other namespaces that the loader may read
       # fetch:                               # how the loader's HTTP requests connect to origins
         # tls:                               # PEM files for HTTPS origins; changes apply within a second
           # ca-file: ca.pem                  # certificate authorities to trust in addition to the system's
@@ -164,71 +173,75 @@ namespaces:                                  # at least one, here or in included
           # bypass: []                       # origins to connect to directly, written as in allow.http
           ## let only the proxy resolve names; allow.networks then covers only IP literals
           # remote-dns: false
-      limits:                                # of one call of the loader
-        # timeout: 2s                        # at most loads.timeout; left out: the smaller of 2s and that
-        max-memory: 64MiB                    # of one instance; not for trusted scripts
+      limits:                                # resource limits of the loader
+        ## timeout per call, at most loads.timeout (default: 2s, or loads.timeout if shorter)
+        # timeout: 2s
+        max-memory: 64MiB                    # maximum memory per instance; does not apply to trusted scripts
         ## maximum concurrent calls; default: 256, as far as they fit in 8 times max-memory
         # max-instances: 8
-        max-output-bytes: 8MiB               # length of an answer
-        max-http-requests: 16                # of one call; not for programs
-        max-http-bytes: 8MiB                 # bodies of one call together; not for programs
-    ttl: 10m                                 # life of a value, or forever, as in stores that leave it out
-    max-ttl: forever                         # longest ttl a caller or loader may name; or forever
+        max-output-bytes: 8MiB               # maximum size of a call's result
+        max-http-requests: 16                # maximum HTTP requests per call; does not apply to process plug-ins
+        ## maximum total size of HTTP bodies per call; does not apply to process plug-ins
+        max-http-bytes: 8MiB
+    ttl: 10m                                 # time to live of a value, or forever (the default for stores)
+    max-ttl: forever                         # maximum TTL that a client or loader may set; or forever
     absent-ttl: 30s                          # forever | off: how long "not found" is cached; off or 0s disables it
-    unknown-read: error                      # error | absent: answer of a read that could learn nothing
-    local:                                   # copies in this process
-      enabled: true                          # whether to keep any
-      max-age: 5m                            # of a copy that Redis holds too
-      max-entries: 10000                     # number of copies
-      max-bytes: 64MiB                       # keys and values together
-      degraded-max-age: 10s                  # of a copy made while Redis was away
-    codec: json                              # json | string | msgpack | raw: what a value is, in Redis and on the wire
-    compress:                                # which values are kept compressed in Redis, where that saves an eighth
-      kind: off                              # off | zstd: how; switch it on when every instance knows it
-      min-bytes: 1KiB                        # the shortest
+    ## error | absent: result of a read that has no loader to fall back on when Redis fails or an invalidation is pending
+    unknown-read: error
+    local:                                   # the in-process cache (L2)
+      enabled: true                          # keep entries in process memory
+      max-age: 5m                            # maximum age of a local entry
+      max-entries: 10000                     # maximum number of local entries
+      max-bytes: 64MiB                       # maximum total size of local keys and values
+      degraded-max-age: 10s                  # maximum age of an entry loaded while Redis was unavailable
+    ## json | string | msgpack | raw: encoding of values, in Redis and in the APIs
+    codec: json
+    compress:                                # compression of values in Redis; used only where it saves at least 12.5%
+      kind: off                              # off | zstd: algorithm; enable it only after every instance supports it
+      min-bytes: 1KiB                        # minimum size of a value to compress
     ## random variation of ttl; a TTL set by the loader is only shortened; or off
     ttl-jitter: 10%
-    refresh-window: off                      # last part of a life in which a hit starts a refresh; or off
-    ## how long a value may be shown on after its invalidation, to readers who would wait; or off
+    refresh-window: off                      # a hit this close to expiry starts a background refresh; or off
+    ## how long an invalidated value may be served while it is being reloaded; or off
     stale-ttl: off
-    lease-ttl: 10s                           # how long one instance may load before another takes over
-    lease-wait: 3s                           # how long a reader waits for another's load; or off
-    lease-poll:                              # pause between two looks at another's lease, growing
-      min: 2ms                               # the first
-      max: 50ms                              # the longest
-    loads:                                   # calls of the loader
-      timeout: 30s                           # of one whole load
-      # max-concurrent: 64                   # at the same time; left out with a loader: its max-instances
-      max-queued: 256                        # waiting for their turn
-      queue-wait: 1s                         # longest wait for a turn
-      ## how long a load waits for others, to be one call of a loader that takes batches; or off
+    lease-ttl: 10s                           # how long one instance may load a key before another takes over
+    lease-wait: 3s                           # how long a read waits for another instance's load; or off
+    lease-poll:                              # polling backoff while another instance holds the lease
+      min: 2ms                               # initial interval
+      max: 50ms                              # maximum interval
+    loads:                                   # concurrency, queueing and batching of loads
+      timeout: 30s                           # overall timeout of a load
+      # max-concurrent: 64                   # maximum concurrent loads (default with a loader: its max-instances)
+      max-queued: 256                        # maximum number of loads waiting for a slot
+      queue-wait: 1s                         # maximum time that a load waits for a slot
+      ## how long to collect misses into one call, if the loader supports batches; or off
       batch-window: off
-      batch-keys: 100                        # most keys of such a call
-    ## degrade | error: when Redis fails a read: load without it, or tell the caller
+      batch-keys: 100                        # maximum number of keys in a batched call
+    ## degrade | error: when a Redis read fails, call the loader directly or return an error
     read-failure: degrade
-    ## retry | error: when Redis fails an invalidation: try again in the background, or tell the caller
+    ## retry | error: when an invalidation fails in Redis, retry in the background or return an error
     invalidate-failure: retry
-    rate-limit: off                          # keys that clients may ask this process for; or off
+    rate-limit: off                          # limit on the keys that clients request, per instance; or off
     # rate-limit:
-      # per-second: 2000                     # in the long run
-      # burst: 500                           # at once; left out: as many as in a second
-    cache-control: no-store                  # sent on 200 and 304
+      # per-second: 2000                     # sustained rate in keys per second
+      # burst: 500                           # maximum burst in keys (default: the value of per-second)
+    cache-control: no-store                  # Cache-Control header of 200 and 304 responses
   prices:
     type: versioned-cache
-    tombstone-ttl: 1d                        # how long the version of a value that was dropped is remembered
+    tombstone-ttl: 1d                        # how long the version of a deleted value is kept to reject older writes
   sessions:
     type: store
   flags:
     type: versioned-store
   tags:
     type: set-store
-    max-set-members: 100000                  # most members of a set
+    max-set-members: 100000                  # maximum number of members in a set
   user-with-price:
     type: join
-    left: users                              # the namespace that is asked for the key
-    right: prices                            # the namespace that is asked for what the left value names
-    on:                                      # how the left value names a key: by a pointer, or by a script
-      pointer: /priceId                      # where in the left value (RFC 6901)
-      # js:                                  # a script that makes it, JavaScript or TypeScript
+    left: users                              # namespace that is read with the requested key
+    right: prices                            # namespace that is read with the key derived from the left value
+    on:                                      # how to derive the right key from the left value: pointer or js
+      pointer: /priceId                      # JSON Pointer (RFC 6901) to the key in the left value
+      # js:                                  # JavaScript or TypeScript function that returns the key
         # file: key.ts                       # path, relative to this file
-        # inline: "export default (left) => left.priceId" # the script itself, taken as written
+        # inline: "export default (left) => left.priceId" # source code of the script; ${…} is not substituted

@@ -45,7 +45,7 @@ func FromConfig(cfg *config.Config, namespace string, worker []string) (*Loader,
 	}
 	i := slices.Index(names, namespace)
 	if i < 0 {
-		return nil, Misuse("no namespace %q in this configuration: it has %s", namespace, strings.Join(names, ", "))
+		return nil, Misuse("unknown namespace %q; the configuration defines %s", namespace, strings.Join(names, ", "))
 	}
 	if cfg.Namespaces[i].Loader == nil {
 		return nil, Misuse("the namespace %s has no loader", namespace)

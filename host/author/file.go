@@ -117,7 +117,7 @@ func sourceOf(name string, stdin io.Reader) (engine string, source tree, err err
 		return "js", tree{"file": file}, nil
 	}
 	if !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
-		return "", nil, Misuse("%s is no loader: that is a module (.wasm), a script (.ts or .js) or a program that can be executed", name)
+		return "", nil, Misuse("%s is not a loader; expected a Wasm module (.wasm), a script (.ts or .js) or an executable", name)
 	}
 	return "process", tree{"file": file, "dev": true}, nil
 }

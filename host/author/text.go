@@ -26,7 +26,7 @@ func (a Answer) String() string {
 		}
 	}
 	if a.NoStore {
-		words = append(words, "not to be stored")
+		words = append(words, "not cached")
 	}
 	return strings.Join(words, ", ")
 }
@@ -75,7 +75,7 @@ func (r Report) String() string {
 		}
 	}
 	if r.Memory > 0 {
-		lines = append(lines, "memory: begins with "+units.SizeText(r.Memory))
+		lines = append(lines, "initial memory: "+units.SizeText(r.Memory))
 	}
 	if r.Batch {
 		lines = append(lines, "batch: loads several keys in one call")

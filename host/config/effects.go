@@ -18,7 +18,7 @@ var idle = []struct {
 	why    string
 }{
 	{"refresh-window stale-ttl ttl-jitter lease-ttl lease-wait lease-poll loads",
-		func(ns *Namespace) bool { return ns.Loader == nil }, "without a loader, nothing is loaded"},
+		func(ns *Namespace) bool { return ns.Loader == nil }, "the namespace has no loader"},
 	{"loads.batch-keys",
 		func(ns *Namespace) bool { return ns.Policy.Loads.BatchWindow == policy.Off }, "loads.batch-window is off"},
 	{"local.max-age local.degraded-max-age local.max-entries local.max-bytes",
@@ -26,13 +26,13 @@ var idle = []struct {
 	{"compress.min-bytes",
 		func(ns *Namespace) bool { return ns.Policy.Compress.Kind == policy.NoCompression }, "compress.kind is off"},
 	{"loader.allow.networks loader.limits.max-http-requests loader.limits.max-http-bytes",
-		func(ns *Namespace) bool { return ns.Loader != nil && len(ns.Loader.AllowHTTP) == 0 }, "loader.allow.http names no origin"},
+		func(ns *Namespace) bool { return ns.Loader != nil && len(ns.Loader.AllowHTTP) == 0 }, "loader.allow.http is empty"},
 	{"loader.wasm.entry",
 		func(ns *Namespace) bool {
 			return ns.Loader != nil && (ns.Loader.ABI == "cocache" || ns.Loader.ABI == "wasi")
-		}, "only Extism plug-ins have one"},
+		}, "the cocache ABI has a fixed entry point"},
 	{"loader.process.dev",
-		func(ns *Namespace) bool { return ns.Loader != nil && ns.Loader.SHA256 != "" }, "the file must have its sha256 all the same"},
+		func(ns *Namespace) bool { return ns.Loader != nil && ns.Loader.SHA256 != "" }, "sha256 is set, so the checksum is still verified"},
 }
 
 // idleFields warns of those that a namespace writes itself.
@@ -50,7 +50,7 @@ func (r *reader) idleFields(n *document.Node, ns *Namespace) {
 	if l := ns.Loader; l != nil && l.Engine != Process && len(l.AllowHTTP) == 0 {
 		for name, s := range l.Secrets {
 			if at := n.Get("loader", "secrets", name); !s.Expose && !inherited(at) {
-				r.Warn(at, "has no effect: it is neither exposed to the loader nor can it be sent, for loader.allow.http names no origin")
+				r.Warn(at, "has no effect: expose is false and loader.allow.http is empty, so the secret cannot be used")
 			}
 		}
 	}
@@ -87,18 +87,18 @@ func usual(ns *Namespace, path string) field.Field {
 // checkEffects warns of what does nothing in the whole.
 func (r *reader) checkEffects(root *document.Node, c *Config) {
 	if n := root.Get("watch"); c.Watch && r.once {
-		r.Warn(n, "has no effect: standard input cannot be read again")
+		r.Warn(n, "has no effect: a configuration from standard input cannot be reloaded")
 	}
 	if n := root.Get("readiness", "require-redis"); c.Readiness.RequireRedis && c.Redis.Embedded() {
-		r.Warn(n, "has no effect: the Redis inside this process is never away")
+		r.Warn(n, "has no effect: embedded Redis is always available")
 	}
 	if n := root.Get("limits", "max-batch-bytes"); n != nil && c.Limits.MaxBatchBytes < c.Limits.MaxValueBytes {
-		r.Warn(n, "is below max-value-bytes: no batch can hold a value of that length")
+		r.Warn(n, "is less than max-value-bytes, so the largest values do not fit in a batch")
 	}
 	takers := slices.ContainsFunc(c.Namespaces, func(ns Namespace) bool { return slices.Contains(policies.Caches, ns.Type()) })
 	if n := r.defaults; n != nil && !takers && !r.partial {
 		for _, e := range n.Without("local", "rate-limit", "cache-control").Entries {
-			r.Warn(e.Value, "has no effect: only caches take it from here, and there is none")
+			r.Warn(e.Value, "has no effect: this default applies only to caches, and none is configured")
 		}
 	}
 }

@@ -46,10 +46,10 @@ func (r *reader) module(n *document.Node, l *Loader, s *engines.Source) {
 	l.ABI, l.Entry, l.Isolation, l.MaxFuel = s.Wasm.ABI, s.Wasm.Entry, s.Wasm.Isolation, s.Wasm.MaxFuel
 	r.loaderFile(n.Get("wasm"), l, s.Wasm.File, maxModule)
 	if given := n.Get("wasm", "sha256"); s.Wasm.Sum != "" && l.SHA256 != "" && s.Wasm.Sum != l.SHA256 {
-		r.Fail(given, "the file's sha256 is %s", l.SHA256)
+		r.Fail(given, "checksum mismatch: the file's sha256 is %s", l.SHA256)
 	}
 	if m := n.Get("limits", "max-memory"); l.Limits.MaxMemory > maxWasmMemory && !inherited(m) {
-		r.Fail(m, "a module addresses at most %s, this is %s", units.SizeText(maxWasmMemory), units.SizeText(l.Limits.MaxMemory))
+		r.Fail(m, "a Wasm module can address at most %s, got %s", units.SizeText(maxWasmMemory), units.SizeText(l.Limits.MaxMemory))
 	}
 	l.Limits.MaxMemory = min(l.Limits.MaxMemory, maxWasmMemory)
 }
@@ -57,7 +57,7 @@ func (r *reader) module(n *document.Node, l *Loader, s *engines.Source) {
 func (r *reader) scriptLimits(n *document.Node, l *Loader) {
 	if l.Isolation == "trusted" {
 		l.Limits.MaxMemory = 0
-		r.without("a trusted script runs in the memory of this process, which has no limit for one of them: write isolation: process where that is needed",
+		r.without("memory cannot be limited with isolation: trusted; remove this limit or use isolation: process",
 			n.Get("limits", "max-memory"))
 	}
 }
@@ -80,7 +80,7 @@ func (r *reader) script(js *document.Node, namespace string, l *Loader) {
 func (r *reader) filePath(engine *document.Node, path string) string {
 	n := engine.Get("file")
 	if n != nil && !r.Failed(n) && path == "" {
-		r.Fail(n, "names no file")
+		r.Fail(n, "the path is empty")
 	}
 	if n == nil || r.Failed(n) {
 		return ""
@@ -116,28 +116,28 @@ func (r *reader) program(n *document.Node, l *Loader, s *engines.Source) {
 	case err != nil:
 		r.Fail(n.Get("file"), "file %s: %s", path, err)
 	case given == nil && !s.Process.Dev:
-		r.Add(n.Key, document.Join(n.Path, "sha256"), "is missing: the file's is %s; write dev: true for a program that changes", has)
+		r.Add(n.Key, document.Join(n.Path, "sha256"), "is required; the file's sha256 is %s (set dev: true to skip the check during development)", has)
 	case s.Process.Sum != "" && s.Process.Sum != has:
-		r.Fail(given, "the file's sha256 is %s", has)
+		r.Fail(given, "checksum mismatch: the file's sha256 is %s", has)
 	}
 }
 
 // programLimits: a process has its own network and nothing of the host's.
 func (r *reader) programLimits(n *document.Node, l *Loader) {
 	allow, limits := n.Get("allow"), n.Get("limits")
-	r.without("a process asks nothing of its host: its network is its own, to be confined by the system",
+	r.without("not supported for process plug-ins, which make their own connections; restrict them in the operating system",
 		n.Get("fetch"), allow.Get("http"), allow.Get("networks"), allow.Get("namespaces"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
 	l.AllowHTTP, l.AllowNetworks, l.AllowNamespaces = nil, nil, nil
 	l.FetchTLS, l.FetchProxy = capability.FetchTLS{}, capability.FetchProxy{}
 	l.Limits.MaxHTTPRequests, l.Limits.MaxHTTPBytes = 0, 0
 	for name, s := range l.Secrets {
 		at := n.Get("secrets", name)
-		r.without("a process sends its requests itself, to whom it likes", at.Get("origins"))
+		r.without("cannot be enforced for a process plug-in, which sends its own requests; remove it", at.Get("origins"))
 		if s.Origins = nil; s.Expose {
 			l.Secrets[name] = s
 			continue
 		}
-		r.without("a process sends its requests itself and needs the value: write expose: true", at)
+		r.without("requires expose: true, because a process plug-in sends its own requests", at)
 		delete(l.Secrets, name)
 	}
 }

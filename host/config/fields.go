@@ -46,26 +46,26 @@ func (c *Config) Written() *document.Node { return c.written }
 // sections and other files say and are only kept here, to be read when all of those are.
 func (c *Config) value(r *reader) field.Value {
 	return field.AtLeast([]string{"namespaces", "include"}, field.Section{
-		{Name: "version", Required: true, Doc: "version of this format", Value: version()},
-		{Name: "include", Doc: "more files, with namespaces and auth.tokens alone; * is any name in a folder", Value: included()},
-		{Name: "watch", Doc: "whether to read all files again when one changes", Value: field.Switch(&c.Watch)},
-		{Name: "listen", Restart: true, Doc: "where requests are taken; left out: HTTP on loopback", Value: c.Listen.value()},
-		{Name: "redis", Doc: "where values are kept; left out: in this process, gone with it, which stores refuse", Value: c.Redis.value()},
-		{Name: "auth", Doc: "who may ask; left out: everybody on this machine, and nobody else", Value: c.Auth.value(r)},
-		{Name: "limits", Doc: "of requests", Value: field.Nested(c.Limits.fields())},
-		{Name: "shutdown", Doc: "how the process ends", Value: field.Nested(field.Section{
-			{Name: "delay", Doc: "not ready, and still serving", Value: field.TimeOrNone(&c.Shutdown.Delay)},
-			{Name: "timeout", Doc: "for requests under way", Value: field.Time(&c.Shutdown.Timeout)},
+		{Name: "version", Required: true, Doc: "version of the configuration format", Value: version()},
+		{Name: "include", Doc: "paths or glob patterns of files with more namespaces and auth.tokens", Value: included()},
+		{Name: "watch", Doc: "reload when this file or any file it refers to changes", Value: field.Switch(&c.Watch)},
+		{Name: "listen", Restart: true, Doc: "network listeners (default: HTTP on loopback)", Value: c.Listen.value()},
+		{Name: "redis", Doc: "the shared Redis (default: embedded and not persistent; stores require an explicit setting)", Value: c.Redis.value()},
+		{Name: "auth", Doc: "authentication (default: none, which allows only loopback and Unix socket listeners)", Value: c.Auth.value(r)},
+		{Name: "limits", Doc: "size and resource limits", Value: field.Nested(c.Limits.fields())},
+		{Name: "shutdown", Doc: "graceful shutdown", Value: field.Nested(field.Section{
+			{Name: "delay", Doc: "how long to keep serving after reporting not ready", Value: field.TimeOrNone(&c.Shutdown.Delay)},
+			{Name: "timeout", Doc: "how long to wait for in-flight requests", Value: field.Time(&c.Shutdown.Timeout)},
 		})},
-		{Name: "readiness", Doc: "when the process asks for traffic", Value: field.Nested(field.Section{
-			{Name: "require-redis", Doc: "not ready while Redis is away", Value: field.Switch(&c.Readiness.RequireRedis)},
+		{Name: "readiness", Doc: "conditions for /readyz", Value: field.Nested(field.Section{
+			{Name: "require-redis", Doc: "report not ready while Redis is unavailable", Value: field.Switch(&c.Readiness.RequireRedis)},
 		})},
-		{Name: "metrics", Doc: "how many there are", Value: field.Nested(field.Section{
-			{Name: "max-namespaces", Doc: "with series of their own, the busiest; the others share one name", Value: field.Count(&c.Metrics.MaxNamespaces, 1)},
+		{Name: "metrics", Doc: "Prometheus metrics", Value: field.Nested(field.Section{
+			{Name: "max-namespaces", Doc: "how many of the busiest namespaces get their own series; the rest are aggregated", Value: field.Count(&c.Metrics.MaxNamespaces, 1)},
 		})},
-		{Name: "defaults", Doc: "of all caches; stores take rate-limit and local from here, joins rate-limit and cache-control",
+		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit and local, joins only rate-limit and cache-control",
 			Value: commonValue(r)},
-		{Name: "namespaces", Doc: "at least one, here or in included files", Value: c.namespacesValue(r)},
+		{Name: "namespaces", Doc: "namespaces by name; at least one is required, here or in an included file", Value: c.namespacesValue(r)},
 	})
 }
 
@@ -73,7 +73,7 @@ func version() field.Value {
 	one := "1"
 	v := field.Checked(&one, field.Word, func(s string) (string, error) {
 		if s != one {
-			return "", fmt.Errorf("must be 1, is %q", s)
+			return "", fmt.Errorf("must be 1, got %q", s)
 		}
 		return s, nil
 	})
@@ -90,19 +90,19 @@ func included() field.Value {
 
 func (a *Auth) value(r *reader) field.Value {
 	return field.Nested(field.Section{
-		{Name: "anonymous", Doc: "whether everybody may do everything, from other machines too", Value: field.Switch(&a.Anonymous)},
-		{Name: "tokens", Doc: "by a name for messages; cocache-run token new makes one",
+		{Name: "anonymous", Doc: "allow every operation without a token, even from other machines", Value: field.Switch(&a.Anonymous)},
+		{Name: "tokens", Doc: "access tokens by name; generate one with cocache-run token new",
 			Value: access.Tokens(&a.Tokens, func(n *document.Node) { r.tokens = n })},
 	})
 }
 
 func (l *Limits) fields() field.Section {
 	return field.Section{
-		{Name: "max-key-bytes", Restart: true, Doc: "length of a key, and of a member of a set", Value: field.Bytes(&l.MaxKeyBytes)},
-		{Name: "max-value-bytes", Doc: "length of a value", Value: field.Bytes(&l.MaxValueBytes)},
-		{Name: "max-batch-keys", Doc: "keys of a batch", Value: field.Count(&l.MaxBatchKeys, 1)},
-		{Name: "max-batch-bytes", Doc: "keys and values of a batch together", Value: field.Bytes(&l.MaxBatchBytes)},
-		{Name: "max-inflight-bytes", Doc: "bodies of a namespace's requests under way; memory takes some four times that", Value: field.Bytes(&l.MaxInflightBytes)},
+		{Name: "max-key-bytes", Restart: true, Doc: "maximum size of a key or a set member", Value: field.Bytes(&l.MaxKeyBytes)},
+		{Name: "max-value-bytes", Doc: "maximum size of a value", Value: field.Bytes(&l.MaxValueBytes)},
+		{Name: "max-batch-keys", Doc: "maximum number of keys in a batch", Value: field.Count(&l.MaxBatchKeys, 1)},
+		{Name: "max-batch-bytes", Doc: "maximum total size of the keys and values in a batch", Value: field.Bytes(&l.MaxBatchBytes)},
+		{Name: "max-inflight-bytes", Doc: "maximum total size of in-flight request bodies per namespace; memory use is about four times this", Value: field.Bytes(&l.MaxInflightBytes)},
 		{Name: "max-loader-memory", Doc: "memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory",
 			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Bytes(&l.MaxLoaderMemory))},
 	}
@@ -116,6 +116,6 @@ func (r *reader) leaveRoom(n *document.Node, l *Limits) {
 	case n == nil:
 		l.MaxInflightBytes = one
 	case !r.Failed(n):
-		r.Fail(n, "one request alone may bring %s, by max-batch-bytes and max-value-bytes", units.SizeText(one))
+		r.Fail(n, "must be at least %s, the size of one request allowed by max-batch-bytes and max-value-bytes", units.SizeText(one))
 	}
 }

@@ -32,7 +32,7 @@ func (r *reader) included(names map[string]document.Position) field.Section {
 	adopt := func(all *document.Node) field.Value {
 		return field.Value{Read: func(_ *field.Reader, n *document.Node) { r.adopt(all, n, names) }}
 	}
-	reason := field.Refused("not in an included file, which has namespaces and auth.tokens alone")
+	reason := field.Refused("not allowed in an included file, which may contain only namespaces and auth.tokens")
 	var fields field.Section
 	for _, f := range Fields().Fields {
 		switch f.Name {
@@ -54,7 +54,7 @@ func (r *reader) adopt(all, n *document.Node, names map[string]document.Position
 	r.partial = !r.IsMapping(n) || r.partial
 	for _, e := range n.Entries {
 		if first, twice := names[e.Value.Path]; twice {
-			r.FailKey(e.Value, "written twice: first in %s", first.From(e.Value.Key))
+			r.FailKey(e.Value, "duplicate key, first defined at %s", first.From(e.Value.Key))
 			continue
 		}
 		names[e.Value.Path] = e.Value.Key

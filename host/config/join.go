@@ -14,9 +14,9 @@ import (
 
 func (j *Join) fields(r *reader, name string) field.Section {
 	return field.Of([]string{policies.Join}, field.Section{
-		{Name: "left", Required: true, Doc: "the namespace that is asked for the key", Example: "users", Value: field.Text(&j.Left)},
-		{Name: "right", Required: true, Doc: "the namespace that is asked for what the left value names", Example: "prices", Value: field.Text(&j.Right)},
-		{Name: "on", Required: true, Doc: "how the left value names a key: by a pointer, or by a script", Value: j.on(r, name)},
+		{Name: "left", Required: true, Doc: "namespace that is read with the requested key", Example: "users", Value: field.Text(&j.Left)},
+		{Name: "right", Required: true, Doc: "namespace that is read with the key derived from the left value", Example: "prices", Value: field.Text(&j.Right)},
+		{Name: "on", Required: true, Doc: "how to derive the right key from the left value: pointer or js", Value: j.on(r, name)},
 	}...)
 }
 
@@ -28,8 +28,8 @@ func (j *Join) on(r *reader, name string) field.Value {
 	at := field.Checked(&j.Pointer, pointerKind, pointer)
 	at.Text = func() (string, bool) { return j.Pointer, j.Script == nil }
 	return field.Choice([]string{"pointer", string(JS)}, field.Section{
-		{Name: "pointer", Doc: "where in the left value (RFC 6901)", Example: "/priceId", Value: at},
-		{Name: string(JS), Doc: "a script that makes it, JavaScript or TypeScript", Value: script.source.Script("key.ts", "export default (left) => left.priceId").When(j.Script != nil)},
+		{Name: "pointer", Doc: "JSON Pointer (RFC 6901) to the key in the left value", Example: "/priceId", Value: at},
+		{Name: string(JS), Doc: "JavaScript or TypeScript function that returns the key", Value: script.source.Script("key.ts", "export default (left) => left.priceId").When(j.Script != nil)},
 	}).Then(func(_ *field.Reader, n *document.Node) {
 		js := n.Get(string(JS))
 		if js == nil {
@@ -74,12 +74,12 @@ func (r *reader) side(at *document.Node, name string, all []Namespace) {
 	switch r.types[name] {
 	case "": // a fault of its own
 	case policies.Join:
-		r.Fail(at, "%s is a join, which cannot be joined again: name a cache or a store", name)
+		r.Fail(at, "%s is a join, and joins cannot be nested; use a cache or a store", name)
 	case policies.SetStore:
-		r.Fail(at, "%s is a set-store, which has no values to join: name a cache or a store", name)
+		r.Fail(at, "%s is a set-store, which cannot be joined; use a cache or a store", name)
 	default:
 		if codec := named(all, name).Policy.Codec; codec != policy.JSON {
-			r.Fail(at, "%s has codec %s: both sides of a join are json", name, codec)
+			r.Fail(at, "%s has codec %s; both sides of a join require codec json", name, codec)
 		}
 	}
 }

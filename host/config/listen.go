@@ -9,9 +9,9 @@ import (
 
 func (l *Listen) value() field.Value {
 	v := field.AtLeast([]string{"http", "resp"}, field.Section{
-		{Name: "http", Doc: "the HTTP interface", Value: l.HTTP.value("127.0.0.1:8080", true)},
-		{Name: "resp", Doc: "the interface for clients of Redis", Value: l.RESP.value("127.0.0.1:6380", false)},
-		{Name: "admin", Doc: "health, metrics and administration; left out: health and metrics with http", Value: l.Admin.value("127.0.0.1:9090", true)},
+		{Name: "http", Doc: "listener for the HTTP API", Value: l.HTTP.value("127.0.0.1:8080", true)},
+		{Name: "resp", Doc: "listener for the Redis protocol (RESP)", Value: l.RESP.value("127.0.0.1:6380", false)},
+		{Name: "admin", Doc: "listener for health, metrics and the admin API (default: only health and metrics, on the http listener)", Value: l.Admin.value("127.0.0.1:9090", true)},
 	})
 	read := v.Read
 	v.Read = func(r *field.Reader, n *document.Node) {
@@ -25,16 +25,16 @@ func (l *Listen) value() field.Value {
 func (l *Listener) value(example string, web bool) field.Value {
 	fields := field.Section{
 		{Name: "address", Required: true, Doc: "host:port or unix:/path", Example: example, Value: field.Checked(&l.Address, endpoint.Listener, endpoint.Listen)},
-		{Name: "mode", Doc: "permissions of a unix socket; left out: as the process makes files", Example: "0660", Value: field.Unless(&l.Mode, endpoint.Mode(&l.Mode))},
-		{Name: "tls", Doc: "files that are read again when they change", Value: l.TLS.value().When(l.TLS.CertFile != "")},
-		{Name: "max-connections", Doc: "at the same time; left out: any number", Example: "10000",
+		{Name: "mode", Doc: "file mode of a Unix socket (default: determined by the umask)", Example: "0660", Value: field.Unless(&l.Mode, endpoint.Mode(&l.Mode))},
+		{Name: "tls", Doc: "TLS settings; the files are reloaded when they change", Value: l.TLS.value().When(l.TLS.CertFile != "")},
+		{Name: "max-connections", Doc: "maximum open connections; further clients wait (default: derived from the open file limit)", Example: "10000",
 			Value: field.Unless(&l.MaxConnections, field.Count(&l.MaxConnections, 1))},
 	}
 	if web {
 		fields = append(fields, field.Section{
-			{Name: "hosts", Doc: "names beside localhost under which a loopback address is reached", Example: "cache.internal",
+			{Name: "hosts", Doc: "Host header values that a loopback listener accepts in addition to localhost", Example: "cache.internal",
 				Value: endpoint.Hosts(&l.Hosts)},
-			{Name: "h2c", Doc: "whether to speak HTTP/2 without TLS, too", Value: field.Switch(&l.H2C)},
+			{Name: "h2c", Doc: "also accept HTTP/2 without TLS", Value: field.Switch(&l.H2C)},
 		}...)
 	}
 	return field.Nested(fields).When(l.Address != "").Then(l.check)
@@ -43,21 +43,21 @@ func (l *Listener) value(example string, web bool) field.Value {
 func (l *Listener) check(r *field.Reader, n *document.Node) {
 	unix := endpoint.Unix(l.Address)
 	if mode := n.Get("mode"); mode != nil && l.Address != "" && !unix {
-		r.FailKey(mode, "only a unix socket has permissions")
+		r.FailKey(mode, "applies only to Unix sockets; remove it or use a unix:/path address")
 	}
 	if hosts := n.Get("hosts"); hosts != nil && l.Address != "" && !endpoint.Local(l.Address) {
-		r.Warn(hosts, "has no effect: on an address that others reach, any name may stand in Host")
+		r.Warn(hosts, "has no effect: a non-loopback listener accepts any Host header")
 	}
 	if l.H2C && l.TLS.CertFile != "" {
-		r.Fail(n.Get("h2c"), "is for connections without TLS: with it, HTTP/2 is there anyway")
+		r.Fail(n.Get("h2c"), "cannot be combined with tls, which already enables HTTP/2; remove it")
 	}
 }
 
 func (t *ListenerTLS) value() field.Value {
 	return field.Nested(field.Section{
-		{Name: "cert-file", Required: true, Doc: "certificate with those between it and its authority, PEM", Example: "server.pem", Value: field.Text(&t.CertFile)},
-		{Name: "key-file", Required: true, Doc: "its key, PEM", Example: "server-key.pem", Value: field.Text(&t.KeyFile)},
-		{Name: "client-ca-file", Doc: "authorities of which clients must show a certificate, PEM; a token is asked for all the same", Example: "clients.pem",
+		{Name: "cert-file", Required: true, Doc: "server certificate and its intermediate certificates (PEM)", Example: "server.pem", Value: field.Text(&t.CertFile)},
+		{Name: "key-file", Required: true, Doc: "private key of the certificate (PEM)", Example: "server-key.pem", Value: field.Text(&t.KeyFile)},
+		{Name: "client-ca-file", Doc: "require client certificates signed by these CAs (PEM); this does not replace tokens", Example: "clients.pem",
 			Value: field.Unless(&t.ClientCAFile, field.Text(&t.ClientCAFile))},
 	}).Then(func(r *field.Reader, n *document.Node) {
 		files.Pair(r, n, t.CertFile, t.KeyFile)
@@ -66,7 +66,7 @@ func (t *ListenerTLS) value() field.Value {
 			if *file != "" {
 				*file = files.Absolute(field.Resolve(n, *file))
 			} else if at := n.Get(name); at != nil && !r.Failed(at) {
-				r.Fail(at, "names no file") // or whoever set a variable to nothing would have a listener without TLS
+				r.Fail(at, "the path is empty") // or whoever set a variable to nothing would have a listener without TLS
 			}
 		}
 	})
@@ -85,19 +85,18 @@ func (r *reader) checkListeners(root *document.Node, c *Config) {
 		}
 		for _, other := range listeners[:i] {
 			if other.Address != "" && endpoint.Clash(l.Address, other.Address) {
-				r.Fail(at, "%q is taken by listen.%s.address", l.Address, other.name)
+				r.Fail(at, "%q is already used by listen.%s.address", l.Address, other.name)
 			}
 		}
 		if endpoint.Local(l.Address) {
 			continue
 		}
 		if len(c.Auth.Tokens) == 0 && !c.Auth.Anonymous && !r.partial {
-			r.Fail(at, "%q can be reached from elsewhere, and no token is asked for: add auth.tokens, use 127.0.0.1, [::1], localhost or "+
-				"unix:/path, or write auth: { anonymous: true } to let everybody do everything", l.Address)
+			r.Fail(at, "the non-loopback listener %q requires authentication; add auth.tokens, listen on 127.0.0.1, "+
+				"[::1], localhost or unix:/path, or set auth.anonymous: true to give everyone full access", l.Address)
 		}
 		if root.Get("redis") == nil {
-			r.Fail(at, "%q can be reached from elsewhere, and there is no redis: name one, or write redis: { mode: embedded } "+
-				"for values that are gone with this process", l.Address)
+			r.Fail(at, "the non-loopback listener %q requires redis.addresses, or redis.mode: embedded (not persistent)", l.Address)
 		}
 	}
 }

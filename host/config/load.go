@@ -38,7 +38,7 @@ func Load(file string, read io.Reader, env func(string) (string, bool)) (*Config
 		return nil, fmt.Errorf("read configuration: %w", err)
 	}
 	if len(data) > files.MaxConfiguration {
-		return nil, fmt.Errorf("read configuration %s: larger than %s", file, units.SizeText(files.MaxConfiguration))
+		return nil, fmt.Errorf("read configuration %s: larger than the limit of %s; split it with include", file, units.SizeText(files.MaxConfiguration))
 	}
 	c := defaults()
 	if root := document.Parse(file, files.Text(data), r.Faults); root != nil {
@@ -106,7 +106,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 
 func (r *reader) atLeastOne(n *document.Node) {
 	if n.Kind == document.Mapping && len(n.Entries) == 0 && !r.partial {
-		r.FailKey(n, "there is none: name at least one, here or in an included file")
+		r.FailKey(n, "is empty; define at least one, here or in an included file")
 	}
 }
 
@@ -118,6 +118,6 @@ func nothing(root *document.Node, path string) *document.Node {
 func (r *reader) readTokens(a *Auth) {
 	a.Tokens = access.Read(r.Reader, r.tokens, r.known)
 	if a.Anonymous && len(a.Tokens) > 0 {
-		r.FailKey(r.tokens, "stand beside anonymous: true: either everybody may do everything, or tokens say who may do what")
+		r.FailKey(r.tokens, "cannot be combined with auth.anonymous: true; remove one of them")
 	}
 }

@@ -158,7 +158,7 @@ func TestFileThatCannotBeRead(t *testing.T) {
 		t.Error("a folder was read")
 	}
 	_, err = Load("-", strings.NewReader(strings.Repeat("#", files.MaxConfiguration+1)), nil)
-	if err == nil || !strings.Contains(err.Error(), "larger than 1MiB") {
+	if err == nil || !strings.Contains(err.Error(), "larger than the limit of 1MiB") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -24,40 +24,40 @@ func newLoader() *Loader {
 func (l *Loader) fields() field.Section {
 	limits := &l.Limits
 	return field.Section{
-		{Name: "settings", Doc: "texts for the loader", Value: field.Settings(&l.Settings)},
+		{Name: "settings", Doc: "string settings passed to the loader", Value: field.Settings(&l.Settings)},
 		{Name: "secrets", Doc: "values substituted for {{secret:name}} in request headers, query strings and form bodies", Value: secrets(&l.Secrets)},
-		{Name: "allow", Doc: "what the loader may reach; nothing unless named", Value: field.Nested(field.Section{
-			{Name: "http", Doc: "origins: scheme://host[:port], * as the whole first label", Example: "https://api.example.com",
+		{Name: "allow", Doc: "what the loader may access; everything else is denied", Value: field.Nested(field.Section{
+			{Name: "http", Doc: "allowed origins as scheme://host[:port]; the first label of the host may be *", Example: "https://api.example.com",
 				Value: endpoint.Origins(&l.AllowHTTP)},
-			{Name: "networks", Doc: "private networks in which an origin may lie, as CIDR", Example: "10.0.0.0/8",
+			{Name: "networks", Doc: "private networks (CIDR) that allowed origins may resolve to", Example: "10.0.0.0/8",
 				Value: endpoint.Networks(&l.AllowNetworks)},
-			{Name: "namespaces", Doc: "others whose values it may read", Value: field.Texts(&l.AllowNamespaces, field.AnyText, nil)},
+			{Name: "namespaces", Doc: "other namespaces that the loader may read", Value: field.Texts(&l.AllowNamespaces, field.AnyText, nil)},
 		})},
 		{Name: "fetch", Doc: "how the loader's HTTP requests connect to origins", Value: l.fetchValue()},
-		{Name: "limits", Doc: "of one call of the loader", Value: field.Nested(field.Section{
-			{Name: "timeout", Doc: "at most loads.timeout; left out: the smaller of 2s and that", Example: "2s", Value: field.Unless(&limits.Timeout, field.Time(&limits.Timeout))},
-			{Name: "max-memory", Doc: "of one instance; not for trusted scripts", Value: field.Unless(&limits.MaxMemory, field.Bytes(&limits.MaxMemory))},
+		{Name: "limits", Doc: "resource limits of the loader", Value: field.Nested(field.Section{
+			{Name: "timeout", Doc: "timeout per call, at most loads.timeout (default: 2s, or loads.timeout if shorter)", Example: "2s", Value: field.Unless(&limits.Timeout, field.Time(&limits.Timeout))},
+			{Name: "max-memory", Doc: "maximum memory per instance; does not apply to trusted scripts", Value: field.Unless(&limits.MaxMemory, field.Bytes(&limits.MaxMemory))},
 			{Name: "max-instances", Doc: "maximum concurrent calls; default: 256, as far as they fit in 8 times max-memory", Example: "8",
 				Value: field.Unless(&limits.MaxInstances, field.Count(&limits.MaxInstances, 1))},
-			{Name: "max-output-bytes", Doc: "length of an answer", Value: field.Bytes(&limits.MaxOutputBytes)},
-			{Name: "max-http-requests", Doc: "of one call; not for programs", Value: field.Unless(&limits.MaxHTTPRequests, field.CountOr(&limits.MaxHTTPRequests, capability.NoRequests))},
-			{Name: "max-http-bytes", Doc: "bodies of one call together; not for programs", Value: field.Unless(&limits.MaxHTTPBytes, field.Bytes(&limits.MaxHTTPBytes))},
+			{Name: "max-output-bytes", Doc: "maximum size of a call's result", Value: field.Bytes(&limits.MaxOutputBytes)},
+			{Name: "max-http-requests", Doc: "maximum HTTP requests per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPRequests, field.CountOr(&limits.MaxHTTPRequests, capability.NoRequests))},
+			{Name: "max-http-bytes", Doc: "maximum total size of HTTP bodies per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPBytes, field.Bytes(&limits.MaxHTTPBytes))},
 		})},
 	}
 }
 
 func (s *Secret) fields() field.Section {
 	return field.Section{
-		{Name: "value", Required: true, Doc: "the secret itself, as ${file:/path} or ${VAR}", Example: "${API_KEY:-}", Value: field.SecretText(&s.Value)},
-		{Name: "expose", Doc: "whether the loader itself may read it", Value: field.Switch(&s.Expose)},
-		{Name: "origins", Doc: "that may be sent it; left out: all that allow.http names", Value: endpoint.Origins(&s.Origins)},
+		{Name: "value", Required: true, Doc: "the secret, usually given as ${file:/path} or ${VAR}", Example: "${API_KEY:-}", Value: field.SecretText(&s.Value)},
+		{Name: "expose", Doc: "let the loader's code read the secret", Value: field.Switch(&s.Expose)},
+		{Name: "origins", Doc: "origins that may receive the secret (default: all of allow.http)", Value: endpoint.Origins(&s.Origins)},
 		{Name: "params", Doc: "query and form parameters that may carry the secret; [] for headers only", Example: "*", Value: secretParams(&s.Params)},
 	}
 }
 
 var secretNames = field.Names{
 	Pattern: regexp.MustCompile(`^[A-Za-z0-9_.-]{1,64}$`),
-	Rule:    "letters, digits and _ . - only, at most 64 characters",
+	Rule:    "1 to 64 letters, digits, underscores, dots or hyphens",
 }
 
 // secrets is a mapping from names of the user's own to secrets.
@@ -73,7 +73,7 @@ func secrets(dst *map[string]Secret) field.Value {
 				secretNames.Check(r, e)
 				r.Section(e.Value, s.fields())
 				if !s.Expose && strings.ContainsAny(s.Value, "\r\n") {
-					r.Fail(e.Value.Get("value"), "holds a line break, which no header can: write expose: true if it is for the loader itself")
+					r.Fail(e.Value.Get("value"), "contains a line break, which is invalid in a header; remove it, or set expose: true if the loader's code reads the secret")
 				}
 				out[e.Name] = s
 			}
@@ -115,10 +115,10 @@ func (r *reader) neighbours(n *document.Node, own string, l *Loader) {
 		switch at := list.Items[i]; {
 		case r.Failed(at):
 		case name == own && !inherited(at):
-			r.Fail(at, "a loader cannot read the namespace that it loads")
+			r.Fail(at, "a loader cannot read its own namespace")
 		case !r.known(at, name): // said
 		case r.types[name] == policies.SetStore:
-			r.Fail(at, "%s is a set-store: a loader reads values, and it has none", name)
+			r.Fail(at, "%s is a set-store, which loaders cannot read", name)
 		}
 	}
 	l.AllowNamespaces = slices.DeleteFunc(l.AllowNamespaces, func(name string) bool { return name == own })
@@ -136,7 +136,7 @@ func (r *reader) known(at *document.Node, name string) bool {
 	if meant := document.Closest(name, slices.Sorted(maps.Keys(r.types))); meant != "" {
 		hint = "; did you mean \"" + meant + "\"?"
 	}
-	r.Fail(at, "there is no namespace %s%s", name, hint)
+	r.Fail(at, "unknown namespace %s%s", name, hint)
 	return false
 }
 

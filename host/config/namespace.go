@@ -55,8 +55,8 @@ func (r *reader) readTypes() {
 func (r *reader) refuseToLose(all []Namespace) {
 	for _, ns := range all {
 		if ns.Policy.Type.Sole() {
-			r.Fail(r.namespaces.Get(ns.Name, "type"), "a %s keeps the only copy of its values: name a Redis, "+
-				"or write redis: { mode: embedded } to lose them when the process ends", ns.Type())
+			r.Fail(r.namespaces.Get(ns.Name, "type"), "a %s holds the only copy of its data and requires "+
+				"redis.addresses, or redis.mode: embedded (not persistent)", ns.Type())
 		}
 	}
 }

@@ -23,7 +23,7 @@ func (r *reader) fit(n *document.Node, fields field.Section, kind string) *docum
 		case f == nil: // whoever reads it says so
 		case !f.In(kind):
 			if !inherited(e.Value) {
-				r.FailKey(e.Value, "a field of %s, not of %s", field.OrList(f.Types), kind)
+				r.FailKey(e.Value, "applies only to type %s, but this namespace has type %s", field.OrList(f.Types), kind)
 			}
 			continue
 		case f.Shape == field.Mapping:
@@ -80,13 +80,13 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 	kind := field.OneOf(&name, policies.Types...)
 	kind.Read = func(*field.Reader, *document.Node) {} // read before the others, which depend on it
 	return slices.Concat(
-		field.Section{{Name: "type", Restart: true, Doc: "what the namespace is", Value: kind}},
-		field.Of(policies.Caches, field.Field{Name: "loader", Doc: "what reads the source; left out: values are put from outside", Value: loaderValue(r, ns)}),
+		field.Section{{Name: "type", Restart: true, Doc: "type of the namespace", Value: kind}},
+		field.Of(policies.Caches, field.Field{Name: "loader", Doc: "code that loads a key on a miss; without it, clients write the values", Value: loaderValue(r, ns)}),
 		cmp.Or(ns.Join, new(Join)).fields(r, ns.Name),
 		policies.Kept(&ns.Policy), policies.Loaded(&ns.Policy),
-		field.Section{{Name: "rate-limit", Doc: "keys that clients may ask this process for", Value: ns.RateLimit.value()}},
+		field.Section{{Name: "rate-limit", Doc: "limit on the keys that clients request, per instance", Value: ns.RateLimit.value()}},
 		field.Of(append(slices.Clone(policies.Scalars), policies.Join),
-			field.Field{Name: "cache-control", Doc: "sent on 200 and 304", Value: field.Checked(&ns.CacheControl, header, header.Check("one line of ASCII, for example no-store"))}),
+			field.Field{Name: "cache-control", Doc: "Cache-Control header of 200 and 304 responses", Value: field.Checked(&ns.CacheControl, header, header.Check("use one line of ASCII, for example no-store"))}),
 	)
 }
 
@@ -94,11 +94,11 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 // defaults, so that none is required.
 func (l *RateLimit) value() field.Value {
 	v := field.Nested(field.Section{
-		{Name: "per-second", Doc: "in the long run", Example: "2000", Value: field.Unless(&l.PerSecond, field.Count(&l.PerSecond, 1))},
-		{Name: "burst", Doc: "at once; left out: as many as in a second", Example: "500", Value: field.Unless(&l.Burst, field.Count(&l.Burst, 1))},
+		{Name: "per-second", Doc: "sustained rate in keys per second", Example: "2000", Value: field.Unless(&l.PerSecond, field.Count(&l.PerSecond, 1))},
+		{Name: "burst", Doc: "maximum burst in keys (default: the value of per-second)", Example: "500", Value: field.Unless(&l.Burst, field.Count(&l.Burst, 1))},
 	}).Then(func(r *field.Reader, n *document.Node) {
 		if n.Get("per-second") == nil {
-			r.Add(n.Key, document.Join(n.Path, "per-second"), "is missing: write it, or off")
+			r.Add(n.Key, document.Join(n.Path, "per-second"), "is required unless rate-limit is off")
 		}
 		l.Burst = cmp.Or(l.Burst, l.PerSecond)
 	})
@@ -109,7 +109,7 @@ var header = field.Kind{Name: "header", Pattern: regexp.MustCompile(`^[!-~]([ -~
 
 // namespaceDefaults are those that defaults may give: those of caches. See inherit.
 func namespaceDefaults(r *reader, ns *Namespace) field.Section {
-	reason := field.Refused("not allowed in defaults: each namespace says it itself")
+	reason := field.Refused("not allowed in defaults; set it in each namespace")
 	fields := namespaceFields(r, ns)
 	for i, f := range fields {
 		fields[i].Types = nil // they say who has the field, not who takes it from here
@@ -120,7 +120,7 @@ func namespaceDefaults(r *reader, ns *Namespace) field.Section {
 			for _, engine := range engines.Names {
 				own = append(own, field.Field{Name: engine, Value: reason, Doc: "not allowed here"})
 			}
-			fields[i].Doc, fields[i].Value = "for namespaces that have one", field.Nested(append(own, ns.Loader.fields()...))
+			fields[i].Doc, fields[i].Value = "defaults for namespaces that have a loader", field.Nested(append(own, ns.Loader.fields()...))
 		case f.Name == "type" || !f.In(policies.VersionedCache):
 			fields[i] = field.Field{Name: f.Name, Value: reason, Doc: "not allowed here"}
 		}

@@ -49,7 +49,7 @@ func (c *Redis) fields() field.Section {
 		{Name: "sentinel", Doc: "settings for mode: sentinel", Value: c.Sentinels.value().When(c.Mode == Sentinel)},
 		{Name: "tls", Doc: "TLS for connections to Redis and to sentinels", Value: c.TLS.value()},
 		{Name: "key-prefix", Restart: true, Doc: "prefix of all keys and channels; instances with the same prefix share data",
-			Value: field.Checked(&c.KeyPrefix, prefix, prefix.Check("letters, digits and : _ . - only, at most 64 characters"))},
+			Value: field.Checked(&c.KeyPrefix, prefix, prefix.Check("use at most 64 letters, digits, colons, underscores, dots or hyphens"))},
 		{Name: "command-timeout", Restart: true, Doc: "timeout per Redis command", Value: field.Time(&c.CommandTimeout)},
 		{Name: "heartbeat", Restart: true, Doc: "heartbeat interval on the invalidation channel", Value: field.Time(&c.Heartbeat)},
 		{Name: "broadcast", Restart: true, Doc: "how invalidations are published: ordinary or sharded pub/sub (Redis 7 clusters)",

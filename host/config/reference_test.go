@@ -13,10 +13,10 @@ import (
 
 const referenceFile = "../../examples/reference/config.yaml"
 
-const introduction = `# Every field of a configuration, and what it means. Left out, a field has the value that stands
-# here. Behind a # stands what has no default, or is another choice; ## only explains.
+const introduction = `# Reference for every configuration field. Optional fields show their defaults. A commented-out
+# field is an alternative or an example; lines that start with ## describe the next field.
 #
-# This file is written from the fields that configurations are read by:
+# This file is generated from the field definitions:
 #   go test ./host/config -run TestReference -update
 `
 
@@ -81,7 +81,7 @@ func (r *reference) field(indent, parent string, f field.Field, off bool) {
 		r.line(indent, f.Name+":", meaning(f), off)
 		if f.Name == "defaults" {
 			f.Fields = field.Section{*f.Fields.Find("ttl")}
-			f.Fields[0].Doc, f.Fields[0].Words = "or any other field of users below, but for its type and where its loader is", nil
+			f.Fields[0].Doc, f.Fields[0].Words = "or any other field of users below, except type and the loader's code", nil
 		}
 		r.section(indent+"  ", f.Name, f.Value, off)
 	case field.Named:

@@ -40,19 +40,19 @@ func (r *reader) loaderTimeout(n *document.Node, l *Loader, p policy.Policy) {
 	}
 	if l.Limits.Timeout > p.Loads.Timeout {
 		r.relation(n, "loader.limits.timeout", policy.Text(l.Limits.Timeout)+
-			" is over loads.timeout ("+policy.Text(p.Loads.Timeout)+")")
+			" exceeds loads.timeout ("+policy.Text(p.Loads.Timeout)+")")
 	}
 }
 
 // loaderWarnings are of what works, and not as its author may think.
 func (r *reader) loaderWarnings(n *document.Node, l *Loader, p policy.Policy) {
 	if p.LeaseTTL < l.Limits.Timeout {
-		r.relate(r.Warnings, n, "lease-ttl", policy.Text(p.LeaseTTL)+" is below loader.limits.timeout ("+
-			policy.Text(l.Limits.Timeout)+"): what a longer load brings is not stored, for others may load the key by then")
+		r.relate(r.Warnings, n, "lease-ttl", policy.Text(p.LeaseTTL)+" is shorter than loader.limits.timeout ("+
+			policy.Text(l.Limits.Timeout)+"), so a load that outlasts its lease is not cached; increase lease-ttl")
 	}
 	if p.Loads.MaxConcurrent > l.maxCalls() {
-		r.relate(r.Warnings, n, "loads.max-concurrent", fmt.Sprintf("%d is over loader.limits.max-instances (%d): loads beyond those "+
-			"wait for an instance up to loads.timeout, and not up to loads.queue-wait for their turn", p.Loads.MaxConcurrent, l.maxCalls()))
+		r.relate(r.Warnings, n, "loads.max-concurrent", fmt.Sprintf("%d exceeds loader.limits.max-instances (%d), so the extra "+
+			"loads wait for up to loads.timeout instead of loads.queue-wait", p.Loads.MaxConcurrent, l.maxCalls()))
 	}
 }
 
@@ -91,7 +91,7 @@ func (r *reader) relate(to *document.Faults, ns *document.Node, path, message st
 	case own != nil:
 		to.Add(other.At, full, "%s; %s comes from defaults in %s", message, path, own.At.From(other.At))
 	case other != nil:
-		to.Add(other.At, full, "%s; %s is not written and has its default", message, path)
+		to.Add(other.At, full, "%s; %s is not set and uses its default", message, path)
 	default:
 		to.Add(ns.Key, full, "%s", message)
 	}

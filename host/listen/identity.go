@@ -91,7 +91,7 @@ func (c *credentials) readAuthorities(file string) error {
 	}
 	c.authorities = x509.NewCertPool()
 	if !c.authorities.AppendCertsFromPEM(text) {
-		return errors.New("client-ca-file: it holds no certificate")
+		return errors.New("client-ca-file: contains no PEM certificate")
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ func (i *identity) look() {
 	}
 	if err := i.readLocked(); err != nil && err.Error() != i.fault {
 		i.fault = err.Error()
-		i.log.Error("the new certificate cannot be used, the old one stays", "error", i.fault)
+		i.log.Error("cannot load the new TLS certificate; keeping the previous one", "error", i.fault)
 	}
 }
 

@@ -95,7 +95,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 		}
 		// No file is left for it, most likely.
 		if l.refused.Due() {
-			l.log.Warn("a connection could not be accepted", "error", err)
+			l.log.Warn("cannot accept a connection; retrying", "error", err)
 		}
 		l.crowd.makeRoom(l.patience.quiet)
 		time.Sleep(retryAccept)

@@ -122,7 +122,7 @@ func TestRefusals(t *testing.T) {
 		{config.Listener{Address: taken}, "listen.admin.address: listen tcp " + taken + ": bind: address already in use"},
 		{config.Listener{Address: "unix:" + living}, "listen.admin.address: " + living + " is in use"},
 		{config.Listener{Address: "unix:" + busy}, "listen.admin.address: " + busy + " is in use"},
-		{config.Listener{Address: "unix:" + file}, "listen.admin.address: " + file + " is there and no socket"},
+		{config.Listener{Address: "unix:" + file}, "listen.admin.address: " + file + " exists and is not a socket"},
 		{config.Listener{Address: "unix:" + dir + "/none/s"}, "no such file or directory"},
 		{config.Listener{Address: "127.0.0.1:0", TLS: config.ListenerTLS{CertFile: dir + "/no.pem"}}, "listen.admin.tls.cert-file: open " + dir + "/no.pem: no such file"},
 	} {

@@ -9,5 +9,5 @@ import (
 
 // restrict: elsewhere others could connect before the file has its mode.
 func restrict(int, fs.FileMode) error {
-	return errors.New("a socket can be given a mode on Linux only: put it into a folder that has it")
+	return errors.New("setting a socket's mode is supported only on Linux; restrict its directory instead")
 }

@@ -52,7 +52,7 @@ func removeDead(path string) error {
 		return err
 	}
 	if info.Mode()&fs.ModeSocket == 0 {
-		return fmt.Errorf("%s is there and no socket", path)
+		return fmt.Errorf("%s exists and is not a socket; remove it or use another path", path)
 	}
 	conn, err := net.DialTimeout("unix", path, time.Second)
 	if err == nil {
@@ -62,7 +62,7 @@ func removeDead(path string) error {
 		return fmt.Errorf("%s is in use", path)
 	}
 	if err := os.Remove(path); err != nil {
-		return fmt.Errorf("remove dead socket: %w", err)
+		return fmt.Errorf("remove stale socket: %w", err)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func DurationText(d time.Duration) string {
 func ParseDuration(text string) (time.Duration, error) {
 	switch {
 	case text == "":
-		return 0, fmt.Errorf("empty text is not a duration: write for example 30s")
+		return 0, fmt.Errorf("the duration is empty; use for example 30s")
 	case strings.HasPrefix(text, "-"):
 		return 0, fmt.Errorf("duration %.40q is negative", text)
 	}
@@ -53,20 +53,20 @@ func ParseDuration(text string) (time.Duration, error) {
 	for rest != "" {
 		n := strings.IndexFunc(rest, func(r rune) bool { return (r < '0' || r > '9') && r != '.' })
 		if n < 0 {
-			return 0, fmt.Errorf("duration %.40q has no unit (ms, s, m, h, d): write for example 30s", text)
+			return 0, fmt.Errorf("duration %.40q has no unit; add ms, s, m, h or d, as in 30s", text)
 		}
 		number := rest[:n]
 		if !decimal(number) {
-			return 0, fmt.Errorf("%.40q is not a duration: write for example 30s", text)
+			return 0, fmt.Errorf("%.40q is not a duration such as 30s or 1h30m", text)
 		}
 		size, name := unit(rest[n:])
 		if size == 0 {
-			return 0, fmt.Errorf("%.40q is not a duration: units are ms, s, m, h and d", text)
+			return 0, fmt.Errorf("%.40q is not a duration: the units are ms, s, m, h and d, as in 1h30m", text)
 		}
 		rest = rest[n+len(name):]
 		d, ok := multiply(number, size)
 		if !ok || d > math.MaxInt64-1-total { // MaxInt64 itself is Forever
-			return 0, fmt.Errorf("duration %.40q is over 292 years: write forever where that is meant", text)
+			return 0, fmt.Errorf("duration %.40q exceeds the maximum of 292 years; for no expiry, use forever", text)
 		}
 		total += d
 	}
@@ -118,7 +118,7 @@ func ParseTTL(text string) (time.Duration, error) {
 		return d, nil
 	}
 	if err == nil {
-		err = fmt.Errorf("ttl %.40q is under 1ms", text)
+		err = fmt.Errorf("ttl %.40q is under the minimum of 1ms", text)
 	}
 	if text == "-1" || !strings.ContainsAny(text, "123456789") { // never, none, infinite, 0
 		err = fmt.Errorf("%w; for no expiry, use forever", err)

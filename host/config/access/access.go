@@ -21,7 +21,7 @@ import (
 // Names are those of namespaces and tokens.
 var Names = field.Names{
 	Pattern: regexp.MustCompile(`^[a-z0-9][a-z0-9_.-]{0,62}$`),
-	Rule:    "a to z, 0 to 9, then also _ . -, at most 63 characters",
+	Rule:    "1 to 63 lowercase letters, digits, underscores, dots or hyphens, starting with a letter or digit",
 }
 
 var (
@@ -53,13 +53,13 @@ func fields(t *tenant.Token) field.Section {
 	}, func(s tenant.Scope) string { return string(s) })
 	scope.Words = scopes
 	return field.Section{
-		{Name: "sha256", Required: true, Doc: "digests of the token, which itself is in no file; two when one is to take the other's place",
+		{Name: "sha256", Required: true, Doc: "SHA-256 digests of the token; list two while rotating it",
 			Example: "sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881",
 			Value:   field.Items(&t.Digests, field.SHA256, digest, func(d tenant.Digest) string { return hex.EncodeToString(d[:]) })},
-		{Name: "scopes", Required: true, Doc: "what it may do; admin implies observe, and nothing else is implied",
+		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe, but not read or write",
 			Example: "read", Value: scope},
-		{Name: "namespaces", Doc: "in which it may read and write; \"*\" is all of them", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
-		{Name: "expires", Doc: "after which it is refused; left out: never", Example: "2030-01-01T00:00:00Z",
+		{Name: "namespaces", Doc: "namespaces that the token may access; \"*\" means all", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
+		{Name: "expires", Doc: "time after which the token is rejected (default: never)", Example: "2030-01-01T00:00:00Z",
 			Value: field.Unless(&t.Expires, field.Parsed(&t.Expires, timeKind, parseTime, func(t time.Time) string { return t.Format(time.RFC3339) }))},
 	}
 }
@@ -67,15 +67,15 @@ func fields(t *tenant.Token) field.Section {
 // digest refuses a token itself without repeating it.
 func digest(s string) (d tenant.Digest, err error) {
 	if strings.HasPrefix(s, "cck_") {
-		return d, errors.New("this is a token and not its digest: cocache-run token hash makes that, " +
-			"and the token must not be used any more if others may read this file")
+		return d, errors.New("this is a token, not a digest; compute the digest with cocache-run " +
+			"token hash, and replace the token if others can read this file")
 	}
 	text, err := files.Checksum(s)
 	if err != nil {
 		return d, err
 	}
 	if _, err = hex.Decode(d[:], []byte(text)); err == nil && d == tenant.DigestOf("") {
-		err = errors.New("this is the digest of an empty text: was a variable not set?")
+		err = errors.New("this is the digest of an empty string; check that the token was set when it was hashed")
 	}
 	return d, err
 }
@@ -86,7 +86,7 @@ func parseTime(s string) (time.Time, error) {
 			return t.UTC(), nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q is not a time: write for example 2030-01-01T00:00:00Z", s)
+	return time.Time{}, fmt.Errorf("%q is not an RFC 3339 date or time; use for example 2030-01-31 or 2030-01-31T00:00:00Z", s)
 }
 
 // Read reads all tokens; known refuses a namespace that is not there.
@@ -117,17 +117,17 @@ func checkDigests(r *field.Reader, n *document.Node, t tenant.Token, seen map[te
 			continue
 		}
 		if first := seen[digest]; first != nil {
-			r.Fail(at, "the same digest as in %s, %s: each token has one name", first.Path, first.At.From(at.At))
+			r.Fail(at, "duplicate digest, also used by %s (%s); give each entry its own token", first.Path, first.At.From(at.At))
 		}
 		seen[digest] = at
 	}
 	for _, name := range []string{"sha256", "scopes"} {
 		if list := n.Get(name); list != nil && list.Kind == document.List && len(list.Items) == 0 {
-			r.Fail(list, "is empty, so that nobody could use this token")
+			r.Fail(list, "must not be empty")
 		}
 	}
 	if !t.Expires.IsZero() && t.Expires.Before(time.Now()) {
-		r.Warn(n.Get("expires"), "is over: this token is refused")
+		r.Warn(n.Get("expires"), "the token has expired and will be rejected")
 	}
 }
 
@@ -138,7 +138,7 @@ func checkReach(r *field.Reader, n *document.Node, t tenant.Token, known func(at
 	switch {
 	case scopes == nil || r.Failed(scopes) || slices.ContainsFunc(scopes.Items, r.Failed): // said already
 	case data && (list == nil || list.Kind == document.List && len(list.Items) == 0):
-		r.Add(n.Key, document.Join(n.Path, "namespaces"), "is missing: a token that reads or writes needs those in which it may; [\"*\"] is all")
+		r.Add(n.Key, document.Join(n.Path, "namespaces"), "is required for the read and write scopes; list namespaces, or use [\"*\"] for all")
 	}
 	for i, name := range t.Namespaces {
 		if at := list.Items[i]; name != tenant.All && !r.Failed(at) {

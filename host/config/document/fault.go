@@ -134,7 +134,7 @@ func (fs *Faults) Err() error {
 	}
 	if last := len(list) - 1; last+1 >= maxFaults {
 		f := list[last]
-		f.Path, f.Message, f.Excerpt = "", "too many faults: what follows is not shown", ""
+		f.Path, f.Message, f.Excerpt = "", "too many errors; the rest are not shown", ""
 		list = append(list, f)
 	}
 	return &Error{Faults: list}

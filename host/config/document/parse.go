@@ -54,7 +54,7 @@ func (c converter) checkText(text string) bool {
 	for i, r := range text {
 		switch {
 		case r == utf8.RuneError && !strings.HasPrefix(text[i:], "\uFFFD"):
-			c.fs.Add(at, "", "not UTF-8 text")
+			c.fs.Add(at, "", "invalid UTF-8; save the file as UTF-8")
 			return false
 		case r < ' ' && r != '\t' && r != '\n', r == 0x7f:
 			c.fs.Add(at, "", "a control character (%#x) is not allowed", r)
@@ -73,13 +73,13 @@ func (c converter) parse(text string) (file *ast.File, ok bool) {
 	// a file it cannot read.
 	defer func() {
 		if p := recover(); p != nil {
-			c.fs.Add(Position{c.file, 1, 1}, "", "not YAML: the parser gave up")
+			c.fs.Add(Position{c.file, 1, 1}, "", "invalid YAML: the parser failed")
 			file, ok = nil, false
 		}
 	}()
 	tokens := lexer.Tokenize(text)
 	if at, deep := c.tooDeep(tokens); deep {
-		c.fs.Add(at, "", "nested more than %d deep", maxDepth)
+		c.fs.Add(at, "", "nested more than %d levels deep", maxDepth)
 		return nil, false
 	}
 	if marker := secondDocument(tokens); marker != nil {
@@ -180,7 +180,7 @@ func (c converter) node(n ast.Node, path string, key Position) *Node {
 	case ast.ScalarNode: // numbers, booleans and the like
 		out.Kind, out.Text = Scalar, n.GetToken().Value
 	default:
-		c.fs.Add(out.At, path, "not supported: %s", n.Type())
+		c.fs.Add(out.At, path, "unsupported YAML construct: %s", n.Type())
 		out.Kind = Broken
 	}
 	return out
@@ -213,7 +213,7 @@ func (c converter) mapping(out *Node, values []*ast.MappingValueNode) {
 		}
 		path := Join(out.Path, name)
 		if first, twice := seen[name]; twice {
-			c.fs.Add(at, path, "written twice: first in %s", first.From(at))
+			c.fs.Add(at, path, "duplicate key, first defined at %s", first.From(at))
 			continue
 		}
 		seen[name] = at
@@ -240,7 +240,7 @@ func (c converter) key(parent string, key ast.MapKeyNode) (string, Position, boo
 	case *ast.StringNode:
 		return v.Value, at, true
 	case *ast.AnchorNode, *ast.AliasNode, *ast.TagNode, *ast.MappingKeyNode:
-		c.fs.Add(at, parent, "a key must be plain text")
+		c.fs.Add(at, parent, "a key must be a plain string")
 	default:
 		if t.Type != token.ImplicitNullType {
 			return t.Value, at, true

@@ -9,15 +9,15 @@ import (
 )
 
 // quotes is for a first character that means something in YAML.
-const quotes = "a text that begins with this character must stand in quotes"
+const quotes = "a string that starts with this character must be quoted"
 
 // syntax says what the library finds most often in the words of those who write
 // configurations.
 var syntax = []struct{ found, means string }{
-	{"found character '\t'", "a tab is not allowed here: indent with blanks"},
-	{"mapping value is not allowed", "a field begins inside this value: the next line is indented too far, or a text with a colon needs quotes"},
-	{"value is not allowed in this context. map", "stands behind a value that has ended"},
-	{"value is not allowed", "the line is indented unlike those that it belongs to"},
+	{"found character '\t'", "a tab is not allowed here; indent with spaces"},
+	{"mapping value is not allowed", "unexpected key inside a value; check the indentation of the next line, or quote a string that contains a colon"},
+	{"value is not allowed in this context. map", "unexpected text after the end of a value"},
+	{"value is not allowed", "inconsistent indentation; align this line with its siblings"},
 	{"non-map value is specified", noField},
 	{"unexpected key name", noField},
 	{"is a reserved character", quotes},
@@ -25,12 +25,12 @@ var syntax = []struct{ found, means string }{
 	{"unexpected directive value", quotes},
 }
 
-const noField = "not a field: write name: value, with a blank behind the colon"
+const noField = "expected name: value, with a space after the colon"
 
 func (c converter) syntaxError(err error) (Position, string) {
 	var e yaml.Error
 	if !errors.As(err, &e) || e.GetToken() == nil {
-		return Position{c.file, 1, 1}, "not YAML: " + firstLine(err.Error())
+		return Position{c.file, 1, 1}, "invalid YAML: " + firstLine(err.Error())
 	}
 	at, message := c.place(e.GetToken()), firstLine(e.GetMessage())
 	for _, s := range syntax {
@@ -39,9 +39,9 @@ func (c converter) syntaxError(err error) (Position, string) {
 		}
 	}
 	if at.Line <= len(c.file.lines) && strings.Contains(c.file.lines[at.Line-1], "${") {
-		message += " (a ${…} between { } or [ ] must stand in quotes)"
+		message += " (${…} inside { } or [ ] must be quoted)"
 	}
-	return at, "not YAML: " + message
+	return at, "invalid YAML: " + message
 }
 
 func firstLine(s string) string {
@@ -66,11 +66,11 @@ func (c converter) misread(tokens token.Tokens) (found bool) {
 				refuse(t, quotes)
 			}
 		case plain && strings.Contains(strings.TrimSpace(t.Origin), "\t"):
-			refuse(t, "a text with a tab in it must stand in quotes")
+			refuse(t, "a string that contains a tab must be quoted")
 		case plain && strings.Contains(t.Value, ": "):
-			refuse(t, "a comma is missing, or quotes around a text with a colon")
+			refuse(t, "unexpected colon; add the missing comma, or quote the string")
 		case t.Type == token.MappingValueType && glued(t):
-			refuse(t, "a blank is missing behind the colon, or quotes around a text with one")
+			refuse(t, "add a space after the colon, or quote the string")
 		case t.Indicator == token.NotIndicator:
 			block = false
 		}

@@ -32,9 +32,9 @@ func Listen(s string) (string, error) {
 		_, err := hostPort(s, 0, "127.0.0.1:8080")
 		return s, err
 	case !strings.HasPrefix(path, "/"):
-		return "", fmt.Errorf("%q: a socket's path starts with /, for example unix:/run/cocache.sock", s)
+		return "", fmt.Errorf("%q: the socket path must be absolute, for example unix:/run/cocache.sock", s)
 	case len(path) > maxUnixPath:
-		return "", fmt.Errorf("a socket's path has at most %d bytes, this one %d", maxUnixPath, len(path))
+		return "", fmt.Errorf("the socket path must be at most %d bytes, got %d", maxUnixPath, len(path))
 	}
 	return s, nil
 }
@@ -43,7 +43,7 @@ func Listen(s string) (string, error) {
 func Call(s string) (string, error) {
 	host, err := hostPort(s, 1, "127.0.0.1:6379")
 	if err == nil && host == "" {
-		err = fmt.Errorf("%q names no host", s)
+		err = fmt.Errorf("%q has no host; use host:port", s)
 	}
 	return s, err
 }
@@ -54,7 +54,7 @@ var hostName = regexp.MustCompile(`^[A-Za-z0-9_.:%-]*$`)
 func hostPort(s string, least int, example string) (string, error) {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil || !hostName.MatchString(host) {
-		return "", fmt.Errorf("%q is not host:port, as in %s", s, example)
+		return "", fmt.Errorf("%q is not host:port; use for example %s", s, example)
 	}
 	if n, err := strconv.Atoi(port); err != nil || strconv.Itoa(n) != port || n < least || n > 65535 {
 		return "", fmt.Errorf("%q: the port must be a number between %d and 65535", s, least)

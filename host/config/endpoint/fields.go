@@ -20,7 +20,7 @@ var (
 
 // Hosts are names that clients may write as Host.
 func Hosts(dst *[]string) field.Value {
-	return field.Texts(dst, hostKind, hostKind.Check("write it as it stands in a URL, for example cache.internal"))
+	return field.Texts(dst, hostKind, hostKind.Check("use a host name with an optional port, for example cache.internal"))
 }
 
 // Mode are the permissions of a socket's file.
@@ -29,9 +29,9 @@ func Mode(dst *os.FileMode) field.Value {
 		n, err := strconv.ParseUint(s, 8, 32)
 		switch {
 		case err != nil || !modeKind.Pattern.MatchString(s):
-			return 0, fmt.Errorf("%q is not a file's permissions: write for example 0660", s)
+			return 0, fmt.Errorf("%q is not an octal file mode; use for example 0660", s)
 		case n&0o222 == 0:
-			return 0, fmt.Errorf("%s lets nobody connect, which takes the right to write: write for example 0660", s)
+			return 0, fmt.Errorf("mode %s has no write permission, which clients need to connect; use for example 0660", s)
 		}
 		return os.FileMode(n), nil
 	}, func(m os.FileMode) string { return fmt.Sprintf("%#o", uint32(m)) })
@@ -50,10 +50,10 @@ func Networks(dst *[]netip.Prefix) field.Value {
 func network(s string) (netip.Prefix, error) {
 	p, err := netip.ParsePrefix(s)
 	if err != nil {
-		return p, fmt.Errorf("%q is not a network: write for example 10.0.0.0/8", s)
+		return p, fmt.Errorf("%q is not in CIDR notation; use for example 10.0.0.0/8", s)
 	}
 	if p != p.Masked() {
-		return p, fmt.Errorf("%q has bits beyond its length: write %s", s, p.Masked())
+		return p, fmt.Errorf("%q has host bits set; use %s", s, p.Masked())
 	}
 	return p, nil
 }

@@ -49,27 +49,27 @@ func (s *Source) Fields(chosen string) field.Section {
 	return field.Section{
 		{Name: wasm, Doc: "a WebAssembly module", Value: field.Nested(field.Section{
 			{Name: "file", Required: true, Doc: "path, relative to this file", Example: "users.wasm", Value: s.file(&s.Wasm.File)},
-			{Name: "sha256", Doc: "of the file, if it must not change", Example: exampleSum, Value: digest(&s.Wasm.Sum)},
-			{Name: "abi", Doc: "how it speaks to its host; auto asks its exports", Value: field.OneOf(&s.Wasm.ABI, "auto", "cocache", "extism", "wasi")},
-			{Name: "entry", Doc: "the function of an Extism plug-in that loads a key", Value: field.Text(&s.Wasm.Entry)},
-			{Name: "isolation", Doc: "what a call leaves to the next: all of the instance, nothing, or no instance",
+			{Name: "sha256", Doc: "expected SHA-256 checksum of the file", Example: exampleSum, Value: digest(&s.Wasm.Sum)},
+			{Name: "abi", Doc: "interface that the module implements; auto detects it from the exports", Value: field.OneOf(&s.Wasm.ABI, "auto", "cocache", "extism", "wasi")},
+			{Name: "entry", Doc: "exported function to call in an Extism plug-in", Value: field.Text(&s.Wasm.Entry)},
+			{Name: "isolation", Doc: "whether an instance is reused as is, reset after each call, or created for each call",
 				Value: field.OneOf(&s.Wasm.Isolation, "pooled", "reset", "fresh")},
-			{Name: "max-fuel", Doc: "steps of one call; left out: time alone bounds it", Example: "500000000",
+			{Name: "max-fuel", Doc: "maximum execution steps per call (default: limited only by the timeout)", Example: "500000000",
 				Value: field.Unless(&s.Wasm.MaxFuel, field.Count(&s.Wasm.MaxFuel, 1))},
 		}).When(chosen == wasm)},
-		{Name: js, Doc: "a script, JavaScript or TypeScript", Value: s.Script("users.ts", "export function load(key) { return key }", field.Field{
-			Name: "isolation", Doc: "in a confined process of its own, or, for scripts of the operator, in this one",
+		{Name: js, Doc: "a JavaScript or TypeScript loader", Value: s.Script("users.ts", "export function load(key) { return key }", field.Field{
+			Name: "isolation", Doc: "run in a sandboxed worker process, or inside the service (only for scripts you trust)",
 			Value: field.OneOf(&s.JS.Isolation, "process", "trusted"),
 		}, field.Field{
 			Name: "state", Doc: "whether the top level runs for every call, or once per instance so that calls share its variables",
 			Value: field.OneOf(&s.JSState, "fresh", "pooled"),
 		}).When(chosen == js)},
-		{Name: process, Doc: "a program that is trusted with what this process may do", Value: field.Nested(field.Section{
+		{Name: process, Doc: "a process plug-in: an executable that runs unsandboxed, with the service's privileges", Value: field.Nested(field.Section{
 			{Name: "file", Required: true, Doc: "path, relative to this file", Example: "users-loader", Value: s.file(&s.Process.File)},
-			{Name: "args", Doc: "its arguments", Value: field.Arguments(&s.Process.Args)},
-			{Name: "sha256", Doc: "of the file; required unless dev", Example: exampleSum, Value: digest(&s.Process.Sum)},
-			{Name: "auto-mtls", Doc: "whether the connection to it is encrypted; false for those not built with the Go library", Value: field.Switch(&s.Process.AutoMTLS)},
-			{Name: "dev", Doc: "whether sha256 may be left out, for a program that changes", Value: field.Switch(&s.Process.Dev)},
+			{Name: "args", Doc: "command-line arguments", Value: field.Arguments(&s.Process.Args)},
+			{Name: "sha256", Doc: "expected SHA-256 checksum of the file; required unless dev is true", Example: exampleSum, Value: digest(&s.Process.Sum)},
+			{Name: "auto-mtls", Doc: "use mutual TLS to the plug-in; set to false if it is not built with the Go SDK", Value: field.Switch(&s.Process.AutoMTLS)},
+			{Name: "dev", Doc: "allow sha256 to be omitted during development", Value: field.Switch(&s.Process.Dev)},
 		}).When(chosen == process)},
 	}
 }
@@ -91,6 +91,6 @@ func digest(dst *string) field.Value {
 func (s *Source) Script(file, inline string, more ...field.Field) field.Value {
 	return field.Choice([]string{"file", "inline"}, append(field.Section{
 		{Name: "file", Doc: "path, relative to this file", Example: file, Value: s.file(&s.JS.File)},
-		{Name: "inline", Doc: "the script itself, taken as written", Example: inline, Value: field.Verbatim(&s.JS.Inline)},
+		{Name: "inline", Doc: "source code of the script; ${…} is not substituted", Example: inline, Value: field.Verbatim(&s.JS.Inline)},
 	}, more...))
 }

@@ -34,7 +34,7 @@ func (r *Reader) expand(n *document.Node, text string) (string, error) {
 		case strings.HasPrefix(after, "{"):
 			inner, rest, closed := strings.Cut(after[1:], "}")
 			if !closed {
-				return "", fmt.Errorf("${ without its }: write $$ for a plain $")
+				return "", fmt.Errorf("unclosed ${; add }, or use $$ for a literal $")
 			}
 			value, err := r.lookup(n, inner)
 			if err != nil {
@@ -65,7 +65,7 @@ func (r *Reader) lookup(n *document.Node, inner string) (string, error) {
 	case !set:
 		return "", fmt.Errorf("environment variable %s is not set", name)
 	case strings.Contains(value, "\x00"):
-		return "", fmt.Errorf("environment variable %s holds a NUL", name)
+		return "", fmt.Errorf("environment variable %s contains a NUL byte", name)
 	}
 	return value, nil
 }
@@ -102,14 +102,14 @@ var reference = regexp.MustCompile(`\$\{(file:[^}]*|\w+)[^}]*\}`)
 // text is the content of a file without its last line break.
 func (r *Reader) text(n *document.Node, path string) (string, error) {
 	if path == "" || strings.Contains(path, "\x00") {
-		return "", fmt.Errorf("${file:…} names no file")
+		return "", fmt.Errorf("${file:…} requires a path")
 	}
 	data, err := r.TextFile(Resolve(n, path))
 	if err != nil {
 		return "", fmt.Errorf("file %s: %w", path, err)
 	}
 	if strings.Contains(string(data), "\x00") {
-		return "", fmt.Errorf("file %s holds a NUL", path)
+		return "", fmt.Errorf("file %s contains a NUL byte", path)
 	}
 	if text, ok := strings.CutSuffix(string(data), "\r\n"); ok {
 		return text, nil
@@ -137,7 +137,7 @@ func (r *Reader) File(path string, limit int64) ([]byte, error) {
 		return nil, Bare(err)
 	}
 	if int64(len(data)) > limit {
-		return nil, fmt.Errorf("larger than %s", units.SizeText(limit))
+		return nil, fmt.Errorf("larger than the limit of %s", units.SizeText(limit))
 	}
 	return data, nil
 }

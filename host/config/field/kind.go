@@ -21,7 +21,7 @@ type Kind struct {
 func (k Kind) Check(advice string) func(string) (string, error) {
 	return func(s string) (string, error) {
 		if !k.Pattern.MatchString(s) {
-			return "", fmt.Errorf("%q is not a %s: %s", s, k.Name, advice)
+			return "", fmt.Errorf("%q is not a valid %s: %s", s, k.Name, advice)
 		}
 		return s, nil
 	}

@@ -26,7 +26,7 @@ func Choice(one []string, fields Section) Value {
 func AtLeast(some []string, fields Section) Value {
 	v := Nested(fields).Then(func(r *Reader, n *document.Node) {
 		if !slices.ContainsFunc(n.Entries, func(e document.Entry) bool { return slices.Contains(some, e.Name) }) {
-			r.FailKey(n, "needs %s", OrList(some))
+			r.FailKey(n, "requires %s", OrList(some))
 		}
 	})
 	v.Some = some
@@ -95,7 +95,7 @@ func Items[T any](dst *[]T, kind Kind, parse func(string) (T, error), show func(
 				n.Kind, n.Text, n.Items = document.List, "", []*document.Node{&item}
 			}
 			if n.Kind != document.List {
-				r.Fail(n, "must be a list ([a, b]), is %s", n.Kind)
+				r.Fail(n, "must be a list ([a, b]), but is %s", n.Kind)
 				return
 			}
 			out := make([]T, 0, len(n.Items))
@@ -165,7 +165,7 @@ func Settings(dst *map[string]string) Value {
 					out[e.Name] = s
 				}
 				if document.Secretive(e.Name) {
-					r.Warn(e.Value, "looks like a secret, and settings are shown: write it under secrets, with expose: true")
+					r.Warn(e.Value, "looks like a secret, but settings are not confidential; move it to secrets with expose: true")
 				}
 			}
 			*dst = out

@@ -77,9 +77,9 @@ func (r *Reader) Section(n *document.Node, fields Section) {
 	for _, f := range fields {
 		switch given := n.Get(f.Name); {
 		case given == nil && f.Required:
-			r.Add(n.Key, document.Join(n.Path, f.Name), "is missing: %s", f.asked())
+			r.Add(n.Key, document.Join(n.Path, f.Name), "is required: %s", f.asked())
 		case given != nil && f.Needs != "" && n.Get(f.Needs) == nil:
-			r.FailKey(given, "needs %s beside it", f.Needs)
+			r.FailKey(given, "requires %s to be set too", f.Needs)
 		}
 	}
 }
@@ -92,11 +92,11 @@ func (r *Reader) IsMapping(n *document.Node, known ...string) bool {
 	case document.Broken:
 		r.failed[n] = true
 	case document.Null:
-		r.FailKey(n, "has nothing under it: leave it out or give it fields")
+		r.FailKey(n, "is empty; add fields, use {} for the defaults, or remove it")
 	default:
-		text := "must be a mapping (field: value), is " + n.Kind.String()
+		text := "must be a mapping (field: value), but is " + n.Kind.String()
 		if len(known) > 0 {
-			text += "; known here: " + strings.Join(known, ", ")
+			text += "; valid fields: " + strings.Join(known, ", ")
 		}
 		r.Fail(n, "%s", text)
 	}
@@ -105,7 +105,7 @@ func (r *Reader) IsMapping(n *document.Node, known ...string) bool {
 
 func (r *Reader) unknown(e document.Entry, fields Section) {
 	known := fields.names()
-	hint := "known here: " + strings.Join(known, ", ")
+	hint := "valid fields: " + strings.Join(known, ", ")
 	if meant := document.Closest(e.Name, known); meant != "" {
 		hint = "did you mean \"" + meant + "\"?"
 	} else if below := fields.below(e.Name); len(below) > 0 {
@@ -126,10 +126,10 @@ func (r *Reader) choice(n *document.Node, one []string) {
 	}
 	switch len(given) {
 	case 0:
-		r.FailKey(n, "needs %s", OrList(one))
+		r.FailKey(n, "requires %s", OrList(one))
 	case 1:
 	default:
-		r.FailKey(n.Get(given[1]), "cannot stand beside %s: write one of %s", given[0], OrList(one))
+		r.FailKey(n.Get(given[1]), "cannot be combined with %s; set only one of %s", given[0], OrList(one))
 	}
 }
 
@@ -141,7 +141,7 @@ func (r *Reader) Scalar(n *document.Node) (string, bool) {
 	}
 	text, err := r.expand(n, text)
 	if err == nil && strings.Contains(text, "\x00") {
-		err = errors.New("holds a NUL")
+		err = errors.New("contains a NUL byte")
 	}
 	if err != nil {
 		r.Fail(n, "%s", err)
@@ -158,9 +158,9 @@ func (r *Reader) literal(n *document.Node) (string, bool) {
 	case document.Broken:
 		r.failed[n] = true
 	case document.Null:
-		r.Fail(n, "has no value")
+		r.Fail(n, "has no value; set one or remove the field")
 	default:
-		r.Fail(n, "must be a single value, is %s", n.Kind)
+		r.Fail(n, "must be a single value, but is %s", n.Kind)
 	}
 	return "", false
 }

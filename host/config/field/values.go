@@ -61,7 +61,7 @@ func Unless[T comparable](dst *T, v Value) Value {
 func SecretText(dst *string) Value {
 	v := Text(dst).Then(func(r *Reader, n *document.Node) {
 		if *dst == n.Text && *dst != "" {
-			r.Warn(n, "a secret stands in the file: write ${file:/path} or ${VAR}")
+			r.Warn(n, "the secret is stored in plain text; use ${file:/path} or ${VAR}")
 		}
 		if trimmed := strings.TrimSpace(*dst); trimmed != *dst && !strings.Contains(trimmed, "\n") {
 			r.Warn(n, "the secret starts or ends with whitespace, which is kept as part of it")
@@ -108,9 +108,9 @@ func ParseWord(s string, words []string) (string, error) {
 		return s, nil
 	}
 	if meant := document.Closest(s, words); meant != "" {
-		return "", fmt.Errorf("unknown word %q; did you mean %q?", s, meant)
+		return "", fmt.Errorf("invalid value %q; did you mean %q?", s, meant)
 	}
-	return "", fmt.Errorf("unknown word %q: must be %s", s, OrList(words))
+	return "", fmt.Errorf("invalid value %q: must be %s", s, OrList(words))
 }
 
 // Time is a duration of at least a millisecond that ends.
@@ -119,13 +119,13 @@ func Time(dst *time.Duration) Value { return Parsed(dst, Duration, parseDuration
 func parseDuration(s string) (time.Duration, error) {
 	switch {
 	case s == "forever":
-		return 0, fmt.Errorf("must end: forever is not allowed here")
+		return 0, fmt.Errorf("forever is not allowed here; use a duration such as 30s")
 	case s == "off":
-		return 0, fmt.Errorf("cannot be switched off: write a duration, for example 30s")
+		return 0, fmt.Errorf("cannot be turned off; use a duration such as 30s")
 	}
 	d, err := parsePause(s)
 	if err == nil && d < time.Millisecond {
-		return 0, fmt.Errorf("%q is under 1ms", s)
+		return 0, fmt.Errorf("%q is under the minimum of 1ms", s)
 	}
 	return d, err
 }
@@ -158,7 +158,7 @@ func TimeOrOff(dst *time.Duration) Value {
 		}
 		d, err := parseDuration(s)
 		if err != nil && !strings.ContainsAny(s, "123456789") { // as in no, none, 0s
-			err = fmt.Errorf("%w; write off for none", err)
+			err = fmt.Errorf("%w; to disable it, use off", err)
 		}
 		return d, err
 	}, policy.Text)
@@ -193,11 +193,11 @@ func Count[T int | int64](dst *T, least T) Value {
 		case strings.HasPrefix(s, "-") && Number.Pattern.MatchString(s[1:]):
 			return 0, fmt.Errorf("%s is negative: must be at least %d", s, least)
 		case !Number.Pattern.MatchString(s):
-			return 0, fmt.Errorf("%q is not a whole number", s)
+			return 0, fmt.Errorf("%q is not a whole number; use digits only, without separators or leading zeros", s)
 		case err != nil:
 			return 0, fmt.Errorf("%s is too large", s)
 		case T(n) < least:
-			return 0, fmt.Errorf("must be at least %d, is %d", least, n)
+			return 0, fmt.Errorf("must be at least %d, got %d", least, n)
 		}
 		return T(n), nil
 	}, func(n T) string { return strconv.FormatInt(int64(n), 10) })
@@ -236,9 +236,9 @@ func Percent(dst *int) Value {
 		case s == "off" || s == "0" || hasSign && number == "0":
 			return policy.NoJitter, nil
 		case Number.Pattern.MatchString(s):
-			return 0, fmt.Errorf("%q has no percent sign: write %s%%", s, s)
+			return 0, fmt.Errorf("%q has no percent sign; use %s%%", s, s)
 		case !hasSign || err != nil || !Number.Pattern.MatchString(number):
-			return 0, fmt.Errorf("%q is not a whole percentage: write for example 10%%, or off", s)
+			return 0, fmt.Errorf("%q is not a whole percentage; use for example 10%%, or off", s)
 		}
 		return n, nil
 	}, func(n int) string { return strconv.Itoa(max(n, 0)) + "%" })

@@ -19,7 +19,7 @@ func Authorities(r *field.Reader, n *document.Node, path string) []byte {
 	}
 	data, err := r.TextFile(field.Resolve(n, path))
 	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(data) {
-		err = errors.New("holds no certificate in PEM")
+		err = errors.New("contains no PEM certificate")
 	}
 	if err != nil {
 		r.Fail(n, "file %s: %s", path, err)
@@ -49,7 +49,7 @@ func Pair(r *field.Reader, n *document.Node, certFile, keyFile string) (cert, ke
 		return nil, nil
 	}
 	if ends := pair.Leaf.NotAfter; ends.Before(time.Now()) {
-		r.Warn(atCert, "file %s: the certificate ended on %s", certFile, ends.UTC().Format(time.DateOnly))
+		r.Warn(atCert, "file %s: the certificate expired on %s", certFile, ends.UTC().Format(time.DateOnly))
 	}
 	return cert, key
 }

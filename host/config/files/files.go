@@ -37,7 +37,7 @@ func Sum(data []byte) string {
 func Checksum(s string) (string, error) {
 	sum := strings.ToLower(strings.TrimPrefix(s, "sha256:"))
 	if raw, err := hex.DecodeString(sum); err != nil || len(raw) != sha256.Size {
-		return "", fmt.Errorf("not a sha256: 64 hex digits, has %d characters", len(sum))
+		return "", fmt.Errorf("invalid sha256: expected 64 hex digits, got %d characters", len(sum))
 	}
 	return sum, nil
 }
@@ -76,7 +76,7 @@ func SumProgram(r *field.Reader, path string) (string, error) {
 	case !info.Mode().IsRegular():
 		return "", errors.New("is not a regular file")
 	case info.Mode()&0o111 == 0:
-		return "", errors.New("is not executable: chmod +x changes that")
+		return "", errors.New("is not executable; run chmod +x on it")
 	}
 	f, err := os.Open(path)
 	if err != nil {

@@ -53,7 +53,7 @@ func (in *inclusion) all(at *document.Node, pattern string) {
 	if err != nil {
 		in.lack(at, err)
 	} else if len(found) == 0 {
-		in.Warn(at, "has no effect: no file has such a name")
+		in.Warn(at, "has no effect: no file matches this pattern")
 	}
 	for _, file := range found {
 		path := Absolute(file)
@@ -62,7 +62,7 @@ func (in *inclusion) all(at *document.Node, pattern string) {
 		}
 		in.seen[path] = true
 		if len(in.seen) > maxIncluded || in.size > maxText {
-			in.lack(at, fmt.Errorf("more than %d files, or %s of them", maxIncluded, units.SizeText(maxText)))
+			in.lack(at, fmt.Errorf("included files exceed the limit of %d files or %s in total", maxIncluded, units.SizeText(maxText)))
 			return
 		}
 		if err := in.one(at, file); err != nil {
@@ -78,7 +78,7 @@ func (in *inclusion) lack(at *document.Node, err error) {
 
 func (in *inclusion) one(at *document.Node, file string) error {
 	if Absolute(file) == Absolute(at.At.File.Name) {
-		return errors.New("this file includes itself: keep the others in a folder of their own")
+		return errors.New("this file includes itself; move the included files to their own directory")
 	}
 	data, err := in.File(file, MaxConfiguration)
 	if err != nil {

@@ -14,13 +14,13 @@ import (
 // cannot be read: its tenants would be gone without a word.
 func match(r *field.Reader, dir, pattern string) ([]string, error) {
 	if pattern == "" {
-		return nil, errors.New("names no file")
+		return nil, errors.New("the path is empty")
 	}
 	if filepath.IsAbs(pattern) {
 		dir = string(filepath.Separator)
 	}
 	if strings.Contains(pattern, "**") {
-		return nil, errors.New("** is not supported: * is any name in one folder")
+		return nil, errors.New("** is not supported; use one * for each directory level")
 	}
 	found, chosen := []string{dir}, false
 	parts := strings.Split(strings.Trim(filepath.ToSlash(pattern), "/"), "/")
@@ -53,13 +53,13 @@ func names(r *field.Reader, dir, pattern string, folders bool) ([]string, error)
 	r.Note(dir)
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("folder %s: %w", dir, field.Bare(err))
+		return nil, fmt.Errorf("directory %s: %w", dir, field.Bare(err))
 	}
 	var found []string
 	for _, e := range entries {
 		ok, err := filepath.Match(pattern, e.Name())
 		if err != nil {
-			return nil, fmt.Errorf("%q is not a pattern: * is any name, ? any character, [ab] one of these", pattern)
+			return nil, fmt.Errorf("%q is not a valid pattern; the wildcards are *, ? and [ab]", pattern)
 		}
 		if !ok || strings.HasPrefix(e.Name(), ".") {
 			continue

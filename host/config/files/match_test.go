@@ -34,10 +34,10 @@ func TestMatch(t *testing.T) {
 		"t/*.yml":           "t/link.yml", // so that reading it fails
 		"t/none.yaml":       "t/none.yaml",
 		"t/../t/one.yaml":   "t/one.yaml",
-		"none/*.yaml":       "folder none: no such file or directory",
-		"t/one.yaml/*.yaml": "folder t/one.yaml: not a directory",
-		"t/**/*.yaml":       "** is not supported: * is any name in one folder",
-		"t/[":               "\"[\" is not a pattern: * is any name, ? any character, [ab] one of these",
+		"none/*.yaml":       "directory none: no such file or directory",
+		"t/one.yaml/*.yaml": "directory t/one.yaml: not a directory",
+		"t/**/*.yaml":       "** is not supported; use one * for each directory level",
+		"t/[":               "\"[\" is not a valid pattern; the wildcards are *, ? and [ab]",
 	} {
 		found, err := match(field.NewReader(nil), dir, pattern)
 		got := strings.Join(found, " ")

@@ -20,7 +20,7 @@ type object = map[string]any
 // Of is the schema of a file with such fields.
 func Of(title string, whole field.Value) any {
 	w := writer{object{"reference": object{
-		"description": "a text with ${VAR}, ${VAR:-default} or ${file:/path} in it, which is replaced",
+		"description": "a string with a ${VAR}, ${VAR:-default} or ${file:/path} substitution",
 		"type":        "string", "pattern": `\$\{`,
 	}}}
 	out := w.value(whole, nil)
@@ -86,7 +86,7 @@ func (w writer) define(k field.Kind) {
 		return
 	}
 	options := []any{
-		object{"type": "string", "pattern": k.Pattern.String(), "patternErrorMessage": "not a " + k.Name}, // which editors show
+		object{"type": "string", "pattern": k.Pattern.String(), "patternErrorMessage": "not a valid " + k.Name}, // which editors show
 		ref("reference"),
 	}
 	for _, plain := range k.Plain {

@@ -33,7 +33,7 @@ func (b bounded) Handle(ctx context.Context, r slog.Record) error {
 	case n > maxLines+1:
 		return nil
 	case n == maxLines+1:
-		r = slog.NewRecord(r.Time, max(r.Level, slog.LevelWarn), "too many log lines: further ones are left out for now", 0)
+		r = slog.NewRecord(r.Time, max(r.Level, slog.LevelWarn), "log rate limit exceeded; dropping lines temporarily", 0)
 	case leftOut > 0:
 		r = r.Clone()
 		r.AddAttrs(slog.Int("leftOut", leftOut))

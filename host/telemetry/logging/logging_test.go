@@ -176,7 +176,7 @@ func TestBounded(t *testing.T) {
 			}
 			return strings.Count(out.String(), "again")
 		}
-		if n := lines(talker.With("namespace", "n"), 2*maxLines); n != maxLines || strings.Count(out.String(), "too many log lines") != 1 {
+		if n := lines(talker.With("namespace", "n"), 2*maxLines); n != maxLines || strings.Count(out.String(), "log rate limit exceeded") != 1 {
 			t.Errorf("%d lines, and then: %s", n, out.String()[max(0, out.Len()-200):])
 		}
 		if n := lines(talker.WithGroup("g"), 3); n != 0 {
@@ -198,7 +198,7 @@ func TestBounded(t *testing.T) {
 		for range 2 * maxLines {
 			quiet.Error("again")
 		}
-		if strings.Contains(out.String(), "level=WARN") || !strings.Contains(out.String(), "too many log lines") {
+		if strings.Contains(out.String(), "level=WARN") || !strings.Contains(out.String(), "log rate limit exceeded") {
 			t.Errorf("a log of errors: %s", out.String()[max(0, out.Len()-200):])
 		}
 	})

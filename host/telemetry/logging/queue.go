@@ -96,7 +96,7 @@ func (q *Queue) next(lost int, err error) ([]byte, int) {
 // gap is the line that stands for lost ones.
 func (q *Queue) gap(lost int) []byte {
 	var line bytes.Buffer
-	New(&line, Options{Format: q.format}).Warn("log lines are missing here, which could not be written", "lost", lost)
+	New(&line, Options{Format: q.format}).Warn("log lines were dropped because the output was blocked or failing", "lost", lost)
 	return line.Bytes()
 }
 

@@ -62,7 +62,7 @@ func (e exporter) open(ctx context.Context) (sdk.SpanExporter, error) {
 	case overHTTP:
 		return otlptracehttp.New(ctx)
 	}
-	return nil, fmt.Errorf("OTEL_TRACES_EXPORTER = %.40q: it is otlp, console or none", string(e))
+	return nil, fmt.Errorf("unsupported OTEL_TRACES_EXPORTER value %.40q; use otlp, console or none", string(e))
 }
 
 // sender says when the collector is lost and when it is back, once each. The library
@@ -94,12 +94,12 @@ func (s *sender) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) erro
 		s.lost += len(spans)
 		if !s.told && s.notice.Due() {
 			s.told = true
-			s.log.Warn("traces cannot be sent, going on without them", "error", loader.Clean(err.Error()))
+			s.log.Warn("trace export failed; dropping spans until it recovers", "error", loader.Clean(err.Error()))
 		}
 		return nil
 	}
 	if s.told {
-		s.log.Info("traces are sent again", "lost", s.lost)
+		s.log.Info("trace export recovered", "lost", s.lost)
 	}
 	s.told, s.lost = false, 0
 	return nil

@@ -132,7 +132,7 @@ type complaints struct {
 
 func (c *complaints) Handle(err error) {
 	if c.notice.Due() {
-		c.log.Warn("tracing complains", "error", loader.Clean(err.Error()))
+		c.log.Warn("OpenTelemetry SDK error", "error", loader.Clean(err.Error()))
 	}
 }
 

@@ -381,7 +381,7 @@ func TestLostSpans(t *testing.T) {
 				}
 			}
 		}
-		if text := lines.String(); strings.Count(text, "cannot be sent") != 2 || strings.Count(text, "sent again\" lost=4") != 2 {
+		if text := lines.String(); strings.Count(text, "export failed") != 2 || strings.Count(text, "export recovered\" lost=4") != 2 {
 			t.Errorf("log: %s", text)
 		}
 	})

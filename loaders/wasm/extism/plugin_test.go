@@ -52,7 +52,7 @@ func TestResults(t *testing.T) {
 		{key: "set/cocache.status/asbent", err: failed(`var cocache.status is "asbent"; expected absent, retry or no-store`)},
 		{key: "set/cocache.ttl/1d12h", want: loader.Result{Value: set, TTL: 36 * time.Hour}},
 		{key: "set/cocache.ttl/forever", want: loader.Result{Value: set, TTL: loader.Forever}},
-		{key: "set/cocache.ttl/30", err: failed(`var cocache.ttl: duration "30" has no unit (ms, s, m, h, d): write for example 30s`)},
+		{key: "set/cocache.ttl/30", err: failed(`var cocache.ttl: duration "30" has no unit; add ms, s, m, h or d, as in 30s`)},
 		{key: "set/cocache.version/18446744073709551615", want: loader.Result{Value: set, Version: 1<<64 - 1}},
 		{key: "set/cocache.version/-1", err: failed(`var cocache.version is "-1"; expected a decimal integer up to 18446744073709551615`)},
 		{key: "set/cocache.content-type/image/png", want: loader.Result{Value: set, ContentType: "image/png"}},
