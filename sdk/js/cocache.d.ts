@@ -1,60 +1,70 @@
-// What a script may use of its host. Editors read this file; the host does not.
+// Types for cocache's JavaScript loaders. Only editors and tsc read this file.
 
-/** What JSON can say. A bigint is written with all its digits. */
+/** A JSON value. A bigint is encoded with all its digits. */
 export type Json = null | boolean | number | bigint | string | Json[] | { [name: string]: Json }
 
-/** An answer, made by the functions of Context. */
+/** A value that a codec can encode. Undefined members, class instances and toJSON work as in JSON.stringify. */
+export type Encodable = Json | object
+
+/** An opaque result, created by the methods of Context. */
 export interface Result { readonly __cocache: "result" }
 
-/** More about an answer. */
+/** Options that control how a result is cached. */
 export interface Stored {
-  /** How long it may be kept: "5m" or "forever"; left out, the namespace's ttl. */
+  /** The longest time for which it may be cached, such as "5m" or "forever". Defaults to the namespace's ttl. */
   ttl?: string
   /** Orders the values of a key: 1 to 18446744073709551615. */
   version?: bigint | string | number
-  /** Of a value under the codec raw. */
+  /** The media type of a value with the raw codec. */
   contentType?: string
-  /** Gives the value to those who wait for it, and keeps it nowhere. */
+  /** Returns the value to the waiting readers without caching it. */
   noStore?: boolean
 }
 
 export interface Context {
   readonly namespace: string
-  /** True for a refresh that no reader waits for. */
+  /** True for a refresh that no reader is waiting for. */
   readonly background: boolean
-  /** When the host ends the call, in milliseconds since 1970. */
+  /** When the call times out, in milliseconds since the Unix epoch. */
   readonly deadline: number
-  /** Of the value that is being replaced; null when it is not known. */
+  /** The version of the value being replaced, or null if it is unknown. */
   readonly previousVersion: bigint | null
   readonly settings: Readonly<Record<string, string>>
-  /** Those that the configuration exposes. */
+  /** The secrets configured with expose: true. */
   readonly secrets: Readonly<Record<string, string>>
 
-  /** A value that the namespace's codec encodes, as it does one that is returned as it is. Under json, value(null) is JSON's null. */
-  value(v: Json | Uint8Array, more?: Stored): Result
-  /** A value that is encoded already, kept byte for byte. */
-  bytes(v: string | Uint8Array | ArrayBuffer, more?: Stored): Result
-  /** There is no such key; the same as null, with more to say. */
-  absent(more?: Pick<Stored, "ttl" | "version">): Result
-  /** Passing trouble: nothing is kept. To be returned or thrown. */
-  retry(message?: string, more?: { after?: string }): Result
+  /** Encodes a value with the namespace's codec. Unlike returning null, value(null) caches a null value. */
+  value(v: Encodable, options?: Stored): Result
+  /** Caches an already encoded value byte for byte. */
+  bytes(v: string | Uint8Array | ArrayBuffer, options?: Stored): Result
+  /** Reports that the key does not exist, like returning null. */
+  absent(options?: Pick<Stored, "ttl" | "version">): Result
+  /** Reports a temporary failure, which is not cached. Return or throw the result. */
+  retry(message?: string, options?: { after?: string }): Result
 
-  /** HTTP, to the origins in allow.http. In a header, {{secret:name}} is replaced by the secret. */
-  fetch(url: string, init?: {
-    method?: string
-    headers?: Record<string, string>
-    body?: string | Uint8Array
-    redirect?: "follow" | "manual" | "error"
-  }): Promise<Response>
-  /** A value of a namespace in allow.namespaces, by its codec; null when there is none. */
+  /** Sends a request to an origin in allow.http. {{secret:name}} is replaced in headers, query strings and form bodies. */
+  fetch(input: Fetch["input"], init?: Fetch["init"]): Promise<Response>
+  /** Reads and decodes a value from a namespace in allow.namespaces. Resolves to null if the key does not exist. */
   get(namespace: string, key: string | Uint8Array): Promise<Json | Uint8Array | null>
-  /** Lines for the namespace's log; console is the same. */
+  /** Writes to the namespace's log. */
   log: Record<"debug" | "info" | "warn" | "error", (...v: unknown[]) => void>
   sleep(ms: number): Promise<void>
 }
 
-/** What a fetch was answered. Its body can be read once. */
-export interface Response {
+/** The types of the global fetch, from globals.d.ts or the "dom" library, or a subset if the project has neither. */
+type Fetch = typeof globalThis extends { fetch(input: infer Input, init?: infer Init): Promise<infer Output> }
+  ? { input: Input; init: Init | BasicInit; response: Output }
+  : { input: string; init: BasicInit; response: unknown }
+
+interface BasicInit {
+  method?: string
+  headers?: Record<string, string>
+  body?: string | Uint8Array
+  redirect?: "follow" | "manual" | "error"
+}
+
+/** A standard Response whose headers.entries() is also an array. The body can be read only once. */
+export type Response = {
   readonly status: number
   readonly ok: boolean
   readonly url: string
@@ -63,20 +73,20 @@ export interface Response {
   json(): Promise<Json>
   bytes(): Promise<Uint8Array>
   arrayBuffer(): Promise<ArrayBuffer>
-}
+} & Fetch["response"]
 
-/** One key's answer; null: there is no such key. */
-export type Answer = Result | Json | Uint8Array
+/** The result for one key. null means that the key does not exist. */
+export type Answer = Result | Encodable
 
-/** What a script exports as default. Key is Uint8Array in one that says `export const keys = "bytes"`. */
+/** The default export of a loader. Key is Uint8Array if the script has `export const keys = "bytes"`. */
 export interface Loader<Key = string> {
   load(key: Key, ctx: Context): Answer | Promise<Answer>
-  /** Several keys in one call: a Map, in which a key left out is absent, or an array in the order of the keys. An Error in it fails that key alone. */
+  /** Loads a batch. Return a Map that omits absent keys, or an array in key order. An Error element fails only its key. */
   loadAll?(keys: Key[], ctx: Context): Map<Key, unknown> | unknown[] | Promise<Map<Key, unknown> | unknown[]>
 }
 
-/** What the right side of a join is found by: a string, an integer, or null where there is none. */
+/** The key for the right side of a join: a string, an integer, or null if there is none. */
 export type RightKey = string | bigint | number | null | undefined
 
-/** What the script of a join exports as default. An integer in left above 2^53 has lost digits: a JSON pointer keeps them. */
+/** The default export of a join script. Integers above 2^53 in left lose precision; use a JSON pointer for those. */
 export type KeyFunction = (left: any, ctx: Context) => RightKey | Promise<RightKey>

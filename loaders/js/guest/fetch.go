@@ -14,7 +14,7 @@ import (
 // webHost runs the I/O of the web APIs on behalf of the current call.
 type webHost struct{ *run }
 
-func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.FetchResponse) goja.Value) (goja.Value, context.CancelFunc) {
+func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.FetchResponse) goja.Value, failed func(*goja.Object, error)) (goja.Value, context.CancelFunc) {
 	h.checkPending() // before deriving a context that only the operation releases
 	host := h.host
 	ctx, cancel := context.WithCancel(h.ctx)
@@ -23,7 +23,9 @@ func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.Fetc
 		resp, err := host.Fetch(ctx, req)
 		return func() (goja.Value, error) {
 			if err != nil {
-				panic(h.hostError("TypeError", err))
+				thrown := h.hostError("TypeError", err)
+				failed(thrown, err)
+				panic(thrown)
 			}
 			return respond(resp), nil
 		}
@@ -42,7 +44,7 @@ func (h webHost) Uncaught(thrown goja.Value) {
 func (r *run) get(c goja.FunctionCall) goja.Value {
 	namespace := c.Argument(0)
 	if !goja.IsString(namespace) {
-		panic(r.rt.NewTypeError("ctx.get: the namespace is %s; it is a string", encode.Describe(namespace)))
+		panic(r.rt.NewTypeError("ctx.get: the namespace must be a string, got %s", encode.Describe(namespace)))
 	}
 	key, ok := "", false
 	if b, isBytes := encode.Bytes(c.Argument(1)); isBytes {
@@ -51,7 +53,7 @@ func (r *run) get(c goja.FunctionCall) goja.Value {
 		key, ok = encode.Text(c.Argument(1))
 	}
 	if !ok {
-		panic(r.rt.NewTypeError("ctx.get: the key is %s; it is a well-formed string or bytes", encode.Describe(c.Argument(1))))
+		panic(r.rt.NewTypeError("ctx.get: the key must be a well-formed string or bytes, got %s", encode.Describe(c.Argument(1))))
 	}
 	name := namespace.String()
 	host := r.host

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/base64"
+	"errors"
 	"hash"
 	"net/http"
 	"slices"
@@ -88,7 +89,13 @@ func (r *Realm) send(input, init goja.Value, fromContext bool) (goja.Value, cont
 	if r.host == nil {
 		panic(r.rt.NewTypeError("fetch: this runtime has no network access"))
 	}
-	return r.host.Fetch(req, respond)
+	return r.host.Fetch(req, respond, func(thrown *goja.Object, err error) {
+		// Libraries decide whether to retry by comparing with Node's message.
+		if _, network := errors.AsType[*capability.NetworkError](err); network && !fromContext {
+			r.put(thrown, "cause", r.newError("Error", "%s", thrown.Get("message")))
+			r.put(thrown, "message", "fetch failed")
+		}
+	})
 }
 
 func (r *Realm) readFetchOptions(o *goja.Object, req *capability.FetchRequest, fromContext bool) {
@@ -103,6 +110,13 @@ func (r *Realm) readFetchOptions(o *goja.Object, req *capability.FetchRequest, f
 			}
 			req.Header.Add(name.String(), strings.Trim(value.String(), httpWhitespace))
 		})
+	}
+	if !fromContext { // the standard sends one line per name
+		for name, values := range req.Header {
+			if len(values) > 1 && name != "Cookie" {
+				req.Header.Set(name, strings.Join(values, ", "))
+			}
+		}
 	}
 	if body := o.Get("body"); isPresent(body) {
 		if !fromContext && slices.Contains([]string{"", http.MethodGet, http.MethodHead}, strings.ToUpper(req.Method)) {

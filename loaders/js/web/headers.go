@@ -14,6 +14,8 @@ const httpWhitespace = " \t\r\n"
 
 func headersNatives(r *Realm) members {
 	return members{
+		"key":              stateKey,
+		"fetchedPrototype": r.lazyPrototype("headers"),
 		"normalizeName": func(c goja.FunctionCall) goja.Value {
 			name := c.Argument(0).String()
 			if !httpguts.ValidHeaderFieldName(name) {
@@ -66,8 +68,38 @@ func (r *Realm) eachHeader(init goja.Value, visit func(name, value goja.Value)) 
 	})
 }
 
-// newHeaders returns the immutable Headers of a response.
+// newHeaders returns the immutable Headers of a response. Its get and has methods
+// work without installing the class.
 func (r *Realm) newHeaders(header http.Header, fromContext bool) goja.Value {
+	o := r.rt.CreateObject(r.lazyPrototype("headers"))
+	define := func(name string, f any) {
+		r.must(o.DefineDataProperty(name, r.rt.ToValue(f), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	}
+	scripted := func(export string) goja.Value {
+		return r.rt.ToValue(func(goja.FunctionCall) goja.Value { return r.call(r.require("headers").Get(export), o) })
+	}
+	define("get", func(c goja.FunctionCall) goja.Value {
+		if values := header.Values(c.Argument(0).String()); len(values) > 0 {
+			return r.rt.ToValue(strings.ToValidUTF8(strings.Join(values, ", "), "\ufffd"))
+		}
+		return goja.Null()
+	})
+	define("has", func(c goja.FunctionCall) goja.Value {
+		return r.rt.ToValue(len(header.Values(c.Argument(0).String())) > 0)
+	})
+	if fromContext {
+		define("entries", scripted("entriesArray"))
+	}
+	state := func(goja.FunctionCall) goja.Value { return r.headersState(header) }
+	r.must(o.DefineAccessorPropertySymbol(stateKey, r.rt.ToValue(state), nil, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	// Looking up a symbol does not trigger a lazy prototype.
+	r.must(o.DefineDataPropertySymbol(goja.SymIterator, scripted("iterate"), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	r.must(o.DefineDataPropertySymbol(goja.SymToStringTag, r.rt.ToValue("Headers"), goja.FLAG_FALSE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	return o
+}
+
+// headersState returns the State of headers.cjs.
+func (r *Realm) headersState(header http.Header) goja.Value {
 	fields := r.rt.CreateObject(nil)
 	for name, values := range header {
 		items := make([]any, len(values))
@@ -76,9 +108,5 @@ func (r *Realm) newHeaders(header http.Header, fromContext bool) goja.Value {
 		}
 		r.put(fields, strings.ToLower(name), r.rt.NewArray(items...))
 	}
-	factory := "immutable"
-	if fromContext {
-		factory = "forContext"
-	}
-	return r.call(r.require("headers").Get(factory), fields)
+	return r.newObject(members{"fields": fields, "immutable": true})
 }

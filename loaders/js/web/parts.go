@@ -66,6 +66,7 @@ func parts() []part {
 		{name: "formdata", globals: []string{"FormData"}, natives: formDataNatives},
 
 		// URLs and cryptography.
+		{name: "urlpattern.gen.js", globals: []string{"URLPattern"}},
 		{name: "url", globals: []string{"URL", "URLSearchParams"}, natives: urlNatives},
 		{name: "crypto", globals: []string{"crypto", "Crypto"}, natives: cryptoNatives},
 		{name: "subtle", globals: []string{"CryptoKey", "SubtleCrypto"}, natives: subtleNatives},

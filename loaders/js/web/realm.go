@@ -13,9 +13,10 @@ import (
 
 // Host connects a Realm to the call that is running.
 type Host interface {
-	// Fetch starts a request and returns a promise of respond's result. respond
-	// runs on the runtime's goroutine. Calling cancel is optional.
-	Fetch(req capability.FetchRequest, respond func(capability.FetchResponse) goja.Value) (promise goja.Value, cancel context.CancelFunc)
+	// Fetch starts a request and returns a promise of respond's result. On failure,
+	// failed may amend the TypeError that rejects the promise. Both functions run
+	// on the runtime's goroutine. Calling cancel is optional.
+	Fetch(req capability.FetchRequest, respond func(capability.FetchResponse) goja.Value, failed func(*goja.Object, error)) (promise goja.Value, cancel context.CancelFunc)
 	// Uncaught reports an exception from a callback that has no caller to catch it.
 	Uncaught(thrown goja.Value)
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"bytes"
 	"net/http"
 	"strings"
 
@@ -10,10 +9,11 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 )
 
-// contentKey is the property that holds a body's Content; see body.cjs.
-var contentKey = goja.NewSymbol("content")
+// stateKey is the property that holds the state of a body or of headers. Objects
+// that are created in Go cannot have private fields.
+var stateKey = goja.NewSymbol("state")
 
-func bodyNatives(*Realm) members { return members{"key": contentKey} }
+func bodyNatives(*Realm) members { return members{"key": stateKey} }
 
 func responseNatives(r *Realm) members {
 	return members{"fetchedPrototype": r.lazyPrototype("response")}
@@ -22,10 +22,8 @@ func responseNatives(r *Realm) members {
 // newResponse returns a Response whose common members work without running any
 // platform script. Using another member installs the class.
 func (r *Realm) newResponse(resp capability.FetchResponse, method string, fromContext bool) goja.Value {
-	o, content := r.rt.CreateObject(nil), r.rt.CreateObject(nil)
-	if hasBody(method, resp.Status) {
-		r.put(content, "buffer", r.rt.NewArrayBuffer(resp.Body))
-	}
+	o := r.rt.CreateObject(nil)
+	body := &fetchedBody{realm: r, response: o, bytes: resp.Body, null: !hasBody(method, resp.Status)}
 	r.put(o, "status", resp.Status)
 	r.put(o, "ok", resp.Status >= 200 && resp.Status < 300)
 	r.put(o, "url", resp.URL)
@@ -40,15 +38,9 @@ func (r *Realm) newResponse(resp capability.FetchResponse, method string, fromCo
 		return headers
 	}), nil, goja.FLAG_TRUE, goja.FLAG_TRUE))
 	for _, reader := range []string{"text", "json", "bytes", "arrayBuffer"} {
-		r.put(o, reader, func(goja.FunctionCall) goja.Value {
-			if isPresent(content.Get("stream")) || isPresent(content.Get("used")) || isPresent(content.Get("signal")) {
-				return r.call(r.require("body").Get("invoke"), o, r.rt.ToValue(reader))
-			}
-			r.put(content, "used", isPresent(content.Get("buffer")))
-			return r.promise(func() goja.Value { return r.readBody(resp.Body, reader) })
-		})
+		r.put(o, reader, func(goja.FunctionCall) goja.Value { return body.read(reader) })
 	}
-	r.must(o.SetSymbol(contentKey, content))
+	r.must(o.DefineAccessorPropertySymbol(stateKey, r.rt.ToValue(body.share), nil, goja.FLAG_TRUE, goja.FLAG_FALSE))
 	r.must(o.SetSymbol(goja.SymToStringTag, "Response"))
 	r.must(o.SetPrototype(r.lazyPrototype("response")))
 	return o
@@ -62,6 +54,35 @@ func hasBody(method string, status int) bool {
 	return !strings.EqualFold(method, http.MethodHead)
 }
 
+// fetchedBody is read in Go until the Response class takes it over.
+type fetchedBody struct {
+	realm      *Realm
+	response   *goja.Object
+	bytes      []byte
+	null, used bool
+	content    *goja.Object // the Content of body.cjs, once it has been shared
+}
+
+func (b *fetchedBody) read(reader string) goja.Value {
+	r := b.realm
+	if b.used || b.content != nil {
+		return r.call(r.require("body").Get("invoke"), b.response, r.rt.ToValue(reader))
+	}
+	bytes := b.bytes
+	b.bytes, b.used = nil, !b.null
+	return r.promise(func() goja.Value { return r.readBody(bytes, reader) })
+}
+
+func (b *fetchedBody) share(goja.FunctionCall) goja.Value {
+	if r := b.realm; b.content == nil {
+		b.content = r.newObject(members{"used": b.used})
+		if !b.null {
+			r.put(b.content, "buffer", r.rt.NewArrayBuffer(b.bytes))
+		}
+	}
+	return b.content
+}
+
 func (r *Realm) readBody(body []byte, reader string) goja.Value {
 	switch reader {
 	case "text":
@@ -70,11 +91,7 @@ func (r *Realm) readBody(body []byte, reader string) goja.Value {
 		v, err := r.vs.ParseJSON(r.rt.ToValue(decodeUTF8(body)))
 		r.must(err)
 		return v
-	}
-	if r.exports["response"] != nil { // a clone may share the buffer
-		body = bytes.Clone(body)
-	}
-	if reader == "bytes" {
+	case "bytes":
 		return r.vs.NewBytes(body)
 	}
 	return r.rt.ToValue(r.rt.NewArrayBuffer(body))

@@ -49,7 +49,7 @@ function extract(init) {
     case "URLSearchParams":
       return { buffer: encode(`${init}`).buffer, type: "application/x-www-form-urlencoded;charset=UTF-8" };
   }
-  if (object[Symbol.for("Symbol.asyncIterator")]) return { stream: require("./streams.gen.js").ReadableStream.from(object) };
+  if (object[Symbol.asyncIterator]) return { stream: require("./streams.gen.js").ReadableStream.from(object) };
   return { buffer: encode(`${init}`).buffer, type: "text/plain;charset=UTF-8" };
 }
 

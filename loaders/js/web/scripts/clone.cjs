@@ -41,7 +41,9 @@ function shell(value, tag, clone) {
     case "Set": return new Set();
     case "Date": return new Date(source.getTime());
     case "RegExp": return new RegExp(source.source, source.flags);
-    case "ArrayBuffer": return source.slice(0);
+    case "ArrayBuffer":
+      if (source.detached) throw exception("structuredClone: cannot clone a detached ArrayBuffer");
+      return source.slice(0);
     case "Boolean": case "Number": case "String": case "BigInt": return Object(source.valueOf());
     case "Error": return new (errorClasses.find(({ name }) => name === source.name) ?? Error)(source.message);
     case "DOMException": return exception(source.message, source.name);
@@ -58,7 +60,11 @@ function shell(value, tag, clone) {
  */
 function structuredClone(root, options) {
   if (arguments.length === 0) throw new TypeError("structuredClone: a value is required");
-  if ([...options?.transfer ?? []].length > 0) throw exception("structuredClone: the transfer option is not supported", "NotSupportedError");
+  const transfer = Array.from(options?.transfer ?? [], (item) => {
+    if (item instanceof ArrayBuffer && !item.detached) return item;
+    throw exception("structuredClone: the transfer option supports only ArrayBuffers that are not detached");
+  });
+  if (new Set(transfer).size < transfer.length) throw exception("structuredClone: the transfer option lists a buffer twice");
 
   // The map is also the work list, so nesting does not use the call stack.
   const copies = new Map();
@@ -85,6 +91,7 @@ function structuredClone(root, options) {
       for (const key of ["stack", "cause"]) if (key in source) define(copy, key, clone(source[key]), false);
     }
   }
+  for (const buffer of transfer) buffer.transfer(0);
   return result;
 }
 

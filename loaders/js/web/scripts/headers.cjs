@@ -1,5 +1,7 @@
 /**
  * @type {{
+ *   key: symbol,
+ *   fetchedPrototype: object,
  *   normalizeName(name: unknown): string,
  *   normalizeValue(value: unknown, name: string): string,
  *   pairs(init: unknown): [string, string][],
@@ -7,96 +9,97 @@
  */
 const native = require("native");
 
-/** @type {(fields: Record<string, string[]>) => Headers} */
-let immutable;
-/** @type {(headers: Headers) => Headers} */
-let copy;
+/**
+ * @typedef {Record<string, string[]>} Fields by lower-case name, without a prototype
+ * @typedef {{fields: Fields, immutable: boolean}} State
+ */
+
+/** @type {(headers: Headers) => State} */
+const stateOf = (headers) => Reflect.get(headers, native.key);
+/** @type {(fields: Fields, key: string) => string} */
+const combined = (fields, key) => fields[key].join(key === "cookie" ? "; " : ", ");
+
+/** @param {Headers} headers */
+function writableFields(headers) {
+  const state = stateOf(headers);
+  if (state.immutable) throw new TypeError("these headers are immutable; copy them with new Headers(headers)");
+  return state.fields;
+}
+
+/** @type {(fields: Fields, name: string, value: string) => void} */
+function append(fields, name, value) {
+  const key = native.normalizeName(name);
+  fields[key] = [...fields[key] ?? [], native.normalizeValue(value, key)];
+}
+
+/** @param {Headers} headers */
+function sorted(headers) {
+  const { fields } = stateOf(headers);
+  return Object.keys(fields).sort().flatMap((key) =>
+    key === "set-cookie" ? fields[key].map((value) => [key, value]) : [[key, combined(fields, key)]]);
+}
+
+/** @param {Headers} headers */
+const iterate = (headers) => sorted(headers).values();
 
 class Headers {
-  static {
-    immutable = (fields) => {
-      const headers = new Headers();
-      headers.#fields = fields;
-      headers.#immutable = true;
-      return headers;
-    };
-    copy = (headers) => headers.#immutable ? immutable(headers.#fields) : new Headers(headers);
-  }
-
-  /** @type {Record<string, string[]>} */
-  #fields = Object.create(null);
-  #immutable = false;
-
   /** @param {unknown} [init] */
   constructor(init) {
-    if (init !== undefined) for (const [name, value] of native.pairs(init)) this.#append(name, value);
-  }
-
-  /** @param {string} name */
-  #writableKey(name) {
-    if (this.#immutable) throw new TypeError("these headers are immutable; copy them with new Headers(headers)");
-    return native.normalizeName(name);
+    const fields = Object.create(null);
+    if (init !== undefined) for (const [name, value] of native.pairs(init)) append(fields, name, value);
+    Object.defineProperty(this, native.key, { value: { fields, immutable: false } });
   }
 
   /** @type {(name: string, value: string) => void} */
-  #append(name, value) {
-    const key = this.#writableKey(name);
-    this.#fields[key] = [...this.#fields[key] ?? [], native.normalizeValue(value, key)];
-  }
-
+  append(name, value) { append(writableFields(this), name, value); }
   /** @type {(name: string, value: string) => void} */
-  append(name, value) { this.#append(name, value); }
-  /** @type {(name: string, value: string) => void} */
-  set(name, value) { this.#fields[this.#writableKey(name)] = [native.normalizeValue(value, name)]; }
+  set(name, value) { writableFields(this)[native.normalizeName(name)] = [native.normalizeValue(value, name)]; }
   /** @param {string} name */
-  delete(name) { Reflect.deleteProperty(this.#fields, this.#writableKey(name)); }
+  delete(name) { Reflect.deleteProperty(writableFields(this), native.normalizeName(name)); }
   /** @param {string} name */
-  has(name) { return native.normalizeName(name) in this.#fields; }
+  has(name) { return native.normalizeName(name) in stateOf(this).fields; }
 
   /** @param {string} name */
   get(name) {
-    const key = native.normalizeName(name);
-    return key in this.#fields ? this.#combined(key) : null;
+    const { fields } = stateOf(this), key = native.normalizeName(name);
+    return key in fields ? combined(fields, key) : null;
   }
 
-  /** @param {string} key */
-  #combined(key) { return this.#fields[key].join(key === "cookie" ? "; " : ", "); }
-  getSetCookie() { return this.#fields["set-cookie"]?.slice() ?? []; }
-
-  #sorted() {
-    return Object.keys(this.#fields).sort().flatMap((key) =>
-      key === "set-cookie" ? this.#fields[key].map((value) => [key, value]) : [[key, this.#combined(key)]]);
-  }
+  getSetCookie() { return stateOf(this).fields["set-cookie"]?.slice() ?? []; }
 
   /**
    * @param {(value: string, name: string, headers: Headers) => void} callback
    * @param {unknown} [thisArg]
    */
-  forEach(callback, thisArg) { for (const [name, value] of this.#sorted()) callback.call(thisArg, value, name, this); }
-  entries() { return this.#sorted().values(); }
-  keys() { return this.#sorted().map((pair) => pair[0]).values(); }
-  values() { return this.#sorted().map((pair) => pair[1]).values(); }
-  [Symbol.iterator]() { return this.#sorted().values(); }
+  forEach(callback, thisArg) { for (const [name, value] of sorted(this)) callback.call(thisArg, value, name, this); }
+  entries() { return iterate(this); }
+  keys() { return sorted(this).map((pair) => pair[0]).values(); }
+  values() { return sorted(this).map((pair) => pair[1]).values(); }
+  [Symbol.iterator]() { return iterate(this); }
   get [Symbol.toStringTag]() { return "Headers"; }
 }
 
-/**
- * Returns the headers of a ctx.fetch response. Existing loaders rely on their
- * bound methods, and on entries() being an array with one pair per name.
- * @param {Record<string, string[]>} fields
- */
-function forContext(fields) {
-  const headers = immutable(fields);
-  const entries = () => {
-    const pairs = Object.keys(fields).sort().map((name) => [name, headers.get(name)]);
-    const iterator = pairs.values();
-    return Object.defineProperty(pairs, "next", { value: () => iterator.next() });
-  };
-  return Object.defineProperties(headers, {
-    get: { value: (/** @type {unknown} */ name) => fields[`${name}`.toLowerCase()]?.join(", ") ?? null },
-    has: { value: (/** @type {unknown} */ name) => `${name}`.toLowerCase() in fields },
-    entries: { value: entries },
-  });
+Object.setPrototypeOf(native.fetchedPrototype, Headers.prototype);
+
+/** @param {unknown} [init] */
+function immutable(init) {
+  const headers = new Headers(init);
+  stateOf(headers).immutable = true;
+  return headers;
 }
 
-module.exports = { Headers, immutable, copy, forContext };
+/** @param {Headers} headers */
+const copy = (headers) => stateOf(headers).immutable ? headers : new Headers(headers);
+
+/**
+ * Implements entries() for ctx.fetch. Existing loaders rely on an array with one
+ * pair per name, and libraries on an iterator, so the result is both.
+ * @param {Headers} headers
+ */
+function entriesArray(headers) {
+  const pairs = Object.keys(stateOf(headers).fields).sort().map((name) => [name, headers.get(name)]);
+  const iterator = pairs.values();
+  return Object.defineProperty(pairs, "next", { value: () => iterator.next() });
+}
+
+module.exports = { Headers, immutable, copy, iterate, entriesArray };

@@ -63,13 +63,13 @@ class Response extends Body {
     return new Response(new Prepared({ status, statusText, type, url, redirected }, copy(this.headers), tee(this)));
   }
 
-  static error() { return new Response(new Prepared({ status: 0, type: "error" }, immutable(Object.create(null)))); }
+  static error() { return new Response(new Prepared({ status: 0, type: "error" }, immutable())); }
 
   /** @param {string} url */
   static redirect(url, status = 302) {
-    const fields = Object.assign(Object.create(null), { location: [new URL(url).href] });
+    const location = new URL(url).href;
     if (![301, 302, 303, 307, 308].includes(status)) throw new RangeError(`Response.redirect: ${status} is not a redirect status`);
-    return new Response(new Prepared({ status }, immutable(fields)));
+    return new Response(new Prepared({ status }, immutable({ location })));
   }
 
   /**

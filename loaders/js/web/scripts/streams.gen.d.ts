@@ -1,3 +1,2 @@
-export const ReadableStream: typeof globalThis.ReadableStream
-export const WritableStream: typeof globalThis.WritableStream
-export const TransformStream: typeof globalThis.TransformStream
+declare const streams: { ReadableStream: typeof ReadableStream; TransformStream: typeof TransformStream }
+export = streams
