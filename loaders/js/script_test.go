@@ -25,7 +25,7 @@ func TestCompileErrors(t *testing.T) {
 		{"a.js", "export const a = 1", "no load"}, {"a.js", "", "no load"}, {"a.js", "export default {}", "no load"},
 		{"a.js", "export const keys = 'text', load = () => 1", `"bytes"`}, {"a.js", "throw new Error('at the top')", "at the top"},
 		{"a.py", "x", ".py"}, {"a.js", "export function load() {", "a.js:1:25: "}, {"a.js", "}); evil(); (function () {", "a.js:1:1: "},
-		{"a.js", "\n\n  x = /(/", "a.js:3:7: invalid regular expression: missing closing )"}, {"a.js", strings.Repeat(" ", 4<<20+1), "longer than 4MiB"},
+		{"a.js", "\n\n  x = /(/", "a.js:3:7: invalid regular expression: missing closing )"}, {"a.js", strings.Repeat(" ", 4<<20+1), "larger than the limit of 4MiB"},
 		{"a.js", "export const load = 5", "no load"}, {"a.js", "exports.load = require('fs')", "require"},
 	}
 	for _, tt := range tests {
@@ -127,8 +127,8 @@ func TestLoadAll(t *testing.T) {
 		{`return new Map([["a", 1], ["b", null], ["z", 5]])`, "1 - -"},
 		{`return keys.map(async (k) => { if (k === "b") throw new Error("no b"); return k })`, `"a" !no b "c"`},
 		{`return [new Error("e"), ctx.retry("later"), ctx.value(3, {ttl: "1s"})]`, "!e !later 3"},
-		{`return [NaN, undefined, () => 1]`, "!value: NaN !value: undefined !value: a function"},
-		{`return [1, , 3]`, "1 !value: undefined 3"}, {`return [1, new Promise(() => {}), Promise.resolve(3)]`, "1 !a result of loadAll is a promise that nothing can settle any more 3"},
+		{`return [NaN, undefined, () => 1]`, "!value: NaN cannot be encoded; use a finite number or null !value: undefined cannot be encoded; return null for an absent key !value: a function cannot be encoded; convert it to plain data"},
+		{`return [1, , 3]`, "1 !value: undefined cannot be encoded; return null for an absent key 3"}, {`return [1, new Promise(() => {}), Promise.resolve(3)]`, "1 !a result of loadAll is a promise that can never settle, because no request or timer is pending 3"},
 		{`return Promise.resolve(new Map(keys.map((k) => [k, Promise.resolve(k)])))`, `"a" "b" "c"`},
 		{`await ctx.sleep(1); return keys.map(async (k) => { await ctx.sleep(1); return k })`, `"a" "b" "c"`},
 		{`return [1, {get a() { return this.a }}, 3]`, "1 !stack overflow: calls nested deeper than 2048 3"},

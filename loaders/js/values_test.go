@@ -89,9 +89,9 @@ func TestEncodeRefuses(t *testing.T) {
 	everywhere := []struct{ value, message string }{
 		{`undefined`, "undefined"}, {`() => 1`, "a function"}, {`async () => 1`, "a function"}, {`class {}`, "a function"},
 		{`Symbol("x")`, "a Symbol"}, {`NaN`, "NaN"}, {`-Infinity`, "Infinity"}, {`new Map([[1, 2]])`, "a Map"}, {`new Set([1])`, "a Set"},
-		{`new Headers()`, "an object of a class"}, {`/x/`, "a RegExp"}, {`new Error("x")`, "an Error"}, {`new String("x")`, "a String"},
-		{`new Proxy({}, {})`, "a Proxy"}, {`new Float64Array(1)`, "an object of a class"}, {`new WeakMap()`, "an object of a class"},
-		{`[new Promise(() => {})]`, "Promise"}, {`"\ud800"`, "surrogate"}, {`"a\udc00b"`, "surrogate"}, {`[ctx.value("a")]`, "an object of a class"},
+		{`new Headers()`, "a class instance"}, {`/x/`, "a RegExp"}, {`new Error("x")`, "an Error"}, {`new String("x")`, "a String"},
+		{`new Proxy({}, {})`, "a Proxy"}, {`new Float64Array(1)`, "a class instance"}, {`new WeakMap()`, "a class instance"},
+		{`[new Promise(() => {})]`, "Promise"}, {`"\ud800"`, "surrogate"}, {`"a\udc00b"`, "surrogate"}, {`[ctx.value("a")]`, "a class instance"},
 	}
 	for _, codec := range []string{"json", "string", "msgpack", "raw"} {
 		for _, tt := range everywhere {
@@ -122,7 +122,7 @@ func TestEncodeRefuses(t *testing.T) {
 		{"json", `({"\ud800": 1})`, "surrogate"},
 		{"json", `new Uint8Array(1)`, "ctx.bytes"}, {"json", `({b: new ArrayBuffer(1)})`, ".b: bytes"},
 		{"json", `new Date(NaN)`, "an invalid Date"},
-		{"json", `(() => { const a: any = {b: []}; a.b.push(a); return a })()`, ".b[0]: a cycle"},
+		{"json", `(() => { const a: any = {b: []}; a.b.push(a); return a })()`, ".b[0]: a circular reference"},
 		{"json", `(() => { let a: any = 1; for (let i = 0; i < 257; i++) a = [a]; return a })()`, "nested deeper than 256"},
 		{"json", `({get a() { throw new Error("from the getter") }})`, "from the getter"},
 		{"msgpack", `2n ** 64n`, "64 bits"}, {"msgpack", `({a: -(2n ** 63n) - 1n})`, ".a: a bigint beyond 64 bits"},
@@ -131,10 +131,10 @@ func TestEncodeRefuses(t *testing.T) {
 		{"raw", `1`, "a number"}, {"raw", `1n`, "a bigint"}, {"raw", `new Date(0)`, "a Date"}, {"raw", `({})`, "an object"},
 		{"json", `ctx.bytes("{")`, "JSON"}, {"json", `ctx.bytes("1 2")`, "JSON"}, {"json", `ctx.bytes("")`, "JSON"},
 		{"json", `ctx.bytes(new Uint8Array([0x22, 0xff, 0x22]))`, "UTF-8"}, {"json", `ctx.bytes({})`, "an object"}, {"string", `ctx.bytes("\ud800")`, "surrogate"},
-		{"string", `ctx.bytes(new Uint8Array([0xff]))`, "UTF-8"}, {"msgpack", `ctx.bytes("")`, "cut short"},
+		{"string", `ctx.bytes(new Uint8Array([0xff]))`, "UTF-8"}, {"msgpack", `ctx.bytes("")`, "truncated"},
 		{"msgpack", `ctx.bytes(new Uint8Array([0xc1]))`, "0xc1"}, {"msgpack", `ctx.bytes(new Uint8Array([1, 2]))`, "follow"},
-		{"msgpack", `ctx.bytes(new Uint8Array([0xdd, 255, 255, 255, 255]))`, "cut short"},
-		{"msgpack", `ctx.bytes(new Uint8Array(100000).fill(0x91))`, "cut short"},
+		{"msgpack", `ctx.bytes(new Uint8Array([0xdd, 255, 255, 255, 255]))`, "truncated"},
+		{"msgpack", `ctx.bytes(new Uint8Array(100000).fill(0x91))`, "truncated"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.codec+" "+tt.value, func(t *testing.T) {

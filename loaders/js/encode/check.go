@@ -14,10 +14,10 @@ func Check(b []byte, codec string) error {
 	switch codec {
 	case "json":
 		if !utf8.Valid(b) {
-			return errors.New("the bytes are not UTF-8, which JSON has to be")
+			return errors.New("the bytes are not UTF-8, which JSON requires")
 		}
 		if !json.Valid(b) {
-			return errors.New("the bytes are not one JSON text")
+			return errors.New("the bytes are not a single valid JSON value")
 		}
 	case "string":
 		if !utf8.Valid(b) {
@@ -38,19 +38,19 @@ func checkMsgpack(b []byte) error {
 			return err
 		}
 		if size > uint64(len(b)) {
-			return errors.New("the msgpack value is cut short")
+			return errors.New("the msgpack value is truncated")
 		}
 		b = b[size:]
 		// Each value takes a byte at least, which bounds the sum.
 		if inner > uint64(len(b)) {
-			return errors.New("the msgpack value is cut short")
+			return errors.New("the msgpack value is truncated")
 		}
 		if open += inner; open > uint64(len(b))+1 {
-			return errors.New("the msgpack value is cut short")
+			return errors.New("the msgpack value is truncated")
 		}
 	}
 	if len(b) > 0 {
-		return fmt.Errorf("%d bytes follow the msgpack value", len(b))
+		return fmt.Errorf("%d unexpected bytes follow the msgpack value", len(b))
 	}
 	return nil
 }
@@ -69,7 +69,7 @@ var fixedSize = [32]uint8{
 // the number of values inside it that follow.
 func msgpackHead(b []byte) (size, inner uint64, err error) {
 	if len(b) == 0 {
-		return 0, 0, errors.New("the msgpack value is cut short")
+		return 0, 0, errors.New("the msgpack value is truncated")
 	}
 	switch c := b[0]; {
 	case c < 0x80 || c >= 0xe0:
@@ -98,10 +98,10 @@ func msgpackCounted(b []byte) (size, inner uint64, err error) {
 	case 0xc6, 0xc9, 0xdb, 0xdd, 0xdf:
 		width = 4
 	default:
-		return 0, 0, fmt.Errorf("the byte 0x%x begins no msgpack value", b[0])
+		return 0, 0, fmt.Errorf("the byte 0x%x is not a valid msgpack type", b[0])
 	}
 	if uint64(len(b)) < 1+width {
-		return 0, 0, errors.New("the msgpack value is cut short")
+		return 0, 0, errors.New("the msgpack value is truncated")
 	}
 	var padded [8]byte
 	copy(padded[8-width:], b[1:1+width])

@@ -160,7 +160,7 @@ func (d decoder) object(depth int) (goja.Value, error) {
 	for range n {
 		name, err := d.dec.DecodeString()
 		if err != nil {
-			return nil, fmt.Errorf("read a name: %w", err)
+			return nil, fmt.Errorf("read a msgpack map key: %w", err)
 		}
 		v, err := d.value(depth + 1)
 		if err != nil {

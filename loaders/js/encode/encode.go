@@ -92,7 +92,7 @@ func (vs *Values) Encode(v goja.Value, codec string) ([]byte, error) {
 		if codec == "raw" {
 			want = "a string or bytes"
 		}
-		return nil, &Error{What: fmt.Sprintf("%s, but the codec %s takes %s", Describe(v), codec, want)}
+		return nil, &Error{What: fmt.Sprintf("the %s codec requires %s, got %s", codec, want, Describe(v))}
 	}
 	s, ok := Text(v)
 	if !ok {
@@ -108,7 +108,7 @@ func (vs *Values) sized(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-const loneSurrogate = "a string with half a surrogate pair, which has no UTF-8"
+const loneSurrogate = "a string with an unpaired surrogate cannot be encoded as UTF-8"
 
 // sink writes one format. The walk calls it in the order of the value.
 type sink interface {
@@ -160,7 +160,7 @@ func (w *walk) value(v goja.Value) error {
 	}
 	switch {
 	case v == nil || goja.IsUndefined(v):
-		return w.fail("undefined")
+		return w.fail("undefined cannot be encoded; return null for an absent key")
 	case goja.IsNull(v):
 		w.out.null()
 	case goja.IsString(v):
@@ -171,13 +171,13 @@ func (w *walk) value(v goja.Value) error {
 		}
 	case goja.IsNumber(v):
 		if f := v.ToFloat(); math.IsNaN(f) || math.IsInf(f, 0) {
-			return w.fail("%s", v.String())
+			return w.fail("%s cannot be encoded; use a finite number or null", v.String())
 		}
 		w.out.number(v)
 	case v.ExportType() != nil && v.ExportType().Kind() == reflect.Bool:
 		w.out.boolean(v.ToBoolean())
 	default:
-		return w.fail("%s", Describe(v))
+		return w.fail("%s cannot be encoded", Describe(v))
 	}
 	return nil
 }
@@ -242,13 +242,17 @@ func (w *walk) objectValue(o *goja.Object) error {
 	case arrayKind, plainKind, instanceKind:
 		return w.container(o, kind)
 	}
-	return w.fail("%s", Describe(o))
+	what := Describe(o)
+	if tag := o.GetSymbol(goja.SymToStringTag); what == classInstance && goja.IsString(tag) {
+		what += fmt.Sprintf(" (%.40s)", tag)
+	}
+	return w.fail("%s cannot be encoded; convert it to plain data", what)
 }
 
 func (w *walk) dateValue(o *goja.Object) error {
 	t, ok := o.Export().(time.Time)
 	if !ok {
-		return w.fail("an invalid Date")
+		return w.fail("an invalid Date cannot be encoded")
 	}
 	if err := w.out.date(t.UTC()); err != nil {
 		return w.fail("%v", err)
@@ -258,10 +262,10 @@ func (w *walk) dateValue(o *goja.Object) error {
 
 func (w *walk) container(o *goja.Object, kind kind) error {
 	if slices.Contains(w.above, o) {
-		return w.fail("a cycle")
+		return w.fail("a circular reference cannot be encoded")
 	}
 	if len(w.above) == MaxDepth {
-		return &Error{Path: shortened(w.path), What: fmt.Sprintf("nested deeper than %d", MaxDepth)}
+		return &Error{Path: shortened(w.path), What: fmt.Sprintf("nested deeper than %d levels", MaxDepth)}
 	}
 	w.above = append(w.above, o)
 	var err error
@@ -333,11 +337,11 @@ func (w *walk) names(o *goja.Object) ([]string, error) {
 	}
 	list, err := callable(w.global("Object"), "keys")(goja.Undefined(), o)
 	if err != nil {
-		return nil, w.fail("its names cannot be read")
+		return nil, w.fail("the property names cannot be read")
 	}
 	for i, name := range names {
 		if _, ok := Text(list.ToObject(w.rt).Get(strconv.Itoa(i))); !ok {
-			return nil, w.fail("the name %q: %s", name, loneSurrogate)
+			return nil, w.fail("property name %q: %s", name, loneSurrogate)
 		}
 	}
 	return names, nil

@@ -34,7 +34,7 @@ func (s *jsonSink) bigint(n *big.Int) error {
 }
 
 func (s *jsonSink) bytes([]byte) error {
-	return errors.New("bytes have no JSON; for text that is JSON already use ctx.bytes")
+	return errors.New("bytes cannot be encoded as JSON; use ctx.bytes if they already contain JSON")
 }
 
 // date is what toISOString gives: years beyond four digits have a sign and six.

@@ -59,7 +59,7 @@ func (s *msgpackSink) bigint(n *big.Int) error {
 	case n.IsUint64():
 		_ = s.enc.EncodeUint(n.Uint64())
 	default:
-		return errors.New("a bigint beyond 64 bits")
+		return errors.New("a bigint beyond 64 bits cannot be encoded as msgpack; convert it to a string")
 	}
 	return nil
 }

@@ -127,6 +127,8 @@ func Describe(v goja.Value) string {
 	return "a boolean"
 }
 
+const classInstance = "a class instance"
+
 func describeObject(o *goja.Object) string {
 	switch t := o.ExportType(); t {
 	case reflect.TypeFor[goja.Proxy]():
@@ -154,7 +156,7 @@ func describeObject(o *goja.Object) string {
 		case o.ExportType() == reflect.TypeFor[[]any]():
 			return "a Set"
 		}
-		return "an object of a class"
+		return classInstance
 	default:
 		return "a " + class
 	}

@@ -55,11 +55,11 @@ func (r *run) bytes(c goja.FunctionCall) goja.Value {
 	b, ok := encode.Bytes(v)
 	if !ok {
 		if !goja.IsString(v) {
-			panic(r.rt.NewTypeError("ctx.bytes: %s; it takes a string or bytes", encode.Describe(v)))
+			panic(r.rt.NewTypeError("ctx.bytes: expected a string or bytes, got %s", encode.Describe(v)))
 		}
 		text, ok := encode.Text(v)
 		if !ok {
-			panic(r.rt.NewTypeError("ctx.bytes: a string with half a surrogate pair, which has no UTF-8"))
+			panic(r.rt.NewTypeError("ctx.bytes: the string has an unpaired surrogate and cannot be encoded as UTF-8"))
 		}
 		b = []byte(text)
 	}
@@ -100,7 +100,7 @@ func (r *run) retry(c goja.FunctionCall) goja.Value {
 	}
 	if o := r.options(c.Argument(1)); o != nil {
 		if e.After = r.ttl(o, "after"); e.After == loader.Forever {
-			panic(r.rt.NewTypeError(`after: "forever" is no time for another try`))
+			panic(r.rt.NewTypeError(`after: "forever" is not a valid retry delay; use a duration such as "5s"`))
 		}
 	}
 	return r.answer(loader.Outcome{Err: e})
@@ -112,7 +112,7 @@ func (r *run) options(v goja.Value) *goja.Object {
 	}
 	o, ok := v.(*goja.Object)
 	if !ok {
-		panic(r.rt.NewTypeError("the options are %s; they are an object", encode.Describe(v)))
+		panic(r.rt.NewTypeError("the options must be an object, got %s", encode.Describe(v)))
 	}
 	return o
 }
@@ -132,7 +132,7 @@ func (r *run) ttl(o *goja.Object, name string) time.Duration {
 		return 0
 	}
 	if !goja.IsString(v) {
-		panic(r.rt.NewTypeError(`%s: %s; it is a text with a unit, such as "5m"`, name, encode.Describe(v)))
+		panic(r.rt.NewTypeError(`%s: expected a duration string such as "5m", got %s`, name, encode.Describe(v)))
 	}
 	d, err := units.ParseTTL(v.String())
 	if err != nil {
@@ -152,16 +152,16 @@ func (r *run) version(o *goja.Object) uint64 {
 		n, _ = v.Export().(*big.Int)
 	case goja.IsString(v):
 		if s := v.String(); strings.Trim(s, "0123456789") != "" || s == "" || len(s) > 20 {
-			panic(r.rt.NewTypeError("version: %.40q is not made of digits", s))
+			panic(r.rt.NewTypeError("version: %.40q must consist of 1 to 20 digits", s))
 		}
 		n.SetString(v.String(), 10)
 	case goja.IsNumber(v):
 		if !exact(v) {
-			panic(r.rt.NewTypeError("version: the number %s is not exact; use a bigint or digits", v.String()))
+			panic(r.rt.NewTypeError("version: the number %s is not a safe integer; use a bigint or a string of digits", v.String()))
 		}
 		n.SetInt64(v.ToInteger())
 	default:
-		panic(r.rt.NewTypeError("version: %s; it is a bigint, digits, or an integer", encode.Describe(v)))
+		panic(r.rt.NewTypeError("version: expected a bigint, an integer or a string of digits, got %s", encode.Describe(v)))
 	}
 	if !n.IsUint64() {
 		panic(r.rt.NewTypeError("version: %.40s is not between 0 and 18446744073709551615", n.String()))
@@ -181,11 +181,11 @@ func (r *run) contentType(o *goja.Object) string {
 	text := v.String()
 	switch {
 	case own == "" && (text == "" || len(text) > 127 || strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c > '~' })):
-		panic(r.rt.NewTypeError("contentType: it is 1 to 127 printable ASCII characters"))
+		panic(r.rt.NewTypeError("contentType: %.127q must be 1 to 127 printable ASCII characters", text))
 	case own == "":
 		return text
 	case !strings.EqualFold(text, own):
-		panic(r.rt.NewTypeError("contentType: %.127q, but the codec %s has %s", text, r.script.Codec, own))
+		panic(r.rt.NewTypeError("contentType: %.127q is not allowed, because the %s codec always uses %s; use the raw codec", text, r.script.Codec, own))
 	}
 	return ""
 }

@@ -53,7 +53,7 @@ func (e *SyntaxError) Error() string {
 // by the extension of name. The first error ends it, as a *SyntaxError.
 func Compile(name string, source []byte) (*Program, error) {
 	if len(source) > maxSource {
-		return nil, fmt.Errorf("compile %s: the script is longer than 4MiB", name)
+		return nil, fmt.Errorf("compile %s: the script is larger than the limit of 4MiB", name)
 	}
 	language, err := languageOf(name)
 	if err != nil {
@@ -88,7 +88,7 @@ func languageOf(name string) (api.Loader, error) {
 	case ".js", ".mjs", ".cjs", "":
 		return api.LoaderJS, nil
 	default:
-		return api.LoaderNone, fmt.Errorf("compile %s: a script ends in .ts, .mts, .js or .mjs, not in %s", name, ext)
+		return api.LoaderNone, fmt.Errorf("compile %s: the file extension must be .ts, .mts, .js or .mjs, not %s", name, ext)
 	}
 }
 
@@ -122,7 +122,7 @@ func refuseImports(name string, source []byte, language api.Loader) (module bool
 	}
 	if len(r.Errors) == 0 {
 		if err := json.Unmarshal([]byte(r.Metafile), &meta); err != nil {
-			return false, fmt.Errorf("compile %s: read what the compiler says: %w", name, err)
+			return false, fmt.Errorf("compile %s: decode the compiler's metafile: %w", name, err)
 		}
 	}
 	for _, input := range meta.Inputs {

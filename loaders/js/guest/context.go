@@ -136,7 +136,7 @@ func (r *run) newTexts(m map[string]string) *goja.Object {
 func (r *run) sleep(c goja.FunctionCall) goja.Value {
 	ms := c.Argument(0).ToFloat()
 	if math.IsNaN(ms) || ms < 0 {
-		panic(r.rt.NewTypeError("ctx.sleep: the time is milliseconds, 0 or more"))
+		panic(r.rt.NewTypeError("ctx.sleep: expected a non-negative number of milliseconds, got %v", ms))
 	}
 	d := time.Duration(min(ms, float64(math.MaxInt64/int64(time.Millisecond)/2)) * float64(time.Millisecond))
 	return r.async(func(ctx context.Context) func() (goja.Value, error) {

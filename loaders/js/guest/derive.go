@@ -13,7 +13,7 @@ import (
 func keyFunction(exports *goja.Object) (entry, error) {
 	f, ok := goja.AssertFunction(exports.Get("default"))
 	if !ok {
-		return entry{}, loader.Failf("the script exports no function; write: export default (left, ctx) => left.orgId")
+		return entry{}, loader.Failf("the script does not export a key function; write: export default (left, ctx) => left.orgId")
 	}
 	return entry{this: goja.Undefined(), load: f}, nil
 }
@@ -26,7 +26,7 @@ func (r *run) derive(e entry, req loader.Request) (o loader.Outcome, err error) 
 		return err
 	})
 	if err == nil {
-		key, err = r.invoke(e.load, e.this, left, "what the key function returned")
+		key, err = r.invoke(e.load, e.this, left, "the result of the key function")
 	}
 	if err == nil {
 		o.Result, err = r.derived(key)
@@ -40,9 +40,9 @@ func (r *run) derived(v goja.Value) (loader.Result, error) {
 	case v == nil || goja.IsUndefined(v) || goja.IsNull(v):
 		return loader.Result{Status: loader.Absent}, nil
 	case goja.IsNumber(v) && !exact(v):
-		return loader.Result{}, loader.Failf("the key function returned the number %s, which is no exact integer", v.String())
+		return loader.Result{}, loader.Failf("the key function returned the number %s, which is not a safe integer; return a string or a bigint", v.String())
 	case !goja.IsString(v) && !goja.IsNumber(v) && !goja.IsBigInt(v):
-		return loader.Result{}, loader.Failf("the key function returned %s; a key is a string or an integer, and null where there is none", encode.Describe(v))
+		return loader.Result{}, loader.Failf("the key function returned %s; return a string, an integer, or null if there is no key", encode.Describe(v))
 	}
 	if !goja.IsString(v) {
 		v = r.rt.ToValue(v.String()) // its digits

@@ -82,7 +82,7 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 	case goja.IsString(keys) && keys.String() == "bytes":
 		e.bytes = true
 	default:
-		return e, loader.Failf(`the export keys is "bytes" or left out`)
+		return e, loader.Failf(`the export keys must be "bytes" or omitted`)
 	}
 	def, _ := exports.Get("default").(*goja.Object)
 	locals, _ := plain.(*goja.Object)
@@ -103,7 +103,7 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 		}
 	}
 	if e.load == nil {
-		return e, loader.Failf("the script has no load; write: export default { load(key, ctx) { … } }")
+		return e, loader.Failf("the script has no load function; write: export default { load(key, ctx) { … } }")
 	}
 	return e, nil
 }
@@ -131,7 +131,7 @@ func (r *run) load(e entry, req loader.Request) (loader.Outcome, error) {
 	if err != nil {
 		return loader.Outcome{}, err
 	}
-	v, err := r.invoke(e.load, e.this, key, "what load returned")
+	v, err := r.invoke(e.load, e.this, key, "the result of load")
 	if err != nil {
 		return loader.Outcome{}, err
 	}
@@ -145,7 +145,7 @@ func (r *run) key(e entry, key string) (goja.Value, error) {
 		return r.vs.NewBytes([]byte(key)), nil
 	}
 	if !utf8.ValidString(key) {
-		return nil, &loader.Error{Kind: loader.BadKey, Message: `the key is not UTF-8; a script that takes such keys says: export const keys = "bytes"`}
+		return nil, &loader.Error{Kind: loader.BadKey, Message: `the key is not UTF-8; to accept binary keys, add to the script: export const keys = "bytes"`}
 	}
 	return r.rt.ToValue(key), nil
 }
@@ -176,7 +176,7 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 // are not given to it.
 func (r *run) loadAll(e entry) ([]loader.Outcome, error) {
 	if e.loadAll == nil {
-		return nil, loader.Failf("the script has no loadAll any more")
+		return nil, loader.Failf("the script no longer exports loadAll; its exports must be the same on every run")
 	}
 	out := make([]loader.Outcome, len(r.call.Requests))
 	var keys []goja.Value
@@ -193,7 +193,7 @@ func (r *run) loadAll(e entry) ([]loader.Outcome, error) {
 	for i, k := range keys {
 		items[i] = k
 	}
-	v, err := r.invoke(e.loadAll, e.this, r.rt.NewArray(items...), "what loadAll returned")
+	v, err := r.invoke(e.loadAll, e.this, r.rt.NewArray(items...), "the result of loadAll")
 	if err != nil {
 		return nil, err
 	}
@@ -240,7 +240,7 @@ func (r *run) results(e entry, v goja.Value, index []int) (values []goja.Value, 
 			values, err = fromArray(o, len(index))
 			return err
 		}
-		return loader.Failf("loadAll returned %s; it returns a Map, or an array in the order of the keys", encode.Describe(v))
+		return loader.Failf("loadAll returned %s; it must return a Map, or an array in the order of the keys", encode.Describe(v))
 	})
 	return values, err
 }
@@ -282,7 +282,7 @@ func (r *run) fromMap(e entry, m *goja.Object, index []int) ([]goja.Value, error
 		if e.bytes {
 			want = "a Uint8Array"
 		}
-		return nil, loader.Failf("loadAll returned a Map with %s for a key; each key is %s", encode.Describe(wrong), want)
+		return nil, loader.Failf("loadAll returned a Map with %s as a key; each key must be %s", encode.Describe(wrong), want)
 	}
 	values := make([]goja.Value, len(index))
 	for i, at := range index {

@@ -148,7 +148,7 @@ func (r *run) checkDeadlock(what string) error {
 	if r.abandoned { // the promise may depend on an operation that ended with its call
 		panic(unwind{ErrDisplaced})
 	}
-	return loader.Failf("%s is a promise that nothing can settle any more", what)
+	return loader.Failf("%s is a promise that can never settle, because no request or timer is pending", what)
 }
 
 // interrupt stops the engine if c is using it.

@@ -45,7 +45,7 @@ func (r *run) failure(err error) error {
 	}
 	switch {
 	case errors.Is(err, encode.ErrTooLarge):
-		return loader.Limitf(loader.LimitOutput, units.SizeText(r.script.MaxOutput), "the value is larger")
+		return loader.Limitf(loader.LimitOutput, units.SizeText(r.script.MaxOutput), "the value exceeds the size limit")
 	case r.ctx.Err() != nil && errors.Is(err, r.ctx.Err()):
 		return err
 	}
@@ -63,7 +63,7 @@ func (r *run) thrown(v goja.Value) error {
 			if a.Err != nil {
 				return a.Err
 			}
-			return loader.Failf("a result was thrown; return it")
+			return loader.Failf("a result was thrown; return it instead")
 		}
 	}
 	e := loader.Failf("")
@@ -82,7 +82,7 @@ func (r *run) thrown(v goja.Value) error {
 		return r.failure(err)
 	case *goja.Exception, *goja.StackOverflowError:
 		if e.Message == "" {
-			e.Message = "threw " + encode.Describe(v) + " whose text cannot be read"
+			e.Message = "threw " + encode.Describe(v) + " whose message cannot be read"
 		}
 	}
 	return e
@@ -114,7 +114,7 @@ func (r *run) message(v goja.Value) string {
 		return s
 	}
 	if names := o.Keys(); len(names) > 0 {
-		return "threw an object with " + strings.Join(names[:min(len(names), 10)], ", ")
+		return "threw an object with the properties " + strings.Join(names[:min(len(names), 10)], ", ")
 	}
 	return "threw an object"
 }
