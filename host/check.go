@@ -12,7 +12,7 @@ import (
 )
 
 // ErrRedis: Redis cannot be reached.
-var ErrRedis = errors.New("redis cannot be reached")
+var ErrRedis = errors.New("Redis is unavailable")
 
 // Check does what Open does before it listens: every loader is compiled and
 // tried under its limits and, unless offline, Redis runs a script. It reports

@@ -19,8 +19,8 @@ func (e *EvictionError) Error() string {
 	if len(e.Stores) > 1 {
 		are = " are stores"
 	}
-	return "redis may drop any key when its memory is full, and " + strings.Join(e.Stores, ", ") + are +
-		": set its maxmemory-policy, which is " + e.Policy + ", to noeviction, or write redis.eviction-policy: warn"
+	return "Redis can evict any key when its memory is full, and " + strings.Join(e.Stores, ", ") + are +
+		": change maxmemory-policy from " + e.Policy + " to noeviction, or set redis.eviction-policy: warn"
 }
 
 // evictions judges what a Redis drops when its memory is full.
@@ -54,13 +54,13 @@ func (e *evictions) accept(policy string) error {
 		if cfg.Redis.EvictionPolicy == config.Refuse {
 			return &EvictionError{policy, sole}
 		}
-		e.log.Warn("redis may drop values of which it has the only copy", "maxmemory-policy", policy, "namespaces", sole)
+		e.log.Warn("Redis can evict store data; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", sole)
 	}
 	if strings.HasPrefix(policy, "volatile-") && len(sole) > 0 {
-		e.log.Warn("redis may drop values of which it has the only copy, if they have a ttl", "maxmemory-policy", policy, "namespaces", sole)
+		e.log.Warn("Redis can evict store values that have a TTL; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", sole)
 	}
 	if policy != "noeviction" && len(versioned) > 0 {
-		e.log.Warn("redis may drop the versions of deleted values, after which older values can come back",
+		e.log.Warn("Redis can evict tombstones, which lets older versions be written again; set maxmemory-policy to noeviction",
 			"maxmemory-policy", policy, "namespaces", versioned)
 	}
 	return nil

@@ -83,7 +83,7 @@ func (h *Host) serve() {
 func (f *front) shutdown(ctx context.Context) error {
 	err := f.server.Shutdown(ctx)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		err = fmt.Errorf("%s: requests still under way", f.name)
+		err = fmt.Errorf("%s: requests are still in progress", f.name)
 	}
 	if closed := f.listener.Close(); !errors.Is(closed, net.ErrClosed) { // it never served
 		err = errors.Join(err, closed)

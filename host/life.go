@@ -95,14 +95,14 @@ func (h *Host) well(ctx context.Context) error {
 	case <-answered:
 		return nil
 	case <-ctx.Done():
-		return errors.New("a namespace does not answer")
+		return errors.New("a namespace is not responding")
 	}
 }
 
 // summary is what systemd shows.
 func (h *Host) summary() string {
 	g := h.now.Load()
-	return fmt.Sprintf("serving %d namespaces, generation %d of the configuration", len(g.namespaces), g.number)
+	return fmt.Sprintf("serving %d namespaces, configuration generation %d", len(g.namespaces), g.number)
 }
 
 // Drain ends Run in good order, and before that Open. A reload under way is given up.
@@ -125,6 +125,6 @@ func (h *Host) late(err error) error {
 	if err == nil || h.lasts.Err() == nil {
 		return err
 	}
-	h.log.Warn("cut off after shutdown.timeout", "error", err)
+	h.log.Warn("shutdown.timeout expired; canceled the remaining work", "error", err)
 	return nil
 }

@@ -75,7 +75,7 @@ func faultsOf(err error) (all []problem.Fault) {
 		}
 	case errors.As(err, &restart):
 		for _, field := range restart.Fields {
-			all = append(all, problem.Fault{Path: field, Message: "a restart is needed to change it"})
+			all = append(all, problem.Fault{Path: field, Message: "changing this field requires a restart"})
 		}
 	case errors.As(err, &evicts):
 		all = append(all, problem.Fault{Path: "redis.eviction-policy", Message: evicts.Error()})

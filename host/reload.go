@@ -72,7 +72,7 @@ func (h *Host) reloadLocked(ctx context.Context, dryRun bool) (Reloaded, error) 
 	h.manager.Reloading()
 	done, err := h.reload(ctx, false)
 	if errors.Is(err, ErrEnding) {
-		h.log.Info("reload given up, the service is about to end")
+		h.log.Info("reload canceled because the service is shutting down")
 		return done, err
 	}
 	h.manager.Ready(h.summary())
@@ -81,7 +81,7 @@ func (h *Host) reloadLocked(ctx context.Context, dryRun bool) (Reloaded, error) 
 	case err != nil:
 		h.refused(err, done.Generation)
 	case len(done.Changed) == 0:
-		h.log.Debug("configuration read again, nothing has changed", "generation", done.Generation)
+		h.log.Debug("reload found no changes", "generation", done.Generation)
 	default:
 		h.log.Info("configuration reloaded", "generation", done.Generation, "changed", done.Changed)
 	}
@@ -97,17 +97,17 @@ func (h *Host) obey(ctx context.Context) {
 		case <-h.o.ReloadOn:
 		}
 		if done, err := h.reloadInTurn(ctx); err == nil && len(done.Changed) == 0 {
-			h.log.Info("nothing has changed in the configuration", "generation", done.Generation)
+			h.log.Info("configuration unchanged", "generation", done.Generation)
 		}
 	}
 }
 
 // refused has a line for each fault, so that none hides behind another.
 func (h *Host) refused(err error, generation int) {
-	const said = "configuration refused, the one before goes on"
+	const said = "reload failed; the previous configuration stays active"
 	if faults := new(config.Error); errors.As(err, &faults) {
 		for _, f := range faults.Faults {
-			h.log.Error("in the configuration", at(f)...)
+			h.log.Error("configuration error", at(f)...)
 		}
 		h.log.Error(said, "generation", generation, "faults", len(faults.Faults))
 		return
@@ -190,7 +190,7 @@ func (h *Host) read(dryRun bool) (*config.Config, error) {
 func (h *Host) renewCertificates() {
 	for _, f := range h.fronts {
 		if err := f.listener.Reload(); err != nil {
-			h.log.Error("certificate not renewed", "listener", f.name, "error", err)
+			h.log.Error("failed to reload the TLS certificate; keeping the previous one", "listener", f.name, "error", err)
 		}
 	}
 }
@@ -217,7 +217,7 @@ func staysShut(old, next *config.Config) error {
 		return nil
 	}
 	return &config.Error{Files: next.Files, Faults: []config.Fault{{Path: "auth.tokens",
-		Message: "none is left, so that everybody could do everything: write anonymous: true in their place if that is meant"}}}
+		Message: "removing the last token would disable authentication; set auth.anonymous: true if that is intended"}}}
 }
 
 // mayEvict asks Redis whether it may have what the configuration keeps there. One that is
@@ -247,7 +247,7 @@ func (h *Host) try(ctx context.Context, cfg *config.Config, old *generation) err
 // adopt serves by a new generation from now on.
 func (h *Host) adopt(next *generation) {
 	for _, w := range next.cfg.Warnings {
-		h.log.Warn("in the configuration", at(w)...)
+		h.log.Warn("configuration warning", at(w)...)
 	}
 	h.evictions.cfg.Store(next.cfg)
 	h.metrics.SetMaxNamespaces(next.cfg.Metrics.MaxNamespaces)

@@ -54,7 +54,7 @@ func (r *reloads) retire(old, next *generation, log *slog.Logger) {
 		<-before // they use what old took over
 		close(left)
 		if err := old.close(r.lasts, next, r.backlogs); err != nil {
-			log.Warn("what a reload replaced did not end well", "generation", old.number, "error", err)
+			log.Warn("failed to close the previous configuration's namespaces or loaders", "generation", old.number, "error", err)
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -86,7 +86,7 @@ func (r *reloads) room(ctx context.Context, name string) error {
 	case <-ended:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("open namespace %s: the one that had its name still ends its requests: %w", name, context.Cause(ctx))
+		return fmt.Errorf("open namespace %s: the previous namespace of that name is still finishing requests: %w", name, context.Cause(ctx))
 	}
 }
 

@@ -145,7 +145,7 @@ func TestRedisCLI(t *testing.T) {
 	if got := run("SET store:k v\nGET store:k\nNOPE\nGET store:k\n"); got != "OK\nv\nERR unknown command 'NOPE'\n\nv" {
 		t.Errorf("as it reads commands: %q", got)
 	}
-	if got := run("HELP GET\n"); !strings.Contains(got, "Reads a value") {
+	if got := run("HELP GET\n"); !strings.Contains(got, "Returns a value") {
 		t.Errorf("HELP: %s", got)
 	}
 	bulk := "*3\r\n$3\r\nSET\r\n$7\r\nstore:a\r\n$1\r\n1\r\n*2\r\n$3\r\nDEL\r\n$7\r\nstore:k\r\n"
