@@ -2,6 +2,7 @@
 // keys, signatures and ciphertexts. Given those as its key, it checks them and
 // returns every deterministic result, on which the two runtimes must agree.
 
+type Algorithm = Exclude<AlgorithmIdentifier, string>
 interface Sample { keys: Record<string, string | JsonWebKey>[], output: string }
 interface Suite { key: Algorithm, usages: KeyUsage[], params?: Partial<Algorithm>, random?: boolean }
 
@@ -52,7 +53,7 @@ async function operate(suite: Suite, privateKey: CryptoKey, publicKey: CryptoKey
 }
 
 async function produce(suite: Suite): Promise<Sample> {
-  const made = await subtle.generateKey(suite.key, true, suite.usages)
+  const made = await subtle.generateKey(suite.key, true, suite.usages) as CryptoKey | CryptoKeyPair
   const [privateKey, publicKey] = made instanceof CryptoKey ? [made, made] : [made.privateKey, made.publicKey]
   return { keys: [await exportAll(privateKey), await exportAll(publicKey)], output: await operate(suite, privateKey, publicKey) }
 }
