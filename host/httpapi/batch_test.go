@@ -228,7 +228,7 @@ func TestBatchPutByCodec(t *testing.T) {
 
 func TestBatchWriteFaults(t *testing.T) {
 	f := &fake{err: &cache.WriteError{Op: "put", OutcomeUnknown: true, Err: errors.New("eof")}}
-	const failed = `"status":503,"code":"write-failed","detail":"the write may have been carried out, or not, or not have been told to everybody","outcomeUnknown":true}`
+	const failed = `"status":503,"code":"write-failed","detail":"the outcome is unknown: the write may have been applied, and other instances may not have been notified","outcomeUnknown":true}`
 	wantBody(t, post(handler(f, policy.JSON), "put", `{"items":[{"key":"a","value":{"json":1}}]}`), `{"items":[{"key":"a",`+failed+`]}`)
 	wantBody(t, post(handler(f, policy.JSON), "invalidate", `{"keys":["a"]}`), `{"items":[{"key":"a",`+failed+`]}`)
 }

@@ -41,7 +41,7 @@ func Of(ctx context.Context, err error) *Problem {
 	if p := fault(ctx, err); p != nil {
 		return p
 	}
-	return &Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "this should not happen; the log knows more",
+	return &Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "internal error; see the server log for details",
 		Cause: err, Level: slog.LevelError}
 }
 
@@ -93,7 +93,7 @@ func loadFault(err error) *Problem {
 // redisFault is the problem of what Redis did not do.
 func redisFault(err error) *Problem {
 	if _, ok := errors.AsType[*cache.ReadError](err); ok {
-		return &Problem{Status: http.StatusServiceUnavailable, Code: "l1-unavailable", Detail: "Redis could not be read",
+		return &Problem{Status: http.StatusServiceUnavailable, Code: "l1-unavailable", Detail: "reading from Redis failed",
 			Cause: err, Level: slog.LevelDebug}
 	}
 	if write, ok := errors.AsType[*cache.WriteError](err); ok {
@@ -115,7 +115,7 @@ func keyFault(err error) *Problem {
 		p := Unmatched(ETag(different.Current))
 		if different.OutcomeUnknown {
 			p.OutcomeUnknown = &different.OutcomeUnknown
-			p.Detail += "; the write that this one repeats may have been carried out before others wrote"
+			p.Detail += "; the original write may have been applied and then overwritten"
 		}
 		return p
 	}
@@ -133,13 +133,13 @@ func keyFault(err error) *Problem {
 }
 
 // errDamaged is what the log is told of a damaged value: not its key.
-var errDamaged = errors.New("what is stored under the key is damaged, and there is no other copy")
+var errDamaged = errors.New("the stored value is corrupt and cannot be reloaded; overwrite or delete the key")
 
 // Unmatched is the problem of a condition that the value with an entity tag, or a key
 // without a value, does not meet.
 func Unmatched(etag string) *Problem {
 	return &Problem{Status: http.StatusPreconditionFailed, Code: "precondition-failed",
-		Detail: "the key does not hold what the request is made for", Members: Members{CurrentETag: etag}}
+		Detail: "the current value does not satisfy the If-Match or If-None-Match condition", Members: Members{CurrentETag: etag}}
 }
 
 // loaderFault is a tenant's failure. A loader's text is its author's to answer
@@ -154,7 +154,7 @@ func loaderFault(e *loader.Error) *Problem {
 	case loader.Retry:
 		p.Status, p.Code, p.RetryAfter = http.StatusServiceUnavailable, "loader-retry", atLeastSecond(e.After)
 	case loader.BadKey:
-		p.Status, p.Code, p.Detail = http.StatusBadRequest, "invalid-key", "the loader cannot take this key"
+		p.Status, p.Code, p.Detail = http.StatusBadRequest, "invalid-key", "the loader rejected the key as invalid"
 	default:
 		p.Status, p.Code = http.StatusBadGateway, "loader-failed"
 	}
@@ -162,16 +162,16 @@ func loaderFault(e *loader.Error) *Problem {
 }
 
 func writeFault(e *cache.WriteError) *Problem {
-	p := &Problem{Status: http.StatusServiceUnavailable, Code: "write-failed", Detail: "Redis did not take the write",
+	p := &Problem{Status: http.StatusServiceUnavailable, Code: "write-failed", Detail: "the write was not applied: Redis is unavailable or rejected it",
 		Members: Members{OutcomeUnknown: &e.OutcomeUnknown}, Cause: e, Level: slog.LevelDebug}
 	if text, full := embedded.Refusal(e); full {
 		p.Detail = text
 	}
 	if e.OutcomeUnknown {
-		p.Detail = "the write may have been carried out, or not, or not have been told to everybody"
+		p.Detail = "the outcome is unknown: the write may have been applied, and other instances may not have been notified"
 		if e.WriteID != (entry.Token{}) {
 			p.WriteID = e.WriteID.String()
-			p.Detail += "; ask again as it was, with writeId in Cocache-Write-Id"
+			p.Detail += "; retry the same request with writeId in the Cocache-Write-Id header"
 		}
 	}
 	return p

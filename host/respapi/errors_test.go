@@ -33,7 +33,7 @@ func TestErrors(t *testing.T) {
 		{errors.New("from a loader in Go"), "LOADER loader-failed the loader failed", ""},
 		{&cache.OverloadedError{Limit: "loads.max-queued", Value: "1"}, "LIMITED overloaded ", ""},
 		{cache.ErrClosed, "LIMITED draining ", ""},
-		{&cache.ReadError{Err: redis}, "UNAVAILABLE Redis could not be read", ""},
+		{&cache.ReadError{Err: redis}, "UNAVAILABLE reading from Redis failed", ""},
 		{&cache.InvalidError{What: "key", Limit: "limits.max-key-bytes", Text: "too long"}, "ERR invalid-key invalid key: too long", ""},
 	} {
 		f := &fake{get: func(_ context.Context, key string) (cache.Lookup, error) {
