@@ -3,6 +3,7 @@ package js
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -27,6 +28,10 @@ type attempt struct {
 	member   *member       // nil after admission: it must start an instance
 	activity guest.Activity
 	overload int // pool.overloads when it began
+
+	soleCall   int // member.assigned when it began on an idle instance, else 0
+	wasBlocked bool
+	slowSource atomic.Bool // the deadline cut off one of its requests
 }
 
 // operation is Inspect or Run.
@@ -78,7 +83,7 @@ func (a *attempt) Observe(activity guest.Activity) {
 	}
 	a.member.activities[a.activity]--
 	a.member.activities[activity]++
-	a.activity = activity
+	a.activity, a.wasBlocked = activity, a.wasBlocked || activity == guest.Blocked
 	if p.computing() > maxComputing {
 		p.overloads++
 	}
@@ -98,10 +103,10 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 	case shared && limit == loader.LimitMemory:
 		p.density.reduce(exit.Calls / densityDivisor)
 		return true
-	case errors.Is(err, guest.ErrDisplaced), timedOut && a.activity == guest.Blocked:
+	case errors.Is(err, guest.ErrDisplaced), timedOut && a.wasBlocked && !a.isolated:
 		return true
-	case timedOut && a.activity == guest.Computing && !a.isolated && a.overload != p.overloads:
-		p.density.reduce(1) // the call may only have lacked its share of the CPU
+	case timedOut && p.starved(a):
+		p.density.reduce(1)
 		return true
 	case timedOut && a.activity == guest.Computing, limit == loader.LimitMemory:
 		p.blame(a)
@@ -114,6 +119,16 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 		p.quarantine.remove(a.requests)
 	}
 	return false
+}
+
+// starved reports whether an attempt that timed out may only have lacked its share of the CPU:
+// too many calls computed, or its shared worker was too busy to report on it and stop it.
+func (p *pool) starved(a *attempt) bool {
+	if a.isolated || a.slowSource.Load() {
+		return false
+	}
+	shared := a.soleCall != a.member.assigned
+	return a.overload != p.overloads || shared && a.activity == guest.Waiting && a.member.Ended()
 }
 
 // blame quarantines the keys of an attempt. A newly found bad key explains recent failures of

@@ -45,6 +45,54 @@ func TestCPUOverloadQueuesAndRepeatsCalls(t *testing.T) {
 	})
 }
 
+// stallingInstance is an instance that can be marked as not having stopped a call in time.
+type stallingInstance struct {
+	trusted
+	stalled bool
+}
+
+func (i *stallingInstance) Ended() bool { return i.stalled }
+
+func TestWhichTimeoutsAreRepeated(t *testing.T) {
+	for name, c := range map[string]struct {
+		activities                        []guest.Activity
+		alone, stalled, slowSource, again bool
+	}{
+		"sleeping":                    {},
+		"looping":                     {activities: []guest.Activity{guest.Computing}},
+		"stuck in native code":        {activities: []guest.Activity{guest.Computing}, stalled: true},
+		"blocked earlier":             {activities: []guest.Activity{guest.Blocked, guest.Computing}, again: true},
+		"in a stalled worker":         {stalled: true, again: true},
+		"alone in a stalled worker":   {stalled: true, alone: true},
+		"slow origin, stalled worker": {stalled: true, slowSource: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			worker := &stallingInstance{}
+			p := newPool(&Spec{}, &tally.Tally{}, func(context.Context) (instance, error) { return worker, nil })
+			defer p.close()
+			acquire := func() *attempt {
+				a := &attempt{pool: p}
+				if err := p.acquire(t.Context(), a); err != nil {
+					t.Fatal(err)
+				}
+				return a
+			}
+			a := acquire()
+			if !c.alone {
+				p.release(acquire(), nil)
+			}
+			for _, activity := range c.activities {
+				a.Observe(activity)
+			}
+			worker.stalled = c.stalled
+			a.slowSource.Store(c.slowSource)
+			if again := p.release(a, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout}); again != c.again {
+				t.Errorf("repeated = %v, want %v", again, c.again)
+			}
+		})
+	}
+}
+
 func TestQuarantineIsBounded(t *testing.T) {
 	q := quarantine{}
 	for i := range 2 * maxQuarantined {

@@ -11,7 +11,7 @@ import (
 
 // host answers one call's wishes out of the namespace's capabilities.
 type host struct {
-	guest.Observer
+	*attempt
 	set   *capability.Set
 	fetch *capability.FetchBudget
 	log   *capability.Log
@@ -20,12 +20,13 @@ type host struct {
 var _ guest.Host = (*host)(nil)
 
 // host begins the budgets of a call, so each call takes its own.
-func (l *single) host(o guest.Observer, bodies capability.MemoryReserver) *host {
+func (l *single) host(a *attempt, bodies capability.MemoryReserver) *host {
 	c := &l.spec.Capabilities
-	return &host{Observer: o, set: c, fetch: c.Fetch.BeginReserving(bodies), log: capability.NewLog(c.Log, 0)}
+	return &host{attempt: a, set: c, fetch: c.Fetch.BeginReserving(bodies), log: capability.NewLog(c.Log, 0)}
 }
 
 func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {
+	defer h.noteDeadline(ctx)
 	return h.fetch.Do(ctx, r)
 }
 
@@ -33,7 +34,14 @@ func (h *host) Get(ctx context.Context, namespace, key string) (capability.Read,
 	if h.set.Namespaces == nil {
 		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied)
 	}
+	defer h.noteDeadline(ctx)
 	return h.set.Namespaces.Read(ctx, namespace, key)
+}
+
+func (h *host) noteDeadline(ctx context.Context) {
+	if ctx.Err() == context.DeadlineExceeded {
+		h.slowSource.Store(true)
+	}
 }
 
 // Log keeps the values of the call's context, and tells the line even when the

@@ -51,7 +51,8 @@ type pool struct {
 // member is an instance in a pool.
 type member struct {
 	instance
-	calls      int
+	calls      int                    // running now
+	assigned   int                    // since it started
 	activities [guest.Blocked + 1]int // the number of calls with each
 	isolated   bool                   // its one call must stay alone
 	idle       *time.Timer
@@ -162,6 +163,9 @@ func (p *pool) computing() (calls int) {
 
 func (p *pool) assign(a *attempt, m *member) {
 	a.member, a.overload, m.isolated, p.lastUsed = m, p.overloads, a.isolated, time.Now()
+	if m.assigned++; m.calls == 0 {
+		a.soleCall = m.assigned
+	}
 	m.calls++
 	m.activities[a.activity]++
 	m.memory.Touch()

@@ -73,16 +73,21 @@ type Process struct {
 	overLimit atomic.Bool     // killed for its resident memory
 	crashed   atomic.Bool
 
+	*callTable // a pointer keeps Process comparable
+
+	// Unconfined says why the kernel does not hold the process back; nil when
+	// it does.
+	Unconfined error
+}
+
+// callTable holds the calls that a worker is running.
+type callTable struct {
 	mu     sync.Mutex
 	spec   *Spec            // guarded by mu
 	calls  map[uint64]*call // guarded by mu
 	nextID uint64           // guarded by mu
 	stuck  int              // guarded by mu; calls that did not stop
 	limits wire.Limits      // guarded by mu; sufficient for the largest call so far
-
-	// Unconfined says why the kernel does not hold the process back; nil when
-	// it does.
-	Unconfined error
 }
 
 // Start starts a process and has it compile the script. It fails with what is
@@ -123,9 +128,10 @@ func launch(command []string) (*Process, error) {
 	}
 	defer theirs.Close()
 	p := &Process{
-		spec: &Spec{}, cmd: exec.Command(command[0], command[1:]...), socket: ours, conn: wire.NewConn(ours), stderr: &lastWords{},
-		outbox: make(chan wire.Message, maxQueued), ready: make(chan *wire.Ready, 1), calls: map[uint64]*call{},
-		exited: make(chan struct{}), failed: make(chan struct{}),
+		cmd: exec.Command(command[0], command[1:]...), socket: ours, conn: wire.NewConn(ours), stderr: &lastWords{},
+		outbox: make(chan wire.Message, maxQueued), ready: make(chan *wire.Ready, 1),
+		callTable: &callTable{spec: &Spec{}, calls: map[uint64]*call{}},
+		exited:    make(chan struct{}), failed: make(chan struct{}),
 	}
 	p.cmd.ExtraFiles = append(p.cmd.ExtraFiles, theirs)
 	p.cmd.Stderr, p.cmd.WaitDelay = p.stderr, endTime
