@@ -211,7 +211,7 @@ namespaces:                                  # namespaces by name; at least one 
       max: 50ms                              # maximum interval
     loads:                                   # concurrency, queueing and batching of loads
       timeout: 30s                           # overall timeout of a load
-      # max-concurrent: 64                   # maximum concurrent loads (default with a loader: its max-instances)
+      # max-concurrent: 256                  # maximum concurrent loads (default with a loader: its max-instances)
       max-queued: 256                        # maximum number of loads waiting for a slot
       queue-wait: 1s                         # maximum time that a load waits for a slot
       ## how long to collect misses into one call, if the loader supports batches; or off

@@ -136,7 +136,7 @@ type Local struct {
 // Loads bounds the calls of the loader.
 type Loads struct {
 	Timeout       time.Duration // of one whole load; 30s
-	MaxConcurrent int           // 64
+	MaxConcurrent int           // 256
 	MaxQueued     int           // 256; or NoQueue
 	QueueWait     time.Duration // 1s
 
@@ -191,7 +191,7 @@ func (p Policy) WithDefaults() Policy {
 	or(&p.Local.MaxEntries, 10_000)
 	or(&p.Local.MaxBytes, 64<<20)
 	or(&p.Loads.Timeout, 30*time.Second)
-	or(&p.Loads.MaxConcurrent, 64)
+	or(&p.Loads.MaxConcurrent, 256)
 	or(&p.Loads.MaxQueued, 256)
 	or(&p.Loads.QueueWait, time.Second)
 	or(&p.Loads.BatchWindow, Off)

@@ -26,7 +26,7 @@ func TestWithDefaults(t *testing.T) {
 		Local: Local{
 			MaxAge: 5 * time.Minute, DegradedMaxAge: 10 * time.Second, MaxEntries: 10_000, MaxBytes: 64 << 20,
 		},
-		Loads:       Loads{Timeout: 30 * time.Second, MaxConcurrent: 64, MaxQueued: 256, QueueWait: time.Second, BatchWindow: Off, BatchKeys: 100},
+		Loads:       Loads{Timeout: 30 * time.Second, MaxConcurrent: 256, MaxQueued: 256, QueueWait: time.Second, BatchWindow: Off, BatchKeys: 100},
 		ReadFailure: Degrade, InvalidateFailure: Retry, UnknownRead: ErrorUnknown, Codec: JSON,
 		Compress: Compress{NoCompression, 1 << 10}, Limits: Limits{MaxKeyBytes: 4 << 10, MaxValueBytes: 8 << 20, MaxBatchKeys: 1000, MaxBatchBytes: 64 << 20},
 	}
