@@ -22,7 +22,7 @@ var errPending = errors.New("an invalidation of the key has not reached Redis ye
 // errNewer: a later version of this program wrote the value.
 var errNewer = errors.New("the value was stored in a newer format; upgrade this instance to read it")
 
-// ReadError: reading from Redis failed and nothing else may answer.
+// ReadError: Redis could not be read and nothing else may answer.
 type ReadError struct{ Err error }
 
 func (e *ReadError) Error() string { return "read: " + e.Err.Error() }

@@ -14,7 +14,7 @@ const Forever = policy.Forever
 type Kind = l2.Kind
 
 const (
-	Unknown     = l2.Unknown // nothing: reading from Redis failed and nothing else could answer
+	Unknown     = l2.Unknown // nothing: Redis could not be read and nothing else could answer
 	Value       = l2.Value
 	Absent      = l2.Absent
 	Unpopulated = l2.Unpopulated
