@@ -1,0 +1,33 @@
+package compat_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/released"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+const module = "github.com/cocache/cocache"
+
+// TestGoAPI runs apidiff on every importable package outside tests/.
+func TestGoAPI(t *testing.T) {
+	source := released.Source(t)
+	apidiff := filepath.Join(t.TempDir(), "apidiff")
+	servicetest.Shell{Dir: "../tools"}.Run(t, "go", "build", "-o", apidiff, "golang.org/x/exp/cmd/apidiff")
+
+	for prefix, env := range map[string][]string{
+		module:               nil,
+		module + "/sdk/wasm": {"GOOS=wasip1", "GOARCH=wasm"}, // empty on other platforms
+	} {
+		exports := filepath.Join(t.TempDir(), "exports")
+		servicetest.Shell{Dir: source, Env: env}.Run(t, apidiff, "-m", "-w", exports, prefix)
+		report := servicetest.Shell{Dir: "../..", Env: env}.Run(t, apidiff, "-m", "-incompatible", exports, prefix)
+		for change := range strings.Lines(report) {
+			if !strings.HasPrefix(change, "- ./tests/") && !strings.HasPrefix(change, "- package "+module+"/tests/") {
+				t.Errorf("incompatible change %s", change)
+			}
+		}
+	}
+}

@@ -1,0 +1,161 @@
+// Package compat_test compares the working tree with the last release: its Go
+// API, its command line and network interfaces, and the data it leaves in Redis.
+// Expectations come from the released build itself, or are checked against it.
+package compat_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/released"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+func TestBinary(t *testing.T) {
+	old, current := released.Binary(t), servicetest.Build(t)
+	t.Run("examples", func(t *testing.T) { testReleasedExamples(t, current) })
+	t.Run("command line", func(t *testing.T) { wantSuperset(t, commandLine(t, old), commandLine(t, current)) })
+	t.Run("exit codes", func(t *testing.T) { testExitCodes(t, old); testExitCodes(t, current) })
+	t.Run("config fields", func(t *testing.T) { wantSuperset(t, configFields(t, old), configFields(t, current)) })
+	t.Run("network", func(t *testing.T) { wantSuperset(t, networkSurface(t, old), networkSurface(t, current)) })
+	t.Run("dump upgrade", func(t *testing.T) { testDump(t, old, current) })
+	t.Run("dump rollback", func(t *testing.T) { testDump(t, current, old) })
+	t.Run("fleet old writer", func(t *testing.T) { testFleet(t, old, current) })
+	t.Run("fleet new writer", func(t *testing.T) { testFleet(t, current, old) })
+}
+
+// origin returns "KEY@REVISION" for every key but "absent". Requests for keys
+// that start with "held" block until release is called.
+type origin struct {
+	url             string
+	revision, calls atomic.Int64
+	release         func()
+}
+
+func startOrigin(t *testing.T) *origin {
+	gate := make(chan struct{})
+	o := &origin{release: sync.OnceFunc(func() { close(gate) })}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		key, revision := r.URL.Path[1:], o.revision.Load()
+		o.calls.Add(1)
+		if strings.HasPrefix(key, "held") {
+			select {
+			case <-gate:
+			case <-t.Context().Done():
+			}
+		}
+		if key == "absent" {
+			w.WriteHeader(http.StatusNotFound)
+		}
+		_, _ = fmt.Fprintf(w, `"%s@%d"`, key, revision)
+	}))
+	t.Cleanup(server.Close)
+	o.url = server.URL
+	return o
+}
+
+const operator = "Authorization: Bearer operator"
+
+// instance serves testdata/config.yaml.
+type instance struct {
+	servicetest.Service
+	t      *testing.T
+	binary string
+	origin *origin
+}
+
+func start(t *testing.T, binary string, redis *redistest.Server, o *origin) instance {
+	t.Helper()
+	shell := servicetest.Shell{Env: []string{"REDIS=" + redis.Addr, "ORIGIN=" + o.url}}
+	return instance{shell.Serve(t, binary, "testdata/config.yaml"), t, binary, o}
+}
+
+// exchange is a request below /v1/namespaces/ and the response that it must get.
+type exchange struct {
+	request, body, header string
+	status                int
+	contains              string
+}
+
+// get is a successful read.
+func get(path, contains string) exchange {
+	return exchange{request: "GET " + path, status: http.StatusOK, contains: contains}
+}
+
+// absent is a read of a key that does not exist.
+func absent(path string) exchange {
+	return exchange{request: "GET " + path, status: http.StatusNotFound, contains: `"key-not-found"`}
+}
+
+// write is a successful PUT, POST or DELETE.
+func write(request, body, header string) exchange {
+	return exchange{request: request, body: body, header: header, status: http.StatusNoContent}
+}
+
+// try sends the request, and returns an error unless it gets the expected response.
+func (i instance) try(e exchange) (servicetest.Response, error) {
+	r, err := servicetest.Try(i.HTTP, strings.Replace(e.request, " ", " /v1/namespaces/", 1), e.body, operator, e.header)
+	if err == nil && (r.Status != e.status || !strings.Contains(r.Body, e.contains)) {
+		err = fmt.Errorf("%s: %s = %d %.300q, want %d with %.80q", i.binary, e.request, r.Status, r.Body, e.status, e.contains)
+	}
+	return r, err
+}
+
+// expect runs exchanges in order and returns the last response.
+func (i instance) expect(exchanges ...exchange) (last servicetest.Response) {
+	i.t.Helper()
+	for _, e := range exchanges {
+		var err error
+		if last, err = i.try(e); err != nil {
+			i.t.Error(err)
+		}
+	}
+	return last
+}
+
+// await repeats a request until it gets the expected response.
+func (i instance) await(e exchange) {
+	i.t.Helper()
+	servicetest.Eventually(i.t, e.request+" returns "+e.contains, func() bool {
+		_, err := i.try(e)
+		return err == nil
+	})
+}
+
+// background starts an exchange and returns a function that waits for it.
+func (i instance) background(e exchange) (wait func()) {
+	var group sync.WaitGroup
+	group.Go(func() { i.expect(e) })
+	i.t.Cleanup(group.Wait)
+	return group.Wait
+}
+
+// takeLease starts a read of a held key and returns once it has reached the origin.
+func (i instance) takeLease(e exchange) (wait func()) {
+	i.t.Helper()
+	calls := i.origin.calls.Load()
+	wait = i.background(e)
+	servicetest.Eventually(i.t, e.request+" reaches the origin", func() bool { return i.origin.calls.Load() > calls })
+	return wait
+}
+
+// admin returns the body of a successful request to the admin listener.
+func (i instance) admin(request string) string {
+	i.t.Helper()
+	r := servicetest.Do(i.t, i.Admin, request, "", operator)
+	if r.Status != http.StatusOK {
+		i.t.Fatalf("%s: %s = %d %s", i.binary, request, r.Status, r.Body)
+	}
+	return r.Body
+}
+
+func (i instance) explain(path string) string {
+	i.t.Helper()
+	return i.admin("GET /admin/v1/namespaces/" + path + "/explain")
+}
