@@ -13,11 +13,13 @@ import (
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // A program that cannot run yet keeps nobody else down when the service starts. Whoever
 // changes the configuration is told instead.
 func TestStartWithoutAProgram(t *testing.T) {
+	prereq.Linux(t)
 	dir := t.TempDir()
 	database, file := filepath.Join(dir, "database"), filepath.Join(dir, "program")
 	if out, err := exec.Command("go", "build", "-o", file, "../loaders/process/testdata/hostile").CombinedOutput(); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // TestMain lets the test's own binary be a worker.
@@ -33,6 +34,7 @@ const word = "no such luck"
 
 // What a loader says when it fails holds none of its secrets, whatever runs it.
 func TestErrorsTellNoSecret(t *testing.T) {
+	prereq.Linux(t)
 	module, err := os.ReadFile("wasm/testdata/guest-c/guest.wasm")
 	if err != nil {
 		t.Fatal(err)
@@ -69,6 +71,7 @@ export default { load: (key, ctx) => fail(ctx), loadAll: (keys, ctx) => fail(ctx
 }
 
 func TestARefusedProgramTellsNoSecret(t *testing.T) {
+	prereq.Linux(t)
 	_, err := loaders.Open(t.Context(), loaders.Spec{Engine: loaders.Process, Path: "/bin/sh", Args: []string{"-c", "echo " + word},
 		Log: slog.New(slog.DiscardHandler), Exposed: map[string]string{"word": word}})
 	wantRedacted(t, err)

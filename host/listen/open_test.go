@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // TestMain lets the test's own binary be a process that is killed while it listens.
@@ -52,6 +53,7 @@ func open(t testing.TB, c config.Listener, change ...func(*patience)) *Listener 
 }
 
 func TestSocketMode(t *testing.T) {
+	prereq.Linux(t)
 	defer syscall.Umask(syscall.Umask(0o027))
 	for _, c := range []struct{ mode, atFirst, want fs.FileMode }{
 		{0, 0o750, 0o750},

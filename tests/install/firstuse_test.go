@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
@@ -28,9 +29,11 @@ func testFirstUse(t *testing.T, binary string) {
 		t.Errorf("version = %q, want %s", got, version)
 	}
 	t.Run("read through", func(t *testing.T) { testReadThrough(t, binary) })
-	for _, template := range []string{"go", "go-process"} {
-		t.Run(template+" template", func(t *testing.T) { newLoader(t, binary, template).Run(t, "./test.sh") })
-	}
+	t.Run("go template", func(t *testing.T) { newLoader(t, binary, "go").Run(t, "./test.sh") })
+	t.Run("go-process template", func(t *testing.T) {
+		prereq.Linux(t)
+		newLoader(t, binary, "go-process").Run(t, "./test.sh")
+	})
 }
 
 // newLoader generates a project and returns a shell inside it.

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"testing"
 )
 
@@ -23,6 +24,14 @@ func Program(t testing.TB, name, howToGet string) string {
 		Missing(t, name, howToGet)
 	}
 	return path
+}
+
+// Linux calls [Missing] on other operating systems.
+func Linux(t testing.TB) {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		Missing(t, "Linux", "run the tests in a Linux container")
+	}
 }
 
 // Node returns the path of Node.js, or calls [Missing].

@@ -32,6 +32,7 @@
 //	relay NAME mend                           ends all of that but numb
 //	origin NAME [set BODY | status N|reset [KEY] | hold | pass | release [N] | calls N[..N] | wait N]
 //	series NAME ADDR · unhex FROM TO · wait-for DURATION · remember NAME        (what stdout says)
+//	linux-only                                skips elsewhere; for process loaders and GNU sed
 //
 // In a KEY and in what -d, body, redis-do and l1 take, \x00 and \n are written so.
 package script
@@ -51,6 +52,7 @@ import (
 	"time"
 
 	_ "github.com/cocache/cocache/host" // which the binary is made of: a change of it is one of these tests
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
@@ -105,6 +107,7 @@ func TestScript(t *testing.T) {
 			"series": series, "told": told, "metric": metric, "calm": calm,
 			"redis": startRedis, "redis-do": redisDo, "redis-until": redisUntil, "l1": l1Holds, "relay": relay,
 			"origin": originCommand, "unhex": unhex, "wait-for": waitFor, "remember": remember,
+			"linux-only": func(ts *testscript.TestScript, _ bool, _ []string) { prereq.Linux(stateOf(ts).t) },
 		},
 	})
 }

@@ -49,7 +49,9 @@ func (b builder) command(name string, args ...string) *exec.Cmd {
 func (b builder) prepare(t *testing.T, template string) {
 	t.Helper()
 	switch template {
-	case "go-process": // known checksums spare the build a request to the checksum database
+	case "go-process":
+		prereq.Linux(t)
+		// With known checksums, the build does not contact the checksum database.
 		if out, err := b.command("cp", filepath.Join(sources, "go.sum"), b.dir).CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}

@@ -31,7 +31,7 @@ linters:
   exclusions:
     rules: [{ path-except: '^($new)\$', text: . }]
 CONFIG
-  cd "$1" && golangci-lint run --config "$dir/golangci.yaml" ./...
+  cd "$1" && GOGC=${GOGC:-300} golangci-lint run --config "$dir/golangci.yaml" ./...
 )
 
 # lint_scripts runs tsc on every project, and ESLint on new scripts. A new script
