@@ -24,7 +24,7 @@ func exporting(body string) string {
 }
 
 func scripts() []hostile {
-	return slices.Concat(busyScripts(), askingScripts(), urlScripts(), cryptoScripts(), originScripts())
+	return slices.Concat(busyScripts(), askingScripts(), webScripts(), urlScripts(), cryptoScripts(), originScripts())
 }
 
 // busyScripts compute, or take memory. Where there are several ends, the machine decides

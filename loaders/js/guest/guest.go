@@ -195,7 +195,7 @@ func (r *run) furnish() {
 	r.rt.SetParserOptions(parser.WithDisableSourceMaps) // of eval and new Function
 	r.answerProto, r.builtin = r.rt.NewObject(), r.rt.GlobalObject()
 	r.freeze, _ = goja.AssertFunction(r.builtin.Get("Object").ToObject(r.rt).Get("freeze"))
-	r.vs = encode.New(r.rt, r.script.MaxOutput, func() error { return r.ctx.Err() })
+	r.vs = encode.New(r.rt, r.script.MaxOutput, r.stopIfEnded)
 	r.realm = web.NewRealm(r.rt, r.script.Program.platform, r.vs, r.global, webHost{r})
 	r.context = r.rt.NewDynamicObject(&scriptContext{run: r, made: map[string]goja.Value{}})
 }

@@ -52,6 +52,16 @@ func (r *run) async(work func(ctx context.Context) (finish func() (goja.Value, e
 	return r.rt.ToValue(promise)
 }
 
+// stopIfEnded is polled by long-running Go code. It interrupts the engine at once,
+// so that the script cannot catch the error and return a fallback value.
+func (r *run) stopIfEnded() error {
+	err := r.ctx.Err()
+	if err != nil {
+		r.interrupt(r.callState)
+	}
+	return err
+}
+
 // checkPending throws if the call cannot start another operation.
 func (r *run) checkPending() {
 	if r.pending >= maxPending {

@@ -55,6 +55,9 @@ func (r *run) failure(err error) error {
 // thrown is the error for a value that a script threw. Reading the value runs
 // script code, so it is done inside the engine and its limits.
 func (r *run) thrown(v goja.Value) error {
+	if ended := r.ctx.Err(); ended != nil {
+		return ended // the exception may be a consequence of that
+	}
 	if o, ok := v.(*goja.Object); ok {
 		if err := r.hostErrors[o]; err != nil {
 			return r.failure(err)

@@ -2,6 +2,7 @@ package guest_test
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -88,6 +89,25 @@ func TestPooledTimersBelongToTheirCall(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// expiringHost ends the call when the script logs.
+type expiringHost struct {
+	guest.Host
+	cancel context.CancelFunc
+}
+
+func (h expiringHost) Log(context.Context, slog.Level, string) { h.cancel() }
+
+func TestCancellationDuringJSONParseIsNotAScriptError(t *testing.T) {
+	const parse = `JSON.parse("[" + "1,".repeat(2000) + "1]", ctx.log.info())`
+	for _, body := range []string{parse, `try {` + parse + `} catch { return null }`} {
+		ctx, cancel := context.WithCancel(t.Context())
+		_, err := compileLoad(t, body).Run(ctx, expiringHost{cancel: cancel}, guest.Call{Requests: []loader.Request{{}}})
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: error = %v, want context.Canceled", body, err)
+		}
 	}
 }
 

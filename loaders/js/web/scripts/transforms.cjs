@@ -22,8 +22,9 @@ class StreamPair {
  * Returns a stream that emits the non-empty results of two functions.
  * @param {(chunk: unknown) => string | Uint8Array} convert
  * @param {() => string | Uint8Array} finish
+ * @param {number} highWaterMark how much unread output it holds before writes wait
  */
-function converter(convert, finish) {
+function converter(convert, finish, highWaterMark = 0) {
   /** @type {(output: string | Uint8Array, controller: TransformStreamDefaultController) => void} */
   const emit = (output, controller) => {
     if (output.length > 0) controller.enqueue(output);
@@ -31,7 +32,7 @@ function converter(convert, finish) {
   return new TransformStream({
     transform: (chunk, controller) => emit(convert(chunk), controller),
     flush: (controller) => emit(finish(), controller),
-  });
+  }, undefined, { highWaterMark, size: (/** @type {string | Uint8Array} */ output) => output.length });
 }
 
 class TextEncoderStream extends StreamPair {
@@ -67,7 +68,7 @@ class CompressionStream extends StreamPair {
   /** @param {string} format */
   constructor(format) {
     const compressor = native.newCompressor(`${format}`);
-    super(converter((chunk) => compressor.write(view(chunk, "CompressionStream")), compressor.close));
+    super(converter((chunk) => compressor.write(view(chunk, "CompressionStream")), compressor.close, 64 * 1024));
   }
 }
 

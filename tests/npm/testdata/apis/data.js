@@ -30,6 +30,16 @@ export const load = suite({
     const unpack = (input) => pipe(input, new DecompressionStream(format)).text().then((t) => t === text, () => "rejected")
     return [packed.size < 1000, await unpack(packed), await unpack(packed.slice(0, 40))]
   })),
+  "writing before reading": async () => {
+    let data = bytes(1, 2, 3)
+    for (const { readable, writable } of [new CompressionStream("gzip"), new DecompressionStream("gzip")]) {
+      const writer = writable.getWriter()
+      await writer.write(data)
+      await writer.close()
+      data = new Uint8Array(await new Response(readable).arrayBuffer())
+    }
+    return [...data]
+  },
   "zlib data": () => pipe(bytes(120, 156, 75, 4, 0, 0, 98, 0, 98), new DecompressionStream("deflate")).text(),
   "piping": async () => {
     const seen = []
