@@ -21,7 +21,6 @@ type Server struct {
 	ended  chan struct{} // closed by Close
 	steps  sync.WaitGroup
 
-	expire  func(elapsed time.Duration)
 	limiter *limiter // nil without a Limit
 }
 
@@ -29,7 +28,7 @@ type Server struct {
 func New() *Server {
 	server := miniredis.NewMiniRedis()
 	server.ClockTTL(true)
-	return &Server{redis: server, ended: make(chan struct{}), expire: server.FastForward}
+	return &Server{redis: server, ended: make(chan struct{})}
 }
 
 // InSteps lets keys expire up to a step early or late. To be exact, the server looks
@@ -53,6 +52,14 @@ func (s *Server) InSteps() {
 			timer.Reset(max(least, share*time.Since(now)))
 		}
 	})
+}
+
+func (s *Server) expire(elapsed time.Duration) {
+	if s.limiter != nil {
+		s.limiter.expire(elapsed)
+		return
+	}
+	s.redis.FastForward(elapsed)
 }
 
 // Dial connects to the server; use it as l1.Options.Dial. A pipe has no buffer, as a

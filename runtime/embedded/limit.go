@@ -40,7 +40,7 @@ func NewLimited(limit Limit) (*Server, error) {
 	l := &limiter{server: s.redis.Server(), keys: newKeyspace(s.redis, limit)}
 	l.recorder = server.NewPeer(bufio.NewWriter(&l.reply))
 	l.server.SetPreHook(l.intercept)
-	s.limiter, s.expire = l, l.expire
+	s.limiter = l
 	s.InSteps()
 	return s, nil
 }
