@@ -35,6 +35,14 @@ func busyScripts() []hostile {
 		script("comparator", `[3, 1, 2].sort(() => { for (;;) {} })`, timeout),
 		script("regular expression", `return /^((a+)\2?)+$/.test("a".repeat(40) + "b")`, timeout),
 		script("regular expression that looks ahead", `return /^(?=(a+)+$)a*c/.test("a".repeat(40) + "b")`, timeout),
+		script("regular expression with nested quantifiers", `return /^(\p{L}+\s?)+$/u.test("é".repeat(40) + "!")`, timeout),
+		script("regular expression with a deep backtracking stack", `return /^(?:(a)|(b))*$/.test("ab".repeat(2e6))`, memoryLimit, timeout),
+		script("regular expression with match indices", `return [..."a".repeat(1e7).matchAll(/(a)/dg)].length`, memoryLimit, timeout),
+		script("regular expression with nested sets", `return new RegExp("[".repeat(1e5) + "]".repeat(1e5), "v").flags`, memoryLimit, timeout, failed),
+		script("endless async generator", `await Array.fromAsync((async function* () { for (;;) yield 1 })())`, memoryLimit, timeout),
+		script("endless chain of weak references", `let r = {}; for (;;) r = new WeakRef(r)`, memoryLimit, timeout),
+		script("endless disposal", `using stack = new DisposableStack(); stack.defer(() => { for (;;) {} })`, timeout),
+		script("endless appending", `let s = ""; for (;;) s += "x"`, memoryLimit, timeout),
 		script("repeat", `return "x".repeat(2 ** 30).length`, memoryLimit),
 		script("doubling", `let s = "x"; for (;;) (s += s).charCodeAt(0)`, memoryLimit),
 		script("doubling without reading", `let s = "x"; for (;;) s += s`, failed), // concatenation is lazy, so the maximum length comes first
@@ -79,6 +87,8 @@ func topLevels() []hostile {
 	}
 	return []hostile{
 		run("top level that loops", `for (;;) {}`, timeout),
+		run("top level that awaits in a loop", `for (;;) await 0`, timeout),
+		run("top level that awaits a long timer", `await new Promise(resolve => setTimeout(resolve, 1e9))`, timeout),
 		run("top level that takes memory", `const all = []; for (;;) all.push("x".repeat(2 ** 20) + all.length)`, memoryLimit, timeout),
 		compile("nested two million deep", strings.Repeat("[", 2e6)),
 		compile("sum of two million terms", "export default () => 1"+strings.Repeat("+1", 2e6)),
