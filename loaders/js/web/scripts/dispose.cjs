@@ -1,3 +1,5 @@
+/* global SuppressedError:off, DisposableStack:off, AsyncDisposableStack:off -- defined here */
+
 // Explicit resource management. esbuild compiles `using` declarations, and falls
 // back to the same registered symbols.
 for (const name of ["dispose", "asyncDispose"]) {

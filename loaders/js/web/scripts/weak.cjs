@@ -1,3 +1,5 @@
+/* global WeakRef:off, FinalizationRegistry:off -- defined here */
+
 // The language never promises that a target is collected. Here a target lives as
 // long as its WeakRef, and cleanup callbacks do not run.
 
