@@ -185,7 +185,7 @@ namespaces:                                  # namespaces by name; at least one 
         max-http-bytes: 8MiB
     ttl: 10m                                 # time to live of a value, or forever (the default for stores)
     max-ttl: forever                         # maximum TTL that a client or loader may set; or forever
-    absent-ttl: 30s                          # forever | off: how long "not found" is cached; off or 0s disables it
+    absent-ttl: 30s                          # how long "not found" is cached; off or 0s disables it; or forever or off
     ## error | absent: result of a read that has no loader to fall back on when Redis fails or an invalidation is pending
     unknown-read: error
     local:                                   # the in-process cache (L2)

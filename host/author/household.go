@@ -84,12 +84,12 @@ func (h *household) load(ctx context.Context, ns config.Namespace, key string) (
 func (h *household) batch(ns config.Namespace, keys []string) (func(context.Context) []loader.Outcome, error) {
 	l, ok := h.open[ns.Name].(loader.BatchLoader)
 	if !ok {
-		return nil, Misuse("%s takes one key at a time: it has no batch", ns.Loader.Name)
+		return nil, Misuse("%s does not support batch loading; remove --batch", ns.Loader.Name)
 	}
 	reqs := make([]loader.Request, len(keys))
 	for i, key := range keys {
 		if slices.Contains(keys[:i], key) {
-			return nil, Misuse("a batch has each key once: %q is there twice", key)
+			return nil, Misuse("duplicate key %q in the batch", key)
 		}
 		reqs[i].Key = key
 	}
@@ -116,7 +116,7 @@ func fits(ns config.Namespace, r loader.Result) error {
 		return nil
 	}
 	if err := codec.Check(ns.Policy.Codec, r.Value); err != nil {
-		return loader.Failf("the value does not fit codec %s: %v", ns.Policy.Codec, err)
+		return loader.Failf("the value is not valid for codec %s: %v", ns.Policy.Codec, err)
 	}
 	if err := codec.CheckContentType(ns.Policy.Codec, r.ContentType); err != nil {
 		return loader.Failf("content type: %v", err)

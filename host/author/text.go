@@ -69,7 +69,7 @@ func (r Report) String() string {
 	for _, l := range []struct {
 		name  string
 		words []string
-	}{{"exports", r.Exports}, {"imports", r.Imports}, {"wants", r.Wants}} {
+	}{{"exports", r.Exports}, {"imports", r.Imports}, {"requires", r.Wants}} {
 		if len(l.words) > 0 {
 			lines = append(lines, l.name+": "+joinNames(l.words))
 		}

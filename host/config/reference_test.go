@@ -124,7 +124,7 @@ func written(f field.Field, needed bool) (string, bool) {
 
 func meaning(f field.Field) string {
 	switch {
-	case len(f.Words) > 1:
+	case len(f.Words) > 1 && f.Kind.Name == field.Word.Name:
 		return strings.Join(f.Words, " | ") + ": " + f.Doc
 	case len(f.Words) == 0 || f.Kind.Name == field.Word.Name || strings.Contains(f.Doc, f.Words[0]):
 		return f.Doc

@@ -176,7 +176,7 @@ func Life(dst *time.Duration) Value {
 // LifeOrOff is a TTL that "off" or a zero duration disables.
 func LifeOrOff(dst *time.Duration) Value {
 	v := Parsed(dst, Pause, func(s string) (time.Duration, error) {
-		if d, err := units.ParseDuration(s); s == "off" || err == nil && d == 0 {
+		if d, err := parsePause(s); s == "off" || err == nil && d == 0 {
 			return policy.Off, nil
 		}
 		return parseTTL(s)

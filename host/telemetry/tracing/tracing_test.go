@@ -406,7 +406,7 @@ func TestWithoutACollector(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 			defer cancel()
 			tracer.Close(ctx)
-			if strings.Count(lines.String(), "\n") != 1 || !strings.Contains(lines.String(), " traces ") && !strings.Contains(lines.String(), "traces cannot") {
+			if strings.Count(lines.String(), "\n") != 1 || !strings.Contains(lines.String(), "cannot create a trace exporter") && !strings.Contains(lines.String(), "trace export failed") {
 				t.Errorf("log: %s", lines)
 			}
 		})

@@ -1,7 +1,7 @@
 version: 1
 watch: True
 shutdown: { delay: 0 }
-redis: { addresses: "127.0.0.1:6379" }
+redis: { addresses: "redis://127.0.0.1:6379" }
 limits: { max-key-bytes: 2048, max-value-bytes: 1.5 Mi }
 auth:
   tokens:
@@ -17,4 +17,5 @@ namespaces:
   b:
     <<: *common
     codec: raw
+    absent-ttl: 0
   c: {}
