@@ -1,4 +1,4 @@
-/* global SuppressedError:off, DisposableStack:off, AsyncDisposableStack:off -- defined here */
+/* eslint no-redeclare: ["error", { builtinGlobals: false }] -- this file implements built-ins */
 
 // Explicit resource management. esbuild compiles `using` declarations, and falls
 // back to the same registered symbols.

@@ -1,4 +1,4 @@
-/* global WeakRef:off, FinalizationRegistry:off -- defined here */
+/* eslint no-redeclare: ["error", { builtinGlobals: false }] -- this file implements built-ins */
 
 // The language never promises that a target is collected. Here a target lives as
 // long as its WeakRef, and cleanup callbacks do not run.
