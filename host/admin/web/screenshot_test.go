@@ -49,9 +49,9 @@ func TestScreenshot(t *testing.T) {
 		}
 	}))
 	t.Cleanup(origin.Close)
-	base := startBinary(t, origin.URL)
+	base, admin := startBinary(t, origin.URL)
 	p := tab{t, browser(t)}
-	p.size(1440, 760)
+	p.size(1440, 784)
 
 	ctx, stop := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
@@ -64,9 +64,9 @@ func TestScreenshot(t *testing.T) {
 		clients.Go(func() { w.run(ctx, base) })
 	}
 	time.Sleep(10 * time.Second) // warm up
-	p.do(chromedp.Navigate(base))
+	p.do(chromedp.Navigate(admin))
 	time.Sleep(30 * time.Second)
-	if status := request(ctx, "POST", base+"/admin/v1/namespaces/products/invalidate-all"); status != http.StatusOK {
+	if status := request(ctx, "POST", admin+"/admin/v1/namespaces/products/invalidate-all"); status != http.StatusOK {
 		t.Fatalf("invalidate-all: status %d", status)
 	}
 	time.Sleep(28 * time.Second)
@@ -76,15 +76,16 @@ func TestScreenshot(t *testing.T) {
 	}
 }
 
-// startBinary builds and starts cocache-run, and returns its URL once it is ready.
-func startBinary(t *testing.T, origin string) string {
+// startBinary builds and starts cocache-run, and returns the URLs of its listeners once it is ready.
+func startBinary(t *testing.T, origin string) (base, admin string) {
 	binary := filepath.Join(t.TempDir(), "cocache-run")
 	if output, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, "../../../cmd/cocache-run").CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, output)
 	}
 	redis, address := redistest.Start(t), fmt.Sprint("127.0.0.1:", redistest.FreePort(t))
+	adminAddress := fmt.Sprint("127.0.0.1:", redistest.FreePort(t))
 	cmd := exec.Command(binary, "testdata/screenshot.yaml")
-	cmd.Env = append(os.Environ(), "LISTEN="+address, "ORIGIN="+origin, "REDIS=redis://"+redis.Addr)
+	cmd.Env = append(os.Environ(), "LISTEN="+address, "ADMIN="+adminAddress, "ORIGIN="+origin, "REDIS=redis://"+redis.Addr)
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -93,13 +94,13 @@ func startBinary(t *testing.T, origin string) string {
 		_ = cmd.Process.Signal(os.Interrupt)
 		_ = cmd.Wait()
 	})
-	base := "http://" + address
-	for deadline := time.Now().Add(30 * time.Second); request(t.Context(), "GET", base+"/readyz") != http.StatusOK; time.Sleep(100 * time.Millisecond) {
+	base, admin = "http://"+address, "http://"+adminAddress
+	for deadline := time.Now().Add(30 * time.Second); request(t.Context(), "GET", admin+"/readyz") != http.StatusOK; time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the service did not become ready")
 		}
 	}
-	return base
+	return base, admin
 }
 
 // workload sends requests with Poisson arrivals for keys with a Zipf distribution.

@@ -1,6 +1,6 @@
 # The service in docs/admin-page.png. TestScreenshot sets the variables.
 version: 1
-listen: { http: { address: "${LISTEN}" } }
+listen: { http: { address: "${LISTEN}" }, admin: { address: "${ADMIN}" } }
 redis: { addresses: "${REDIS}" }
 x-loader: &loader
   js:
