@@ -28,7 +28,7 @@ func (e Error) Error() string { return string(e) }
 const (
 	// ErrForeign is another protocol's request: who sends it was sent by somebody else,
 	// as a browser is by a web page, and must get no answer.
-	ErrForeign Error = "this port only accepts the Redis protocol"
+	ErrForeign Error = "another protocol is spoken here"
 
 	errArgs    Error = "invalid multibulk length"
 	errLength  Error = "invalid bulk length"
