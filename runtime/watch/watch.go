@@ -117,7 +117,7 @@ func (w *Watcher) run(ctx context.Context) {
 			continue
 		}
 		w.opts.Logger.Debug("failed to track leases", "error", err) // that Redis is away, others say
-		w.disconnect()                                                   // a cluster may have other masters by then
+		w.disconnect()                                              // a cluster may have other masters by then
 		if !errors.Is(err, rueidis.ErrNoCache) {
 			arrives(ctx, time.After(afterFailure))
 			continue

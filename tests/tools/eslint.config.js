@@ -9,6 +9,10 @@ export default [
   {
     files: ["**/*.cjs"],
     languageOptions: { sourceType: "commonjs" },
-    rules: { "@typescript-eslint/no-require-imports": "off" },
+    rules: {
+      "@typescript-eslint/no-require-imports": "off",
+      // Polyfills declare built-ins that the JavaScript engine lacks.
+      "no-redeclare": ["error", { builtinGlobals: false }],
+    },
   },
 ]
