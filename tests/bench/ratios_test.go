@@ -81,9 +81,8 @@ func header(t testing.TB) string {
 
     %s
 
-Each cell of time is min / median / max over %d rounds, processor time and garbage are this process's per operation. The ratio is the
-median of the rounds' ratios, ours against theirs in the same round: of time per operation where less is better (cost), of
-throughput where more is (speed). Rows without a target explain. What each row does, and why a target is missed, is in [README.md](README.md).
+Times are min / median / max over %d rounds. CPU time and allocations are per operation, for this process. A lower cost and a higher speed
+are better. [Performance](../../docs/performance.md) describes the method, the workloads and the missed targets.
 
 `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
 		redistest.Version(t), "go test -run TestRatios -timeout 20m "+arguments(), *rounds)

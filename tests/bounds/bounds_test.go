@@ -1,5 +1,5 @@
 // Package bounds measures for how long one instance serves a copy that another has
-// invalidated, when something goes wrong on the way, beside what PROTOCOL.md allows.
+// invalidated, when something goes wrong on the way, beside what docs/concepts.md allows.
 //
 // That the bounds hold is package conformance's to show, in virtual time. This is real
 // time and a real Redis, so figures are printed and not judged.
@@ -88,9 +88,9 @@ func TestBounds(t *testing.T) {
 
     go test ./tests/bounds -rounds 10 -write RESULTS.md
 
-For how long an instance served a copy that another had invalidated, from when the invalidation was asked for.
+How long an instance served an old value after another instance received the invalidation request.
 
-| trouble | bound | that is | least | median | most |
+| failure | bound | in seconds | min | median | max |
 |---|---|---|---|---|---|
 `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, heartbeat, commandTimeout, *rounds)
 	for _, trouble := range troubles {

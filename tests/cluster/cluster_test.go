@@ -3,7 +3,7 @@
 // and write.
 //
 // Every key holds a number that only grows. So each answer tells how old it is: once a
-// number was acknowledged, a smaller one is stale. What PROTOCOL.md allows of that is the
+// number was acknowledged, a smaller one is stale. What docs/concepts.md allows of that is the
 // measure, and no two clients may have taken the same step of a store's number. Nobody may see
 // a word of the cluster's own.
 //
@@ -62,16 +62,16 @@ const heading = `# Results
 
     ./tests/run cluster
 
-%d instances with a heartbeat of 1 s before three masters with a replica each, which take a master for dead after a second; %d clients. A
-request is in trouble if it fails, if an invalidation is put off, or if a read goes past Redis. Recovery is the time until the last of those
-ended: from when the trouble began, or from its end where it lasts and nothing can be done about it. It may take %v, and an answer may be
+%d instances with a heartbeat of 1 s use three primaries with one replica each and a node timeout of 1 s; %d clients. A
+request is affected if it fails, is queued for retry or bypasses Redis. Recovery is the time until the last affected request, counted
+from the start of the failure, or from its end if it has a duration. Recovery may take %v, and an answer may be
 stale for %v.
 `
 
 const tableHeading = `
 ## broadcast: %s
 
-| trouble | lasts | requests | in trouble | recovery | stalest answer |
+| failure | duration | requests | affected | recovery | stalest answer |
 |---|---|---|---|---|---|
 `
 

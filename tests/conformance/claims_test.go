@@ -25,7 +25,7 @@ var (
 	rowLine  = regexp.MustCompile(`^\| ([A-K]\d+) \| (.+) \| (.+) \|$`)
 	testName = regexp.MustCompile("`(Test\\w+)`")
 	script   = regexp.MustCompile("`([\\w-]+\\.txtar)`")
-	sentence = regexp.MustCompile(`([A-Z]\w*\.md): "([^"]+)"`)
+	sentence = regexp.MustCompile(`(\w+\.md): "([^"]+)"`)
 	scenario = regexp.MustCompile(`^\| (BC-\d+(?: \([a-c]\))?) \| .+ \| (.+) \|$`)
 )
 
@@ -192,7 +192,7 @@ func testNames(t *testing.T) map[string]bool {
 // contains reports whether one of our documents of that name says the sentence,
 // however its lines are broken.
 func contains(document, text string) bool {
-	for _, dir := range []string{"../..", "../../runtime", "."} {
+	for _, dir := range []string{"../..", "../../docs"} {
 		content, err := os.ReadFile(filepath.Join(dir, document))
 		if err == nil && strings.Contains(strings.Join(strings.Fields(string(content)), " "), text) {
 			return true

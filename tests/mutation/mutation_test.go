@@ -60,7 +60,7 @@ func TestFences(t *testing.T) {
 	if *write == "" {
 		return
 	}
-	if err := os.WriteFile(*write, []byte(heading()+table(chosen)), 0o644); err != nil {
+	if err := os.WriteFile(*write, []byte(summary(chosen)), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func heading() string {
+func summary(fences []*fence) string {
 	command := "./tests/run mutation"
 	if *only != "" {
 		command += " -only " + *only
@@ -18,10 +18,9 @@ func heading() string {
 
     %s
 
-Each fence was left out of the code on its own, as its patch in [fences/](fences) says, and the tests named beside it failed; with
-every fence in place they pass. The seconds are those of building and running them.
-
-`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, command)
+All %d mutations were caught. Each patch in [fences/](fences) removes one fence and names the tests that must then fail.
+Those tests pass without the patch.
+`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, command, len(fences))
 }
 
 func table(fences []*fence) string {

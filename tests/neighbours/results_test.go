@@ -25,10 +25,10 @@ Other programs had %.0f %% of one core at most during the rounds that count; %d 
 
 const requestsHeading = `## Requests
 
-Two tenants read 500 keys a second each, one from copies in the process and one from Redis. How late the slowest hundredth of their answers
-is, from when a request was due: min / median / max of %d rounds. In each round they are alone first; then the noisy tenant's client asks a
-process that does nothing but refuse; then it asks the service. The ratios are of the third part to the first, and to the second, since such a
-client costs two cores something whomever it asks.
+Two tenants read 500 keys a second each, one from L2 and one from Redis. The table shows their p99 latency, counted from
+the scheduled send time: min / median / max of %d rounds. Each round has three phases: no other traffic, a noisy client calling a
+stub that refuses everything, and that client calling the service. The ratios compare the third phase with the first two, because
+the client itself uses CPU.
 
 | the noisy tenant asks for | is refused | others read | alone | client elsewhere | beside it | to alone | to elsewhere |
 |---|---|---|---|---|---|---|---|

@@ -47,7 +47,7 @@ const (
 
 const callsHeading = `## Calls
 
-Time and memory are the most that a call took and that its host needed beyond what it had, of hosts on a busy machine the best.
+Time is the longest call, and memory is the host's peak growth. If a busy machine required several attempts, the best is shown.
 
 | loader | ended with | time | memory |
 |---|---|---|---|

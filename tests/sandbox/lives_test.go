@@ -12,11 +12,11 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-const livesHeading = `## Lives
+const livesHeading = `## Leaks
 
-A loader is opened, called and closed, again and again: what the host has after the first tenth, and at the end.
+A loader is repeatedly opened, called and closed. The table shows the host's resources after a tenth of the cycles and at the end.
 
-| loader | lives | goroutines | descriptors | processes | memory |
+| loader | cycles | goroutines | descriptors | processes | memory |
 |---|---|---|---|---|---|
 `
 

@@ -24,9 +24,9 @@ import (
 
 const neighboursHeading = `## Neighbours
 
-A namespace whose values are in the process already is read 200 times a second over a connection. How late its answers are, from when a read was due: the
-median and the 99th percentile of a round, and of those the medians of rounds that take turns: alone; while a process that is no loader
-keeps as many threads busy; beside the loader, which 50 callers call at once. The ratios are the third by the second.
+Another namespace serves 200 L2 hits per second. The table shows their p50 and p99 latency from the scheduled send time, as medians of
+alternating rounds: alone, beside an unrelated process with as many busy threads, and beside the loader with 50 concurrent callers.
+The ratios compare the third with the second.
 
 | loader | alone | busy machine | beside it | ratios |
 |---|---|---|---|---|

@@ -129,12 +129,12 @@ func TestCost(t *testing.T) {
 
 const head = `# Results
 
-What instances cost one Redis, counted in virtual time on the embedded server. The command:
+The load that instances put on one Redis, counted in virtual time on the embedded server. The command:
 
     go test ./tests/scale -write RESULTS.md
 
-All instances have the same namespaces, and a heartbeat of 5 s. A message is one that Redis brings to one instance. Invalidations come ten a
-second, from one instance and namespace after the other.
+All instances have the same namespaces, and a heartbeat of 5 s. A message is one delivery to one instance. Ten invalidations per
+second rotate through the instances and namespaces.
 
 | instances | namespaces | connections each | commands a second each, idle | messages a second, idle | commands per invalidation | messages per invalidation |
 |---|---|---|---|---|---|---|

@@ -76,7 +76,7 @@ func redisUntil(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Logf("[after %s]", took.Round(time.Millisecond))
 }
 
-// Where an entry says what it is; see runtime/PROTOCOL.md.
+// Where an entry says what it is; see docs/protocol.md.
 const (
 	stateAt     = 3
 	typeSizeAt  = 168

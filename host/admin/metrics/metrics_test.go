@@ -256,12 +256,12 @@ func TestOthersAreNotSeen(t *testing.T) {
 
 // The list that operators read has every metric, and none that is not there.
 func TestReadmeNamesEveryMetric(t *testing.T) {
-	page, err := os.ReadFile("../README.md")
+	page, err := os.ReadFile("../../../docs/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, page, _ = bytes.Cut(page, []byte("## Metrics"))
-	page, _, _ = bytes.Cut(page, []byte("Worth an alert"))
+	page, _, _ = bytes.Cut(page, []byte("## Alerts"))
 	told := map[string]bool{}
 	for _, name := range regexp.MustCompile("`(cocache_[a-z0-9_]+)`").FindAllSubmatch(page, -1) {
 		told[string(name[1])] = true

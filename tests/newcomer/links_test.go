@@ -1,0 +1,79 @@
+package newcomer
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+var (
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
+)
+
+// prose returns a page without its code blocks.
+func prose(t *testing.T, path string) string {
+	return codeBlock.ReplaceAllString(servicetest.ReadFile(t, path), "")
+}
+
+// anchors returns the fragment identifiers that GitHub gives a page's headings.
+func anchors(t *testing.T, path string) (ids []string) {
+	for _, m := range heading.FindAllStringSubmatch(prose(t, path), -1) {
+		ids = append(ids, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	return ids
+}
+
+func TestRelativeLinks(t *testing.T) {
+	checked := 0
+	err := filepath.WalkDir(root, func(page string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && slices.Contains([]string{".git", "node_modules", "testdata"}, d.Name()):
+			return filepath.SkipDir
+		case filepath.Ext(page) != ".md":
+			return nil
+		}
+		for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
+			if strings.Contains(m[1], "://") {
+				continue
+			}
+			checked++
+			file, anchor, _ := strings.Cut(m[1], "#")
+			target := page
+			if file != "" {
+				target = filepath.Join(filepath.Dir(page), file)
+			}
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s links to %s: %v", page, m[1], err)
+			} else if anchor != "" && !slices.Contains(anchors(t, target), anchor) {
+				t.Errorf("%s links to %s: no such heading", page, m[1])
+			}
+		}
+		return nil
+	})
+	if err != nil || checked == 0 {
+		t.Fatalf("checked %d links: %v", checked, err)
+	}
+}
+
+func TestReadmeListsEveryPage(t *testing.T) {
+	pages, err := fs.Glob(os.DirFS(root), "docs/*.md")
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("found %d pages: %v", len(pages), err)
+	}
+	readme := prose(t, root+"/README.md")
+	for _, page := range pages {
+		if !strings.Contains(readme, "("+page+")") {
+			t.Errorf("the README does not link to %s", page)
+		}
+	}
+}

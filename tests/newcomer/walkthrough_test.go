@@ -1,0 +1,140 @@
+// Package newcomer tests the documentation as a new user would follow it: it
+// runs the commands of the README and the tutorial, and checks every link.
+package newcomer
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+const root = "../.."
+
+var (
+	codeBlock   = regexp.MustCompile("(?ms)^```([a-z]*)\n(.*?)^```$")
+	fileComment = regexp.MustCompile(`^(?://|#) ([\w.]+)\n`)
+	examplePort = regexp.MustCompile(`\b(?:80[089]\d|63[789]\d)\b`)
+)
+
+func TestWalkthroughs(t *testing.T) {
+	prereq.Program(t, "curl", "install the package curl")
+	bin := t.TempDir()
+	shell := servicetest.Shell{Dir: root, Env: []string{"GOBIN=" + bin}}
+
+	// Only the README's first command needs the checkout.
+	const install = "go install ./cmd/cocache-run\n"
+	before, after, found := strings.Cut(servicetest.ReadFile(t, root+"/README.md"), install)
+	if !found {
+		t.Fatalf("the README does not contain %q", install)
+	}
+	shell.Run(t, "bash", "-c", install)
+
+	t.Run("README", func(t *testing.T) {
+		dir, usePorts := t.TempDir(), freePorts(t)
+		example := filepath.Join(dir, "examples/quickstart")
+		if err := os.CopyFS(example, os.DirFS(root+"/examples/quickstart")); err != nil {
+			t.Fatal(err)
+		}
+		servicetest.WriteFile(t, example, "config.yaml", usePorts(servicetest.ReadFile(t, example+"/config.yaml")))
+		follow(t, usePorts(before+after), dir, bin)
+	})
+	t.Run("tutorial", func(t *testing.T) {
+		prereq.Program(t, "redis-server", "install the package redis-server")
+		prereq.Program(t, "python3", "install the package python3")
+		follow(t, freePorts(t)(servicetest.ReadFile(t, root+"/docs/tutorial.md")), t.TempDir(), bin)
+	})
+	t.Run("loaders", func(t *testing.T) {
+		commands := codeBlock.FindStringSubmatch(servicetest.ReadFile(t, root+"/docs/loaders.md"))[2]
+		wantOutput(t, runScript(t, commands, t.TempDir(), bin), `"world"`)
+	})
+}
+
+// freePorts returns a function that consistently replaces example ports with free ones.
+func freePorts(t *testing.T) func(text string) string {
+	ports := map[string]string{}
+	return func(text string) string {
+		for _, port := range examplePort.FindAllString(text, -1) {
+			if ports[port] != "" {
+				continue
+			}
+			l, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer func() { _ = l.Close() }() // held until all are chosen, so that they differ
+			ports[port] = strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
+		}
+		return examplePort.ReplaceAllStringFunc(text, func(port string) string { return ports[port] })
+	}
+}
+
+// follow runs a page's sh blocks in one shell. A text block is the expected output
+// of the preceding sh block. Any other block is a file, named in its first line.
+func follow(t *testing.T, page, dir, bin string) {
+	const separator = "END-OF-BLOCK"
+	var script strings.Builder
+	var expected []string
+	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
+		switch language, body := block[1], block[2]; language {
+		case "sh":
+			fmt.Fprintf(&script, "%secho %s\n", body, separator)
+			expected = append(expected, "")
+		case "text":
+			expected[len(expected)-1] = body
+		default:
+			name := fileComment.FindStringSubmatch(body)
+			if name == nil {
+				t.Fatalf("this block does not start with a file name:\n%s", body)
+			}
+			servicetest.WriteFile(t, dir, name[1], body)
+		}
+	}
+	if strings.Join(expected, "") == "" {
+		t.Fatal("the page shows no output to check")
+	}
+	outputs := strings.Split(runScript(t, script.String()+"wait\n", dir, bin), separator)
+	for i, want := range expected {
+		wantOutput(t, outputs[i], want)
+	}
+}
+
+// runScript returns a script's output and kills what it left running.
+func runScript(t *testing.T, script, dir, bin string) string {
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
+	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, 5*time.Second
+	output, err := cmd.CombinedOutput()
+	if err != nil {
+		if cmd.Process != nil {
+			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // the group may already be empty
+		}
+		t.Fatalf("%v\n%s", err, output)
+	}
+	return string(output)
+}
+
+// wantOutput checks that the lines of want appear in order. An ellipsis matches any text.
+func wantOutput(t *testing.T, output, want string) {
+	t.Helper()
+	rest := output
+	for part := range strings.FieldsFuncSeq(want, func(r rune) bool { return r == '\n' || r == '…' }) {
+		var found bool
+		if _, rest, found = strings.Cut(rest, part); !found {
+			t.Fatalf("the page shows %q, but the output is:\n%s", part, output)
+		}
+	}
+}
