@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/runtime/l1"
 )
 
 // EvictionError: Redis may drop values of which it has the only copy.
@@ -49,8 +50,7 @@ func (e *evictions) accept(policy string) error {
 			versioned = append(versioned, ns.Name)
 		}
 	}
-	// Other servers have their own names for evicting any key, such as "eviction" and "optimistic-volatile".
-	if policy != "noeviction" && !strings.HasPrefix(policy, "volatile-") && len(sole) > 0 {
+	if l1.EvictsAnyKey(policy) && len(sole) > 0 {
 		if cfg.Redis.EvictionPolicy == config.Refuse {
 			return &EvictionError{policy, sole}
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/cocache/cocache/host/config/policies"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -107,8 +108,8 @@ type Redis struct {
 	EmbeddedMaxBytes int64 // 0: DefaultEmbeddedMaxBytes
 	EvictionPolicy   Eviction
 
-	parsed []redisAddress // the items of Addresses, with the settings of their URLs
-	source *redisSource   // nil: Refresh has nothing to read
+	parsed []l1.URL     // the items of Addresses, with the settings of their URLs
+	source *redisSource // nil: Refresh has nothing to read
 }
 
 // Broadcast is how instances are told of changes.
