@@ -52,6 +52,7 @@ var layers = []layer{
 	{"runtime/store", []string{"runtime/cache", "runtime/entry", "runtime/l1", "runtime/members", "runtime/policy"},
 		"a store reads and writes through a cache"},
 	{"runtime/transaction", []string{"runtime/cache"}, "a transaction needs only what can be invalidated"},
+	{"runtime/cocache", []string{"runtime"}, "the Go API must not link the host or a loader engine"},
 	{"runtime/join", []string{"runtime/cache", "runtime/loader"}, "a view reads namespaces and keeps nothing, so it needs no tier"},
 	{"loaders", []string{"loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
 	{"host/author", []string{"host", "loaders", "runtime", "sdk"}, "it hands out the kits"},

@@ -62,13 +62,25 @@ func TestFromGit(t *testing.T) {
 	})
 	t.Run("go get", func(t *testing.T) {
 		shell := servicetest.Shell{Dir: t.TempDir(), Env: env}
-		servicetest.WriteFile(t, shell.Dir, "main.go", servicetest.ReadFile(t, "testdata/consumer/main.go"))
+		servicetest.WriteFile(t, shell.Dir, "main.go", documentedProgram(t))
 		shell.Run(t, "go", "mod", "init", "example.com/consumer")
-		shell.Run(t, "go", "get", module+"/runtime/cache")
-		if got := shell.Run(t, "go", "run", "."); got != "cache.Options" {
+		shell.Run(t, "go", "get", module+"/runtime/cocache")
+		if got := shell.Run(t, "go", "run", "."); got != "user 42\n" {
 			t.Errorf("the consumer printed %q", got)
 		}
 	})
+}
+
+// documentedProgram returns the first Go code block of docs/go.md.
+func documentedProgram(t *testing.T) string {
+	_, rest, _ := strings.Cut(servicetest.ReadFile(t, "../../docs/go.md"), "```go\n")
+	program, _, _ := strings.Cut(rest, "```")
+	_, body, _ := strings.Cut(program, "func main() {")
+	setup, _, found := strings.Cut(body, ".Get(")
+	if !found || strings.Count(setup, "\n") > 15 {
+		t.Fatalf("main must call Get within 15 lines:\n%s", program)
+	}
+	return program
 }
 
 // publish commits and tags the working tree in a temporary git repository. It

@@ -1,0 +1,129 @@
+package cocache
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// backend is Redis or the embedded store, with its invalidation subscription.
+type backend struct {
+	opts      Options
+	redisOpts l1.Options
+	embedded  *embedded.Server // nil with a URL
+	redis     *l1.Client
+	feed      feed
+	hasStores atomic.Bool
+}
+
+type feed interface {
+	cache.Feed
+	Close()
+}
+
+func openBackend(ctx context.Context, opts Options) (_ *backend, err error) {
+	if err := opts.validate(); err != nil {
+		return nil, err
+	}
+	b := &backend{opts: opts.withDefaults()}
+	if b.redisOpts, err = b.opts.redisOptions(); err != nil {
+		return nil, err
+	}
+	if opts.URL == "" {
+		if b.embedded, err = embedded.NewLimited(embedded.Limit{MaxBytes: b.opts.EmbeddedMaxBytes}); err != nil {
+			return nil, err
+		}
+		b.redisOpts.Dial = b.embedded.Dial
+	} else {
+		b.redisOpts.Accept = b.acceptServer
+	}
+	b.redis = l1.Open(b.redisOpts)
+	if !opts.AllowUnavailable {
+		if err := awaitConnection(ctx, b.redis); err != nil {
+			b.close()
+			return nil, err
+		}
+	}
+	feedOpts := channel.Options{Timeout: b.opts.CommandTimeout, Logger: b.opts.Logger}
+	if opts.ShardedPubSub {
+		b.feed = channel.OpenShards(b.redis, feedOpts)
+	} else {
+		b.feed = channel.Open(b.redis, feedOpts)
+	}
+	return b, nil
+}
+
+func (b *backend) close() {
+	if b.feed != nil {
+		b.feed.Close()
+	}
+	b.redis.Close()
+	if b.embedded != nil {
+		b.embedded.Close()
+	}
+}
+
+// awaitConnection returns the result of the first connection attempt, which takes
+// several round trips and so can outlast l1.Open.
+func awaitConnection(ctx context.Context, redis *l1.Client) error {
+	for {
+		select {
+		case <-redis.Ready():
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(10 * time.Millisecond):
+		}
+		// ErrAway is wrapped with its cause once an attempt has failed.
+		if err := redis.Probe(ctx); errors.Is(err, l1.ErrAway) && err != l1.ErrAway {
+			return err
+		}
+	}
+}
+
+var errEviction = errors.New("the Redis server can evict store data")
+
+// admitStore checks the eviction policy before the first store or set opens. It uses
+// a separate connection, so that a refusal does not affect the caches.
+func (b *backend) admitStore(ctx context.Context) error {
+	if b.embedded != nil || b.hasStores.Load() {
+		return nil
+	}
+	opts := b.redisOpts
+	opts.Accept, opts.Logger = b.checkEviction, slog.New(slog.DiscardHandler)
+	redis := l1.Open(opts)
+	defer redis.Close()
+	err := awaitConnection(ctx, redis)
+	if err != nil && (errors.Is(err, errEviction) || ctx.Err() != nil || !b.opts.AllowUnavailable) {
+		return err
+	}
+	b.hasStores.Store(true)
+	return nil
+}
+
+// acceptServer repeats the check on each reconnection: a restarted or promoted
+// server may have another policy.
+func (b *backend) acceptServer(policy string) error {
+	if !b.hasStores.Load() {
+		return nil
+	}
+	return b.checkEviction(policy)
+}
+
+func (b *backend) checkEviction(policy string) error {
+	if l1.EvictsAnyKey(policy) && !b.opts.AllowStoreEviction {
+		return fmt.Errorf("%w: change maxmemory-policy from %s to noeviction, or set Options.AllowStoreEviction", errEviction, policy)
+	}
+	if policy != "noeviction" {
+		b.opts.Logger.Warn("Redis can evict store data; set maxmemory-policy to noeviction", "maxmemory-policy", policy)
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+package cocache
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// CacheOptions configures a [Cache]. Every field is optional.
+type CacheOptions[V any] struct {
+	// TTL is how long a value is cached, or [Forever]. The default is 10 minutes.
+	// For loaded values it varies by up to 10%, so that they do not expire together.
+	TTL time.Duration
+	// NotFoundTTL is how long a missing key is cached, or [Off]. The default is 30 seconds.
+	NotFoundTTL time.Duration
+	// RefreshWindow is the final part of the TTL in which a hit reloads the value in
+	// the background. By default, values are not refreshed.
+	RefreshWindow time.Duration
+	// LoadMany loads up to 1,000 keys for [Cache.GetMany], and also serves Get if the
+	// cache has no other loader. Keys that it omits are cached as missing. An error
+	// fails all keys of the call.
+	LoadMany func(ctx context.Context, keys []string) (map[string]V, error)
+	// LoadTimeout limits each loader call. The default is 30 seconds.
+	LoadTimeout time.Duration
+	// MaxConcurrentLoads limits concurrent loader calls in this process. The default
+	// is 256. Up to 256 further loads wait for at most a second; the rest fail.
+	MaxConcurrentLoads int
+	// Codec is the encoding of values. The default is [JSON].
+	Codec Codec
+	// Local limits the in-process tier.
+	Local LocalOptions
+}
+
+// Cache holds values of type V whose source is elsewhere, such as in a database.
+// Every read decodes a new value, which the caller may modify.
+type Cache[V any] struct {
+	reader[V]
+	cache *cache.Cache
+}
+
+// NewCache opens the cache with the given name, which must be unique within client
+// and match [a-z0-9][a-z0-9_.-]{0,62}. opts may be nil.
+//
+// load is called on a miss. It must be safe for concurrent use, stop when its context
+// ends, and return [ErrNotFound] for a missing key. Other errors, and panics, fail
+// the read and are not cached. Without load and opts.LoadMany, a miss is ErrNotFound.
+func NewCache[V any](ctx context.Context, client *Client, name string,
+	load func(ctx context.Context, key string) (V, error), opts *CacheOptions[V]) (*Cache[V], error) {
+	opts = cmp.Or(opts, &CacheOptions[V]{})
+	codec, err := newValueCodec[V](opts.Codec)
+	if err != nil {
+		return nil, fmt.Errorf("open namespace %q: %w", name, err)
+	}
+	o := cache.Options{Name: name, Loader: newLoader(codec, load, opts.LoadMany), Policy: policy.Policy{
+		TTL:           opts.TTL,
+		AbsentTTL:     opts.NotFoundTTL,
+		RefreshWindow: opts.RefreshWindow,
+		Loads:         policy.Loads{Timeout: opts.LoadTimeout, MaxConcurrent: opts.MaxConcurrentLoads},
+		Codec:         policy.Codec(opts.Codec),
+		Local:         opts.Local.policy(),
+	}}
+	c, err := openNamespace(ctx, client, o, func(ns *l1.Namespace, o cache.Options) (*cache.Cache, error) {
+		o.L1 = ns
+		return cache.New(ctx, o) //nolint:staticcheck // deprecated in favor of this wrapper
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &Cache[V]{reader[V]{client, c, codec}, c}, nil
+}
+
+// Get returns the value of key, [ErrNotFound], or the loader's error. Concurrent
+// misses share one load. If Redis is unavailable, Get falls back to the loader.
+//
+// A cached value that does not decode as V is an error until it expires or is
+// invalidated, so use a new cache name when V changes incompatibly.
+func (c *Cache[V]) Get(ctx context.Context, key string) (V, error) { return c.get(ctx, key) }
+
+// GetMany is like Get for several keys, which it reads and loads in batches. Missing
+// keys are omitted. If some keys fail, it returns the other values together with
+// an error that wraps the first failure.
+func (c *Cache[V]) GetMany(ctx context.Context, keys []string) (map[string]V, error) {
+	return c.getMany(ctx, keys)
+}
+
+// Put replaces the value of key in all processes. It fails if Redis is unavailable.
+//
+// After changing the source, prefer Invalidate: concurrent puts can reach Redis in
+// a different order than the changes reached the source.
+func (c *Cache[V]) Put(ctx context.Context, key string, value V) error {
+	if c.client.closed.Load() {
+		return ErrClosed
+	}
+	data, err := c.codec.encode(value)
+	if err != nil {
+		return err
+	}
+	return writeError(c.cache.Put(ctx, key, data, cache.PutOptions{}))
+}
+
+// Invalidate removes keys and prevents loads that began earlier from caching their
+// results. Call it after changing the source. It takes effect in this process before
+// it returns, and in others when they receive the broadcast.
+//
+// If Redis is unavailable, Invalidate returns nil and retries in the background
+// until it succeeds or the client closes. Meanwhile, other processes may serve the
+// old values.
+func (c *Cache[V]) Invalidate(ctx context.Context, keys ...string) error {
+	if c.client.closed.Load() {
+		return ErrClosed
+	}
+	var failed keyErrors
+	for i, outcome := range c.cache.InvalidateAll(ctx, keys) {
+		if outcome.Err != nil {
+			failed.add(keys[i], writeError(outcome.Err))
+		}
+	}
+	return failed.err()
+}
+
+// InvalidateAll invalidates every key of the cache. It scans the whole Redis
+// database, is not atomic, and fails if Redis is unavailable.
+func (c *Cache[V]) InvalidateAll(ctx context.Context) error {
+	if c.client.closed.Load() {
+		return ErrClosed
+	}
+	_, err := c.cache.InvalidateEverything(ctx)
+	return writeError(err)
+}
+
+func (c *Cache[V]) untyped() *cache.Cache { return c.cache }
