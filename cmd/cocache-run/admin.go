@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -56,11 +57,23 @@ func answered(err error) error {
 	var p *client.Problem
 	switch {
 	case errors.Is(err, client.ErrUnreachable):
-		return &exit{exitUnavailable, err}
+		return &exit{exitUnavailable, fmt.Errorf("%w; %s", err, connectionHint(err))}
+	case errors.As(err, &p) && p.Code == "not-found": // probably the address of listen.http
+		return fmt.Errorf("%w; %s", err, connectionHint(err))
+	case errors.As(err, &p) && p.Code == "unauthorized":
+		return fmt.Errorf("%w; pass one with --token-file or %s", err, tokenVariable)
 	case errors.As(err, &p) && p.Code == "config-invalid":
 		return &exit{exitConfig, err}
 	}
 	return err
+}
+
+// connectionHint says what to change when a request did not reach the admin API.
+func connectionHint(err error) string {
+	if errors.As(err, new(x509.UnknownAuthorityError)) {
+		return "to trust a private CA, set SSL_CERT_FILE to its certificate"
+	}
+	return "check that --admin or COCACHE_ADMIN is the service's listen.admin address"
 }
 
 // show prints an answer: as it came, or what it says.
@@ -120,7 +133,7 @@ func (i invalidateAll) Run(ctx context.Context, io *streams) error {
 	if err := i.ask(ctx, "POST", client.Namespace(i.Namespace)+"/invalidate-all", &done); err != nil {
 		return err
 	}
-	return i.show(io, done, fmt.Sprintf("%d entries invalidated", done.Invalidated))
+	return i.show(io, done, fmt.Sprintf("%d %s invalidated", done.Invalidated, word(done.Invalidated == 1, "entry", "entries")))
 }
 
 type healthcheck struct{ plane }
@@ -140,7 +153,7 @@ func (h healthcheck) Run(ctx context.Context, io *streams) error {
 	defer cancel()
 	ready, reason, err := c.Ready(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w; %s", err, connectionHint(err))
 	}
 	if !ready {
 		err = fmt.Errorf("the service is not ready: %s", reason)

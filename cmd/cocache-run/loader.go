@@ -137,6 +137,9 @@ func (s subject) configured(io *streams, worker []string) (*author.Loader, []str
 	if !reflect.ValueOf(s.grants).IsZero() {
 		return nil, nil, misuse("--config cannot be combined with flags that configure the loader, such as --allow or --timeout")
 	}
+	if s.Namespace == "" {
+		return nil, nil, misuse("--config requires --namespace")
+	}
 	if s.File != nil {
 		s.Keys = append([]string{*s.File}, s.Keys...)
 	}

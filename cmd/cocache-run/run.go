@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,6 +23,9 @@ const (
 	exitUnavailable = 69 // a service that is needed cannot be reached
 	exitConfig      = 78 // the configuration is refused: do not restart
 )
+
+// configFlag matches the parser's error for the flags that other servers use for their configuration file.
+var configFlag = regexp.MustCompile(`^unknown flag (--config|-c|-f)\b`)
 
 // commands is the command line.
 type commands struct {
@@ -76,6 +80,9 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	if slices.Equal(args, []string{"--version"}) { // as other programs have it
 		args = []string{"version"}
 	}
+	if len(args) > 0 && args[0] == "help" {
+		args = slices.Concat(args[1:], []string{"--help"})
+	}
 	if err := unknown(parser.Model.Node, args); err != nil {
 		return ended(stderr, nil, err)
 	}
@@ -84,6 +91,9 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		return code
 	}
 	if wrong := new(kong.ParseError); errors.As(err, &wrong) {
+		if configFlag.MatchString(err.Error()) {
+			err = errors.New("this command has no --config, -c or -f flag; serve, validate and config take the file as an argument, as in: cocache-run serve config.yaml")
+		}
 		return ended(stderr, wrong.Context, misuse("%w", err))
 	}
 	parsed.BindTo(ctx, (*context.Context)(nil))

@@ -55,13 +55,13 @@ const connectTimeout = 5 * time.Second
 func New(address, token string) (*Client, error) {
 	dialer := &net.Dialer{Timeout: connectTimeout}
 	transport := &http.Transport{DialContext: dialer.DialContext, TLSHandshakeTimeout: connectTimeout}
-	c := &Client{base: address, token: token, http: http.Client{Transport: transport,
+	c := &Client{base: strings.TrimSuffix(address, "/"), token: token, http: http.Client{Transport: transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 	if path, socket := strings.CutPrefix(address, "unix:"); socket {
 		c.base = "http://localhost"
 		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.DialContext(ctx, "unix", path) }
 	} else if !strings.Contains(address, "://") {
-		c.base = "http://" + address
+		c.base = "http://" + c.base
 	}
 	u, err := url.Parse(c.base)
 	if err != nil || u.Host == "" || u.Path != "" || u.Scheme != "http" && u.Scheme != "https" {
