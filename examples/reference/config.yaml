@@ -177,7 +177,7 @@ namespaces:                                  # namespaces by name; at least one 
         ## timeout per call, at most loads.timeout (default: 2s, or loads.timeout if shorter)
         # timeout: 2s
         max-memory: 64MiB                    # maximum memory per instance; does not apply to trusted scripts
-        ## maximum concurrent calls; default: 256, as far as they fit in 8 times max-memory
+        ## maximum concurrent calls; default: 256, or fewer if they need more than 8 times max-memory
         # max-instances: 8
         max-output-bytes: 8MiB               # maximum size of a call's result
         max-http-requests: 16                # maximum HTTP requests per call; does not apply to process plug-ins
@@ -185,7 +185,7 @@ namespaces:                                  # namespaces by name; at least one 
         max-http-bytes: 8MiB
     ttl: 10m                                 # time to live of a value, or forever (the default for stores)
     max-ttl: forever                         # maximum TTL that a client or loader may set; or forever
-    absent-ttl: 30s                          # how long "not found" is cached; off or 0s disables it; or forever or off
+    absent-ttl: 30s                          # how long "not found" is cached, or forever; off or 0s disables it
     ## error | absent: result of a read that has no loader to fall back on when Redis fails or an invalidation is pending
     unknown-read: error
     local:                                   # the in-process cache (L2)

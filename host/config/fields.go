@@ -104,7 +104,7 @@ func (l *Limits) fields() field.Section {
 		{Name: "max-batch-bytes", Doc: "maximum total size of the keys and values in a batch", Value: field.Bytes(&l.MaxBatchBytes)},
 		{Name: "max-inflight-bytes", Doc: "maximum total size of in-flight request bodies per namespace; memory use is about four times this", Value: field.Bytes(&l.MaxInflightBytes)},
 		{Name: "max-loader-memory", Doc: "memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory",
-			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Bytes(&l.MaxLoaderMemory))},
+			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Memory(&l.MaxLoaderMemory))},
 	}
 }
 

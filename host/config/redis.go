@@ -57,7 +57,7 @@ func (c *Redis) fields() field.Section {
 		{Name: "eviction-policy", Restart: true, Doc: "what to do if there are stores and maxmemory-policy is neither noeviction nor volatile-*",
 			Value: field.OneOf(&c.EvictionPolicy, string(Refuse), string(Warn))},
 		{Name: "embedded-max-bytes", Restart: true, Doc: "size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is",
-			Example: "128MiB", Value: field.Unless(&c.EmbeddedMaxBytes, field.Bytes(&c.EmbeddedMaxBytes))},
+			Example: "128MiB", Value: field.Unless(&c.EmbeddedMaxBytes, field.Memory(&c.EmbeddedMaxBytes))},
 	}
 }
 
@@ -66,7 +66,9 @@ var prefix = field.Kind{Name: "prefix", Pattern: regexp.MustCompile(`^[A-Za-z0-9
 // check compares the fields with the mode.
 func (c *Redis) check(r *field.Reader, n *document.Node) {
 	c.applyURLs(r, n)
-	if tls := n.Get("tls"); tls != nil && tls.Kind == document.Mapping {
+	// An invalid address may be a rediss:// URL, so it is unknown whether tls.enabled is missing.
+	tlsKnown := c.TLS.Enabled || !slices.Contains(c.Addresses, "")
+	if tls := n.Get("tls"); tls != nil && tls.Kind == document.Mapping && tlsKnown {
 		c.TLS.check(r, tls)
 	}
 	if r.Failed(n.Get("mode")) {

@@ -21,6 +21,8 @@ var syntax = []struct{ found, means string }{
 	{"non-map value is specified", noField},
 	{"unexpected key name", noField},
 	{"is a reserved character", quotes},
+	{"undefined alias name", quotes},
+	{"undefined anchor name", quotes},
 	{"invalid header option", quotes},
 	{"unexpected directive value", quotes},
 }

@@ -61,7 +61,11 @@ func Unless[T comparable](dst *T, v Value) Value {
 func SecretText(dst *string) Value {
 	v := Text(dst).Then(func(r *Reader, n *document.Node) {
 		if *dst == n.Text && *dst != "" {
-			r.Warn(n, "the secret is stored in plain text; use ${file:/path} or ${VAR}")
+			if name, ok := strings.CutPrefix(n.Text, "$"); ok && variable.MatchString(strings.Trim(name, "()")) {
+				r.Warn(n, "$VAR and $(VAR) are not substituted, so this text itself is the secret; use ${VAR}")
+			} else {
+				r.Warn(n, "the secret is stored in plain text; use ${file:/path} or ${VAR}")
+			}
 		}
 		if trimmed := strings.TrimSpace(*dst); trimmed != *dst && !strings.Contains(trimmed, "\n") {
 			r.Warn(n, "the secret starts or ends with whitespace, which is kept as part of it")
@@ -255,4 +259,14 @@ func Bytes[T int | int64](dst *T) Value {
 		}
 		return T(n), err
 	}, func(n T) string { return units.SizeText(int64(n)) })
+}
+
+// Memory is Bytes for a memory limit. It warns about a small number without a unit, because
+// other tools read such a number as megabytes.
+func Memory[T int | int64](dst *T) Value {
+	return Bytes(dst).Then(func(r *Reader, n *document.Node) {
+		if size, err := strconv.Atoi(n.Text); err == nil && size < 64<<10 {
+			r.Warn(n, "%d has no unit and means %[1]d bytes; did you mean %[1]dMiB?", size)
+		}
+	})
 }

@@ -37,7 +37,7 @@ func Kept(p *policy.Policy) field.Section {
 		field.Of(keepers, field.Section{
 			{Name: "ttl", Doc: "time to live of a value, or forever (the default for stores)", Value: field.Life(&p.TTL)},
 			{Name: "max-ttl", Doc: "maximum TTL that a client or loader may set", Value: field.Life(&p.MaxTTL)},
-			{Name: "absent-ttl", Doc: "how long \"not found\" is cached; off or 0s disables it", Value: field.LifeOrOff(&p.AbsentTTL)},
+			{Name: "absent-ttl", Doc: "how long \"not found\" is cached, or forever; off or 0s disables it", Value: field.LifeOrOff(&p.AbsentTTL)},
 			{Name: "unknown-read", Doc: "result of a read that has no loader to fall back on when Redis fails or an invalidation is pending",
 				Value: field.OneOf(&p.UnknownRead, string(policy.ErrorUnknown), string(policy.AbsentUnknown))},
 			{Name: "local", Doc: "the in-process cache (L2)", Value: field.Nested(slices.Concat(
@@ -45,7 +45,7 @@ func Kept(p *policy.Policy) field.Section {
 					{Name: "enabled", Doc: "keep entries in process memory", Value: field.Not(&p.Local.Disabled)},
 					{Name: "max-age", Doc: "maximum age of a local entry", Value: field.Time(&p.Local.MaxAge)},
 					{Name: "max-entries", Doc: "maximum number of local entries", Value: field.Count(&p.Local.MaxEntries, 1)},
-					{Name: "max-bytes", Doc: "maximum total size of local keys and values", Value: field.Bytes(&p.Local.MaxBytes)},
+					{Name: "max-bytes", Doc: "maximum total size of local keys and values", Value: field.Memory(&p.Local.MaxBytes)},
 				},
 				field.Of(Caches, field.Field{Name: "degraded-max-age", Doc: "maximum age of an entry loaded while Redis was unavailable", Value: field.Time(&p.Local.DegradedMaxAge)}),
 			))},
