@@ -138,7 +138,7 @@ func (i *identity) readLocked() error {
 	}
 	i.fault = ""
 	if old := i.now.Swap(p); !bytes.Equal(old.certificate.Leaf.Raw, p.certificate.Leaf.Raw) {
-		i.log.Info("the certificate was renewed", "until", p.certificate.Leaf.NotAfter)
+		i.log.Info("TLS certificate reloaded", "until", p.certificate.Leaf.NotAfter)
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func neighbourFault(ctx context.Context, namespace string, err error) error {
 	case errors.As(err, &overloaded):
 		return &loader.Error{Kind: loader.Retry, After: overloaded.RetryAfter, Message: "read namespace " + namespace + ": " + overloaded.Error()}
 	case errors.As(err, &unreadable): // what Redis said names addresses
-		return fmt.Errorf("read namespace %s: redis could not be read", namespace)
+		return fmt.Errorf("read namespace %s: reading from Redis failed", namespace)
 	}
 	return fmt.Errorf("read namespace %s: %s", namespace, loader.Clean(err.Error()))
 }

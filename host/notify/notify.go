@@ -44,7 +44,7 @@ func statusLine(text string) string {
 
 func (m *Manager) tell(lines ...string) {
 	if _, err := daemon.SdNotify(false, strings.Join(lines, "\n")); err != nil {
-		m.log.Warn("the service manager cannot be told", "error", err)
+		m.log.Warn("failed to notify systemd", "error", err)
 	}
 }
 
@@ -55,7 +55,7 @@ func (m *Manager) tell(lines ...string) {
 func (m *Manager) Watch(ctx context.Context, well func(context.Context) error) {
 	patience, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
-		m.log.Warn("the service manager's watchdog is not fed", "error", err)
+		m.log.Warn("invalid systemd watchdog settings; not sending keep-alive messages", "error", err)
 	}
 	if patience <= 0 {
 		return
@@ -79,6 +79,6 @@ func (m *Manager) feed(ctx context.Context, patience time.Duration, well func(co
 	case err == nil:
 		m.tell(daemon.SdNotifyWatchdog)
 	case ctx.Err() == nil:
-		m.log.Error("the service is not well, and its manager may start it again", "error", err)
+		m.log.Error("the watchdog health check failed; systemd may restart the service", "error", err)
 	}
 }

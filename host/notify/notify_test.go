@@ -100,7 +100,7 @@ func TestNobody(t *testing.T) {
 	}
 	t.Setenv("NOTIFY_SOCKET", filepath.Join(t.TempDir(), "none"))
 	m.Ready("")
-	if !strings.Contains(log.String(), "cannot be told") {
+	if !strings.Contains(log.String(), "failed to notify systemd") {
 		t.Errorf("logged %q", log.String())
 	}
 }

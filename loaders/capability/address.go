@@ -18,7 +18,7 @@ func (e *deniedError) Error() string {
 	if e.setting == "" {
 		return fmt.Sprintf("%s: %v, and cannot be allowed", e.what, ErrDenied)
 	}
-	return fmt.Sprintf("%s: %v; %s would allow it", e.what, ErrDenied, e.setting)
+	return fmt.Sprintf("%s: %v; to allow it, change %s", e.what, ErrDenied, e.setting)
 }
 
 func (e *deniedError) Unwrap() error { return ErrDenied }

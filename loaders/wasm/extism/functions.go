@@ -46,7 +46,7 @@ func Instantiate(ctx context.Context, r wazero.Runtime) error {
 		b.NewFunctionBuilder().WithGoFunction(f.body, f.params, f.results).Export(f.name)
 	}
 	if _, err := b.Instantiate(ctx); err != nil {
-		return fmt.Errorf("make host module %s: %w", hostModule, err)
+		return fmt.Errorf("create host module %s: %w", hostModule, err)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func functions() []function {
 
 // errOver ends a plug-in whose call is over. What ended it, the caller or a
 // limit, is for the owner of the context to say.
-var errOver = errors.New("the call is over")
+var errOver = errors.New("the call has already ended")
 
 // call is what belongs to one call of a plug-in, and the context that it runs
 // under: host functions find it there.

@@ -20,7 +20,7 @@ const (
 
 // errOver ends a guest from inside a host function when its time is over. What
 // ended it, the caller or the limit, is asked of the contexts afterwards.
-var errOver = errors.New("the call is over")
+var errOver = errors.New("the call has already ended")
 
 // function is one function that a guest may import.
 type function struct {
@@ -94,7 +94,7 @@ func Instantiate(ctx context.Context, r wazero.Runtime) error {
 	}
 	for name, b := range builders {
 		if _, err := b.Instantiate(ctx); err != nil {
-			return fmt.Errorf("make host module %s: %w", name, err)
+			return fmt.Errorf("create host module %s: %w", name, err)
 		}
 	}
 	return nil

@@ -44,10 +44,10 @@ func (k kit) write(sdk string) error {
 	name := filepath.Join(sdk, k.source)
 	_, renewed, err := k.renew(sdk)
 	if err != nil {
-		return fmt.Errorf("renew %s: %w", name, err)
+		return fmt.Errorf("regenerate %s: %w", name, err)
 	}
 	if err := os.WriteFile(name, []byte(renewed), 0o644); err != nil {
-		return fmt.Errorf("write kit: %w", err)
+		return fmt.Errorf("write SDK file: %w", err)
 	}
 	return nil
 }
