@@ -157,7 +157,7 @@ func TestChanges(t *testing.T) {
 		{"value: one", "value: two", "namespaces.users.loader.secrets.s.value"},
 		{"a.js", "b.js", "namespaces.users.loader.js.file"},
 		{"js: { file: a.js }", "js: { inline: x }", "namespaces.users.loader.js.file namespaces.users.loader.js.inline"},
-		{"ttl: 2h }", "ttl: 2h, loader: { js: { file: a.js } } }", "namespaces.orders.loader namespaces.orders.loads.max-concurrent"},
+		{"ttl: 2h }", "ttl: 2h, loader: { js: { file: a.js }, limits: { max-instances: 4 } } }", "namespaces.orders.loader namespaces.orders.loads.max-concurrent"},
 		{"carts: { type: store }", "bags: { type: store }", "namespaces.bags namespaces.carts"},
 		{"type: store", "type: cache", "namespaces.carts.type!"},
 		{"type: store", "type: store, rate-limit: { per-second: 5 }", "namespaces.carts.rate-limit"},
