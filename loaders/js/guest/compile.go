@@ -59,11 +59,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	module, err := refuseImports(name, source, language)
-	if err != nil {
-		return nil, err
-	}
-	code, mapping, err := transform(name, source, language, module)
+	code, mapping, err := translate(name, source, language)
 	if err != nil {
 		return nil, err
 	}
@@ -73,6 +69,23 @@ func Compile(name string, source []byte) (*Program, error) {
 		return nil, err
 	}
 	return &Program{main: main, platform: platform}, nil
+}
+
+// translate checks a script's imports and transforms it. For the common case, a module that
+// cannot have imports, it skips the bundler, which takes as long as the transformation.
+func translate(name string, source []byte, language api.Loader) (code string, mapping []byte, err error) {
+	const moduleMarker = "__toCommonJS" // esbuild emits this helper only for ES modules
+	mentions := func(word string) bool { return bytes.Contains(source, []byte(word)) }
+	if mentions("export ") && !mentions("import") && !mentions("from") && !mentions(moduleMarker) {
+		if code, mapping, err := transform(name, source, language, true); err == nil && strings.Contains(code, moduleMarker) {
+			return code, mapping, nil
+		}
+	}
+	module, err := refuseImports(name, source, language)
+	if err != nil {
+		return "", nil, err
+	}
+	return transform(name, source, language, module)
 }
 
 // languageOf goes by the extension. What an inline script is called has none, though the

@@ -178,6 +178,9 @@ type run struct {
 
 	lastTimerID int64
 
+	trampoline goja.Callable // calls tried; reused because creating a function is expensive
+	tried      func()
+
 	answerProto *goja.Object
 	freeze      goja.Callable
 	mapForEach  goja.Callable // nil while the script cannot have a Map

@@ -17,11 +17,14 @@ const maxPending = 4096
 // an error, of the engine's types. Promise jobs that became ready run too.
 func (r *run) try(f func() error) error {
 	var inner error
-	call, _ := goja.AssertFunction(r.rt.ToValue(func(goja.FunctionCall) goja.Value {
-		inner = f()
-		return goja.Undefined()
-	}))
-	if _, err := call(goja.Undefined()); err != nil {
+	if r.trampoline == nil {
+		r.trampoline, _ = goja.AssertFunction(r.rt.ToValue(func(goja.FunctionCall) goja.Value {
+			r.tried()
+			return goja.Undefined()
+		}))
+	}
+	r.tried = func() { inner = f() }
+	if _, err := r.trampoline(goja.Undefined()); err != nil {
 		return err
 	}
 	return inner
