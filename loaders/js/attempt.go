@@ -31,6 +31,7 @@ type attempt struct {
 
 	soleCall   int // member.assigned when it began on an idle instance, else 0
 	wasBlocked bool
+	bodies     bodyReservation
 	slowSource atomic.Bool // the deadline cut off one of its requests
 }
 
@@ -51,12 +52,12 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		}
 		limited, cancel := context.WithTimeout(ctx, l.spec.Timeout)
 		c.Deadline, _ = limited.Deadline()
-		bodies := &bodyReservation{limiter: l.bodies}
-		err := op(limited, a.member.instance, l.host(a, bodies), c)
+		a.bodies.limiter = l.bodies
+		err := op(limited, a.member.instance, l.host(a, &a.bodies), c)
 		running, stuck := errors.AsType[*stillRunningError](err)
 		err = l.gate.verdict(ctx, limited, err)
 		cancel()
-		bodies.release()
+		a.bodies.release()
 		again := l.pool.release(a, err)
 		if stuck {
 			leave = func() { // Close waits for the goroutine
@@ -67,10 +68,26 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 			}
 		}
 		if stuck || !again {
-			return err
+			return a.explainTimeout(err)
 		}
 	}
 	return &loader.Error{Kind: loader.Retry, Message: "the call was interrupted repeatedly because the script's instances kept failing"}
+}
+
+// explainTimeout adds to a timeout what the released attempt was doing, if that is known.
+func (a *attempt) explainTimeout(err error) error {
+	failure, ok := errors.AsType[*loader.Error](err)
+	if !ok || failure.Limit != loader.LimitTimeout {
+		return err
+	}
+	explained := *failure
+	switch {
+	case a.activity == guest.Computing:
+		explained.Message += " while computing"
+	case a.slowSource.Load():
+		explained.Message += " while waiting for fetch or ctx.get"
+	}
+	return &explained
 }
 
 // Observe implements guest.Observer.
@@ -107,6 +124,9 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 		return true
 	case timedOut && p.starved(a):
 		p.density.reduce(1)
+		return true
+	case timedOut && a.bodies.waited.Load() && !a.isolated:
+		p.density.reduce(maxDensity / densityDivisor)
 		return true
 	case timedOut && a.activity == guest.Computing, limit == loader.LimitMemory:
 		p.blame(a)

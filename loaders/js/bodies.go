@@ -25,6 +25,7 @@ func newBodyLimiter() *bodyLimiter { return &bodyLimiter{overflow: make(chan str
 // bodyReservation is one call's share of a bodyLimiter.
 type bodyReservation struct {
 	limiter *bodyLimiter
+	waited  atomic.Bool // other calls held all the buffers when it needed some
 
 	mu       sync.Mutex
 	bytes    int64 // guarded by mu
@@ -43,6 +44,13 @@ func (r *bodyReservation) Reserve(ctx context.Context, bytes int64) error {
 		return nil
 	}
 	r.limiter.used.Add(-bytes)
+	select {
+	case r.limiter.overflow <- struct{}{}:
+		r.overflow = true
+		return nil
+	default:
+		r.waited.Store(true)
+	}
 	select {
 	case r.limiter.overflow <- struct{}{}:
 		r.overflow = true

@@ -3,6 +3,7 @@ package js
 import (
 	"context"
 	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,14 +56,15 @@ func (i *stallingInstance) Ended() bool { return i.stalled }
 
 func TestWhichTimeoutsAreRepeated(t *testing.T) {
 	for name, c := range map[string]struct {
-		activities                        []guest.Activity
-		alone, stalled, slowSource, again bool
+		activities                                []guest.Activity
+		alone, stalled, slowSource, waited, again bool
 	}{
 		"sleeping":                    {},
 		"looping":                     {activities: []guest.Activity{guest.Computing}},
 		"stuck in native code":        {activities: []guest.Activity{guest.Computing}, stalled: true},
 		"blocked earlier":             {activities: []guest.Activity{guest.Blocked, guest.Computing}, again: true},
 		"in a stalled worker":         {stalled: true, again: true},
+		"waited for body buffers":     {slowSource: true, waited: true, again: true},
 		"alone in a stalled worker":   {stalled: true, alone: true},
 		"slow origin, stalled worker": {stalled: true, slowSource: true},
 	} {
@@ -86,10 +88,26 @@ func TestWhichTimeoutsAreRepeated(t *testing.T) {
 			}
 			worker.stalled = c.stalled
 			a.slowSource.Store(c.slowSource)
+			a.bodies.waited.Store(c.waited)
 			if again := p.release(a, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout}); again != c.again {
 				t.Errorf("repeated = %v, want %v", again, c.again)
 			}
 		})
+	}
+}
+
+func TestTimeoutNamesTheActivity(t *testing.T) {
+	fetching := &attempt{}
+	fetching.slowSource.Store(true)
+	for want, a := range map[string]*attempt{
+		"timed out":                 {},
+		"timed out while computing": {activity: guest.Computing},
+		"timed out while waiting for fetch or ctx.get": fetching,
+	} {
+		err := a.explainTimeout(&loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Message: "timed out"})
+		if !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("error = %q, want the suffix %q", err, want)
+		}
 	}
 }
 
@@ -113,6 +131,9 @@ func TestBufferedBodiesAreBounded(t *testing.T) {
 			r := &bodyReservation{limiter: limiter}
 			if err := r.Reserve(ctx, sharedBodyBytes); err != want {
 				t.Fatalf("error = %v, want %v", err, want)
+			}
+			if waited := r.waited.Load(); waited != (want != nil) {
+				t.Errorf("waited = %v with the error %v", waited, want)
 			}
 			return r
 		}
