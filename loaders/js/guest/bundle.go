@@ -34,7 +34,7 @@ func Bundle(entry, output string, minify bool) (script []byte, warnings []string
 		Define:    map[string]string{"process.env.NODE_ENV": `"production"`, "global": "globalThis"},
 		Sourcemap: api.SourceMapInline, SourcesContent: api.SourcesContentExclude,
 		MinifyWhitespace: minify, MinifySyntax: minify, MinifyIdentifiers: minify,
-		Plugins: []api.Plugin{{Name: nodeNamespace, Setup: resolveNodeBuiltins}},
+		Plugins: []api.Plugin{{Name: nodeNamespace, Setup: resolveNodeBuiltins}, {Name: "aws-xml", Setup: usePortableXMLParser}},
 	}
 	result := api.Build(options)
 	if len(result.Errors) == 0 {
@@ -102,6 +102,15 @@ func truncateDiagnostics(lines []string) []string {
 		return append(lines[:maxDiagnostics], fmt.Sprintf("and %d more", more))
 	}
 	return lines
+}
+
+// usePortableXMLParser undoes one "browser" substitution of the AWS SDK. Its browser parser
+// needs DOMParser, whereas its default parser runs anywhere.
+func usePortableXMLParser(b api.PluginBuild) {
+	b.OnLoad(api.OnLoadOptions{Filter: `/@aws-sdk/xml-builder/.*/xml-parser\.browser\.js$`}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+		source, err := os.ReadFile(strings.TrimSuffix(a.Path, ".browser.js") + ".js")
+		return api.OnLoadResult{Contents: new(string(source))}, err
+	})
 }
 
 // nodeNamespace is the esbuild namespace of the modules that stand in for Node's.
