@@ -2,12 +2,16 @@ package guest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"reflect"
+	"regexp"
+	"strings"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
 	"github.com/dop251/goja/token"
+	"github.com/dop251/goja/unistring"
 
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
@@ -22,6 +26,21 @@ var alternatives = map[string]string{
 	"setImmediate":   "; use setTimeout",
 	"global":         "; use globalThis",
 	"window":         "; use globalThis",
+}
+
+// missingMembers matches properties of built-in objects that only other engines have.
+var missingMembers = regexp.MustCompile(`^(RegExp\.(\$[1-9]|lastMatch|lastParen|leftContext|rightContext)|` +
+	`Intl\.(DisplayNames|DurationFormat|ListFormat|Locale|PluralRules|RelativeTimeFormat|Segmenter|supportedValuesOf))$`)
+
+// missingMember returns the name of an expression such as `RegExp.$1`, which is then treated
+// like a global variable.
+func missingMember(node any) string {
+	if dot, ok := node.(*ast.DotExpression); ok {
+		if object, ok := dot.Left.(*ast.Identifier); ok {
+			return missingMembers.FindString(object.Name.String() + "." + dot.Identifier.Name.String())
+		}
+	}
+	return ""
 }
 
 // UndefinedGlobals returns a warning for each global variable that a script uses and that
@@ -93,7 +112,7 @@ func (s *globalScan) declare(node any) bool {
 	case *ast.PropertyShort:
 		s.declare(&n.Name)
 	case *ast.DotExpression, *ast.BracketExpression: // a polyfill
-		s.declared[globalProperty(n)] = true
+		s.declared[cmp.Or(globalProperty(n), missingMember(n))] = true
 	case *ast.ArrayPattern, *ast.ObjectPattern, *ast.PropertyKeyed:
 		return true
 	}
@@ -113,6 +132,10 @@ func (s *globalScan) collectUses(node any) bool {
 		}
 	case *ast.PropertyShort:
 		s.collectUses(&n.Name)
+	case *ast.DotExpression:
+		if name := missingMember(n); name != "" {
+			s.collectUses(&ast.Identifier{Name: unistring.String(name), Idx: n.Idx0()})
+		}
 	case *ast.MetaProperty: // new.target
 		return false
 	case *ast.IfStatement:
@@ -132,6 +155,9 @@ func (s *globalScan) collectUses(node any) bool {
 
 // conditional scans the branches unless the condition is a feature test.
 func (s *globalScan) conditional(condition ast.Node, branches ...ast.Node) {
+	if strings.HasPrefix(missingMember(condition), "Intl.") {
+		return
+	}
 	before := s.tests
 	inspectTree(condition, s.collectUses)
 	if s.tests == before {
@@ -145,6 +171,9 @@ func testedVariable(node any) string {
 	case *ast.UnaryExpression:
 		if id, ok := n.Operand.(*ast.Identifier); ok && n.Operator == token.TYPEOF {
 			return id.Name.String()
+		}
+		if n.Operator == token.TYPEOF {
+			return missingMember(n.Operand)
 		}
 	case *ast.BinaryExpression:
 		if name, ok := n.Left.(*ast.StringLiteral); ok && n.Operator == token.IN && isGlobalObject(n.Right) {
@@ -205,6 +234,9 @@ func (s *globalScan) warnings() []string {
 // which it returns false. It uses reflection because goja has no visitor.
 func inspectTree(root any, visit func(node any) bool) { inspectValue(reflect.ValueOf(root), visit) }
 
+// isSyntax excludes DeclarationList, which repeats nodes of a function's body.
+func isSyntax(f reflect.StructField) bool { return f.IsExported() && f.Name != "DeclarationList" }
+
 func inspectValue(v reflect.Value, visit func(node any) bool) {
 	switch v.Kind() {
 	case reflect.Interface:
@@ -219,7 +251,7 @@ func inspectValue(v reflect.Value, visit func(node any) bool) {
 		}
 	case reflect.Struct:
 		for f, value := range v.Fields() {
-			if f.IsExported() && f.Name != "DeclarationList" { // which repeats nodes of the body
+			if isSyntax(f) {
 				inspectValue(value, visit)
 			}
 		}
