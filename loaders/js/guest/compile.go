@@ -207,6 +207,9 @@ func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := fixNewTarget(tree); err != nil {
+		return nil, engineError(name, err)
+	}
 	program, err := goja.CompileAST(tree, false)
 	if err != nil {
 		return nil, engineError(name, err)

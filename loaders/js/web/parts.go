@@ -81,6 +81,7 @@ func parts() []part {
 		{name: "regexp", natives: regexpNatives, triggers: []string{"hasIndices", "unicodeSets"}, detect: mayUseNewFlags},
 		{name: "unicodesets"},
 		{name: "fromasync", triggers: []string{"fromAsync"}},
+		{name: "log10", triggers: []string{"log10"}},
 		{name: "stacktrace", triggers: []string{"captureStackTrace"}},
 		{name: "weak", globals: []string{"WeakRef", "FinalizationRegistry"}},
 		{name: "dispose", globals: []string{"DisposableStack", "AsyncDisposableStack", "SuppressedError"}, triggers: []string{"Symbol.dispose", "Symbol.asyncDispose"}},

@@ -60,9 +60,11 @@ const changeCase = (to, text, locales) => native[to](text, getCanonicalLocales(l
  * @param {string[]} methods
  */
 function service(name, create, supports, bound, methods) {
-  /** @param {unknown} locales @param {unknown} options @returns {object} */
+  /** @this {unknown} @param {unknown} locales @param {unknown} options @returns {object} */
   function Service(locales, options) {
-    return Object.create((new.target ?? Service).prototype, { [state]: { value: create(locales, options) } });
+    // goja leaks new.target into the functions that a constructor calls.
+    const target = new.target && this instanceof new.target ? new.target : Service;
+    return Object.create(target.prototype, { [state]: { value: create(locales, options) } });
   }
   Object.defineProperty(Service, "name", { value: name });
   Service.supportedLocalesOf = (/** @type {unknown} */ locales) => getCanonicalLocales(locales).filter((locale) => supports(locale));

@@ -15,19 +15,22 @@ const extended = new WeakMap();
 const hasFlag = (regexp, flag) => extended.get(regexp)?.flags.includes(flag) ?? false;
 
 /**
+ * @this {unknown}
  * @param {unknown} pattern
  * @param {unknown} givenFlags
  * @returns {RegExp}
  */
 function ExtendedRegExp(pattern, givenFlags) {
+  // goja leaks new.target into the functions that a constructor calls.
+  const constructing = new.target && this instanceof new.target;
   let flags = givenFlags === undefined ? "" : `${givenFlags}`;
   if (pattern instanceof Builtin) {
-    if (givenFlags === undefined && !new.target) return pattern;
+    if (givenFlags === undefined && !constructing) return pattern;
     if (givenFlags === undefined) flags = pattern.flags;
     pattern = pattern.source;
   }
   const source = pattern === undefined ? "" : `${pattern}`;
-  const target = new.target ?? Builtin;
+  const target = constructing ? new.target : Builtin;
   if (!flags.includes("d") && !flags.includes("v")) return Reflect.construct(Builtin, [source, flags], target);
 
   const sorted = [...flags].sort().join("");

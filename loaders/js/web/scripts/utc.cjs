@@ -40,9 +40,10 @@ function timeValue(args) {
   return typeof value === "string" ? parse(value) : Number(value);
 }
 
-/** @param {unknown[]} args @returns {Date | string} */
+/** @this {unknown} @param {unknown[]} args @returns {Date | string} */
 function UTCDate(...args) {
-  return new.target ? Reflect.construct(native.Date, [timeValue(args)], new.target) : new native.Date().toString();
+  // goja leaks new.target into the functions that a constructor calls.
+  return new.target && this instanceof new.target ? Reflect.construct(native.Date, [timeValue(args)], new.target) : new native.Date().toString();
 }
 
 /**
