@@ -17,7 +17,7 @@ func Check(b []byte, codec string) error {
 			return errors.New("the bytes are not UTF-8, which JSON requires")
 		}
 		if !json.Valid(b) {
-			return errors.New("the bytes are not a single valid JSON value")
+			return errors.New("the bytes are not a single valid JSON value; for other content, use the string or raw codec")
 		}
 	case "string":
 		if !utf8.Valid(b) {
