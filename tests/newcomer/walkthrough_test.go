@@ -93,6 +93,7 @@ func follow(t *testing.T, page, dir, bin string) {
 			expected = append(expected, "")
 		case "text":
 			expected[len(expected)-1] = body
+		case "go": // an excerpt; tests/install runs the complete program
 		default:
 			name := fileComment.FindStringSubmatch(body)
 			if name == nil {
