@@ -23,27 +23,22 @@ func (b Backlog) Len() int { return b.c.pending.Len() }
 
 // Err returns the error of the last failed retry. It returns nil if nothing is
 // pending or no retry has failed yet.
-func (b Backlog) Err() error {
-	if err := b.c.retrier.lastErr.Load(); err != nil && b.Len() > 0 {
-		return *err
-	}
-	return nil
-}
+func (b Backlog) Err() error { return b.c.retrier.Err() }
 
 // Flush waits until the backlog of a retired namespace is empty. If ctx ends first,
 // each invalidation is tried once more; those that fail are logged and counted in
 // Stats.Dropped.
-func (b Backlog) Flush(ctx context.Context) { b.c.retrier.wait(ctx) }
+func (b Backlog) Flush(ctx context.Context) { b.c.retrier.Wait(ctx) }
 
 // CopyTo queues the backlog in s too, so that s does not read invalidated values
 // from Redis. s must be a cache with the same name that has not served a read yet.
 func (b Backlog) CopyTo(s Space) {
-	to := s.view()
+	to := s.view().retrier
 	keys, dirty := b.c.pending.Snapshot()
 	for _, key := range keys {
-		to.queue(key)
+		to.Add(key)
 	}
 	if dirty {
-		to.enqueue(to.pending.MarkDirty)
+		to.AddNamespace()
 	}
 }

@@ -7,7 +7,7 @@
 // copy is in Redis are package store's; they read through a Cache without a loader
 // and write through its Writer.
 //
-// The order of steps is the protocol's, numbered beside the lines (PROTOCOL.md);
+// Every read follows the steps in loadpath.go;
 // the parts it is made of know nothing of each other: stamps, flights, L2, and L1
 // behind the small interface below. Loaders are an interface, slow and
 // possibly hostile. Every goroutine that a Cache starts is waited for by Close.
@@ -27,6 +27,9 @@ import (
 	"github.com/cocache/cocache/runtime/explain"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/backlog"
+	"github.com/cocache/cocache/runtime/internal/batcher"
+	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
@@ -76,8 +79,10 @@ type Options struct {
 	// Loader reads the source; nil when the application alone writes the
 	// cache (an external source).
 	Loader loader.Loader
-	L1     L1
-	Feed   Feed
+	// L1 is the namespace in Redis, from l1.Client.Namespace. Required.
+	L1 L1
+	// Feed delivers invalidations, from channel.Open. Required.
+	Feed Feed
 	// Node is this cache's own id, the one that L1 sends as.
 	Node     entry.NodeID
 	Logger   *slog.Logger // slog.Default()
@@ -104,8 +109,6 @@ type notices struct {
 	unstored    notice.Notice // what was loaded
 	unreleased  notice.Notice // leases
 	unrefreshed notice.Notice // values
-	dropped     notice.Notice // invalidations
-	retrying    notice.Notice // invalidations
 	untold      notice.Notice // loads that were demanded
 }
 
@@ -135,10 +138,12 @@ type Cache struct {
 	*core
 	policy   policy.Policy
 	loader   loader.Loader
-	lifts    lifts
 	observer Observer
 	failed   func(error)
 	caused   func(refresh, reader context.Context) context.Context // nil: nothing is handed on
+
+	batchLoader loader.BatchLoader // loader, if it has LoadAll
+	batcher     *batcher.Batcher[string, loader.Outcome]
 }
 
 // core is what a namespace keeps when its policy or its loader is replaced.
@@ -154,9 +159,9 @@ type core struct {
 	rules    atomic.Pointer[policy.Local] // for copies: the latest policy's, whoever makes one
 	flights  flight.Group[result]
 	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
-	places   places
+	limiter  limiter.Limiter
 	pending  pending.Queue
-	retrier  *retrier
+	retrier  *backlog.Retrier
 	current  atomic.Pointer[Cache] // the latest one, whose policy retries follow
 	own      own
 	notices  notices
@@ -177,6 +182,9 @@ func (c *Cache) view() *Cache { return c }
 // New opens a namespace: it subscribes to its invalidations, waiting a command
 // timeout at most for the confirmation, and learns whether it may publish. A
 // Redis that is away is no error; one that forbids publishing is.
+//
+// Deprecated: Applications should use [github.com/cocache/cocache/runtime/cocache.NewCache].
+// This function remains supported for code that assembles the runtime itself.
 func New(ctx context.Context, o Options) (*Cache, error) {
 	if errs := o.Policy.Validate(); len(errs) > 0 {
 		return nil, fmt.Errorf("open namespace %s: %w", o.Name, errs)
@@ -192,6 +200,8 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	}
 	p := o.Policy.WithDefaults()
 	c := &Cache{policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
+	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
+	c.batcher = &batcher.Batcher[string, loader.Outcome]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
 	var err error
 	if o.Instead != nil {
 		err = c.succeed(o.Instead)
@@ -214,7 +224,7 @@ func (c *Cache) succeed(instead Space) error {
 			c.policy.Type, c.policy.Codec, was.Type, was.Codec)
 	}
 	c.core = old.core
-	c.places.limit(c.policy.Loads)
+	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	if rules := c.policy.Local; rules != *c.rules.Load() {
 		c.rules.Store(&rules)
 		c.l2.Resize(boundsOf(rules)) // then, so that nothing stays which was made by the old ones
@@ -232,9 +242,10 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	}
 	stamps, rules := stamp.NewTable(), c.policy.Local
 	c.core = &core{name: o.Name, l1: o.L1, feed: o.Feed, node: o.Node, log: o.Logger.With("namespace", o.Name),
-		stamps: stamps, l2: l2.New(boundsOf(rules), stamps), retrier: newRetrier()}
+		stamps: stamps, l2: l2.New(boundsOf(rules), stamps)}
+	c.retrier = backlog.New(&c.pending, c.core.retry, c.log)
 	c.rules.Store(&rules)
-	c.places.limit(c.policy.Loads)
+	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	c.life, c.stop = context.WithCancel(context.Background())
 	c.loads, c.kill = context.WithCancel(context.Background())
 	err := c.join(ctx)
@@ -264,8 +275,8 @@ func (c *core) join(ctx context.Context) error {
 // Pending invalidations get one more attempt; use Retire to keep retrying them.
 func (c *core) Close(ctx context.Context) error {
 	c.refuseWork()
-	c.retrier.stop()
-	c.retrier.wait(ctx)
+	c.retrier.Stop()
+	c.retrier.Wait(ctx)
 	return c.shutDown(ctx)
 }
 
@@ -274,6 +285,7 @@ func (c *core) refuseWork() {
 	c.mu.Lock()
 	c.closed = true
 	c.mu.Unlock()
+	c.retrier.Seal()
 	c.stop()
 }
 
@@ -285,7 +297,7 @@ func (c *core) shutDown(ctx context.Context) error {
 	select {
 	case <-idle:
 	case <-ctx.Done():
-		if running, queued := c.places.now(); running+queued > 0 {
+		if running, queued := c.limiter.Usage(); running+queued > 0 {
 			err = fmt.Errorf("close namespace %s: %d loads are still running: %w", c.name, running+queued, ctx.Err())
 		}
 		c.kill()

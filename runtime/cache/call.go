@@ -1,10 +1,10 @@
 package cache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"runtime/debug"
 	"sync"
@@ -13,174 +13,190 @@ import (
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
 )
-
-// loaded is a loader's answer, checked and ready to store.
-type loaded struct {
-	l1.Fill
-	NoStore bool
-	late    bool // the flight was overdue: it is for the leader's caller alone
-}
-
-// errOverdue: the load took longer than loads.timeout and brought nothing.
-var errOverdue = errors.New("overdue")
 
 // errExited: a Go loader did not return, but ended the goroutine that it was called on.
 var errExited = loader.Failf("the loader called runtime.Goexit")
 
-func (r *read) loadError(err error) error {
-	if errors.Is(err, errOverdue) {
-		return &LoadTimeoutError{r.policy.Loads.Timeout}
+func (c *Cache) timeoutError() error { return &LoadTimeoutError{c.policy.Loads.Timeout} }
+
+func limitsOf(p policy.Loads) limiter.Limits {
+	return limiter.Limits{
+		MaxActive: p.MaxConcurrent, MaxQueued: p.MaxQueued, MaxWait: p.QueueWait,
+		ErrBusy:      &OverloadedError{Limit: "loads.max-concurrent", Value: fmt.Sprint(p.MaxConcurrent), RetryAfter: p.QueueWait},
+		ErrQueueFull: &OverloadedError{Limit: "loads.max-queued", Value: fmt.Sprint(max(p.MaxQueued, 0)), RetryAfter: p.QueueWait},
 	}
+}
+
+// acquireSlot takes a limiter slot for one loader call, or sets the error of its loads.
+// A refresh does not queue.
+func (c *Cache) acquireSlot(ctx context.Context, loads []*load) bool {
+	if l := loads[0]; l.mode == modeRefresh {
+		if l.Err = c.limiter.TryAcquire(); l.Err != nil {
+			l.declineRefresh(l.token)
+		}
+		return l.Err == nil
+	}
+	err := c.limiter.Acquire(ctx)
+	if err != nil {
+		for _, l := range loads {
+			l.Err = err
+			l.outcome().Add(1)
+		}
+	}
+	return err == nil
+}
+
+// usesLoadAll reports whether the key is loaded in one call with the rest of its batch.
+func (l *load) usesLoadAll() bool { return l.batch && l.batchLoader != nil }
+
+// coalesces reports whether the key waits for others during loads.batch-window. Reads
+// made by a loader do not, because detecting recursion requires their own context.
+func (l *load) coalesces() bool {
+	enabled := l.policy.Loads.BatchWindow != policy.Off && l.batchLoader != nil
+	return enabled && !l.batch && l.mode != modeRefresh && l.callerLoader == nil && loaderCallOf(l.ctx) == nil
+}
+
+// callLoader makes one loader call and sets the result of each load. A loader may ignore
+// its context, so after loads.timeout a timer fails the waiters and releases the tokens.
+func (c *Cache) callLoader(ctx context.Context, loads []*load) {
+	began := time.Now()
+	var expired sync.WaitGroup
+	expired.Add(1)
+	expire := func() {
+		defer expired.Done()
+		for _, l := range loads {
+			if l.flight != nil {
+				l.group().Overdue(l.flight)
+			}
+		}
+		c.release(context.WithoutCancel(ctx), loads)
+	}
+	timer := time.AfterFunc(c.policy.Loads.Timeout, expire)
+
+	outcomes := make([]loader.Outcome, len(loads))
+	var err error = errExited // unless the loader returns
+	defer func() {
+		overdue := !timer.Stop()
+		if overdue {
+			expired.Wait()
+		} else if err != nil && time.Since(began) >= c.policy.Loads.Timeout && !errors.As(err, new(*loader.Error)) {
+			overdue = true // the context's deadline fired before the timer
+			expire()
+		}
+		for i, l := range loads {
+			l.overdue = overdue && err != errExited
+			l.setResult(outcomes[i].Result, cmp.Or(err, outcomes[i].Err))
+			l.recordLoad(time.Since(began))
+		}
+	}()
+	err = c.dispatch(ctx, loads, outcomes)
+}
+
+// dispatch chooses the loader method and sets one outcome per load.
+func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loader.Outcome) (err error) {
+	l, keys := loads[0], keysOf(loads)
+	switch {
+	case l.usesLoadAll():
+		return c.guard(ctx, keys, func(ctx context.Context) error { return c.loadAll(ctx, keys, outcomes) })
+	case l.coalesces():
+		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loader.Outcome, error) {
+			all := make([]loader.Outcome, len(keys))
+			return all, c.guard(context.WithoutCancel(ctx), keys, func(ctx context.Context) error {
+				if err := c.limiter.Acquire(ctx); err != nil {
+					return err
+				}
+				defer c.limiter.Release()
+				return c.loadAll(ctx, keys, all)
+			})
+		})
+		return err
+	}
+	req := loader.Request{Key: l.key}
+	if l.mode == modeRefresh {
+		req.Background, req.PreviousVersion = true, l.floor
+	}
+	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
+		outcomes[0].Result, err = l.source().Load(ctx, req)
+		return err
+	})
+}
+
+func (c *Cache) loadAll(ctx context.Context, keys []string, outcomes []loader.Outcome) error {
+	reqs := make([]loader.Request, len(keys))
+	for i, key := range keys {
+		reqs[i].Key = key
+	}
+	returned, err := c.batchLoader.LoadAll(ctx, reqs)
+	if err == nil && len(returned) != len(keys) {
+		return loader.Failf("%d results for %d keys", len(returned), len(keys))
+	}
+	copy(outcomes, returned)
 	return err
 }
 
-// call runs the loader for one key in a place of its own, or in a batch with
-// others, which has one.
-func (r *read) call(req loader.Request, giveBack func()) (loaded, error) {
-	if batch, ok := r.lifting(); ok {
-		return r.runWith(req, giveBack, func(ctx context.Context) (loader.Result, error) {
-			return r.loadLifted(ctx, batch, req)
-		})
-	}
-	if err := r.places.take(r.ctx); err != nil {
-		r.countUnbegun(err)
-		return loaded{}, err
-	}
-	defer r.places.free()
-	return r.run(req, giveBack)
-}
-
-// run runs the loader for one key, in a place that the caller has taken.
-func (r *read) run(req loader.Request, giveBack func()) (loaded, error) {
-	return r.runWith(req, giveBack, func(ctx context.Context) (loader.Result, error) { return r.source.Load(ctx, req) })
-}
-
-func (r *read) runWith(req loader.Request, giveBack func(), load func(context.Context) (loader.Result, error)) (loaded, error) {
-	if !r.begin() {
-		return loaded{}, flight.ErrAbandoned
-	}
-	began := time.Now()
-	res, late, err := within(withLoading(r.ctx, r.Cache, req.Key), []*read{r}, giveBack, load)
-	var checked loaded
-	if err == nil {
-		checked, err = r.check(res)
-		checked.late = late
-	}
-	if late && err != nil {
-		err = errOverdue // its lease went when it became overdue
-	}
-	r.observeLoad(began, checked, err)
-	return checked, err
-}
-
-// within runs the load of reads under loads.timeout, on this goroutine. Past it they are overdue: their
-// waiters are told, their tokens given back, and what the loader brings in the end is late.
-func within[T any](ctx context.Context, reads []*read, giveBack func(), load func(context.Context) (T, error)) (value T, late bool, err error) {
-	c, began := reads[0].Cache, time.Now()
+// guard runs call with a loader's context, which ends after loads.timeout or when Close
+// stops waiting. It converts a panic to a loader error.
+func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Context) error) (err error) {
+	ctx = context.WithValue(ctx, loaderCallKey{}, &loaderCall{c.core, keys, flight.Now(), loaderCallOf(ctx)})
 	ctx, cancel := context.WithTimeout(ctx, c.policy.Loads.Timeout)
 	defer cancel()
 	defer context.AfterFunc(c.loads, cancel)()
-	overdue := func() {
-		for _, r := range reads {
-			r.overdue()
-		}
-		giveBack()
-	}
-	alarm, returned := setAlarm(c.policy.Loads.Timeout, overdue), false
-	defer func() {
-		if returned {
-			return
-		}
-		if !alarm.stop() { // runtime.Goexit: no caller goes on
-			giveBack()
-		}
-		for _, r := range reads {
-			r.exited(began)
-		}
-	}()
-	value, err = guarded(ctx, c.log, load)
-	late, returned = alarm.stop(), true
-	if err != nil && !late && errors.Is(ctx.Err(), context.DeadlineExceeded) && !isLoaderFailure(err) {
-		err = fmt.Errorf("%w: %w", errOverdue, err)
-		overdue()
-	}
-	return value, late, err
-}
-
-// exited ends a read whose loader has ended its goroutine.
-func (r *read) exited(began time.Time) {
-	r.observeLoad(began, loaded{}, errExited)
-	if r.flight == nil {
-		r.refreshFailed(errExited)
-		return
-	}
-	r.register(r.wish).Finish(r.flight, result{err: errExited})
-}
-
-// alarm is a time.AfterFunc whose function can be waited for.
-type alarm struct {
-	timer *time.Timer
-	rung  sync.WaitGroup
-}
-
-func setAlarm(after time.Duration, ring func()) *alarm {
-	a := new(alarm)
-	a.rung.Add(1)
-	a.timer = time.AfterFunc(after, func() {
-		defer a.rung.Done()
-		ring()
-	})
-	return a
-}
-
-// stop reports whether it rang, once that is over. It is called once.
-func (a *alarm) stop() (rang bool) {
-	if rang = !a.timer.Stop(); rang {
-		a.rung.Wait()
-	}
-	return rang
-}
-
-// guarded turns a panic of a Go loader into that loader's failure.
-func guarded[T any](ctx context.Context, log *slog.Logger, load func(context.Context) (T, error)) (value T, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			log.Error("loader panicked", "panic", p, "stack", string(debug.Stack()))
+			c.log.Error("loader panicked", "panic", p, "stack", string(debug.Stack()))
 			err = loader.Failf("panic: %v", p)
 		}
 	}()
-	return load(ctx)
+	return call(ctx)
+}
+
+// setResult validates what the loader returned for the key.
+func (l *load) setResult(res loader.Result, err error) {
+	if err == nil {
+		l.value, err = l.check(res)
+	}
+	switch {
+	case err == nil:
+		l.noStore = res.NoStore
+		l.Lookup = Lookup{Kind: kindOf(l.value.State), Source: FromLoader, Value: l.value.Body.Payload,
+			ContentType: l.value.Body.ContentType, Version: l.value.Version, Degraded: l.degraded, PassedL1: l.replaces}
+	case l.overdue:
+		l.Err = l.timeoutError()
+	default:
+		l.Err = err
+	}
 }
 
 // check holds a loader's result against the codec, the limits and the ttl
 // rules; what does not pass is the loader's failure.
-func (c *Cache) check(res loader.Result) (loaded, error) {
+func (c *Cache) check(res loader.Result) (l1.Fill, error) {
 	ttl, err := c.fillTTL(res)
 	if err != nil {
-		return loaded{}, err
+		return l1.Fill{}, err
 	}
 	if res.Status != loader.Value && res.Status != loader.Absent {
-		return loaded{}, loader.Failf("unknown status %d", res.Status)
+		return l1.Fill{}, loader.Failf("unknown status %d", res.Status)
 	}
 	if res.Status == loader.Absent {
-		return loaded{Fill: l1.Fill{State: entry.Negative, TTL: ttl, Version: res.Version, Versions: c.policy.Type.Versioned()},
-			NoStore: res.NoStore}, nil
+		return l1.Fill{State: entry.Negative, TTL: ttl, Version: res.Version, Versions: c.policy.Type.Versioned()}, nil
 	}
 	if limit := c.policy.Limits.MaxValueBytes; int64(len(res.Value)) > limit {
-		return loaded{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))
+		return l1.Fill{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))
 	}
 	if err := codec.Check(c.policy.Codec, res.Value); err != nil {
-		return loaded{}, loader.Failf("value is invalid for codec %s: %v", c.policy.Codec, err)
+		return l1.Fill{}, loader.Failf("value is invalid for codec %s: %v", c.policy.Codec, err)
 	}
 	if err := codec.CheckContentType(c.policy.Codec, res.ContentType); err != nil {
-		return loaded{}, loader.Failf("content type: %v", err)
+		return l1.Fill{}, loader.Failf("content type: %v", err)
 	}
 	f := c.fillOf(res.Value, res.ContentType, ttl)
 	f.Version, f.Versions = res.Version, c.policy.Type.Versioned()
-	return loaded{Fill: f, NoStore: res.NoStore}, nil
+	return f, nil
 }
 
 // fillTTL is the life of what was loaded: the loader's own ttl or the

@@ -14,7 +14,7 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	if err := c.checkKey(key); err != nil {
 		return explain.Explanation{}, err
 	}
-	r := read{Cache: c, noted: c.stamps.Note(key), sent: c.l2.Now()}
+	r := read{Cache: c, stamp: c.stamps.Note(key), sent: c.l2.Now()}
 	seen := explain.Seen{Policy: c.policy, Loads: c.loader != nil, Node: c.node, Pending: c.pending.Find(key) != nil}
 	if copy, now, alive := c.l2.Look(key); alive {
 		seen.Copy, seen.At = copy, now
@@ -23,7 +23,7 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 		seen.Flight = &flight
 	}
 	held, err := c.l1.Inspect(ctx, key, c.policy.Limits.MaxValueBytes)
-	held.Kind = c.understood(l1.Reading{Kind: held.Kind, Entry: held.Entry})
+	held.Kind = c.classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
 	_, seen.Shows = r.stale(&l1.Copy{Entry: held.Entry, Age: time.Duration(held.Now-held.Entry.InvalidatedAt) * time.Millisecond})
 	seen.L1, seen.Unread = held, err
 	return explain.Of(seen), nil

@@ -1,30 +1,55 @@
 package cache
 
 import (
+	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
-// leaseWait is the wait for another instance's load (step 6). Who has one must stop it.
+// leaseWait is the wait for another instance's load.
 type leaseWait struct {
-	until   time.Time // zero: not begun
+	started bool
+	until   time.Time // zero before the first pause
 	next    time.Duration
 	changed <-chan struct{} // nil but while the lease is watched
 	unwatch func()          // nil until it is
 }
 
+// awaitLease handles a key whose token another load holds. It serves a stale value
+// (I14) or pauses before the next read. After lease-wait, and at once in a batch, the
+// key bypasses L1.
+func (l *load) awaitLease(held *l1.Reading) {
+	if l.batch {
+		l.bypass(LeaseWait)
+		return
+	}
+	if found, ok := l.stale(held.Stale); ok && l.acceptsStale(found) {
+		l.finish(found, nil)
+		return
+	}
+	l.offerStale(held.Stale)
+	l.leaseWait.started = true
+	if again, err := l.pause(held); err != nil {
+		l.finish(Lookup{}, err)
+	} else if !again {
+		l.endWait(&l.counts.leases.TimedOut)
+		l.bypass(LeaseWait)
+	}
+}
+
 // pause sleeps before the next look at what another holds; again is false when lease-wait is over.
 // It lasts lease-poll.min; what is beyond that is cut short, once in a wait, when the lease ends.
-func (r *read) pause(w *leaseWait, held l1.Reading) (again bool, err error) {
-	poll := r.policy.LeasePoll
-	if r.policy.LeaseWait == policy.Off {
+func (l *load) pause(held *l1.Reading) (again bool, err error) {
+	w, poll := &l.leaseWait, l.policy.LeasePoll
+	if l.policy.LeaseWait == policy.Off {
 		return false, nil
 	}
 	if w.until.IsZero() {
-		w.until, w.next = time.Now().Add(r.policy.LeaseWait), poll.Min
+		w.until, w.next = time.Now().Add(l.policy.LeaseWait), poll.Min
 	}
 	rest := time.Until(w.until)
 	if rest <= 0 {
@@ -43,7 +68,7 @@ func (r *read) pause(w *leaseWait, held l1.Reading) (again bool, err error) {
 		select {
 		case <-least:
 			if w.unwatch == nil {
-				w.changed, w.unwatch = r.l1.Watch(r.key)
+				w.changed, w.unwatch = l.l1.Watch(l.key)
 			}
 			changed = w.changed
 		case <-changed:
@@ -51,25 +76,44 @@ func (r *read) pause(w *leaseWait, held l1.Reading) (again bool, err error) {
 			return true, nil
 		case <-timer.C:
 			return true, nil
-		case <-r.ctx.Done():
-			return false, context.Cause(r.ctx)
+		case <-l.ctx.Done():
+			return false, context.Cause(l.ctx)
 		}
 	}
 }
 
-func (w *leaseWait) stop() {
-	if w.unwatch != nil {
-		w.unwatch()
+// endWait counts what a wait came to, if there was one.
+func (l *load) endWait(outcome *atomic.Uint64) {
+	if l.leaseWait.started {
+		outcome.Add(1)
+	}
+	if until := l.leaseWait.until; !until.IsZero() {
+		l.observer.Waited(time.Since(until) + l.policy.LeaseWait)
 	}
 }
 
-// endWait counts what a wait came to, if there was one.
-func (r *read) endWait(w leaseWait, outcome int) {
-	if !r.waited {
-		return
+// release returns unused tokens in one round trip (I5). The token of a failed refresh
+// is postponed instead, which makes all instances back off.
+func (c *Cache) release(ctx context.Context, loads []*load) {
+	var leases []l1.KeyToken
+	for _, l := range loads {
+		switch {
+		case !l.leased:
+		case l.mode == modeRefresh:
+			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, l.refreshBackoff()))
+		default:
+			leases = append(leases, l1.KeyToken{Key: l.key, Token: l.token})
+		}
+		l.leased = false
 	}
-	r.counts.leases[outcome].Add(1)
-	if !w.until.IsZero() {
-		r.observer.Waited(time.Since(w.until) + r.policy.LeaseWait)
+	if len(leases) > 0 {
+		c.counts.leases.Released.Add(uint64(len(leases)))
+		c.logRelease(cmp.Or(c.l1.ReleaseAll(ctx, leases)...))
+	}
+}
+
+func (c *Cache) logRelease(err error) {
+	if err != nil && c.notices.unreleased.Due() {
+		c.log.Warn("lease could not be released; it will expire", "error", err, "after", c.policy.LeaseTTL)
 	}
 }

@@ -5,10 +5,31 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cocache/cocache/runtime/l1"
-	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
 )
+
+// Want is what a reader asks of an answer besides a value. The zero Want asks nothing.
+type Want struct {
+	// MaxAge bounds how long ago Redis was asked for what this process's copy holds; 0:
+	// any copy will do; policy.Off: none will. An answer that is no copy was asked for
+	// after the read began, so that it shows every write which had returned by then,
+	// whichever instance it was made on.
+	MaxAge time.Duration
+	// MaxStale bounds how long ago a stale answer was invalidated; 0: any will do;
+	// policy.Off: none will.
+	MaxStale time.Duration
+	// Anew asks the loader, though a tier may hold the key, and has every instance follow.
+	// Where there is no loader it asks Redis.
+	Anew bool
+	// Held takes only what a tier holds: nothing is loaded. With Anew, nothing will do.
+	Held bool
+}
+
+func (w Want) takesCopy(found *Lookup) bool {
+	return !w.Anew && (w.MaxAge == 0 || found.Age < w.MaxAge)
+}
 
 // Get reads a key through L2 and L1 to the loader. Errors are *ReadError,
 // *OverloadedError, *LoadTimeoutError, *InvalidError, ErrRecursion, ErrClosed,
@@ -46,61 +67,55 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 		found.Kind = Unpopulated
 		return nil
 	}
-	inLoad := loadingAny(ctx)
-	held := !inLoad && c.local(ctx, key, own, found)
+	inLoader := loaderCallOf(ctx) != nil
+	held := c.checkL2(ctx, key, inLoader, own, found)
 	if held && w.takesCopy(found) {
 		c.counts.read(found)
 		return nil
 	}
 	began := time.Now()
-	*found, err = c.beyondL2(ctx, key, w, own, inLoad)
-	found.PassedL2 = held && err == nil
-	c.finish(time.Since(began), found, err)
-	return err
+	item := c.fetchOne(ctx, inLoader, key, w, own)
+	c.recordRead(&item, time.Since(began))
+	*found = item.Lookup
+	found.PassedL2 = held && item.Err == nil
+	return item.Err
 }
 
-func (c *Cache) finish(took time.Duration, found *Lookup, err error) {
-	c.counts.readOutcome(found, err)
-	c.observer.Read(found.Source, took)
+// fetchOne translates a caller's options and sends its key down the load path.
+func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want, own loader.Loader) Item {
+	if w.Held {
+		return c.peek(ctx, key)
+	}
+	r := read{Cache: c, key: key, callerLoader: own, maxStale: w.MaxStale, latest: w.MaxAge != 0 || w.Anew}
+	if inLoader || w.Anew {
+		r.maxStale = policy.Off
+	}
+	if w.Anew && c.loader != nil {
+		r.mode = modeReload
+	}
+	var items [1]Item
+	c.fetch(ctx, []read{r}, items[:])
+	return items[0]
 }
 
-// local answers from L2 (step 1). That nobody was there to load a key is no answer to a
-// reader who has a loader, be it his own or one that came with another policy.
-func (c *Cache) local(ctx context.Context, key string, own loader.Loader, found *Lookup) bool {
-	copy, now, ok := c.l2.Get(key)
-	if !ok || copy.Kind == Unpopulated && (own != nil || c.loader != nil) {
-		return false
+// peek reads L1 without a flight, so that it never waits for a load.
+func (c *Cache) peek(ctx context.Context, key string) Item {
+	if err := c.checkKey(key); err != nil {
+		return Item{Err: err}
 	}
-	if c.loader != nil && copy.RefreshDue(now) { // a reload may have taken the loader away
-		c.startRefresh(ctx, key, copy)
+	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
+	c.sendFastReads(ctx, reads)
+	if item, hit := reads[0].awaitFastRead(ctx, new(unlimited)); hit { // saves allocating a load
+		return item
 	}
-	found.fromCopy(copy, now)
-	return true
-}
-
-// fromCopy fills in a zero Lookup.
-func (found *Lookup) fromCopy(copy *l2.Copy, now l2.Instant) {
-	found.Kind, found.Source, found.Value = copy.Kind, FromL2, copy.Value
-	found.LocalTTL, found.Age = copy.Until.Sub(now), now.Sub(copy.Asked)
-	if m := copy.Marks; m != nil {
-		found.ContentType, found.Version, found.Digest = m.ContentType, m.Version, m.Digest
-	}
-	if copy.Degraded {
-		found.Degraded = FillRefused
-	}
-	if copy.L1Until > now {
-		found.TTL = copy.L1Until.Sub(now)
-	}
-}
-
-// marks are those of a copy of the answer.
-func (found *Lookup) marks() *l2.Marks {
-	return l2.NewMarks(found.ContentType, found.Version, found.Digest)
+	l := &load{read: reads[0], ctx: ctx}
+	c.run(ctx, []*load{l}, unlimited)
+	return l.Item
 }
 
 // AtHand is Get where this process has the answer; false, at once, where it has not.
 func (c *Cache) AtHand(ctx context.Context, key string) (found Lookup, ok bool) {
-	if ok = c.local(ctx, key, nil, &found); ok {
+	if ok = c.checkL2(ctx, key, false, nil, &found); ok {
 		c.counts.read(&found)
 	}
 	return found, ok
@@ -112,39 +127,4 @@ func (c *Cache) checkKey(key string) error {
 			Text: fmt.Sprintf("%d bytes exceed limits.max-key-bytes = %d", len(key), limit)}
 	}
 	return nil
-}
-
-// peek answers from L1 alone.
-func (c *Cache) peek(ctx context.Context, key string) (Lookup, error) {
-	if err := c.checkKey(key); err != nil {
-		return Lookup{}, err
-	}
-	r := read{Cache: c, ctx: ctx, key: key, noted: c.stamps.Note(key)}
-	if c.pending.Find(key) != nil {
-		return c.unknown(errPending)
-	}
-	sent := c.l2.Now()
-	reading, err := c.held(ctx, key)
-	if err != nil {
-		return c.unknown(err)
-	}
-	if c.policy.Type.Sole() {
-		return r.only(reading, sent)
-	}
-	if c.understood(reading) != l1.Hit {
-		return Lookup{Kind: Unpopulated}, nil
-	}
-	return r.fromL1(reading, sent), nil
-}
-
-// held is what L1 holds, by a glance if that shows it.
-func (c *Cache) held(ctx context.Context, key string) (l1.Reading, error) {
-	if c.l1.Glances() {
-		if g := c.l1.Glance(ctx, key); g.Wait(ctx) {
-			if reading, err := g.Reading(c.policy.Limits.MaxValueBytes); err != nil || reading.Kind == l1.Hit {
-				return reading, err
-			}
-		}
-	}
-	return c.l1.Read(ctx, key, c.ask(nil))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/stamp"
 )
 
@@ -47,7 +48,7 @@ func (r *read) stale(copy *l1.Copy) (found Lookup, ok bool) {
 	if copy == nil || copy.Age >= r.staleTTL() || copy.Entry.Codec != codec.ID(r.policy.Codec) {
 		return Lookup{}, false
 	}
-	wrote := r.wrote[r.noted.Stripe()].Load()
+	wrote := r.wrote[r.stamp.Stripe()].Load()
 	if wrote != 0 && r.sent.Sub(l2.Instant(wrote)) < r.staleTTL() {
 		return Lookup{}, false
 	}
@@ -59,6 +60,10 @@ func (r *read) stale(copy *l1.Copy) (found Lookup, ok bool) {
 // or goes on waiting.
 func (r *read) offerStale(copy *l1.Copy) {
 	if found, ok := r.stale(copy); ok {
-		r.offer(result{found: found, ask: r.asked})
+		r.group().Offer(r.flight, result{Item{Lookup: found}, r.seq})
 	}
+}
+
+func (r *read) acceptsStale(found Lookup) bool {
+	return r.maxStale != policy.Off && (r.maxStale == 0 || found.StaleFor <= r.maxStale)
 }

@@ -6,11 +6,10 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
-	"unsafe"
 
 	"github.com/cocache/cocache/runtime/channel"
-	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -30,52 +29,6 @@ type noObserver struct{}
 func (noObserver) Read(Source, time.Duration) {}
 func (noObserver) Load(time.Duration)         {}
 func (noObserver) Waited(time.Duration)       {}
-
-// The words of the counters, in the order of their numbers.
-const (
-	leaseGranted = iota
-	leaseWaited
-	leaseTakenOver
-	leaseTimedOut
-	leaseReleased
-	leaseReclaimed
-	leaseWords
-)
-
-const (
-	fillStored = iota
-	fillRefused
-	fillFailed
-	fillWords
-)
-
-const (
-	loadValue = iota
-	loadAbsent
-	loadRetry
-	loadFailed
-	loadLimited
-	loadTimedOut
-	loadRejected
-	loadCanceled
-	loadWords
-)
-
-const (
-	refreshLoaded = iota
-	refreshFollowed
-	refreshGone
-	refreshFailed
-	refreshWords
-)
-
-const (
-	writeApplied = iota
-	writeRefused
-	writeNotSent
-	writeUnknown
-	writeWords
-)
 
 // Op is a kind of write, as metrics and errors name it.
 type Op uint8
@@ -109,13 +62,8 @@ var answersOf = [Sources][]Kind{FromNone: {Absent, Unpopulated}, FromL2: {Value,
 	FromLoader: {Value, Absent}, FromStale: {Value}}
 
 var (
-	leaseNames   = [leaseWords]string{"granted", "waited", "taken-over", "timed-out", "released", "reclaimed"}
-	fillNames    = [fillWords]string{"stored", "refused", "failed"}
-	loadNames    = [loadWords]string{"value", "absent", "retry", "error", "limit", "timeout", "rejected", "canceled"}
-	refreshNames = [refreshWords]string{"loaded", "followed", "gone", "failed"}
-	writeNames   = [writeWords]string{"applied", "refused", "not-sent", "unknown"}
-	opNames      = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear"}
-	resetCauses  = [...]channel.Cause{channel.Subscribed, channel.Heartbeat, channel.BadFrame, channel.Audit, channel.Manual}
+	opNames     = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear"}
+	resetCauses = [...]channel.Cause{channel.Subscribed, channel.Heartbeat, channel.BadFrame, channel.Audit, channel.Manual}
 )
 
 const (
@@ -125,60 +73,37 @@ const (
 
 // counts are a Cache's counters; each only grows but for waiters.
 type counts struct {
-	hits       striped // the hot ones: values from L2
+	hits       stats.Striped // the hot ones: values from L2
 	reads      [Sources][kinds]atomic.Uint64
 	readErrors atomic.Uint64
 	degraded   [reasons]atomic.Uint64
-	loads      [loadWords]atomic.Uint64
-	leases     [leaseWords]atomic.Uint64
-	fills      [fillWords]atomic.Uint64
-	writes     [opWords][writeWords]atomic.Uint64
-	refreshes  [refreshWords]atomic.Uint64
+	loads      stats.Loads
+	leases     stats.Leases
+	fills      stats.Fills
+	writes     [opWords]stats.Writes
+	refreshes  stats.Refreshes
 	resets     [len(resetCauses)]atomic.Uint64
 	sent       atomic.Uint64
 	received   atomic.Uint64
-	dropped    atomic.Uint64
 	waiters    atomic.Int64
-}
-
-// striped is a counter that many cores add to without sharing a cache line.
-type striped [1 << stripeBits]struct {
-	n atomic.Uint64
-	_ [56]byte
-}
-
-const stripeBits = 5
-
-// add chooses by where the goroutine's stack is, so that a line stays with one core for a
-// while. Chosen by chance, every line would wander between all of them.
-func (s *striped) add() {
-	var here byte
-	stack := uint64(uintptr(unsafe.Pointer(&here))) >> 11 // none is smaller than 2 KiB
-	s[stack*0x9e3779b97f4a7c15>>(64-stripeBits)].n.Add(1)
-}
-
-func (s *striped) sum() uint64 {
-	var sum uint64
-	for i := range s {
-		sum += s[i].n.Load()
-	}
-	return sum
 }
 
 func (c *counts) read(found *Lookup) {
 	if found.Source == FromL2 && found.Kind == Value {
-		c.hits.add()
+		c.hits.Inc()
 		return
 	}
 	c.reads[found.Source][found.Kind].Add(1)
 }
 
-func (c *counts) readOutcome(found *Lookup, err error) {
-	if err != nil {
-		c.readErrors.Add(1)
-		return
+// recordRead counts and times a read that L2 did not answer.
+func (c *Cache) recordRead(item *Item, took time.Duration) {
+	if item.Err != nil {
+		c.counts.readErrors.Add(1)
+	} else {
+		c.counts.read(&item.Lookup)
 	}
-	c.read(found)
+	c.observer.Read(item.Lookup.Source, took)
 }
 
 func (c *counts) reset(cause channel.Cause) {
@@ -192,71 +117,71 @@ func (c *counts) reset(cause channel.Cause) {
 // write counts one that was done, or that the key's state did not let be done, or
 // that failed.
 func (c *counts) write(op Op, done bool, err error) {
-	outcome := writeApplied
-	switch {
+	switch writes := &c.writes[op]; {
 	case done:
+		writes.Applied.Add(1)
 	case outcomeUnknown(err):
-		outcome = writeUnknown
+		writes.Unknown.Add(1)
 	case err != nil && !saidNo(err) && !errors.Is(err, l1.ErrLate):
-		outcome = writeNotSent
+		writes.NotSent.Add(1)
 	default:
-		outcome = writeRefused
+		writes.Refused.Add(1)
 	}
-	c.writes[op][outcome].Add(1)
 }
 
-// countUnbegun counts the load of a key for which no place was found.
-func (c *Cache) countUnbegun(err error) { c.counts.loads[loadOutcome(loaded{}, err)].Add(1) }
-
-// observeLoad counts and times the load of one key by how it ended.
-func (c *Cache) observeLoad(began time.Time, loaded loaded, err error) {
-	outcome := loadOutcome(loaded, err)
-	c.counts.loads[outcome].Add(1)
-	if outcome == loadRejected { // together with those it was gathered with
-		return
-	}
-	c.observer.Load(time.Since(began))
-	c.tellFailure(outcome, err)
-}
-
-// tellFailure leaves out loads that nobody wanted any more.
-func (c *Cache) tellFailure(outcome int, err error) {
+func (c *Cache) recordFill(reply l1.Filled, err error) {
 	switch {
-	case outcome == loadValue, outcome == loadAbsent, outcome == loadCanceled:
+	case err == nil && reply.Stored:
+		c.counts.fills.Stored.Add(1)
 		return
-	case outcome == loadTimedOut && !isLoaderFailure(err):
-		err = &LoadTimeoutError{c.policy.Loads.Timeout}
-	}
-	c.failed(err)
-}
-
-func loadOutcome(loaded loaded, err error) int {
-	failure, ofLoader := errors.AsType[*loader.Error](err)
-	switch {
-	case loaded.late:
-		return loadTimedOut
-	case err == nil && loaded.State == entry.Negative:
-		return loadAbsent
 	case err == nil:
-		return loadValue
-	case errors.Is(err, errOverdue):
-		return loadTimedOut
-	case errors.Is(err, context.Canceled), errors.Is(err, flight.ErrAbandoned):
-		return loadCanceled
-	case errors.As(err, new(*OverloadedError)), errors.Is(err, loader.ErrHostResources):
-		return loadRejected
-	case !ofLoader:
-		return loadFailed
-	}
-	switch failure.Kind {
-	case loader.Limited:
-		return loadLimited
-	case loader.TimedOut:
-		return loadTimedOut
-	case loader.Retry:
-		return loadRetry
+		c.counts.fills.Refused.Add(1)
 	default:
-		return loadFailed
+		c.counts.fills.Failed.Add(1)
+		if c.notices.unstored.Due() {
+			c.log.Warn("loaded value could not be stored in Redis", "error", err)
+		}
+	}
+	c.counts.degraded[FillRefused].Add(1)
+}
+
+// recordLoad counts and times the load of one key, and reports a failure to Options.Failed.
+func (l *load) recordLoad(took time.Duration) {
+	outcome := l.outcome()
+	outcome.Add(1)
+	if outcome == &l.counts.loads.Rejected { // the loader did not run
+		return
+	}
+	l.observer.Load(took)
+	if l.overdue {
+		l.failed(l.timeoutError())
+	} else if l.Err != nil && outcome != &l.counts.loads.Canceled {
+		l.failed(l.Err)
+	}
+}
+
+// outcome returns the counter for the load's result.
+func (l *load) outcome() *atomic.Uint64 {
+	failure, ofLoader := errors.AsType[*loader.Error](l.Err)
+	switch loads := &l.counts.loads; {
+	case l.overdue:
+		return &loads.TimedOut
+	case l.Lookup.Kind == Absent:
+		return &loads.Absent
+	case l.Err == nil:
+		return &loads.Value
+	case errors.Is(l.Err, context.Canceled), errors.Is(l.Err, flight.ErrAbandoned):
+		return &loads.Canceled
+	case errors.As(l.Err, new(*OverloadedError)), errors.Is(l.Err, loader.ErrHostResources):
+		return &loads.Rejected
+	case ofLoader && failure.Kind == loader.Limited:
+		return &loads.Limited
+	case ofLoader && failure.Kind == loader.TimedOut:
+		return &loads.TimedOut
+	case ofLoader && failure.Kind == loader.Retry:
+		return &loads.Retry
+	default:
+		return &loads.Failed
 	}
 }
 
@@ -285,15 +210,15 @@ type Stats struct {
 func (c *Cache) Stats() Stats {
 	n := &c.counts
 	tier := c.l2.Stats()
-	running, queued := c.places.now()
+	running, queued := c.limiter.Usage()
 	s := Stats{
 		Reads:    map[[2]string]uint64{},
 		Degraded: map[string]uint64{},
-		Loads:    named(loadNames[:], n.loads[:]), Leases: named(leaseNames[:], n.leases[:]),
-		Fills: named(fillNames[:], n.fills[:]), Refreshes: named(refreshNames[:], n.refreshes[:]),
+		Loads:    n.loads.Snapshot(), Leases: n.leases.Snapshot(),
+		Fills: n.fills.Snapshot(), Refreshes: n.refreshes.Snapshot(),
 		Writes: map[[2]string]uint64{}, Resets: map[string]uint64{},
 		Sent: n.sent.Load(), Received: n.received.Load(),
-		Dropped: n.dropped.Load(), Pending: c.pending.Len(),
+		Dropped: c.retrier.Dropped(), Pending: c.pending.Len(),
 		LoadsInFlight: running, LoadsQueued: queued, Waiters: int(n.waiters.Load()),
 		L2Entries: tier.Entries, L2Bytes: tier.Bytes, L2Evictions: tier.Evicted,
 	}
@@ -304,26 +229,18 @@ func (c *Cache) Stats() Stats {
 			}
 		}
 	}
-	s.Reads[[2]string{FromL2.String(), Value.String()}] = n.hits.sum()
+	s.Reads[[2]string{FromL2.String(), Value.String()}] = n.hits.Load()
 	s.Reads[[2]string{FromNone.String(), "error"}] = n.readErrors.Load()
 	for reason := RedisDown; int(reason) < reasons; reason++ {
 		s.Degraded[reason.String()] = n.degraded[reason].Load()
 	}
 	for _, op := range opsOf[c.policy.Type] {
-		for outcome := range n.writes[op] {
-			s.Writes[[2]string{opNames[op], writeNames[outcome]}] = n.writes[op][outcome].Load()
+		for outcome, count := range n.writes[op].Snapshot() {
+			s.Writes[[2]string{opNames[op], outcome}] = count
 		}
 	}
 	for i, cause := range resetCauses {
 		s.Resets[string(cause)] = n.resets[i].Load()
 	}
 	return s
-}
-
-func named(names []string, counters []atomic.Uint64) map[string]uint64 {
-	m := make(map[string]uint64, len(names))
-	for i, name := range names {
-		m[name] = counters[i].Load()
-	}
-	return m
 }

@@ -39,32 +39,51 @@ type Put struct {
 // It answers one error per value, in their order; one that fails fails alone.
 func (c *Cache) PutAll(ctx context.Context, puts []Put) []error {
 	errs := make([]error, len(puts))
+	var keys []string
 	var fills []l1.KeyFill
 	var at []int
 	for i, p := range puts {
 		f, err := c.putFill(p.Key, p.Value, p.PutOptions)
 		if errs[i] = err; err == nil {
-			fills, at = append(fills, l1.KeyFill{Key: p.Key, Fill: f}), append(at, i)
+			keys, fills, at = append(keys, p.Key), append(fills, l1.KeyFill{Key: p.Key, Fill: f}), append(at, i)
 		}
 	}
 	if len(fills) == 0 {
 		return errs
 	}
-	failures := make([]*pending.Failure, len(fills)) // before the script: what is queued later it does not serve
-	for j, f := range fills {
-		c.l2.Invalidate(f.Key)
-		failures[j] = c.pending.Find(f.Key)
-	}
-	for j, err := range c.l1.PutAll(ctx, fills) {
-		key := fills[j].Key
-		if err == nil {
-			c.pending.Settle(failures[j])
-		} else {
-			c.exceptOwn(key, err)
-		}
-		c.wroteNow(key)
-		c.l2.Invalidate(key)
+	put := func() []error { return c.l1.PutAll(ctx, fills) }
+	for j, err := range c.write(keys, func() []error { return c.supersede(keys, put) }) {
 		errs[at[j]] = c.written(OpPut, err)
+	}
+	return errs
+}
+
+// write fences every write to L1. The second local invalidation catches readers that
+// took their stamp after the first and read L1 before the write (I3). It comes last, so
+// later readers see everything that was recorded about the write (I7, I13, I14).
+func (c *Cache) write(keys []string, send func() []error) []error {
+	c.invalidateLocal(keys)
+	errs := send()
+	for i, key := range keys {
+		c.exceptOwn(key, errs[i])
+		c.wroteNow(key)
+	}
+	c.invalidateLocal(keys)
+	return errs
+}
+
+// supersede sends an unconditional write. Where it succeeds, it settles the pending
+// invalidations that were queued before it was sent (I13).
+func (c *Cache) supersede(keys []string, send func() []error) []error {
+	failures := make([]*pending.Failure, len(keys))
+	for i, key := range keys {
+		failures[i] = c.pending.Find(key)
+	}
+	errs := send()
+	for i, err := range errs {
+		if err == nil {
+			c.pending.Settle(failures[i])
+		}
 	}
 	return errs
 }
@@ -147,37 +166,23 @@ func (c *Cache) InvalidateAll(ctx context.Context, keys []string) []Invalidation
 	if len(valid) == 0 {
 		return outcomes
 	}
-	c.invalidateLocal(valid)
-	failures := make([]*pending.Failure, len(valid)) // before the script: what is queued later it does not serve
-	for j, key := range valid {
-		failures[j] = c.pending.Find(key)
-	}
-	for j, err := range c.l1.Invalidate(ctx, valid, c.remains()) {
-		if err == nil {
-			c.pending.Settle(failures[j])
+	c.write(valid, func() []error {
+		errs := c.supersede(valid, func() []error { return c.l1.Invalidate(ctx, valid, c.remains()) })
+		for j, err := range errs {
+			outcomes[at[j]] = c.invalidated(valid[j], err)
 		}
-		outcomes[at[j]] = c.invalidated(valid[j], err)
-		c.wroteNow(valid[j])
-	}
-	c.invalidateLocal(valid)
+		return errs
+	})
 	return outcomes
 }
 
 // invalidated decides what a failure means; it is queued before the second
 // bump, so that a read which comes after that sees it.
 func (c *Cache) invalidated(key string, err error) Invalidation {
-	if err == nil {
-		return Invalidation{Err: c.written(OpInvalidate, nil)}
-	}
-	c.exceptOwn(key, err)
 	failed := c.written(OpInvalidate, err)
-	if c.policy.InvalidateFailure == policy.Error {
-		return Invalidation{Err: failed}
-	}
-	if c.queue(key) {
+	if failed != nil && c.policy.InvalidateFailure != policy.Error && c.retrier.Add(key) {
 		return Invalidation{Queued: true}
 	}
-	c.drop(1, "the namespace is closed")
 	return Invalidation{Err: failed}
 }
 

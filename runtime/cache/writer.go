@@ -97,11 +97,12 @@ func (c *Cache) change(ctx context.Context, key string, op Op, run func(context.
 	if err := c.checkKey(key); err != nil {
 		return err
 	}
-	c.l2.Invalidate(key)
-	done, err := run(ctx) // which settles no failed invalidation: it may have left an older load alone
-	c.exceptOwn(key, err)
-	c.wroteNow(key)
-	c.l2.Invalidate(key)
+	var done bool
+	var err error
+	c.write([]string{key}, func() []error {
+		done, err = run(ctx) // which settles no failed invalidation: it may have left an older load alone
+		return []error{err}
+	})
 	if err == nil && !done {
 		c.counts.write(op, false, nil)
 		return nil

@@ -1,0 +1,369 @@
+package cache
+
+// This file is the load path, in the order in which a key passes through it:
+//
+//  1. check L2
+//  2. join or start the singleflight
+//  3. read or lease in L1
+//  4. load
+//  5. fill L1
+//  6. store in L2
+//
+// The steps take slices, so Get is a batch of one key. All keys in a slice have the
+// same options. Peeks and refreshes have no flight and enter at step 3. I1, I2 and so
+// on are the invariants in docs/protocol.md.
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/stack"
+)
+
+// checkL2 is step 1. It writes to found because returning a Lookup would take a
+// large share of a hit's time. Loaders skip L2, which may lag behind L1 (I9).
+func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own loader.Loader, found *Lookup) bool {
+	if inLoader {
+		return false
+	}
+	local, now, ok := c.l2.Get(key)
+	if !ok || local.Kind == Unpopulated && (own != nil || c.loader != nil) {
+		return false
+	}
+	if c.loader != nil && local.RefreshDue(now) { // a config reload may have removed the loader
+		c.startRefresh(ctx, key, local)
+	}
+	found.fromCopy(local, now)
+	return true
+}
+
+// fetch is step 2. It sets the item of each read. All flights start before the first
+// is awaited, so two batches that lead each other's keys cannot deadlock.
+func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
+	parent, arrival := loaderCallOf(ctx), flight.Now()
+	c.joinFlights(ctx, parent, parent.start(), reads, items)
+	for i := range reads {
+		r, after := &reads[i], parent.start()
+		for !r.answered {
+			if res := r.wait(ctx); r.seat.Leads || r.accepts(res) {
+				r.answer(items, res.Item)
+				break
+			}
+			if r.latest { // any flight that started after the caller arrived is recent enough (I17)
+				r.latest, after = false, arrival
+			}
+			r.batch = false
+			c.joinFlights(ctx, parent, after, reads[i:i+1], items)
+		}
+	}
+}
+
+// joinFlights joins or starts a flight for each key (I9). Fast read hits complete on
+// the caller's goroutine. Other keys continue on a new one, which may outlive the caller.
+func (c *Cache) joinFlights(ctx context.Context, parent *loaderCall, after flight.Serial, reads []read, items []Item) {
+	leads := false
+	for i := range reads {
+		r := &reads[i]
+		if err := c.checkRead(parent, r.key); err != nil {
+			r.answer(items, Item{Err: err})
+			continue
+		}
+		r.flight, r.seat = r.group().Join(r.key, c.stamps.Note(r.key), after)
+		leads = leads || r.seat.Leads
+	}
+	open := leads && c.enter()
+	if open {
+		defer c.tasks.Done()
+		c.sendFastReads(ctx, reads)
+	}
+	var loads []*load
+	room := reads[0].byteBudget()
+	for i := range reads {
+		r := &reads[i]
+		if !r.seat.Leads {
+			continue
+		}
+		item, done := Item{Err: ErrClosed}, true
+		if open {
+			item, done = r.awaitFastRead(ctx, &room)
+		}
+		if done {
+			r.group().Finish(r.flight, result{item, r.seq})
+			r.answer(items, item)
+			continue
+		}
+		r.group().Launch(ctx, r.flight)
+		loads = append(loads, &load{read: *r, ctx: r.flight.Context()})
+	}
+	if len(loads) > 0 {
+		c.spawn(loads, room)
+	}
+}
+
+// spawn calls run on a new goroutine. The caller must be a task that Close waits for.
+func (c *Cache) spawn(loads []*load, room budget) {
+	c.tasks.Add(1)
+	go func() {
+		defer c.tasks.Done()
+		stack.Grow()
+		c.run(sharedContext(loads), loads, room)
+	}()
+}
+
+// takeStamp begins step 3. The stamp fences whatever is read or loaded from now on
+// (I3, I9). It reports whether L1 may be read, which a pending invalidation forbids.
+// The order matters: an invalidation queued after the check bumps the stamp (I13).
+func (r *read) takeStamp() (useL1 bool) {
+	r.stamp = r.stamps.Note(r.key)
+	if r.flight != nil {
+		r.group().Stamped(r.flight, r.stamp)
+	}
+	return r.pending.Find(r.key) == nil
+}
+
+// markSent must precede each L1 read. TTLs count from now (I11), and the sequence
+// number tells waiters whether they arrived before the read (I14, I17).
+func (r *read) markSent(now l2.Instant) {
+	r.sent = now
+	if r.flight != nil && !r.batch { // saves a lock per key; 0 is older than any waiter
+		r.seq = r.group().Ask(r.flight)
+	}
+}
+
+// sendFastReads starts script-free reads of the keys that the caller leads, if the
+// namespace's hit rate makes them worthwhile (I18).
+func (c *Cache) sendFastReads(ctx context.Context, reads []read) {
+	if reads[0].mode == modeReload || !c.l1.Glances() {
+		return
+	}
+	now := c.l2.Now()
+	var keys []string
+	for i := range reads {
+		r := &reads[i]
+		if r.fastSent = r.seat.Leads && r.takeStamp(); !r.fastSent {
+			continue
+		}
+		r.markSent(now)
+		if !r.batch {
+			r.fast = c.l1.Glance(ctx, r.key)
+			return
+		}
+		keys = append(slices.Grow(keys, len(reads)-i), r.key)
+	}
+	if len(keys) == 0 {
+		return
+	}
+	replies := c.l1.GlanceAll(ctx, keys, c.policy.Limits.MaxBatchBytes)
+	for i := range reads {
+		if reads[i].fastSent {
+			reads[i].fast, replies = replies[0], replies[1:]
+		}
+	}
+}
+
+// awaitFastRead waits for the fast read, if one was sent. Without a hit, the item has
+// an error only if no reply arrived.
+func (r *read) awaitFastRead(ctx context.Context, room *budget) (item Item, hit bool) {
+	if !r.fastSent {
+		return Item{}, false
+	}
+	if !r.fast.Wait(ctx) {
+		return Item{Err: context.Cause(ctx)}, false
+	}
+	reading, err := r.fast.Reading(r.policy.Limits.MaxValueBytes)
+	if r.classify(&reading) != l1.Hit {
+		return Item{Err: err}, false
+	}
+	if !room.take(reading.Entry.Payload) {
+		return Item{Err: TooMuch(r.policy.Limits.MaxBatchBytes)}, true
+	}
+	return Item{Lookup: r.storeHit(&reading)}, true
+}
+
+// run takes keys through the rest of the path and finishes every one of them.
+func (c *Cache) run(ctx context.Context, loads []*load, room budget) {
+	for _, l := range loads {
+		item, hit := l.awaitFastRead(ctx, &room) // the leader may have left before the reply
+		switch {
+		case hit:
+			l.finish(item.Lookup, item.Err)
+		case !l.takeStamp():
+			l.withoutL1(PendingInvalidation, errPending)
+		case item.Err != nil: // do not wait for an unresponsive Redis twice
+			l.markSent(c.l2.Now())
+			l.readFailed(item.Err)
+		}
+	}
+	for unread := at(stepRead, loads); len(unread) > 0; unread = at(stepRead, unread) {
+		c.readL1(ctx, unread, room)
+	}
+	switch missing := at(stepLoad, loads); {
+	case len(missing) == 0:
+	case len(missing) == 1 || missing[0].usesLoadAll():
+		c.loadAndFill(missing)
+	default:
+		c.loadEach(missing)
+	}
+}
+
+// readL1 runs the read script in one round trip.
+func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
+	first, now := loads[0], c.l2.Now()
+	for _, l := range loads {
+		l.markSent(now)
+	}
+	ask := l1.Ask{LeaseTTL: c.policy.LeaseTTL, MaxValueBytes: c.policy.Limits.MaxValueBytes}
+	switch {
+	case first.mode == modeRefresh:
+		ask.RefreshWindow = c.policy.RefreshWindow
+	case first.mode == modeReload && !first.missed:
+		ask.RefreshWindow = Forever
+	default:
+		ask.Lease = first.source() != nil
+	}
+	if !first.batch {
+		first.route(c.l1.Read(ctx, first.key, ask))
+		return
+	}
+	ask.MaxBatchBytes = max(int64(room), 1) // 0 means unlimited
+	for i, reply := range c.l1.ReadAll(ctx, keysOf(loads), ask) {
+		loads[i].route(reply.Reading, reply.Err)
+	}
+}
+
+// route acts on L1's reply: it finishes the key, advances it to the loader, or leaves
+// it to be read again.
+func (l *load) route(reading l1.Reading, err error) {
+	kind := l.classify(&reading)
+	l.missed = kind == l1.Miss
+	if err == nil {
+		l.floor = max(reading.Floor, reading.Entry.Version)
+	}
+	switch {
+	case err != nil:
+		l.readFailed(err)
+	case l.mode == modeRefresh:
+		l.routeRefresh(kind, &reading)
+	case kind == l1.Hit && l.mode != modeReload:
+		l.endWait(&l.counts.leases.Waited)
+		l.finish(l.storeHit(&reading), nil)
+	case l.policy.Type.Sole():
+		l.finish(l.missingFromStore(kind))
+	case reading.Granted():
+		l.counts.leases.Granted.Add(1)
+		l.endWait(&l.counts.leases.TakenOver)
+		l.offerStale(reading.Stale)
+		l.loadUnder(&reading)
+	case kind == l1.Miss && l.mode == modeReload: // read again, asking for the lease
+	case kind == l1.Miss && l.mode != modePeek:
+		l.finish(l.storeMiss(Lookup{Kind: Unpopulated}), nil)
+	case l.source() == nil:
+		l.finish(Lookup{Kind: Unpopulated}, nil)
+	case kind == l1.Held, reading.Kind == l1.Hit && l.mode == modeReload:
+		l.awaitLease(&reading)
+	case kind == l1.Unreadable:
+		l.reclaim(reading.Content)
+	case kind == l1.Newer:
+		l.bypass(NewerFormat)
+	default:
+		l.bypass(ForeignContent)
+	}
+}
+
+// loadAndFill is step 4 for the keys of one loader call.
+func (c *Cache) loadAndFill(loads []*load) {
+	defer c.fill(loads) // also runs if the loader calls runtime.Goexit
+	ctx := sharedContext(loads)
+	if !loads[0].coalesces() { // a coalesced batch shares one slot
+		if !c.acquireSlot(ctx, loads) {
+			return
+		}
+		defer c.limiter.Release()
+	}
+	var abandoned []*load
+	for _, l := range loads {
+		if !l.begin() {
+			l.Err = flight.ErrAbandoned
+			abandoned = append(abandoned, l)
+		}
+	}
+	c.fill(abandoned)
+	if wanted := at(stepLoad, loads); len(wanted) > 0 {
+		c.callLoader(ctx, wanted)
+	}
+}
+
+// fill is step 5, and every key that reached step 4 ends here. It writes the results to
+// L1 under their tokens (I1) and releases the tokens that remain unused (I5).
+func (c *Cache) fill(loads []*load) {
+	if loads = at(stepLoad, loads); len(loads) == 0 {
+		return
+	}
+	ctx := context.WithoutCancel(loads[0].ctx)
+	for _, l := range loads {
+		switch {
+		case l.Err != nil, l.noStore, l.overdue:
+		case l.leased:
+			l.step = stepFill
+		default:
+			l.storeDegraded()
+		}
+	}
+	fillable, sent := at(stepFill, loads), c.l2.Now()
+	if len(fillable) == 1 { // allocates less than FillAll
+		l := fillable[0]
+		reply, err := c.l1.Fill(ctx, l.key, l.token, l.value)
+		l.filled(ctx, sent, reply, err)
+	} else if len(fillable) > 1 {
+		fills := make([]l1.KeyFill, len(fillable))
+		for i, l := range fillable {
+			fills[i] = l1.KeyFill{Key: l.key, Token: l.token, Fill: l.value}
+		}
+		for i, reply := range c.l1.FillAll(ctx, fills) {
+			fillable[i].filled(ctx, sent, reply.Filled, reply.Err)
+		}
+	}
+	c.release(ctx, loads)
+	for _, l := range loads {
+		l.finish(l.Lookup, l.Err)
+	}
+}
+
+// filled acts on the reply to a fill. The callers get the value even if L1 refused it.
+func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err error) {
+	// A fill of unknown outcome takes effect before any later invalidation, or never.
+	l.leased = err != nil && !outcomeUnknown(err)
+	if l.mode == modeRefresh {
+		l.refreshFilled(reply, err)
+	}
+	l.recordFill(reply, err)
+	if err != nil || !reply.Stored {
+		l.Lookup.Degraded, l.outdated = FillRefused, reply.Outdated
+		l.storeDegraded()
+		return
+	}
+	l.Lookup.Version = reply.Version
+	if l.value.TTL == policy.Off { // negative caching is off: the fill only removed the old value
+		l.l2.Drop(l.key, l.stamp)
+	} else {
+		l.sent, l.Lookup.StoredL1, l.Lookup.TTL = sent, true, l.value.TTL
+		l.store(&l.Lookup, l.localEntry(&l.Lookup))
+	}
+	if l.mode == modeReload {
+		l.publishReload(ctx)
+	}
+}
+
+// store is step 6, the only write to L2. It has no effect if the key was invalidated
+// after the stamp was taken (I3).
+func (r *read) store(found *Lookup, local *l2.Copy) {
+	now := r.l2.Now()
+	if !r.rules.Load().Disabled && local.Until > now && r.l2.Store(r.key, r.stamp, local) {
+		found.LocalTTL = local.Until.Sub(now)
+	}
+}

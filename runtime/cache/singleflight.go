@@ -1,0 +1,110 @@
+package cache
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/cocache/cocache/runtime/flight"
+)
+
+// result is what a flight delivers to its callers.
+type result struct {
+	Item
+	seq int // of the L1 read that it is based on
+}
+
+// group returns the read's singleflight group. Forced reloads have their own, so that
+// callers that L1 can answer do not wait for the loader.
+func (r *read) group() *flight.Group[result] {
+	if r.mode == modeReload {
+		return &r.demanded
+	}
+	return &r.flights
+}
+
+// wait returns when the flight finishes, offers an acceptable stale value or times
+// out, or when ctx ends.
+func (r *read) wait(ctx context.Context) (res result) {
+	defer r.group().Leave(r.flight)
+	r.counts.waiters.Add(1)
+	defer r.counts.waiters.Add(-1)
+	for offered := r.seat.Offered; ; {
+		select {
+		case <-r.flight.Done():
+			if res = r.flight.Result(); !r.seat.Leads && r.flight.WasOverdue() {
+				res.Item = Item{Err: r.timeoutError()}
+			}
+		case <-offered:
+			if res, offered = r.group().Offered(r.flight); !r.accepts(res) {
+				continue
+			}
+		case <-r.seat.Overdue:
+			return result{Item: Item{Err: r.timeoutError()}}
+		case <-ctx.Done():
+			return result{Item: Item{Err: context.Cause(ctx)}}
+		}
+		res.Lookup.Joined = !r.seat.Leads
+		return res
+	}
+}
+
+// accepts reports whether a waiter may use the result of another caller's flight.
+func (r *read) accepts(res result) bool {
+	if invalid, ok := errors.AsType[*InvalidError](res.Err); ok && invalid.What == "batch" {
+		return false // the value did not fit in the leader's batch
+	}
+	_, readFailed := errors.AsType[*ReadError](res.Err)
+	unknown := readFailed || res.Err == nil && res.Lookup.Source == FromNone
+	switch {
+	case r.callerLoader != nil && unknown, r.loader != nil && res.Lookup.Kind == Unpopulated:
+		return false // the leader could not load, but this caller can
+	case res.Lookup.Source == FromStale:
+		return r.acceptsStale(res.Lookup) && r.seat.Came(res.seq) // I14
+	}
+	return !r.latest || res.Err != nil || r.seat.Came(res.seq) // I17
+}
+
+// begin reports whether the load is still wanted. If so, its flight is no longer
+// canceled when the last caller leaves.
+func (l *load) begin() bool {
+	if l.flight == nil {
+		return l.life.Err() == nil
+	}
+	return l.group().Begin(l.flight)
+}
+
+// loaderCall identifies a running loader call in its context, so that reads made by
+// the loader can be recognized. It is nil outside of a loader.
+type loaderCall struct {
+	cache   *core
+	keys    []string
+	started flight.Serial
+	parent  *loaderCall
+}
+
+type loaderCallKey struct{}
+
+func loaderCallOf(ctx context.Context) *loaderCall {
+	call, _ := ctx.Value(loaderCallKey{}).(*loaderCall)
+	return call
+}
+
+// start returns the last flight that is too old for the loader to join: the inputs of
+// a value must not be older than its load (I9).
+func (call *loaderCall) start() flight.Serial {
+	if call == nil {
+		return 0
+	}
+	return call.started
+}
+
+// checkRead rejects invalid keys, and keys that the caller is itself loading.
+func (c *Cache) checkRead(call *loaderCall, key string) error {
+	for ; call != nil; call = call.parent {
+		if call.cache == c.core && slices.Contains(call.keys, key) {
+			return ErrRecursion
+		}
+	}
+	return c.checkKey(key)
+}

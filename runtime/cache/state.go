@@ -1,0 +1,155 @@
+package cache
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+// mode is the reason why a key is on the load path.
+type mode uint8
+
+const (
+	modeGet     mode = iota // load if L1 has no entry
+	modePeek                // never load
+	modeReload              // load even if L1 has an entry
+	modeRefresh             // load in the background if the entry is about to expire
+)
+
+// read is the state of a key that L2 could not answer. It holds only what an L1 hit
+// needs, and for a single key it stays on the caller's stack.
+type read struct {
+	*Cache
+	key   string
+	index int // of the key's item in the caller's results
+
+	callerLoader loader.Loader // overrides the namespace's loader; may be nil
+	maxStale     time.Duration // as in Want
+	mode         mode
+	batch        bool // part of a GetAll
+	latest       bool // rejects L1 reads sent before the caller arrived
+
+	answered bool // the caller's item is set
+	fastSent bool // fast is valid
+	fast     l1.Glance
+	flight   *flight.Flight[result] // nil for peeks and refreshes
+	seat     flight.Seat
+	stamp    stamp.Stamp
+	sent     l2.Instant // just before the last L1 command
+	seq      int        // the flight's sequence number of the last L1 read
+}
+
+func (r *read) answer(items []Item, item Item) { items[r.index], r.answered = item, true }
+
+// source returns the loader to call, or nil if the key cannot be loaded.
+func (r *read) source() loader.Loader {
+	switch {
+	case r.mode == modePeek:
+		return nil
+	case r.callerLoader != nil:
+		return r.callerLoader
+	}
+	return r.loader
+}
+
+// step is what a load does next.
+type step uint8
+
+const (
+	stepRead step = iota
+	stepLoad
+	stepFill
+	stepDone
+)
+
+// load is the state of a key from the read script onward.
+type load struct {
+	read
+	Item // the result so far
+	ctx  context.Context
+	step step
+
+	// Set by the L1 read.
+	missed    bool // the last read found nothing
+	leaseWait leaseWait
+	token     entry.Token
+	leased    bool       // token has been neither used nor released
+	floor     uint64     // the lowest version that may be stored
+	replaces  bool       // token is the refresh token of a live entry
+	expiry    l2.Instant // of that entry
+	degraded  Reason     // why the key is loaded without a token
+
+	// Set by the loader call and the fill.
+	value    l1.Fill
+	noStore  bool
+	overdue  bool // the call exceeded loads.timeout: only the leader gets the result
+	outdated bool // L1 refused the value's version
+}
+
+// loadUnder advances the key to the loader with the token that L1 granted.
+func (l *load) loadUnder(grant *l1.Reading) {
+	l.token, l.leased = grant.Token, true
+	l.replaces, l.expiry = grant.Kind == l1.Hit, l.l2.Now().Add(grant.Left)
+	l.advance(stepLoad)
+}
+
+// bypass advances the key to the loader without a token, so L1 will not be filled.
+func (l *load) bypass(reason Reason) {
+	l.counts.degraded[reason].Add(1)
+	l.degraded = reason
+	l.advance(stepLoad)
+}
+
+// finish ends the load and delivers its result.
+func (l *load) finish(found Lookup, err error) {
+	found.Waited = l.leaseWait.started && (found.Source == FromL1 || found.Source == FromLoader)
+	l.Item = Item{found, err}
+	l.advance(stepDone)
+	if l.flight != nil {
+		l.group().Finish(l.flight, result{l.Item, l.seq})
+	}
+}
+
+func (l *load) advance(next step) {
+	if l.step == stepRead && l.leaseWait.unwatch != nil {
+		l.leaseWait.unwatch()
+	}
+	l.step = next
+}
+
+// at returns the loads whose next step is s. It allocates only if some are and some are not.
+func at(s step, loads []*load) (matching []*load) {
+	if !slices.ContainsFunc(loads, func(l *load) bool { return l.step != s }) {
+		return loads
+	}
+	for _, l := range loads {
+		if l.step == s {
+			matching = append(matching, l)
+		}
+	}
+	return matching
+}
+
+func keysOf(loads []*load) []string {
+	keys := make([]string, len(loads))
+	for i, l := range loads {
+		keys[i] = l.key
+	}
+	return keys
+}
+
+// sharedContext returns the context for work on all of loads. One key's flight must
+// not cancel the work of the others.
+func sharedContext(loads []*load) context.Context {
+	if len(loads) == 1 {
+		return loads[0].ctx
+	}
+	return context.WithoutCancel(loads[0].ctx)
+}

@@ -1,0 +1,78 @@
+// Package stats defines a namespace's counters and their metric labels. All zero
+// values are ready for concurrent use.
+package stats
+
+import (
+	"sync/atomic"
+	"unsafe"
+)
+
+// Leases counts lease events.
+type Leases struct{ Granted, Waited, TakenOver, TimedOut, Released, Reclaimed atomic.Uint64 }
+
+// Snapshot returns the counts by label.
+func (c *Leases) Snapshot() map[string]uint64 {
+	return map[string]uint64{
+		"granted": c.Granted.Load(), "waited": c.Waited.Load(), "taken-over": c.TakenOver.Load(),
+		"timed-out": c.TimedOut.Load(), "released": c.Released.Load(), "reclaimed": c.Reclaimed.Load(),
+	}
+}
+
+// Loads counts loaded keys by outcome.
+type Loads struct{ Value, Absent, Retry, Failed, Limited, TimedOut, Rejected, Canceled atomic.Uint64 }
+
+// Snapshot returns the counts by label.
+func (c *Loads) Snapshot() map[string]uint64 {
+	return map[string]uint64{
+		"value": c.Value.Load(), "absent": c.Absent.Load(), "retry": c.Retry.Load(), "error": c.Failed.Load(),
+		"limit": c.Limited.Load(), "timeout": c.TimedOut.Load(), "rejected": c.Rejected.Load(), "canceled": c.Canceled.Load(),
+	}
+}
+
+// Fills counts L1 fills by outcome.
+type Fills struct{ Stored, Refused, Failed atomic.Uint64 }
+
+// Snapshot returns the counts by label.
+func (c *Fills) Snapshot() map[string]uint64 {
+	return map[string]uint64{"stored": c.Stored.Load(), "refused": c.Refused.Load(), "failed": c.Failed.Load()}
+}
+
+// Refreshes counts background refreshes by outcome.
+type Refreshes struct{ Loaded, Followed, Gone, Failed atomic.Uint64 }
+
+// Snapshot returns the counts by label.
+func (c *Refreshes) Snapshot() map[string]uint64 {
+	return map[string]uint64{"loaded": c.Loaded.Load(), "followed": c.Followed.Load(), "gone": c.Gone.Load(), "failed": c.Failed.Load()}
+}
+
+// Writes counts writes of one kind by outcome.
+type Writes struct{ Applied, Refused, NotSent, Unknown atomic.Uint64 }
+
+// Snapshot returns the counts by label.
+func (c *Writes) Snapshot() map[string]uint64 {
+	return map[string]uint64{"applied": c.Applied.Load(), "refused": c.Refused.Load(), "not-sent": c.NotSent.Load(), "unknown": c.Unknown.Load()}
+}
+
+const stripeBits = 5
+
+// Striped is a counter for hot paths. Each stripe has its own CPU cache line.
+type Striped [1 << stripeBits]struct {
+	n atomic.Uint64
+	_ [56]byte
+}
+
+// Inc adds one. It picks the stripe by hashing the goroutine's stack address: a
+// random choice would move every cache line between all cores.
+func (s *Striped) Inc() {
+	var local byte
+	stack := uint64(uintptr(unsafe.Pointer(&local))) >> 11 // stacks are at least 2 KiB
+	s[stack*0x9e3779b97f4a7c15>>(64-stripeBits)].n.Add(1)
+}
+
+// Load returns the total.
+func (s *Striped) Load() (total uint64) {
+	for i := range s {
+		total += s[i].n.Load()
+	}
+	return total
+}
