@@ -9,16 +9,18 @@ import (
 
 	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/topology"
+	"github.com/cocache/cocache/runtime/internal/transport"
 )
 
 // announcer announces at each heartbeat what the client's namespaces have published,
 // so that those who hear it know what they should have heard.
 type announcer struct {
 	mu         sync.Mutex
-	namespaces []*Namespace            // guarded by mu; the first of each server is a steady one
-	pulses     map[string]*audit.Pulse // guarded by mu; by server
-	refused    bool                    // of announceAll alone; the server said no the last time
-	shards     atomic.Pointer[shards]  // of sharded channels; nil: there are none, or none are known
+	namespaces []*Namespace                     // guarded by mu; the first of each server is a steady one
+	pulses     map[string]*audit.Pulse          // guarded by mu; by server
+	refused    bool                             // of announceAll alone; the server said no the last time
+	shards     atomic.Pointer[topology.SlotMap] // of sharded channels; nil: there are none, or none are known
 }
 
 // Pulse is the latest sign of life of this client that was published over a server, or over
@@ -69,7 +71,7 @@ func (n *Namespace) Leave(ctx context.Context) {
 // server is the one of a sharded channel, "" for others.
 func (a *announcer) server(channel string) string {
 	if s := a.shards.Load(); s != nil {
-		return s.master(channel)
+		return s.Primary(channel)
 	}
 	return ""
 }
@@ -130,7 +132,7 @@ func (c *Client) announceAll(ctx context.Context) {
 	now := time.Now()
 	led := map[string]bool{} // by server
 	var said []announcement
-	var messages []publication
+	var messages []transport.Message
 	for _, n := range c.announcer.all() {
 		number, a, moved, fits := n.sender.Announcement(now)
 		server := c.announcer.server(n.channel)
@@ -145,13 +147,13 @@ func (c *Client) announceAll(ctx context.Context) {
 			message = frame.Append(nil, frame.Frame{Sender: n.node, Number: number, Announcement: &a})
 		}
 		said = append(said, announcement{n, number, !fits, server, steady})
-		messages = append(messages, publication{n.channel, string(message)})
+		messages = append(messages, transport.Message{Channel: n.channel, Payload: string(message)})
 	}
 	var refusal error
 	for start := 0; start < len(said); start += announcementsPerTrip {
 		end := min(start+announcementsPerTrip, len(said))
 		sent := time.Now()
-		for i, err := range c.publishAll(ctx, messages[start:end]) {
+		for i, err := range c.redis.Publish(ctx, messages[start:end]) {
 			if c.announced(said[start+i], sent, err); answered(err) {
 				refusal = err
 			}

@@ -12,9 +12,15 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/runtime/internal/breaker"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 )
+
+func circuitOpen(c *Client) bool {
+	_, err := c.redis.Usable(ctx)
+	return errors.Is(err, ErrDown)
+}
 
 // A Redis that does not answer costs the first few commands their timeout and
 // later ones nothing; it is asked for by one probe at a time and used again
@@ -36,11 +42,11 @@ func TestBreaker(t *testing.T) {
 					if !errors.As(err, &failed) {
 						t.Fatalf("read %d: %v", i, err)
 					}
-					if i >= breakAfter && (!errors.Is(err, ErrDown) || failed.OutcomeUnknown) {
+					if i >= breaker.Threshold && (!errors.Is(err, ErrDown) || failed.OutcomeUnknown) {
 						t.Fatalf("read %d: %v, want it not sent", i, err)
 					}
 				}
-				if took := time.Since(began); took > breakAfter*time.Second {
+				if took := time.Since(began); took > breaker.Threshold*time.Second {
 					t.Errorf("100 reads took %s", took)
 				}
 				if err := w.client.Probe(ctx); !errors.Is(err, ErrDown) {
@@ -67,12 +73,12 @@ func TestBreaker(t *testing.T) {
 func TestBreakerIgnoresImpatience(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		tap.Slow(wire.All, 500*time.Millisecond)
-		for range 2 * breakAfter {
+		for range 2 * breaker.Threshold {
 			impatient, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 			w.a.Read(impatient, "k", Ask{})
 			cancel()
 		}
-		if w.client.breaker.isOpen() {
+		if circuitOpen(w.client) {
 			t.Error("open")
 		}
 		tap.Slow(wire.All, 0)
@@ -90,7 +96,7 @@ func TestBreakerOnRealRedis(t *testing.T) {
 		for range 50 {
 			w.a.Read(ctx, "k", Ask{Lease: true, LeaseTTL: time.Millisecond})
 		}
-		if !w.client.breaker.isOpen() {
+		if !circuitOpen(w.client) {
 			t.Errorf("%s: the breaker is closed", what)
 		}
 	}
@@ -142,7 +148,7 @@ func TestABusyServerThatBecomesAReplicaIsLeft(t *testing.T) {
 		defer c.Close()
 		n := c.Namespace("n", [16]byte{1})
 		first.Refuse("LOADING Redis is loading the dataset in memory")
-		for !c.breaker.isOpen() { // which an answer from before may put off
+		for !circuitOpen(c) { // which an answer from before may put off
 			n.Put(ctx, "k", value("v"))
 		}
 		first.Refuse("READONLY You can't write against a read only replica.")

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/runtime/internal/breaker"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -100,7 +101,7 @@ func TestALongTripHasMoreTime(t *testing.T) {
 func TestALongTripSaysNothingOfRedis(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		tap.Judged(heavy{lost: true})
-		for range 2 * breakAfter {
+		for range 2 * breaker.Threshold {
 			w.failed(w.a.Put(ctx, "k", longValue), true)
 			w.read(w.b, "k", Ask{})
 		}
@@ -111,7 +112,7 @@ func TestALongTripSaysNothingOfRedis(t *testing.T) {
 func TestLongTripsFindOutThatRedisIsDead(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		tap.Dead(wire.All, true)
-		for range breakAfter {
+		for range breaker.Threshold {
 			w.failed(w.a.Put(ctx, "k", longValue), true)
 		}
 		time.Sleep(2 * time.Second) // the last probe has one

@@ -6,30 +6,22 @@
 // afterwards (not-after), and that writes are neither retried nor queued while
 // Redis is away: each failure is an *Error that says whether the command may
 // have run. It decides nothing: when to read, wait, load or fill is package
-// cache's.
+// cache's. Connections, retries and circuit breakers are in package transport.
 package l1
 
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"log/slog"
-	"maps"
 	"net"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/cocache/cocache/runtime/notice"
 	"github.com/redis/rueidis"
 )
-
-// ErrAway: there is no connection to Redis yet, or no longer.
-var ErrAway = errors.New("not connected to Redis")
 
 // Mode is how the addresses are to be understood.
 type Mode string
@@ -40,6 +32,16 @@ const (
 	Sentinel   Mode = "sentinel" // of those who know the server
 	Cluster    Mode = "cluster"
 )
+
+// Sentinels are the settings of mode Sentinel.
+type Sentinels struct {
+	Master             string // the name under which the sentinels monitor the primary
+	Username, Password string // for the sentinels themselves
+}
+
+// Credentials are the settings that can be rotated while a Client is open: Username, Password,
+// SentinelUsername, SentinelPassword and TLS. TLS must be nil if and only if Options.TLS is.
+type Credentials = transport.Credentials
 
 // Options say where Redis is.
 type Options struct {
@@ -74,31 +76,12 @@ const DefaultKeyPrefix = "cocache:"
 // Client is the connection to Redis. It connects by itself, in the background
 // when Redis is away, and is safe for concurrent use.
 type Client struct {
-	opts    Options
-	conn    atomic.Pointer[connection]
-	clock   clock
-	breaker breaker
-	silence silence
-	ready   chan struct{}         // closed once connected
-	trouble atomic.Pointer[error] // why Redis cannot be used; nil while it can
-	review  atomic.Bool           // one is due
-	trips   atomic.Int32          // under way
-	life    context.Context
-	stop    context.CancelFunc
-
+	opts       Options
+	redis      *transport.Client
 	announcer  announcer
 	orphans    orphans
 	untold     notice.Notice
-	rejected   notice.Notice
 	compressor codec.Compressor
-	bulk       places
-	sentinels  []sentinel
-	unguided   notice.Notice // by sentinels
-
-	mu      sync.Mutex
-	closed  bool                             // guarded by mu
-	stopped sync.WaitGroup                   // Add under mu while not closed
-	lent    map[rueidis.DedicatedClient]bool // guarded by mu; connections given out
 }
 
 // Open starts a client. It tries to connect for up to one command timeout and
@@ -117,174 +100,55 @@ func Open(opts Options) *Client {
 	if opts.Heartbeat <= 0 {
 		opts.Heartbeat = 5 * time.Second
 	}
-	if opts.Observer == nil {
-		opts.Observer = noObserver{}
+	c := &Client{opts: opts, announcer: announcer{pulses: map[string]*audit.Pulse{}}}
+	o := transport.Options{
+		Mode:        transport.Mode(opts.Mode),
+		Addresses:   opts.Addresses,
+		PrimaryName: opts.Sentinels.Master,
+		DB:          opts.DB,
+		Credentials: Credentials{Username: opts.Username, Password: opts.Password, TLS: opts.TLS,
+			SentinelUsername: opts.Sentinels.Username, SentinelPassword: opts.Sentinels.Password},
+		Rotate:        opts.Credentials,
+		Dial:          opts.Dial,
+		Timeout:       opts.CommandTimeout,
+		KeyPrefix:     opts.KeyPrefix,
+		Sharded:       opts.Sharded,
+		Logger:        opts.Logger,
+		WrapError:     newError,
+		CheckEviction: opts.Accept,
+		OnConnect:     c.startSession,
 	}
-	c := &Client{opts: opts, ready: make(chan struct{}), bulk: make(places, bulkTrips), lent: map[rueidis.DedicatedClient]bool{},
-		announcer: announcer{pulses: map[string]*audit.Pulse{}}}
-	c.life, c.stop = context.WithCancel(context.Background())
-	if opts.Mode == Sentinel {
-		c.openSentinels()
+	if opts.Observer != nil {
+		o.OnSuccess = opts.Observer.Script
+		o.OnFailure = func(kind string) { opts.Observer.Failed(Fault(kind)) }
 	}
-	first := make(chan struct{})
-	c.background(func(ctx context.Context) { c.connect(ctx, first) })
-	c.background(c.announceAlways)
-	select {
-	case <-first:
-	case <-time.After(opts.CommandTimeout):
-	}
+	c.redis = transport.Open(o)
+	c.redis.Go(c.announceAlways)
 	return c
 }
 
-// background runs task, which ends with its context, on a goroutine that Close
-// waits for; false when the client is closed.
-func (c *Client) background(task func(context.Context)) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
-		return false
-	}
-	c.stopped.Go(func() { task(c.life) })
-	return true
-}
-
 // Close ends the connection; commands in flight fail.
-func (c *Client) Close() {
-	c.mu.Lock()
-	c.closed = true
-	c.mu.Unlock()
-	c.stop()
-	c.stopped.Wait()
-	if conn := c.conn.Swap(nil); conn != nil {
-		conn.Close()
-	}
-	for _, s := range c.sentinels {
-		s.client().Close()
-	}
-}
+func (c *Client) Close() { c.redis.Close() }
 
 // Ready is closed when the client has connected for the first time.
-func (c *Client) Ready() <-chan struct{} { return c.ready }
-
-const (
-	firstRetry = 100 * time.Millisecond
-	lastRetry  = 2 * time.Second
-)
-
-// connect tries until it succeeds or ctx ends; first is closed after the first
-// try. Once made, the library's client reconnects by itself.
-func (c *Client) connect(ctx context.Context, first chan struct{}) {
-	pause := firstRetry
-	logged := "" // the last cause
-	for try := 1; ; try++ {
-		conn, err := c.dialClient(ctx)
-		if err == nil {
-			c.trouble.Store(nil)
-			c.conn.Store(conn)
-			close(c.ready)
-		} else {
-			c.trouble.Store(&err)
-		}
-		if try == 1 {
-			close(first)
-		}
-		if err == nil {
-			return
-		}
-		if cause := Trouble(err); cause != logged {
-			logged = cause
-			c.opts.Logger.Warn(cause+"; retrying", "addresses", c.opts.Addresses, "error", err)
-		}
-		if !wait(ctx, pause) {
-			return
-		}
-		pause = min(2*pause, lastRetry)
-	}
-}
-
-// wait lets a pause pass; false when ctx ended before.
-func wait(ctx context.Context, pause time.Duration) bool {
-	select {
-	case <-time.After(pause):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// absent says why nothing can be sent at the moment; nil when it can.
-func (c *Client) absent(conn *connection) error {
-	switch {
-	case conn == nil:
-		return c.because(ErrAway)
-	case c.breaker.isOpen():
-		return c.because(ErrDown)
-	default:
-		return nil
-	}
-}
-
-// unsendable is absent for a caller who may have gone.
-func (c *Client) unsendable(ctx context.Context, conn *connection) error {
-	if why := c.absent(conn); why != nil {
-		return why
-	}
-	if ctx.Err() != nil {
-		return notSent(ctx)
-	}
-	return nil
-}
-
-// because is absence with its reason, where one is known.
-func (c *Client) because(absence error) error {
-	if why := c.trouble.Load(); why != nil {
-		return fmt.Errorf("%w: %w", absence, *why)
-	}
-	return absence
-}
+func (c *Client) Ready() <-chan struct{} { return c.redis.Ready() }
 
 // Cluster reports whether Redis is one of several servers.
-func (c *Client) Cluster() bool {
-	conn := c.conn.Load()
-	return conn != nil && conn.cluster
-}
+func (c *Client) Cluster() bool { return c.redis.IsCluster() }
 
 // Subscriber returns a dedicated connection for the invalidation channels, to a server or
 // to any if that is "", and the function that gives it up.
 func (c *Client) Subscriber(server string) (rueidis.DedicatedClient, func(), error) {
-	conn := c.conn.Load()
-	if conn == nil {
-		return nil, nil, c.because(ErrAway)
-	}
-	var node rueidis.Client = conn
-	if server != "" {
-		if node = conn.Nodes()[server]; node == nil { // until a command is sent there
-			return nil, nil, fmt.Errorf("%s is not a known cluster node", server)
-		}
-	}
-	d, cancel := node.Dedicate()
-	giveUp := func() {
-		c.mu.Lock()
-		delete(c.lent, d)
-		c.mu.Unlock()
-		cancel()
-	}
-	c.mu.Lock()
-	c.lent[d] = true
-	c.mu.Unlock()
-	if c.conn.Load() != conn { // made anew meanwhile, and this one not recalled
-		giveUp()
-		return nil, nil, ErrAway
-	}
-	return d, giveUp, nil
+	return c.redis.Subscriber(server)
 }
 
-// recall closes the connections that were given out.
-func (c *Client) recall() {
-	c.mu.Lock()
-	lent := slices.Collect(maps.Keys(c.lent))
-	c.mu.Unlock()
-	for _, d := range lent {
-		d.Close()
+// Owners fetches the slot map and returns a function that gives the primary of a sharded channel,
+// or "" if the channel's slot is unassigned.
+func (c *Client) Owners(ctx context.Context) (server func(channel string) string, err error) {
+	slots, err := c.redis.Slots(ctx)
+	if err != nil {
+		return nil, failure("get cluster slots", err)
 	}
+	c.announcer.shards.Store(&slots)
+	return slots.Primary, nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/breaker"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 )
@@ -142,7 +143,7 @@ func TestWriteToADeadServerBehindAProxyHasAKnownOutcome(t *testing.T) {
 	if _, err := n.Read(ctx, "k", Ask{}); err == nil {
 		t.Fatal("read from a dead server")
 	}
-	for range 2 * breakAfter { // large, so that each needs a new connection
+	for range 2 * breaker.Threshold { // large, so that each needs a new connection
 		if err := n.Put(ctx, "k", value(strings.Repeat("v", bulkFrom))); err == nil || outcomeUnknown(err) {
 			t.Fatalf("put: %v, want a failure with a known outcome", err)
 		}
@@ -186,7 +187,7 @@ func TestOpenConnectionsReauthenticate(t *testing.T) {
 	current.Store(&Credentials{})
 	bubble(t, Options{Credentials: func() Credentials { return *current.Load() }}, func(w *world, tap *wire.Wire) {
 		current.Store(&Credentials{Username: "app", Password: "token"})
-		time.Sleep(reauthInterval + time.Second)
+		time.Sleep(time.Minute + time.Second)
 		for _, command := range tap.Sent() {
 			if strings.Join(command.Words, " ") == "AUTH app token" {
 				return

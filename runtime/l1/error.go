@@ -1,17 +1,21 @@
 package l1
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/redis/rueidis"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
 )
 
-// ErrLate: the server began the command after its caller had given up, and
-// changed nothing.
-var ErrLate = errors.New("the command reached Redis after its deadline and was not executed")
+var (
+	// ErrAway means that the client has not connected to Redis yet, or is closed.
+	ErrAway = rediserr.ErrNotConnected
+	// ErrDown means that the command was not sent because a circuit breaker is open.
+	ErrDown = rediserr.ErrCircuitOpen
+	// ErrLate means that the command reached Redis after its deadline and changed nothing.
+	ErrLate = rediserr.ErrLate
+)
 
 // Error is a command that Redis did not carry out as far as we know.
 type Error struct {
@@ -33,88 +37,48 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// failure classifies what came back instead of a reply.
-func failure(op string, err error) *Error {
-	return &Error{Op: op, OutcomeUnknown: !refused(err), Err: err}
-}
-
-// refused reports whether err proves that the command did not change anything:
-// the server said no, or nothing was ever sent.
-func refused(err error) bool {
-	if _, ok := rueidis.IsRedisErr(err); ok {
-		return true
-	}
-	var d *dialError
-	// The library's ErrClosing proves nothing: what was in flight at Close ends
-	// with it too.
-	return errors.As(err, &d) || errors.Is(err, ErrAway) || errors.Is(err, ErrDown) || errors.Is(err, ErrLate) || errors.Is(err, errNotSent) ||
-		errors.Is(err, rueidis.ErrNoSlot)
-}
-
-// errNotSent wraps the end of a context that ended before the command left.
-var errNotSent = errors.New("not sent")
-
-func notSent(ctx context.Context) error {
-	return fmt.Errorf("%w: %w", errNotSent, context.Cause(ctx))
-}
-
-// outlast waits until a write of unknown outcome can no longer begin. A put whose
-// connection broke may still be on its way: if its caller were told at once, it could
-// overwrite what that one does next (I8).
-func outlast(err error) {
-	var e *Error
-	if errors.As(err, &e) && e.OutcomeUnknown {
-		time.Sleep(time.Until(e.ends))
-	}
-}
-
 // Answered reports whether Redis itself said no, rather than being away.
 func (e *Error) Answered() bool { return answered(e) }
 
-// answer is what the server itself said to the command, not to the try to connect
-// before it.
-func answer(err error) (*rueidis.RedisError, bool) {
+func newError(op string, cause error, deadline time.Time) error {
+	return &Error{Op: op, OutcomeUnknown: rediserr.Classify(cause).OutcomeUnknown, Err: cause, ends: deadline}
+}
+
+func failure(op string, cause error) error { return newError(op, cause, time.Time{}) }
+
+// classify is rediserr.Classify for an error that may be an *Error.
+func classify(err error) rediserr.Class {
 	if e, ok := errors.AsType[*Error](err); ok {
 		err = e.Err
 	}
-	return rueidis.IsRedisErr(err)
-}
-
-func answered(err error) bool {
-	_, ok := answer(err)
-	return ok
-}
-
-// cutOff reports whether a connection ended under a command, rather than that there was
-// none or that no answer came in time.
-func cutOff(err error) bool {
-	var unsent *dialError
-	var late interface{ Timeout() bool }
-	return unanswered(err) && !answered(err) && !errors.As(err, &unsent) && !(errors.As(err, &late) && late.Timeout())
-}
-
-// outcomeUnknown reports whether a command may have run, or may yet.
-func outcomeUnknown(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && e.OutcomeUnknown
-}
-
-// isOOM reports whether the server had no memory for a write.
-func isOOM(err error) bool {
-	said, ok := answer(err)
-	return ok && hasPrefix(said, "OOM ")
-}
-
-// sent reports whether a command was sent, whatever came of it.
-func sent(err error) bool {
-	return err == nil || outcomeUnknown(err) || answered(err) || errors.Is(err, ErrLate)
+	return rediserr.Classify(err)
 }
 
 // Away reports whether a command was not sent because Redis is known to be away.
 func Away(err error) bool { return errors.Is(err, ErrAway) || errors.Is(err, ErrDown) }
 
-// unreached reports whether an *Error is one of a server that could not serve.
+// InPart reports whether an error of Probe leaves some primaries of a cluster usable.
+func InPart(err error) bool { return errors.As(err, new(rediserr.PartialError)) }
+
+// Trouble says why Redis cannot be used, given an error of Probe, of a command or of a
+// subscription. It names no address.
+func Trouble(err error) string { return rediserr.Describe(err) }
+
+// outlast waits until a write of unknown outcome can no longer begin. A put whose
+// connection broke may still be on its way: if its caller were told at once, it could
+// overwrite what that one does next (I8).
+func outlast(err error) {
+	if e, ok := errors.AsType[*Error](err); ok && e.OutcomeUnknown {
+		time.Sleep(time.Until(e.ends))
+	}
+}
+
+func answered(err error) bool       { return classify(err).Replied }
+func outcomeUnknown(err error) bool { return classify(err).OutcomeUnknown }
+func isOOM(err error) bool          { return classify(err).Kind == rediserr.Memory }
+
+// unreached reports whether a command failed for another reason than a healthy server's rejection.
 func unreached(err error) bool {
-	said, ok := answer(err)
-	return err != nil && (!ok || unanswered(said))
+	class := classify(err)
+	return err != nil && (!class.Replied || class.Outage)
 }

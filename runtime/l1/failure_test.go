@@ -83,14 +83,14 @@ func TestAServerClockAheadIsLearntFromOneLateAnswer(t *testing.T) {
 		t.Run(verb, func(t *testing.T) {
 			bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 				w.lay(content)
-				w.client.clock.learn(time.Now().Add(-time.Hour).UnixMilli())
+				w.client.redis.Conn().Clock.Observe("k", time.Now().Add(-time.Hour).UnixMilli())
 				if err := verbs[verb](ctx, w.a); err != nil {
 					t.Fatal(err)
 				}
 				if w.holds() == content {
 					t.Error("it did not run")
 				}
-				if off := w.client.clock.after(0) - time.Now().UnixMilli(); off != 0 {
+				if off := w.client.redis.Conn().Clock.After("k", 0) - time.Now().UnixMilli(); off != 0 {
 					t.Errorf("the estimate is off by %d ms", off)
 				}
 			})
@@ -134,7 +134,7 @@ func TestABatchIsOneRoundTrip(t *testing.T) {
 func TestALateAttemptPublishesNothing(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
 		next := w.hear()
-		w.client.clock.learn(1)
+		w.client.redis.Conn().Clock.Observe("k", 1)
 		w.put("k", value("v"))
 		w.invalidate("k")
 		for number := range uint64(2) {
@@ -395,8 +395,8 @@ func TestModeIsDetectedOrHeldTo(t *testing.T) {
 		{Cluster, cluster, true, true},
 	} {
 		c := Open(Options{Mode: test.mode, Addresses: []string{test.server.Addr}, Logger: quiet, CommandTimeout: 20 * time.Second})
-		conn := c.conn.Load()
-		if (conn != nil) != test.ready || conn != nil && conn.cluster != test.cluster {
+		conn := c.redis.Conn()
+		if (conn != nil) != test.ready || conn != nil && conn.Cluster != test.cluster {
 			t.Errorf("%q: %+v", test.mode, conn)
 		}
 		c.Close()

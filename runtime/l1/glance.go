@@ -2,11 +2,9 @@ package l1
 
 import (
 	"context"
-	"runtime"
-	"slices"
 	"sync/atomic"
 
-	"github.com/redis/rueidis"
+	"github.com/cocache/cocache/runtime/internal/readbatch"
 )
 
 // A glance reads an entry by a plain command, which costs Redis a fraction of a script. It answers
@@ -50,117 +48,43 @@ func (n *Namespace) Glances() bool {
 
 // Glance is one that has been sent. It goes on when its reader leaves, so that others may have the answer.
 type Glance struct {
-	trip *gathering
-	at   int
+	of   *Namespace
+	read readbatch.Future
 }
 
 // Glance sends a glance at a key, together with those of readers who are ready to run; nobody waits for
 // others to come. In a cluster each goes alone, or one silent master would hold up all. It returns at
 // once, unless ctx cannot end.
 func (n *Namespace) Glance(ctx context.Context, key string) Glance {
-	if n.crowd.size.Add(1) == 1 || n.client.Cluster() {
-		trip := n.gathering([]string{key}, bulkFrom)
-		n.client.onBehalf(ctx, trip.sendOfCrowd)
-		return Glance{trip, 0}
-	}
-	g := n.join(key)
-	if g.at == 0 {
-		n.client.aside(func(ctx context.Context) {
-			runtime.Gosched()
-			n.crowd.shut(g.trip)
-			g.trip.sendOfCrowd(ctx)
-		})
-	}
-	return g
+	return Glance{n, n.reader.Get(ctx, key)}
 }
 
 // GlanceAll is Glance of keys, in one round trip for each keysPerTrip. Once those have brought more than
 // so many bytes, the others see nothing.
 func (n *Namespace) GlanceAll(ctx context.Context, keys []string, bytes int64) []Glance {
 	glances := make([]Glance, 0, len(keys))
-	var trips []*gathering
-	for some := range slices.Chunk(keys, keysPerTrip) {
-		trip := n.gathering(some, longestOf(len(some)))
-		trips = append(trips, trip)
-		for at := range some {
-			glances = append(glances, Glance{trip, at})
-		}
-	}
-	n.client.onBehalf(ctx, func(ctx context.Context) {
-		for _, trip := range trips {
-			if bytes >= 0 {
-				bytes -= trip.send(ctx)
-			}
-			close(trip.done)
-		}
-	})
+	limits := readbatch.Limits{BatchKeys: keysPerTrip, ValueBytes: longestOf, TotalBytes: bytes}
+	n.reader.GetAll(ctx, keys, limits, func(read readbatch.Future) { glances = append(glances, Glance{n, read}) })
 	return glances
 }
 
 // Wait waits for the answer; false if ctx ends first.
-func (g Glance) Wait(ctx context.Context) bool {
-	select {
-	case <-g.trip.done:
-		return true
-	default:
-	}
-	select {
-	case <-g.trip.done:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
+func (g Glance) Wait(ctx context.Context) bool { return g.read.Wait(ctx) }
 
 // Reading is the answer that Wait has waited for: a Hit, or else a Miss, which says only that Read is to be
 // asked. An error says that Redis did not answer, which nobody should wait for twice. maxValueBytes is as in Ask.
 func (g Glance) Reading(maxValueBytes int64) (Reading, error) {
-	if g.trip.replies == nil {
-		return Reading{}, nil
-	}
-	n, r, err := g.trip.of, &g.trip.replies[g.at], g.trip.errs[g.at]
+	v, err := g.read.Result()
 	if err != nil && unreached(err) {
 		return Reading{}, err
 	}
-	if err != nil || len(r.content) > g.trip.most { // not all of it, perhaps
+	if err != nil || v.Data == "" {
 		return Reading{}, nil
 	}
-	e, err := n.client.decode(r.content, maxValueBytes)
-	if kindOf(e, err, r.now) != Hit {
+	e, err := g.of.client.decode(v.Data, maxValueBytes)
+	if kindOf(e, err, v.Now) != Hit {
 		return Reading{}, nil
 	}
-	n.luck.note(true)
-	return hitOf(e, r.content, r.now), nil
-}
-
-// glanceScript stands for the plain commands, so that they are sent, repeated, judged and counted
-// as a script is. Its argument is the last byte to read.
-var glanceScript = &script{verb: "glance"}
-
-// attemptGlances is attempt of glances. The time is asked after the entries, so that none is taken to live longer
-// than it does: once, and in a cluster of each key's own server.
-func (c *Client) attemptGlances(ctx context.Context, conn *connection, calls []call) ([]reply, []error) {
-	commands := make(rueidis.Commands, 0, len(calls)+1)
-	for _, call := range calls {
-		commands = append(commands, conn.B().Arbitrary("GETRANGE").Keys(call.key()).Args("0", call.args[0]).Build())
-	}
-	for i := 0; i == 0 || conn.cluster && i < len(calls); i++ {
-		commands = append(commands, conn.B().Time().Build().SetSlot(calls[i].key()))
-	}
-	results := conn.DoMulti(ctx, commands...)
-	replies, errs := make([]reply, len(calls)), make([]error, len(calls))
-	var now int64
-	var untimed error
-	for i := range calls {
-		if at := len(calls) + i; at < len(results) {
-			now, untimed = readTime(results[at])
-		}
-		if replies[i].content, errs[i] = results[i].ToString(); errs[i] == nil {
-			replies[i].now, errs[i] = now, untimed
-		}
-	}
-	if untimed == nil && !conn.cluster { // there a key that has moved is followed, and its TIME is not
-		c.clock.learn(now)
-	}
-	return replies, errs
+	g.of.luck.note(true)
+	return hitOf(e, v.Data, v.Now), nil
 }

@@ -21,9 +21,12 @@ type Holding struct {
 
 // Inspect looks at a key and changes nothing; maxValueBytes is as in Ask.
 func (n *Namespace) Inspect(ctx context.Context, key string, maxValueBytes int64) (Holding, error) {
-	m, err := n.client.ask(ctx, "get", func(b rueidis.Builder) rueidis.Completed { return b.Get().Key(n.prefix + key).Build() })
-	h := Holding{Now: n.client.after(n.client.conn.Load(), n.prefix+key, 0)}
-	if said, ok := answer(err); ok && hasPrefix(said, "WRONGTYPE ") {
+	m, err := n.client.redis.Query(ctx, "get", func(b rueidis.Builder) rueidis.Completed { return b.Get().Key(n.prefix + key).Build() })
+	var h Holding
+	if conn := n.client.redis.Conn(); conn != nil {
+		h.Now = conn.Clock.After(n.prefix+key, 0)
+	}
+	if classify(err).WrongType {
 		h.Kind = ForeignType
 		return h, nil
 	}

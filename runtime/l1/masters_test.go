@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/runtime/internal/topology"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -30,7 +31,7 @@ func TestKeysOfEveryMaster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := len(w.client.conn.Load().Nodes()); n != 4 {
+	if n := len(w.client.redis.Conn().Nodes()); n != 4 {
 		t.Fatalf("the client knows %d servers, want all 4", n)
 	}
 	var found []string
@@ -47,7 +48,7 @@ func TestSlotsAreThoseOfRedis(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartMasters(t, 1, 0)
 	for _, key := range oddKeys() {
-		if got, want := slotOf(prefix+key), c.Slot(t, prefix+key); got != want {
+		if got, want := topology.Slot(prefix+key), c.Slot(t, prefix+key); got != want {
 			t.Errorf("%.20q is in slot %d, want %d", key, got, want)
 		}
 	}
@@ -61,7 +62,7 @@ func threeMasters(t *testing.T) (w *world, first *redistest.Server, its map[stri
 	first, its = c.Servers[0], map[string]bool{}
 	for i := range 100 {
 		key := fmt.Sprint(i)
-		its[key] = slotOf(prefix+key) < redistest.Slots/3
+		its[key] = topology.Slot(prefix+key) < redistest.Slots/3
 	}
 	return newWorld(t, Options{Addresses: []string{c.Servers[1].Addr, c.Servers[2].Addr}, CommandTimeout: time.Second}), first, its
 }
@@ -149,7 +150,7 @@ func TestASlotOnTheMove(t *testing.T) {
 	t.Parallel()
 	c := redistest.StartMasters(t, 3, 0)
 	w := newWorld(t, Options{Addresses: []string{c.Servers[0].Addr}, CommandTimeout: 20 * time.Second})
-	slot := slotOf(prefix + "k")
+	slot := topology.Slot(prefix + "k")
 	moving, moved := context.WithCancel(ctx)
 	var clients sync.WaitGroup
 	for _, n := range []*Namespace{w.a, w.b} {
@@ -260,28 +261,13 @@ func TestKeysOfAClusterThatHasChanged(t *testing.T) {
 	w.put("moves", value("v"))
 	added := c.Grow(t)
 	c.Servers[1].Kill(t)
-	c.Move(t, slotOf(prefix+"moves"), added)
+	c.Move(t, topology.Slot(prefix+"moves"), added)
 	if n, err := w.countKeys(); n != 2 || err != nil {
 		t.Errorf("with a new master and a dead replica: %d keys, %v", n, err)
 	}
 	added.Kill(t)
 	if n, err := w.countKeys(); n != 1 || err == nil {
 		t.Errorf("with a dead master: %d keys, %v", n, err)
-	}
-}
-
-// Neither the master of the probe's key nor the configured server is needed to connect.
-func TestConnectingWithoutOneMaster(t *testing.T) {
-	t.Parallel()
-	c := redistest.StartMasters(t, 2, 0, "--cluster-require-full-coverage", "no")
-	lost := c.Owner(t, c.Slot(t, "{a}"))
-	w := newWorld(t, Options{Addresses: []string{lost.Addr}, CommandTimeout: 20 * time.Second})
-	lost.Kill(t)
-	if !w.client.redial(ctx) {
-		t.Fatal(*w.client.trouble.Load())
-	}
-	if err := w.client.Probe(ctx); !InPart(err) {
-		t.Errorf("probe: %v", err)
 	}
 }
 

@@ -11,6 +11,9 @@ import (
 	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/readbatch"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
+	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -22,24 +25,26 @@ type Namespace struct {
 	prefix     string // of every key
 	channel    string
 	sender     *audit.Sender // of its frames
-	bulk       places
+	bulk       transport.BulkLimiter
 	luck       luck
-	crowd      crowd
+	reader     *readbatch.Reader
 	saidSteady bool // at the last heartbeat; of Client.announceAll alone
 }
 
 // Namespace opens a namespace. The empty tag in its keys makes Redis Cluster
 // hash whole keys, so that braces in a tenant's key mean nothing.
 func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
-	return &Namespace{
+	n := &Namespace{
 		client:  c,
 		node:    node,
 		tokens:  entry.NewTokens(node),
 		prefix:  c.opts.KeyPrefix + "{}" + name + ":",
 		channel: c.opts.KeyPrefix + "inv:" + name,
 		sender:  audit.NewSender(time.Now()),
-		bulk:    make(places, bulkPerTenant),
+		bulk:    c.redis.NewBulkLimiter(),
 	}
+	n.reader = &readbatch.Reader{Client: c.redis, Bulk: n.bulk, Qualify: n.keys}
+	return n
 }
 
 // Channel is where the namespace's invalidations are published.
@@ -48,11 +53,11 @@ func (n *Namespace) Channel() string { return n.channel }
 // Watch closes changed when another's lease of the key has ended, if Redis tells (package watch). The
 // caller must stop it.
 func (n *Namespace) Watch(key string) (changed <-chan struct{}, stop func()) {
-	conn := n.client.conn.Load()
-	if conn == nil || conn.watcher == nil {
+	conn := n.client.redis.Conn()
+	if conn == nil || sessionOf(conn).watcher == nil {
 		return nil, func() {}
 	}
-	return conn.watcher.Watch(n.prefix + key)
+	return sessionOf(conn).watcher.Watch(n.prefix + key)
 }
 
 // Fill is what a load or a writer brought.
@@ -160,22 +165,23 @@ type Remains struct {
 // Invalidate removes keys and tells every instance. It answers one error per key, nil
 // where it was done.
 func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []error {
-	conn := n.client.conn.Load()
-	if conn == nil || conn.cluster || conn.singleKey.Load() || len(keys) == 1 {
+	conn := n.client.redis.Conn()
+	if conn == nil || conn.Cluster || sessionOf(conn).singleKey.Load() || len(keys) == 1 {
 		return n.invalidate(ctx, keys, 1, r) // keys of one script must share a slot, and whole keys are hashed
 	}
 	errs := n.invalidate(ctx, keys, frame.MaxKeys, r)
 	// A sharded database behind one endpoint looks like a single server but rejects scripts that
 	// span shards, with CROSSSLOT or in a proxy's own words. Invalidating twice is harmless.
-	rejected := indexes(errs, func(err error) bool {
-		reply, ok := answer(err)
-		return ok && faultOf(reply) == faultAnswer
-	})
+	rejected := indexes(errs, func(err error) bool { return classify(err).Kind == rediserr.Other })
 	if len(rejected) == 0 {
 		return errs
 	}
-	for i, err := range n.invalidate(ctx, pick(keys, rejected), 1, r) {
-		if err == nil && !conn.singleKey.Swap(true) {
+	again := make([]string, len(rejected))
+	for i, at := range rejected {
+		again[i] = keys[at]
+	}
+	for i, err := range n.invalidate(ctx, again, 1, r) {
+		if err == nil && !sessionOf(conn).singleKey.Swap(true) {
 			n.client.opts.Logger.Info("Redis rejects scripts with several keys; sending one key per script", "error", errs[rejected[i]])
 		}
 		errs[rejected[i]] = err

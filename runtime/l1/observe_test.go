@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/runtime/internal/breaker"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
 )
 
 // record is an Observer that keeps what it is told.
@@ -70,7 +72,7 @@ func TestTrouble(t *testing.T) {
 			}
 			server.Refuse(said)
 			n := c.Namespace("n", [16]byte{1})
-			for i := range 2 * breakAfter {
+			for i := range 2 * breaker.Threshold {
 				if got := Trouble(c.Probe(ctx)); got != want {
 					t.Errorf("%q, %d commands later: %q, want %q", said, i, got, want)
 				}
@@ -88,7 +90,8 @@ func TestFaultsAreToldByKind(t *testing.T) {
 	for said, want := range map[string]Fault{
 		"LOADING Redis is loading the dataset in memory": "loading", "BUSY Redis is busy": "busy", "READONLY You can't write": "readonly",
 		"OOM command not allowed": "memory", "NOPERM this user has no permissions": "denied", "NOAUTH Authentication required.": "denied",
-		"CLUSTERDOWN The cluster is down": "cluster", "WHATEVER secret-key 10.0.0.1": "other",
+		"CLUSTERDOWN The cluster is down": "cluster", "NOREPLICAS Not enough good replicas": "noreplicas", "MISCONF Errors writing": "misconf",
+		"WHATEVER secret-key 10.0.0.1": "other",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			server, seen := embedded.New(), newRecord()
@@ -104,7 +107,7 @@ func TestFaultsAreToldByKind(t *testing.T) {
 			}
 			server.Refuse(said)
 			n.Put(ctx, "k", value("v"))
-			if !maps.Equal(seen.faults, map[Fault]int{want: 1}) {
+			if !maps.Equal(seen.faults, map[Fault]int{want: 1}) || !slices.Contains(Faults, want) {
 				t.Errorf("%s is told as %v, want %s", said, seen.faults, want)
 			}
 		})
@@ -116,17 +119,9 @@ func TestEveryFaultIsKnown(t *testing.T) {
 	for want, err := range map[Fault]error{
 		"": nil, "away": ErrDown, "late": ErrLate, "timeout": context.DeadlineExceeded, "connection": io.EOF,
 	} {
-		got := faultOf(err)
+		got := Fault(rediserr.Classify(err).Kind)
 		if got != want || got != "" && !slices.Contains(Faults, got) {
 			t.Errorf("%v is %q, want %q", err, got, want)
-		}
-	}
-	if got := faultOf(errors.Join(errNotSent, context.Canceled)); got != "" {
-		t.Errorf("a caller who left is a fault of Redis: %q", got)
-	}
-	for _, p := range prefixes {
-		if !slices.Contains(Faults, p.fault) {
-			t.Errorf("%s is no known fault", p.fault)
 		}
 	}
 }

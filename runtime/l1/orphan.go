@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/cocache/cocache/runtime/internal/backoff"
 )
 
 // orphan is a lease that may be in Redis and that nobody will fill: the answer that granted it was
@@ -58,14 +60,14 @@ func (c *Client) adopt(o orphan) {
 		return
 	}
 	if c.orphans.waiting = append(c.orphans.waiting, o); len(c.orphans.waiting) == 1 {
-		c.background(c.releaseOrphans)
+		c.redis.Go(c.releaseOrphans)
 	}
 }
 
 // releaseOrphans gives back those that wait, after a command's time. One that is younger is given
 // back once more: what takes its lease may still be on the way.
 func (c *Client) releaseOrphans(ctx context.Context) {
-	if !wait(ctx, c.opts.CommandTimeout) {
+	if !backoff.Sleep(ctx, c.opts.CommandTimeout) {
 		return
 	}
 	c.orphans.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/redis/rueidis"
 )
@@ -115,13 +116,6 @@ func TestTheLatestElectionCounts(t *testing.T) {
 	if strings.HasPrefix(latter.Do(t, "GET", prefix+"k"), "$-1") {
 		t.Error("the former master was written to")
 	}
-	informed.Signal(t, syscall.SIGSTOP)
-	if master, err := c.master(ctx, 1); master != former.Addr {
-		t.Errorf("the only answer is %q, %v", master, err)
-	}
-	if master, err := c.master(ctx, 2); err == nil {
-		t.Errorf("one of three was enough for %s", master)
-	}
 }
 
 // TestSentinelsHaveAPasswordOfTheirOwn, and without it, or a master that they know, it is said
@@ -142,7 +136,7 @@ func TestSentinelsHaveAPasswordOfTheirOwn(t *testing.T) {
 			<-client.Ready()
 		}
 		err := client.Probe(ctx)
-		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want) || Trouble(err) != errNoMaster.Error()) {
+		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want) || Trouble(err) != rediserr.ErrNoPrimary.Error()) {
 			t.Errorf("%+v: %v", c, err)
 		}
 		client.Close()

@@ -109,7 +109,7 @@ func (s Sets) Replace(ctx context.Context, key string, list []string, life time.
 
 // Contains asks Redis for one member of a set that is too big to copy.
 func (s Sets) Contains(ctx context.Context, key, member string) (bool, error) {
-	m, err := s.client.ask(ctx, "sismember", func(b rueidis.Builder) rueidis.Completed {
+	m, err := s.client.redis.Query(ctx, "sismember", func(b rueidis.Builder) rueidis.Completed {
 		return b.Sismember().Key(s.prefix + key).Member(member).Build()
 	})
 	if err != nil {
@@ -120,7 +120,7 @@ func (s Sets) Contains(ctx context.Context, key, member string) (bool, error) {
 
 // Size asks Redis for the number of members of a set that is too big to copy.
 func (s Sets) Size(ctx context.Context, key string) (int, error) {
-	m, err := s.client.ask(ctx, "scard", func(b rueidis.Builder) rueidis.Completed {
+	m, err := s.client.redis.Query(ctx, "scard", func(b rueidis.Builder) rueidis.Completed {
 		return b.Scard().Key(s.prefix + key).Build()
 	})
 	if err != nil {
@@ -134,7 +134,7 @@ func (s Sets) Size(ctx context.Context, key string) (int, error) {
 // from a cursor on; 0 begins and ends. Those that are there all the time are among them
 // at least once.
 func (s Sets) Scan(ctx context.Context, key string, cursor uint64, count int) (list []string, next uint64, err error) {
-	m, err := s.client.ask(ctx, "sscan", func(b rueidis.Builder) rueidis.Completed {
+	m, err := s.client.redis.Query(ctx, "sscan", func(b rueidis.Builder) rueidis.Completed {
 		return b.Sscan().Key(s.prefix + key).Cursor(cursor).Count(int64(count)).Build()
 	})
 	if err != nil {
@@ -142,35 +142,4 @@ func (s Sets) Scan(ctx context.Context, key string, cursor uint64, count int) (l
 	}
 	page, err := m.AsScanEntry()
 	return page.Elements, page.Cursor, err
-}
-
-// ask runs a plain command that changes nothing.
-func (c *Client) ask(caller context.Context, op string, command func(rueidis.Builder) rueidis.Completed) (rueidis.RedisMessage, error) {
-	conn := c.conn.Load()
-	if conn == nil {
-		return rueidis.RedisMessage{}, failure(op, c.because(ErrAway))
-	}
-	return c.askNode(caller, conn, conn, op, command)
-}
-
-// askNode is ask of one of the connection's servers.
-func (c *Client) askNode(caller context.Context, conn *connection, node rueidis.Client, op string,
-	command func(rueidis.Builder) rueidis.Completed) (rueidis.RedisMessage, error) {
-	ctx, cancel := context.WithTimeout(caller, c.opts.CommandTimeout)
-	defer cancel()
-	if why := c.unsendable(ctx, conn); why != nil {
-		return rueidis.RedisMessage{}, failure(op, why)
-	}
-	m, err := node.Do(ctx, command(node.B())).ToMessage()
-	if rueidis.IsRedisNil(err) { // which is an answer
-		err = nil
-	}
-	c.observeFault(err)
-	if !impatient(caller, ctx) {
-		c.judge(conn, []error{err})
-	}
-	if err != nil {
-		return m, failure(op, err)
-	}
-	return m, nil
 }

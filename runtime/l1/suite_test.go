@@ -623,7 +623,7 @@ var behaviours = []behaviour{
 			w.Errorf("%d keys left", n)
 		}
 		want := []int{512, 512, 1}
-		if w.client.conn.Load().cluster {
+		if w.client.Cluster() {
 			want = slices.Repeat([]int{1}, 1025)
 		}
 		seen := map[string]bool{}

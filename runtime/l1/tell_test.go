@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/topology"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 	"github.com/redis/rueidis"
@@ -93,7 +94,7 @@ func TestAWriteThatChangesNothingIsToldToo(t *testing.T) {
 // again once it can no longer begin; one that was not sent is not told.
 func TestAfterAWriteOfUnknownOutcomeEverybodyIsToldTwice(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
-		w.client.conn.Load().tells = false
+		sessionOf(w.client.redis.Conn()).scriptsPublish = false
 		next := w.hear()
 		tap.Forget()
 		tap.Mute(wire.All, true)
@@ -180,9 +181,9 @@ func TestAnnouncements(t *testing.T) {
 func TestEachServerHasAPulse(t *testing.T) {
 	bubble(t, Options{}, func(w *world, _ *wire.Wire) {
 		on := func(server map[string]string) {
-			var s shards
+			var s topology.SlotMap
 			for channel, master := range server {
-				s = append(s, shard{slotOf(channel), slotOf(channel), master})
+				s = append(s, topology.SlotRange{First: topology.Slot(channel), Last: topology.Slot(channel), Primary: master})
 			}
 			w.client.announcer.shards.Store(&s)
 		}
@@ -214,7 +215,7 @@ func TestPutsThatGoTogetherAreAnnouncedEach(t *testing.T) {
 	for name, tells := range map[string]bool{"scripts publish": true, "told after": false} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, Options{}, func(w *world, _ *wire.Wire) {
-				w.client.conn.Load().tells = tells
+				sessionOf(w.client.redis.Conn()).scriptsPublish = tells
 				if err := w.a.Join(ctx); err != nil {
 					w.Fatal(err)
 				}

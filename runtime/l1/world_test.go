@@ -2,6 +2,7 @@ package l1
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"log/slog"
@@ -46,8 +47,13 @@ func newWorld(t *testing.T, o Options) *world { return newWorldOver(t, o, o.Dial
 func newWorldOver(t *testing.T, o Options, rawDial func(context.Context) (net.Conn, error)) *world {
 	t.Helper()
 	o.Logger = quiet
-	raw, err := rueidis.NewClient(rueidis.ClientOption{InitAddress: o.Addresses, ForceSingleClient: rawDial != nil, DisableCache: true,
-		DialCtxFn: (&Client{opts: Options{Dial: rawDial}}).dial})
+	rawOptions := rueidis.ClientOption{InitAddress: o.Addresses, ForceSingleClient: rawDial != nil, DisableCache: true}
+	if rawDial != nil {
+		rawOptions.DialCtxFn = func(ctx context.Context, _ string, _ *net.Dialer, _ *tls.Config) (net.Conn, error) {
+			return rawDial(ctx)
+		}
+	}
+	raw, err := rueidis.NewClient(rawOptions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +106,7 @@ func everywhere(t *testing.T, tests []behaviour) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // a cluster takes seconds to stand
 			onServer(t, start(t), tests, func(w *world) {
-				if cluster := w.client.conn.Load().cluster; cluster != (name != "redis") {
+				if cluster := w.client.Cluster(); cluster != (name != "redis") {
 					t.Fatalf("taken for a cluster: %v", cluster)
 				}
 			})

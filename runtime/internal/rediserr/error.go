@@ -1,0 +1,41 @@
+// Package rediserr classifies Redis failures. Retries, circuit breakers, metrics and readiness
+// messages are all derived from Classify.
+package rediserr
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// Failures that the client detects itself.
+var (
+	ErrNotConnected = errors.New("not connected to Redis")
+	ErrCircuitOpen  = errors.New("Redis is not responding") //nolint:staticcheck // Redis is a proper noun.
+	ErrLate         = errors.New("the command reached Redis after its deadline and was not executed")
+	ErrNoPrimary    = errors.New("the Redis sentinels did not report a primary")
+	ErrSlotsDown    = errors.New("some Redis Cluster slots are unavailable")
+	// ErrNotCluster is reported rather than picking one of several servers: without an election,
+	// two instances could pick different primaries and miss each other's invalidations.
+	ErrNotCluster = errors.New("the Redis server is not a cluster node: several addresses need a cluster or mode: sentinel; " +
+		"for a single server, list only the primary and use mode: standalone")
+
+	errAbandoned = errors.New("not sent")
+)
+
+// Abandoned returns the error for a command whose context ended before it was sent.
+func Abandoned(ctx context.Context) error {
+	return fmt.Errorf("%w: %w", errAbandoned, context.Cause(ctx))
+}
+
+// EvictionError is the application's reason for rejecting a server's maxmemory-policy.
+type EvictionError struct{ Err error }
+
+func (e EvictionError) Error() string { return e.Err.Error() }
+func (e EvictionError) Unwrap() error { return e.Err }
+
+// PartialError is a failure that leaves some primaries of a cluster usable.
+type PartialError struct{ Err error }
+
+func (e PartialError) Error() string { return e.Err.Error() }
+func (e PartialError) Unwrap() error { return e.Err }

@@ -1,0 +1,56 @@
+package transport
+
+import (
+	"context"
+	"strings"
+
+	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
+)
+
+// checkEviction passes each server's maxmemory-policy to Options.CheckEviction. It accepts a server
+// that hides its policy, and skips one that is unreachable until that is dialed again.
+func (c *Client) checkEviction(ctx context.Context, conn *Conn) error {
+	if c.opts.CheckEviction == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
+	defer cancel()
+	for _, node := range conn.Nodes() {
+		info, err := node.Do(ctx, node.B().Info().Section("memory").Build()).ToString()
+		if class := rediserr.Classify(err); class.Outage || class.AuthFailed {
+			continue
+		}
+		_, rest, found := strings.Cut(info, "maxmemory_policy:")
+		if !found {
+			c.policyLog.Do(func() {
+				c.opts.Logger.Warn("Redis does not report its maxmemory-policy; make sure that it does not evict keys without a TTL", "error", err)
+			})
+			continue
+		}
+		policy, _, _ := strings.Cut(rest, "\r")
+		if err := c.opts.CheckEviction(policy); err != nil {
+			return rediserr.EvictionError{Err: err}
+		}
+	}
+	return nil
+}
+
+// recheckEviction schedules one check for a burst of dials. rueidis redials on its own, and the
+// server may have restarted with other settings.
+func (c *Client) recheckEviction() {
+	if c.opts.CheckEviction == nil || c.Conn() == nil || !c.recheckDue.CompareAndSwap(false, true) {
+		return
+	}
+	c.Go(func(ctx context.Context) {
+		if !backoff.Sleep(ctx, minRetryDelay) {
+			return
+		}
+		c.recheckDue.Store(false)
+		if err := c.checkEviction(ctx, c.Conn()); err != nil && c.breaker.Trip() {
+			c.outage.Store(&err)
+			c.opts.Logger.Error(rediserr.Describe(err)+"; continuing without Redis", "error", err)
+			c.reconnect(ctx)
+		}
+	})
+}
