@@ -45,22 +45,25 @@ func (e *stillRunningError) Unwrap() error { return e.error }
 
 // detach runs call on another goroutine, and stops waiting for it soon after ctx ends.
 func detach[T any](ctx context.Context, call func() (T, error)) (T, error) {
-	var result, zero T
-	var err error
+	var zero T
+	var outcome struct { // one allocation for both
+		result T
+		err    error
+	}
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
 		stack.Grow()
-		result, err = call()
+		outcome.result, outcome.err = call()
 	}()
 	select {
 	case <-stopped:
-		return result, err
+		return outcome.result, outcome.err
 	case <-ctx.Done():
 	}
 	select {
 	case <-stopped:
-		return result, err
+		return outcome.result, outcome.err
 	case <-time.After(grace):
 		return zero, &stillRunningError{ctx.Err(), stopped}
 	}

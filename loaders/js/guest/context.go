@@ -39,6 +39,9 @@ func (c *scriptContext) Get(name string) goja.Value {
 	v := c.made[name]
 	if v == nil {
 		if v = c.member(name); v != nil {
+			if c.made == nil {
+				c.made = map[string]goja.Value{}
+			}
 			c.made[name] = v
 		}
 	}

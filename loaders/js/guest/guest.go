@@ -106,7 +106,7 @@ func (s *Script) Run(ctx context.Context, h Host, c Call) (out []loader.Outcome,
 // within runs f in a runtime whose top level has run, until ctx ends, and waits for
 // the operations that the call started.
 func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, entry) error) (err error) {
-	c := &callState{host: h, call: call, done: make(chan func() error), wake: make(chan struct{}, 1), hostErrors: map[*goja.Object]error{}}
+	c := &callState{host: h, call: call, done: make(chan func() error)}
 	c.activity.threshold = s.busyAfter(call)
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithCancel(ctx)
@@ -200,7 +200,7 @@ func (r *run) furnish() {
 	r.freeze, _ = goja.AssertFunction(r.builtin.Get("Object").ToObject(r.rt).Get("freeze"))
 	r.vs = encode.New(r.rt, r.script.MaxOutput, r.stopIfEnded)
 	r.realm = web.NewRealm(r.rt, r.script.Program.platform, r.vs, r.global, webHost{r})
-	r.context = r.rt.NewDynamicObject(&scriptContext{run: r, made: map[string]goja.Value{}})
+	r.context = r.rt.NewDynamicObject(&scriptContext{run: r})
 }
 
 // global is the part of the global object that belongs to the call.

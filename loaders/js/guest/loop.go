@@ -146,6 +146,9 @@ func (r *run) hostError(class string, err error) *goja.Object {
 	if e != nil {
 		panic(e)
 	}
+	if r.hostErrors == nil {
+		r.hostErrors = map[*goja.Object]error{}
+	}
 	r.hostErrors[o] = err
 	return o
 }

@@ -121,6 +121,9 @@ func (r *run) suspend(promise *goja.Promise, what string) (finish func() error, 
 			return nil, err
 		}
 	}
+	if c.wake == nil {
+		c.wake = make(chan struct{}, 1)
+	}
 	c.awaited = promise
 	alarm := c.alarm()
 	r.unlock(c)
