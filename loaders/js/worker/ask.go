@@ -55,7 +55,7 @@ func (h *remoteHost) ask(ctx context.Context, question func(id uint64) wire.Mess
 	reply := make(chan *wire.Reply, 1)
 	id := h.await(reply)
 	defer h.forget(id)
-	if err := h.conn.SendWithin(question(id), wire.MaxQuestion); err != nil {
+	if err := h.sendForCall(question(id), wire.MaxQuestion); err != nil {
 		return nil, err
 	}
 	select {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/signal"
 	"runtime"
@@ -103,6 +104,17 @@ func (s *server) serve() error {
 // send ignores errors, because serve notices a closed connection.
 func (s *server) send(m wire.Message) { _ = s.conn.Send(m) }
 
+// sendForCall sends a call's request or result. A lone call has nobody to share a write with.
+func (s *server) sendForCall(m wire.Message, limit int) error {
+	s.mu.Lock()
+	alone := len(s.stops) <= 1
+	s.mu.Unlock()
+	if alone {
+		return s.conn.SendWithin(m, limit)
+	}
+	return s.conn.SendCoalesced(m, limit)
+}
+
 // warm compiles and runs a small script, so that the tables which the compiler and the engine
 // build on first use are ready for the real one.
 func warm() error {
@@ -171,5 +183,5 @@ func (s *server) run(ctx context.Context, script *guest.Script, m *wire.Call) {
 	if result.Err != nil {
 		result.Outcomes = nil // they are not to be used
 	}
-	s.send(result)
+	_ = s.sendForCall(result, math.MaxUint32) // serve notices a closed connection
 }

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"runtime"
 	"sync"
 )
 
@@ -65,6 +66,27 @@ func (c *Conn) SendWithin(m Message, most int) error {
 		return err
 	}
 	return c.flush()
+}
+
+// SendCoalesced is like SendWithin, but yields before writing, so that the messages of
+// concurrent senders share one write. It returns after the message has been written.
+func (c *Conn) SendCoalesced(m Message, most int) error {
+	c.mu.Lock()
+	err := c.encode(m, most)
+	c.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	runtime.Gosched()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.out) > 0 {
+		return c.flush()
+	}
+	if c.broken { // another sender's write failed
+		return fmt.Errorf("send message: %w", io.ErrClosedPipe)
+	}
+	return nil
 }
 
 // SendBatch sends first and the messages that are ready in more with a single write.
