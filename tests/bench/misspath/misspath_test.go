@@ -146,6 +146,10 @@ func (s *suite) instantOrigin(t *testing.T) {
 		r := s.measureLoader(t, jsLoader(o, fetch), o, 32)
 		s.target(workload+"JS with `"+fetch+"`", r.versus(varnish), "≥ 0.5 × Varnish", r.rate >= 0.5*varnish.rate)
 	}
+	// These isolate the cost of a new runtime per call, and of JavaScript and its worker.
+	pooled := strings.Replace(jsLoader(o, "fetch"), "{", "{ state: pooled,", 1)
+	s.reference(workload+"JS with pooled state", s.measureLoader(t, pooled, o, 32).versus(varnish))
+	s.reference(workload+"Wasm (C)", s.measureLoader(t, cLoader(t, o), o, 32).versus(varnish))
 }
 
 // tenants returns n namespaces, each with a different script that returns its number.
