@@ -36,7 +36,7 @@ type attempt struct {
 }
 
 // operation is Inspect or Run.
-type operation func(context.Context, instance, guest.Host, guest.Call) error
+type operation func(context.Context, instance, *host, guest.Call) error
 
 // execute runs a call until it has an outcome of its own. Each attempt gets the full limits.
 func (l *single) execute(ctx context.Context, c guest.Call, op operation) error {

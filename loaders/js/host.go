@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -15,6 +16,8 @@ type host struct {
 	set   *capability.Set
 	fetch *capability.FetchBudget
 	log   *capability.Log
+
+	fetched atomic.Bool // the script called fetch
 }
 
 var _ guest.Host = (*host)(nil)
@@ -26,6 +29,7 @@ func (l *single) host(a *attempt, bodies capability.MemoryReserver) *host {
 }
 
 func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {
+	h.fetched.Store(true)
 	defer h.noteDeadline(ctx)
 	return h.fetch.Do(ctx, r)
 }

@@ -138,7 +138,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		start = func(context.Context) (instance, error) { return newTrusted(&s, program), nil }
 	}
 	l.pool = newPool(&l.spec, &l.tally, start)
-	exports, err := s.Library.exports(&s, func() (guest.Exports, error) { return l.inspect(ctx) })
+	exports, err := s.Library.exports(&s, func() (guest.Exports, bool, error) { return l.inspect(ctx) })
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), l.Close())
 	}
@@ -280,21 +280,22 @@ func (l *single) warnUnconfined(reason error) {
 	}
 }
 
-func (l *single) inspect(ctx context.Context) (guest.Exports, error) {
+func (l *single) inspect(ctx context.Context) (exports guest.Exports, fetched bool, err error) {
 	exports, ok := l.spec.Supervisor.precheck(ctx, &l.spec, l.warnUnconfined)
 	if ok {
-		return exports, nil
+		return exports, false, nil
 	}
-	err := l.execute(ctx, guest.Call{Derive: l.spec.KeyFunction}, func(ctx context.Context, i instance, h guest.Host, c guest.Call) (err error) {
+	err = l.execute(ctx, guest.Call{Derive: l.spec.KeyFunction}, func(ctx context.Context, i instance, h *host, c guest.Call) (err error) {
 		exports, err = i.Inspect(ctx, h, c)
+		fetched = h.fetched.Load()
 		return err
 	})
-	return exports, err
+	return exports, fetched, err
 }
 
 func (l *single) run(ctx context.Context, c guest.Call) ([]loader.Outcome, error) {
 	var out []loader.Outcome
-	err := l.execute(ctx, c, func(ctx context.Context, i instance, h guest.Host, c guest.Call) (err error) {
+	err := l.execute(ctx, c, func(ctx context.Context, i instance, h *host, c guest.Call) (err error) {
 		out, err = i.Run(ctx, h, c)
 		return err
 	})

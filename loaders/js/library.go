@@ -16,7 +16,7 @@ type Library struct {
 	known sync.Map // guest.Exports by identity
 }
 
-// identity is all that a script's top level can tell from another's.
+// identity is all that a script's top level can tell from another's, unless it calls fetch.
 type identity struct {
 	source    [sha256.Size]byte
 	extension string
@@ -26,17 +26,19 @@ type identity struct {
 	memory    int64
 }
 
-// exports asks inspect if nobody has before; so it does without a library.
-func (l *Library) exports(s *Spec, inspect func() (guest.Exports, error)) (guest.Exports, error) {
+// exports asks inspect if nobody has before; so it does without a library. The result of a
+// top level that fetched depends on the namespace's grants and secrets, so it is not shared.
+func (l *Library) exports(s *Spec, inspect func() (_ guest.Exports, fetched bool, _ error)) (guest.Exports, error) {
 	if l == nil {
-		return inspect()
+		exports, _, err := inspect()
+		return exports, err
 	}
 	of := identity{sha256.Sum256(s.Source), path.Ext(s.Name), s.KeyFunction, s.Isolation, s.Timeout, s.MaxMemory}
 	if known, ok := l.known.Load(of); ok {
 		return known.(guest.Exports), nil
 	}
-	exports, err := inspect()
-	if err == nil {
+	exports, fetched, err := inspect()
+	if err == nil && !fetched {
 		l.known.Store(of, exports)
 	}
 	return exports, err

@@ -1,9 +1,14 @@
 package js
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
 	"os"
+	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -36,5 +41,31 @@ func TestLibrary(t *testing.T) {
 	}
 	if r, err := first.Load(t.Context(), loader.Request{Key: "k"}); err != nil || string(r.Value) != `"k"` {
 		t.Errorf("%s, %v", r.Value, err)
+	}
+}
+
+func TestLibraryDoesNotShareTheResultOfATopLevelFetch(t *testing.T) {
+	origin := httptest.NewServer(http.NotFoundHandler())
+	defer origin.Close()
+	fetcher, err := capability.NewFetcher(capability.FetchConfig{
+		Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = fetcher.Close() }()
+	source, library := []byte(`await fetch("`+origin.URL+`"); export const load = key => key`), &Library{}
+	open := func(granted capability.Set) error {
+		l, err := Open(t.Context(), Spec{Name: "a.js", Source: source, Worker: []string{os.Args[0], "js-worker"}, Library: library, Capabilities: granted})
+		if err != nil {
+			return err
+		}
+		return l.Close()
+	}
+	if err := open(capability.Set{Fetch: fetcher}); err != nil {
+		t.Fatal(err)
+	}
+	if err := open(capability.Set{}); err == nil || !strings.Contains(err.Error(), "loader.allow.http") {
+		t.Errorf("without the origin: error = %v, want a denied fetch", err)
 	}
 }
