@@ -35,6 +35,7 @@ var faults = []struct {
 	{&loader.Error{Kind: loader.BadKey, Message: "secretkey is not UTF-8"}, 400, "invalid-key", "map[]", ""},
 	{&cache.OverloadedError{Limit: "loads.max-queued", Value: "3", RetryAfter: time.Second}, 503, "overloaded", "map[limit:loads.max-queued value:3]", "1"},
 	{&cache.OverloadedError{}, 503, "overloaded", "map[]", "1"},
+	{fmt.Errorf("start worker on 10.0.0.1: %w", loader.ErrHostResources), 503, "overloaded", "map[]", "1"},
 	{&cache.LoadTimeoutError{Timeout: 30 * time.Second}, 504, "load-timeout", "map[limit:loads.timeout value:30s]", ""},
 	{&cache.ReadError{Err: errors.New("dial 10.0.0.1")}, 503, "l1-unavailable", "map[]", ""},
 	{&cache.WriteError{Op: "put", Err: errors.New("dial")}, 503, "write-failed", "map[outcomeUnknown:false]", ""},

@@ -32,6 +32,7 @@ func TestErrors(t *testing.T) {
 		{&cache.LoadTimeoutError{Timeout: time.Second}, "LOADER load-timeout ", ""},
 		{errors.New("from a loader in Go"), "LOADER loader-failed the loader failed", ""},
 		{&cache.OverloadedError{Limit: "loads.max-queued", Value: "1"}, "LIMITED overloaded ", ""},
+		{errors.Join(loader.ErrHostResources, redis), "LIMITED overloaded the service is short of ", ""},
 		{cache.ErrClosed, "LIMITED draining ", ""},
 		{&cache.ReadError{Err: redis}, "UNAVAILABLE reading from Redis failed", ""},
 		{&cache.InvalidError{What: "key", Limit: "limits.max-key-bytes", Text: "too long"}, "ERR invalid-key invalid key: too long", ""},

@@ -29,6 +29,9 @@ var handshake = regexp.MustCompile(`^\d+\|\d+\|[a-z]+\|`)
 
 var errOverMemory = errors.New("the plug-in was killed because its resident memory exceeded the limit")
 
+// These are replaced by the test of a kernel that ignores memory limits.
+var checkLimit, setLimit = child.CheckLimit, child.Limit
+
 // startRoom is what a runtime may reserve until its process is ready, in bytes.
 const startRoom = 256 << 20
 
@@ -111,7 +114,7 @@ func (r *runner) bound() error {
 	if err != nil {
 		return err
 	}
-	if err := child.CheckLimit(); err != nil {
+	if err := checkLimit(); err != nil {
 		r.spec.Capabilities.Log.Warn("the plug-in's memory limit is approximate on this system", "reason", err)
 		go func() { // ends with the process
 			if child.WatchMemory(pid, resident+r.spec.MaxMemory, r.ended) {
@@ -119,7 +122,7 @@ func (r *runner) bound() error {
 			}
 		}()
 	}
-	return child.Limit(r.cmd, has+r.spec.MaxMemory)
+	return setLimit(r.cmd, has+r.spec.MaxMemory)
 }
 
 // listen takes the lines of standard output: the handshake is go-plugin's, the

@@ -92,6 +92,10 @@ func load(key []byte, _ *process.Context) process.Result {
 		for end := time.Now().Add(time.Second); time.Now().Before(end); {
 			_, _ = syscall.Write(2, line)
 		}
+	case "hold-48MiB":
+		held := bytes.Repeat([]byte{1}, 48<<20)
+		time.Sleep(time.Minute)
+		return process.Value(held)
 	case "grow":
 		for all := [][]byte{}; ; {
 			all = append(all, bytes.Repeat([]byte{1}, 1<<20))
