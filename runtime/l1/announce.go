@@ -109,6 +109,7 @@ func (c *Client) announceAlways(ctx context.Context) {
 			return
 		case <-heartbeat.C:
 			c.announceAll(ctx)
+			c.retryPublishProbe(ctx)
 		}
 	}
 }

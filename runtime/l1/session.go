@@ -3,6 +3,7 @@ package l1
 import (
 	"context"
 	"fmt"
+	"math/bits"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -11,9 +12,12 @@ import (
 
 // session is the protocol's state for one transport.Conn. Reconnecting starts a new one.
 type session struct {
-	scriptsPublish bool           // otherwise the client publishes after each write (I7)
+	scriptsPublish atomic.Bool    // otherwise the client publishes after each write (I7)
 	singleKey      atomic.Bool    // the server rejects scripts with several keys
 	watcher        *watch.Watcher // nil for an in-process server
+
+	probeRejected bool // on connecting
+	heartbeats    uint // since then; used only by retryPublishProbe
 }
 
 func sessionOf(conn *transport.Conn) *session { return conn.Session.(*session) }
@@ -31,13 +35,14 @@ func (c *Client) startSession(ctx context.Context, conn *transport.Conn) error {
 	err := c.probePublish(ctx, conn)
 	switch {
 	case err == nil:
-		s.scriptsPublish = !c.opts.Sharded
+		s.scriptsPublish.Store(!c.opts.Sharded)
 	case c.opts.Sharded:
 		return fmt.Errorf("test SPUBLISH, which broadcast: sharded requires: %w", err)
 	case unreached(err):
 		return fmt.Errorf("test PUBLISH from a script: %w", err)
 	default:
-		c.opts.Logger.Warn("Redis does not allow PUBLISH in scripts; invalidations are published after each write "+
+		s.probeRejected = true
+		c.opts.Logger.Warn("Redis rejected a test PUBLISH from a script; until it accepts one, invalidations are published after each write "+
 			"and are lost if this process crashes in between", "error", err)
 	}
 	if c.opts.Dial == nil {
@@ -45,6 +50,27 @@ func (c *Client) startSession(ctx context.Context, conn *transport.Conn) error {
 	}
 	conn.Session = s
 	return nil
+}
+
+// retryPublishProbe is called at each heartbeat, because a rejection may have been temporary. It
+// probes at heartbeats 1, 2, 4, 8 and so on, so that a permanent one does not fill the ACL log.
+func (c *Client) retryPublishProbe(ctx context.Context) {
+	conn, err := c.redis.Usable(ctx)
+	if err != nil {
+		return
+	}
+	s := sessionOf(conn)
+	if !s.probeRejected || s.scriptsPublish.Load() {
+		return
+	}
+	if s.heartbeats++; bits.OnesCount(s.heartbeats) != 1 {
+		return
+	}
+	c.redis.Go(func(ctx context.Context) { // must not delay the next heartbeat
+		if c.probePublish(ctx, conn) == nil && !s.scriptsPublish.Swap(true) {
+			c.opts.Logger.Info("Redis now accepts PUBLISH from scripts; invalidations are published atomically with each write")
+		}
+	})
 }
 
 func (c *Client) probePublish(ctx context.Context, conn *transport.Conn) error {
@@ -64,7 +90,7 @@ func (c *Client) Probe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err = c.redis.Probe(ctx, conn); err == nil && sessionOf(conn).scriptsPublish {
+	if err = c.redis.Probe(ctx, conn); err == nil && sessionOf(conn).scriptsPublish.Load() {
 		publishErr := c.probePublish(ctx, conn)
 		if class := classify(publishErr); class.Replied && !class.Rerouting {
 			err = fmt.Errorf("publish from a script: %w", publishErr)

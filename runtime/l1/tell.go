@@ -49,7 +49,7 @@ func (n *Namespace) writeAll(ctx context.Context, writes []telling) ([]reply, []
 	if why != nil { // a number that is not used need not be spared
 		return transport.FailAll[reply](n.client.redis, writes, why)
 	}
-	after := !sessionOf(conn).scriptsPublish
+	after := !sessionOf(conn).scriptsPublish.Load()
 	calls := make([]call, len(writes))
 	for i := range writes {
 		w := &writes[i]

@@ -94,7 +94,7 @@ func TestAWriteThatChangesNothingIsToldToo(t *testing.T) {
 // again once it can no longer begin; one that was not sent is not told.
 func TestAfterAWriteOfUnknownOutcomeEverybodyIsToldTwice(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
-		sessionOf(w.client.redis.Conn()).scriptsPublish = false
+		sessionOf(w.client.redis.Conn()).scriptsPublish.Store(false)
 		next := w.hear()
 		tap.Forget()
 		tap.Mute(wire.All, true)
@@ -215,7 +215,7 @@ func TestPutsThatGoTogetherAreAnnouncedEach(t *testing.T) {
 	for name, tells := range map[string]bool{"scripts publish": true, "told after": false} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, Options{}, func(w *world, _ *wire.Wire) {
-				sessionOf(w.client.redis.Conn()).scriptsPublish = tells
+				sessionOf(w.client.redis.Conn()).scriptsPublish.Store(tells)
 				if err := w.a.Join(ctx); err != nil {
 					w.Fatal(err)
 				}

@@ -1,0 +1,42 @@
+package l1
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+func TestScriptsPublishAgainAfterATemporaryDenial(t *testing.T) {
+	server := redistest.Start(t)
+	server.Do(t, "ACL", "SETUSER", "default", "resetchannels")
+	c, n := openAt(t, Options{Heartbeat: 10 * time.Millisecond}, server.Addr)
+	s := sessionOf(c.redis.Conn())
+	if s.scriptsPublish.Load() {
+		t.Fatal("scripts publish without channel rights")
+	}
+
+	server.Do(t, "ACL", "SETUSER", "default", "allchannels")
+	for deadline := time.Now().Add(20 * time.Second); !s.scriptsPublish.Load(); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the client still publishes after each write")
+		}
+	}
+
+	// Writes are atomic again: one that cannot publish changes nothing (I7).
+	server.Do(t, "ACL", "SETUSER", "default", "resetchannels")
+	err := n.Put(ctx, "k", value("v"))
+	if exists := server.Do(t, "EXISTS", prefix+"k"); err == nil || exists != ":0\r\n" {
+		t.Errorf("Put() = %v, EXISTS = %q; want an error and no key", err, exists)
+	}
+}
+
+func TestMissingReplicasDoNotSelectThePublishFallback(t *testing.T) {
+	server := redistest.Start(t, "--min-replicas-to-write", "1")
+	c, _ := openAt(t, Options{}, server.Addr)
+	server.Do(t, "CONFIG", "SET", "min-replicas-to-write", "0")
+	<-c.Ready()
+	if !sessionOf(c.redis.Conn()).scriptsPublish.Load() {
+		t.Error("the client publishes after each write")
+	}
+}
