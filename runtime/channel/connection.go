@@ -79,7 +79,10 @@ func (s *Subscriber) follow(ctx context.Context, conn rueidis.DedicatedClient) e
 		case <-ctx.Done():
 			return ctx.Err()
 		case err := <-lost:
-			return errors.Join(errLost, err)
+			if err == nil {
+				return errLost
+			}
+			return fmt.Errorf("%w: %w", errLost, err)
 		case <-heartbeat.C:
 			err = s.beat(ctx, l)
 		case <-s.audits:

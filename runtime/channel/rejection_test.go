@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/wire"
 )
 
 func worldWithRedis(t *testing.T) (*world, *redistest.Server) {
@@ -52,4 +53,18 @@ func TestErrReportsARejectedSubscription(t *testing.T) {
 	await("NOPERM", func(err error) bool { return err != nil && strings.Contains(err.Error(), "NOPERM") })
 	server.Do(t, "ACL", "SETUSER", "default", "allchannels")
 	await("nil", func(err error) bool { return err == nil })
+}
+
+func TestLostConnectionErrorIsOneLine(t *testing.T) {
+	bubble(t, Options{}, func(w *world) {
+		conn, release, err := w.client.Subscriber("")
+		if err != nil {
+			w.Fatal(err)
+		}
+		defer release()
+		time.AfterFunc(time.Second, func() { w.wire.Cut(wire.All) })
+		if err := w.feed.follow(ctx, conn); !strings.HasPrefix(err.Error(), "connection lost: ") {
+			w.Errorf("got %q, want the cause on the same line", err)
+		}
+	})
 }

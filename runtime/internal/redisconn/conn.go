@@ -8,6 +8,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -38,6 +39,9 @@ func Dial(ctx context.Context, address string, dialer *net.Dialer, config *tls.C
 	}
 	opened, err := dial(ctx, "tcp", address)
 	if err != nil {
+		if config != nil && noTLSReply(err) {
+			err = fmt.Errorf("TLS handshake (check that this port uses TLS): %w", err)
+		}
 		return nil, &NotSentError{err}
 	}
 	c := &conn{Conn: opened, socket: opened}
@@ -45,6 +49,14 @@ func Dial(ctx context.Context, address string, dialer *net.Dialer, config *tls.C
 		c.socket = encrypted.NetConn()
 	}
 	return c, nil
+}
+
+// noTLSReply reports whether the server accepted the connection but did not answer in TLS.
+func noTLSReply(err error) bool {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		return false
+	}
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, io.EOF) || errors.As(err, new(tls.RecordHeaderError))
 }
 
 // conn returns a *NotSentError only while no command is in flight, because rueidis passes a

@@ -94,3 +94,17 @@ func TestEchoedPasswordIsRedacted(t *testing.T) {
 		t.Errorf("got %v, want an error that names AUTH but not the password", err)
 	}
 }
+
+func TestTLSHint(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0") // silent, like a plain Redis awaiting the end of a line
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, listening := range []bool{true, false} {
+		_, err := Dial(t.Context(), listener.Addr().String(), &net.Dialer{Timeout: time.Second}, &tls.Config{})
+		if err == nil || strings.Contains(err.Error(), "check that this port uses TLS") != listening {
+			t.Errorf("listening %t: %v, want a hint only for an open port", listening, err)
+		}
+		_ = listener.Close()
+	}
+}
