@@ -133,8 +133,15 @@ func TestFamily(t *testing.T) {
 				t.Fatal(err)
 			}
 			sleeper := "/proc/" + mustLoad(t, l, "family") + "/cmdline"
-			if b, err := os.ReadFile(sleeper); err != nil || !bytes.Contains(b, []byte("sleep")) {
-				t.Fatalf("the child runs %q, %v", b, err)
+			// Starting a process returns before the kernel has set its command line.
+			for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
+				b, err := os.ReadFile(sleeper)
+				if bytes.Contains(b, []byte("sleep")) {
+					break
+				}
+				if err != nil || time.Now().After(deadline) {
+					t.Fatalf("the child runs %q, %v; close: %v", b, err, l.Close())
+				}
 			}
 			end(t, l)
 			// One that was killed may be a zombie, which has no command line, until
