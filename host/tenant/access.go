@@ -19,6 +19,7 @@ const (
 	Write   Scope = "write"   // values; does not imply Read
 	Observe Scope = "observe" // figures and state of the service
 	Admin   Scope = "admin"   // change the service; implies Observe
+	Deploy  Scope = "deploy"  // deploy and roll back loaders, and read their logs; no other scope implies it
 )
 
 // All is the namespace of a token that may reach every one.
@@ -66,7 +67,7 @@ func NewAccess(tokens []Token) *Access {
 }
 
 // anybody is who asks a service without authentication.
-var anybody = &Token{Namespaces: []string{All}, Scopes: []Scope{Read, Write, Observe, Admin}}
+var anybody = &Token{Namespaces: []string{All}, Scopes: []Scope{Read, Write, Observe, Admin, Deploy}}
 
 // Open reports whether there is no authentication.
 func (a *Access) Open() bool { return a == nil }

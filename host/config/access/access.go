@@ -26,7 +26,7 @@ var Names = field.Names{
 
 var (
 	timeKind = field.Kind{Name: "time", Pattern: regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt][0-9:.]+([Zz]|[+-][0-9]{2}:[0-9]{2}))?$`)}
-	scopes   = []string{string(tenant.Read), string(tenant.Write), string(tenant.Observe), string(tenant.Admin)}
+	scopes   = []string{string(tenant.Read), string(tenant.Write), string(tenant.Observe), string(tenant.Admin), string(tenant.Deploy)}
 )
 
 // Tokens are the tokens by name. They are read with Read, when every namespace is known;
@@ -56,7 +56,7 @@ func fields(t *tenant.Token) field.Section {
 		{Name: "sha256", Required: true, Doc: "SHA-256 digests of the token; list two while rotating it",
 			Example: "sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881",
 			Value:   field.Items(&t.Digests, field.SHA256, digest, func(d tenant.Digest) string { return hex.EncodeToString(d[:]) })},
-		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe, but not read or write",
+		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe, but not read, write or deploy",
 			Example: "read", Value: scope},
 		{Name: "namespaces", Doc: "namespaces that the token may access; \"*\" means all", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
 		{Name: "expires", Doc: "time after which the token is rejected (default: never)", Example: "2030-01-01T00:00:00Z",
@@ -139,6 +139,8 @@ func checkReach(r *field.Reader, n *document.Node, t tenant.Token, known func(at
 	case scopes == nil || r.Failed(scopes) || slices.ContainsFunc(scopes.Items, r.Failed): // said already
 	case data && (list == nil || list.Kind == document.List && len(list.Items) == 0):
 		r.Add(n.Key, document.Join(n.Path, "namespaces"), "is required for the read and write scopes; list namespaces, or use [\"*\"] for all")
+	case t.May(tenant.Deploy) && len(t.Namespaces) == 0 && (list == nil || list.Kind == document.List):
+		r.Add(n.Key, document.Join(n.Path, "namespaces"), "is required for the deploy scope; list namespaces, or use [\"*\"] for all")
 	}
 	for i, name := range t.Namespaces {
 		if at := list.Items[i]; name != tenant.All && !r.Failed(at) {
