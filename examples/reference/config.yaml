@@ -79,6 +79,21 @@ redis:
   ## size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is
   # embedded-max-bytes: 128MiB
 
+# databases:                                 # PostgreSQL databases by name, for loaders' queries and invalidate-on
+  # main:
+    ## PostgreSQL connection URL of the primary, usually given as ${VAR} or ${file:/path}
+    # url: "postgres://cocache@db.internal/shop"
+    # limits:                                # limits of loaders' queries
+      # max-connections: 4                   # maximum connections per namespace and instance
+      # timeout: 2s                          # timeout per query; loader.limits.timeout also applies
+      # max-rows: 10000                      # maximum rows per query
+      # max-bytes: 8MiB                      # maximum total size of the queries and results of one loader call
+    # replication:                           # logical replication stream for invalidate-on
+      # publication: cocache                 # name of an existing publication
+      # slot: cocache                        # name of the replication slot, which is created if it is missing
+      ## connection URL of a role with the REPLICATION attribute (default: the database's url)
+      # url: "postgres://replicator@db.internal/shop"
+
 ## authentication (default: none, which allows only loopback and Unix socket listeners)
 auth:
   anonymous: false                           # allow every operation without a token, even from other machines
@@ -161,6 +176,7 @@ namespaces:                                  # namespaces by name; at least one 
         # http: ["https://api.example.com"]
         # networks: [10.0.0.0/8]             # private networks (CIDR) that allowed origins may resolve to
         namespaces: []                       # other namespaces that the loader may read
+        databases: []                        # databases that the loader may query
       # fetch:                               # how the loader's HTTP requests connect to origins
         # tls:                               # PEM files for HTTPS origins; changes apply within a second
           # ca-file: ca.pem                  # certificate authorities to trust in addition to the system's

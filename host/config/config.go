@@ -39,6 +39,7 @@ type Config struct {
 	Readiness  Readiness
 	Metrics    Metrics
 	Watch      bool        // read the files again when they change
+	Databases  []Database  // by name
 	Namespaces []Namespace // by name; at least one
 	// Files are all that it was made of, as absolute paths: those that were read, and the
 	// folders in which include looks for more. Standard input is not among them.
@@ -237,7 +238,9 @@ type Loader struct {
 	Secrets         map[string]Secret
 	AllowHTTP       []string // origins: scheme://host[:port]
 	AllowNetworks   []netip.Prefix
-	AllowNamespaces []string            // others of this configuration
+	AllowNamespaces []string // others of this configuration
+	AllowDatabases  []string
+	Databases       []Database          // those that AllowDatabases names
 	FetchTLS        capability.FetchTLS // with absolute paths
 	FetchProxy      capability.FetchProxy
 	Limits          LoaderLimits

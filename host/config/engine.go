@@ -126,8 +126,8 @@ func (r *reader) program(n *document.Node, l *Loader, s *engines.Source) {
 func (r *reader) programLimits(n *document.Node, l *Loader) {
 	allow, limits := n.Get("allow"), n.Get("limits")
 	r.without("not supported for process plug-ins, which make their own connections; restrict them in the operating system",
-		n.Get("fetch"), allow.Get("http"), allow.Get("networks"), allow.Get("namespaces"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
-	l.AllowHTTP, l.AllowNetworks, l.AllowNamespaces = nil, nil, nil
+		n.Get("fetch"), allow.Get("http"), allow.Get("networks"), allow.Get("namespaces"), allow.Get("databases"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
+	l.AllowHTTP, l.AllowNetworks, l.AllowNamespaces, l.AllowDatabases = nil, nil, nil, nil
 	l.FetchTLS, l.FetchProxy = capability.FetchTLS{}, capability.FetchProxy{}
 	l.Limits.MaxHTTPRequests, l.Limits.MaxHTTPBytes = 0, 0
 	for name, s := range l.Secrets {

@@ -51,6 +51,7 @@ func (c *Config) value(r *reader) field.Value {
 		{Name: "watch", Doc: "reload when this file or any file it refers to changes", Value: field.Switch(&c.Watch)},
 		{Name: "listen", Restart: true, Doc: "network listeners (default: HTTP on loopback)", Value: c.Listen.value()},
 		{Name: "redis", Doc: "the shared Redis (default: embedded and not persistent; stores require an explicit setting)", Value: c.Redis.value()},
+		{Name: "databases", Doc: "PostgreSQL databases by name, for loaders' queries and invalidate-on", Value: c.databasesValue()},
 		{Name: "auth", Doc: "authentication (default: none, which allows only loopback and Unix socket listeners)", Value: c.Auth.value(r)},
 		{Name: "limits", Doc: "size and resource limits", Value: field.Nested(c.Limits.fields())},
 		{Name: "shutdown", Doc: "graceful shutdown", Value: field.Nested(field.Section{

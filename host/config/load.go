@@ -57,7 +57,7 @@ func Load(file string, read io.Reader, env func(string) (string, bool)) (*Config
 func sound(all []Namespace, faults []Fault) []Namespace {
 	return slices.DeleteFunc(all, func(ns Namespace) bool {
 		return slices.ContainsFunc(faults, func(f Fault) bool {
-			return f.Path == "" || strings.HasPrefix(f.Path, "defaults") || strings.HasPrefix(f.Path+".", "namespaces."+ns.Name+".")
+			return f.Path == "" || strings.HasPrefix(f.Path, "defaults") || strings.HasPrefix(f.Path, "databases") || strings.HasPrefix(f.Path+".", "namespaces."+ns.Name+".")
 		})
 	})
 }
@@ -74,6 +74,8 @@ type reader struct {
 	types   map[string]string // of namespaces, by name; empty after a fault
 	partial bool              // some files could not be read, and may have more
 	code    files.Library     // of loaders
+
+	databases []Database
 }
 
 func (r *reader) all(root *document.Node, c *Config) {
@@ -83,6 +85,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 		return
 	}
 	r.leaveRoom(root.Get("limits", "max-inflight-bytes"), &c.Limits)
+	r.databases = c.Databases
 	r.include(root)
 	if len(root.Only("namespaces", "include").Entries) > 0 {
 		r.atLeastOne(r.namespaces)

@@ -32,6 +32,7 @@ func (l *Loader) fields() field.Section {
 			{Name: "networks", Doc: "private networks (CIDR) that allowed origins may resolve to", Example: "10.0.0.0/8",
 				Value: endpoint.Networks(&l.AllowNetworks)},
 			{Name: "namespaces", Doc: "other namespaces that the loader may read", Value: field.Texts(&l.AllowNamespaces, field.AnyText, nil)},
+			{Name: "databases", Doc: "databases that the loader may query", Value: field.Texts(&l.AllowDatabases, field.AnyText, nil)},
 		})},
 		{Name: "fetch", Doc: "how the loader's HTTP requests connect to origins", Value: l.fetchValue()},
 		{Name: "limits", Doc: "resource limits of the loader", Value: field.Nested(field.Section{
@@ -101,6 +102,7 @@ func loaderValue(r *reader, ns *Namespace) field.Value {
 			l.At = document.Place(n.Key, n.Path)
 			r.loaderSource(n, ns.Name, l)
 			r.neighbours(n, ns.Name, l)
+			r.allowedDatabases(n, l)
 		})
 }
 

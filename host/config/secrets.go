@@ -3,6 +3,9 @@ package config
 // Secrets are the texts in the configuration that nobody is to see.
 func (c *Config) Secrets() []string {
 	all := []string{c.Redis.Password, c.Redis.Sentinels.Password}
+	for _, d := range c.Databases {
+		all = append(all, d.secrets()...)
+	}
 	for _, ns := range c.Namespaces {
 		if code := ns.Code(); code != nil {
 			if password := code.FetchProxy.Password; password != "" {
