@@ -24,6 +24,8 @@ type Figures struct {
 	RateLimited     uint64                       `json:"rateLimited"`     // requests
 	InflightLimited uint64                       `json:"inflightLimited"` // requests
 	Times           Times                        `json:"times"`
+	// Storage is nil without a storage quota.
+	Storage *Storage `json:"storage,omitempty"`
 	// Loader is nil without one.
 	Loader *Loader `json:"-"`
 }
@@ -50,6 +52,14 @@ type L2 struct {
 	Evictions uint64 `json:"evictions"`
 }
 
+// Storage is a namespace's use of its storage quota. Only Refused is specific to this process.
+type Storage struct {
+	MaxBytes  int64  `json:"maxBytes"`
+	UsedBytes int64  `json:"usedBytes"` // an estimate
+	Measured  bool   `json:"measured"`  // if false, UsedBytes may lack data that was stored earlier
+	Refused   uint64 `json:"refused"`   // writes and fills
+}
+
 // Loader are the engine's. Fields and their order are those that engines tell.
 type Loader struct {
 	Instances   int               `json:"instances"`
@@ -58,6 +68,9 @@ type Loader struct {
 	Crashes     uint64            `json:"crashes"`   // those of the restarts that its own code caused
 	LimitHits   map[string]uint64 `json:"limitHits"` // by setting
 	Fetches     map[string]uint64 `json:"fetches"`   // by outcome
+
+	SentBytes     uint64 `json:"sentBytes"`     // to origins
+	ReceivedBytes uint64 `json:"receivedBytes"` // from origins
 }
 
 // Of writes a cache's figures.

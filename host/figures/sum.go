@@ -54,8 +54,17 @@ func (f Figures) with(g Figures, c counter, now gauge) Figures {
 		RateLimited: c(f.RateLimited, g.RateLimited), InflightLimited: c(f.InflightLimited, g.InflightLimited),
 		Times: Times{Reads: c.histograms(f.Times.Reads, g.Times.Reads), Loads: c.histogram(f.Times.Loads, g.Times.Loads),
 			LeaseWaits: c.histogram(f.Times.LeaseWaits, g.Times.LeaseWaits)},
-		Loader: loaderWith(f.Loader, g.Loader, c, now),
+		Loader: loaderWith(f.Loader, g.Loader, c, now), Storage: storageWith(f.Storage, g.Storage, c, now),
 	}
+}
+
+func storageWith(f, g *Storage, c counter, now gauge) *Storage {
+	if f == nil && g == nil {
+		return nil
+	}
+	f, g = cmp.Or(f, &Storage{}), cmp.Or(g, &Storage{})
+	return &Storage{MaxBytes: now(f.MaxBytes, g.MaxBytes), UsedBytes: now(f.UsedBytes, g.UsedBytes),
+		Measured: f.Measured || g.Measured, Refused: c(f.Refused, g.Refused)}
 }
 
 func loaderWith(f, g *Loader, c counter, now gauge) *Loader {
@@ -65,7 +74,8 @@ func loaderWith(f, g *Loader, c counter, now gauge) *Loader {
 	f, g = cmp.Or(f, &Loader{}), cmp.Or(g, &Loader{})
 	return &Loader{Instances: now.int(f.Instances, g.Instances), MemoryBytes: now(f.MemoryBytes, g.MemoryBytes),
 		Restarts: c(f.Restarts, g.Restarts), Crashes: c(f.Crashes, g.Crashes),
-		LimitHits: c.words(f.LimitHits, g.LimitHits), Fetches: c.words(f.Fetches, g.Fetches)}
+		LimitHits: c.words(f.LimitHits, g.LimitHits), Fetches: c.words(f.Fetches, g.Fetches),
+		SentBytes: c(f.SentBytes, g.SentBytes), ReceivedBytes: c(f.ReceivedBytes, g.ReceivedBytes)}
 }
 
 func (now gauge) int(a, b int) int { return int(now(int64(a), int64(b))) }

@@ -41,6 +41,8 @@ type pool struct {
 	proxy *proxy    // nil without a proxy
 	tls   *tlsFiles // nil for the system defaults
 
+	traffic traffic
+
 	mu        sync.Mutex
 	current   *generation // guarded by mu; nil until needed
 	lastReset time.Time   // guarded by mu
@@ -69,6 +71,7 @@ func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transp
 	if p.proxy != nil {
 		p.proxy.configure(t)
 	}
+	t.DialContext = p.traffic.count(t.DialContext)
 	return t
 }
 

@@ -75,6 +75,15 @@ func (r *Redactor) Text(s string) string {
 	return told
 }
 
+// stack redacts frame by frame, because each may have been cut in a secret.
+func (r *Redactor) stack(stack string) string {
+	frames := strings.Split(stack, "\n")
+	for i, frame := range frames {
+		frames[i] = r.Text(frame)
+	}
+	return loader.CleanStack(strings.Join(frames, "\n"))
+}
+
 // Error is err without them. A *loader.Error stays one; of any other that tells a secret,
 // the text is left.
 func (r *Redactor) Error(err error) error {
@@ -85,6 +94,7 @@ func (r *Redactor) Error(err error) error {
 	if errors.As(err, &failure) {
 		told := *failure
 		told.Message, told.Code = loader.Clean(r.Text(told.Message)), r.Text(told.Code) // gaps may make it longer
+		told.Stack = r.stack(told.Stack)
 		if told == *failure {
 			return err
 		}

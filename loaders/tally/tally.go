@@ -33,6 +33,8 @@ type Figures struct {
 	LimitHits map[string]uint64
 	// Fetches are requests by how they ended: ok, error, denied.
 	Fetches map[string]uint64
+	// SentBytes and ReceivedBytes are the traffic of its requests, including headers and TLS.
+	SentBytes, ReceivedBytes uint64
 }
 
 // ended are the limits that end a load; those of requests are the Fetcher's to count,
@@ -94,6 +96,7 @@ func (t *Tally) Figures(fetch *capability.Fetcher) Figures {
 		LimitHits: map[string]uint64{loader.LimitHTTPRequests: requests.OverRequests, loader.LimitHTTPBytes: requests.OverBytes},
 		Fetches:   map[string]uint64{"ok": requests.OK, "error": requests.Failed, "denied": requests.Denied},
 	}
+	f.SentBytes, f.ReceivedBytes = fetch.Traffic()
 	for i, limit := range ended {
 		f.LimitHits[limit] = t.limits[i].Load()
 	}

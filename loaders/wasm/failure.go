@@ -33,7 +33,23 @@ func (c *call) failure(err error) error {
 	if errors.As(err, &exit) {
 		return loader.Failf("the module exited with code %d", exit.ExitCode())
 	}
-	return loader.Failf("%s", trapLine(err.Error()))
+	trap := loader.Failf("%s", trapLine(err.Error()))
+	trap.Stack = trapStack(err.Error())
+	return trap
+}
+
+// trapStack returns the module's frames in the engine's report, which may go on with the host's.
+func trapStack(report string) string {
+	_, trace, _ := strings.Cut(report, "\nwasm stack trace:\n")
+	trace, _, _ = strings.Cut(trace, "\n\n")
+	var frames []string
+	for line := range strings.SplitSeq(trace, "\n") {
+		if name := functionName(strings.TrimSpace(line)); name != "" && !strings.HasPrefix(line, "\t\t") {
+			line = "at " + name
+		}
+		frames = append(frames, line)
+	}
+	return loader.CleanStack(strings.Join(frames, "\n"))
 }
 
 func (c *call) outOfMemory() *loader.Error {

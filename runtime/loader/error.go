@@ -46,6 +46,9 @@ type Error struct {
 	// After is the earliest time for another try, 0 when not said. Set when
 	// Kind is Retry.
 	After time.Duration
+	// Stack is the loader's stack trace, one frame per line and innermost first; see CleanStack.
+	// It is empty if the engine has none. It goes to the tenant's log, not to readers.
+	Stack string
 }
 
 func (e *Error) Error() string {

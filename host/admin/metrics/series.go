@@ -51,6 +51,15 @@ var (
 	memoryDesc    = desc("cocache_loader_memory_bytes", "Memory used by the loader's instances.")
 	restartsDesc  = desc("cocache_loader_restarts_total", "Loader instances that crashed or were terminated early.")
 	fetchesDesc   = desc("cocache_loader_fetches_total", "HTTP requests made by the loader, by outcome.", "outcome")
+	secondsDesc   = desc("cocache_loader_seconds_total", "Wall-clock time spent in loader calls.")
+	egressDesc    = desc("cocache_loader_egress_bytes_total", "Bytes that the loader's HTTP requests sent to and received from origins.", "direction")
+)
+
+// The series of a namespace with a storage quota.
+var (
+	storedDesc    = desc("cocache_storage_bytes", "Estimated bytes that the namespace stores in Redis. All instances report the same total.")
+	quotaDesc     = desc("cocache_storage_max_bytes", "The namespace's storage.max-bytes.")
+	overQuotaDesc = desc("cocache_storage_refused_total", "Writes and fills that were not stored because of storage.max-bytes.")
 )
 
 // sender sends the series of one namespace.
@@ -73,6 +82,16 @@ func collect(out chan<- prometheus.Metric, namespace string, f figures.Figures) 
 		s.gauge(memoryDesc, l.MemoryBytes)
 		s.counter(restartsDesc, l.Restarts)
 		s.counters(fetchesDesc, l.Fetches)
+		s.counter(egressDesc, l.SentBytes, "sent")
+		s.counter(egressDesc, l.ReceivedBytes, "received")
+		out <- prometheus.MustNewConstMetric(secondsDesc, prometheus.CounterValue, time.Duration(f.Times.Loads.Nanoseconds).Seconds(), namespace)
+	}
+	if q := f.Storage; q != nil {
+		s.gauge(quotaDesc, q.MaxBytes)
+		s.counter(overQuotaDesc, q.Refused)
+		if q.Measured {
+			s.gauge(storedDesc, q.UsedBytes)
+		}
 	}
 }
 

@@ -20,7 +20,10 @@ var (
 	position = regexp.MustCompile(`(?m)^\tat (?:(.*? )\((.*:\d+:\d+)\(\d+\)\)|(.*:\d+:\d+)\(\d+\))$`)
 )
 
-const maxCode = 64
+const (
+	maxCode   = 64
+	maxFrames = 256
+)
 
 // failure is the error to hand out for one of the engine's. It tells them
 // apart by type and not with errors.As, because unwrapping an exception runs
@@ -77,6 +80,7 @@ func (r *run) thrown(v goja.Value) error {
 	if err == nil {
 		err = r.try(func() error {
 			e.Code = codeOf(v)
+			e.Stack = stackOf(v)
 			return nil
 		})
 	}
@@ -150,6 +154,25 @@ func place(stack string) string {
 		}
 	}
 	return ""
+}
+
+// stackOf returns the script's own frames in the stack of a thrown value.
+func stackOf(v goja.Value) string {
+	o, ok := v.(*goja.Object)
+	if !ok {
+		return ""
+	}
+	var frames []string
+	for _, m := range position.FindAllStringSubmatch(textMember(o, "stack"), maxFrames) {
+		frame := m[3]
+		if frame == "" {
+			frame = m[1] + "(" + m[2] + ")"
+		}
+		if !strings.Contains(frame, web.Source+":") {
+			frames = append(frames, "at "+frame)
+		}
+	}
+	return loader.CleanStack(strings.Join(frames, "\n"))
 }
 
 // textMember is a member that is a string, else empty.

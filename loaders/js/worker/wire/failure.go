@@ -101,6 +101,10 @@ func (c *coder) loaderError(e *loader.Error) {
 	c.line(&e.Limit)
 	c.line(&e.Value)
 	number(c, &e.After)
+	c.text(&e.Stack)
+	if c.reading {
+		e.Stack = loader.CleanStack(e.Stack)
+	}
 	if e.Kind > loader.BadKey || e.After < 0 {
 		c.fail()
 	}

@@ -1,0 +1,46 @@
+package capability
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+)
+
+// traffic counts the bytes on a Fetcher's connections, including headers and TLS.
+type traffic struct{ sent, received atomic.Uint64 }
+
+// count returns a dialFunc whose connections add to t.
+func (t *traffic) count(dial dialFunc) dialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return countedConn{conn, t}, nil
+	}
+}
+
+type countedConn struct {
+	net.Conn
+	traffic *traffic
+}
+
+func (c countedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.traffic.received.Add(uint64(n))
+	return n, err
+}
+
+func (c countedConn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	c.traffic.sent.Add(uint64(n))
+	return n, err
+}
+
+// Traffic returns the bytes that f has exchanged with origins and its proxy. f may be nil.
+func (f *Fetcher) Traffic() (sent, received uint64) {
+	if f == nil || f.pool == nil {
+		return 0, 0
+	}
+	return f.pool.traffic.sent.Load(), f.pool.traffic.received.Load()
+}
