@@ -1,0 +1,42 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+)
+
+// maxProblemBytes bounds the error response that Request reads.
+const maxProblemBytes = 1 << 20
+
+// Request sends a request for an absolute path and returns the body of a successful response,
+// which the caller must close. It also works with the address of the HTTP listener. An error
+// response is returned as a *Problem, and a failure to get a response as a *url.Error.
+func (c *Client) Request(ctx context.Context, method, path, contentType string, body []byte) (io.ReadCloser, error) {
+	r, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, fmt.Errorf("create request: %w", err)
+	}
+	if c.token != "" {
+		r.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	if contentType != "" {
+		r.Header.Set("Content-Type", contentType)
+	}
+	resp, err := c.http.Do(r)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode < http.StatusMultipleChoices {
+		return resp.Body, nil
+	}
+	defer func() { _ = resp.Body.Close() }()
+	p := &Problem{}
+	if json.NewDecoder(io.LimitReader(resp.Body, maxProblemBytes)).Decode(&p.Body) != nil || p.Code == "" {
+		return nil, fmt.Errorf("%s returned %s", c.base, resp.Status)
+	}
+	return nil, p
+}
