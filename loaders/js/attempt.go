@@ -101,7 +101,7 @@ func (a *attempt) Observe(activity guest.Activity) {
 	a.member.activities[a.activity]--
 	a.member.activities[activity]++
 	a.activity, a.wasBlocked = activity, a.wasBlocked || activity == guest.Blocked
-	if p.computing() > maxComputing {
+	if p.computing() > p.heavy || a.member.activities[guest.Computing] > defaultHeavyCalls {
 		p.overloads++
 	}
 	p.dispatch()

@@ -6,13 +6,8 @@ import (
 	"sync/atomic"
 )
 
-const (
-	// sharedBodyBytes is how many bytes of responses a namespace's calls may buffer together.
-	sharedBodyBytes = 64 << 20
-	// overflowCalls is how many calls may continue beyond that, each within its own
-	// max-http-bytes. Calls that hold partial bodies therefore cannot deadlock.
-	overflowCalls = 8
-)
+// sharedBodyBytes is how many bytes of responses a namespace's calls may buffer together.
+const sharedBodyBytes = 64 << 20
 
 // bodyLimiter bounds the memory that one namespace's response bodies take in the host process.
 type bodyLimiter struct {
@@ -20,7 +15,11 @@ type bodyLimiter struct {
 	overflow chan struct{} // one element per call beyond sharedBodyBytes
 }
 
-func newBodyLimiter() *bodyLimiter { return &bodyLimiter{overflow: make(chan struct{}, overflowCalls)} }
+// newBodyLimiter lets overflowCalls calls continue beyond sharedBodyBytes, each within its own
+// max-http-bytes. Calls that hold partial bodies therefore cannot deadlock.
+func newBodyLimiter(overflowCalls int) *bodyLimiter {
+	return &bodyLimiter{overflow: make(chan struct{}, overflowCalls)}
+}
 
 // bodyReservation is one call's share of a bodyLimiter.
 type bodyReservation struct {

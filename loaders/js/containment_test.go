@@ -15,9 +15,9 @@ import (
 
 func TestCPUOverloadQueuesAndRepeatsCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPool(&Spec{MaxInstances: 256}, &tally.Tally{}, func(context.Context) (instance, error) { return &trusted{}, nil })
+		p := newPool(&Spec{}, defaultHeavyCalls, &tally.Tally{}, func(context.Context) (instance, error) { return &trusted{}, nil })
 		defer p.close()
-		attempts := make([]*attempt, maxComputing+1)
+		attempts := make([]*attempt, defaultHeavyCalls+1)
 		for i := range attempts {
 			attempts[i] = &attempt{pool: p}
 			if err := p.acquire(t.Context(), attempts[i]); err != nil {
@@ -70,7 +70,7 @@ func TestWhichTimeoutsAreRepeated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			worker := &stallingInstance{}
-			p := newPool(&Spec{}, &tally.Tally{}, func(context.Context) (instance, error) { return worker, nil })
+			p := newPool(&Spec{}, defaultHeavyCalls, &tally.Tally{}, func(context.Context) (instance, error) { return worker, nil })
 			defer p.close()
 			acquire := func() *attempt {
 				a := &attempt{pool: p}
@@ -123,7 +123,7 @@ func TestQuarantineIsBounded(t *testing.T) {
 
 func TestBufferedBodiesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter := newBodyLimiter()
+		limiter := newBodyLimiter(defaultHeavyCalls)
 		reserve := func(want error) *bodyReservation {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -138,7 +138,7 @@ func TestBufferedBodiesAreBounded(t *testing.T) {
 			return r
 		}
 		var held []*bodyReservation
-		for range 1 + overflowCalls {
+		for range 1 + defaultHeavyCalls {
 			held = append(held, reserve(nil))
 		}
 		for _, r := range held {

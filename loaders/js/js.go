@@ -81,7 +81,8 @@ type Spec struct {
 	Timeout time.Duration
 	// MaxOutput bounds the bytes of one value; 0 is 8MiB.
 	MaxOutput int64
-	// MaxInstances bounds the calls that run at once; 0 is 256.
+	// MaxInstances bounds the calls that run at once; 0 is 256, of which 8 may compute
+	// for long or have a worker to themselves.
 	MaxInstances int
 	// Isolation is Process when empty.
 	Isolation Isolation
@@ -125,10 +126,11 @@ type instance interface {
 
 // Open compiles a script and runs its top level once, to see what it exports.
 func Open(ctx context.Context, s Spec) (Loader, error) {
+	heavy := max(s.MaxInstances, defaultHeavyCalls) // before the default replaces an unset limit
 	if err := s.complete(); err != nil {
 		return nil, fmt.Errorf("open script %s: %w", s.Name, err)
 	}
-	l := &single{spec: s, gate: newGate(&s), bodies: newBodyLimiter()}
+	l := &single{spec: s, gate: newGate(&s), bodies: newBodyLimiter(heavy)}
 	start := l.startWorker
 	if s.Isolation == Trusted {
 		program, err := guest.Compile(s.Name, s.Source)
@@ -137,7 +139,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		}
 		start = func(context.Context) (instance, error) { return newTrusted(&s, program), nil }
 	}
-	l.pool = newPool(&l.spec, &l.tally, start)
+	l.pool = newPool(&l.spec, heavy, &l.tally, start)
 	exports, err := s.Library.exports(&s, func() (guest.Exports, bool, error) { return l.inspect(ctx) })
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), l.Close())

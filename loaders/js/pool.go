@@ -16,15 +16,13 @@ import (
 const (
 	// idleTime is how long a worker is kept without a call.
 	idleTime = time.Minute
-	// maxShared is how many instances a namespace may have for ordinary calls, unless
-	// MaxInstances needs more.
-	maxShared = 8
+	// defaultHeavyCalls is how many heavy calls may run at once unless MaxInstances is set higher.
+	// A call is heavy if it computes for long, needs an instance to itself, or exceeds the shared
+	// response buffers. Starting more would only make all of them miss their timeout.
+	defaultHeavyCalls = 8
 	// maxIsolated is how many further instances may each run a single suspect call.
 	maxIsolated = 4
-	// maxComputing is the number of long computations at which a namespace's new calls wait.
-	// Starting more would only make all of them miss their timeout.
-	maxComputing = 8
-	// computingPerInstance is the number at which new calls go to another instance.
+	// computingPerInstance is the number of long computations at which new calls go to another instance.
 	computingPerInstance = 2
 )
 
@@ -32,6 +30,7 @@ const (
 // the others become idle and are closed when the demand falls.
 type pool struct {
 	spec    *Spec
+	heavy   int // limits both the long computations and the instances for ordinary calls
 	tally   *tally.Tally
 	start   func(context.Context) (instance, error)
 	closing sync.WaitGroup // instances that are being closed
@@ -42,7 +41,7 @@ type pool struct {
 	starting   bool // an attempt is starting an instance
 	closed     bool
 	lastUsed   time.Time
-	overloads  int // increases whenever more than maxComputing calls compute
+	overloads  int // increases whenever more calls compute than the pool or one instance should run
 	density    density
 	quarantine quarantine
 	crashes    crashes
@@ -60,8 +59,8 @@ type member struct {
 	probation  *budget.Entry // until its second call, if the namespace was not in use before
 }
 
-func newPool(s *Spec, counts *tally.Tally, start func(context.Context) (instance, error)) *pool {
-	return &pool{spec: s, tally: counts, start: start, quarantine: quarantine{}}
+func newPool(s *Spec, heavy int, counts *tally.Tally, start func(context.Context) (instance, error)) *pool {
+	return &pool{spec: s, heavy: heavy, tally: counts, start: start, quarantine: quarantine{}}
 }
 
 // acquire waits until an instance can take the attempt, and sets a.member.
@@ -111,7 +110,7 @@ func (p *pool) admit(a *attempt) bool {
 			peers++
 		}
 	}
-	if a.isolated && peers >= maxIsolated || !a.isolated && p.computing() >= maxComputing {
+	if a.isolated && peers >= maxIsolated || !a.isolated && p.computing() >= p.heavy {
 		return false
 	}
 	switch m := p.choose(a); {
@@ -119,7 +118,7 @@ func (p *pool) admit(a *attempt) bool {
 		m.probation.Remove()
 		m.probation = nil
 		p.assign(a, m)
-	case p.starting, peers >= maxShared && peers*maxDensity >= p.spec.MaxInstances, peers > 0 && p.spec.Supervisor.Budget().Exceeded():
+	case p.starting, peers >= p.heavy, peers > 0 && p.spec.Supervisor.Budget().Exceeded():
 		return false
 	default:
 		p.starting = true
@@ -129,7 +128,10 @@ func (p *pool) admit(a *attempt) bool {
 }
 
 // choose returns the oldest instance with room, or for an isolated attempt the newest idle one.
+// An instance that was started for an isolated call takes no ordinary ones beyond the pool's limit,
+// or else each isolated call would add an instance.
 func (p *pool) choose(a *attempt) (chosen *member) {
+	full := 0
 	for _, m := range p.members {
 		switch {
 		case m.Ended() || m.isolated:
@@ -139,6 +141,10 @@ func (p *pool) choose(a *attempt) (chosen *member) {
 			}
 		case m.calls < p.density.limit() && !p.busy(m):
 			return m
+		default:
+			if full++; full == p.heavy {
+				return nil
+			}
 		}
 	}
 	return chosen
