@@ -25,6 +25,8 @@ var (
 	Release string
 	//go:embed reclaim.lua
 	Reclaim string
+	//go:embed transfer.lua
+	Transfer string
 	//go:embed put.lua
 	Put string
 	//go:embed invalidate.lua

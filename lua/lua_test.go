@@ -13,7 +13,7 @@ import (
 
 var scripts = map[string]string{
 	"read": Read, "fill": Fill, "release": Release, "reclaim": Reclaim, "put": Put, "invalidate": Invalidate, "probe": Probe,
-	"delete": Delete, "put-if-match": PutIfMatch, "put-if-newer": PutIfNewer, "drop-if-newer": DropIfNewer,
+	"transfer": Transfer, "delete": Delete, "put-if-match": PutIfMatch, "put-if-newer": PutIfNewer, "drop-if-newer": DropIfNewer,
 	"set-read": SetRead, "set-add": SetAdd, "set-remove": SetRemove, "set-replace": SetReplace,
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 var allScripts = []*script{readScript, fillScript, releaseScript, reclaimScript, putScript, invalidateScript, probeScript,
-	deleteScript, putIfMatchScript, putIfNewerScript, dropIfNewerScript, setReadScript, setAddScript, setRemoveScript, setReplaceScript}
+	transferScript, deleteScript, putIfMatchScript, putIfNewerScript, dropIfNewerScript, setReadScript, setAddScript, setRemoveScript, setReplaceScript}
 
 func TestCallersKeepTheContractOfTheirScript(t *testing.T) {
 	for _, s := range allScripts {

@@ -61,6 +61,7 @@ var layers = []layer{
 	{"runtime/internal/batcher", nil, "batching is independent of the request type"},
 	{"runtime/internal/limiter", nil, "the limiter is independent of the work it limits"},
 	{"runtime/internal/stats", nil, "counters are plain data"},
+	{"runtime/internal/ticket", []string{"runtime/entry"}, "signing a ticket needs no connection"},
 	{"runtime/cache", []string{"runtime"}, "the story knows loaders as an interface and no engine"},
 	{"runtime/store", []string{"runtime/cache", "runtime/entry", "runtime/l1", "runtime/members", "runtime/policy"},
 		"a store reads and writes through a cache"},

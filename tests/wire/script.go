@@ -17,7 +17,7 @@ type Script struct {
 // Scripts are ours, by verb.
 var Scripts = map[string]string{
 	"read": lua.Read, "fill": lua.Fill, "release": lua.Release, "reclaim": lua.Reclaim, "put": lua.Put,
-	"invalidate": lua.Invalidate, "delete": lua.Delete, "probe": lua.Probe,
+	"invalidate": lua.Invalidate, "delete": lua.Delete, "probe": lua.Probe, "transfer": lua.Transfer,
 	"put-if-match": lua.PutIfMatch, "put-if-newer": lua.PutIfNewer, "drop-if-newer": lua.DropIfNewer,
 	"set-read": lua.SetRead, "set-add": lua.SetAdd, "set-remove": lua.SetRemove, "set-replace": lua.SetReplace,
 }
