@@ -1,0 +1,153 @@
+package quota
+
+import (
+	"context"
+	"crypto/rand"
+	_ "embed"
+	"log/slog"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/notice"
+)
+
+const (
+	tick = 250 * time.Millisecond
+	// idleSync is how often an instance reads the estimate of a namespace that it does not write to.
+	idleSync = 2 * time.Second
+	// routineScan is the age at which a measurement is repeated even far below the limit.
+	routineScan = 30 * time.Second
+	// minRest is the shortest pause between two scans in the whole fleet. A longer scan is followed
+	// by a pause of its own length.
+	minRest = time.Second
+	// pauseFactor is the time that a scan waits after a page, as a multiple of the page's duration.
+	pauseFactor = 3
+	// settleTime lets writes that were reported before a scan began reach Redis, so that it sees them.
+	settleTime = 250 * time.Millisecond
+	leaseTTL   = 6 * time.Second
+)
+
+var (
+	//go:embed lease.lua
+	leaseSource string
+	leaseScript = l1.NewRecordScript("storage-lease", leaseSource)
+)
+
+// Monitor keeps the estimates of an instance's quotas current. Without quotas it sends no commands.
+type Monitor struct {
+	Redis Redis
+	// Quotas returns those of the current configuration.
+	Quotas func() []*Quota
+	Log    *slog.Logger
+
+	failures notice.Notice
+}
+
+// Run reports usage and takes part in scans until ctx ends.
+func (m *Monitor) Run(ctx context.Context) {
+	var reporter sync.WaitGroup
+	defer reporter.Wait()
+	reporter.Go(func() {
+		for ok := true; ok; ok = sleep(ctx, tick) {
+			for _, q := range m.Quotas() {
+				if q.reportDue() {
+					q.report(ctx)
+				}
+			}
+		}
+	})
+	for sleep(ctx, tick) {
+		quotas := m.Quotas()
+		if !slices.ContainsFunc(quotas, (*Quota).scanDue) {
+			continue
+		}
+		if err := m.scan(ctx, quotas); err != nil && ctx.Err() == nil && !l1.Away(err) && m.failures.Due() {
+			m.Log.Warn("failed to measure storage; quotas use the previous estimate", "error", err)
+		}
+	}
+}
+
+func (q *Quota) reportDue() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.unreported > 0 || q.refusedAt.After(q.syncedAt) || time.Since(q.syncedAt) >= idleSync
+}
+
+// scanDue reports whether the estimate is old, or close enough to the limit that deleted, expired
+// and overwritten keys matter.
+func (q *Quota) scanDue() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	e := q.shared
+	age := time.Since(e.measuredAt)
+	nearLimit := q.refusedAt.After(e.measuredAt) || e.unconfirmed > max(q.maxBytes-e.used, 0)
+	return age >= routineScan || nearLimit && age >= minRest
+}
+
+// scan measures the namespaces, unless another instance is scanning or has just done so.
+func (m *Monitor) scan(ctx context.Context, quotas []*Quota) error {
+	id := rand.Text()
+	if held, err := m.lease(ctx, id, leaseTTL); !held {
+		return err
+	}
+	began := time.Now()
+	renewing, stop := context.WithCancel(ctx)
+	var renewer sync.WaitGroup
+	renewer.Go(func() {
+		for sleep(renewing, leaseTTL/3) {
+			_, _ = m.lease(ctx, id, leaseTTL) // if the lease is lost, the scan ID still fences the result
+		}
+	})
+	err := m.measure(ctx, id, quotas)
+	stop()
+	renewer.Wait()
+	_, _ = m.lease(ctx, id, max(minRest, time.Since(began))) // on failure the lease expires by itself
+	return err
+}
+
+func (m *Monitor) lease(ctx context.Context, id string, ttl time.Duration) (held bool, err error) {
+	holder, err := m.Redis.Eval(ctx, leaseScript, "!storage-scan", id, strconv.FormatInt(ttl.Milliseconds(), 10))
+	return slices.Equal(holder, []string{id}), err
+}
+
+// measure sets each estimate to what a scan finds, plus what was admitted since the scan began.
+func (m *Monitor) measure(ctx context.Context, id string, quotas []*Quota) error {
+	names := make([]string, len(quotas))
+	for i, q := range quotas {
+		names[i] = q.namespace
+		q.report(ctx) // or the scan and a later report would both count these bytes
+		if _, err := q.update(ctx, "begin", 0, id); err != nil {
+			return err
+		}
+	}
+	sleep(ctx, settleTime)
+	pageBegan := time.Now()
+	stored, err := m.Redis.MeasureStorage(ctx, names, func() error {
+		sleep(ctx, pauseFactor*time.Since(pageBegan))
+		pageBegan = time.Now()
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	for _, q := range quotas {
+		if _, err := q.update(ctx, "finish", stored[q.namespace], id); err != nil {
+			return err
+		}
+		q.report(ctx)
+	}
+	return nil
+}
+
+// sleep waits for d. It returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,171 @@
+// Package quota enforces storage.max-bytes, the soft limit on what a namespace keeps in Redis.
+//
+// An exact counter is impractical, because expiry and eviction would not update it. Instead, Redis
+// holds an estimate per namespace. Every instance adds the bytes that it admits, and a periodic scan
+// by one instance replaces the estimate with what is really stored.
+//
+// An instance admits at most one step (1/32 of the quota) and one write before it must report them
+// and read the new estimate. That bounds the overshoot at any write rate.
+package quota
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/units"
+)
+
+const (
+	steps = 32
+	// retryDelay is how long writes do not wait for a report after one has failed.
+	retryDelay = time.Second
+)
+
+var (
+	//go:embed usage.lua
+	usageSource string
+	usageScript = l1.NewRecordScript("storage-usage", usageSource)
+)
+
+// Redis is the part of *l1.Client that quotas use.
+type Redis interface {
+	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
+	MeasureStorage(ctx context.Context, namespaces []string, pause func() error) (map[string]int64, error)
+}
+
+// ExceededError reports a write that does not fit in the quota.
+type ExceededError struct{ MaxBytes, UsedBytes, NeededBytes int64 }
+
+func (e *ExceededError) Error() string {
+	return fmt.Sprintf("the write needs %d more bytes, but the namespace uses about %d of storage.max-bytes = %s; delete keys or raise the limit",
+		e.NeededBytes, e.UsedBytes, units.SizeText(e.MaxBytes))
+}
+
+// Quota is the limit of one namespace in one configuration. It is safe for concurrent use.
+type Quota struct {
+	maxBytes int64
+	*meter
+}
+
+// meter is this instance's view of a namespace's storage. It outlives reloads.
+type meter struct {
+	redis     Redis
+	namespace string
+
+	mu         sync.Mutex // guards the fields below
+	shared     estimate
+	unreported int64         // admitted here and not yet part of shared
+	exchanging chan struct{} // closed when the running exchange ends; nil if there is none
+	syncedAt   time.Time
+	failedAt   time.Time
+	refusedAt  time.Time
+	refused    uint64
+}
+
+// estimate is the record in Redis; see usage.lua.
+type estimate struct {
+	used, unconfirmed int64
+	measuredAt        time.Time // on this instance's clock; zero if no scan has finished
+}
+
+// New returns a quota of maxBytes. It continues the accounting of previous, which may be nil.
+func New(redis Redis, namespace string, maxBytes int64, previous *Quota) *Quota {
+	if previous != nil {
+		return &Quota{maxBytes, previous.meter}
+	}
+	return &Quota{maxBytes, &meter{redis: redis, namespace: namespace}}
+}
+
+// Reserve admits a write that adds the given number of bytes, or returns an *ExceededError. Once per
+// step it waits for Redis. While the estimate is unreachable, it decides by the last one that it read.
+func (q *Quota) Reserve(bytes int64) error {
+	for {
+		decided, err := q.tryReserve(bytes)
+		if decided {
+			return err
+		}
+		q.report(context.Background()) // bounded by the command timeout
+	}
+}
+
+func (q *Quota) tryReserve(bytes int64) (decided bool, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if used := q.shared.used + q.unreported; used+bytes > q.maxBytes {
+		q.refused, q.refusedAt = q.refused+1, time.Now()
+		return true, &ExceededError{MaxBytes: q.maxBytes, UsedBytes: used, NeededBytes: bytes}
+	}
+	if q.unreported > q.maxBytes/steps && time.Since(q.failedAt) >= retryDelay {
+		return false, nil
+	}
+	q.unreported += bytes
+	return true, nil
+}
+
+// Figures returns the current use of the quota, or nil if q is nil.
+func (q *Quota) Figures() *figures.Storage {
+	if q == nil {
+		return nil
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return &figures.Storage{MaxBytes: q.maxBytes, UsedBytes: q.shared.used + q.unreported,
+		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused}
+}
+
+// report adds the unreported bytes to the estimate in Redis and reads it. If another goroutine is
+// doing that, report only waits for it.
+func (m *meter) report(ctx context.Context) {
+	m.mu.Lock()
+	if running := m.exchanging; running != nil {
+		m.mu.Unlock()
+		<-running
+		return
+	}
+	done, bytes := make(chan struct{}), m.unreported
+	m.exchanging = done
+	m.mu.Unlock()
+
+	latest, err := m.update(ctx, "add", bytes, "")
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err != nil { // the Redis client logs the cause
+		m.failedAt = time.Now()
+	} else {
+		m.shared, m.unreported, m.syncedAt = latest, m.unreported-bytes, time.Now()
+	}
+	m.exchanging = nil
+	close(done)
+}
+
+// update runs usage.lua.
+func (m *meter) update(ctx context.Context, op string, bytes int64, scanID string) (estimate, error) {
+	m.mu.Lock()
+	last := m.shared.used
+	m.mu.Unlock()
+	reply, err := m.redis.Eval(ctx, usageScript, "!storage:"+m.namespace, op, strconv.FormatInt(bytes, 10), strconv.FormatInt(last, 10), scanID)
+	if err != nil {
+		return estimate{}, err
+	}
+	var numbers [3]int64
+	if len(reply) != len(numbers) {
+		return estimate{}, fmt.Errorf("read the storage estimate: unexpected reply %q", reply)
+	}
+	for i, text := range reply {
+		if numbers[i], err = strconv.ParseInt(text, 10, 64); err != nil {
+			return estimate{}, fmt.Errorf("read the storage estimate: %w", err)
+		}
+	}
+	e := estimate{used: numbers[0], unconfirmed: numbers[1]}
+	if age := numbers[2]; age >= 0 {
+		e.measuredAt = time.Now().Add(-time.Duration(age) * time.Millisecond)
+	}
+	return e, nil
+}

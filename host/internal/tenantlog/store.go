@@ -1,0 +1,151 @@
+// Package tenantlog keeps each namespace's recent loader output and failures where its tenant can
+// read them: in a ring buffer in Redis that all instances append to.
+//
+// Loads never wait for it. Entries are buffered in memory and written in the background, and the
+// oldest are dropped when a buffer or the ring is full.
+package tenantlog
+
+import (
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+const (
+	// ringBytes is the size of a namespace's log. It is part of version 1 of the stored format.
+	ringBytes = 256 << 10
+	// bufferBytes bounds what an instance holds, and writes per flush, for one namespace.
+	bufferBytes   = 64 << 10
+	flushInterval = 250 * time.Millisecond
+	retention     = 24 * time.Hour
+)
+
+var (
+	//go:embed append.lua
+	appendSource string
+	appendScript = l1.NewRecordScript("logs-append", appendSource)
+	//go:embed read.lua
+	readSource string
+	readScript = l1.NewRecordScript("logs-read", readSource)
+)
+
+// Entry is one log line or failed load. It is both the stored and the served format.
+type Entry struct {
+	Time      time.Time `json:"time"`
+	Kind      string    `json:"kind"`  // log, failure or dropped
+	Level     string    `json:"level"` // debug, info, warn or error
+	Message   string    `json:"message"`
+	Code      string    `json:"code,omitempty"` // of a failure, as in the HTTP problem
+	Stack     string    `json:"stack,omitempty"`
+	Key       string    `json:"key,omitempty"`
+	RequestID string    `json:"requestId,omitempty"`
+	Version   string    `json:"version,omitempty"`
+	Instance  string    `json:"instance"`
+}
+
+// Redis is the part of *l1.Client that a Store uses.
+type Redis interface {
+	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
+}
+
+// Store writes and reads the logs of all namespaces. It is safe for concurrent use.
+type Store struct {
+	redis    Redis
+	instance string
+
+	mu      sync.Mutex
+	buffers map[string]*buffer // by namespace; guarded by mu
+}
+
+// buffer holds encoded entries that are not yet in Redis, oldest first.
+type buffer struct {
+	lines   []string
+	bytes   int
+	dropped int
+}
+
+func (b *buffer) add(lines ...string) {
+	for _, line := range lines {
+		b.lines, b.bytes = append(b.lines, line), b.bytes+len(line)
+	}
+	for b.bytes > bufferBytes && len(b.lines) > 1 {
+		b.lines, b.bytes, b.dropped = b.lines[1:], b.bytes-len(b.lines[0]), b.dropped+1
+	}
+}
+
+// NewStore returns a store whose entries name the given instance. Call Run to write them.
+func NewStore(redis Redis, instance string) *Store {
+	return &Store{redis: redis, instance: instance, buffers: map[string]*buffer{}}
+}
+
+func redisKey(namespace string) string { return "!logs:" + namespace }
+
+func (s *Store) encode(e Entry) string {
+	e.Time, e.Instance = time.Now().UTC(), s.instance
+	line, _ := json.Marshal(e) // strings and the current time always encode
+	return string(line) + "\n"
+}
+
+func (s *Store) add(namespace string, e Entry) {
+	line := s.encode(e)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.buffers[namespace] == nil {
+		s.buffers[namespace] = &buffer{}
+	}
+	s.buffers[namespace].add(line)
+}
+
+// Run writes buffered entries until ctx ends, and then once more.
+func (s *Store) Run(ctx context.Context) {
+	ticker := time.NewTicker(flushInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			s.flush(context.WithoutCancel(ctx))
+		case <-ctx.Done():
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushInterval)
+			defer cancel()
+			s.flush(last)
+			return
+		}
+	}
+}
+
+func (s *Store) flush(ctx context.Context) {
+	s.mu.Lock()
+	buffers := s.buffers
+	s.buffers = map[string]*buffer{}
+	s.mu.Unlock()
+	for namespace, b := range buffers {
+		text := strings.Join(b.lines, "")
+		if b.dropped > 0 {
+			text = s.encode(Entry{Kind: "dropped", Level: "warn",
+				Message: fmt.Sprintf("%d entries were dropped because this instance's %d KiB log buffer was full", b.dropped, bufferBytes>>10)}) + text
+		}
+		_, err := s.redis.Eval(ctx, appendScript, redisKey(namespace), strconv.Itoa(ringBytes), strconv.FormatInt(retention.Milliseconds(), 10), text)
+		if failed, ok := errors.AsType[*l1.Error](err); ok && !failed.OutcomeUnknown { // a retry could repeat entries
+			s.requeue(namespace, b)
+		}
+	}
+}
+
+// requeue puts b back in front of the entries that were added since it was taken.
+func (s *Store) requeue(namespace string, b *buffer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if newer := s.buffers[namespace]; newer != nil {
+		b.dropped += newer.dropped
+		b.add(newer.lines...)
+	}
+	s.buffers[namespace] = b
+}

@@ -1,0 +1,131 @@
+package tenantlog
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/loaders/redact"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+type (
+	requestIDKey struct{}
+	cacheKeyKey  struct{}
+)
+
+// WithRequestID labels the entries of the loads that ctx starts.
+func WithRequestID(ctx context.Context, id string) context.Context {
+	return context.WithValue(ctx, requestIDKey{}, id)
+}
+
+// WithKey labels the log lines of one loader call. The key is empty for a batch.
+func WithKey(ctx context.Context, key string) context.Context {
+	return context.WithValue(ctx, cacheKeyKey{}, key)
+}
+
+// Writer adds the entries of one version of a namespace's loader. A nil Writer discards them.
+type Writer struct {
+	store              *Store
+	namespace, version string
+	secrets            *redact.Redactor
+}
+
+// Writer returns a Writer that redacts the given secrets, or nil if s is nil. Pass only the
+// namespace's own secrets: masking another tenant's would let a loader confirm guesses of them.
+func (s *Store) Writer(namespace, version string, secrets []string) *Writer {
+	if s == nil {
+		return nil
+	}
+	return &Writer{store: s, namespace: namespace, version: version, secrets: redact.New(secrets...)}
+}
+
+// Failure records a failed load, with the code and message that its reader gets. Errors of the host
+// therefore stay in the operator's log.
+func (w *Writer) Failure(ctx context.Context, key string, err error) {
+	if w == nil {
+		return
+	}
+	err = w.secrets.Error(err)
+	p := problem.OfRead(context.WithoutCancel(ctx), err, true)
+	e := Entry{Kind: "failure", Level: "error", Code: p.Code, Message: p.Detail, Key: key}
+	if failure, ok := errors.AsType[*loader.Error](err); ok {
+		e.Message, e.Stack = failure.Error(), failure.Stack
+	}
+	w.add(ctx, e)
+}
+
+func (w *Writer) add(ctx context.Context, e Entry) {
+	e.Message, e.Key = w.clean(e.Message), w.clean(e.Key)
+	e.RequestID, _ = ctx.Value(requestIDKey{}).(string)
+	e.Version = w.version
+	w.store.add(w.namespace, e)
+}
+
+func (w *Writer) clean(text string) string { return loader.Clean(w.secrets.Text(text)) }
+
+// Tee returns a logger that writes to log, and also records the loader's own lines, whatever log's
+// level is. Those are the lines of derived loggers with the attribute guest.
+func (w *Writer) Tee(log *slog.Logger) *slog.Logger {
+	if w == nil {
+		return log
+	}
+	return slog.New(tee{next: log.Handler(), writer: w})
+}
+
+type tee struct {
+	next   slog.Handler
+	writer *Writer
+	guest  bool
+}
+
+func (t tee) Enabled(ctx context.Context, level slog.Level) bool {
+	return t.guest || t.next.Enabled(ctx, level)
+}
+
+func (t tee) Handle(ctx context.Context, r slog.Record) error {
+	if t.guest {
+		key, _ := ctx.Value(cacheKeyKey{}).(string)
+		t.writer.add(ctx, Entry{Kind: "log", Level: levelName(r.Level), Message: t.message(r), Key: key})
+	}
+	if !t.next.Enabled(ctx, r.Level) {
+		return nil
+	}
+	return t.next.Handle(ctx, r)
+}
+
+// message appends a record's attributes, which process plug-ins can send, to its message.
+func (t tee) message(r slog.Record) string {
+	parts := []string{t.writer.secrets.Text(r.Message)}
+	for a := range r.Attrs {
+		parts = append(parts, a.Key+"="+t.writer.secrets.Text(a.Value.String()))
+	}
+	return strings.Join(parts, " ")
+}
+
+func (t tee) WithAttrs(attrs []slog.Attr) slog.Handler {
+	for _, a := range attrs {
+		t.guest = t.guest || a.Key == "guest"
+	}
+	t.next = t.next.WithAttrs(attrs)
+	return t
+}
+
+func (t tee) WithGroup(name string) slog.Handler {
+	t.next = t.next.WithGroup(name)
+	return t
+}
+
+func levelName(level slog.Level) string {
+	switch {
+	case level >= slog.LevelError:
+		return "error"
+	case level >= slog.LevelWarn:
+		return "warn"
+	case level >= slog.LevelInfo:
+		return "info"
+	}
+	return "debug"
+}
