@@ -90,6 +90,13 @@ type Options struct {
 	// Failed is told why a load failed, which else only its readers are; it must
 	// be quick. May be nil.
 	Failed func(error)
+	// LoadFailed is like Failed, with the key and the context of the load. May be nil.
+	LoadFailed func(ctx context.Context, key string, err error)
+	// Reserve enforces a storage quota. It is called with the bytes that a write or the fill of a
+	// loaded result would add to L1. If it returns an error, a loaded result is served but not
+	// stored there, and a write fails with that error; a cache still invalidates the key. Deletes
+	// and invalidations never call it. May be nil.
+	Reserve func(bytes int64) error
 	// Caused may put something of the reader whose hit begins a refresh into that
 	// refresh's context, which has nothing of it else. May be nil.
 	Caused func(refresh, reader context.Context) context.Context
@@ -141,6 +148,9 @@ type Cache struct {
 	observer Observer
 	failed   func(error)
 	caused   func(refresh, reader context.Context) context.Context // nil: nothing is handed on
+
+	reserve    func(bytes int64) error                          // may be nil
+	loadFailed func(ctx context.Context, key string, err error) // may be nil
 
 	batchLoader loader.BatchLoader // loader, if it has LoadAll
 	batcher     *batcher.Batcher[string, loader.Outcome]
@@ -200,6 +210,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	}
 	p := o.Policy.WithDefaults()
 	c := &Cache{policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
+	c.reserve, c.loadFailed = o.Reserve, o.LoadFailed
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
 	c.batcher = &batcher.Batcher[string, loader.Outcome]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
 	var err error

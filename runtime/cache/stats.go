@@ -154,9 +154,16 @@ func (l *load) recordLoad(took time.Duration) {
 	}
 	l.observer.Load(took)
 	if l.overdue {
-		l.failed(l.timeoutError())
+		l.reportFailure(l.timeoutError())
 	} else if l.Err != nil && outcome != &l.counts.loads.Canceled {
-		l.failed(l.Err)
+		l.reportFailure(l.Err)
+	}
+}
+
+func (l *load) reportFailure(err error) {
+	l.failed(err)
+	if l.loadFailed != nil {
+		l.loadFailed(l.ctx, l.key, err)
 	}
 }
 

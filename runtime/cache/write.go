@@ -39,23 +39,34 @@ type Put struct {
 // It answers one error per value, in their order; one that fails fails alone.
 func (c *Cache) PutAll(ctx context.Context, puts []Put) []error {
 	errs := make([]error, len(puts))
+	fills := make([]l1.KeyFill, len(puts))
+	for i, p := range puts {
+		fills[i].Key = p.Key
+		fills[i].Fill, errs[i] = c.putFill(p.Key, p.Value, p.PutOptions)
+	}
+	refused := c.admitPuts(ctx, fills, errs)
+	c.sendPuts(ctx, fills, errs)
+	c.invalidateRefused(ctx, puts, refused, errs)
+	return errs
+}
+
+// sendPuts stores the fills whose error is nil, and sets that to the outcome.
+func (c *Cache) sendPuts(ctx context.Context, all []l1.KeyFill, errs []error) {
 	var keys []string
 	var fills []l1.KeyFill
 	var at []int
-	for i, p := range puts {
-		f, err := c.putFill(p.Key, p.Value, p.PutOptions)
-		if errs[i] = err; err == nil {
-			keys, fills, at = append(keys, p.Key), append(fills, l1.KeyFill{Key: p.Key, Fill: f}), append(at, i)
+	for i, f := range all {
+		if errs[i] == nil {
+			keys, fills, at = append(keys, f.Key), append(fills, f), append(at, i)
 		}
 	}
 	if len(fills) == 0 {
-		return errs
+		return
 	}
 	put := func() []error { return c.l1.PutAll(ctx, fills) }
 	for j, err := range c.write(keys, func() []error { return c.supersede(keys, put) }) {
 		errs[at[j]] = c.written(OpPut, err)
 	}
-	return errs
 }
 
 // write fences every write to L1. The second local invalidation catches readers that

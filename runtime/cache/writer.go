@@ -55,6 +55,9 @@ func (w Writer) PutIfNewer(ctx context.Context, in VersionedL1, key string, valu
 		return err
 	}
 	fill.Version = version
+	if err := w.admitVersioned(ctx, in, key, fill); err != nil {
+		return err
+	}
 	sole := w.cache.policy.Type.Sole()
 	return w.ifNewer(ctx, key, OpPut, func(ctx context.Context) (uint64, error) {
 		return in.PutIfNewer(ctx, key, fill, !sole, sole)

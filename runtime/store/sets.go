@@ -310,6 +310,9 @@ func (s *Sets) change(ctx context.Context, key string, op cache.Op, list []strin
 	if err == nil {
 		err = s.checkMembers(list)
 	}
+	if err == nil {
+		err = s.admit(ctx, key, op, list)
+	}
 	if err != nil {
 		return err
 	}

@@ -83,6 +83,9 @@ func open(ctx context.Context, in cache.L1, t policy.Type, o cache.Options) (*ca
 // value's digest. Errors are *cache.InvalidError and *cache.WriteError.
 func (s *Store) Put(ctx context.Context, key string, value []byte, o cache.PutOptions) (digest string, err error) {
 	f, err := s.write.Prepare(key, value, o)
+	if err == nil {
+		err = s.write.Admit(ctx, key, f)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -98,6 +101,9 @@ func (s *Store) Put(ctx context.Context, key string, value []byte, o cache.PutOp
 // *cache.UnmatchedError.
 func (s *Store) PutIfMatch(ctx context.Context, key string, value []byte, m Match, o MatchOptions) (digest string, err error) {
 	f, err := s.write.Prepare(key, value, o.PutOptions)
+	if err == nil {
+		err = s.write.Admit(ctx, key, f)
+	}
 	if err != nil {
 		return "", err
 	}

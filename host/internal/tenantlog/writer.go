@@ -96,7 +96,7 @@ func (t tee) Handle(ctx context.Context, r slog.Record) error {
 	return t.next.Handle(ctx, r)
 }
 
-// message appends a record's attributes, which process plug-ins can send, to its message.
+// message appends the attributes that the process engine adds to its reports about a plug-in.
 func (t tee) message(r slog.Record) string {
 	parts := []string{t.writer.secrets.Text(r.Message)}
 	for a := range r.Attrs {
