@@ -30,6 +30,10 @@ type Namespace struct {
 	Inflight *tenant.Inflight
 	// Figures are this process's of the namespace; nil for a join, which has none.
 	Figures func() figures.Figures
+	// Keyspace updates and lists keys; nil for a join.
+	Keyspace *cache.Keyspace
+	// RedisCompat allows listing, FLUSHDB and MULTI over the Redis protocol.
+	RedisCompat bool
 }
 
 // Directory knows the namespaces of the moment; a request asks it once, so a

@@ -23,6 +23,8 @@ type call struct {
 	server *Server
 	limits directory.Limits
 
+	mayRead bool // the token has the read scope
+
 	space *directory.Namespace // nil if the keys are of several
 	key   string               // of a command of one
 	parts []part               // of a command of many

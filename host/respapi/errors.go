@@ -24,12 +24,13 @@ const (
 	errNoProtocol  refusal = "NOPROTO unsupported protocol version"
 	errWrongType   refusal = "WRONGTYPE Operation against a key holding the wrong kind of value"
 	errVersion     refusal = "ERR writes to this namespace require a version; use the HTTP API with the Cocache-Version header"
-	errCondition   refusal = "ERR NX and XX require a namespace of type store"
-	errNoNamespace refusal = "ERR the key has no namespace prefix; use namespace:key"
+	errHasLoader   refusal = "ERR this command or option depends on the current value; it requires a store, or a cache without a loader"
+	errNoReadScope refusal = "NOPERM this command returns the value, so the token also needs the scope read"
+	errNoNamespace refusal = "ERR the key has no namespace prefix; use namespace:key, or give the token a default-namespace"
 	errLongKey     refusal = "ERR invalid-key the key is too long"
 	errSyntax      refusal = "ERR syntax error"
 	errNoInteger   refusal = "ERR value is not an integer or out of range"
-	errTransaction refusal = "ERR transactions are not supported; commands sent with MULTI are not executed"
+	errTransaction refusal = "ERR transactions are not supported; commands sent with MULTI are not executed. Set redis-compat: true on the namespace to run them as a batch"
 	errSubcommand  refusal = "ERR unknown subcommand or wrong number of arguments"
 )
 

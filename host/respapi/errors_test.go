@@ -79,13 +79,13 @@ func TestWhatCannotBeUnderstood(t *testing.T) {
 	view := &respapi.View{Namespaces: of(directory.OfCache(f)), Limits: directory.Limits{MaxBatchKeys: 3, MaxBatchBytes: 29}}
 	c := serve(t, view).dial()
 	for command, want := range map[string]string{
-		"INCR n:k":                  "ERR unknown command 'INCR'",
+		"HSET n:k f v":              "ERR unknown command 'HSET'",
 		"WATCH n:k":                 "ERR unknown command 'WATCH'",
 		"other":                     "ERR unknown command 'other'",
 		strings.Repeat("x", 20):     "ERR unknown command '" + strings.Repeat("x", 20) + "'",
 		"GET":                       "ERR wrong number of arguments for 'get' command",
 		"get a b":                   "ERR wrong number of arguments for 'get' command",
-		"GET k":                     "ERR the key has no namespace prefix; use namespace:key",
+		"GET k":                     "ERR the key has no namespace prefix; use namespace:key, or give the token a default-namespace",
 		"GET m:k":                   "ERR no such namespace",
 		"MGET n:k m:k":              "ERR no such namespace",
 		"MGET n:1 n:2 n:3 n:4":      "ERR batch-too-large the request exceeds limits.max-batch-keys = 3",
@@ -93,9 +93,9 @@ func TestWhatCannotBeUnderstood(t *testing.T) {
 		"SET n:k v EX":              "ERR syntax error",
 		"SET n:k v NX XX":           "ERR syntax error",
 		"SET n:k v EX 1 PX 1":       "ERR syntax error",
-		"SET n:k v GET":             "ERR syntax error",
-		"SET n:k v KEEPTTL":         "ERR syntax error",
-		"SET n:k v EXAT 1":          "ERR syntax error",
+		"SET n:k v PERSIST":         "ERR syntax error",
+		"SET n:k v KEEPTTL EX 1":    "ERR syntax error",
+		"SET n:k v EXAT":            "ERR syntax error",
 		"SET n:k v EX x":            "ERR value is not an integer or out of range",
 		"SET n:k v EX 1.5":          "ERR value is not an integer or out of range",
 		"SET n:k v EX 0":            "ERR invalid expire time in 'set' command",

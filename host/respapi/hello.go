@@ -177,6 +177,7 @@ func (k *call) choose() (reply, error) {
 
 func (k *call) reset() (reply, error) {
 	k.session.who, k.session.refused = identity{}, none
+	k.session.discardBatch()
 	k.session.identify()
 	k.session.conn.Out.Speak(2)
 	return func(w *resp.Writer) { w.Simple("RESET") }, nil

@@ -79,6 +79,8 @@ func describeAll(all map[string]*command, names []string) reply {
 func (cmd *command) describe(w *resp.Writer) {
 	first, last, step := 0, 0, 0
 	switch {
+	case cmd.pairs:
+		first, last, step = 1, -1, 2
 	case cmd.sums != nil:
 		first, last, step = 1, -1, 1
 	case cmd.session == nil:

@@ -15,7 +15,7 @@ import (
 const (
 	wrongType = "WRONGTYPE Operation against a key holding the wrong kind of value"
 	version   = "ERR writes to this namespace require a version; use the HTTP API with the Cocache-Version header"
-	condition = "ERR NX and XX require a namespace of type store"
+	condition = "ERR this command or option depends on the current value; it requires a store, or a cache without a loader"
 )
 
 // TestEveryTypeHasItsCommands is the table of commands and types, by what clients see.
@@ -37,12 +37,12 @@ func TestEveryTypeHasItsCommands(t *testing.T) {
 		{"STRLEN NS:k", [6]string{"3", "3", "0", "1", wrongType, "25"}},
 		{"TTL NS:k", [6]string{"600", "600", "-2", "-1", "-2", "0"}},
 		{"EXISTS NS:k NS:none", [6]string{"1", "1", "0", "1", "0", "1"}},
-		{"SET NS:k 1 NX", [6]string{condition, version, "OK", version, wrongType, condition}},
-		{"SET NS:k 2 nx", [6]string{condition, version, "nil", version, wrongType, condition}},
-		{"SET NS:k 3 XX EX 100", [6]string{condition, version, "OK", version, wrongType, condition}},
-		{"SET NS:new 4 XX", [6]string{condition, version, "nil", version, wrongType, condition}},
-		{"SETNX NS:k 5", [6]string{condition, version, "0", version, wrongType, condition}},
-		{"SETNX NS:nx 5", [6]string{condition, version, "1", version, wrongType, condition}},
+		{"SET NS:k 1 NX", [6]string{condition, version, "OK", version, wrongType, wrongType}},
+		{"SET NS:k 2 nx", [6]string{condition, version, "nil", version, wrongType, wrongType}},
+		{"SET NS:k 3 XX EX 100", [6]string{condition, version, "OK", version, wrongType, wrongType}},
+		{"SET NS:new 4 XX", [6]string{condition, version, "nil", version, wrongType, wrongType}},
+		{"SETNX NS:k 5", [6]string{condition, version, "0", version, wrongType, wrongType}},
+		{"SETNX NS:nx 5", [6]string{condition, version, "1", version, wrongType, wrongType}},
 		{"SET NS:k 6", [6]string{"OK", version, "OK", version, wrongType, wrongType}},
 		{"SET NS:k 7 PX 50000", [6]string{"OK", version, "OK", version, wrongType, wrongType}},
 		{"TTL NS:k", [6]string{"50", "600", "50", "-1", "-2", "0"}},

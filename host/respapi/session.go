@@ -3,6 +3,7 @@ package respapi
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,6 +26,7 @@ type session struct {
 	who    identity
 
 	refused transaction
+	batch   *batch // between MULTI and EXEC
 
 	// Until the next wait:
 	view   *View
@@ -74,8 +76,10 @@ func (s *session) identify() {
 	s.conn.Limit(resp.Limits{
 		Args:     10 * (s.limits.MaxBatchKeys + 1), // so that a few too many get an ordinary error
 		ArgBytes: max(s.limits.MaxValueBytes, key),
-		Bytes:    max(s.limits.MaxValueBytes, keys) + key + maxWords, // no command brings several values
-	}, true)
+		Bytes:    max(s.limits.MaxValueBytes, keys) + key + maxWords,
+		// Only MSET brings several values.
+		MSetBytes: s.limits.MaxBatchBytes,
+	}, s.batch == nil) // an abandoned batch must not keep its memory
 }
 
 // Hold takes room for a long command from the namespace of its first key.
@@ -103,7 +107,10 @@ func (s *session) hold(words [][]byte, bytes int64) error {
 }
 
 // End gives back what half a command has.
-func (s *session) End() { s.held.Release() }
+func (s *session) End() {
+	s.held.Release()
+	s.discardBatch()
+}
 
 // Begin begins a command.
 func (s *session) Begin(words [][]byte, before int) pipeline.Step {
@@ -114,8 +121,13 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 	}
 	defer s.held.Release()
 	k := &s.now
-	*k = call{server: s.server, cmd: cmd, args: words[1:], ctx: s.conn.Life(), limits: s.limits}
-	if err := s.prepare(k, words[0]); err != nil {
+	*k = s.newCall(cmd, words)
+	err := s.prepare(k, words[0])
+	if s.batch != nil && !cmd.ends {
+		s.held.Release() // the batch accounts for its commands
+		return pipeline.Step{Answer: s.enqueue(k, words, err)}
+	}
+	if err != nil {
 		return pipeline.Step{Answer: k.answer(nil, err)}
 	}
 	k.follow()
@@ -131,6 +143,11 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 		defer k.held.Release()
 		return k.answer(k.run())
 	}}
+}
+
+func (s *session) newCall(cmd *command, words [][]byte) call {
+	return call{server: s.server, cmd: cmd, args: words[1:], ctx: s.conn.Life(), limits: s.limits,
+		mayRead: s.token != nil && s.token.May(tenant.Read)}
 }
 
 // atHand answers a read of what this process has, without a moment's wait.
@@ -183,15 +200,20 @@ func (s *session) prepare(k *call, name []byte) error {
 		return wrongArity(cmd)
 	case s.token == nil && !cmd.early:
 		return errNoAuth
-	case cmd.session != nil:
+	case cmd.scope == "":
 		k.session = s
 		return nil
 	case !s.token.May(cmd.scope):
 		return noPermission(cmd)
+	case cmd.reveals && !k.mayRead:
+		return errNoReadScope
 	case s.server.Draining():
 		return problem.Draining()
 	case s.view.Starting:
 		return problem.Starting()
+	case cmd.session != nil: // it names no key, and finds its namespaces itself
+		k.session = s
+		return nil
 	case cmd.sums != nil:
 		return s.findAll(k)
 	}
@@ -213,6 +235,9 @@ func (s *session) findOne(k *call) (err error) {
 // take takes keys from the namespace's quota. Who is refused waits for his turn, but for all
 // that he sent together no longer than for one refusal.
 func (s *session) take(space *directory.Namespace, keys int) error {
+	if s.batch != nil { // a queued command counts when it runs
+		return nil
+	}
 	err := space.Quota.Take(keys)
 	if limited, ok := errors.AsType[*tenant.LimitedError](err); ok {
 		wait := min(limited.Turn, tenant.LongestTurn-s.waited)
@@ -222,9 +247,20 @@ func (s *session) take(space *directory.Namespace, keys int) error {
 	return err
 }
 
-// find splits a key at its first colon. A namespace that the client does not see is none.
+// split divides a key at its first colon. If the token has a default namespace, the whole key
+// belongs to that one, unless its prefix is another namespace that the token lists by name.
+func (s *session) split(name string) (namespace, key string, ok bool) {
+	namespace, key, ok = strings.Cut(name, ":")
+	fallback := s.token.DefaultNamespace
+	if fallback == "" || ok && namespace != fallback && namespace != tenant.All && slices.Contains(s.token.Namespaces, namespace) {
+		return namespace, key, ok
+	}
+	return fallback, name, true
+}
+
+// find resolves a key. A namespace that the client does not see is none.
 func (s *session) find(name []byte) (*directory.Namespace, string, error) {
-	namespace, key, ok := strings.Cut(string(name), ":")
+	namespace, key, ok := s.split(string(name))
 	if !ok {
 		return nil, "", errNoNamespace
 	}
@@ -238,12 +274,17 @@ func (s *session) find(name []byte) (*directory.Namespace, string, error) {
 // findAll sorts the keys of a command by their namespaces. Nothing is done if one of them
 // cannot do it.
 func (s *session) findAll(k *call) error {
-	if most := k.limits.MaxBatchKeys; len(k.args) > most {
+	step := 1
+	if k.cmd.pairs {
+		step = 2
+	}
+	k.keys = len(k.args) / step
+	if most := k.limits.MaxBatchKeys; k.keys > most {
 		return problem.TooLarge("batch-too-large", "limits.max-batch-keys", int64(most))
 	}
 	places := map[*directory.Namespace]int{}
-	for i, arg := range k.args {
-		space, key, err := s.find(arg)
+	for i := range k.keys {
+		space, key, err := s.find(k.args[i*step])
 		if err != nil {
 			return err
 		}
@@ -262,7 +303,9 @@ func (s *session) findAll(k *call) error {
 	if len(k.parts) == 1 {
 		k.space = k.parts[0].space
 	}
-	k.keys, k.args = len(k.args), nil
+	if !k.cmd.pairs {
+		k.args = nil
+	}
 	for _, p := range k.parts {
 		if err := s.take(p.space, len(p.keys)); err != nil {
 			return err

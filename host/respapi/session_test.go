@@ -2,6 +2,7 @@ package respapi_test
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"strings"
 	"sync/atomic"
@@ -157,7 +158,7 @@ func TestTheConnection(t *testing.T) {
 		{"HELLO 3 SETNAME me", `<"server" "redis" "version" "7.2.0" "cocache" "test" "proto" 3 "id" ` + id + ` "mode" "standalone" "role" "master" "modules" []>`},
 		{"CLIENT GETNAME", `"me"`}, {"CLIENT ID", id}, {"CLIENT SETINFO LIB-VER 1.0", "OK"}, {"client setname you", "OK"}, {"CLIENT GETNAME", `"you"`},
 		{"SELECT 0", "OK"}, {"SELECT x", "ERR invalid DB index"}, {"GET n:none", `"value of none"`},
-		{"COMMAND COUNT", "32"}, {"COMMAND INFO get nope", `[["get" 2 {readonly} 1 1 1 {@string} [] [] []] nil]`},
+		{"COMMAND INFO get nope", `[["get" 2 {readonly} 1 1 1 {@string} [] [] []] nil]`},
 		{"COMMAND INFO del ping", `[["del" -2 {write} 1 -1 1 {@generic} [] [] []] ["ping" -1 {} 0 0 0 {@connection} [] [] []]]`},
 		{"COMMAND DOCS echo nope", `<"echo" <"summary" "Returns its argument." "since" "1.0.0" "group" "connection">>`},
 		{"RESET", "RESET"}, {"CLIENT GETNAME", "nil"}, {"INFO replication", `"# Replication\r\nrole:master\r\nconnected_slaves:0\r\n"`},
@@ -172,7 +173,7 @@ func TestTheConnection(t *testing.T) {
 	if got := c.ask("CLIENT INFO"); !strings.Contains(got, "id="+id+" addr=127.0.0.1:") {
 		t.Errorf("CLIENT INFO: %s", got)
 	}
-	if got := c.ask("COMMAND"); strings.Count(got, "[] [] []]") != 32 {
+	if got := c.ask("COMMAND"); fmt.Sprint(strings.Count(got, "[] [] []]")) != c.ask("COMMAND COUNT") {
 		t.Errorf("COMMAND: %s", got)
 	}
 	c.want("QUIT", "OK")
@@ -187,7 +188,7 @@ func TestTransactionsAreRefusedWhole(t *testing.T) {
 	f := &fake{}
 	access := tenant.NewAccess([]tenant.Token{token("shop", []tenant.Scope{tenant.Read, tenant.Write}, "n")})
 	c := serve(t, &respapi.View{Namespaces: of(directory.OfCache(f)), Access: access}).dial()
-	const refused = "ERR transactions are not supported; commands sent with MULTI are not executed"
+	const refused = "ERR transactions are not supported; commands sent with MULTI are not executed. Set redis-compat: true on the namespace to run them as a batch"
 	c.want("MULTI", noAuth)
 	c.want("AUTH secret-shop", "OK")
 	for _, pipeline := range [][]string{

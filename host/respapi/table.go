@@ -35,6 +35,9 @@ type command struct {
 	sums  func([]outcome) reply            // of many: what of the outcomes
 	early bool                             // before a token was shown
 	ends  bool                             // a transaction
+
+	pairs   bool // of many: each key is followed by a value
+	reveals bool // the reply depends on the value, so the read scope is needed too
 }
 
 // other stands for every command that there is not.
@@ -83,6 +86,7 @@ func commands() map[string]*command {
 		{name: "pttl", arity: 2, scope: tenant.Read, one: row{pttl, pttl, pttl, pttl, pttl, pttl},
 			group: "generic", about: "Returns a key's remaining TTL in milliseconds, without loading it."},
 	}
+	list = append(list, keyCommands()...)
 	list = append(list, setCommands()...)
 	list = append(list, sessionCommands()...)
 	table := map[string]*command{other: {name: other}}
@@ -124,9 +128,9 @@ func sessionCommands() []*command {
 		{name: "select", arity: 2, session: (*call).choose, group: "connection", about: "Selects a database. Only 0 is supported."},
 		{name: "reset", arity: 1, early: true, ends: true, session: (*call).reset, group: "connection", about: "Resets the connection state."},
 		{name: "quit", arity: -1, early: true, ends: true, session: (*call).quit, group: "connection", about: "Closes the connection."},
-		{name: "multi", arity: 1, session: (*call).multi, group: "transactions", about: "Not supported. Commands sent with it are rejected."},
-		{name: "exec", arity: 1, early: true, ends: true, session: (*call).exec, group: "transactions", about: "Ends a rejected transaction."},
-		{name: "discard", arity: 1, early: true, ends: true, session: (*call).exec, group: "transactions", about: "Ends a rejected transaction."},
+		{name: "multi", arity: 1, session: (*call).multi, group: "transactions", about: "Starts an ordered batch without isolation. Requires redis-compat."},
+		{name: "exec", arity: 1, early: true, ends: true, session: (*call).exec, group: "transactions", about: "Runs the commands of a batch."},
+		{name: "discard", arity: 1, early: true, ends: true, session: (*call).exec, group: "transactions", about: "Discards the commands of a batch."},
 		{name: "command", arity: -1, session: (*call).describe, group: "server", about: "Describes the commands."},
 		{name: "info", arity: -1, session: (*call).info, group: "server", about: "Describes the server."},
 	}
@@ -134,6 +138,9 @@ func sessionCommands() []*command {
 
 // takes reports whether a command may have so many words after its name.
 func (cmd *command) takes(args int) bool {
+	if cmd.pairs && args%2 != 0 {
+		return false
+	}
 	return cmd.arity == args+1 || cmd.arity < 0 && args+1 >= -cmd.arity
 }
 
@@ -145,7 +152,7 @@ func (cmd *command) offered(kind directory.Kind) bool {
 // refusal is why a type does not have the command.
 func (cmd *command) refusal(kind directory.Kind) error {
 	versioned := kind == directory.KindVersionedCache || kind == directory.KindVersionedStore
-	if versioned && cmd.scope == tenant.Write && cmd.one[directory.KindSets] == nil {
+	if versioned && cmd.scope == tenant.Write && cmd.group != "set" {
 		return errVersion
 	}
 	return errWrongType

@@ -28,7 +28,7 @@ type sight struct {
 
 // follow begins the command's trace, if there is one.
 func (k *call) follow() {
-	if trace := k.server.options.Trace; trace != nil && k.session == nil {
+	if trace := k.server.options.Trace; trace != nil && k.cmd.scope != "" {
 		k.ctx, k.ended = trace(k.ctx, k.cmd.name)
 	}
 }

@@ -2,7 +2,7 @@ package respapi
 
 import "strings"
 
-// There are no transactions: MULTI is an error. But many clients send what follows without
+// Without redis-compat (see batch), MULTI is an error. But many clients send what follows without
 // waiting for that answer, and some send every pipeline so; they take the whole for failed,
 // and it must not be carried out. So what comes together with MULTI is refused like it, up to
 // its EXEC. Who has waited for the answer goes on as before.
@@ -15,12 +15,18 @@ const (
 )
 
 func (k *call) multi() (reply, error) {
+	if k.session.beginBatch() {
+		return writeOK, nil
+	}
 	k.session.refused = begun
 	return nil, errTransaction
 }
 
 // exec ends what MULTI began, and so does DISCARD.
 func (k *call) exec() (reply, error) {
+	if k.session.batch != nil {
+		return k.endBatch()
+	}
 	if k.session.refused == none {
 		return nil, refusal("ERR " + strings.ToUpper(k.cmd.name) + " without MULTI")
 	}

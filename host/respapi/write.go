@@ -3,11 +3,9 @@ package respapi
 import (
 	"context"
 	"errors"
-	"math"
-	"strconv"
-	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/store"
@@ -19,68 +17,16 @@ func (k *call) writing() context.Context { return context.WithoutCancel(k.ctx) }
 
 func writeOK(w *resp.Writer) { w.Simple("OK") }
 
-// set is SET: a value and its options.
-func (k *call) set() (reply, error) {
-	ttl, match, err := setOptions(k.args[1:])
-	if err != nil {
-		return nil, err
-	}
-	done, err := k.put(ttl, match)
-	if err == nil && !done {
-		return (*resp.Writer).Null, nil
-	}
-	return writeOK, err
-}
-
-// setOptions reads EX or PX, and NX or XX, in any order.
-func setOptions(args [][]byte) (ttl time.Duration, m store.Match, err error) {
-	for ; len(args) > 0; args = args[1:] {
-		option := strings.ToUpper(string(args[0]))
-		switch {
-		case (option == "NX" || option == "XX") && !conditional(m):
-			m = store.Match{Absent: option == "NX", Exists: option == "XX"}
-		case (option == "EX" || option == "PX") && ttl == 0 && len(args) > 1:
-			unit := time.Second
-			if option == "PX" {
-				unit = time.Millisecond
-			}
-			if ttl, err = life("set", args[1], unit); err != nil {
-				return 0, m, err
-			}
-			args = args[1:]
-		default:
-			return 0, m, errSyntax
-		}
-	}
-	return ttl, m, nil
-}
-
-func conditional(m store.Match) bool { return m.Absent || m.Exists }
-
-// life is a time to live in the words of Redis's clients.
-func life(cmd string, text []byte, unit time.Duration) (time.Duration, error) {
-	n, err := strconv.ParseInt(string(text), 10, 64)
-	if err != nil {
-		return 0, errNoInteger
-	}
-	if n <= 0 || n > math.MaxInt64/int64(unit) {
-		return 0, refusal("ERR invalid expire time in '" + cmd + "' command")
-	}
-	return time.Duration(n) * unit, nil
-}
-
-// put stores the value, which is the first argument; done is false when the key does not
-// hold what it should.
-func (k *call) put(ttl time.Duration, m store.Match) (done bool, err error) {
-	value, o := k.args[0], cache.PutOptions{TTL: ttl}
+// put stores a value with one write; done is false when the key does not hold what it should.
+// Only a store takes a condition.
+func (k *call) put(value []byte, ttl time.Duration, m store.Match) (done bool, err error) {
+	o := cache.PutOptions{TTL: ttl}
 	switch {
-	case k.space.Store == nil && conditional(m):
-		return false, errCondition
 	case k.space.Cache != nil:
 		err = k.space.Cache.Put(k.writing(), k.key, value, o)
 	case k.space.Store == nil: // a view
 		return false, errWrongType
-	case conditional(m):
+	case m.Absent || m.Exists:
 		_, err = k.space.Store.PutIfMatch(k.writing(), k.key, value, m, store.MatchOptions{PutOptions: o})
 		if unmatched := new(cache.UnmatchedError); errors.As(err, &unmatched) {
 			return false, nil
@@ -94,30 +40,29 @@ func (k *call) put(ttl time.Duration, m store.Match) (done bool, err error) {
 	return true, nil
 }
 
-func (k *call) setEX() (reply, error) { return k.setFor(time.Second) }
-func (k *call) setPX() (reply, error) { return k.setFor(time.Millisecond) }
+func (k *call) setEX() (reply, error) { return k.setFor(timeFormats["EX"]) }
+func (k *call) setPX() (reply, error) { return k.setFor(timeFormats["PX"]) }
 
-func (k *call) setFor(unit time.Duration) (reply, error) {
-	ttl, err := life(k.cmd.name, k.args[0], unit)
+func (k *call) setFor(format timeFormat) (reply, error) {
+	expiry, err := format.parsePositive(k.cmd.name, k.args[0])
 	if err != nil {
 		return nil, err
 	}
-	k.args = k.args[1:]
-	_, err = k.put(ttl, store.Match{})
+	_, err = k.put(k.args[1], expiry.TTL, store.Match{})
 	return writeOK, err
 }
 
 // create is SETNX.
 func (k *call) create() (reply, error) {
-	done, err := k.put(0, store.Match{Absent: true})
-	if done {
-		return number(1), nil
-	}
-	return number(0), err
+	stored, _, err := k.store(k.args[0], setOptions{match: store.Match{Absent: true}})
+	return flag(stored), err
 }
 
-// invalidate drops keys, held or not.
+// invalidate drops keys, held or not. With redis-compat and no loader, it counts those that existed.
 func (k *call) invalidate(p part) []outcome {
+	if p.space.Kind == directory.KindCache && isCompat(p.space) && !p.space.Keyspace.HasLoader() {
+		return k.removeEach(p, p.space.Keyspace.Delete)
+	}
 	all := make([]outcome, len(p.keys))
 	for i, gone := range p.space.Invalidator.InvalidateAll(k.writing(), p.keys) {
 		all[i].count = 1

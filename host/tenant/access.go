@@ -39,6 +39,8 @@ type Token struct {
 	Namespaces []string // or All
 	Scopes     []Scope
 	Expires    time.Time // zero: never
+	// DefaultNamespace holds the keys that a Redis client sends without a namespace prefix.
+	DefaultNamespace string
 }
 
 // May reports whether the token has a scope.

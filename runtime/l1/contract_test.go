@@ -13,7 +13,8 @@ import (
 )
 
 var allScripts = []*script{readScript, fillScript, releaseScript, reclaimScript, putScript, invalidateScript, probeScript,
-	transferScript, deleteScript, putIfMatchScript, putIfNewerScript, dropIfNewerScript, setReadScript, setAddScript, setRemoveScript, setReplaceScript}
+	transferScript, deleteScript, putIfMatchScript, putIfNewerScript, dropIfNewerScript, setReadScript, setAddScript, setRemoveScript, setReplaceScript,
+	swapScript, classifyScript}
 
 func TestCallersKeepTheContractOfTheirScript(t *testing.T) {
 	for _, s := range allScripts {

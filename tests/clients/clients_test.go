@@ -136,7 +136,7 @@ func TestRedisCLI(t *testing.T) {
 	for _, c := range []struct{ command, want string }{
 		{"PING", "PONG"}, {"GET cache:k", `"k"`}, {"SET store:k v EX 100", "OK"}, {"TTL store:none", "-2"}, {"GET store:k", "v"},
 		{"NOPE", "ERR unknown command 'NOPE'"}, {"-3 SMEMBERS set-store:none", ""}, {"-3 SADD set-store:k a", "1"}, {"DEL store:k store:none", "1"},
-		{"GET cache:bad", "LOADER loader-failed loader failed: no luck"}, {"COMMAND COUNT", "32"},
+		{"GET cache:bad", "LOADER loader-failed loader failed: no luck"}, {"INCR store:n", "1"},
 	} {
 		if got := run("", strings.Fields(c.command)...); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.command, got, c.want)

@@ -96,7 +96,7 @@ func goRedisSets(ctx context.Context, t *testing.T, c *redis.Client) {
 
 func goRedisPipeline(ctx context.Context, t *testing.T, c *redis.Client) {
 	pipe := c.Pipeline()
-	first, unknown, last := pipe.Get(ctx, "cache:1"), pipe.Incr(ctx, "cache:1"), pipe.Get(ctx, "cache:2")
+	first, unknown, last := pipe.Get(ctx, "cache:1"), pipe.LLen(ctx, "cache:1"), pipe.Get(ctx, "cache:2")
 	if _, err := pipe.Exec(ctx); err == nil {
 		t.Error("a pipeline with an unknown command has no error")
 	}

@@ -84,22 +84,22 @@ func (o *opener) open() {
 	in, options := o.options(policy.Cache, Source)
 	options.L1 = in
 	c, err := cache.New(ctx, options)
-	o.add(directory.OfCache(c), c.Close, err)
+	o.add(directory.OfCache(c), c, in, err)
 	in, options = o.options(policy.VersionedCache, Source)
 	vc, err := cache.NewVersioned(ctx, in, options)
-	o.add(directory.OfVersionedCache(vc), vc.Close, err)
+	o.add(directory.OfVersionedCache(vc), vc, in, err)
 	in, options = o.options(policy.Store, nil)
 	s, err := store.New(ctx, in, options)
-	o.add(directory.OfStore(s), s.Close, err)
+	o.add(directory.OfStore(s), s, in, err)
 	in, options = o.options(policy.VersionedStore, nil)
 	vs, err := store.NewVersioned(ctx, in, options)
-	o.add(directory.OfVersionedStore(vs), vs.Close, err)
+	o.add(directory.OfVersionedStore(vs), vs, in, err)
 	in, options = o.options(policy.SetStore, nil)
 	m, err := store.NewSets(ctx, l1.Sets{Namespace: in}, options)
-	o.add(directory.OfSets(m), m.Close, err)
+	o.add(directory.OfSets(m), m, in, err)
 	on, err := join.Pointer("")
 	j := join.New(join.Options{Left: c, Right: s, On: on})
-	o.add(directory.OfJoin(j), func(context.Context) error { return nil }, err)
+	o.add(directory.OfJoin(j), nil, nil, err)
 }
 
 func (o *opener) options(name policy.Type, source loader.Loader) (*l1.Namespace, cache.Options) {
@@ -108,16 +108,20 @@ func (o *opener) options(name policy.Type, source loader.Loader) (*l1.Namespace,
 	return o.client.Namespace(options.Name, options.Node), options
 }
 
-func (o *opener) add(offer directory.Offer, close func(context.Context) error, err error) {
+func (o *opener) add(offer directory.Offer, space cache.Space, in *l1.Namespace, err error) {
 	o.Helper()
 	if err != nil {
 		o.Fatal(err)
 	}
-	o.Cleanup(func() {
-		if err := close(context.Background()); err != nil {
-			o.Error(err)
-		}
-	})
+	var keyspace *cache.Keyspace
+	if space != nil {
+		keyspace = cache.NewKeyspace(space, in)
+		o.Cleanup(func() {
+			if err := space.Close(context.Background()); err != nil {
+				o.Error(err)
+			}
+		})
+	}
 	name := string(offer.Type())
-	o.opened[name] = &directory.Namespace{Name: name, Offer: offer, Codec: o.codec}
+	o.opened[name] = &directory.Namespace{Name: name, Offer: offer, Codec: o.codec, Keyspace: keyspace}
 }

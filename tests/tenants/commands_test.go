@@ -45,7 +45,7 @@ var commands = []attack{
 	{"a writer reads", "shop.writer", "GET shop.store:a", "-NOPERM"},
 	{"a writer asks for a life", "shop.writer", "TTL shop.store:a", "-NOPERM"},
 	{"an administrator reads", "shop.admin", "GET shop.store:a", "-NOPERM"},
-	{"all keys", "shop", "KEYS *\nSCAN 0\nRANDOMKEY\nDBSIZE", "-ERR unknown command"},
+	{"all keys", "shop", "KEYS *\nSCAN 0\nRANDOMKEY\nDBSIZE", "-ERR KEYS requires redis-compat: true"},
 	{"another database", "shop", "SELECT 1\nGET {bank}:door", "-ERR DB index is out of range"},
 	{"a script", "shop", "EVAL return(redis.call('GET',KEYS[1])) 1 cocache:{}{bank}:door", "-ERR unknown command"},
 	{"the channel of invalidations", "shop", "SUBSCRIBE cocache:inv:{bank}", "-ERR unknown command"},

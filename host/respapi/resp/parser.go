@@ -18,6 +18,8 @@ type Limits struct {
 	Args     int   // with the command's name
 	ArgBytes int64 // of one of them
 	Bytes    int64 // of all of them
+	// MSetBytes replaces Bytes for the command MSET, if it is larger.
+	MSetBytes int64
 }
 
 // Error is text that is not the protocol. The connection cannot go on after it.
@@ -194,8 +196,8 @@ func (p *Parser) length(rest []byte) (more bool, err error) {
 	if n > p.Limits.ArgBytes {
 		return false, over(errLength, p.Limits.ArgBytes)
 	}
-	if p.bytes += n; p.bytes > p.Limits.Bytes {
-		return false, over(errTooLong, p.Limits.Bytes)
+	if p.bytes += n; p.bytes > p.Limits.Bytes && p.bytes > p.maxBytes() {
+		return false, over(errTooLong, p.maxBytes())
 	}
 	if p.bytes > kept && p.Hold != nil {
 		if err := p.Hold(p.words(min(len(p.ends), 2)), n); err != nil {
@@ -205,6 +207,14 @@ func (p *Parser) length(rest []byte) (more bool, err error) {
 	p.at += size
 	p.size, p.sized = int(n), true
 	return true, nil
+}
+
+// maxBytes is the size limit of the command that is arriving.
+func (p *Parser) maxBytes() int64 {
+	if len(p.ends) > 0 && bytes.EqualFold(p.words(1)[0], []byte("mset")) {
+		return max(p.Limits.Bytes, p.Limits.MSetBytes)
+	}
+	return p.Limits.Bytes
 }
 
 func over(e Error, limit int64) Error {

@@ -30,7 +30,7 @@ const scanned = []
 for await (const page of c.sscanStream('set-store:s', { match: '?' })) scanned.push(...page)
 assert.deepEqual(scanned.toSorted(), ['a', 'b'])
 
-const [first, unknown, last] = await c.pipeline().get('cache:1').incr('cache:1').get('cache:2').exec()
+const [first, unknown, last] = await c.pipeline().get('cache:1').llen('cache:1').get('cache:2').exec()
 assert.deepEqual([first, last], [[null, '"1"'], [null, '"2"']])
 assert.match(unknown[0].message, /^ERR unknown command/)
 await assert.rejects(c.multi().set('store:t', 2).exec(), /transactions are not supported/)

@@ -32,7 +32,7 @@ const scanned = []
 for await (const page of c.sScanIterator('set-store:s', { MATCH: '?' })) scanned.push(...page)
 assert.deepEqual(scanned.toSorted(), ['a', 'b'])
 
-const [first, unknown, last] = await Promise.allSettled([c.get('cache:1'), c.incr('cache:1'), c.get('cache:2')])
+const [first, unknown, last] = await Promise.allSettled([c.get('cache:1'), c.lLen('cache:1'), c.get('cache:2')])
 assert.deepEqual([first.value, last.value], ['"1"', '"2"'])
 assert.match(unknown.reason.message, /^ERR unknown command/)
 await assert.rejects(c.multi().set('store:t', '2').exec(), /transactions are not supported/)

@@ -1,0 +1,147 @@
+package cache
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// Keyspace has the operations that treat a namespace as a key-value database: atomic updates,
+// listing and clearing. They ask Redis rather than L2, and never call a loader. Only live values
+// count as keys. A Keyspace is safe for concurrent use.
+type Keyspace struct {
+	cache   *Cache
+	l1      *l1.Namespace
+	updates keyQueues
+}
+
+// NewKeyspace returns the keyspace of an open namespace and of the L1 that it was opened with.
+func NewKeyspace(s Space, in *l1.Namespace) *Keyspace {
+	return &Keyspace{cache: s.view(), l1: in}
+}
+
+// HasLoader reports whether a key that is missing here may still exist in a source.
+func (k *Keyspace) HasLoader() bool { return k.cache.loader != nil }
+
+// Scan returns one page of the keys for which match is true, and the next cursor. An iteration
+// starts and ends with cursor 0, and a page may be empty. A key that exists throughout is returned
+// at least once, unless its cluster slot moves. count is a hint for the work per page. Errors are
+// *ReadError.
+func (k *Keyspace) Scan(ctx context.Context, cursor uint64, count int, match func(key string) bool) (keys []string, next uint64, err error) {
+	keys, next, err = k.l1.ScanPage(ctx, cursor, count, k.cache.policy.Limits.MaxBatchKeys)
+	if err != nil {
+		return nil, 0, &ReadError{err}
+	}
+	keys, err = k.existing(ctx, keys, match)
+	return keys, next, err
+}
+
+// Each calls visit with all pages that [Keyspace.Scan] would return, until visit fails.
+func (k *Keyspace) Each(ctx context.Context, match func(key string) bool, visit func(keys []string) error) error {
+	return k.eachPage(ctx, func(page []string) error {
+		keys, err := k.existing(ctx, page, match)
+		if err != nil {
+			return err
+		}
+		return visit(keys)
+	})
+}
+
+func (k *Keyspace) eachPage(ctx context.Context, visit func(keys []string) error) error {
+	var visitErr error
+	err := k.l1.EachKey(ctx, func(keys []string) error {
+		visitErr = visit(keys)
+		return visitErr
+	})
+	if err != nil && visitErr == nil {
+		return &ReadError{err}
+	}
+	return err
+}
+
+// existing filters Redis keys down to those that match and hold a value.
+func (k *Keyspace) existing(ctx context.Context, keys []string, match func(key string) bool) ([]string, error) {
+	c := k.cache
+	keys = slices.DeleteFunc(keys, func(key string) bool {
+		return !match(key) || c.checkKey(key) != nil || c.pending.Find(key) != nil
+	})
+	summaries, err := k.l1.Summarize(ctx, keys)
+	if err != nil {
+		return nil, &ReadError{err}
+	}
+	var found []string
+	for i, s := range summaries {
+		exists := s.Kind == l1.Hit && s.Codec == codec.ID(c.policy.Codec)
+		switch {
+		case c.policy.Type == policy.SetStore:
+			exists = s.Kind == l1.ForeignType
+		case exists && k.needsConfirmation(s.Format):
+			current, _, err := k.read(ctx, keys[i])
+			if err != nil {
+				return nil, err
+			}
+			exists = current.Exists
+		}
+		if exists {
+			found = append(found, keys[i])
+		}
+	}
+	return found, nil
+}
+
+// needsConfirmation reports whether a live value in this format may still be invalid.
+func (k *Keyspace) needsConfirmation(format entry.Format) bool {
+	return format > entry.Compressed
+}
+
+// Delete invalidates a key of a cache and reports atomically whether it had a value. It leaves no
+// stale copy. An invalidation that is queued for a retry counts as a deletion.
+func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err error) {
+	c, keys := k.cache, []string{key}
+	if err := c.checkKey(key); err != nil {
+		return false, err
+	}
+	var outcome Invalidation
+	c.write(keys, func() []error {
+		errs := c.supersede(keys, func() []error {
+			existed, err = k.l1.Delete(ctx, key)
+			return []error{err}
+		})
+		outcome = c.invalidated(key, errs[0])
+		return errs
+	})
+	return existed || outcome.Queued, outcome.Err
+}
+
+// Clear removes every key of the namespace. It is not atomic: a key that is written meanwhile may
+// stay, and after an error some keys are gone.
+func (k *Keyspace) Clear(ctx context.Context) error {
+	c := k.cache
+	if !c.policy.Type.Sole() {
+		_, err := c.InvalidateEverything(ctx)
+		return err
+	}
+	// A store's failed deletion is never queued, because a retry could undo a later write.
+	err := k.eachPage(ctx, func(keys []string) error {
+		for batch := range slices.Chunk(keys, frame.MaxKeys) {
+			errs := c.write(batch, func() []error { return k.l1.Invalidate(ctx, batch, c.remains()) })
+			for i, err := range errs {
+				errs[i] = c.written(OpDelete, err)
+			}
+			if err := cmp.Or(errs...); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return c.resetEverywhere(ctx)
+}

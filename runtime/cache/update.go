@@ -1,0 +1,158 @@
+package cache
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// updateTimeout bounds how long an update waits for other writers of its key.
+const updateTimeout = 10 * time.Second
+
+// ErrContended means that an update was not applied because other writers kept changing the key.
+var ErrContended = fmt.Errorf("other writers kept changing the key for %s", updateTimeout)
+
+// Expiry says when a value expires. The zero Expiry is the namespace's TTL.
+type Expiry struct {
+	TTL time.Duration // or Forever
+	// At is a Unix time in milliseconds on Redis's clock. If it is not 0, it overrides TTL.
+	At int64
+}
+
+// Current is the state of a key as an update sees it.
+type Current struct {
+	Exists bool
+	Value  string
+	Expiry // both fields are set; At is entry.Never if TTL is Forever
+}
+
+// Action is what an update does to its key.
+type Action uint8
+
+const (
+	Keep    Action = iota // change nothing
+	Replace               // store Value with Expiry, as a put does
+	Modify                // store Value, and keep everything else about an existing value
+	Expire                // give an existing value a new Expiry; one in the past removes it
+	Remove                // delete the key
+)
+
+// Change is the result of an update function.
+type Change struct {
+	Action Action
+	Value  []byte
+	Expiry Expiry
+}
+
+// Update atomically reads a key and applies the change that decide returns. If another write gets in
+// between, it calls decide again. An error from decide ends the update and is returned unchanged.
+// Other errors are ErrContended, *InvalidError, *CorruptError, *ReadError and *WriteError.
+// Update must not be used on versioned types or sets.
+func (k *Keyspace) Update(ctx context.Context, key string, decide func(Current) (Change, error)) error {
+	if err := k.cache.checkKey(key); err != nil {
+		return err
+	}
+	// This deadline does not cancel commands, whose outcome would then be unknown.
+	waiting, cancel := context.WithTimeoutCause(ctx, updateTimeout, ErrContended)
+	defer cancel()
+	// Correctness does not depend on the queue. It limits the competitors to one per instance.
+	return k.updates.do(waiting, key, func() error {
+		for seen := l1.Revision(""); waiting.Err() == nil; {
+			done, actual, err := k.tryUpdate(ctx, key, seen, decide)
+			if done || err != nil {
+				return err
+			}
+			seen = actual
+		}
+		return context.Cause(waiting)
+	})
+}
+
+// tryUpdate makes one attempt. seen is the revision that the previous attempt conflicted with. If the
+// read now finds no valid value, that revision is invalid or gone, so it may be overwritten.
+func (k *Keyspace) tryUpdate(ctx context.Context, key string, seen l1.Revision, decide func(Current) (Change, error)) (done bool, actual l1.Revision, err error) {
+	c := k.cache
+	current, old, err := k.read(ctx, key)
+	if err != nil {
+		return false, "", err
+	}
+	change, err := decide(current)
+	if err != nil || change.Action == Keep || change.Action == Expire && !current.Exists {
+		c.l2.Invalidate(key) // the caller's next read must not be older than what it has just seen
+		return true, "", err
+	}
+	swap, op, err := k.swapFor(key, change, old)
+	if err != nil {
+		return false, "", err
+	}
+	if swap.Expected = seen; current.Exists {
+		swap.Expected = l1.RevisionOf(old)
+	}
+	err = c.change(ctx, key, op, func(ctx context.Context) (bool, error) {
+		done, actual, err = k.l1.Swap(ctx, key, swap, c.policy.Type.Sole())
+		return done, err
+	})
+	return done, actual, err
+}
+
+// Read returns the state of a key in Redis. Its errors are those of [Keyspace.Update].
+func (k *Keyspace) Read(ctx context.Context, key string) (Current, error) {
+	if err := k.cache.checkKey(key); err != nil {
+		return Current{}, err
+	}
+	current, _, err := k.read(ctx, key)
+	return current, err
+}
+
+// read also returns the entry of an existing value, and otherwise nil.
+func (k *Keyspace) read(ctx context.Context, key string) (Current, *entry.Entry, error) {
+	c := k.cache
+	if c.pending.Find(key) != nil { // I13
+		return Current{}, nil, &ReadError{errPending}
+	}
+	reading, err := k.l1.Read(ctx, key, l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes})
+	e := &reading.Entry
+	switch kind := c.classify(&reading); {
+	case err != nil:
+		return Current{}, nil, &ReadError{err}
+	case kind == l1.Newer:
+		return Current{}, nil, &ReadError{errNewer}
+	case (kind == l1.Unreadable || kind == l1.ForeignType) && c.policy.Type.Sole():
+		return Current{}, nil, &CorruptError{key}
+	case kind != l1.Hit || e.State != entry.Value:
+		return Current{}, nil, nil
+	}
+	return Current{Exists: true, Value: e.Payload, Expiry: Expiry{TTL: reading.Left, At: e.Until}}, e, nil
+}
+
+// swapFor checks a change against the namespace's policy and converts it.
+func (k *Keyspace) swapFor(key string, change Change, old *entry.Entry) (swap l1.Swap, op Op, err error) {
+	c := k.cache
+	if change.Action == Remove {
+		if op = OpInvalidate; c.policy.Type.Sole() {
+			op = OpDelete
+		}
+		return l1.Swap{ExpiresAt: 1}, op, nil
+	}
+	var options PutOptions
+	if change.Action == Modify && old != nil {
+		options.ContentType, change.Expiry = old.ContentType, Expiry{At: old.Until}
+	}
+	if change.Action != Expire {
+		fill, err := c.putFill(key, change.Value, options)
+		if err != nil {
+			return swap, op, err
+		}
+		swap.Value = &fill
+	}
+	switch swap.ExpiresAt = change.Expiry.At; {
+	case swap.ExpiresAt == 0:
+		swap.TTL, err = c.putTTL(change.Expiry.TTL)
+	case old == nil || swap.ExpiresAt != old.Until: // the local clock only serves to enforce max-ttl
+		_, err = c.putTTL(max(time.Until(time.UnixMilli(swap.ExpiresAt)), time.Millisecond))
+	}
+	return swap, OpPut, err
+}

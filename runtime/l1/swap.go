@@ -1,0 +1,54 @@
+package l1
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/cocache/cocache/lua"
+	"github.com/cocache/cocache/runtime/entry"
+)
+
+const tagConflict = "conflict"
+
+var swapScript = newScript(lua.Swap, "swap",
+	[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail"},
+	map[string][]string{tagLate: now, tagDone: now, tagConflict: {"now", "revision"}})
+
+// Revision identifies one write of a value together with its current expiry. A key without a
+// live value has the empty revision.
+type Revision string
+
+// RevisionOf returns the revision of a live value.
+func RevisionOf(e *entry.Entry) Revision {
+	return Revision(fmt.Sprintf("%015d%s", e.Until, e.WriteID[:]))
+}
+
+// Swap is a write that is applied only if the key has the expected revision.
+type Swap struct {
+	Expected Revision
+	// Value replaces the entry; its TTL is ignored. If it is nil, only the expiry changes.
+	Value *Fill
+	// ExpiresAt is the new expiry in Unix milliseconds on the server's clock, or entry.Never.
+	// A time in the past deletes the key. If it is 0, TTL applies.
+	ExpiresAt int64
+	TTL       time.Duration
+}
+
+// Swap applies s and publishes an invalidation. If the key has another revision, it changes
+// nothing and returns that revision.
+func (n *Namespace) Swap(ctx context.Context, key string, s Swap, sealed bool) (applied bool, actual Revision, err error) {
+	var e written
+	if s.Value != nil {
+		if e, err = n.encode(*s.Value, n.tokens.Next(), sealed); err != nil {
+			return false, "", err
+		}
+	}
+	r, err := n.writeOne(ctx, swapScript, key, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail)
+	if err != nil || r.tag == tagDone {
+		return err == nil, "", err
+	}
+	text, err := r.rest[0].ToString()
+	return false, Revision(text), err
+}
