@@ -220,6 +220,11 @@ namespaces:                                  # namespaces by name; at least one 
     refresh-window: off                      # a hit this close to expiry starts a background refresh; or off
     ## how long an invalidated value may be served while it is being reloaded; or off
     stale-ttl: off
+    ## how long an expired value is served while it is reloaded in the background; or off
+    stale-while-revalidate: off
+    stale-if-error: off                      # how long an expired value is served if reloading it fails; or off
+    ## enable invalidation by tag, and invalidate values with the keys that their loader read
+    tags: false
     lease-ttl: 10s                           # how long one instance may load a key before another takes over
     lease-wait: 3s                           # how long a read waits for another instance's load; or off
     lease-poll:                              # polling backoff while another instance holds the lease
@@ -233,6 +238,13 @@ namespaces:                                  # namespaces by name; at least one 
       ## how long to collect misses into one call, if the loader supports batches; or off
       batch-window: off
       batch-keys: 100                        # maximum number of keys in a batched call
+      ## how long a read waits for a load before it takes the value that stale-if-error keeps; or off
+      soft-timeout: off
+      ## longest pause between failing loads of one key; off also ignores the loader's retry delay
+      max-backoff: 2s
+      circuit-breaker:                       # suspends this instance's loads while the loader keeps failing
+        failures: 0                          # consecutive failed loader calls that open the breaker; 0 disables it
+        cooldown: 5s                         # interval between trial calls while the breaker is open
     ## degrade | error: when a Redis read fails, call the loader directly or return an error
     read-failure: degrade
     ## retry | error: when an invalidation fails in Redis, retry in the background or return an error

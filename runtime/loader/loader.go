@@ -55,6 +55,9 @@ type Result struct {
 	// NoStore asks the cache to hand the value to its readers and keep it
 	// nowhere.
 	NoStore bool
+	// Tags name groups of results that can be invalidated together. They apply to absent
+	// results too, and only in a namespace that has tags enabled. See CheckTags.
+	Tags []string
 }
 
 // Loader reads one key from the source.

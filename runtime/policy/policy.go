@@ -93,6 +93,16 @@ type Policy struct {
 	// readers who would otherwise wait for the load; Off.
 	StaleTTL time.Duration
 
+	// StaleWhileRevalidate is how long after its expiry a value is served while one
+	// instance reloads it in the background; Off.
+	StaleWhileRevalidate time.Duration
+	// StaleIfError is how long after its expiry a value is served if reloading it fails; Off.
+	StaleIfError time.Duration
+
+	// Tags enables invalidation by tag, and tracks the keys that a loader reads as
+	// dependencies of its result. Cache and VersionedCache only.
+	Tags bool
+
 	// TombstoneTTL is how long the version of a value that was dropped is remembered;
 	// 24h. Versioned types only.
 	TombstoneTTL time.Duration
@@ -144,7 +154,24 @@ type Loads struct {
 	// loader that takes batches; Off. BatchKeys is how many such a call takes.
 	BatchWindow time.Duration
 	BatchKeys   int // 100
+
+	// SoftTimeout is how long a read waits for a load before it takes the expired value
+	// that StaleIfError keeps. The load continues; Off.
+	SoftTimeout time.Duration
+	// MaxBackoff is the longest pause between failing loads of one key, unless the loader
+	// asks for a longer one; 2s; or Off, which also ignores the loader's request.
+	MaxBackoff     time.Duration
+	CircuitBreaker CircuitBreaker
 }
+
+// CircuitBreaker suspends all loads of a namespace in one process while its loader fails.
+type CircuitBreaker struct {
+	Failures int           // consecutive failed loader calls that open it; 0 disables it
+	Cooldown time.Duration // between trial calls while it is open; 5s
+}
+
+// Grace is how long a value stays in Redis after it has expired.
+func (p Policy) Grace() time.Duration { return max(p.StaleWhileRevalidate, p.StaleIfError, 0) }
 
 // NoQueue is a MaxQueued of nothing: a load that finds no place is refused.
 const NoQueue = -1
@@ -180,6 +207,8 @@ func (p Policy) WithDefaults() Policy {
 	or(&p.AbsentTTL, 30*time.Second)
 	or(&p.RefreshWindow, Off)
 	or(&p.StaleTTL, Off)
+	or(&p.StaleWhileRevalidate, Off)
+	or(&p.StaleIfError, Off)
 	or(&p.TombstoneTTL, 24*time.Hour)
 	or(&p.MaxSetMembers, 100_000)
 	or(&p.LeaseTTL, 10*time.Second)
@@ -196,6 +225,9 @@ func (p Policy) WithDefaults() Policy {
 	or(&p.Loads.QueueWait, time.Second)
 	or(&p.Loads.BatchWindow, Off)
 	or(&p.Loads.BatchKeys, 100)
+	or(&p.Loads.SoftTimeout, Off)
+	or(&p.Loads.MaxBackoff, 2*time.Second)
+	or(&p.Loads.CircuitBreaker.Cooldown, 5*time.Second)
 	or(&p.ReadFailure, Degrade)
 	or(&p.InvalidateFailure, Retry)
 	or(&p.UnknownRead, ErrorUnknown)

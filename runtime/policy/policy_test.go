@@ -20,13 +20,14 @@ func TestText(t *testing.T) {
 func TestWithDefaults(t *testing.T) {
 	want := Policy{
 		Type: Cache, TombstoneTTL: 24 * time.Hour, MaxSetMembers: 100_000,
-		TTL: 10 * time.Minute, MaxTTL: Forever, TTLJitter: 10, AbsentTTL: 30 * time.Second, RefreshWindow: Off, StaleTTL: Off,
+		TTL: 10 * time.Minute, MaxTTL: Forever, TTLJitter: 10, AbsentTTL: 30 * time.Second, RefreshWindow: Off, StaleTTL: Off, StaleWhileRevalidate: Off, StaleIfError: Off,
 		LeaseTTL: 10 * time.Second, LeaseWait: 3 * time.Second,
 		LeasePoll: Poll{2 * time.Millisecond, 50 * time.Millisecond},
 		Local: Local{
 			MaxAge: 5 * time.Minute, DegradedMaxAge: 10 * time.Second, MaxEntries: 10_000, MaxBytes: 64 << 20,
 		},
-		Loads:       Loads{Timeout: 30 * time.Second, MaxConcurrent: 256, MaxQueued: 256, QueueWait: time.Second, BatchWindow: Off, BatchKeys: 100},
+		Loads: Loads{Timeout: 30 * time.Second, MaxConcurrent: 256, MaxQueued: 256, QueueWait: time.Second, BatchWindow: Off, BatchKeys: 100,
+			SoftTimeout: Off, MaxBackoff: 2 * time.Second, CircuitBreaker: CircuitBreaker{Cooldown: 5 * time.Second}},
 		ReadFailure: Degrade, InvalidateFailure: Retry, UnknownRead: ErrorUnknown, Codec: JSON,
 		Compress: Compress{NoCompression, 1 << 10}, Limits: Limits{MaxKeyBytes: 4 << 10, MaxValueBytes: 8 << 20, MaxBatchKeys: 1000, MaxBatchBytes: 64 << 20},
 	}

@@ -59,6 +59,7 @@ func (p Policy) Validate() Errors {
 	if p.RefreshWindow != Off {
 		v.lifetime("refresh-window", p.RefreshWindow, false)
 	}
+	v.origin(p)
 	v.relations(p)
 	v.numbers(p)
 	return v.errs
@@ -83,7 +84,33 @@ func (v *validator) lifetime(path string, d time.Duration, forever bool) {
 	}
 }
 
+// origin checks the settings that apply when the origin is slow or failing.
+func (v *validator) origin(p Policy) {
+	optional := func(path string, d time.Duration) {
+		if d != Off {
+			v.lifetime(path, d, false)
+		}
+	}
+	optional("stale-while-revalidate", p.StaleWhileRevalidate)
+	optional("stale-if-error", p.StaleIfError)
+	optional("loads.soft-timeout", p.Loads.SoftTimeout)
+	optional("loads.max-backoff", p.Loads.MaxBackoff)
+	v.lifetime("loads.circuit-breaker.cooldown", p.Loads.CircuitBreaker.Cooldown, false)
+	if n := p.Loads.CircuitBreaker.Failures; n < 0 {
+		v.fail("loads.circuit-breaker.failures", "must not be negative, got %d", n)
+	}
+	if p.Loads.SoftTimeout != Off && p.Grace() == 0 {
+		v.fail("loads.soft-timeout", "has no expired value to serve: also set stale-if-error")
+	}
+	if p.Loads.SoftTimeout >= p.Loads.Timeout {
+		v.fail("loads.soft-timeout", "%s must be shorter than loads.timeout (%s)", Text(p.Loads.SoftTimeout), Text(p.Loads.Timeout))
+	}
+}
+
 func (v *validator) relations(p Policy) {
+	if p.Tags && p.Type.Sole() {
+		v.fail("tags", "only caches have tags, and this is a %s", p.Type)
+	}
 	if p.TTL > p.MaxTTL {
 		v.fail("ttl", "%s exceeds max-ttl (%s)", Text(p.TTL), Text(p.MaxTTL))
 	}

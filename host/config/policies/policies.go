@@ -67,6 +67,9 @@ func Loaded(p *policy.Policy) field.Section {
 		{Name: "ttl-jitter", Doc: "random variation of ttl; a TTL set by the loader is only shortened", Value: field.Percent(&p.TTLJitter)},
 		{Name: "refresh-window", Doc: "a hit this close to expiry starts a background refresh", Value: field.TimeOrOff(&p.RefreshWindow)},
 		{Name: "stale-ttl", Doc: "how long an invalidated value may be served while it is being reloaded", Value: field.TimeOrOff(&p.StaleTTL)},
+		{Name: "stale-while-revalidate", Doc: "how long an expired value is served while it is reloaded in the background", Value: field.TimeOrOff(&p.StaleWhileRevalidate)},
+		{Name: "stale-if-error", Doc: "how long an expired value is served if reloading it fails", Value: field.TimeOrOff(&p.StaleIfError)},
+		{Name: "tags", Doc: "enable invalidation by tag, and invalidate values with the keys that their loader read", Value: field.Switch(&p.Tags)},
 		{Name: "lease-ttl", Doc: "how long one instance may load a key before another takes over", Value: field.Time(&p.LeaseTTL)},
 		{Name: "lease-wait", Doc: "how long a read waits for another instance's load", Value: field.TimeOrOff(&p.LeaseWait)},
 		{Name: "lease-poll", Doc: "polling backoff while another instance holds the lease", Value: field.Nested(field.Section{
@@ -81,6 +84,12 @@ func Loaded(p *policy.Policy) field.Section {
 			{Name: "batch-window", Doc: "how long to collect misses into one call, if the loader supports batches",
 				Value: field.TimeOrOff(&p.Loads.BatchWindow)},
 			{Name: "batch-keys", Doc: "maximum number of keys in a batched call", Value: field.Count(&p.Loads.BatchKeys, 1)},
+			{Name: "soft-timeout", Doc: "how long a read waits for a load before it takes the value that stale-if-error keeps", Value: field.TimeOrOff(&p.Loads.SoftTimeout)},
+			{Name: "max-backoff", Doc: "longest pause between failing loads of one key; off also ignores the loader's retry delay", Value: field.TimeOrOff(&p.Loads.MaxBackoff)},
+			{Name: "circuit-breaker", Doc: "suspends this instance's loads while the loader keeps failing", Value: field.Nested(field.Section{
+				{Name: "failures", Doc: "consecutive failed loader calls that open the breaker; 0 disables it", Value: field.Count(&p.Loads.CircuitBreaker.Failures, 0)},
+				{Name: "cooldown", Doc: "interval between trial calls while the breaker is open", Value: field.Time(&p.Loads.CircuitBreaker.Cooldown)},
+			})},
 		})},
 		{Name: "read-failure", Doc: "when a Redis read fails, call the loader directly or return an error",
 			Value: field.OneOf(&p.ReadFailure, string(policy.Degrade), string(policy.Error))},
