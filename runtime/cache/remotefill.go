@@ -1,0 +1,124 @@
+package cache
+
+import (
+	"context"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/ticket"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// FillRefusedError means that the result of a remote load was not stored. The client may
+// use the result once, but must not cache it or write it with a put.
+type FillRefusedError struct{ Reason string }
+
+func (e *FillRefusedError) Error() string { return "the value was not stored: " + e.Reason }
+
+var (
+	errLeaseEnded   = &FillRefusedError{"the key was invalidated or written, or the lease has expired or was already used"}
+	errBelowFloor   = &FillRefusedError{"its version is older than the last known version of the key"}
+	errFillRejected = &FillRefusedError{"the key was invalidated, or Redis did not accept the write"}
+)
+
+// Fill stores the result of a remote load if the ticket's lease still holds (I1), and
+// returns how long the result may be cached. TTLs are treated like a loader's. Errors are
+// *FillRefusedError, *InvalidError, *WriteError and ErrClosed. Invalid input leaves the lease held.
+func (r *Remote) Fill(ctx context.Context, key, ticket string, res loader.Result) (ttl time.Duration, err error) {
+	c := r.cache
+	token, err := r.parse(key, ticket)
+	if err != nil {
+		return 0, err
+	}
+	if res.Status == loader.Value { // bad input is the client's error, not a loader failure
+		if _, err := c.putFill(key, res.Value, PutOptions{ContentType: res.ContentType}); err != nil {
+			return 0, err
+		}
+	}
+	l := &load{read: read{Cache: c, key: key}, ctx: ctx, step: stepLoad, token: token}
+	if l.setResult(res, nil); l.Err != nil {
+		return 0, &InvalidError{What: "value", Text: l.Err.Error()}
+	}
+	if !c.enter() {
+		return 0, ErrClosed
+	}
+	defer c.tasks.Done()
+	defer r.freeSlot(token)
+	if err := r.fill(l); err != nil {
+		r.counts.Refused.Add(1)
+		return 0, err
+	}
+	r.counts.Filled.Add(1)
+	return l.Lookup.TTL, nil
+}
+
+// fill verifies the lease, which authenticates the ticket and enforces lease-ttl, and
+// then runs step 5.
+func (r *Remote) fill(l *load) error {
+	loads, ctx := []*load{l}, context.WithoutCancel(l.ctx)
+	switch status := r.l1.CheckLeases(ctx, []l1.KeyToken{{Key: l.key, Token: l.token}})[0]; {
+	case status.Err != nil:
+		return &WriteError{Op: "fill", Err: status.Err}
+	case status.Left == 0:
+		return errLeaseEnded
+	}
+	l.leased = true
+	if !l.takeStamp() { // this instance has accepted an invalidation that Redis has not seen (I13)
+		l.release(ctx, loads)
+		return errLeaseEnded
+	}
+	// The stamp does not cover the client's load. The first bump of write outdates it,
+	// so the result cannot enter L2 (I12).
+	l.write([]string{l.key}, func() []error {
+		l.fill(loads)
+		l.publishRemoteFill(ctx)
+		return []error{nil}
+	})
+	switch {
+	case l.outdated:
+		return errBelowFloor
+	case l.Lookup.Degraded != NotDegraded:
+		return errFillRejected
+	}
+	return nil
+}
+
+// publishRemoteFill makes other instances forget that the key was unpopulated. It also
+// follows a fill that failed, which Redis may have applied.
+func (l *load) publishRemoteFill(ctx context.Context) {
+	if err := l.l1.Tell(ctx, l.key); err == nil {
+		l.counts.sent.Add(1)
+	} else if l.notices.untold.Due() {
+		l.log.Warn("could not publish a remote fill; other instances may report a miss for absent-ttl", "error", err)
+	}
+}
+
+// Release ends a lease without a result, so that a waiting caller can take over. It
+// succeeds if the lease has already ended. Errors are *InvalidError and *WriteError.
+func (r *Remote) Release(ctx context.Context, key, ticket string) error {
+	token, err := r.parse(key, ticket)
+	if err != nil {
+		return err
+	}
+	defer r.freeSlot(token)
+	if err := r.cache.l1.Release(ctx, key, token); err != nil {
+		return &WriteError{Op: "release", OutcomeUnknown: outcomeUnknown(err), Err: err}
+	}
+	r.counts.Released.Add(1)
+	return nil
+}
+
+// parse returns the token of a ticket. A client's bytes are never used as a token: the
+// zero token would match every entry that has no lease.
+func (r *Remote) parse(key, text string) (entry.Token, error) {
+	if err := r.cache.checkKey(key); err != nil {
+		return entry.Token{}, err
+	}
+	token, _, err := ticket.Parse(r.cache.name, key, text)
+	if err != nil {
+		r.counts.Invalid.Add(1)
+		return entry.Token{}, &InvalidError{What: "ticket", Text: err.Error()}
+	}
+	return token, nil
+}
