@@ -222,7 +222,7 @@ func (g *generation) limits() directory.Limits {
 // plane is the data plane over HTTP with health and metrics beside it.
 func (h *Host) plane(g *generation) http.Handler {
 	return httpapi.New(httpapi.Options{
-		Namespaces: g, Limits: g.limits(),
+		Namespaces: g, Limits: g.limits(), Logs: h.logs.Store,
 		Access: g.access, Latest: func() *tenant.Access { return h.now.Load().access }, Failed: func() { h.metrics.AuthFailed("http") },
 		Loopback: browsed(g.cfg.Listen.HTTP), Hosts: g.cfg.Listen.HTTP.Hosts,
 		Starting: g.number == 0, Draining: func() bool { return h.life.Load() == draining },

@@ -39,6 +39,7 @@ type Host struct {
 	evictions   *evictions
 	credentials *redisCredentials
 	opener      *loading.Opener
+	logs        tenantLogs
 	metrics     *metrics.Metrics
 	started     time.Time
 	fronts      []*front
@@ -103,6 +104,7 @@ func (h *Host) open(cfg *config.Config) error {
 	if err := h.openRedis(cfg); err != nil {
 		return err
 	}
+	h.openTenantLogs()
 	h.metrics.State(func() metrics.State { return h.status(context.Background()).Metrics() }) // bounded by command-timeout
 	if h.o.LogDropped != nil {
 		h.metrics.LogLines(h.o.LogDropped)
@@ -131,6 +133,7 @@ func (h *Host) Close() error {
 	if h.feed != nil {
 		h.feed.Close()
 	}
+	h.logs.close()
 	if h.redis != nil {
 		h.redis.Close()
 	}

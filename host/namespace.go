@@ -37,7 +37,7 @@ type namespace struct {
 func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loading.Source, instead *namespace) (*namespace, error) {
 	n := &namespace{cfg: ns}
 	o := cache.Options{Name: ns.Name, Policy: ns.Policy, Logger: h.log, Feed: h.feed,
-		Loader: h.o.Tracer.Loader(ns.Name, s.Loader()), Caused: h.o.Tracer.Caused}
+		Loader: h.o.Tracer.Loader(ns.Name, s.Loader()), Caused: h.o.Tracer.Caused, LoadFailed: s.LogFailure}
 	if instead != nil {
 		n.in, n.node, n.failed, n.times, o.Instead = instead.in, instead.node, instead.failed, instead.times, instead.space
 	} else {
@@ -109,14 +109,14 @@ func (h *Host) openSpace(ctx context.Context, n *namespace, o cache.Options) (er
 	return err
 }
 
-// openJoin opens a view of two others; key is its script, nil for a pointer.
-func (h *Host) openJoin(ns config.Namespace, among map[string]*namespace, key *loading.Source, instead *namespace) (*namespace, error) {
+// openJoin opens a view of two others; script is nil for a pointer.
+func (h *Host) openJoin(ns config.Namespace, among map[string]*namespace, script *loading.Source, instead *namespace) (*namespace, error) {
 	on, err := join.Pointer(ns.Join.Pointer)
 	if err != nil {
 		return nil, fmt.Errorf("open namespace %s: %w", ns.Name, err)
 	}
-	if key != nil {
-		on = join.Loaded(key.Loader())
+	if script != nil {
+		on = join.Loaded(script.Loader())
 	}
 	times := &figures.Recorder{}
 	if instead != nil {
@@ -130,6 +130,7 @@ func (h *Host) openJoin(ns config.Namespace, among map[string]*namespace, key *l
 			times.Load(time.Since(began))
 			if err != nil {
 				failed.tell(err)
+				script.LogFailure(ctx, "", err)
 			}
 			return key, ok, err
 		}})

@@ -28,7 +28,7 @@ func (h *Host) Admin() http.Handler {
 func (h *Host) operated(g *generation) admin.Options {
 	at := g.cfg.Listen.Admin
 	return admin.Options{Service: operator{h, g}, Metrics: h.metrics, Logger: h.log, Level: h.o.Levels,
-		Access: g.access, Loopback: browsed(at), Hosts: at.Hosts, Page: web.Handler()}
+		Access: g.access, Loopback: browsed(at), Hosts: at.Hosts, Page: web.Handler(), Logs: h.logs.Store}
 }
 
 // operator is what the admin plane may do to a service.

@@ -43,6 +43,8 @@ type commands struct {
 	InvalidateAll invalidateAll `cmd:"" help:"Invalidate every entry of a namespace, in Redis and in every instance."`
 	Healthcheck   healthcheck   `cmd:"" help:"Exit with 0 if a running service is ready, otherwise with 1."`
 
+	Tail tail `cmd:"" help:"Follow a namespace's loader output and failures from all instances."`
+
 	Version version `cmd:"" help:"Print the version, commit, Go version and dependencies."`
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/httpapi/browser"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/explain"
@@ -105,6 +106,8 @@ type Options struct {
 	Hosts    []string
 	// Level can be changed; nil: it cannot.
 	Level Level
+	// Logs has the tenants' logs; nil: they are empty.
+	Logs *tenantlog.Store
 	// Page answers what is below no path of the API; nil: not found.
 	Page   http.Handler
 	Logger *slog.Logger // slog.Default()
@@ -113,7 +116,7 @@ type Options struct {
 // New serves the whole admin plane.
 func New(o Options) http.Handler {
 	p := newPlane(o, routes(), "admin")
-	p.page, p.level = o.Page, o.Level
+	p.page, p.level, p.logs = o.Page, o.Level, o.Logs
 	return p
 }
 
@@ -143,6 +146,7 @@ type plane struct {
 	routes   map[place]methods
 	page     http.Handler // nil: none
 	level    Level        // nil: it stays
+	logs     *tenantlog.Store
 }
 
 // ServeHTTP implements http.Handler.

@@ -19,7 +19,7 @@ const (
 )
 
 // below is what may follow a namespace or a key.
-var below = []string{"explain", "loader", "clear-local", "invalidate-all"}
+var below = []string{"explain", "loader", "logs", "deployments", "clear-local", "invalidate-all"}
 
 // locate finds what a path names. Namespaces and keys are read as in the data plane, and a
 // path that could be read in two ways is refused as there.
@@ -34,7 +34,7 @@ func locate(u *url.URL) (place, target.Target, *problem.Problem) {
 		return place(raw), t, unclear.Problem()
 	}
 	action := ""
-	if at := strings.LastIndexByte(rest, '/'); at > 0 && slices.Contains(below, rest[at+1:]) {
+	if at := strings.LastIndexByte(rest, '/'); strings.Count(rest, "/") > 1 && slices.Contains(below, rest[at+1:]) { // a namespace may have such a name
 		rest, action = rest[:at], rest[at:]
 	}
 	t, unclear := target.Of(&url.URL{RawPath: "/v1/" + rest})

@@ -25,7 +25,7 @@ func (c *call) batchGet() *problem.Problem {
 	if want.Held {
 		found = c.peekAll(bytesOf(keys))
 	} else {
-		found = c.space.Reader.GetAll(c.r.Context(), bytesOf(keys))
+		found = c.space.Reader.GetAll(c.loading(), bytesOf(keys))
 	}
 	if err := c.r.Context().Err(); err != nil {
 		return problem.Of(c.r.Context(), err)

@@ -21,6 +21,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/browser"
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -32,6 +33,8 @@ type Limits = directory.Limits
 type Options struct {
 	Namespaces directory.Directory
 	Limits     Limits
+	// Logs has the tenants' logs; nil: they are empty.
+	Logs *tenantlog.Store
 	// Access knows the tokens; nil: everybody may do everything.
 	Access *tenant.Access
 	// Latest is the Access of the moment, asked for when a body has arrived; nil: it stays
@@ -66,7 +69,7 @@ var document []byte
 // New makes the handler. It is safe for concurrent use.
 func New(o Options) http.Handler {
 	a := &api{
-		namespaces: o.Namespaces, limits: o.Limits.WithDefaults(), fallback: o.Fallback,
+		namespaces: o.Namespaces, limits: o.Limits.WithDefaults(), fallback: o.Fallback, logs: o.Logs,
 		guard: browser.New(o.Loopback, o.Hosts), access: o.Access, latest: o.Latest, stranger: o.Failed,
 		starting: o.Starting, draining: o.Draining, log: o.Logger, observe: o.Observe, trace: o.Trace, table: table(),
 	}
@@ -94,6 +97,7 @@ func New(o Options) http.Handler {
 type api struct {
 	namespaces directory.Directory
 	limits     Limits
+	logs       *tenantlog.Store
 	guard      browser.Guard
 	access     *tenant.Access
 	latest     func() *tenant.Access

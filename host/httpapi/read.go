@@ -66,10 +66,13 @@ func (c *call) get() *problem.Problem {
 	}
 	head := c.r.Method == http.MethodHead
 	want.Held = want.Held || head
-	found, err := c.space.Reader.Read(c.r.Context(), c.Key, want)
+	found, err := c.space.Reader.Read(c.loading(), c.Key, want)
 	c.sight = sight{read: true, failed: err != nil, source: found.Source, kind: found.Kind}
 	if err != nil {
 		return c.readFault(err, want.Held)
+	}
+	if found.Source == cache.FromLoader { // the ID leads to the loader's log entries
+		c.setHeader(requestID, c.id())
 	}
 	unchanged, refused := c.judge(found, want)
 	if refused == nil || refused.Status == http.StatusNotFound {

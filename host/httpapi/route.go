@@ -121,7 +121,7 @@ func (c *call) route() (op operation, refused *problem.Problem) {
 	if c.Resource == target.OpenAPI {
 		return op, nil
 	}
-	c.scope = op.scope()
+	c.scope = op.scope(c.token)
 	if refused = c.permit(c.scope); refused == nil && c.Resource != target.Listing {
 		c.space, refused = c.find()
 	}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"net/http"
+	"slices"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/condition"
@@ -25,9 +26,14 @@ type operation struct {
 	reads  bool     // changes nothing
 	run    handler  // whatever the type is; or
 	does   rows
+	scopes []tenant.Scope // any one suffices; without them it needs read or write
 }
 
-func (o operation) scope() tenant.Scope {
+// scope returns the scope that t must have.
+func (o operation) scope(t *tenant.Token) tenant.Scope {
+	if len(o.scopes) > 0 {
+		return o.scopes[max(slices.IndexFunc(o.scopes, t.May), 0)]
+	}
 	if o.reads {
 		return tenant.Read
 	}
@@ -53,6 +59,8 @@ func table() map[target.Resource]map[string]operation {
 		target.Listing:   {http.MethodGet: list, http.MethodHead: list},
 		target.Namespace: {http.MethodGet: describe, http.MethodHead: describe},
 		target.Stats:     {http.MethodGet: stats, http.MethodHead: stats},
+		target.Logs: {http.MethodGet: {name: "logs", reads: true, params: []string{"limit", "cursor"}, run: (*call).readLogs,
+			scopes: []tenant.Scope{tenant.Deploy, tenant.Observe}}},
 		target.Key: {
 			http.MethodGet: {name: "get", reads: true, does: rows{
 				condition.None:    {get, get, get, get, no, get},

@@ -22,6 +22,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/drain"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js"
@@ -44,7 +45,8 @@ type Opener struct {
 	log        *slog.Logger
 	worker     []string
 	modules    *wasm.Library
-	supervisor *js.Supervisor // may be nil
+	supervisor *js.Supervisor   // may be nil
+	logs       *tenantlog.Store // may be nil
 
 	opened, wanted atomic.Int64 // loaders of the last Open
 }
@@ -143,9 +145,9 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, scripts *js.Libr
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	s := &Source{of: ns, calls: drain.NewGroup()}
+	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns)}
 	spec := Spec(ns)
-	spec.Modules, spec.Scripts, spec.Worker, spec.Log = o.modules, scripts, o.worker, logging.Bounded(o.log)
+	spec.Modules, spec.Scripts, spec.Worker, spec.Log = o.modules, scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
 	if patient {
 		spec.Late = func(err error) { s.Late = err }

@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -25,6 +26,7 @@ type Source struct {
 	loader     loaders.Loader
 	neighbours *neighbours // nil: it may read none
 	calls      *drain.Group
+	log        *tenantlog.Writer
 	counted    *metrics.Account // set when it serves
 	next       *Source          // set before calls is drained; nil: there is none
 }
@@ -102,11 +104,11 @@ func (b batch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Out
 	}
 	defer s.calls.Leave()
 	if l, ok := s.loader.(loader.BatchLoader); ok {
-		return l.LoadAll(ctx, reqs)
+		return l.LoadAll(tenantlog.WithKey(ctx, ""), reqs)
 	}
 	all := make([]loader.Outcome, len(reqs)) // of a successor that takes no batches
 	for i, req := range reqs {
-		all[i].Result, all[i].Err = s.loader.Load(ctx, req)
+		all[i].Result, all[i].Err = s.loader.Load(tenantlog.WithKey(ctx, req.Key), req)
 	}
 	return all, nil
 }
@@ -117,6 +119,9 @@ func (s *Source) load(ctx context.Context, req loader.Request) (loader.Result, e
 		return loader.Result{}, err
 	}
 	defer s.calls.Leave()
+	if s.of.Join == nil { // a key function is called with a value, not a key
+		ctx = tenantlog.WithKey(ctx, req.Key)
+	}
 	return s.loader.Load(ctx, req)
 }
 

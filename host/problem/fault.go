@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/embedded"
@@ -54,6 +55,10 @@ func fault(ctx context.Context, err error) *Problem {
 	if full, ok := errors.AsType[*tenant.InflightError](err); ok {
 		return &Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", Detail: full.Error(), RetryAfter: time.Second,
 			Members: Members{Limit: "limits.max-inflight-bytes", Value: strconv.FormatInt(full.Max, 10)}}
+	}
+	if over, ok := errors.AsType[*quota.ExceededError](err); ok {
+		return &Problem{Status: http.StatusInsufficientStorage, Code: "storage-quota-exceeded", Detail: over.Error(),
+			Members: Members{Limit: "storage.max-bytes", Value: strconv.FormatInt(over.MaxBytes, 10)}}
 	}
 	if gone(ctx, err) {
 		return &Problem{Status: StatusGone, Code: "client-gone", Cause: err, Level: slog.LevelDebug}

@@ -131,6 +131,8 @@ func textOfProblem(p *problem.Problem) string {
 		return "LOADER " + p.Code + " " + harmless.Replace(p.Detail)
 	case "overloaded", "rate-limited", "starting", "draining":
 		return "LIMITED " + p.Code + " " + p.Detail
+	case "storage-quota-exceeded":
+		return "OOM " + p.Code + " " + p.Detail
 	case "l1-unavailable":
 		return "UNAVAILABLE " + p.Detail
 	case "write-failed":

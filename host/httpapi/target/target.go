@@ -36,6 +36,7 @@ const (
 	SetAdd                   // sets/{k}/add
 	SetRemove                // sets/{k}/remove
 	Member                   // sets/{k}/members/{m}
+	Logs                     // logs
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
@@ -51,6 +52,7 @@ func (r Resource) NamesKey() bool {
 // is a key or a member.
 var inNamespace = map[[4]string]Resource{
 	{"stats"}:                     Stats,
+	{"logs"}:                      Logs,
 	{"keys", "*"}:                 Key,
 	{"keys", "*", "evict"}:        Evict,
 	{"keys", "*", "purge"}:        Purge,

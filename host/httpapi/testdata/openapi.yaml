@@ -40,6 +40,13 @@ operations:
     description: Counters since the process started, named as in the metrics. Joins have no statistics.
     responses:
       "200": { description: The statistics, content: { application/json: { schema: { $ref: "#/components/schemas/Figures" } } } }
+  logs:
+    summary: Get recent loader output and failures from all instances
+    description: |
+      Returns the newest entries after `cursor`, at most `limit` of them, oldest first. To follow the log, repeat the request with the cursor of
+      each response. Requires the deploy or observe scope.
+    responses:
+      "200": { description: The entries, content: { application/json: { schema: { $ref: "#/components/schemas/Logs" } } } }
 
   get:
     summary: Read a value
@@ -228,6 +235,7 @@ problem:
     - 502 loader-failed, loader-limit, join-failed
     - 503 overloaded, loader-retry, l1-unavailable, write-failed, starting, draining
     - 504 load-timeout, not-cached
+    - 507 storage-quota-exceeded
   headers:
     Retry-After: { description: "Seconds, with 429 rate-limited, 503 overloaded and loader-retry", schema: { type: integer, minimum: 1 } }
     X-Request-Id: { description: The requestId, schema: { type: string } }
@@ -311,6 +319,38 @@ components:
         writes: { description: "By operation, then outcome", type: object, additionalProperties: { $ref: "#/components/schemas/Counters" } }
         loads: { type: object }
         l2: { type: object, additionalProperties: { type: integer } }
+        storage:
+          description: Only with a storage quota
+          type: object
+          required: [maxBytes, usedBytes, measured, refused]
+          properties:
+            maxBytes: { type: integer }
+            usedBytes: { type: integer, description: An estimate for all instances together }
+            measured: { type: boolean, description: "If false, usedBytes may lack data that was stored earlier" }
+            refused: { type: integer, description: Writes and fills that this instance did not store }
+    Logs:
+      type: object
+      required: [entries, cursor, truncated]
+      properties:
+        cursor: { type: string }
+        truncated: { type: boolean, description: "Older entries are missing, because of the limit or the size of the log" }
+        entries:
+          type: array
+          items:
+            type: object
+            required: [time, kind, level, message, instance, version]
+            properties:
+              time: { type: string, format: date-time }
+              kind: { enum: [log, failure, dropped] }
+              level: { enum: [debug, info, warn, error] }
+              message: { type: string }
+              code: { type: string, description: The error code of a failure }
+              stack: { type: string, description: One frame per line }
+              key: { type: string }
+              requestId: { type: string, description: The HTTP request that started the load }
+              instance: { type: string }
+              version: { type: integer, description: The deployment; 0 is the loader in the configuration }
+              sha256: { type: string, description: The first 12 digits of the loader's SHA-256 }
     Counters: { type: object, additionalProperties: { type: integer, minimum: 0 } }
     Problem:
       type: object

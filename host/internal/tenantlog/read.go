@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/runtime/cache"
 )
 
-const maxLimit = 10_000
+const defaultLimit, maxLimit = 1000, 10_000
 
 // Page is the response to a request for logs.
 type Page struct {
@@ -24,7 +24,7 @@ type Page struct {
 }
 
 // Serve answers a request with the optional query parameters cursor and limit. The HTTP and admin
-// listeners share it.
+// listeners share it. A nil Store has no entries.
 func (s *Store) Serve(ctx context.Context, namespace string, query url.Values) (Page, *problem.Problem) {
 	var cursor uint64
 	var err error
@@ -33,11 +33,14 @@ func (s *Store) Serve(ctx context.Context, namespace string, query url.Values) (
 			return Page{}, problem.InvalidRequest("invalid cursor; use the cursor of the previous response")
 		}
 	}
-	limit := maxLimit
+	limit := defaultLimit
 	if query.Has("limit") {
-		if limit, err = strconv.Atoi(query.Get("limit")); err != nil || limit < 0 || limit > maxLimit {
-			return Page{}, problem.InvalidRequest(fmt.Sprintf("limit must be a whole number from 0 to %d", maxLimit))
+		if limit, err = strconv.Atoi(query.Get("limit")); err != nil || limit < 1 || limit > maxLimit {
+			return Page{}, problem.InvalidRequest(fmt.Sprintf("limit must be a whole number from 1 to %d", maxLimit))
 		}
+	}
+	if s == nil {
+		return Page{Entries: []Entry{}, Cursor: "0"}, nil
 	}
 	page, err := s.read(ctx, namespace, cursor, limit)
 	if err != nil {

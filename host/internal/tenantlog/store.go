@@ -47,8 +47,14 @@ type Entry struct {
 	Stack     string    `json:"stack,omitempty"`
 	Key       string    `json:"key,omitempty"`
 	RequestID string    `json:"requestId,omitempty"`
-	Version   string    `json:"version,omitempty"`
 	Instance  string    `json:"instance"`
+	Loader
+}
+
+// Loader identifies the code that an entry came from.
+type Loader struct {
+	Version uint64 `json:"version"`          // of the deployment; 0 for the loader in the configuration
+	SHA256  string `json:"sha256,omitempty"` // the first 12 digits
 }
 
 // Redis is the part of *l1.Client that a Store uses.

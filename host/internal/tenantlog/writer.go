@@ -28,18 +28,20 @@ func WithKey(ctx context.Context, key string) context.Context {
 
 // Writer adds the entries of one version of a namespace's loader. A nil Writer discards them.
 type Writer struct {
-	store              *Store
-	namespace, version string
-	secrets            *redact.Redactor
+	store     *Store
+	namespace string
+	loader    Loader
+	secrets   *redact.Redactor
 }
 
 // Writer returns a Writer that redacts the given secrets, or nil if s is nil. Pass only the
 // namespace's own secrets: masking another tenant's would let a loader confirm guesses of them.
-func (s *Store) Writer(namespace, version string, secrets []string) *Writer {
+func (s *Store) Writer(namespace string, code Loader, secrets []string) *Writer {
 	if s == nil {
 		return nil
 	}
-	return &Writer{store: s, namespace: namespace, version: version, secrets: redact.New(secrets...)}
+	code.SHA256 = code.SHA256[:min(len(code.SHA256), 12)]
+	return &Writer{store: s, namespace: namespace, loader: code, secrets: redact.New(secrets...)}
 }
 
 // Failure records a failed load, with the code and message that its reader gets. Errors of the host
@@ -60,7 +62,7 @@ func (w *Writer) Failure(ctx context.Context, key string, err error) {
 func (w *Writer) add(ctx context.Context, e Entry) {
 	e.Message, e.Key = w.clean(e.Message), w.clean(e.Key)
 	e.RequestID, _ = ctx.Value(requestIDKey{}).(string)
-	e.Version = w.version
+	e.Loader = w.loader
 	w.store.add(w.namespace, e)
 }
 

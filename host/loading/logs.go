@@ -1,0 +1,23 @@
+package loading
+
+import (
+	"context"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/tenantlog"
+)
+
+// SetTenantLogs makes loaders also write to their namespaces' logs. Call it before opening any.
+func (o *Opener) SetTenantLogs(logs *tenantlog.Store) { o.logs = logs }
+
+func (o *Opener) tenantLog(ns config.Namespace) *tenantlog.Writer {
+	own := config.Config{Namespaces: []config.Namespace{ns}}
+	return o.logs.Writer(ns.Name, tenantlog.Loader{SHA256: ns.Code().SHA256}, own.Secrets())
+}
+
+// LogFailure records a failed load in the namespace's log. s may be nil.
+func (s *Source) LogFailure(ctx context.Context, key string, err error) {
+	if s != nil {
+		s.log.Failure(ctx, key, err)
+	}
+}
