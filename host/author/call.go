@@ -27,15 +27,16 @@ type Call struct {
 type Answer struct {
 	Key Bytes `json:"key"`
 	// Status is "value" or "absent", or how the load failed.
-	Status      string `json:"status"`
-	Value       *Bytes `json:"value,omitempty"`
-	TTL         string `json:"ttl,omitempty"`     // empty: the namespace's
-	Version     string `json:"version,omitempty"` // digits; empty: none
-	ContentType string `json:"contentType,omitempty"`
-	NoStore     bool   `json:"noStore,omitempty"`
-	Error       string `json:"error,omitempty"`
-	RetryAfter  string `json:"retryAfter,omitempty"`
-	Code        string `json:"code,omitempty"` // the loader's own word for its error
+	Status      string   `json:"status"`
+	Value       *Bytes   `json:"value,omitempty"`
+	TTL         string   `json:"ttl,omitempty"`     // empty: the namespace's
+	Version     string   `json:"version,omitempty"` // digits; empty: none
+	Tags        *[]Bytes `json:"tags,omitempty"`    // a pointer keeps Answer comparable
+	ContentType string   `json:"contentType,omitempty"`
+	NoStore     bool     `json:"noStore,omitempty"`
+	Error       string   `json:"error,omitempty"`
+	RetryAfter  string   `json:"retryAfter,omitempty"`
+	Code        string   `json:"code,omitempty"` // the loader's own word for its error
 }
 
 // Bytes are a key or a value. In JSON they are a text or, when they are not
@@ -118,6 +119,13 @@ func answerOf(key string, r loader.Result, err error) Answer {
 		a.Status, a.Value = "value", &value
 	}
 	a.TTL = lifetime(r.TTL)
+	if len(r.Tags) > 0 {
+		tags := make([]Bytes, len(r.Tags))
+		for i, tag := range r.Tags {
+			tags[i] = Bytes(tag)
+		}
+		a.Tags = &tags
+	}
 	if r.Version != 0 {
 		a.Version = strconv.FormatUint(r.Version, 10)
 	}

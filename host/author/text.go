@@ -25,6 +25,9 @@ func (a Answer) String() string {
 			words = append(words, w.name+" "+w.text)
 		}
 	}
+	if a.Tags != nil {
+		words = append(words, fmt.Sprintf("tags %q", *a.Tags))
+	}
 	if a.NoStore {
 		words = append(words, "not cached")
 	}

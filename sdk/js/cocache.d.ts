@@ -15,6 +15,8 @@ export interface Stored {
   ttl?: string
   /** Orders the values of a key: 1 to 18446744073709551615. */
   version?: bigint | string | number
+  /** Tags by which it can be invalidated, in a namespace with tags: true. At most 64, of 1 to 256 bytes each. */
+  tags?: readonly string[]
   /** The media type of a value with the raw codec. */
   contentType?: string
   /** Returns the value to the waiting readers without caching it. */
@@ -38,7 +40,7 @@ export interface Context {
   /** Caches an already encoded value byte for byte. */
   bytes(v: string | Uint8Array | ArrayBuffer, options?: Stored): Result
   /** Reports that the key does not exist, like returning null. */
-  absent(options?: Pick<Stored, "ttl" | "version">): Result
+  absent(options?: Pick<Stored, "ttl" | "version" | "tags">): Result
   /** Reports a temporary failure, which is not cached. Return or throw the result. */
   retry(message?: string, options?: { after?: string }): Result
 

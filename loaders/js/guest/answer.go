@@ -79,6 +79,7 @@ func (r *run) stored(b []byte, options goja.Value) goja.Value {
 		res.TTL = r.ttl(o, "ttl")
 		res.Version = r.version(o)
 		res.ContentType = r.contentType(o)
+		res.Tags = r.tags(o)
 		noStore := o.Get("noStore")
 		res.NoStore = noStore != nil && noStore.ToBoolean()
 	}
@@ -88,7 +89,7 @@ func (r *run) stored(b []byte, options goja.Value) goja.Value {
 func (r *run) absent(c goja.FunctionCall) goja.Value {
 	res := loader.Result{Status: loader.Absent}
 	if o := r.options(c.Argument(0)); o != nil {
-		res.TTL, res.Version = r.ttl(o, "ttl"), r.version(o)
+		res.TTL, res.Version, res.Tags = r.ttl(o, "ttl"), r.version(o), r.tags(o)
 	}
 	return r.answer(loader.Outcome{Result: res})
 }

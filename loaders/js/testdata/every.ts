@@ -26,7 +26,7 @@ function answers(ctx: Context): Result[] {
   return [
     ctx.value({ a: [1, 2n, null, true] }, { ttl: "5m", version: 7n, noStore: true }), ctx.value(null, { version: "7" }),
     ctx.bytes("1", { contentType: "application/json" }), ctx.bytes(new Uint8Array([49])), ctx.bytes(new Uint8Array([49]).buffer, { version: 7 }),
-    ctx.absent(), ctx.absent({ ttl: "forever", version: 1 }), ctx.retry(), ctx.retry("later", { after: "1s" }),
+    ctx.absent(), ctx.absent({ ttl: "forever", version: 1, tags: ["a"] }), ctx.retry(), ctx.retry("later", { after: "1s" }),
   ]
 }
 

@@ -28,6 +28,8 @@ async function answer(key: Uint8Array, ctx: any): Promise<Answer> {
     case "ttl-zero": return ctx.value("x", { ttl: "0s" })
     case "version": return ctx.value("x", { version: 18446744073709551615n })
     case "no-store": return ctx.value("x", { noStore: true })
+    case "tags": return ctx.value("x", { tags: text(rest).split(",") })
+    case "absent-tags": return ctx.absent({ tags: text(rest).split(",") })
     case "size": return pattern(Number(text(rest)))
     case "spin": for (;;) {}
     case "crash": return (undefined as any).crash

@@ -20,8 +20,8 @@ const (
 	maxQuestions = 64
 	// maxList is how many items a list may have that is no list of results.
 	maxList = 1 << 10
-	// aside is what may come with each value: a message, a content type.
-	aside = 4 << 10
+	// aside is what may come with each value: a message, a content type, tags.
+	aside = 4<<10 + loader.MaxTags*(2+loader.MaxTagBytes)
 )
 
 // Inspect reports what the script exports.

@@ -182,7 +182,10 @@ func (c *coder) outcome(o *loader.Outcome) {
 	c.uint(&o.Result.Version)
 	c.text(&o.Result.ContentType)
 	c.flag(&o.Result.NoStore)
-	if o.Result.Status > loader.Absent || o.Result.TTL < 0 {
+	if list(c, &o.Result.Tags, c.text); len(o.Result.Tags) == 0 {
+		o.Result.Tags = nil
+	}
+	if o.Result.Status > loader.Absent || o.Result.TTL < 0 || loader.CheckTags(o.Result.Tags...) != nil {
 		c.fail()
 	}
 }
