@@ -199,6 +199,11 @@ namespaces:                                  # namespaces by name; at least one 
         max-http-requests: 16                # maximum HTTP requests per call; does not apply to process plug-ins
         ## maximum total size of HTTP bodies per call; does not apply to process plug-ins
         max-http-bytes: 8MiB
+    # invalidate-on:                         # PostgreSQL tables whose changes invalidate entries
+      # - database: main                     # name of a database that has a replication section
+      #   table: public.users                # table name, case-sensitive (default schema: public)
+      #   key: "{id}"                        # key to invalidate for a changed row, with column names in braces
+      #   tag: "org:{org_id}"                # tag to invalidate instead of a key; requires tags: true
     ttl: 10m                                 # time to live of a value, or forever (the default for stores)
     max-ttl: forever                         # maximum TTL that a client or loader may set; or forever
     absent-ttl: 30s                          # how long "not found" is cached, or forever; off or 0s disables it

@@ -170,8 +170,9 @@ type Namespace struct {
 	Policy       policy.Policy // of a join: its codec and limits, nothing else
 	CacheControl string        // of answers 200 and 304
 	RateLimit    RateLimit
-	Loader       *Loader // nil: the source is outside, or there is none
-	Join         *Join   // nil unless it is one
+	Loader       *Loader       // nil: the source is outside, or there is none
+	Join         *Join         // nil unless it is one
+	InvalidateOn *InvalidateOn // nil without rules
 }
 
 // RateLimit bounds the keys that clients ask this process for; a zero one does not.

@@ -127,6 +127,7 @@ func (r *reader) namespace(e document.Entry, common *document.Node, limits polic
 	}
 	if kind != policies.Join {
 		r.settle(n, ns)
+		r.checkTagRules(n, ns)
 	}
 	return ns, n
 }

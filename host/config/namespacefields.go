@@ -82,6 +82,7 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 	return slices.Concat(
 		field.Section{{Name: "type", Restart: true, Doc: "type of the namespace", Value: kind}},
 		field.Of(policies.Caches, field.Field{Name: "loader", Doc: "code that loads a key on a miss; without it, clients write the values", Value: loaderValue(r, ns)}),
+		ns.invalidateOnFields(r),
 		cmp.Or(ns.Join, new(Join)).fields(r, ns.Name),
 		policies.Kept(&ns.Policy), policies.Loaded(&ns.Policy),
 		field.Section{{Name: "rate-limit", Doc: "limit on the keys that clients request, per instance", Value: ns.RateLimit.value()}},
@@ -121,7 +122,7 @@ func namespaceDefaults(r *reader, ns *Namespace) field.Section {
 				own = append(own, field.Field{Name: engine, Value: reason, Doc: "not allowed here"})
 			}
 			fields[i].Doc, fields[i].Value = "defaults for namespaces that have a loader", field.Nested(append(own, ns.Loader.fields()...))
-		case f.Name == "type" || !f.In(policies.VersionedCache):
+		case f.Name == "type" || f.Name == "invalidate-on" || !f.In(policies.VersionedCache):
 			fields[i] = field.Field{Name: f.Name, Value: reason, Doc: "not allowed here"}
 		}
 	}

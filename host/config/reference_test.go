@@ -84,6 +84,13 @@ func (r *reference) field(indent, parent string, f field.Field, off bool) {
 			f.Fields[0].Doc, f.Fields[0].Words = "or any other field of users below, except type and the loader's code", nil
 		}
 		r.section(indent+"  ", f.Name, f.Value, off)
+	case field.Records:
+		r.line(indent, f.Name+":", meaning(f), true)
+		dash := "- "
+		for _, item := range f.Fields {
+			r.line(indent+"  ", dash+item.Name+": "+item.Write(item.Example), item.Doc, true)
+			dash = "  "
+		}
 	case field.Named:
 		if f.Name == "namespaces" {
 			r.line(indent, "namespaces:", meaning(f), off)

@@ -37,6 +37,11 @@ func (c *changes) compare(at Change, before, after field.Value) {
 		c.fields(at, before.Fields, after.Fields)
 	case before.Shape == field.Named:
 		c.entries(at, before.Entries(), after.Entries())
+	case before.Shape == field.Records:
+		var items changes
+		if items.entries(at, before.Entries(), after.Entries()); len(items) > 0 {
+			*c = append(*c, at)
+		}
 	}
 }
 

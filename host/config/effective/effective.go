@@ -67,6 +67,8 @@ func of(name string, is, plain field.Value, written *document.Node) (Value, bool
 		v.Fields = fields(is.Fields, plain.Fields, written)
 	case field.Named:
 		v.Fields = entries(is, written)
+	case field.Records:
+		v.Fields = records(is, written)
 	}
 	return v, len(v.Fields) > 0
 }
@@ -99,6 +101,19 @@ func entries(is field.Value, written *document.Node) []Value {
 			usual.Fields = e.Plain()
 		}
 		v, _ := of(e.Name, e.Value, usual, places[e.Name])
+		all = append(all, v)
+	}
+	return all
+}
+
+func records(is field.Value, written *document.Node) []Value {
+	var all []Value
+	for i, e := range is.Entries() {
+		var place *document.Node
+		if written != nil {
+			place = written.Items[i]
+		}
+		v, _ := of(e.Name, e.Value, field.Value{}, place)
 		all = append(all, v)
 	}
 	return all

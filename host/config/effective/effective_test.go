@@ -64,6 +64,11 @@ func working(t *testing.T) string {
 	return dir
 }
 
+// withURLs replaces masked database URLs, which do not parse.
+func withURLs(shown string) string {
+	return strings.ReplaceAll(shown, "url: "+secret, "url: postgres://db.internal")
+}
+
 // TestYAMLCanBeReadAgain: what is shown is the same configuration, but for its secrets.
 func TestYAMLCanBeReadAgain(t *testing.T) {
 	files, err := filepath.Glob("../testdata/good/*.yaml")
@@ -74,9 +79,9 @@ func TestYAMLCanBeReadAgain(t *testing.T) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			before := load(t, file, read(t, file))
 			// A path starts at the file that its comment names, which may be an included one.
-			text := strings.Replace(Of(before).YAML(), "file: script.js ", "file: tenants/script.js ", 1)
+			text := strings.Replace(withURLs(Of(before).YAML()), "file: script.js ", "file: tenants/script.js ", 1)
 			for _, c := range Changes(before, load(t, file, text)) {
-				secret := strings.HasSuffix(c.Path, "password") || strings.HasSuffix(c.Path, ".value")
+				secret := strings.HasSuffix(c.Path, "password") || strings.HasSuffix(c.Path, ".value") || strings.HasSuffix(c.Path, ".url")
 				if !secret && c.Path != "namespaces.scripts.loader.js.file" {
 					t.Errorf("%s differs", c.Path)
 				}

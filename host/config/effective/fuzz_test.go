@@ -27,7 +27,7 @@ func FuzzYAML(f *testing.F) {
 			return
 		}
 		shown := Of(before).YAML()
-		after, err := config.Load(name, strings.NewReader(shown), env)
+		after, err := config.Load(name, strings.NewReader(withURLs(shown)), env)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, shown)
 		}

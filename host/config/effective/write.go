@@ -27,7 +27,11 @@ func (v Value) write(b *strings.Builder, indent string) {
 	if v.Fields != nil {
 		b.WriteString(line + "\n")
 		for _, f := range v.Fields {
-			f.write(b, indent+"  ")
+			if v.is.Shape == field.Records {
+				f.writeRecord(b, indent+"  ")
+			} else {
+				f.write(b, indent+"  ")
+			}
 		}
 		return
 	}
@@ -38,6 +42,15 @@ func (v Value) write(b *strings.Builder, indent string) {
 			line = indent + "  " + line
 		}
 		b.WriteString(line + "\n")
+	}
+}
+
+// writeRecord writes a list item whose fields are single values.
+func (v Value) writeRecord(b *strings.Builder, indent string) {
+	dash := "- "
+	for _, f := range v.Fields {
+		f.write(b, indent+dash)
+		dash = "  "
 	}
 }
 
@@ -69,6 +82,9 @@ func (v Value) scalar() (string, []string) {
 func (v Value) MarshalJSON() ([]byte, error) {
 	if v.Items != nil {
 		return json.Marshal(v.Items)
+	}
+	if v.is.Shape == field.Records {
+		return json.Marshal(v.Fields)
 	}
 	if v.Fields == nil {
 		return json.Marshal(v.Text)

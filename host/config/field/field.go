@@ -37,6 +37,7 @@ const (
 	Mapping
 	Named   // a mapping whose names are the user's own
 	Nothing // a field that is refused
+	Records // a list of mappings, which Entries names by their index
 )
 
 // Value reads one kind of value into a place that its constructor was given, and says what

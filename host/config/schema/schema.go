@@ -37,6 +37,8 @@ func (w writer) value(v field.Value, from field.Section) object {
 	switch v.Shape {
 	case field.List:
 		return object{"anyOf": []any{object{"type": "array", "items": w.single(v)}, w.single(v)}}
+	case field.Records:
+		return object{"anyOf": []any{object{"type": "array", "items": w.mapping(v, nil)}, w.mapping(v, nil)}}
 	case field.Named:
 		return w.named(v)
 	case field.Mapping:

@@ -1,0 +1,83 @@
+package config
+
+import (
+	"cmp"
+
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/config/policies"
+	"github.com/cocache/cocache/host/internal/rowkey"
+)
+
+// InvalidateOn lists the tables whose changes invalidate a namespace's entries.
+type InvalidateOn struct{ Rules []InvalidationRule }
+
+// InvalidationRule maps each changed row of a table to a key or a tag.
+type InvalidationRule struct {
+	Database string // has Replication
+	Table    string
+	Key, Tag string // templates such as "org:{org_id}"; exactly one is set
+	// At is the rule's position, for errors that only the database can reveal.
+	At Fault
+}
+
+func (ns *Namespace) invalidateOnFields(r *reader) field.Section {
+	on := cmp.Or(ns.InvalidateOn, new(InvalidateOn))
+	v := field.RecordList(&on.Rules, func(rule *InvalidationRule) field.Value { return rule.value(r) })
+	read := v.Read
+	v.Read = func(fr *field.Reader, n *document.Node) {
+		read(fr, n)
+		if len(on.Rules) > 0 {
+			ns.InvalidateOn = on
+		}
+	}
+	return field.Of(policies.Caches, field.Field{Name: "invalidate-on", Doc: "PostgreSQL tables whose changes invalidate entries", Value: v})
+}
+
+func (rule *InvalidationRule) value(r *reader) field.Value {
+	table := func(text string) (string, error) {
+		_, err := rowkey.ParseTable(text)
+		return text, err
+	}
+	return field.Choice([]string{"key", "tag"}, field.Section{
+		{Name: "database", Required: true, Doc: "name of a database that has a replication section", Example: "main", Value: field.Text(&rule.Database)},
+		{Name: "table", Required: true, Doc: "table name, case-sensitive (default schema: public)", Example: "public.users", Value: field.Checked(&rule.Table, field.AnyText, table)},
+		{Name: "key", Doc: "key to invalidate for a changed row, with column names in braces", Example: "{id}", Value: rowTemplate(&rule.Key)},
+		{Name: "tag", Doc: "tag to invalidate instead of a key; requires tags: true", Example: "org:{org_id}", Value: rowTemplate(&rule.Tag)},
+	}).Then(func(_ *field.Reader, n *document.Node) {
+		rule.At = document.Place(n.At, n.Path)
+		if at := n.Get("database"); at != nil && !r.Failed(at) {
+			if d, ok := r.database(at, rule.Database); ok && d.Replication.Slot == "" {
+				r.Fail(at, "database %s has no replication section; add one, such as replication: { publication: cocache, slot: cocache }", d.Name)
+			}
+		}
+	})
+}
+
+func rowTemplate(dst *string) field.Value {
+	v := field.Unless(dst, field.Checked(dst, field.AnyText, func(text string) (string, error) {
+		_, err := rowkey.Parse(text)
+		return text, err
+	}))
+	read := v.Read
+	v.Read = func(r *field.Reader, n *document.Node) {
+		if n.Kind == document.Mapping {
+			r.Fail(n, `YAML reads unquoted braces as a mapping; write the template in quotes, such as "{id}"`)
+			return
+		}
+		read(r, n)
+	}
+	return v
+}
+
+// checkTagRules runs when the namespace's policy is complete.
+func (r *reader) checkTagRules(n *document.Node, ns *Namespace) {
+	if ns.InvalidateOn == nil || ns.Policy.Tags || r.Failed(n.Get("tags")) {
+		return
+	}
+	for _, item := range n.Get("invalidate-on").Items {
+		if tag := item.Get("tag"); tag != nil {
+			r.FailKey(tag, "requires tags: true in the namespace, and a loader that returns the tag")
+		}
+	}
+}
