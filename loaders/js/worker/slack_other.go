@@ -1,0 +1,7 @@
+//go:build !linux
+
+package worker
+
+import "os/exec"
+
+func startProcess(cmd *exec.Cmd) error { return cmd.Start() }
