@@ -88,7 +88,14 @@ func (b *FetchBudget) decode(ctx context.Context, coding string, data []byte, st
 func (b *FetchBudget) readAll(ctx context.Context, r io.Reader, sizeHint int64, encoded bool) ([]byte, error) {
 	data := make([]byte, 0, min(max(sizeHint+1, bytes.MinRead), maxPrealloc))
 	for {
-		data = slices.Grow(data, 1)
+		if len(data) == cap(data) {
+			// Doubling copies far less than append's growth. The hint avoids a last step that is mostly unused.
+			size := 2 * int64(len(data))
+			if sizeHint >= int64(len(data)) {
+				size = min(size, sizeHint+1)
+			}
+			data = append(make([]byte, 0, size), data...)
+		}
 		n, err := r.Read(data[len(data):cap(data)])
 		if over := b.takeBytes(int64(n), encoded); over != nil {
 			return nil, over

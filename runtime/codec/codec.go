@@ -12,6 +12,7 @@ import (
 	"mime"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/internal/jsonsyntax"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/vmihailenco/msgpack/v5"
@@ -65,7 +66,7 @@ func checkJSON(value []byte) error {
 	if !utf8.Valid(value) {
 		return errors.New("not valid UTF-8")
 	}
-	if json.Valid(value) {
+	if jsonsyntax.Valid(value) {
 		return nil
 	}
 	var syntax *json.SyntaxError

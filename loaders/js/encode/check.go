@@ -2,10 +2,11 @@ package encode
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"unicode/utf8"
+
+	"github.com/cocache/cocache/internal/jsonsyntax"
 )
 
 // Check says whether bytes that a script hands over are a value of the codec.
@@ -16,7 +17,7 @@ func Check(b []byte, codec string) error {
 		if !utf8.Valid(b) {
 			return errors.New("the bytes are not UTF-8, which JSON requires")
 		}
-		if !json.Valid(b) {
+		if !jsonsyntax.Valid(b) {
 			return errors.New("the bytes are not a single valid JSON value; for other content, use the string or raw codec")
 		}
 	case "string":

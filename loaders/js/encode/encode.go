@@ -60,7 +60,7 @@ type Values struct {
 // end; max bounds the bytes of one value, 0 leaves it unbounded.
 func New(rt *goja.Runtime, max int64, stop func() error) *Values {
 	v := &Values{rt: rt, builtin: rt.GlobalObject(), stop: stop, max: max}
-	v.object = v.global("Object").Get("prototype").ToObject(rt)
+	v.object = v.builtin.Prototype() // reading Object.prototype would create the constructor
 	return v
 }
 

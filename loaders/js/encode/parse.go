@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/internal/jsonsyntax"
 )
 
 // ParseJSON implements JSON.parse; more may hold a reviver. Syntax errors and
@@ -58,7 +60,7 @@ func escapeSurrogates(s goja.String) string {
 	return string(out)
 }
 
-// jsonParser builds script values from a text that encoding/json has validated,
+// jsonParser builds script values from a text that has been validated,
 // so it checks no syntax. Strings without escapes share the text's memory.
 type jsonParser struct {
 	*Values
@@ -69,11 +71,10 @@ type jsonParser struct {
 }
 
 func (p *jsonParser) validate() {
-	b := []byte(p.text)
-	if json.Valid(b) {
+	if jsonsyntax.Valid(p.text) {
 		return
 	}
-	err := json.Unmarshal(b, new(json.RawMessage))
+	err := json.Unmarshal([]byte(p.text), new(json.RawMessage))
 	message := "invalid JSON: " + err.Error()
 	if syntax, ok := err.(*json.SyntaxError); ok {
 		message += fmt.Sprintf(" at byte %d", syntax.Offset)
@@ -184,7 +185,10 @@ func (p *jsonParser) setEscaped(o *goja.Object, name, v goja.Value) {
 
 // quoted reads a string literal and returns what is between its quotes.
 func (p *jsonParser) quoted() (raw string, escaped bool) {
-	end := 1
+	end := 1 + strings.IndexByte(p.text[1:], '"')
+	if i := strings.IndexByte(p.text[:end], '\\'); i >= 0 { // the quote may be an escaped one
+		end = i
+	}
 	for ; p.text[end] != '"'; end++ {
 		if p.text[end] == '\\' {
 			escaped = true

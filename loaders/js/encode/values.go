@@ -78,7 +78,7 @@ func Bytes(v goja.Value) ([]byte, bool) {
 // Text is the UTF-8 of a string, false when it has none.
 func Text(v goja.Value) (string, bool) {
 	s := v.String()
-	if !strings.ContainsRune(s, utf8.RuneError) {
+	if !strings.Contains(s, string(utf8.RuneError)) { // unlike ContainsRune, this does not decode s
 		return s, true
 	}
 	js, ok := v.(goja.String)
