@@ -196,7 +196,7 @@ func TestJudge(t *testing.T) {
 
 // Every folder at the top is one that a newcomer is told about.
 func TestTop(t *testing.T) {
-	known := []string{"cmd", "docs", "examples", "host", "loaders", "lua", "runtime", "sdk", "tests"}
+	known := []string{"cmd", "docs", "examples", "host", "internal", "loaders", "lua", "runtime", "sdk", "tests"}
 	entries, err := os.ReadDir("../..")
 	if err != nil {
 		t.Fatal(err)
