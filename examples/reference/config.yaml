@@ -127,6 +127,18 @@ metrics:                                     # Prometheus metrics
   ## how many of the busiest namespaces get their own series; the rest are aggregated
   max-namespaces: 200
 
+# deploy:                                    # deployments to namespaces with loader.deployable
+  ## secret that authenticates deployments in Redis; the same on every instance
+  # key: "${DEPLOY_KEY:-}"
+  # previous-key: "${OLD_DEPLOY_KEY:-}"      # the key that is being replaced, during a rotation
+  ## directory for the disk copy of deployments (default: below $STATE_DIRECTORY or ~/.local/state)
+  # dir: /var/lib/cocache
+  # max-bytes: 16MiB                         # maximum size of an upload; a script is also limited to 4MiB
+  # max-per-minute: 30                       # maximum deployment attempts per namespace and instance
+  # max-history: 10                          # versions kept per namespace, including the live one
+  # compile-timeout: 30s                     # time limit for compiling an upload
+  # compile-memory: 256MiB                   # memory limit for compiling an upload
+
 ## defaults for caches; stores inherit only rate-limit and local, joins only rate-limit and cache-control
 # defaults:
   # ttl: 10m                                 # or any other field of users below, except type and the loader's code
@@ -162,6 +174,8 @@ namespaces:                                  # namespaces by name; at least one 
         ## use mutual TLS to the plug-in; set to false if it is not built with the Go SDK
         # auto-mtls: true
         # dev: false                         # allow sha256 to be omitted during development
+      ## let tokens with the deploy scope replace the code, which becomes optional here
+      deployable: false
       # settings:                            # string settings passed to the loader
         # table: users
       ## values substituted for {{secret:name}} in request headers, query strings and form bodies

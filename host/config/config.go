@@ -38,6 +38,7 @@ type Config struct {
 	Shutdown   Shutdown
 	Readiness  Readiness
 	Metrics    Metrics
+	Deploy     Deploy
 	Watch      bool        // read the files again when they change
 	Databases  []Database  // by name
 	Namespaces []Namespace // by name; at least one
@@ -245,6 +246,12 @@ type Loader struct {
 	FetchTLS        capability.FetchTLS // with absolute paths
 	FetchProxy      capability.FetchProxy
 	Limits          LoaderLimits
+
+	// Deployable lets tenants replace the code. Engine is empty while there is none.
+	Deployable bool
+	// Version is the deployment that the code comes from, or 0 for the configured code.
+	// Values that were loaded under a lower Generation are invalid. Load sets neither.
+	Version, Generation uint64
 
 	// At is where the file names the loader, without a message: a fault that
 	// only its engine can find belongs there.

@@ -98,6 +98,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 	}
 	all := r.readNamespaces(c)
 	r.readTokens(&c.Auth)
+	r.settleDeploy(root, c)
 	r.checkListeners(root, c)
 	if root.Get("redis") == nil {
 		r.refuseToLose(c.Namespaces)

@@ -96,11 +96,10 @@ func loaderValue(r *reader, ns *Namespace) field.Value {
 	if l == nil {
 		l = newLoader()
 	}
-	return field.Choice(engines.Names, append(l.source.Fields(string(l.Engine)), l.fields()...)).When(ns.Loader != nil).
+	return l.value(r, ns.Name).When(ns.Loader != nil).
 		Then(func(_ *field.Reader, n *document.Node) {
 			ns.Loader = l
 			l.At = document.Place(n.Key, n.Path)
-			r.loaderSource(n, ns.Name, l)
 			r.neighbours(n, ns.Name, l)
 			r.allowedDatabases(n, l)
 		})

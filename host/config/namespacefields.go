@@ -118,7 +118,7 @@ func namespaceDefaults(r *reader, ns *Namespace) field.Section {
 		case f.Name == "loader":
 			ns.Loader = newLoader()
 			var own field.Section
-			for _, engine := range engines.Names {
+			for _, engine := range append([]string{"deployable"}, engines.Names...) {
 				own = append(own, field.Field{Name: engine, Value: reason, Doc: "not allowed here"})
 			}
 			fields[i].Doc, fields[i].Value = "defaults for namespaces that have a loader", field.Nested(append(own, ns.Loader.fields()...))

@@ -6,6 +6,9 @@ func (c *Config) Secrets() []string {
 	for _, d := range c.Databases {
 		all = append(all, d.secrets()...)
 	}
+	if c.Deploy.Key != "" {
+		all = append(all, c.Deploy.Key, c.Deploy.PreviousKey)
+	}
 	for _, ns := range c.Namespaces {
 		if code := ns.Code(); code != nil {
 			if password := code.FetchProxy.Password; password != "" {

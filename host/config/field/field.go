@@ -69,6 +69,15 @@ type Value struct {
 	Absent bool
 	// Plain are the fields of a named one that says nothing, where that depends on it.
 	Plain func() Section
+	// Variant is another form of a mapping; nil if there is none.
+	Variant *Variant
+}
+
+// Variant is the form that a mapping may take when it sets Field. It has the same fields under
+// fewer constraints.
+type Variant struct {
+	Field string
+	Value Value
 }
 
 // Find is the field of a name; nil when there is none.

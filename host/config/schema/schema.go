@@ -118,6 +118,12 @@ func (w writer) named(v field.Value) object {
 }
 
 func (w writer) mapping(v field.Value, from field.Section) object {
+	if variant := v.Variant; variant != nil {
+		v.Variant = nil
+		out := w.mapping(variant.Value, from)
+		out["if"], out["else"] = object{"required": []string{variant.Field}}, w.mapping(v, from)
+		return out
+	}
 	properties, needs := object{}, object{}
 	for _, f := range v.Fields {
 		if f.Shape == field.Nothing {
