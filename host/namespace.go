@@ -52,6 +52,13 @@ func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loadin
 	if err := h.openSpace(ctx, n, o); err != nil {
 		return nil, err
 	}
+	if !ns.Policy.Type.Sole() {
+		var previous *cache.Remote
+		if instead != nil {
+			previous = instead.api.Leases
+		}
+		n.api.Leases = cache.NewRemote(n.space, n.in, previous)
+	}
 	n.describe(instead)
 	return n, nil
 }

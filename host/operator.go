@@ -112,5 +112,9 @@ func (n *namespace) figures() figures.Figures {
 	if n.space == nil {
 		return n.times.Figures()
 	}
-	return n.times.Figures().Plus(figures.Of(n.space.Stats()))
+	counted := figures.Of(n.space.Stats())
+	if n.api.Leases != nil {
+		counted.RemoteLeases = n.api.Leases.Stats()
+	}
+	return n.times.Figures().Plus(counted)
 }

@@ -17,7 +17,7 @@ var idle = []struct {
 	when   func(*Namespace) bool
 	why    string
 }{
-	{"refresh-window stale-ttl ttl-jitter lease-ttl lease-wait lease-poll loads",
+	{"refresh-window loads.timeout loads.batch-window", // remote leases use the other load settings
 		func(ns *Namespace) bool { return ns.Loader == nil }, "the namespace has no loader"},
 	{"loads.batch-keys",
 		func(ns *Namespace) bool { return ns.Policy.Loads.BatchWindow == policy.Off }, "loads.batch-window is off"},

@@ -32,6 +32,8 @@ type Namespace struct {
 	Figures func() figures.Figures
 	// Keyspace updates and lists keys; nil for a join.
 	Keyspace *cache.Keyspace
+	// Leases grants remote leases; nil unless the namespace is a cache or a versioned cache.
+	Leases *cache.Remote
 	// RedisCompat allows listing, FLUSHDB and MULTI over the Redis protocol.
 	RedisCompat bool
 }

@@ -14,6 +14,7 @@ type Figures struct {
 	DegradedReads   map[string]uint64            `json:"degradedReads"` // by reason
 	Loads           Loads                        `json:"loads"`
 	Leases          map[string]uint64            `json:"leases"`
+	RemoteLeases    map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
 	Fills           map[string]uint64            `json:"fills"`
 	Writes          map[string]map[string]uint64 `json:"writes"` // by operation, then outcome
 	Refreshes       map[string]uint64            `json:"refreshes"`

@@ -86,15 +86,20 @@ func (c *call) get() *problem.Problem {
 		c.head(http.StatusNotModified)
 		return nil
 	}
+	c.writeValue(found, caching.Control(c.space.CacheControl, found.TTL))
+	return nil
+}
+
+// writeValue sends a value that was found.
+func (c *call) writeValue(found cache.Lookup, cacheControl string) {
 	if ownType(c.space.CodecOf(), found) != "" { // a page's scripts would be of the API's own site
 		c.setHeader("Content-Security-Policy", "sandbox")
 	}
 	c.setHeader("Content-Length", strconv.Itoa(len(found.Value)))
-	c.start(contentType(c.space, found), caching.Control(c.space.CacheControl, found.TTL))
-	if !head {
+	c.start(contentType(c.space, found), cacheControl)
+	if c.r.Method != http.MethodHead {
 		io.WriteString(c.w, found.Value) // a client that does not take it has its own troubles
 	}
-	return nil
 }
 
 // judge says why the client gets no value, or that it has this one already.

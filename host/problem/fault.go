@@ -63,7 +63,7 @@ func fault(ctx context.Context, err error) *Problem {
 	if gone(ctx, err) {
 		return &Problem{Status: StatusGone, Code: "client-gone", Cause: err, Level: slog.LevelDebug}
 	}
-	if p := cmp.Or(loadFault(err), redisFault(err), keyFault(err)); p != nil {
+	if p := cmp.Or(loadFault(err), redisFault(err), keyFault(err), fillFault(err)); p != nil {
 		return p
 	}
 	if errors.Is(err, cache.ErrClosed) {
@@ -191,6 +191,8 @@ func invalidFault(e *cache.InvalidError) *Problem {
 		p.Code = "invalid-ttl"
 	case "version":
 		p.Code = "invalid-version"
+	case "ticket":
+		p.Code = "invalid-ticket"
 	case "cursor":
 		p.Code = "invalid-request"
 	case "batch":

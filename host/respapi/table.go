@@ -87,6 +87,7 @@ func commands() map[string]*command {
 			group: "generic", about: "Returns a key's remaining TTL in milliseconds, without loading it."},
 	}
 	list = append(list, keyCommands()...)
+	list = append(list, leaseCommands()...)
 	list = append(list, setCommands()...)
 	list = append(list, sessionCommands()...)
 	table := map[string]*command{other: {name: other}}
@@ -152,7 +153,7 @@ func (cmd *command) offered(kind directory.Kind) bool {
 // refusal is why a type does not have the command.
 func (cmd *command) refusal(kind directory.Kind) error {
 	versioned := kind == directory.KindVersionedCache || kind == directory.KindVersionedStore
-	if versioned && cmd.scope == tenant.Write && cmd.group != "set" {
+	if versioned && cmd.scope == tenant.Write && cmd.group != "set" && cmd.group != "lease" {
 		return errVersion
 	}
 	return errWrongType

@@ -36,13 +36,16 @@ const (
 	SetAdd                   // sets/{k}/add
 	SetRemove                // sets/{k}/remove
 	Member                   // sets/{k}/members/{m}
+	Lease                    // keys/{k}/lease
+	Fill                     // keys/{k}/fill
+	Release                  // keys/{k}/release
 	Logs                     // logs
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
 func (r Resource) NamesKey() bool {
 	switch r {
-	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member:
+	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member, Lease, Fill, Release:
 		return true
 	}
 	return false
@@ -56,6 +59,9 @@ var inNamespace = map[[4]string]Resource{
 	{"keys", "*"}:                 Key,
 	{"keys", "*", "evict"}:        Evict,
 	{"keys", "*", "purge"}:        Purge,
+	{"keys", "*", "lease"}:        Lease,
+	{"keys", "*", "fill"}:         Fill,
+	{"keys", "*", "release"}:      Release,
 	{"batch", "get"}:              BatchGet,
 	{"batch", "put"}:              BatchPut,
 	{"batch", "invalidate"}:       BatchInvalidate,

@@ -101,6 +101,46 @@ operations:
     summary: Remove a key and its version
     responses: *done
 
+  lease:
+    summary: Read a value, or take the lease to load it
+    description: |
+      Requires the read and write scopes, and never calls the namespace's loader. While another load holds the lease, the request waits for up to `lease-wait`.
+      Read the source only after the response arrives. `Cache-Control` supports `max-age` and `max-stale`.
+    headers: [Cache-Control]
+    responses:
+      "200": { description: The cached value, headers: *found, content: { "*/*": {} } }
+      "201":
+        description: Load the key, then fill or release the lease on any instance
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [ticket, leaseMs]
+              properties: { ticket: { type: string }, leaseMs: { type: integer, minimum: 1, description: Milliseconds until the lease expires } }
+      "202":
+        description: Load the key, but do not store the result
+        content:
+          application/json:
+            schema: { type: object, required: [reason], properties: { reason: { type: string, description: "Why there is no lease, such as redis-down or lease-wait" } } }
+      "404":
+        description: The key is cached as absent
+        headers: *found
+        content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } }
+  fill:
+    summary: Store a loaded result under a lease
+    description: |
+      Returns 409 `fill-refused` if the result was not stored, for example because the key was invalidated after the lease was granted. Do not retry that as a PUT.
+      The `Content-Type` must match the namespace's codec.
+    headers: [Cocache-Ticket]
+    body: { "*/*": {} }
+    responses:
+      "204": { description: Stored, headers: { Cocache-TTL: { $ref: "#/components/headers/Cocache-TTL" } } }
+  release:
+    summary: End a lease without storing a result
+    headers: [Cocache-Ticket]
+    responses:
+      "204": { description: The lease was released or had already ended }
+
   batch-get:
     summary: Read many keys
     description: Each item has the status and code of a single read. Once the values exceed limits.max-batch-bytes, the remaining items have status 413.
@@ -210,6 +250,8 @@ parameters:
   key-b64: { in: path, description: "base64url without padding; = for the empty key", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
   member-b64: { in: path, description: "base64url without padding; = for the empty member", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
   ttl: { in: query, description: "Time to live; defaults to the namespace's ttl", schema: { $ref: "#/components/schemas/TTL" } }
+  absent: { in: query, description: "Cache that the key does not exist; the body must be empty", schema: { type: boolean } }
+  Cocache-Ticket: { in: header, required: true, description: The ticket of the lease, schema: { type: string } }
   limit: { in: query, description: Page size, schema: { type: integer, minimum: 1, maximum: 10000, default: 1000 } }
   cursor: { in: query, description: The cursor returned with the previous page, schema: { type: string } }
   If-Match: { in: header, description: Entity tags that the current value may have; * matches any value, schema: { type: string } }
@@ -223,12 +265,12 @@ problem:
   description: |
     The request failed. Error codes by status:
 
-    - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, precondition-unsupported, token-in-url
+    - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, invalid-ticket, precondition-unsupported, token-in-url
     - 401 unauthorized
     - 403 forbidden, cross-origin
     - 404 key-not-found, member-not-found, namespace-not-found, not-found
     - 405 method-not-allowed; 408 request-timeout; 415 unsupported-media-type; 421 misdirected-host
-    - 409 wrong-type, version-not-newer; 412 precondition-failed; 428 version-required
+    - 409 wrong-type, version-not-newer, fill-refused; 412 precondition-failed; 428 version-required
     - 413 value-too-large, set-too-large, batch-too-large
     - 429 rate-limited
     - 500 value-corrupt, internal

@@ -7,7 +7,7 @@ auth:
 limits: { max-batch-bytes: 1MiB }
 readiness: { require-redis: true }
 namespaces:
-  outside: { type: cache, lease-ttl: 1s, stale-ttl: off, loads: { timeout: 30s, max-queued: 5 } }
+  outside: { type: cache, lease-ttl: 1s, refresh-window: 1s, loads: { timeout: 20s, batch-window: off, max-queued: 5 } }
   alone: { type: cache, loads: { batch-keys: 7 }, loader: { js: { inline: "x" }, allow: { networks: [10.0.0.0/8] } } }
   far: { type: store, local: { enabled: false, max-age: 1m, max-entries: 10000 }, compress: { min-bytes: 2KiB } }
   module: { type: cache, loader: { wasm: { file: ../good/users.wasm, abi: cocache, entry: find } } }

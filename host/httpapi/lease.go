@@ -1,0 +1,143 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/httpapi/condition"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const ticketHeader = "Cocache-Ticket"
+
+var (
+	leaseOperation = operation{name: "lease", does: rows{condition.None: inCaches((*call).getOrLease)}}
+	fillOperation  = operation{name: "fill", params: []string{"ttl", "absent"}, does: rows{
+		condition.None:    inCaches((*call).fill),
+		condition.IfNewer: {directory.KindVersionedCache: withLeases((*call).fill)},
+	}}
+	releaseOperation = operation{name: "release", does: rows{condition.None: inCaches((*call).release)}}
+)
+
+func inCaches(h handler) row {
+	return row{directory.KindCache: withLeases(h), directory.KindVersionedCache: withLeases(h)}
+}
+
+func withLeases(h handler) handler {
+	return func(c *call) *problem.Problem {
+		if c.space.Leases == nil {
+			return problem.NoRemoteLeases()
+		}
+		return h(c)
+	}
+}
+
+// getOrLease answers a hit like GET. A miss gets 201 with a ticket, or 202 if the client
+// must load the key without storing it.
+func (c *call) getOrLease() *problem.Problem {
+	if refused := c.noBody(); refused != nil {
+		return refused
+	}
+	if refused := c.permit(tenant.Read); refused != nil {
+		return refused
+	}
+	want := caching.Wanted(c.r.Header)
+	if want.Held || want.Anew {
+		return problem.InvalidRequest("a lease request does not support Cache-Control: no-cache or only-if-cached; use max-age=0 to skip L2")
+	}
+	grant, err := c.space.Leases.GetOrLease(c.r.Context(), c.Key, cache.LeaseOptions{MaxAge: want.MaxAge, MaxStale: want.MaxStale})
+	found := grant.Lookup
+	c.sight = sight{read: true, failed: err != nil, source: found.Source, kind: found.Kind}
+	switch {
+	case err != nil:
+		return problem.Of(c.r.Context(), err)
+	case grant.Ticket != "":
+		c.writeGrant(http.StatusCreated, grantBody{Ticket: grant.Ticket, LeaseMs: grant.LeaseTTL.Milliseconds()})
+	case grant.Bypass != cache.NotDegraded:
+		c.writeGrant(http.StatusAccepted, grantBody{Reason: grant.Bypass.String()})
+	default:
+		c.tell(found)
+		if refused := missing(found, want); refused != nil {
+			return refused
+		}
+		c.writeValue(found, "no-store")
+	}
+	return nil
+}
+
+type grantBody struct {
+	Ticket  string `json:"ticket,omitempty"`
+	LeaseMs int64  `json:"leaseMs,omitempty"`
+	Reason  string `json:"reason,omitempty"`
+}
+
+func (c *call) writeGrant(status int, body grantBody) {
+	c.setHeader("Content-Type", "application/json")
+	c.setHeader("Cache-Control", "no-store")
+	c.head(status)
+	_ = json.NewEncoder(c.w).Encode(body) // an undelivered lease expires
+}
+
+// fill stores what the holder of a ticket has loaded.
+func (c *call) fill() *problem.Problem {
+	ticket, refused := c.ticket()
+	if refused != nil {
+		return refused
+	}
+	result, refused := c.loadResult()
+	if refused != nil {
+		return refused
+	}
+	ttl, err := c.space.Leases.Fill(c.writing(), c.Key, ticket, result)
+	if err == nil {
+		c.setHeader("Cocache-Ttl", caching.TTL(ttl))
+	}
+	return c.wrote(err)
+}
+
+// loadResult reads the value or negative result of a fill.
+func (c *call) loadResult() (result loader.Result, refused *problem.Problem) {
+	if _, versioned := c.r.Header["Cocache-Version"]; versioned {
+		if result.Version, refused = condition.Version(c.r.Header); refused != nil {
+			return result, refused
+		}
+	}
+	switch absent := c.query.Get("absent"); {
+	case absent == "true":
+		if result.TTL, refused = c.ttl(); refused != nil {
+			return result, refused
+		}
+		result.Status = loader.Absent
+		return result, c.noBody()
+	case absent != "false" && c.query.Has("absent"):
+		return result, problem.InvalidRequest("the absent parameter must be true or false")
+	}
+	value, options, refused := c.value()
+	result.Value, result.TTL, result.ContentType = value, options.TTL, options.ContentType
+	return result, refused
+}
+
+// release ends a lease without a result.
+func (c *call) release() *problem.Problem {
+	ticket, refused := c.ticket()
+	if refused == nil {
+		refused = c.noBody()
+	}
+	if refused != nil {
+		return refused
+	}
+	return c.wrote(c.space.Leases.Release(c.writing(), c.Key, ticket))
+}
+
+func (c *call) ticket() (string, *problem.Problem) {
+	if given := c.r.Header[ticketHeader]; len(given) == 1 {
+		return given[0], nil
+	}
+	return "", &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-ticket",
+		Detail: "send the ticket of the lease in one " + ticketHeader + " header"}
+}
