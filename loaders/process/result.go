@@ -26,7 +26,11 @@ func result(spec *Spec, r *loaderv1.Result) (loader.Result, error) {
 		if err != nil {
 			return loader.Result{}, err
 		}
-		return loader.Result{Status: loader.Absent, TTL: keep, Version: outcome.Absent.GetVersion()}, nil
+		tags := outcome.Absent.GetTags()
+		if err := loader.CheckTags(tags...); err != nil {
+			return loader.Result{}, loader.Failf("%v", err)
+		}
+		return loader.Result{Status: loader.Absent, TTL: keep, Version: outcome.Absent.GetVersion(), Tags: tags}, nil
 	case *loaderv1.Result_Retry:
 		return loader.Result{}, retry(outcome.Retry)
 	case *loaderv1.Result_Failure:
@@ -43,7 +47,10 @@ func value(spec *Spec, v *loaderv1.Value) (loader.Result, error) {
 	if err := checkContentType(v.GetContentType()); err != nil {
 		return loader.Result{}, err
 	}
-	r := loader.Result{Value: v.GetData(), Version: v.GetVersion(), ContentType: v.GetContentType(), NoStore: v.GetNoStore()}
+	if err := loader.CheckTags(v.GetTags()...); err != nil {
+		return loader.Result{}, loader.Failf("%v", err)
+	}
+	r := loader.Result{Value: v.GetData(), Version: v.GetVersion(), ContentType: v.GetContentType(), NoStore: v.GetNoStore(), Tags: v.GetTags()}
 	if r.NoStore {
 		return r, nil
 	}

@@ -181,6 +181,9 @@ func result(spec *Spec, a *abi.Answer) (loader.Result, error) {
 		return loader.Result{}, err
 	}
 	r := loader.Result{Status: loader.Absent, Version: a.Version}
+	if r.Tags, err = tagsOf(a); err != nil {
+		return loader.Result{}, err
+	}
 	if a.Status != abi.StatusAbsent {
 		r.Status, r.ContentType = loader.Value, contentType
 		r.NoStore = a.Status == abi.StatusNoStore

@@ -90,6 +90,14 @@ const (
 const (
 	TLVContentType uint16 = 1
 	TLVErrorCode   uint16 = 2
+	// TLVTag is one tag of a value or an absent result. It may be repeated.
+	TLVTag uint16 = 3
+)
+
+// Limits on the tags of one result. A result that exceeds them is an error.
+const (
+	MaxTags     = 64
+	MaxTagBytes = 256
 )
 
 // Error codes that host functions return.

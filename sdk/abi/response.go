@@ -14,11 +14,22 @@ type Answer struct {
 	// ContentType and Code are the TLVs of those types, nil when not given.
 	// After DecodeResponse they point into the frame.
 	ContentType, Code []byte
+	// Tags point into the frame after DecodeResponse, which keeps at most
+	// MaxTags+1 of them: enough for the host to see that there are too many.
+	Tags [][]byte
 }
 
 // Size is how much the answer adds to a frame.
 func (a *Answer) Size() int {
-	return ResponseRecord + len(a.Body) + tlvSize(a.ContentType) + tlvSize(a.Code)
+	return ResponseRecord + len(a.Body) + a.tlvsSize()
+}
+
+func (a *Answer) tlvsSize() int {
+	n := tlvSize(a.ContentType) + tlvSize(a.Code)
+	for _, tag := range a.Tags {
+		n += TLVHeader + len(tag)
+	}
+	return n
 }
 
 func tlvSize(b []byte) int {
@@ -34,16 +45,24 @@ func AppendAnswer(b []byte, a *Answer) []byte {
 	b = binary.LittleEndian.AppendUint32(b, a.TTLMS)
 	b = binary.LittleEndian.AppendUint64(b, a.Version)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(a.Body)))
-	b = binary.LittleEndian.AppendUint32(b, uint32(tlvSize(a.ContentType)+tlvSize(a.Code)))
+	b = binary.LittleEndian.AppendUint32(b, uint32(a.tlvsSize()))
 	b = append(b, a.Body...)
 	b = appendTLV(b, TLVContentType, a.ContentType)
-	return appendTLV(b, TLVErrorCode, a.Code)
+	b = appendTLV(b, TLVErrorCode, a.Code)
+	for _, tag := range a.Tags {
+		b = appendRequiredTLV(b, TLVTag, tag) // an empty tag is an error, which the host must see
+	}
+	return b
 }
 
 func appendTLV(b []byte, kind uint16, value []byte) []byte {
 	if len(value) == 0 {
 		return b
 	}
+	return appendRequiredTLV(b, kind, value)
+}
+
+func appendRequiredTLV(b []byte, kind uint16, value []byte) []byte {
 	b = binary.LittleEndian.AppendUint16(b, kind)
 	b = binary.LittleEndian.AppendUint16(b, 0)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(value)))
@@ -142,6 +161,11 @@ func (a *Answer) takeTLV(kind uint16, value []byte) error {
 		field = &a.ContentType
 	case TLVErrorCode:
 		field = &a.Code
+	case TLVTag:
+		if len(a.Tags) <= MaxTags {
+			a.Tags = append(a.Tags, value)
+		}
+		return nil
 	default:
 		return nil
 	}

@@ -31,6 +31,11 @@ export const TTL_MAX: u32 = 4294967293;
 // Types of optional type-length-value (TLV) fields. The host skips unknown types.
 export const TLV_CONTENT_TYPE: u32 = 1;
 export const TLV_ERROR_CODE: u32 = 2;
+export const TLV_TAG: u32 = 3;
+
+// Limits on the tags of one result. A result that exceeds them is an error.
+export const MAX_TAGS: u32 = 64;
+export const MAX_TAG_BYTES: u32 = 256;
 
 // Error codes that host functions return.
 export const ERR_NOT_FOUND: i32 = -1;

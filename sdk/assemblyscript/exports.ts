@@ -8,6 +8,7 @@ import {
   TLV_CONTENT_TYPE,
   TLV_ERROR_CODE,
   TLV_HEADER,
+  TLV_TAG,
   hostNowMs,
 } from "./abi";
 import { Context, Result, loadBatch, loadOne } from "./index";
@@ -77,7 +78,7 @@ function respond(results: Result[]): u64 {
   let size: u32 = 0;
   for (let i = 0; i < results.length; i++) {
     const r = results[i];
-    size += RESPONSE_RECORD + r.body.byteLength + tlvSize(r.contentTypeOf) + tlvSize(r.code);
+    size += RESPONSE_RECORD + r.body.byteLength + tlvsSize(r);
   }
   response = new ArrayBuffer(size);
   let to = changetype<usize>(response);
@@ -90,9 +91,18 @@ function writeAnswer(to: usize, r: Result): usize {
   store<u32>(to, r.ttlMs, 4);
   store<u64>(to, r.versionOf, 8);
   store<u32>(to, r.body.byteLength, 16);
-  store<u32>(to, tlvSize(r.contentTypeOf) + tlvSize(r.code), 20);
+  store<u32>(to, tlvsSize(r), 20);
   to = write(to + RESPONSE_RECORD, r.body);
-  return writeTLV(writeTLV(to, TLV_CONTENT_TYPE, r.contentTypeOf), TLV_ERROR_CODE, r.code);
+  to = writeTLV(writeTLV(to, TLV_CONTENT_TYPE, r.contentTypeOf), TLV_ERROR_CODE, r.code);
+  // An empty tag is an error, which the host must see.
+  for (let i = 0; i < r.tagsOf.length; i++) to = writeRequiredTLV(to, TLV_TAG, r.tagsOf[i]);
+  return to;
+}
+
+function tlvsSize(r: Result): u32 {
+  let size = tlvSize(r.contentTypeOf) + tlvSize(r.code);
+  for (let i = 0; i < r.tagsOf.length; i++) size += TLV_HEADER + r.tagsOf[i].byteLength;
+  return size;
 }
 
 function write(to: usize, b: Uint8Array): usize {
@@ -106,7 +116,10 @@ function tlvSize(b: Uint8Array): u32 {
 }
 
 function writeTLV(to: usize, type: u32, b: Uint8Array): usize {
-  if (b.byteLength == 0) return to;
+  return b.byteLength == 0 ? to : writeRequiredTLV(to, type, b);
+}
+
+function writeRequiredTLV(to: usize, type: u32, b: Uint8Array): usize {
   store<u32>(to, type);
   store<u32>(to, b.byteLength, 4);
   return write(to + TLV_HEADER, b);

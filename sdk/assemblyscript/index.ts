@@ -89,6 +89,7 @@ export class Result {
   /** @hidden */ versionOf: u64 = 0;
   /** @hidden */ contentTypeOf: Uint8Array = new Uint8Array(0);
   /** @hidden */ code: Uint8Array = new Uint8Array(0);
+  /** @hidden */ tagsOf: Uint8Array[] = [];
 
   /** @hidden */
   constructor(
@@ -117,6 +118,12 @@ export class Result {
   /** Gives a raw value a content type. */
   contentType(type: string): Result {
     this.contentTypeOf = bytes(type);
+    return this;
+  }
+
+  /** Adds tags by which a value or an absent result can be invalidated. */
+  tags(tags: string[]): Result {
+    for (let i = 0; i < tags.length; i++) this.tagsOf.push(bytes(tags[i]));
     return this;
   }
 

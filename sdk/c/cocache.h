@@ -53,6 +53,11 @@
 /* Types of optional type-length-value (TLV) fields. The host skips unknown types. */
 #define COCACHE_TLV_CONTENT_TYPE 1u
 #define COCACHE_TLV_ERROR_CODE 2u
+#define COCACHE_TLV_TAG 3u
+
+/* Limits on the tags of one result. A result that exceeds them is an error. */
+#define COCACHE_MAX_TAGS 64u
+#define COCACHE_MAX_TAG_BYTES 256u
 
 /* Error codes that host functions return. */
 #define COCACHE_ERR_NOT_FOUND (-1)
@@ -111,6 +116,11 @@ typedef struct {
 } cocache_bytes;
 
 typedef struct {
+  uint8_t *ptr;
+  uint32_t len, cap;
+} cocache_buffer;
+
+typedef struct {
   cocache_bytes key;
   uint64_t previous_version; /* of the value that is being replaced, 0 when not known */
   uint64_t deadline;         /* when the host ends the call, in milliseconds since 1970 */
@@ -127,6 +137,7 @@ typedef struct {
   cocache_bytes body;
   cocache_bytes content_type; /* of a raw value; may be empty */
   cocache_bytes code;         /* of an error; may be empty */
+  cocache_buffer tags;        /* written by cocache_tag */
 } cocache_answer;
 
 /* The loader. The author defines it. */
@@ -147,11 +158,6 @@ static inline void *cocache_new(uint32_t len) {
   cocache_top = (uint8_t *)(uintptr_t)end;
   return (void *)(uintptr_t)begin;
 }
-
-typedef struct {
-  uint8_t *ptr;
-  uint32_t len, cap;
-} cocache_buffer;
 
 /* cocache_room reserves space for more bytes, or returns 0 if memory is exhausted.
  * The most recent allocation grows in place. */
@@ -274,8 +280,17 @@ static inline uint8_t *cocache_put_tlv(uint8_t *p, uint32_t type, cocache_bytes 
 
 static inline uint32_t cocache_tlv_size(cocache_bytes b) { return b.len ? COCACHE_TLV_HEADER + b.len : 0; }
 
+/* cocache_tag adds a tag by which a value or an absent result can be invalidated. It copies
+ * the tag, and traps if memory is exhausted, because the result must not be cached without it. */
+static inline void cocache_tag(cocache_answer *a, cocache_bytes tag) {
+  if (!cocache_room(&a->tags, (uint64_t)COCACHE_TLV_HEADER + tag.len)) __builtin_trap();
+  uint8_t *p = cocache_put32(cocache_put32(a->tags.ptr + a->tags.len, COCACHE_TLV_TAG), tag.len);
+  __builtin_memcpy(p, tag.ptr, tag.len);
+  a->tags.len += COCACHE_TLV_HEADER + tag.len;
+}
+
 static inline int cocache_append(cocache_buffer *b, const cocache_answer *a) {
-  uint64_t tlvs = (uint64_t)cocache_tlv_size(a->content_type) + cocache_tlv_size(a->code);
+  uint64_t tlvs = (uint64_t)cocache_tlv_size(a->content_type) + cocache_tlv_size(a->code) + a->tags.len;
   uint64_t size = COCACHE_RESPONSE_RECORD + (uint64_t)a->body.len + tlvs;
   if (!cocache_room(b, size)) return 0;
   uint8_t *p = cocache_put32(b->ptr + b->len, a->status);
@@ -286,7 +301,8 @@ static inline int cocache_append(cocache_buffer *b, const cocache_answer *a) {
   p = cocache_put32(p, (uint32_t)tlvs);
   if (a->body.len) __builtin_memcpy(p, a->body.ptr, a->body.len);
   p = cocache_put_tlv(p + a->body.len, COCACHE_TLV_CONTENT_TYPE, a->content_type);
-  cocache_put_tlv(p, COCACHE_TLV_ERROR_CODE, a->code);
+  p = cocache_put_tlv(p, COCACHE_TLV_ERROR_CODE, a->code);
+  if (a->tags.len) __builtin_memcpy(p, a->tags.ptr, a->tags.len);
   b->len += (uint32_t)size;
   return 1;
 }

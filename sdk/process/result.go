@@ -1,7 +1,9 @@
 package process
 
 import (
+	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -77,6 +79,23 @@ func (r Result) Version(version uint64) Result {
 func (r Result) ContentType(contentType string) Result {
 	if v := r.answer.GetValue(); v != nil {
 		v.ContentType = text(contentType)
+	}
+	return r
+}
+
+// Tags adds tags by which a value or an absent result can be invalidated. A tag
+// that is not UTF-8 turns the result into an error.
+func (r Result) Tags(tags ...string) Result {
+	for _, tag := range tags {
+		if !utf8.ValidString(tag) {
+			return Error("", "the tag "+strconv.Quote(tag)+" is not UTF-8")
+		}
+	}
+	if v := r.answer.GetValue(); v != nil {
+		v.Tags = append(v.Tags, tags...)
+	}
+	if a := r.answer.GetAbsent(); a != nil {
+		a.Tags = append(a.Tags, tags...)
 	}
 	return r
 }

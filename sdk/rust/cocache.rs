@@ -33,11 +33,14 @@ pub struct Answer {
     version: u64,
     body: Vec<u8>,
     content_type: String,
+    /// Encoded as TLVs.
+    tags: Vec<u8>,
 }
 
 /// The key's value, encoded as the namespace's codec says.
 pub fn value(body: impl Into<Vec<u8>>) -> Answer {
-    Answer { status: STATUS_VALUE, ttl_ms: TTL_DEFAULT, version: 0, body: body.into(), content_type: String::new() }
+    let body = body.into();
+    Answer { status: STATUS_VALUE, ttl_ms: TTL_DEFAULT, version: 0, body, content_type: String::new(), tags: Vec::new() }
 }
 
 /// The key does not exist.
@@ -64,6 +67,15 @@ impl Answer {
     /// Gives a raw value a content type.
     pub fn content_type(self, content_type: &str) -> Answer {
         Answer { content_type: content_type.to_string(), ..self }
+    }
+
+    /// Adds tags by which the result can be invalidated.
+    pub fn tags<T: AsRef<[u8]>>(mut self, tags: impl IntoIterator<Item = T>) -> Answer {
+        for tag in tags {
+            let tag = tag.as_ref();
+            self.tags.extend([&TLV_TAG.to_le_bytes(), &(tag.len() as u32).to_le_bytes(), tag].concat());
+        }
+        self
     }
 
     /// Returns the value to waiting readers without caching it.
@@ -195,6 +207,11 @@ pub const TTL_MAX: u32 = 4294967293;
 // Types of optional type-length-value (TLV) fields. The host skips unknown types.
 pub const TLV_CONTENT_TYPE: u32 = 1;
 pub const TLV_ERROR_CODE: u32 = 2;
+pub const TLV_TAG: u32 = 3;
+
+// Limits on the tags of one result. A result that exceeds them is an error.
+pub const MAX_TAGS: u32 = 64;
+pub const MAX_TAG_BYTES: u32 = 256;
 
 // Error codes that host functions return.
 pub const ERR_NOT_FOUND: i32 = -1;
@@ -467,7 +484,7 @@ fn respond(results: impl Iterator<Item = Result>) -> u64 {
 /// size of the TLVs (4), body, TLVs.
 fn write(frame: &mut Vec<u8>, result: Result) {
     let (status, ttl_ms, version, body, tlvs) = match result {
-        Ok(a) => (a.status, a.ttl_ms, a.version, a.body, tlv(TLV_CONTENT_TYPE, &a.content_type)),
+        Ok(a) => (a.status, a.ttl_ms, a.version, a.body, [tlv(TLV_CONTENT_TYPE, &a.content_type), a.tags].concat()),
         Err(e) => (e.status, e.after_ms, 0, e.message.into_bytes(), tlv(TLV_ERROR_CODE, &e.code)),
     };
     for n in [status, ttl_ms, version as u32, (version >> 32) as u32, body.len() as u32, tlvs.len() as u32] {

@@ -3,6 +3,7 @@
 package wasm
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/sdk/abi"
@@ -63,6 +64,15 @@ func (r Result) Version(version uint64) Result {
 // ContentType gives a raw value a content type.
 func (r Result) ContentType(contentType string) Result {
 	r.answer.ContentType = []byte(contentType)
+	return r
+}
+
+// Tags adds tags by which a value or an absent result can be invalidated.
+func (r Result) Tags(tags ...string) Result {
+	r.answer.Tags = slices.Clip(r.answer.Tags) // other Results may share the array
+	for _, tag := range tags {
+		r.answer.Tags = append(r.answer.Tags, []byte(tag))
+	}
 	return r
 }
 

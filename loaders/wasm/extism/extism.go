@@ -42,6 +42,8 @@ const (
 	Version = "cocache.version"
 	// ContentType is that of a raw value.
 	ContentType = "cocache.content-type"
+	// Tags are the result's tags, one per line.
+	Tags = "cocache.tags"
 )
 
 // Host is what a plug-in may use during one call. The end of its context ends
@@ -95,7 +97,7 @@ func (p *Plugin) begin(h Host, key string) *call {
 // engine says, or a *loader.Error when more is known. Whether the call's time was
 // over is to be asked first.
 func (p *Plugin) Load(h Host, entry api.Function, key string) (loader.Outcome, error) {
-	for _, name := range [...]string{Status, TTL, Version, ContentType} {
+	for _, name := range [...]string{Status, TTL, Version, ContentType, Tags} {
 		p.memory.removeVar(name)
 	}
 	c := p.begin(h, key)

@@ -81,6 +81,9 @@ func (c *call) described(r loader.Result) (loader.Result, error) {
 	if r.Version, err = parseVersion(c.variable(Version)); err != nil {
 		return loader.Result{}, err
 	}
+	if r.Tags, err = parseTags(c.variable(Tags)); err != nil {
+		return loader.Result{}, err
+	}
 	if r.NoStore {
 		return r, nil
 	}
@@ -88,6 +91,21 @@ func (c *call) described(r loader.Result) (loader.Result, error) {
 		return loader.Result{}, err
 	}
 	return r, nil
+}
+
+func parseTags(text string) ([]string, error) {
+	if text == "" {
+		return nil, nil
+	}
+	text = strings.TrimSuffix(text, "\n")
+	if n := strings.Count(text, "\n") + 1; n > loader.MaxTags {
+		return nil, loader.Failf("var %s: %d tags exceed the limit of %d", Tags, n, loader.MaxTags)
+	}
+	tags := strings.Split(text, "\n")
+	if err := loader.CheckTags(tags...); err != nil {
+		return nil, loader.Failf("var %s: %v", Tags, err)
+	}
+	return tags, nil
 }
 
 func parseVersion(text string) (uint64, error) {

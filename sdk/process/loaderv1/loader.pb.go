@@ -535,7 +535,9 @@ type Value struct {
 	// Of a raw value: at most 127 printable ASCII characters.
 	ContentType string `protobuf:"bytes,4,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
 	// Hand the value to its readers and keep it nowhere.
-	NoStore       bool `protobuf:"varint,5,opt,name=no_store,json=noStore,proto3" json:"no_store,omitempty"`
+	NoStore bool `protobuf:"varint,5,opt,name=no_store,json=noStore,proto3" json:"no_store,omitempty"`
+	// Tags by which the value can be invalidated: at most 64, of 1 to 256 bytes each.
+	Tags          []string `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -605,11 +607,20 @@ func (x *Value) GetNoStore() bool {
 	return false
 }
 
+func (x *Value) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
 // Absent: the key does not exist.
 type Absent struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ttl           *Ttl                   `protobuf:"bytes,1,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	Version       uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Ttl     *Ttl                   `protobuf:"bytes,1,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	Version uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	// As in Value.
+	Tags          []string `protobuf:"bytes,3,rep,name=tags,proto3" json:"tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -656,6 +667,13 @@ func (x *Absent) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Absent) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
 }
 
 // Retry: the source has passing trouble; after is the earliest time for another
@@ -804,16 +822,18 @@ const file_loader_proto_rawDesc = "" +
 	"\x03Ttl\x121\n" +
 	"\x05after\x18\x01 \x01(\v2\x19.google.protobuf.DurationH\x00R\x05after\x12\x1a\n" +
 	"\aforever\x18\x02 \x01(\bH\x00R\aforeverB\x06\n" +
-	"\x04kind\"\x9d\x01\n" +
+	"\x04kind\"\xb1\x01\n" +
 	"\x05Value\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12(\n" +
 	"\x03ttl\x18\x02 \x01(\v2\x16.cocache.loader.v1.TtlR\x03ttl\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x04R\aversion\x12!\n" +
 	"\fcontent_type\x18\x04 \x01(\tR\vcontentType\x12\x19\n" +
-	"\bno_store\x18\x05 \x01(\bR\anoStore\"L\n" +
+	"\bno_store\x18\x05 \x01(\bR\anoStore\x12\x12\n" +
+	"\x04tags\x18\x06 \x03(\tR\x04tags\"`\n" +
 	"\x06Absent\x12(\n" +
 	"\x03ttl\x18\x01 \x01(\v2\x16.cocache.loader.v1.TtlR\x03ttl\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x04R\aversion\"R\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x12\n" +
+	"\x04tags\x18\x03 \x03(\tR\x04tags\"R\n" +
 	"\x05Retry\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12/\n" +
 	"\x05after\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x05after\"7\n" +

@@ -30,6 +30,10 @@ func load(key []byte, c *process.Context) process.Result {
 	switch verb {
 	case "echo":
 		return process.Value([]byte(rest))
+	case "tags":
+		return process.Value([]byte("x")).Tags(strings.Split(rest, ",")...)
+	case "absent-tags":
+		return process.Absent().Tags(strings.Split(rest, ",")...)
 	case "size":
 		return size(rest)
 	case "setting":

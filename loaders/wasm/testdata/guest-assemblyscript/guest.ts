@@ -47,6 +47,8 @@ function load(key: Uint8Array, ctx: Context): Result {
   const verb = text(key.slice(0, slash));
   const rest = key.slice(slash + 1);
   if (verb == "echo") return value(rest);
+  if (verb == "tags") return value("x").tags(text(rest).split(","));
+  if (verb == "absent-tags") return absent().tags(text(rest).split(","));
   if (verb == "size") return size(I32.parseInt(text(rest)));
   if (verb == "sleep") return sleep(U32.parseInt(text(rest)));
   if (verb == "setting") return found(setting(text(rest)));

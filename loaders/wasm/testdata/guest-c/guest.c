@@ -108,9 +108,20 @@ __attribute__((noinline)) static void spin(void) {
 
 __attribute__((noinline)) static void crash(void) { __builtin_trap(); }
 
+/* tags adds the tags of a comma-separated list. */
+static void tags(cocache_answer *a, cocache_bytes list) {
+  for (uint32_t start = 0, i = 0; i <= list.len; i++) {
+    if (i < list.len && list.ptr[i] != ',') continue;
+    cocache_tag(a, (cocache_bytes){list.ptr + start, i - start});
+    start = i + 1;
+  }
+}
+
 static int with_rest(const cocache_request *r, cocache_answer *a) {
   cocache_bytes rest;
   if (after(r->key, "echo/", &rest)) cocache_value(a, rest.ptr, rest.len);
+  else if (after(r->key, "tags/", &rest)) text(a, "x"), tags(a, rest);
+  else if (after(r->key, "absent-tags/", &rest)) cocache_absent(a), tags(a, rest);
   else if (after(r->key, "size/", &rest)) size(a, number(rest));
   else if (after(r->key, "setting/", &rest)) text_of(a, cocache_setting, rest);
   else if (after(r->key, "fetch/", &rest)) read(a, request("GET ", rest, "\n\n"));

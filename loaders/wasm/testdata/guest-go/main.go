@@ -44,6 +44,10 @@ func load(key []byte, c *guest.Context) guest.Result {
 	switch verb {
 	case "echo":
 		return guest.Value([]byte(rest))
+	case "tags":
+		return guest.Value([]byte("x")).Tags(strings.Split(rest, ",")...)
+	case "absent-tags":
+		return guest.Absent().Tags(strings.Split(rest, ",")...)
 	case "size":
 		return size(rest)
 	case "setting":

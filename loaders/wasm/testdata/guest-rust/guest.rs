@@ -27,6 +27,8 @@ fn with_rest(verb: &[u8], rest: &[u8]) -> cocache::Result {
     }
     let rest = std::str::from_utf8(rest)?;
     Ok(match verb {
+        b"tags" => value("x").tags(rest.split(',')),
+        b"absent-tags" => absent().tags(rest.split(',')),
         b"size" => value((0..rest.parse::<usize>()?).map(|i| (i % 251) as u8).collect::<Vec<u8>>()),
         b"setting" => cocache::setting(rest).map_or_else(absent, value),
         b"secret" => cocache::secret(rest).map_or_else(absent, value),
