@@ -1,0 +1,123 @@
+package cdc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/jackc/pgx/v5"
+)
+
+// catalog is what the database says about itself, the publication and the tables of the rules.
+type catalog struct {
+	server      server
+	publication publication
+	tables      map[rowkey.Table]table
+}
+
+type server struct {
+	Version       int
+	Standby       bool
+	WALLevel      string
+	WALKeepSize   string
+	SyncStandbys  string
+	Role          string
+	MayReplicate  bool
+	MaxSlots      int
+	SlotAvailable bool // the slot exists or can be created
+}
+
+type publication struct {
+	OID        uint32 // 0 if it does not exist
+	AllActions bool
+	ViaRoot    bool
+}
+
+type table struct {
+	OID        uint32 // 0 if it does not exist
+	Kind       string // pg_class.relkind
+	Logged     bool
+	Columns    []string // without generated columns, which are not replicated
+	Published  bool
+	Membership uint32   // changes when the table is removed from the publication and added again
+	ColumnList []string // of the publication; nil before PostgreSQL 15
+	RowFilter  bool
+	Identities []identity // of the table and its partitions
+}
+
+// identity lists the columns whose old values are logged for updates and deletes.
+type identity struct {
+	Schema, Table string
+	Columns       []string
+}
+
+const serverQuery = `
+select json_build_object(
+  'Version', current_setting('server_version_num')::int,
+  'Standby', pg_is_in_recovery(),
+  'WALLevel', current_setting('wal_level'),
+  'WALKeepSize', current_setting('max_slot_wal_keep_size', true),
+  'SyncStandbys', current_setting('synchronous_standby_names'),
+  'Role', session_user,
+  'MayReplicate', exists (select from pg_roles where rolname = session_user and (rolreplication or rolsuper)
+                                                  or rolname = 'rds_replication' and pg_has_role(oid, 'member')),
+  'MaxSlots', current_setting('max_replication_slots')::int,
+  'SlotAvailable', (select count(*) from pg_replication_slots where slot_name <> $1) < current_setting('max_replication_slots')::int)`
+
+const publicationQuery = `
+select json_build_object(
+  'OID', oid::bigint,
+  'AllActions', pubinsert and pubupdate and pubdelete and pubtruncate,
+  'ViaRoot', to_json(p) -> 'pubviaroot')
+from pg_publication p where pubname = $1`
+
+// to_json reads the columns that older servers lack.
+const tableQuery = `
+select json_build_object(
+  'OID', c.oid::bigint,
+  'Kind', c.relkind,
+  'Logged', c.relpersistence = 'p',
+  'Columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = ''),
+  'Published', p.pubname is not null,
+  'Membership', (select r.oid::bigint from pg_publication_rel r join pg_publication on pg_publication.oid = prpubid
+                 where prrelid = c.oid and pubname = $3),
+  'ColumnList', to_json(p) -> 'attnames',
+  'RowFilter', to_json(p) ->> 'rowfilter' is not null,
+  'Identities', array(
+    select json_build_object('Schema', tn.nspname, 'Table', t.relname, 'Columns', array(
+      select attname from pg_attribute where attrelid = t.oid and attnum > 0 and (t.relreplident = 'f' or exists (
+        select from pg_index where indrelid = t.oid and indimmediate and attnum = any ((indkey::int2[])[0:indnkeyatts - 1])
+          and (t.relreplident = 'd' and indisprimary or t.relreplident = 'i' and indisreplident)))))
+    from pg_class t join pg_namespace tn on tn.oid = t.relnamespace
+    where t.oid = any (c.oid || array(select relid::oid from pg_partition_tree(c.oid) where isleaf)) order by t.oid))
+from pg_class c
+join pg_namespace n on n.oid = c.relnamespace
+left join pg_publication_tables p on (p.pubname, p.schemaname, p.tablename) = ($3, n.nspname, c.relname)
+where n.nspname = $1 and c.relname = $2`
+
+func readCatalog(ctx context.Context, conn *pgx.Conn, s Source) (*catalog, error) {
+	c := &catalog{tables: map[rowkey.Table]table{}}
+	if err := queryRow(ctx, conn, serverQuery, []any{s.Slot}, &c.server); err != nil {
+		return nil, fmt.Errorf("read server settings: %w", err)
+	}
+	if c.server.Version < minVersion {
+		return c, nil
+	}
+	err := queryRow(ctx, conn, publicationQuery, []any{s.Publication}, &c.publication)
+	if err != nil && !errors.Is(err, pgx.ErrNoRows) {
+		return nil, fmt.Errorf("read publication %s: %w", s.Publication, err)
+	}
+	for _, rule := range s.Rules {
+		if _, known := c.tables[rule.Table]; known {
+			continue
+		}
+		var t table
+		err := queryRow(ctx, conn, tableQuery, []any{rule.Table.Schema, rule.Table.Name, s.Publication}, &t)
+		if err != nil && !errors.Is(err, pgx.ErrNoRows) {
+			return nil, fmt.Errorf("read the definition of %s: %w", rule.Table, err)
+		}
+		c.tables[rule.Table] = t
+	}
+	return c, nil
+}

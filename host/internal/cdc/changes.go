@@ -1,0 +1,133 @@
+package cdc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+const (
+	// maxTargets and maxTargetBytes bound the keys and tags that are collected for one namespace.
+	// Beyond either, the namespace is swept.
+	maxTargets     = 50_000
+	maxTargetBytes = 4 << 20
+	// batchSize is the number of keys or tags in one call to a cache.
+	batchSize = 512
+)
+
+// target is a key or a tag.
+type target struct {
+	name string
+	tag  bool
+}
+
+// invalidations are those of one namespace.
+type invalidations struct {
+	targets map[target]struct{}
+	bytes   int
+	sweep   string // why the whole namespace is invalidated; empty if only the targets are
+}
+
+// changes are invalidations by namespace.
+type changes map[string]*invalidations
+
+var tooMany = fmt.Sprintf("more than %d keys and tags, or %d MiB of them, changed at once", maxTargets, maxTargetBytes>>20)
+
+func (c changes) add(namespace string, t target) {
+	in := c[namespace]
+	if in == nil {
+		in = &invalidations{targets: map[target]struct{}{}}
+		c[namespace] = in
+	}
+	if _, known := in.targets[t]; known || in.sweep != "" {
+		return
+	}
+	in.targets[t] = struct{}{}
+	if in.bytes += len(t.name); len(in.targets) > maxTargets || in.bytes > maxTargetBytes {
+		c.sweep(namespace, tooMany)
+	}
+}
+
+func (c changes) sweep(namespace, reason string) { c[namespace] = &invalidations{sweep: reason} }
+
+func (c changes) merge(other changes) {
+	for namespace, in := range other {
+		if in.sweep != "" {
+			c.sweep(namespace, in.sweep)
+		}
+		for t := range in.targets {
+			c.add(namespace, t)
+		}
+	}
+}
+
+// size estimates the memory in use, in bytes.
+func (c changes) size() (bytes int) {
+	const perNamespace, perTarget = 512, 64
+	for _, in := range c {
+		bytes += perNamespace + in.bytes + perTarget*len(in.targets)
+	}
+	return bytes
+}
+
+// invalidate returns nil only if Redis has applied all changes.
+func (c *Consumer) invalidate(ctx context.Context, all changes) error {
+	for _, namespace := range slices.Sorted(maps.Keys(all)) {
+		err := c.caches(namespace, func(to Cache) error { return c.invalidateIn(ctx, to, namespace, all[namespace]) })
+		if err != nil {
+			return fmt.Errorf("invalidate in namespace %s: %w", namespace, err)
+		}
+	}
+	return nil
+}
+
+func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string, in *invalidations) error {
+	if in.sweep != "" {
+		entries, err := to.InvalidateEverything(ctx)
+		if err != nil {
+			return err
+		}
+		c.sweeps.Add(1)
+		c.boundedLog.Info("invalidated the whole namespace", "namespace", namespace, "entries", entries, "reason", in.sweep)
+		return nil
+	}
+	var keys, tags []string
+	for t := range in.targets {
+		if t.tag {
+			tags = append(tags, t.name)
+		} else {
+			keys = append(keys, t.name)
+		}
+	}
+	if err := inBatches(ctx, keys, to.InvalidateAll); err != nil {
+		return err
+	}
+	c.keys.Add(uint64(len(keys)))
+	if err := inBatches(ctx, tags, to.InvalidateTags); err != nil {
+		return err
+	}
+	c.tags.Add(uint64(len(tags)))
+	return nil
+}
+
+// errQueued is a failure, because the cache's retry queue does not survive a crash.
+var errQueued = errors.New("the invalidation did not reach Redis")
+
+func inBatches(ctx context.Context, names []string, invalidate func(context.Context, []string) []cache.Invalidation) error {
+	for batch := range slices.Chunk(names, batchSize) {
+		for _, outcome := range invalidate(ctx, batch) {
+			if outcome.Queued {
+				return errQueued
+			}
+			// No entry can have an invalid key or tag, such as one that is too long.
+			if outcome.Err != nil && !errors.As(outcome.Err, new(*cache.InvalidError)) {
+				return outcome.Err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,262 @@
+package cdc
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+const minVersion = 130000 // for pg_current_snapshot and max_slot_wal_keep_size
+
+// Severity says what a Problem means for the cache.
+type Severity int
+
+const (
+	// Warning is a risk that does not affect invalidation now.
+	Warning Severity = iota
+	// Partial means that the stream runs, but misses changes or has to sweep for them.
+	Partial
+	// Fatal means that the stream does not run.
+	Fatal
+)
+
+// Problem is something that the database's operator has to change.
+type Problem struct {
+	Severity Severity
+	Rule     *Rule // in Source.Rules; nil if the problem concerns the whole database
+	Message  string
+	Fix      string // SQL; empty if none applies
+}
+
+func (p Problem) Error() string {
+	if p.Fix == "" {
+		return p.Message
+	}
+	return p.Message + "; to fix it, run: " + p.Fix
+}
+
+// Check reports what keeps a source from working. It changes nothing in the database. An error
+// means that the database could not be queried.
+func Check(ctx context.Context, s Source) ([]Problem, error) {
+	conn, err := s.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer disconnect(conn)
+	c, err := readCatalog(ctx, conn, s)
+	if err != nil {
+		return nil, err
+	}
+	problems := c.problems(s)
+	if !c.server.usable() {
+		return problems, nil
+	}
+	slot, err := readSlot(ctx, conn, s.Slot)
+	if err != nil {
+		return nil, err
+	}
+	if slot.foreign {
+		problems = append(problems, foreignSlot(s.Slot))
+	}
+	if c.server.MayReplicate && c.server.WALLevel == "logical" {
+		replication, err := s.connectReplication(ctx)
+		if err != nil {
+			return append(problems, Problem{Severity: Fatal,
+				Message: fmt.Sprintf("the server refuses replication connections; check pg_hba.conf and max_wal_senders, and bypass any pooler: %v", err)}), nil
+		}
+		disconnect(replication)
+	}
+	return problems, nil
+}
+
+// CheckReadable warns about tables that the loaders' role cannot read. s.URL is the loaders' URL.
+func CheckReadable(ctx context.Context, s Source) ([]Problem, error) {
+	const query = `
+		select current_user, exists (
+		  select from pg_class c join pg_namespace n on n.oid = relnamespace
+		  where nspname = $1 and relname = $2 and not (has_schema_privilege(n.oid, 'usage') and has_any_column_privilege(c.oid, 'select')))`
+	conn, err := s.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer disconnect(conn)
+	var problems []Problem
+	for i, rule := range s.Rules {
+		var role string
+		var denied bool
+		if err := queryRow(ctx, conn, query, []any{rule.Table.Schema, rule.Table.Name}, &role, &denied); err != nil {
+			return nil, fmt.Errorf("read the privileges on %s: %w", rule.Table, err)
+		}
+		if denied {
+			problems = append(problems, Problem{Warning, &s.Rules[i], fmt.Sprintf("loaders cannot read %s, because role %s lacks the privilege", rule.Table, role),
+				fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s; GRANT SELECT ON %s TO %[2]s;", quote(rule.Table.Schema), quote(role), quote(rule.Table.Schema, rule.Table.Name))})
+		}
+	}
+	return problems, nil
+}
+
+func (c *catalog) problems(s Source) []Problem {
+	if c.server.Version < minVersion {
+		return []Problem{{Severity: Fatal, Message: fmt.Sprintf("replication requires PostgreSQL 13 or later, but the server has version %d", c.server.Version/10000)}}
+	}
+	problems := c.server.problems()
+	switch name := quote(s.Publication); {
+	case c.publication.OID == 0:
+		problems = append(problems, Problem{Fatal, nil, fmt.Sprintf("publication %s does not exist", s.Publication), c.createPublication(s)})
+	case !c.publication.AllActions:
+		problems = append(problems, Problem{Partial, nil, fmt.Sprintf("publication %s does not publish every kind of change", s.Publication),
+			fmt.Sprintf("ALTER PUBLICATION %s SET (publish = 'insert, update, delete, truncate');", name)})
+	}
+	for i := range s.Rules {
+		problems = append(problems, c.ruleProblems(s, &s.Rules[i])...)
+	}
+	return problems
+}
+
+// usable reports whether the server is a primary of a supported version.
+func (s server) usable() bool { return !s.Standby && s.Version >= minVersion }
+
+func (s server) problems() (problems []Problem) {
+	add := func(severity Severity, message, fix string) {
+		problems = append(problems, Problem{severity, nil, message, fix})
+	}
+	if s.Standby {
+		add(Fatal, "the server is a standby; use the URL of the primary", "")
+	}
+	if s.WALLevel != "logical" {
+		add(Fatal, fmt.Sprintf("wal_level is %s, but must be logical", s.WALLevel), "ALTER SYSTEM SET wal_level = logical; -- then restart PostgreSQL")
+	}
+	if !s.MayReplicate {
+		add(Fatal, fmt.Sprintf("role %s lacks the REPLICATION privilege", s.Role), fmt.Sprintf("ALTER ROLE %s REPLICATION;", quote(s.Role)))
+	}
+	if !s.SlotAvailable {
+		add(Fatal, fmt.Sprintf("all %d replication slots are in use", s.MaxSlots),
+			fmt.Sprintf("ALTER SYSTEM SET max_replication_slots = %d; -- then restart PostgreSQL", s.MaxSlots+1))
+	}
+	if matchesConsumer(s.SyncStandbys) {
+		add(Fatal, fmt.Sprintf("synchronous_standby_names (%s) matches %s, so commits would wait for the cache; list the standbys by name", s.SyncStandbys, applicationName),
+			"ALTER SYSTEM SET synchronous_standby_names = 'name_of_your_standby'; SELECT pg_reload_conf();")
+	}
+	if s.WALKeepSize == "-1" {
+		add(Warning, "max_slot_wal_keep_size is unlimited, so the slot can fill the disk while cocache is stopped",
+			"ALTER SYSTEM SET max_slot_wal_keep_size = '10GB'; SELECT pg_reload_conf();")
+	}
+	return problems
+}
+
+var standbyName = regexp.MustCompile(`"(?:[^"]|"")*"|[^\s,()"]+`)
+
+// matchesConsumer reports whether the server would treat the consumer as a synchronous standby.
+func matchesConsumer(standbyNames string) bool {
+	return slices.ContainsFunc(standbyName.FindAllString(standbyNames, -1), func(name string) bool {
+		name = strings.Trim(name, `"`)
+		return name == "*" || strings.EqualFold(name, applicationName)
+	})
+}
+
+// createPublication returns SQL that first gives each table a replica identity, because the
+// application's updates fail on a published table that has none.
+func (c *catalog) createPublication(s Source) string {
+	var statements, tables []string
+	options := ""
+	for _, rule := range s.Rules {
+		t, name := c.tables[rule.Table], quote(rule.Table.Schema, rule.Table.Name)
+		if !t.publishable() || slices.Contains(tables, name) {
+			continue
+		}
+		tables, statements = append(tables, name), append(statements, t.identityFixes(nil)...)
+		if t.partitioned() {
+			options = " WITH (publish_via_partition_root = true)"
+		}
+	}
+	create := "CREATE PUBLICATION " + quote(s.Publication)
+	if len(tables) > 0 {
+		create += " FOR TABLE " + strings.Join(tables, ", ")
+	}
+	return strings.Join(append(statements, create+options+";"), " ")
+}
+
+func (c *catalog) ruleProblems(s Source, rule *Rule) (problems []Problem) {
+	add := func(severity Severity, fix []string, format string, args ...any) {
+		problems = append(problems, Problem{severity, rule, fmt.Sprintf(format, args...), strings.Join(fix, " ")})
+	}
+	t, name, alter := c.tables[rule.Table], quote(rule.Table.Schema, rule.Table.Name), "ALTER PUBLICATION "+quote(s.Publication)
+	columns := rule.Template.Columns
+	switch unknown := without(columns, t.Columns); {
+	case t.OID == 0:
+		add(Partial, nil, "table %s does not exist (names are case-sensitive)", rule.Table)
+		return problems
+	case !t.publishable():
+		add(Partial, nil, "%s is not a logged table, so its changes are not replicated; for a view, name the tables that it reads", rule.Table)
+		return problems
+	case len(unknown) > 0:
+		add(Partial, nil, "table %s has no replicated column %s; it has: %s", rule.Table, unknown[0], strings.Join(t.Columns, ", "))
+		return problems
+	}
+	if fixes := t.identityFixes(columns); len(fixes) > 0 {
+		add(Partial, fixes, "the replica identity of %s is missing or does not cover the template's columns (%s)", rule.Table, strings.Join(columns, ", "))
+	}
+	switch omitted := without(columns, t.ColumnList); {
+	case c.publication.OID == 0:
+	case !t.Published:
+		fixes := t.identityFixes(nil)
+		if t.partitioned() && !c.publication.ViaRoot {
+			fixes = append(fixes, alter+" SET (publish_via_partition_root = true);")
+		}
+		if t.Membership == 0 {
+			fixes = append(fixes, alter+" ADD TABLE "+name+";")
+		}
+		add(Partial, fixes, "publication %s does not publish changes as table %s", s.Publication, rule.Table)
+	case t.ColumnList != nil && len(omitted) > 0:
+		add(Partial, []string{alter + " DROP TABLE " + name + ";", alter + " ADD TABLE " + name + ";"},
+			"publication %s omits column %s of %s", s.Publication, omitted[0], rule.Table)
+	case t.RowFilter:
+		add(Warning, nil, "publication %s has a row filter on %s, so changes to other rows invalidate nothing", s.Publication, rule.Table)
+	}
+	return problems
+}
+
+func (t table) partitioned() bool { return t.Kind == "p" }
+func (t table) publishable() bool { return t.Logged && (t.Kind == "r" || t.partitioned()) }
+
+// identityFixes returns a statement for the table, and for each partition, whose replica identity
+// is missing or lacks one of the columns.
+func (t table) identityFixes(columns []string) (fixes []string) {
+	for _, id := range t.Identities {
+		if len(id.Columns) == 0 || len(without(columns, id.Columns)) > 0 {
+			fixes = append(fixes, fmt.Sprintf("ALTER TABLE %s REPLICA IDENTITY FULL;", quote(id.Schema, id.Table)))
+		}
+	}
+	return fixes
+}
+
+func without(names, excluded []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
+}
+
+var (
+	plainIdentifier = regexp.MustCompile(`^[a-z_][a-z0-9_]*$`)
+	// reservedWords cannot name a table or role without quotes (categories R and T of pg_get_keywords).
+	reservedWords = strings.Fields(`all analyse analyze and any array as asc asymmetric authorization binary both case cast
+		check collate collation column concurrently constraint create cross current_catalog current_date current_role
+		current_schema current_time current_timestamp current_user default deferrable desc distinct do else end except false
+		fetch for foreign freeze from full grant group having ilike in initially inner intersect into is isnull join lateral
+		leading left like limit localtime localtimestamp natural not notnull null offset on only or order outer overlaps
+		placing primary references returning right select session_user similar some symmetric system_user table tablesample
+		then to trailing true union unique user using variadic verbose when where window with`)
+)
+
+// quote returns a qualified name for SQL that people read, with quotes only where they are needed.
+func quote(parts ...string) string {
+	quoted := make([]string, len(parts))
+	for i, part := range parts {
+		if quoted[i] = part; !plainIdentifier.MatchString(part) || slices.Contains(reservedWords, part) {
+			quoted[i] = pgx.Identifier{part}.Sanitize()
+		}
+	}
+	return strings.Join(quoted, ".")
+}

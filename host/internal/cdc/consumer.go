@@ -1,0 +1,276 @@
+package cdc
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/host/telemetry/logging"
+	"github.com/jackc/pgx/v5"
+)
+
+// Tests shorten these intervals.
+var (
+	// confirmInterval is how often the checkpoint is saved and the position is sent to the server.
+	confirmInterval = 250 * time.Millisecond
+	// pollInterval is how often the slot is read. It bounds the time to take over a free slot.
+	pollInterval = 500 * time.Millisecond
+	// catalogInterval is how often the settings, the publication and the tables are checked.
+	catalogInterval = 5 * time.Second
+)
+
+// State is an instance's part in consuming a slot.
+type State string
+
+const (
+	// Starting means that the slot is being created or acquired, or that the first sweep is running.
+	Starting State = "starting"
+	// Streaming means that this instance consumes the slot.
+	Streaming State = "streaming"
+	// Standby means that another instance consumes the slot.
+	Standby State = "standby"
+	// Failed means that this instance cannot consume the slot, and knows of no other that does.
+	Failed State = "failed"
+)
+
+// Status describes a Consumer.
+type Status struct {
+	State State
+	// Err is why changes may not be applied. It can be set in every state.
+	Err error
+	// Lag is the age of the oldest WAL that is not confirmed, and LagBytes the amount of it.
+	Lag      time.Duration
+	LagBytes uint64
+	// Keys, Tags and Sweeps count this Consumer's invalidations.
+	Keys, Tags, Sweeps uint64
+}
+
+// Up reports whether some instance applies every rule.
+func (s Status) Up() bool { return s.Err == nil && (s.State == Streaming || s.State == Standby) }
+
+// Consumer applies the changes of one database whenever no other instance does.
+type Consumer struct {
+	source     Source
+	caches     Caches
+	store      Store
+	log        *slog.Logger
+	boundedLog *slog.Logger // for lines that every transaction can cause
+
+	stop    context.CancelFunc
+	stopped chan struct{}
+	wake    chan struct{} // makes the watch loop poll now
+	settled chan struct{} // closed when the first attempt has succeeded or failed
+	settle  func()
+	meter   lagMeter // used by the watch loop
+
+	keys, tags, sweeps atomic.Uint64
+	status             atomic.Pointer[Status] // without the counters
+}
+
+// Start runs a Consumer until Close. It retries after every failure.
+func Start(source Source, caches Caches, store Store, log *slog.Logger) *Consumer {
+	log = log.With("database", source.Name, "slot", source.Slot)
+	c := &Consumer{source: source, caches: caches, store: store, log: log, boundedLog: logging.Bounded(log),
+		stopped: make(chan struct{}), wake: make(chan struct{}, 1), settled: make(chan struct{})}
+	c.settle = sync.OnceFunc(func() { close(c.settled) })
+	c.status.Store(&Status{State: Starting})
+	var ctx context.Context
+	ctx, c.stop = context.WithCancel(context.Background())
+	go c.run(ctx)
+	return c
+}
+
+// Close releases the slot and waits for the Consumer to stop.
+func (c *Consumer) Close() {
+	c.stop()
+	<-c.stopped
+}
+
+// Settled is closed once some instance applies the rules, or an attempt to do so has failed.
+func (c *Consumer) Settled() <-chan struct{} { return c.settled }
+
+// Status returns the result of the latest poll.
+func (c *Consumer) Status() Status {
+	s := *c.status.Load()
+	s.Keys, s.Tags, s.Sweeps = c.keys.Load(), c.tags.Load(), c.sweeps.Load()
+	return s
+}
+
+func (c *Consumer) report(s Status) {
+	previous := c.status.Swap(&s)
+	if s.Err != nil && (previous.Err == nil || previous.Err.Error() != s.Err.Error()) {
+		c.boundedLog.Warn("database changes may not be invalidating the cache", "state", s.State, "error", s.Err)
+	}
+	if s.State == Failed || s.State == Streaming || s.Up() {
+		c.settle()
+	}
+}
+
+func (c *Consumer) run(ctx context.Context) {
+	defer close(c.stopped)
+	for {
+		err := c.watch(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		c.report(Status{State: Failed, Err: err, Lag: c.meter.unreachable(time.Now()), LagBytes: c.status.Load().LagBytes})
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// watch polls the database on one connection, until that fails.
+func (c *Consumer) watch(ctx context.Context) error {
+	conn, err := c.source.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer disconnect(conn)
+	w := &watcher{Consumer: c, conn: conn}
+	defer w.endSession()
+	for {
+		if err := w.poll(ctx); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-c.wake:
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// watcher starts and ends sessions as the slot and the catalog require.
+type watcher struct {
+	*Consumer
+	conn *pgx.Conn
+
+	catalog *catalog
+	rules   fingerprints
+	worst   Problem // the most severe one in the catalog
+	checked time.Time
+
+	session *session // nil unless one is running
+	cancel  context.CancelFunc
+	ended   chan error
+	failure error // of the last session, until the stream runs again
+}
+
+func (w *watcher) poll(ctx context.Context) error {
+	if time.Since(w.checked) >= catalogInterval {
+		if err := w.checkCatalog(ctx); err != nil {
+			return err
+		}
+	}
+	if !w.catalog.server.usable() {
+		return w.worst // the slot cannot be read, and the next connection may reach a primary
+	}
+	current, err := readSlot(ctx, w.conn, w.source.Slot)
+	if err != nil {
+		return err
+	}
+	status := Status{Lag: w.meter.observe(time.Now(), current.confirmed, current.walEnd)}
+	if current.confirmed != 0 {
+		status.LagBytes = uint64(max(current.walEnd, current.confirmed) - current.confirmed)
+	}
+	if status.State, status.Err = w.advance(ctx, current); status.Err == nil && w.worst.Severity > Warning {
+		status.Err = w.worst
+	}
+	if ctx.Err() == nil {
+		w.report(status)
+	}
+	return nil
+}
+
+// checkCatalog ends a session that is based on an outdated catalog.
+func (w *watcher) checkCatalog(ctx context.Context) error {
+	first := w.catalog == nil
+	latest, err := readCatalog(ctx, w.conn, w.source)
+	if w.checked = time.Now(); sqlState(err) == lockNotAvailable && !first {
+		return nil // a migration has locked a table, which must not stop the stream
+	}
+	if err != nil {
+		return err
+	}
+	w.catalog, w.worst = latest, Problem{}
+	for _, p := range w.catalog.problems(w.source) {
+		if p.Severity > w.worst.Severity {
+			w.worst = p
+		} else if p.Severity == Warning && first {
+			w.boundedLog.Warn("the database's replication setup needs attention", "problem", p)
+		}
+	}
+	rules := w.catalog.fingerprints(w.source)
+	if w.worst.Severity == Fatal || !maps.Equal(rules, w.rules) {
+		w.endSession()
+	}
+	w.rules = rules
+	return nil
+}
+
+// advance starts a session if the slot is free, and returns the resulting state.
+func (w *watcher) advance(ctx context.Context, current slot) (State, error) {
+	select {
+	case err := <-w.ended:
+		w.cancel()
+		w.session, w.ended = nil, nil
+		if code := sqlState(err); code == objectInUse || code == duplicateObject { // another instance was faster
+			return Starting, nil
+		}
+		w.failure = err
+		return Failed, err
+	default:
+	}
+	switch {
+	case w.worst.Severity == Fatal:
+		return Failed, w.worst
+	case current.foreign:
+		return Failed, foreignSlot(w.source.Slot)
+	case w.session != nil && w.session.established.Load():
+		w.failure = nil
+		return Streaming, nil
+	case w.session != nil:
+		return Starting, w.failure
+	}
+	last, err := loadCheckpoint(ctx, w.store) // an instance without Redis must leave the slot to others
+	if !current.active {
+		if err != nil {
+			return Failed, err
+		}
+		w.startSession(ctx, current)
+		return Starting, w.failure
+	}
+	w.failure = nil
+	if missing := w.rules.uncovered(last.Rules); err == nil && len(missing) > 0 {
+		err = fmt.Errorf("the slot's consumer does not apply the invalidate-on rules of %s; "+
+			"it is still starting, or has another configuration or another Redis", strings.Join(missing, ", "))
+	}
+	return Standby, err
+}
+
+func (w *watcher) startSession(ctx context.Context, current slot) {
+	s, ended := &session{Consumer: w.Consumer, catalog: w.catalog}, make(chan error, 1)
+	ctx, w.cancel = context.WithCancel(ctx)
+	w.session, w.ended = s, ended
+	go func() {
+		ended <- s.run(ctx, current)
+		signal(w.wake)
+	}()
+}
+
+func (w *watcher) endSession() {
+	if w.session != nil {
+		w.cancel()
+		<-w.ended
+		w.session, w.ended = nil, nil
+	}
+}

@@ -1,0 +1,131 @@
+package cdc
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/jackc/pglogrepl"
+)
+
+// transaction is a unit of work for the applier.
+type transaction struct {
+	xids    []uint32 // must be visible before the changes are applied
+	changes changes
+	end     pglogrepl.LSN // the position that is reached afterwards
+}
+
+// binding is a rule, resolved against the columns that the stream sends for its table.
+type binding struct {
+	*Rule
+	columns   []int // for each of the template's columns; -1 if it is not sent
+	oldValues bool  // the replica identity covers them
+}
+
+// decoder turns pgoutput messages into transactions.
+type decoder struct {
+	rules    []Rule
+	catalog  *catalog
+	bindings map[uint32][]binding // by relation ID
+	open     *transaction         // nil between transactions
+}
+
+// decode returns a transaction when data is its commit.
+func (d *decoder) decode(data []byte) (committed *transaction, err error) {
+	message, err := pglogrepl.Parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("decode a replication message: %w", err)
+	}
+	switch m := message.(type) {
+	case *pglogrepl.BeginMessage:
+		d.open = &transaction{xids: []uint32{m.Xid}, changes: changes{}}
+	case *pglogrepl.RelationMessage:
+		d.bind(m)
+	case *pglogrepl.InsertMessage:
+		for _, b := range d.bindings[m.RelationID] {
+			d.addRow(b, m.Tuple, nil)
+		}
+	case *pglogrepl.UpdateMessage:
+		for _, b := range d.bindings[m.RelationID] {
+			d.addOldRow(b, m.OldTuple)
+			d.addRow(b, m.NewTuple, m.OldTuple)
+		}
+	case *pglogrepl.DeleteMessage:
+		for _, b := range d.bindings[m.RelationID] {
+			d.addOldRow(b, m.OldTuple)
+		}
+	case *pglogrepl.TruncateMessage:
+		for _, id := range m.RelationIDs {
+			for _, b := range d.bindings[id] {
+				d.sweep(b, "was truncated")
+			}
+		}
+	case *pglogrepl.CommitMessage:
+		committed, d.open = d.open, nil
+		committed.end = m.TransactionEndLSN
+	}
+	return committed, nil
+}
+
+// bind runs before the first change of a table, and again after its definition has changed. Rules
+// match by OID too, so that a table is followed while it has another name.
+func (d *decoder) bind(relation *pglogrepl.RelationMessage) {
+	var bindings []binding
+	for i, rule := range d.rules {
+		t := d.catalog.tables[rule.Table]
+		if t.OID != relation.RelationID && rule.Table != (rowkey.Table{Schema: relation.Namespace, Name: relation.RelationName}) {
+			continue
+		}
+		// The message describes a partitioned table's own identity, but each partition logs by its own.
+		b := binding{Rule: &d.rules[i], oldValues: !t.partitioned() || len(t.identityFixes(rule.Template.Columns)) == 0}
+		for _, name := range rule.Template.Columns {
+			at := slices.IndexFunc(relation.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Name == name })
+			b.columns = append(b.columns, at)
+			b.oldValues = b.oldValues && at >= 0 && relation.Columns[at].Flags&identityFlag != 0
+		}
+		bindings = append(bindings, b)
+	}
+	d.bindings[relation.RelationID] = bindings
+}
+
+// identityFlag marks a column of the replica identity.
+const identityFlag = 1
+
+// addOldRow handles the row before an update or delete. It is nil if its identity did not change.
+func (d *decoder) addOldRow(b binding, row *pglogrepl.TupleData) {
+	if !b.oldValues {
+		d.sweep(b, "has a replica identity that does not cover the template's columns")
+	} else if row != nil {
+		d.addRow(b, row, nil)
+	}
+}
+
+// addRow records the row's key or tag. A row with NULL in one of the template's columns has none.
+// An update omits large values that it did not change, so these are taken from the old row.
+func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
+	values := make([][]byte, len(b.columns))
+	for i, at := range b.columns {
+		if at < 0 {
+			d.sweep(b, "does not replicate the column "+b.Template.Columns[i])
+			return
+		}
+		column := row.Columns[at]
+		if column.DataType == pglogrepl.TupleDataTypeToast && old != nil {
+			column = old.Columns[at]
+		}
+		switch column.DataType {
+		case pglogrepl.TupleDataTypeText:
+			values[i] = column.Data
+		case pglogrepl.TupleDataTypeNull:
+			return
+		default:
+			d.sweep(b, "was updated without the value of "+b.Template.Columns[i])
+			return
+		}
+	}
+	d.open.changes.add(b.Namespace, target{b.Template.Expand(values), b.Tag})
+}
+
+func (d *decoder) sweep(b binding, reason string) {
+	d.open.changes.sweep(b.Namespace, "table "+b.Table.String()+" "+reason)
+}

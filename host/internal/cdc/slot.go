@@ -1,0 +1,92 @@
+package cdc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pglogrepl"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// slot is the state of a replication slot.
+type slot struct {
+	exists    bool
+	active    bool          // a connection holds it
+	lost      bool          // the server has removed WAL that it needs
+	foreign   bool          // it belongs to another database or output plug-in
+	confirmed pglogrepl.LSN // where the stream resumes; 0 while the slot is missing or being created
+	walEnd    pglogrepl.LSN // of the server
+}
+
+const slotQuery = `
+select slot_name is not null, active is true, (wal_status = 'lost') is true,
+       slot_name is not null and (plugin, database) is distinct from ('pgoutput', current_database()),
+       coalesce(confirmed_flush_lsn, '0/0')::text, pg_current_wal_flush_lsn()::text
+from (select) one left join pg_replication_slots on slot_name = $1`
+
+func readSlot(ctx context.Context, conn *pgx.Conn, name string) (slot, error) {
+	var s slot
+	if err := queryRow(ctx, conn, slotQuery, []any{name}, &s.exists, &s.active, &s.lost, &s.foreign, &s.confirmed, &s.walEnd); err != nil {
+		return slot{}, fmt.Errorf("read replication slot %s: %w", name, err)
+	}
+	return s, nil
+}
+
+func foreignSlot(name string) Problem {
+	return Problem{Severity: Fatal, Message: fmt.Sprintf("replication slot %s belongs to another database or output plug-in; choose another slot name", name)}
+}
+
+// prepareSlot creates the slot if it is missing or lost. The server first waits for the
+// transactions that are writing, so this has no timeout.
+func (s *session) prepareSlot(ctx context.Context, current slot) error {
+	if current.exists && !current.lost {
+		return nil
+	}
+	if current.exists {
+		s.log.Warn("the replication slot fell behind by more than max_slot_wal_keep_size; replacing it")
+		if err := s.dropSlot(ctx); err != nil {
+			return err
+		}
+	}
+	s.log.Info("creating the replication slot, which waits for open write transactions")
+	_, err := pglogrepl.CreateReplicationSlot(ctx, s.replication, s.slotIdentifier(), "pgoutput",
+		pglogrepl.CreateReplicationSlotOptions{Mode: pglogrepl.LogicalReplication, SnapshotAction: "NOEXPORT_SNAPSHOT"})
+	if err != nil {
+		return fmt.Errorf("create replication slot %s: %w", s.source.Slot, err)
+	}
+	return nil
+}
+
+// dropSlot uses a new connection, because a failed stream leaves the session's own unusable.
+func (s *session) dropSlot(ctx context.Context) error {
+	conn, err := s.source.connectReplication(ctx)
+	if err != nil {
+		return err
+	}
+	defer disconnect(conn)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	if err := pglogrepl.DropReplicationSlot(ctx, conn, s.slotIdentifier(), pglogrepl.DropReplicationSlotOptions{}); err != nil {
+		return fmt.Errorf("drop replication slot %s: %w", s.source.Slot, err)
+	}
+	return nil
+}
+
+func (s *session) slotIdentifier() string { return pgx.Identifier{s.source.Slot}.Sanitize() }
+
+// SQLSTATE codes.
+const (
+	undefinedObject  = "42704"
+	duplicateObject  = "42710"
+	objectInUse      = "55006"
+	lockNotAvailable = "55P03"
+)
+
+func sqlState(err error) string {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Code
+	}
+	return ""
+}
