@@ -68,6 +68,7 @@ func (n *namespace) describe(instead *namespace) {
 	n.api.Name, n.api.Codec, n.api.CacheControl = n.cfg.Name, n.cfg.Policy.Codec, n.cfg.CacheControl
 	if n.space != nil {
 		n.api.Figures = n.figures
+		n.api.Keyspace, n.api.RedisCompat = cache.NewKeyspace(n.space, n.in), n.cfg.RedisCompat
 	}
 	if instead != nil {
 		n.api.Inflight = instead.api.Inflight

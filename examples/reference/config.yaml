@@ -104,6 +104,8 @@ auth:
       ## read | write | observe | admin | deploy: permissions of the token; admin includes observe, but not read, write or deploy
       # scopes: [read]
       # namespaces: ["*"]                    # namespaces that the token may access; "*" means all
+      ## namespace of the keys that a Redis client sends without a namespace prefix
+      # default-namespace: users
       # expires: "2030-01-01T00:00:00Z"      # time after which the token is rejected (default: never)
 
 limits:                                      # size and resource limits
@@ -272,6 +274,8 @@ namespaces:                                  # namespaces by name; at least one 
     # rate-limit:
       # per-second: 2000                     # sustained rate in keys per second
       # burst: 500                           # maximum burst in keys (default: the value of per-second)
+    ## let Redis clients list keys (SCAN, KEYS, DBSIZE) and use FLUSHDB and MULTI
+    redis-compat: false
     cache-control: no-store                  # Cache-Control header of 200 and 304 responses
   prices:
     type: versioned-cache

@@ -86,6 +86,8 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 		cmp.Or(ns.Join, new(Join)).fields(r, ns.Name),
 		policies.Kept(&ns.Policy), policies.Loaded(&ns.Policy),
 		field.Section{{Name: "rate-limit", Doc: "limit on the keys that clients request, per instance", Value: ns.RateLimit.value()}},
+		field.Of(append(slices.Clone(policies.Scalars), policies.SetStore),
+			field.Field{Name: "redis-compat", Doc: "let Redis clients list keys (SCAN, KEYS, DBSIZE) and use FLUSHDB and MULTI", Value: field.Switch(&ns.RedisCompat)}),
 		field.Of(append(slices.Clone(policies.Scalars), policies.Join),
 			field.Field{Name: "cache-control", Doc: "Cache-Control header of 200 and 304 responses", Value: field.Checked(&ns.CacheControl, header, header.Check("use one line of ASCII, for example no-store"))}),
 	)
@@ -122,7 +124,7 @@ func namespaceDefaults(r *reader, ns *Namespace) field.Section {
 				own = append(own, field.Field{Name: engine, Value: reason, Doc: "not allowed here"})
 			}
 			fields[i].Doc, fields[i].Value = "defaults for namespaces that have a loader", field.Nested(append(own, ns.Loader.fields()...))
-		case f.Name == "type" || f.Name == "invalidate-on" || !f.In(policies.VersionedCache):
+		case f.Name == "type" || f.Name == "redis-compat" || f.Name == "invalidate-on" || !f.In(policies.VersionedCache):
 			fields[i] = field.Field{Name: f.Name, Value: reason, Doc: "not allowed here"}
 		}
 	}

@@ -88,6 +88,11 @@ func (k *Keyspace) tryUpdate(ctx context.Context, key string, seen l1.Revision, 
 	if err != nil {
 		return false, "", err
 	}
+	if swap.Value != nil {
+		if err := NewWriter(c).Admit(ctx, key, *swap.Value); err != nil {
+			return false, "", err
+		}
+	}
 	if swap.Expected = seen; current.Exists {
 		swap.Expected = l1.RevisionOf(old)
 	}

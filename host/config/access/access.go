@@ -59,6 +59,8 @@ func fields(t *tenant.Token) field.Section {
 		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe, but not read, write or deploy",
 			Example: "read", Value: scope},
 		{Name: "namespaces", Doc: "namespaces that the token may access; \"*\" means all", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
+		{Name: "default-namespace", Doc: "namespace of the keys that a Redis client sends without a namespace prefix", Example: "users",
+			Value: field.Unless(&t.DefaultNamespace, field.Text(&t.DefaultNamespace))},
 		{Name: "expires", Doc: "time after which the token is rejected (default: never)", Example: "2030-01-01T00:00:00Z",
 			Value: field.Unless(&t.Expires, field.Parsed(&t.Expires, timeKind, parseTime, func(t time.Time) string { return t.Format(time.RFC3339) }))},
 	}
@@ -103,6 +105,7 @@ func Read(r *field.Reader, all *document.Node, known func(at *document.Node, nam
 		if e.Value.Kind == document.Mapping {
 			checkDigests(r, e.Value, t, seen)
 			checkReach(r, e.Value, t, known)
+			checkDefault(r, e.Value.Get("default-namespace"), t, known)
 		}
 		tokens = append(tokens, t)
 	}
@@ -128,6 +131,13 @@ func checkDigests(r *field.Reader, n *document.Node, t tenant.Token, seen map[te
 	}
 	if !t.Expires.IsZero() && t.Expires.Before(time.Now()) {
 		r.Warn(n.Get("expires"), "the token has expired and will be rejected")
+	}
+}
+
+// checkDefault requires the default namespace, if there is one, to be one that the token may access.
+func checkDefault(r *field.Reader, at *document.Node, t tenant.Token, known func(at *document.Node, name string) bool) {
+	if at != nil && !r.Failed(at) && known(at, t.DefaultNamespace) && !t.Sees(t.DefaultNamespace) {
+		r.Fail(at, "%q is not one of the token's namespaces; add it to that list", t.DefaultNamespace)
 	}
 }
 
