@@ -75,6 +75,7 @@ func (h *Host) attend() (stop func()) {
 	under.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })
 	under.Go(func() { h.watch(ctx) })
 	under.Go(func() { h.logs.Run(ctx) })
+	under.Go(func() { h.monitorStorage(ctx) })
 	under.Go(func() { child.BuryOrphans(ctx) })
 	under.Go(func() { h.manager.Watch(ctx, h.well) })
 	return func() { cancel(); under.Wait() }

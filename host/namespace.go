@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -28,6 +29,7 @@ type namespace struct {
 	space   cache.Space   // nil for a join, which keeps nothing
 	failed  *failures
 	times   *figures.Recorder
+	storage *quota.Quota // nil without storage.max-bytes
 	api     directory.Namespace
 	counted *metrics.Account // set when it serves
 }
@@ -49,6 +51,7 @@ func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loadin
 		}
 	}
 	o.Node, o.Failed, o.Observer = n.node, n.failed.tell, n.times
+	h.limitStorage(n, instead, &o)
 	if err := h.openSpace(ctx, n, o); err != nil {
 		return nil, err
 	}

@@ -116,5 +116,7 @@ func (n *namespace) figures() figures.Figures {
 	if n.api.Leases != nil {
 		counted.RemoteLeases = n.api.Leases.Stats()
 	}
-	return n.times.Figures().Plus(counted)
+	f := n.times.Figures().Plus(counted)
+	f.Storage = n.storage.Figures()
+	return f
 }

@@ -141,7 +141,7 @@ metrics:                                     # Prometheus metrics
   # compile-timeout: 30s                     # time limit for compiling an upload
   # compile-memory: 256MiB                   # memory limit for compiling an upload
 
-## defaults for caches; stores inherit only rate-limit and local, joins only rate-limit and cache-control
+## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control
 # defaults:
   # ttl: 10m                                 # or any other field of users below, except type and the loader's code
 
@@ -270,6 +270,10 @@ namespaces:                                  # namespaces by name; at least one 
     read-failure: degrade
     ## retry | error: when an invalidation fails in Redis, retry in the background or return an error
     invalidate-failure: retry
+    ## soft limit on what the namespace keeps in Redis, for all instances together; or off
+    storage: off
+    # storage:
+      # max-bytes: 1GiB                      # beyond this size, caches serve without storing and stores refuse to grow
     rate-limit: off                          # limit on the keys that clients request, per instance; or off
     # rate-limit:
       # per-second: 2000                     # sustained rate in keys per second

@@ -171,6 +171,7 @@ type Namespace struct {
 	Policy       policy.Policy // of a join: its codec and limits, nothing else
 	CacheControl string        // of answers 200 and 304
 	RateLimit    RateLimit
+	Storage      Storage
 	RedisCompat  bool          // allows listing, FLUSHDB and MULTI
 	Loader       *Loader       // nil: the source is outside, or there is none
 	Join         *Join         // nil unless it is one

@@ -66,7 +66,7 @@ func (c *Config) value(r *reader) field.Value {
 			{Name: "max-namespaces", Doc: "how many of the busiest namespaces get their own series; the rest are aggregated", Value: field.Count(&c.Metrics.MaxNamespaces, 1)},
 		})},
 		{Name: "deploy", Doc: "deployments to namespaces with loader.deployable", Value: c.Deploy.value()},
-		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit and local, joins only rate-limit and cache-control",
+		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control",
 			Value: commonValue(r)},
 		{Name: "namespaces", Doc: "namespaces by name; at least one is required, here or in an included file", Value: c.namespacesValue(r)},
 	})

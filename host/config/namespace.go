@@ -104,7 +104,7 @@ func inherit(n, common *document.Node, kind string) *document.Node {
 			common = common.Without("loader")
 		}
 	case policies.Store, policies.VersionedStore, policies.SetStore:
-		common = common.Only("local", "rate-limit")
+		common = common.Only("local", "storage", "rate-limit")
 	case policies.Join:
 		common = common.Only("cache-control", "rate-limit")
 	default:

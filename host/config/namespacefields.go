@@ -85,6 +85,8 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 		ns.invalidateOnFields(r),
 		cmp.Or(ns.Join, new(Join)).fields(r, ns.Name),
 		policies.Kept(&ns.Policy), policies.Loaded(&ns.Policy),
+		field.Of(append(slices.Clone(policies.Scalars), policies.SetStore),
+			field.Field{Name: "storage", Doc: "soft limit on what the namespace keeps in Redis, for all instances together", Value: ns.Storage.value()}),
 		field.Section{{Name: "rate-limit", Doc: "limit on the keys that clients request, per instance", Value: ns.RateLimit.value()}},
 		field.Of(append(slices.Clone(policies.Scalars), policies.SetStore),
 			field.Field{Name: "redis-compat", Doc: "let Redis clients list keys (SCAN, KEYS, DBSIZE) and use FLUSHDB and MULTI", Value: field.Switch(&ns.RedisCompat)}),
