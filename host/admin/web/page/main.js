@@ -6,6 +6,7 @@
 //   status.js      the top;  overview.js  the first page;  namespace.js  a namespace's
 //   charts.js      what the charts show;  board.js, chart.js, scale.js  how they are drawn
 //   columns.js     what the table shows;  table.js, row.js, arrange.js  how
+//   storage.js, lookup.js, deployments.js, logs.js  the cards on a namespace's page
 
 import { namespaceOf } from "./address.js"
 import { Api, Problem } from "./api.js"

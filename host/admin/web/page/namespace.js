@@ -5,10 +5,14 @@ import { namespaceAddress } from "./address.js"
 import { namespacePath } from "./api.js"
 import { Board } from "./board.js"
 import { hasLoader, panelsOf } from "./charts.js"
+import { DeploymentsCard } from "./deployments.js"
 import { element, mark, write } from "./element.js"
 import { flat, loaderFacts } from "./facts.js"
 import { moment } from "./format.js"
+import { LogsCard } from "./logs.js"
+import { LookupCard } from "./lookup.js"
 import { FAILED_LOADS } from "./quantities.js"
+import { StorageCard } from "./storage.js"
 
 export class NamespacePage {
   #api
@@ -17,6 +21,10 @@ export class NamespacePage {
   #kind = "" // what the page was built for
   #generation = null // of the configuration that the policy was read from
   #board = null
+  #deployable = false
+  #deployments = null
+  #logs = null // null without a loader
+  #storage = new StorageCard()
   #back = element("a", {}, "← All namespaces")
   #title = element("h1", { tabindex: -1 })
   #type = element("span")
@@ -51,6 +59,9 @@ export class NamespacePage {
     const record = history.of(this.#name)
     this.#drawFault(namespace.loader, record && history.lately(record, FAILED_LOADS) > 0)
     this.#board?.draw(history, record)
+    this.#storage.draw(namespace.figures?.storage)
+    this.#logs?.refresh()
+    this.#deployments.refresh(this.#deployable)
     if (hasLoader(namespace)) this.#ask("/loader", (loader) => fill(this.#loader, loaderFacts(loader)))
     if (namespace.type && generation !== this.#generation) this.#ask("", ({ policy }) => this.#drawPolicy(policy, generation))
   }
@@ -58,6 +69,8 @@ export class NamespacePage {
   #drawPolicy(policy, generation) {
     this.#generation = generation
     fill(this.#policy, flat(policy))
+    this.#deployable = String(policy?.loader?.deployable) === "true"
+    this.#deployments.refresh(this.#deployable)
     const link = (name) => element("a", { href: namespaceAddress(name) }, name)
     if (policy?.left && policy.right) this.#sides.replaceChildren("It joins ", link(policy.left), " and ", link(policy.right), ".")
   }
@@ -68,6 +81,9 @@ export class NamespacePage {
     this.#generation = null
     write(this.#type, [namespace.type, namespace.codec].filter(Boolean).join(", "))
     this.#actions.replaceChildren(...actionsOf(namespace.type).map((action) => this.#button(action)))
+    this.#deployable = false
+    this.#deployments = new DeploymentsCard(this.#api, this.#name)
+    this.#logs = namespace.loader ? new LogsCard(this.#api, this.#name) : null
     const panels = panelsOf(namespace)
     this.#board = panels.length ? new Board(panels) : null
     for (const part of [this.#loader, this.#policy, this.#sides]) part.replaceChildren()
@@ -82,9 +98,11 @@ export class NamespacePage {
   #parts(namespace) {
     if (!namespace.type) return [element("p", { class: "empty" }, "The running configuration has no namespace of this name.")]
     const section = (title, list) => element("section", { class: "facts" }, element("h2", {}, title), list)
+    const charts = this.#board?.element ?? element("div", { class: "empty" }, element("p", {}, "A join stores no data and has no statistics of its own."), this.#sides)
+    const cards = [namespace.type !== "join" && new LookupCard(this.#api, this.#name), this.#deployments, this.#logs]
     return [
-      this.#board?.element ?? element("div", { class: "empty" }, element("p", {}, "A join stores no data and has no statistics of its own."), this.#sides),
-      element("div", {}, ...(hasLoader(namespace) ? [section("Loader", this.#loader)] : []), section("Effective configuration", this.#policy)),
+      element("div", {}, charts, ...cards.filter(Boolean).map((card) => card.element)),
+      element("div", {}, this.#storage.element, ...(hasLoader(namespace) ? [section("Loader", this.#loader)] : []), section("Effective configuration", this.#policy)),
     ]
   }
 
