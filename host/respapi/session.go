@@ -278,6 +278,9 @@ func (s *session) findAll(k *call) error {
 	if k.cmd.pairs {
 		step = 2
 	}
+	if len(k.args)%step != 0 && s.batch == nil { // Redis queues such a command, and fails it in EXEC
+		return wrongArity(k.cmd)
+	}
 	k.keys = len(k.args) / step
 	if most := k.limits.MaxBatchKeys; k.keys > most {
 		return problem.TooLarge("batch-too-large", "limits.max-batch-keys", int64(most))

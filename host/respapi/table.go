@@ -139,9 +139,6 @@ func sessionCommands() []*command {
 
 // takes reports whether a command may have so many words after its name.
 func (cmd *command) takes(args int) bool {
-	if cmd.pairs && args%2 != 0 {
-		return false
-	}
 	return cmd.arity == args+1 || cmd.arity < 0 && args+1 >= -cmd.arity
 }
 
