@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/postgres"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/process"
 	"github.com/cocache/cocache/loaders/redact"
@@ -74,6 +75,7 @@ type Spec struct {
 	Origins    []string                          // that fetch may reach
 	Networks   []netip.Prefix                    // private addresses that fetch may reach
 	Namespaces capability.Reader                 // nil: it may read none
+	Databases  []capability.Database             // that it may query
 	FetchTLS   capability.FetchTLS
 	FetchProxy capability.FetchProxy
 	Limits     Limits
@@ -116,15 +118,21 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
 	}
+	databases, err := postgres.Open(s.Namespace, s.Databases, s.Log.With("namespace", s.Namespace))
+	if err != nil {
+		fetch.Close()
+		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
+	}
 	opened, err := open(ctx, s, capability.Set{
 		Namespace: s.Namespace, Settings: s.Settings, Secrets: s.Exposed,
-		Log: s.Log.With("namespace", s.Namespace, "guest", true), Fetch: fetch, Namespaces: s.Namespaces,
+		Log: s.Log.With("namespace", s.Namespace, "guest", true), Fetch: fetch, Namespaces: s.Namespaces, Databases: databases,
 	})
 	if err != nil {
 		fetch.Close()
+		databases.Close()
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, secrets.Error(err))
 	}
-	l := guarded{opened, fetch, secrets}
+	l := guarded{opened, fetch, databases, secrets}
 	if batch, ok := opened.(loader.BatchLoader); ok {
 		return guardedBatch{l, batch}, nil
 	}
@@ -174,11 +182,12 @@ func unconfined(s Spec) func(error) {
 }
 
 // guarded is a loader as its host has it: its errors tell none of its secrets, and its
-// fetcher is closed with it.
+// fetcher and database pools are closed with it.
 type guarded struct {
 	Loader
-	fetch   *capability.Fetcher
-	secrets *redact.Redactor
+	fetch     *capability.Fetcher
+	databases *postgres.Pools
+	secrets   *redact.Redactor
 }
 
 func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
@@ -189,6 +198,7 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 func (g guarded) Close() error {
 	err := g.Loader.Close()
 	g.fetch.Close()
+	g.databases.Close()
 	return err
 }
 

@@ -59,6 +59,9 @@ func words(c capability.Cost) (out []string) {
 	for _, to := range slices.Sorted(maps.Keys(c.Requests)) {
 		out = append(out, fmt.Sprintf("%d× HTTP to %s", c.Requests[to], to))
 	}
+	for _, name := range slices.Sorted(maps.Keys(c.Queries)) {
+		out = append(out, fmt.Sprintf("%d× SQL to %s", c.Queries[name], name))
+	}
 	return out
 }
 

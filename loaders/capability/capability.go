@@ -1,6 +1,6 @@
 // Package capability is what a loader may ask of its host: its settings,
-// secrets, a log, HTTP to allowed origins within its reader's trace, and the
-// values of allowed namespaces.
+// secrets, a log, HTTP to allowed origins within its reader's trace, the
+// values of allowed namespaces, and queries to allowed databases.
 //
 // Every engine gives its guests these and nothing else; the engines translate,
 // this package decides. A capability that was not granted answers ErrDenied.
@@ -36,6 +36,8 @@ type Set struct {
 	Fetch *Fetcher
 	// Namespaces reads other namespaces; nil when none is allowed.
 	Namespaces Reader
+	// Databases runs SQL queries; nil when none is allowed. See BeginQueries.
+	Databases Databases
 }
 
 // Reader reads a key of an allowed namespace on behalf of a load. found is

@@ -15,6 +15,8 @@ type Cost struct {
 	Memory int64 `json:"memoryBytes,omitempty"`
 	// Requests counts the HTTP requests by the host:port that they went to.
 	Requests map[string]int `json:"requests,omitempty"`
+	// Queries counts the SQL queries by database name.
+	Queries map[string]int `json:"queries,omitempty"`
 }
 
 // Usage adds up the cost of loads. It may be used by several goroutines at once.
@@ -55,11 +57,25 @@ func countRequest(ctx context.Context, o origin) {
 	u.cost.Requests[o.address()]++
 }
 
+// CountQuery adds one query to the cost that ctx measures, if any.
+func CountQuery(ctx context.Context, database string) {
+	u, ok := ctx.Value(usageKey{}).(*Usage)
+	if !ok {
+		return
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.cost.Queries == nil {
+		u.cost.Queries = map[string]int{}
+	}
+	u.cost.Queries[database]++
+}
+
 // Cost is that of all loads until now.
 func (u *Usage) Cost() Cost {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	c := u.cost
-	c.Requests = maps.Clone(c.Requests)
+	c.Requests, c.Queries = maps.Clone(c.Requests), maps.Clone(c.Queries)
 	return c
 }

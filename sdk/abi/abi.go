@@ -100,6 +100,25 @@ const (
 	MaxTagBytes = 256
 )
 
+// Kinds of SQL values. A value is its kind (1 byte), the size of its data (4 bytes) and the data.
+// The data is text, except for null, bytes and arrays, whose data is a sequence of values.
+const (
+	ValueNull    uint8 = 0
+	ValueText    uint8 = 1
+	ValueBytes   uint8 = 2
+	ValueArray   uint8 = 3
+	ValueBool    uint8 = 4 // "true" or "false"
+	ValueInteger uint8 = 5
+	ValueFloat   uint8 = 6 // may be NaN, Infinity or -Infinity
+	ValueJSON    uint8 = 7
+	// ValueError is a failed query: the SQLSTATE, a space and the message.
+	ValueError uint8 = 8
+	// ValueRetry is a ValueError that is temporary.
+	ValueRetry uint8 = 9
+	// ValueHeader is the size of a value before its data.
+	ValueHeader = 5
+)
+
 // Error codes that host functions return.
 const (
 	ErrNotFound    int32 = -1

@@ -22,7 +22,7 @@ type ParamKind uint8
 const (
 	// Number is an i32 without a sign.
 	Number ParamKind = iota
-	// Handle is an i32 that fetch or get answered.
+	// Handle is an i32 that fetch, get or query returned.
 	Handle
 	// Bytes are memory that the host reads: a pointer and a size.
 	Bytes
@@ -55,6 +55,8 @@ func Functions() []Function {
 		{"traceparent", "Returns the load's W3C traceparent header.", []Param{room}, Length},
 		{"fetch", "Starts the HTTP request `METHOD URL\\n`, lines of `name: value\\n`, `\\n`, body, and returns a handle without waiting.", []Param{{"request", Bytes}}, Length},
 		{"get", "Reads a key of another namespace and returns a handle.", []Param{{"namespace", Bytes}, {"key", Bytes}}, Length},
+		{"query", "Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.",
+			[]Param{{"database", Bytes}, {"sql", Bytes}, {"params", Bytes}}, Length},
 		{"info", "Waits for a fetch: `STATUS URL\\n`, lines of `name: value\\n`. For a get, the lines are ttl and version.", []Param{handle, room}, Length},
 		{"read", "Reads the next bytes of a body or value and returns their count, or 0 at the end.", []Param{handle, room}, Length},
 		{"close", "Closes a handle. All handles are closed when the call ends.", []Param{handle}, Length},

@@ -37,6 +37,19 @@ export const TLV_TAG: u32 = 3;
 export const MAX_TAGS: u32 = 64;
 export const MAX_TAG_BYTES: u32 = 256;
 
+// Kinds of SQL values. A value is its kind (1 byte), the size of its data (4 bytes) and the data. The data is text, except for null, bytes and arrays, whose data is a sequence of values.
+export const VALUE_NULL: u32 = 0;
+export const VALUE_TEXT: u32 = 1;
+export const VALUE_BYTES: u32 = 2;
+export const VALUE_ARRAY: u32 = 3;
+export const VALUE_BOOL: u32 = 4;
+export const VALUE_INTEGER: u32 = 5;
+export const VALUE_FLOAT: u32 = 6;
+export const VALUE_JSON: u32 = 7;
+export const VALUE_ERROR: u32 = 8;
+export const VALUE_RETRY: u32 = 9;
+export const VALUE_HEADER: u32 = 5;
+
 // Error codes that host functions return.
 export const ERR_NOT_FOUND: i32 = -1;
 export const ERR_DENIED: i32 = -2;
@@ -76,6 +89,9 @@ export declare function hostFetch(request: usize, requestSize: u32): i32;
 /** Reads a key of another namespace and returns a handle. */
 @external("cocache", "get")
 export declare function hostGet(namespace: usize, namespaceSize: u32, key: usize, keySize: u32): i32;
+/** Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value. */
+@external("cocache", "query")
+export declare function hostQuery(database: usize, databaseSize: u32, sql: usize, sqlSize: u32, params: usize, paramsSize: u32): i32;
 /** Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version. */
 @external("cocache", "info")
 export declare function hostInfo(handle: i32, buf: usize, bufSize: u32): i32;

@@ -171,7 +171,8 @@ export function get(namespace: string, key: Uint8Array): Uint8Array | null {
   return readAll(`get ${namespace}`, handle);
 }
 
-function readAll(what: string, handle: i32): Uint8Array {
+/** @hidden Reads a handle to its end and closes it. */
+export function readAll(what: string, handle: i32): Uint8Array {
   let all = new Uint8Array(4096);
   let size = 0;
   for (;;) {
@@ -189,8 +190,8 @@ function readAll(what: string, handle: i32): Uint8Array {
   return all.slice(0, size);
 }
 
-// check throws for what a host function answers instead of a length.
-function check(what: string, answer: i32): void {
+/** @hidden Throws if a host function returned an error code. */
+export function check(what: string, answer: i32): void {
   if (answer < 0) throw new Error(`${what} failed: ${reason(answer)}`);
 }
 

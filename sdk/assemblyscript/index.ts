@@ -11,6 +11,7 @@ import {
   TTL_FOREVER,
   TTL_MAX,
 } from "./abi";
+import { QueryError } from "./query";
 import { bytes } from "./text";
 
 export {
@@ -23,6 +24,14 @@ export {
   LEVEL_ERROR,
   LEVEL_INFO,
   LEVEL_WARN,
+  VALUE_ARRAY,
+  VALUE_BOOL,
+  VALUE_BYTES,
+  VALUE_FLOAT,
+  VALUE_INTEGER,
+  VALUE_JSON,
+  VALUE_NULL,
+  VALUE_TEXT,
 } from "./abi";
 export {
   Init,
@@ -38,6 +47,7 @@ export {
   startFetch,
   traceparent,
 } from "./host";
+export { QueryError, SqlValue, Table, query } from "./query";
 export { bytes, text } from "./text";
 
 /** Information about the current load. */
@@ -159,4 +169,9 @@ export function error(code: string, message: string): Result {
   const r = new Result(STATUS_ERROR, bytes(message));
   r.code = bytes(code);
   return r;
+}
+
+/** The result for a failed query: a retry if the failure is temporary, and otherwise an error. */
+export function failure(e: QueryError): Result {
+  return e.temporary ? retry(e.message) : error(e.code, e.message);
 }

@@ -59,6 +59,19 @@
 #define COCACHE_MAX_TAGS 64u
 #define COCACHE_MAX_TAG_BYTES 256u
 
+/* Kinds of SQL values. A value is its kind (1 byte), the size of its data (4 bytes) and the data. The data is text, except for null, bytes and arrays, whose data is a sequence of values. */
+#define COCACHE_VALUE_NULL 0u
+#define COCACHE_VALUE_TEXT 1u
+#define COCACHE_VALUE_BYTES 2u
+#define COCACHE_VALUE_ARRAY 3u
+#define COCACHE_VALUE_BOOL 4u
+#define COCACHE_VALUE_INTEGER 5u
+#define COCACHE_VALUE_FLOAT 6u
+#define COCACHE_VALUE_JSON 7u
+#define COCACHE_VALUE_ERROR 8u
+#define COCACHE_VALUE_RETRY 9u
+#define COCACHE_VALUE_HEADER 5u
+
 /* Error codes that host functions return. */
 #define COCACHE_ERR_NOT_FOUND (-1)
 #define COCACHE_ERR_DENIED (-2)
@@ -98,6 +111,9 @@ int32_t cocache_fetch(const void *request, uint32_t request_size);
 /* Reads a key of another namespace and returns a handle. */
 COCACHE_IMPORT(get)
 int32_t cocache_get(const void *namespace, uint32_t namespace_size, const void *key, uint32_t key_size);
+/* Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value. */
+COCACHE_IMPORT(query)
+int32_t cocache_query(const void *database, uint32_t database_size, const void *sql, uint32_t sql_size, const void *params, uint32_t params_size);
 /* Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version. */
 COCACHE_IMPORT(info)
 int32_t cocache_info(int32_t handle, void *buf, uint32_t buf_size);
@@ -287,6 +303,62 @@ static inline void cocache_tag(cocache_answer *a, cocache_bytes tag) {
   uint8_t *p = cocache_put32(cocache_put32(a->tags.ptr + a->tags.len, COCACHE_TLV_TAG), tag.len);
   __builtin_memcpy(p, tag.ptr, tag.len);
   a->tags.len += COCACHE_TLV_HEADER + tag.len;
+}
+
+/* A parameter or a column value of a SQL query. The data holds the bytes of a bytea, the
+ * elements of an array, and the exact text of any other type. */
+typedef struct {
+  uint32_t kind; /* one of the COCACHE_VALUE numbers */
+  cocache_bytes data;
+} cocache_sql_value;
+
+/* cocache_param appends a parameter to a buffer that starts zeroed. PostgreSQL infers the type of
+ * a COCACHE_VALUE_TEXT. The data of an array is another such buffer. It traps if memory is exhausted. */
+static inline void cocache_param(cocache_buffer *params, uint32_t kind, const void *ptr, uint32_t len) {
+  if (!cocache_room(params, (uint64_t)COCACHE_VALUE_HEADER + len)) __builtin_trap();
+  uint8_t *p = params->ptr + params->len;
+  *p = (uint8_t)kind;
+  __builtin_memcpy(cocache_put32(p + 1, len), ptr, len);
+  params->len += COCACHE_VALUE_HEADER + len;
+}
+
+/* cocache_next takes the next row from a result, the next column from a row's data, or the next
+ * element from an array's data. It returns 0 at the end. */
+static inline int cocache_next(cocache_bytes *values, cocache_sql_value *v) {
+  if (values->len < COCACHE_VALUE_HEADER) return 0;
+  *v = (cocache_sql_value){values->ptr[0], {values->ptr + COCACHE_VALUE_HEADER, cocache_get32(values->ptr + 1)}};
+  values->ptr += COCACHE_VALUE_HEADER + v->data.len;
+  values->len -= COCACHE_VALUE_HEADER + v->data.len;
+  return 1;
+}
+
+/* The result of a query. Read both fields with cocache_next. */
+typedef struct {
+  cocache_bytes columns, rows;
+} cocache_table;
+
+/* cocache_select runs one read-only statement on a database in loader.allow.databases. If that
+ * fails, it makes the answer a retry or an error, with the SQLSTATE as its code, and returns 0. */
+static inline int cocache_select(cocache_answer *a, const char *database, const char *sql, cocache_buffer params,
+                                 cocache_table *table) {
+  cocache_sql_value first;
+  int32_t handle = cocache_query(database, cocache_len(database), sql, cocache_len(sql), params.ptr, params.len);
+  int32_t failure = cocache_read_all(handle, &table->rows);
+  if (handle >= 0) cocache_close(handle);
+  if (failure || !cocache_next(&table->rows, &first)) {
+    cocache_error(a, "", "the query or its result is too large, or too many handles are open");
+    return 0;
+  }
+  if (first.kind == COCACHE_VALUE_ARRAY) {
+    table->columns = first.data;
+    return 1;
+  }
+  uint32_t space = 0;
+  while (first.data.ptr[space] != ' ') space++;
+  a->status = first.kind == COCACHE_VALUE_RETRY ? COCACHE_STATUS_RETRY : COCACHE_STATUS_ERROR;
+  a->code = (cocache_bytes){first.data.ptr, space};
+  a->body = (cocache_bytes){first.data.ptr + space + 1, first.data.len - space - 1};
+  return 0;
 }
 
 static inline int cocache_append(cocache_buffer *b, const cocache_answer *a) {

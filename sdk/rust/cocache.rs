@@ -106,6 +106,13 @@ pub fn retry(message: impl Into<String>, after: Duration) -> Error {
     Error { status: STATUS_RETRY, after_ms, ..error("", message) }
 }
 
+impl Error {
+    /// The error's code, which is the SQLSTATE if a query failed.
+    pub fn code(&self) -> &str {
+        &self.code
+    }
+}
+
 impl<E: std::error::Error> From<E> for Error {
     fn from(e: E) -> Error {
         error("", e.to_string())
@@ -213,6 +220,19 @@ pub const TLV_TAG: u32 = 3;
 pub const MAX_TAGS: u32 = 64;
 pub const MAX_TAG_BYTES: u32 = 256;
 
+// Kinds of SQL values. A value is its kind (1 byte), the size of its data (4 bytes) and the data. The data is text, except for null, bytes and arrays, whose data is a sequence of values.
+pub const VALUE_NULL: u32 = 0;
+pub const VALUE_TEXT: u32 = 1;
+pub const VALUE_BYTES: u32 = 2;
+pub const VALUE_ARRAY: u32 = 3;
+pub const VALUE_BOOL: u32 = 4;
+pub const VALUE_INTEGER: u32 = 5;
+pub const VALUE_FLOAT: u32 = 6;
+pub const VALUE_JSON: u32 = 7;
+pub const VALUE_ERROR: u32 = 8;
+pub const VALUE_RETRY: u32 = 9;
+pub const VALUE_HEADER: u32 = 5;
+
 // Error codes that host functions return.
 pub const ERR_NOT_FOUND: i32 = -1;
 pub const ERR_DENIED: i32 = -2;
@@ -247,6 +267,8 @@ mod host {
         pub fn fetch(request: *const u8, request_size: usize) -> i32;
         /// Reads a key of another namespace and returns a handle.
         pub fn get(namespace: *const u8, namespace_size: usize, key: *const u8, key_size: usize) -> i32;
+        /// Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.
+        pub fn query(database: *const u8, database_size: usize, sql: *const u8, sql_size: usize, params: *const u8, params_size: usize) -> i32;
         /// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version.
         pub fn info(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
         /// Reads the next bytes of a body or value and returns their count, or 0 at the end.
@@ -412,6 +434,106 @@ pub fn get(namespace: &str, key: &[u8]) -> std::result::Result<Option<Vec<u8>>, 
         ERR_NOT_FOUND => Ok(None),
         _ => checked(handle).and_then(|_| Pending(handle).read_all()).map(Some),
     }
+}
+
+/// A parameter or a column value of a SQL query. Use `into` to make a parameter.
+#[derive(Debug, Clone, PartialEq)]
+pub enum SqlValue {
+    Null,
+    Bool(bool),
+    Integer(i64),
+    Float(f64),
+    /// Any type without a variant of its own. As a parameter, PostgreSQL infers its type.
+    Text(String),
+    Json(String),
+    Bytes(Vec<u8>),
+    Array(Vec<SqlValue>),
+}
+
+impl From<&str> for SqlValue {
+    fn from(text: &str) -> SqlValue {
+        SqlValue::Text(text.to_string())
+    }
+}
+
+impl From<i64> for SqlValue {
+    fn from(n: i64) -> SqlValue {
+        SqlValue::Integer(n)
+    }
+}
+
+impl SqlValue {
+    /// The text of a `Text` or a `Json`.
+    pub fn as_str(&self) -> Option<&str> {
+        match self {
+            SqlValue::Text(text) | SqlValue::Json(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// A value: kind (1), size (4), data.
+    fn encode(&self) -> Vec<u8> {
+        let (kind, data) = match self {
+            SqlValue::Null => (VALUE_NULL, Vec::new()),
+            SqlValue::Bool(b) => (VALUE_BOOL, b.to_string().into()),
+            SqlValue::Integer(n) => (VALUE_INTEGER, n.to_string().into()),
+            SqlValue::Float(f) => (VALUE_FLOAT, f.to_string().into()),
+            SqlValue::Text(text) | SqlValue::Json(text) => (VALUE_TEXT, text.as_bytes().into()),
+            SqlValue::Bytes(bytes) => (VALUE_BYTES, bytes.clone()),
+            SqlValue::Array(elements) => (VALUE_ARRAY, elements.iter().flat_map(SqlValue::encode).collect()),
+        };
+        [&[kind as u8][..], &(data.len() as u32).to_le_bytes(), &data].concat()
+    }
+
+    fn decode_all(mut encoded: &[u8]) -> std::result::Result<Vec<SqlValue>, Error> {
+        let mut values = Vec::new();
+        while !encoded.is_empty() {
+            let (data, rest) = encoded[VALUE_HEADER as usize..].split_at(number(encoded, 1, 4) as usize);
+            values.push(SqlValue::decode(encoded[0].into(), data)?);
+            encoded = rest;
+        }
+        Ok(values)
+    }
+
+    fn decode(kind: u32, data: &[u8]) -> std::result::Result<SqlValue, Error> {
+        let text = || std::str::from_utf8(data);
+        Ok(match kind {
+            VALUE_NULL => SqlValue::Null,
+            VALUE_BOOL => SqlValue::Bool(data == b"true"),
+            VALUE_INTEGER => SqlValue::Integer(text()?.parse()?),
+            VALUE_FLOAT => SqlValue::Float(text()?.parse()?),
+            VALUE_JSON => SqlValue::Json(text()?.to_string()),
+            VALUE_BYTES => SqlValue::Bytes(data.to_vec()),
+            VALUE_ARRAY => SqlValue::Array(SqlValue::decode_all(data)?),
+            VALUE_ERROR | VALUE_RETRY => {
+                let (code, message) = text()?.split_once(' ').unwrap_or_default();
+                let status = if kind == VALUE_RETRY { STATUS_RETRY } else { STATUS_ERROR };
+                return Err(Error { status, ..error(code, message) });
+            }
+            _ => SqlValue::Text(text()?.to_string()),
+        })
+    }
+}
+
+/// The result of a query.
+pub struct Table {
+    pub columns: Vec<String>,
+    pub rows: Vec<Vec<SqlValue>>,
+}
+
+/// Runs one read-only statement on a database in loader.allow.databases. A temporary failure is
+/// returned as a `retry`.
+pub fn query(database: &str, sql: &str, params: &[SqlValue]) -> std::result::Result<Table, Error> {
+    let params: Vec<u8> = params.iter().flat_map(SqlValue::encode).collect();
+    let handle =
+        unsafe { host::query(database.as_ptr(), database.len(), sql.as_ptr(), sql.len(), params.as_ptr(), params.len()) };
+    checked(handle)?;
+    let mut rows = SqlValue::decode_all(&Pending(handle).read_all()?)?.into_iter().map(|row| match row {
+        SqlValue::Array(values) => values,
+        other => vec![other],
+    });
+    let columns = rows.next().unwrap_or_default().iter().filter_map(SqlValue::as_str).map(String::from).collect();
+    Ok(Table { columns, rows: rows.collect() })
 }
 
 // From here on: what the host calls, and its frames. All integers are little

@@ -46,6 +46,11 @@ func hostFetch(request unsafe.Pointer, requestSize uint32) int32
 //go:wasmimport cocache get
 func hostGet(namespace unsafe.Pointer, namespaceSize uint32, key unsafe.Pointer, keySize uint32) int32
 
+// Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.
+//
+//go:wasmimport cocache query
+func hostQuery(database unsafe.Pointer, databaseSize uint32, sql unsafe.Pointer, sqlSize uint32, params unsafe.Pointer, paramsSize uint32) int32
+
 // Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version.
 //
 //go:wasmimport cocache info

@@ -62,6 +62,7 @@ type Call struct {
 	turn        time.Time               // when the last one began
 	onProcessor bool                    // of those for long calls
 	budget      *capability.FetchBudget // of all requests, once there is one
+	queries     capability.Querier      // nil until the first query
 	handles     handles
 	log         *capability.Log
 	stdio       [2]*capability.Output // standard output and error, once used

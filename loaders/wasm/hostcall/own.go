@@ -27,6 +27,7 @@ func ownFunctions() []function {
 		fn("traceparent", 2, hostTraceparent),
 		fn("fetch", 2, hostFetch),
 		fn("get", 4, hostGet),
+		fn("query", 6, hostQuery),
 		fn("info", 3, hostInfo),
 		fn("read", 3, hostRead),
 		fn("close", 1, hostClose),

@@ -5,14 +5,18 @@ import {
   Init,
   LEVEL_INFO,
   Result,
+  SqlValue,
+  VALUE_ARRAY,
   absent,
   bytes,
   error,
+  failure,
   fetch,
   get,
   handle,
   handleAll,
   log,
+  query,
   random,
   retry,
   secret,
@@ -49,6 +53,7 @@ function load(key: Uint8Array, ctx: Context): Result {
   if (verb == "echo") return value(rest);
   if (verb == "tags") return value("x").tags(text(rest).split(","));
   if (verb == "absent-tags") return absent().tags(text(rest).split(","));
+  if (verb == "query") return select(text(rest));
   if (verb == "size") return size(I32.parseInt(text(rest)));
   if (verb == "sleep") return sleep(U32.parseInt(text(rest)));
   if (verb == "setting") return found(setting(text(rest)));
@@ -107,6 +112,34 @@ function post(url: string): Result {
     out += `${r.status} ${r.text()}\n`;
   }
   return value(out);
+}
+
+function select(sql: string): Result {
+  const blob = new Uint8Array(2);
+  blob[1] = 0xff;
+  const array = SqlValue.array([SqlValue.text('a"b'), SqlValue.null()]);
+  const table = query("main", sql, [SqlValue.text("7"), SqlValue.null(), SqlValue.bytes(blob), array]);
+  const e = table.error;
+  if (e) return failure(e);
+  let out = bytes(table.columns().join(" ") + " ");
+  const rows = table.rows();
+  for (let i = 0; i < rows.length; i++) out = concat(out, show(SqlValue.array(rows[i])));
+  return value(out);
+}
+
+function show(v: SqlValue): Uint8Array {
+  let out = bytes(`${v.kind}(`);
+  if (v.kind != VALUE_ARRAY) out = concat(out, v.data);
+  const elements = v.elements();
+  for (let i = 0; i < elements.length; i++) out = concat(out, show(elements[i]));
+  return concat(out, bytes(")"));
+}
+
+function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
+  const both = new Uint8Array(a.length + b.length);
+  both.set(a);
+  both.set(b, a.length);
+  return both;
 }
 
 function size(n: i32): Result {

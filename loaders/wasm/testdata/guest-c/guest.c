@@ -117,11 +117,45 @@ static void tags(cocache_answer *a, cocache_bytes list) {
   }
 }
 
+static void append(cocache_buffer *out, cocache_bytes b) {
+  if (!cocache_room(out, b.len)) __builtin_trap();
+  __builtin_memcpy(out->ptr + out->len, b.ptr, b.len);
+  out->len += b.len;
+}
+
+static void show(cocache_buffer *out, cocache_sql_value v) {
+  uint8_t kind = '0' + v.kind;
+  append(out, (cocache_bytes){&kind, 1});
+  append(out, cocache_text("("));
+  if (v.kind != COCACHE_VALUE_ARRAY) append(out, v.data);
+  else for (cocache_sql_value element; cocache_next(&v.data, &element);) show(out, element);
+  append(out, cocache_text(")"));
+}
+
+static void query(cocache_answer *a, cocache_bytes sql) {
+  cocache_buffer statement = {0}, params = {0}, array = {0}, out = {0};
+  cocache_table table;
+  cocache_sql_value v;
+  append(&statement, sql);
+  append(&statement, (cocache_bytes){(const uint8_t *)"", 1});
+  cocache_param(&array, COCACHE_VALUE_TEXT, "a\"b", 3);
+  cocache_param(&array, COCACHE_VALUE_NULL, NULL, 0);
+  cocache_param(&params, COCACHE_VALUE_TEXT, "7", 1);
+  cocache_param(&params, COCACHE_VALUE_NULL, NULL, 0);
+  cocache_param(&params, COCACHE_VALUE_BYTES, "\0\xff", 2);
+  cocache_param(&params, COCACHE_VALUE_ARRAY, array.ptr, array.len);
+  if (!cocache_select(a, "main", (const char *)statement.ptr, params, &table)) return;
+  while (cocache_next(&table.columns, &v)) append(&out, v.data), append(&out, cocache_text(" "));
+  while (cocache_next(&table.rows, &v)) show(&out, v);
+  cocache_value(a, out.ptr, out.len);
+}
+
 static int with_rest(const cocache_request *r, cocache_answer *a) {
   cocache_bytes rest;
   if (after(r->key, "echo/", &rest)) cocache_value(a, rest.ptr, rest.len);
   else if (after(r->key, "tags/", &rest)) text(a, "x"), tags(a, rest);
   else if (after(r->key, "absent-tags/", &rest)) cocache_absent(a), tags(a, rest);
+  else if (after(r->key, "query/", &rest)) query(a, rest);
   else if (after(r->key, "size/", &rest)) size(a, number(rest));
   else if (after(r->key, "setting/", &rest)) text_of(a, cocache_setting, rest);
   else if (after(r->key, "fetch/", &rest)) read(a, request("GET ", rest, "\n\n"));

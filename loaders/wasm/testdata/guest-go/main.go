@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/sdk/abi"
 	guest "github.com/cocache/cocache/sdk/wasm"
 )
 
@@ -48,6 +49,8 @@ func load(key []byte, c *guest.Context) guest.Result {
 		return guest.Value([]byte("x")).Tags(strings.Split(rest, ",")...)
 	case "absent-tags":
 		return guest.Absent().Tags(strings.Split(rest, ",")...)
+	case "query":
+		return query(rest)
 	case "size":
 		return size(rest)
 	case "setting":
@@ -174,6 +177,30 @@ func post(url string) guest.Result {
 		out = fmt.Appendf(out, "%d %s\n", r.Status, r.Body)
 	}
 	return guest.Value(out)
+}
+
+func query(sql string) guest.Result {
+	null := guest.SQLValue{}
+	table, err := guest.Query("main", sql, guest.Int(7), null, guest.Bytes([]byte{0, 0xff}), guest.Array(guest.Text(`a"b`), null))
+	if err != nil {
+		return guest.Failure(err)
+	}
+	out := strings.Join(table.Columns, " ") + " "
+	for _, row := range table.Rows {
+		out += show(guest.Array(row...))
+	}
+	return guest.Value([]byte(out))
+}
+
+func show(v guest.SQLValue) string {
+	data := ""
+	if v.Kind != abi.ValueArray {
+		data = v.String()
+	}
+	for _, element := range v.Elements() {
+		data += show(element)
+	}
+	return fmt.Sprintf("%d(%s)", v.Kind, data)
 }
 
 func random() []byte {

@@ -3,7 +3,7 @@
 #[path = "../../../../sdk/rust/cocache.rs"]
 mod cocache;
 
-use cocache::{absent, error, retry, value, Context};
+use cocache::{absent, error, retry, value, Context, SqlValue};
 use std::time::Duration;
 
 cocache::handle!(load);
@@ -29,6 +29,7 @@ fn with_rest(verb: &[u8], rest: &[u8]) -> cocache::Result {
     Ok(match verb {
         b"tags" => value("x").tags(rest.split(',')),
         b"absent-tags" => absent().tags(rest.split(',')),
+        b"query" => value(query(rest)?),
         b"size" => value((0..rest.parse::<usize>()?).map(|i| (i % 251) as u8).collect::<Vec<u8>>()),
         b"setting" => cocache::setting(rest).map_or_else(absent, value),
         b"secret" => cocache::secret(rest).map_or_else(absent, value),
@@ -82,6 +83,28 @@ fn post(url: &str) -> Result<String, cocache::Error> {
         out += &format!("{} {}\n", r.status, String::from_utf8_lossy(&r.body));
     }
     Ok(out)
+}
+
+fn query(sql: &str) -> Result<Vec<u8>, cocache::Error> {
+    let array = SqlValue::Array(vec!["a\"b".into(), SqlValue::Null]);
+    let table = cocache::query("main", sql, &[7.into(), SqlValue::Null, SqlValue::Bytes(vec![0, 0xff]), array])?;
+    let mut out: Vec<u8> = table.columns.iter().flat_map(|name| format!("{} ", name).into_bytes()).collect();
+    out.extend(table.rows.into_iter().map(SqlValue::Array).flat_map(show));
+    Ok(out)
+}
+
+fn show(v: SqlValue) -> Vec<u8> {
+    let (kind, data): (u32, Vec<u8>) = match v {
+        SqlValue::Null => (cocache::VALUE_NULL, Vec::new()),
+        SqlValue::Bool(b) => (cocache::VALUE_BOOL, b.to_string().into()),
+        SqlValue::Integer(n) => (cocache::VALUE_INTEGER, n.to_string().into()),
+        SqlValue::Float(f) => (cocache::VALUE_FLOAT, f.to_string().into()),
+        SqlValue::Text(text) => (cocache::VALUE_TEXT, text.into()),
+        SqlValue::Json(text) => (cocache::VALUE_JSON, text.into()),
+        SqlValue::Bytes(bytes) => (cocache::VALUE_BYTES, bytes),
+        SqlValue::Array(elements) => (cocache::VALUE_ARRAY, elements.into_iter().flat_map(show).collect()),
+    };
+    [format!("{}(", kind).as_bytes(), &data, b")"].concat()
 }
 
 fn random() -> [u8; 16] {
