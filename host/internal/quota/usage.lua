@@ -20,7 +20,8 @@ if op == 'add' then
 elseif op == 'begin' then
   unconfirmed, scan = 0, ARGV[4]
 elseif scan == ARGV[4] then -- otherwise unconfirmed lacks writes that this scan may have missed
-  used, measured, scan = bytes + unconfirmed, now, '-'
+  -- The scan may or may not have seen the unconfirmed bytes. Counting them again must not raise the estimate.
+  used, measured, scan = math.max(bytes, math.min(used, bytes + unconfirmed)), now, '-'
 end
 if op ~= 'add' or bytes > 0 then
   redis.call('SET', KEYS[1], string.format('1 %.0f %.0f %.0f %s', used, unconfirmed, measured, scan), 'PX', 86400000)
