@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -90,6 +91,9 @@ func (k *Keyspace) tryUpdate(ctx context.Context, key string, seen l1.Revision, 
 	}
 	if swap.Value != nil {
 		if err := NewWriter(c).Admit(ctx, key, *swap.Value); err != nil {
+			if change.Action == Replace && !c.policy.Type.Sole() { // as after a refused put, the old value is outdated
+				err = cmp.Or(c.Invalidate(ctx, key), err)
+			}
 			return false, "", err
 		}
 	}
