@@ -46,6 +46,9 @@ func busyScripts() []hostile {
 		script("repeat", `return "x".repeat(2 ** 30).length`, memoryLimit),
 		script("doubling", `let s = "x"; for (;;) (s += s).charCodeAt(0)`, memoryLimit),
 		script("doubling without reading", `let s = "x"; for (;;) s += s`, failed), // concatenation is lazy, so the maximum length comes first
+		script("doubling and reading once", `let s = "x"; for (let i = 0; i < 28; i++) s += s; return s.charCodeAt(0)`, memoryLimit),
+		script("endless finalizers", `const r = new FinalizationRegistry(() => {}); for (;;) r.register({}, new Uint8Array(1000))`, memoryLimit, timeout),
+		script("endless stack traces", `for (;;) Error.captureStackTrace({})`, timeout),
 		script("fill", `return Array(2 ** 32 - 1).fill(0).length`, memoryLimit, timeout),
 		script("arrays", `const all = []; for (;;) all.push(new Array(1000).fill(1.5))`, memoryLimit, timeout),
 		script("buffer", `return new Uint8Array(2 ** 31).length`, memoryLimit, failed),
