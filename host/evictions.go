@@ -13,6 +13,8 @@ import (
 type EvictionError struct {
 	Policy string   // the server's maxmemory-policy
 	Stores []string // the namespaces
+
+	deployable []string // namespaces whose deployments Redis holds
 }
 
 func (e *EvictionError) Error() string {
@@ -20,7 +22,11 @@ func (e *EvictionError) Error() string {
 	if len(e.Stores) > 1 {
 		are = " are stores"
 	}
-	return "Redis can evict any key when its memory is full, and " + strings.Join(e.Stores, ", ") + are +
+	subject := strings.Join(e.Stores, ", ") + are
+	if len(e.Stores) == 0 {
+		subject = "it holds the deployments of " + strings.Join(e.deployable, ", ")
+	}
+	return "Redis can evict any key when its memory is full, and " + subject +
 		": change maxmemory-policy from " + e.Policy + " to noeviction, or set redis.eviction-policy: warn"
 }
 
@@ -41,8 +47,11 @@ func newEvictions(cfg *config.Config, log *slog.Logger) *evictions {
 // with the versions that keep older values out.
 func (e *evictions) accept(policy string) error {
 	cfg := e.cfg.Load()
-	var sole, versioned []string
+	var sole, versioned, deployable []string
 	for _, ns := range cfg.Namespaces {
+		if ns.Deployable() {
+			deployable = append(deployable, ns.Name)
+		}
 		if ns.Policy.Type.Sole() {
 			sole = append(sole, ns.Name)
 		}
@@ -52,9 +61,15 @@ func (e *evictions) accept(policy string) error {
 	}
 	if l1.EvictsAnyKey(policy) && len(sole) > 0 {
 		if cfg.Redis.EvictionPolicy == config.Refuse {
-			return &EvictionError{policy, sole}
+			return &EvictionError{Policy: policy, Stores: sole}
 		}
 		e.log.Warn("Redis can evict store data; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", sole)
+	}
+	if l1.EvictsAnyKey(policy) && len(deployable) > 0 {
+		if cfg.Redis.EvictionPolicy == config.Refuse {
+			return &EvictionError{Policy: policy, deployable: deployable}
+		}
+		e.log.Warn("Redis can evict deployments; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", deployable)
 	}
 	if strings.HasPrefix(policy, "volatile-") && len(sole) > 0 {
 		e.log.Warn("Redis can evict store values that have a TTL; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", sole)

@@ -33,6 +33,9 @@ type generation struct {
 	view       respapi.View
 	admin      http.Handler
 	requests   *drain.Group
+
+	releases   map[string]release // of the deployable namespaces
+	afterPause func(*namespace) *namespace
 }
 
 // starting is what serves until the first generation is open: nothing, by the rules of the
@@ -45,13 +48,19 @@ func (h *Host) starting(cfg *config.Config) *generation {
 
 // newGeneration is one without a namespace yet.
 func (h *Host) newGeneration(number int, cfg *config.Config) *generation {
-	g := &generation{number: number, since: time.Now(), cfg: cfg, namespaces: map[string]*namespace{}, requests: drain.NewGroup()}
+	g := &generation{number: number, since: time.Now(), cfg: cfg, namespaces: map[string]*namespace{}, afterPause: h.afterPause}
 	if len(cfg.Auth.Tokens) > 0 {
 		g.access = tenant.NewAccess(cfg.Auth.Tokens)
 	}
-	g.plane, g.admin = h.plane(g), admin.New(h.operated(g))
-	g.view = respapi.View{Namespaces: g, Access: g.access, Limits: g.limits(), Starting: number == 0}
+	h.bind(g)
 	return g
+}
+
+// bind gives g its own handlers and count of requests.
+func (h *Host) bind(g *generation) {
+	g.requests = drain.NewGroup()
+	g.plane, g.admin = h.plane(g), admin.New(h.operated(g))
+	g.view = respapi.View{Namespaces: g, Access: g.access, Limits: g.limits(), Starting: g.number == 0}
 }
 
 // prepare opens what a configuration names beside what serves now. All that can fail does so
@@ -59,13 +68,8 @@ func (h *Host) newGeneration(number int, cfg *config.Config) *generation {
 func (h *Host) prepare(ctx context.Context, cfg *config.Config) (*generation, error) {
 	old := h.now.Load()
 	next := h.newGeneration(old.number+1, cfg)
-	var err error
 	stop := h.tellProgress()
-	if old.number == 0 {
-		next.sources, err = h.opener.Start(ctx, cfg)
-	} else {
-		next.sources, err = h.opener.Open(ctx, cfg, old.sources)
-	}
+	err := h.openSources(ctx, next, old)
 	stop()
 	if err != nil {
 		return nil, err
@@ -91,7 +95,7 @@ func (h *Host) openNew(ctx context.Context, next, old *generation) error {
 		if err := h.reloads.backlogs.admit(ns); err != nil {
 			return err
 		}
-		n, err := h.openNamespace(ctx, ns, next.sources[ns.Name], nil)
+		n, err := h.openNamespace(ctx, next.releases[ns.Name].applyTo(ns), next.sources[ns.Name], nil)
 		if err != nil {
 			return err
 		}
@@ -121,7 +125,7 @@ func (h *Host) succeed(next, old *generation) error {
 		if ns.Join != nil || !old.has(ns.Name) {
 			continue
 		}
-		n, err := h.openNamespace(context.Background(), ns, next.sources[ns.Name], old.namespaces[ns.Name]) // which waits for nothing
+		n, err := h.openNamespace(context.Background(), next.releases[ns.Name].applyTo(ns), next.sources[ns.Name], old.namespaces[ns.Name]) // which waits for nothing
 		if err != nil {
 			return err
 		}
@@ -222,7 +226,7 @@ func (g *generation) limits() directory.Limits {
 // plane is the data plane over HTTP with health and metrics beside it.
 func (h *Host) plane(g *generation) http.Handler {
 	return httpapi.New(httpapi.Options{
-		Namespaces: g, Limits: g.limits(), Logs: h.logs.Store,
+		Namespaces: g, Limits: g.limits(), Deployments: h.deployments, Logs: h.logs.Store,
 		Access: g.access, Latest: func() *tenant.Access { return h.now.Load().access }, Failed: func() { h.metrics.AuthFailed("http") },
 		Loopback: browsed(g.cfg.Listen.HTTP), Hosts: g.cfg.Listen.HTTP.Hosts,
 		Starting: g.number == 0, Draining: func() bool { return h.life.Load() == draining },
@@ -235,6 +239,9 @@ func (g *generation) Namespace(name string) (*directory.Namespace, bool) {
 	n, ok := g.namespaces[name]
 	if !ok {
 		return nil, false
+	}
+	if len(g.releases) > 0 {
+		n = g.afterPause(n)
 	}
 	return &n.api, true
 }

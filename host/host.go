@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
@@ -39,6 +40,7 @@ type Host struct {
 	evictions   *evictions
 	credentials *redisCredentials
 	opener      *loading.Opener
+	deployments *deploy.Manager
 	logs        tenantLogs
 	metrics     *metrics.Metrics
 	started     time.Time
@@ -105,6 +107,7 @@ func (h *Host) open(cfg *config.Config) error {
 		return err
 	}
 	h.openTenantLogs()
+	h.openDeployments()
 	h.metrics.State(func() metrics.State { return h.status(context.Background()).Metrics() }) // bounded by command-timeout
 	if h.o.LogDropped != nil {
 		h.metrics.LogLines(h.o.LogDropped)
@@ -126,6 +129,7 @@ func (h *Host) open(cfg *config.Config) error {
 func (h *Host) Close() error {
 	h.Drain() // no reload begins any more
 	err := h.shut()
+	h.closeDeployments()
 	h.reloads.wait()
 	err = errors.Join(err, h.late(h.now.Load().close(h.lasts, &generation{}, h.reloads.backlogs)))
 	h.opener.Close()

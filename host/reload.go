@@ -121,6 +121,8 @@ func at(f config.Fault) []any {
 }
 
 func (h *Host) reload(ctx context.Context, dryRun bool) (Reloaded, error) {
+	h.reloads.swap.Lock()
+	defer h.reloads.swap.Unlock()
 	old := h.now.Load()
 	done := Reloaded{Generation: old.number}
 	if h.o.Read == nil {
@@ -240,8 +242,9 @@ func (h *Host) mayEvict(ctx context.Context, cfg *config.Config) error {
 
 // try opens what is new, and closes it again.
 func (h *Host) try(ctx context.Context, cfg *config.Config, old *generation) error {
-	sources, err := h.opener.Open(ctx, cfg, old.sources)
-	return errors.Join(err, sources.Abandon(old.sources))
+	next := &generation{cfg: cfg}
+	err := h.openSources(ctx, next, old)
+	return errors.Join(err, next.sources.Abandon(old.sources))
 }
 
 // adopt serves by a new generation from now on.
@@ -262,6 +265,12 @@ func (h *Host) adopt(next *generation) {
 			h.reloads.backlogs.handOver(n)
 		}
 	}
+	h.publish(next, old)
+	h.deployments.Configure(next.cfg)
+}
+
+// publish makes next the current generation and retires old.
+func (h *Host) publish(next, old *generation) {
 	for _, s := range next.sources {
 		s.Serve(next, h.metrics)
 	}

@@ -12,13 +12,14 @@ import (
 // reloads is the one under way, the last one, and what they leave behind.
 type reloads struct {
 	one  sync.Mutex // held by the one under way
+	swap sync.Mutex // held by a reload or a deployment while it replaces the generation; taken after one
 	last atomic.Pointer[attempt]
 	read atomic.Pointer[marks] // of the files that make the configuration, when they were read last
 
 	lasts    context.Context // ends when the service has no time left
 	leftover sync.WaitGroup  // generations that end
 	backlogs *backlogs
-	left     chan struct{} // guarded by one; closed when all requests of earlier generations have ended
+	left     chan struct{} // guarded by swap; closed when all requests of earlier generations have ended
 
 	mu     sync.Mutex
 	ending map[string]chan struct{} // guarded by mu; closed when the namespace of that name is

@@ -36,6 +36,10 @@ type commands struct {
 	Loader   loaderCommands `cmd:"" help:"Create, bundle, check, call and benchmark loaders."`
 	Token    tokenCommands  `cmd:"" help:"Generate or hash a token for auth.tokens."`
 
+	Deploy      deployCommand      `cmd:"" help:"Deploy a loader to every instance and show the progress of its rollout."`
+	Deployments deploymentsCommand `cmd:"" help:"Show a namespace's deployments and the version on each instance."`
+	Rollback    rollbackCommand    `cmd:"" help:"Deploy an earlier version of a loader again."`
+
 	Explain       explain       `cmd:"" help:"Show a key's state in each cache tier of a running service, and what the next read would do."`
 	Top           topTable      `cmd:"" help:"Show live statistics for the namespaces of a running service, busiest first."`
 	Reload        reload        `cmd:"" help:"Reload the configuration of a running service."`

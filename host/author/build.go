@@ -45,16 +45,9 @@ func Build(entry string, o BuildOptions) (Bundle, error) {
 	if !slices.Contains([]string{".js", ".mjs"}, filepath.Ext(o.Output)) {
 		return Bundle{}, Misuse("the output file %s must end in .js or .mjs", o.Output)
 	}
-	script, warnings, err := guest.Bundle(entry, o.Output, o.Minify)
+	script, warnings, err := bundle(entry, o.Output, o.Minify)
 	if err != nil {
 		return Bundle{}, err
-	}
-	if len(script) > files.MaxScript {
-		script = script[:bytes.LastIndex(script, []byte("//# sourceMappingURL="))]
-		warnings = append(warnings, "the source map was omitted to fit the size limit, so errors will point into the bundle")
-	}
-	if len(script) > files.MaxScript {
-		return Bundle{}, fmt.Errorf("the bundle has %d bytes, and the limit for a script is %s; use --minify or import less", len(script), units.SizeText(files.MaxScript))
 	}
 	if _, err := guest.Compile(o.Output, script); err != nil {
 		return Bundle{}, err
@@ -63,6 +56,22 @@ func Build(entry string, o BuildOptions) (Bundle, error) {
 		return Bundle{}, fmt.Errorf("write %s: %w", o.Output, err)
 	}
 	return Bundle{File: o.Output, Bytes: len(script), SHA256: files.Sum(script), Warnings: warnings}, nil
+}
+
+// bundle combines a script and its imports within the size limit of a script.
+func bundle(entry, output string, minify bool) ([]byte, []string, error) {
+	script, warnings, err := guest.Bundle(entry, output, minify)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(script) > files.MaxScript {
+		script = script[:bytes.LastIndex(script, []byte("//# sourceMappingURL="))]
+		warnings = append(warnings, "the source map was omitted to fit the size limit, so errors will point into the bundle")
+	}
+	if len(script) > files.MaxScript {
+		return nil, nil, fmt.Errorf("the bundle has %d bytes, and the limit for a script is %s; use --minify or import less", len(script), units.SizeText(files.MaxScript))
+	}
+	return script, warnings, nil
 }
 
 // replaceFile writes atomically, so that a service watching the file never reads half of it.

@@ -92,7 +92,7 @@ func (ns Namespace) Deployable() bool { return ns.Loader != nil && ns.Loader.Dep
 func (l *Loader) WithCode(engine Engine, code []byte) *Loader {
 	deployed := *l
 	deployed.File, deployed.Source, deployed.SHA256 = "", code, files.Sum(code)
-	deployed.Name = "loader." + string(engine)
+	deployed.Name, deployed.Uploaded = "loader."+string(engine), true
 	deployed.setEngine(engine)
 	return &deployed
 }

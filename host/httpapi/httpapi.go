@@ -21,6 +21,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/browser"
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -35,6 +36,8 @@ type Options struct {
 	Limits     Limits
 	// Logs has the tenants' logs; nil: they are empty.
 	Logs *tenantlog.Store
+	// Deployments deploys loaders; nil: no namespace is deployable.
+	Deployments *deploy.Manager
 	// Access knows the tokens; nil: everybody may do everything.
 	Access *tenant.Access
 	// Latest is the Access of the moment, asked for when a body has arrived; nil: it stays
@@ -69,7 +72,7 @@ var document []byte
 // New makes the handler. It is safe for concurrent use.
 func New(o Options) http.Handler {
 	a := &api{
-		namespaces: o.Namespaces, limits: o.Limits.WithDefaults(), fallback: o.Fallback, logs: o.Logs,
+		namespaces: o.Namespaces, limits: o.Limits.WithDefaults(), fallback: o.Fallback, logs: o.Logs, deployments: o.Deployments,
 		guard: browser.New(o.Loopback, o.Hosts), access: o.Access, latest: o.Latest, stranger: o.Failed,
 		starting: o.Starting, draining: o.Draining, log: o.Logger, observe: o.Observe, trace: o.Trace, table: table(),
 	}
@@ -109,6 +112,8 @@ type api struct {
 	observe    func(operation string, status int, took time.Duration)
 	trace      func(r *http.Request, operation string) (*http.Request, func(Answer))
 	table      map[target.Resource]map[string]operation // by method
+
+	deployments *deploy.Manager
 }
 
 // ServeHTTP judges the path before anything else sees it.

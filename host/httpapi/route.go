@@ -94,8 +94,8 @@ func (c *call) parseQuery() *problem.Problem {
 	if err != nil {
 		return problem.InvalidRequest("the query string is malformed; percent-encode % and ; in it")
 	}
-	for _, values := range query {
-		if len(values) > 1 {
+	for name, values := range query {
+		if len(values) > 1 && name != trialParameter {
 			return problem.InvalidRequest("the query string repeats a parameter; send each parameter once")
 		}
 	}

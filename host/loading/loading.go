@@ -48,13 +48,18 @@ type Opener struct {
 	supervisor *js.Supervisor   // may be nil
 	logs       *tenantlog.Store // may be nil
 
+	uploadCache               uploadCache
+	uploadSlots, rolloutSlots chan struct{} // of compiler processes
+
 	opened, wanted atomic.Int64 // loaders of the last Open
 }
 
 // NewOpener is one whose loaders' lines go to log. worker is the command line of a process
 // that calls ServeWorker; without one there are no scripts but trusted ones.
 func NewOpener(log *slog.Logger, worker []string) *Opener {
-	return &Opener{log: log, worker: worker, modules: wasm.NewLibrary(modulesDir(log))}
+	dir := modulesDir(log)
+	return &Opener{log: log, worker: worker, modules: wasm.NewLibrary(dir), uploadCache: newUploadCache(dir),
+		uploadSlots: make(chan struct{}, maxCompilers), rolloutSlots: make(chan struct{}, maxCompilers)}
 }
 
 // Progress is how many loaders Open has opened, and how many it has to.
@@ -132,7 +137,7 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 		}
 		opening.Go(func() {
 			slots <- struct{}{}
-			found[i], errs[i] = o.open(ctx, namespaces[i], scripts, patient)
+			found[i], errs[i] = o.open(ctx, namespaces[i], o.modules, scripts, patient)
 			o.opened.Add(1)
 			<-slots
 		})
@@ -141,13 +146,16 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 	return found, errs
 }
 
-func (o *Opener) open(ctx context.Context, ns config.Namespace, scripts *js.Library, patient bool) (*Source, error) {
+func (o *Opener) open(ctx context.Context, ns config.Namespace, modules *wasm.Library, scripts *js.Library, patient bool) (*Source, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	if ns.Code().Engine == "" {
+		return o.placeholder(ns, errNoCode), nil
+	}
 	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns)}
 	spec := Spec(ns)
-	spec.Modules, spec.Scripts, spec.Worker, spec.Log = o.modules, scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
+	spec.Modules, spec.Scripts, spec.Worker, spec.Log = modules, scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
 	if patient {
 		spec.Late = func(err error) { s.Late = err }

@@ -12,7 +12,7 @@ func (o *Opener) SetTenantLogs(logs *tenantlog.Store) { o.logs = logs }
 
 func (o *Opener) tenantLog(ns config.Namespace) *tenantlog.Writer {
 	own := config.Config{Namespaces: []config.Namespace{ns}}
-	return o.logs.Writer(ns.Name, tenantlog.Loader{SHA256: ns.Code().SHA256}, own.Secrets())
+	return o.logs.Writer(ns.Name, tenantlog.Loader{Version: ns.Code().Version, SHA256: ns.Code().SHA256}, own.Secrets())
 }
 
 // LogFailure records a failed load in the namespace's log. s may be nil.

@@ -1,7 +1,10 @@
 package loading
 
 import (
+	"os"
+
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/compiler"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/worker"
@@ -35,5 +38,10 @@ func Spec(ns config.Namespace) loaders.Spec {
 }
 
 // ServeWorker runs scripts for the process that started this one, until that lets
-// go of it.
-func ServeWorker() error { return worker.Serve() }
+// go of it. If that process asked for a compiler, it compiles one upload instead.
+func ServeWorker() error {
+	if compiler.Requested() {
+		return compiler.Serve(os.Stdin, os.Stdout)
+	}
+	return worker.Serve()
+}

@@ -40,6 +40,8 @@ const (
 	Fill                     // keys/{k}/fill
 	Release                  // keys/{k}/release
 	Logs                     // logs
+	Deployments              // deployments
+	Rollback                 // deployments/rollback
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
@@ -56,6 +58,8 @@ func (r Resource) NamesKey() bool {
 var inNamespace = map[[4]string]Resource{
 	{"stats"}:                     Stats,
 	{"logs"}:                      Logs,
+	{"deployments"}:               Deployments,
+	{"deployments", "rollback"}:   Rollback,
 	{"keys", "*"}:                 Key,
 	{"keys", "*", "evict"}:        Evict,
 	{"keys", "*", "purge"}:        Purge,

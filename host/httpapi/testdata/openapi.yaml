@@ -48,6 +48,25 @@ operations:
     responses:
       "200": { description: The entries, content: { application/json: { schema: { $ref: "#/components/schemas/Logs" } } } }
 
+  deploy:
+    summary: Deploy a loader to all instances
+    description: |
+      The body is one script without imports, or a Wasm module. It is compiled and started, and the keys in `try` are loaded, before it goes
+      live. A failure returns 422 `invalid-artifact` and changes nothing. Requires the deploy scope and `loader.deployable`.
+    body: { text/javascript: {}, application/wasm: {} }
+    responses: &deployed
+      "200": { description: A dry run passed; its version is 0, content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
+      "201": { description: The new live version, content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
+  rollback:
+    summary: Deploy the code of an earlier version again
+    description: Creates a new version. Without `version`, it restores the latest code that differs from the live one. Requires the deploy scope.
+    responses: *deployed
+  list-deployments:
+    summary: Get the deployment history and the version on each instance
+    description: A rollout is complete when every instance is `current`. Requires the deploy or observe scope.
+    responses:
+      "200": { description: The history and the instances, content: { application/json: { schema: { $ref: "#/components/schemas/Deployments" } } } }
+
   get:
     summary: Read a value
     description: |
@@ -254,6 +273,10 @@ parameters:
   Cocache-Ticket: { in: header, required: true, description: The ticket of the lease, schema: { type: string } }
   limit: { in: query, description: Page size, schema: { type: integer, minimum: 1, maximum: 10000, default: 1000 } }
   cursor: { in: query, description: The cursor returned with the previous page, schema: { type: string } }
+  invalidate: { in: query, description: Discard the values that earlier versions loaded, schema: { type: boolean, default: false } }
+  dry-run: { in: query, description: Run the checks without changing anything, schema: { type: boolean, default: false } }
+  try: { in: query, description: Keys that the code must load without an error, schema: { type: array, maxItems: 16, items: { type: string } } }
+  version: { in: query, description: The version to restore; 0 is the loader in the configuration, schema: { type: integer, minimum: 0 } }
   If-Match: { in: header, description: Entity tags that the current value may have; * matches any value, schema: { type: string } }
   If-None-Match: { in: header, description: "On a read, entity tags that the client has cached. On a write, * requires that the key does not exist", schema: { type: string } }
   Cocache-Version: { in: header, description: The version of the value in the source system, schema: { $ref: "#/components/schemas/Version" } }
@@ -270,12 +293,13 @@ problem:
     - 403 forbidden, cross-origin
     - 404 key-not-found, member-not-found, namespace-not-found, not-found
     - 405 method-not-allowed; 408 request-timeout; 415 unsupported-media-type; 421 misdirected-host
-    - 409 wrong-type, version-not-newer, fill-refused; 412 precondition-failed; 428 version-required
-    - 413 value-too-large, set-too-large, batch-too-large
+    - 409 not-deployable, version-unavailable, deployment-conflict, wrong-type, version-not-newer, fill-refused; 412 precondition-failed; 428 version-required
+    - 413 value-too-large, set-too-large, batch-too-large, artifact-too-large
+    - 422 invalid-artifact
     - 429 rate-limited
     - 500 value-corrupt, internal
     - 502 loader-failed, loader-limit, join-failed
-    - 503 overloaded, loader-retry, l1-unavailable, write-failed, starting, draining
+    - 503 overloaded, loader-retry, l1-unavailable, deployments-unavailable, write-failed, starting, draining
     - 504 load-timeout, not-cached
     - 507 storage-quota-exceeded
   headers:
@@ -393,6 +417,39 @@ components:
               instance: { type: string }
               version: { type: integer, description: The deployment; 0 is the loader in the configuration }
               sha256: { type: string, description: The first 12 digits of the loader's SHA-256 }
+    Deployment:
+      type: object
+      description: engine, sha256 and bytes are omitted after a rollback to the loader in the configuration
+      required: [version, time]
+      properties:
+        version: { type: integer }
+        engine: { enum: [js, wasm] }
+        sha256: { type: string }
+        bytes: { type: integer }
+        time: { type: string, format: date-time }
+        token: { type: string, description: The name of the token that deployed it }
+        invalidate: { type: boolean }
+        rollbackTo: { type: integer, description: The version whose code this one restored }
+    Deployments:
+      type: object
+      required: [version, deployments, instances]
+      properties:
+        version: { type: integer, description: The live version; 0 before the first deployment }
+        deployments: { type: array, description: Newest first, items: { $ref: "#/components/schemas/Deployment" } }
+        instances:
+          type: array
+          description: The instances that reported within the last three heartbeats
+          items:
+            type: object
+            required: [id, host, version, current, seen]
+            properties:
+              id: { type: string }
+              host: { type: string }
+              version: { type: integer }
+              sha256: { type: string }
+              current: { type: boolean, description: The instance runs the live version }
+              error: { type: string, description: Why it cannot }
+              seen: { type: string, format: date-time }
     Counters: { type: object, additionalProperties: { type: integer, minimum: 0 } }
     Problem:
       type: object
@@ -413,4 +470,10 @@ components:
         writeId: { type: string, description: Send this in Cocache-Write-Id to retry the write }
         currentVersion: { $ref: "#/components/schemas/Version" }
         currentEtag: { type: string }
+        errors:
+          type: array
+          description: The position of a syntax error in a deployed script
+          items:
+            type: object
+            properties: { file: { type: string }, line: { type: integer }, column: { type: integer }, message: { type: string } }
         namespaceType: { type: string, description: The namespace type that does not support the operation }

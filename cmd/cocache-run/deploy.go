@@ -1,0 +1,154 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/author"
+)
+
+// rolloutPoll is how often the progress of a rollout is fetched.
+const rolloutPoll = 100 * time.Millisecond
+
+// rolloutFlags are shared by deploy and rollback.
+type rolloutFlags struct {
+	tenantAPI
+	Invalidate bool          `help:"Discard the values that earlier versions loaded."`
+	Try        []string      `sep:"none" placeholder:"KEY" help:"Load this key with the new code first, and change nothing if that fails. Repeatable."`
+	DryRun     bool          `help:"Run the checks without changing anything."`
+	Wait       time.Duration `default:"1m" help:"How long to wait for all instances to switch; 0 does not wait."`
+}
+
+func (f rolloutFlags) query() url.Values {
+	query := url.Values{}
+	for _, key := range f.Try {
+		query.Add("try", key)
+	}
+	if f.Invalidate {
+		query.Set("invalidate", "true")
+	}
+	if f.DryRun {
+		query.Set("dry-run", "true")
+	}
+	return query
+}
+
+type deployCommand struct {
+	Namespace string `arg:"" help:"Namespace with loader.deployable."`
+	File      string `arg:"" help:"A .js or .ts loader, whose imports are bundled, or a .wasm module."`
+	Minify    bool   `help:"Minify a script."`
+	rolloutFlags
+}
+
+// Run uploads the loader and follows its rollout.
+func (d deployCommand) Run(ctx context.Context, io *streams) error {
+	artifact, err := author.ReadArtifact(d.File, d.Minify)
+	if err != nil {
+		return err
+	}
+	for _, warning := range artifact.Warnings {
+		_, _ = fmt.Fprintln(io.err, "warning:", escapeControls(warning))
+	}
+	return d.submit(ctx, io, tenantRequest{method: http.MethodPost, namespace: d.Namespace, path: "deployments", query: d.query(),
+		contentType: artifact.ContentType, body: artifact.Code})
+}
+
+type rollbackCommand struct {
+	Namespace string  `arg:"" help:"Namespace with loader.deployable."`
+	Version   *uint64 `arg:"" optional:"" help:"Version to restore (default: the previous code); 0 is the configured loader."`
+	rolloutFlags
+}
+
+// Run deploys an earlier version again and follows its rollout.
+func (r rollbackCommand) Run(ctx context.Context, io *streams) error {
+	query := r.query()
+	if r.Version != nil {
+		query.Set("version", strconv.FormatUint(*r.Version, 10))
+	}
+	return r.submit(ctx, io, tenantRequest{method: http.MethodPost, namespace: r.Namespace, path: "deployments/rollback", query: query})
+}
+
+func (f rolloutFlags) submit(ctx context.Context, io *streams, req tenantRequest) error {
+	c, err := f.connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	var d deployment
+	if err := c.call(ctx, req, &d); err != nil {
+		return err
+	}
+	progress := func(format string, args ...any) {
+		if !f.JSON {
+			_, _ = fmt.Fprintln(io.out, escapeControls(fmt.Sprintf(format, args...)))
+		}
+	}
+	switch {
+	case f.DryRun:
+		progress("%s passed the checks; nothing was deployed", d.code())
+	case d.RollbackTo != nil:
+		progress("rolled back %s to the code of version %d, as version %d", req.namespace, *d.RollbackTo, d.Version)
+	default:
+		progress("deployed %s version %d (%s)", req.namespace, d.Version, d.code())
+	}
+	if f.JSON {
+		if err := writeJSON(io.out, d); err != nil {
+			return err
+		}
+	}
+	if f.DryRun || f.Wait <= 0 {
+		return nil
+	}
+	return followRollout(ctx, c, req.namespace, d.Version, f.Wait, progress)
+}
+
+// followRollout returns when every instance runs the version. It outlasts errors of the service
+// and of single instances, which retry, until wait has passed.
+func followRollout(ctx context.Context, c *tenantClient, namespace string, version uint64, wait time.Duration, progress func(string, ...any)) error {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	shown := map[string]bool{}
+	once := func(line string) {
+		if !shown[line] {
+			shown[line] = true
+			progress("%s", line)
+		}
+	}
+	obstacle := "the service did not answer"
+	for {
+		switch status, err := c.deployments(ctx, namespace); {
+		case ctx.Err() != nil:
+			return fmt.Errorf("version %d is deployed, but its rollout is incomplete: %s", version, obstacle)
+		case err != nil:
+			obstacle = err.Error()
+		case status.Version > version:
+			return fmt.Errorf("version %d was replaced by version %d during its rollout", version, status.Version)
+		default:
+			var behind []string
+			for _, i := range status.Instances {
+				if i.Version == version && i.Current {
+					continue
+				}
+				behind = append(behind, i.name()+" "+i.state())
+				if i.Error != "" {
+					once(i.name() + " " + i.state())
+				}
+			}
+			total := len(status.Instances)
+			once(fmt.Sprintf("live on %d of %d %s", total-len(behind), total, word(total == 1, "instance", "instances")))
+			if len(behind) == 0 {
+				return nil
+			}
+			obstacle = strings.Join(behind, "; ")
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(rolloutPoll):
+		}
+	}
+}

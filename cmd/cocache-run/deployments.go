@@ -1,0 +1,113 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"text/tabwriter"
+	"time"
+)
+
+// deploymentStatus is the response of GET deployments.
+type deploymentStatus struct {
+	Version     uint64           `json:"version"`
+	Deployments []deployment     `json:"deployments"`
+	Instances   []instanceReport `json:"instances"`
+}
+
+type deployment struct {
+	Version    uint64    `json:"version"`
+	Engine     string    `json:"engine,omitempty"`
+	SHA256     string    `json:"sha256,omitempty"`
+	Bytes      int       `json:"bytes,omitempty"`
+	Time       time.Time `json:"time"`
+	Token      string    `json:"token,omitempty"`
+	Invalidate bool      `json:"invalidate,omitempty"`
+	RollbackTo *uint64   `json:"rollbackTo,omitempty"`
+}
+
+func (d deployment) code() string {
+	if d.SHA256 == "" {
+		return "the configured loader"
+	}
+	return fmt.Sprintf("%s %.12s, %d bytes", d.Engine, d.SHA256, d.Bytes)
+}
+
+func (d deployment) notes(live uint64) string {
+	var notes []string
+	if d.Version == live {
+		notes = append(notes, "live")
+	}
+	if d.RollbackTo != nil {
+		notes = append(notes, fmt.Sprintf("rollback to %d", *d.RollbackTo))
+	}
+	if d.Invalidate {
+		notes = append(notes, "invalidated")
+	}
+	return strings.Join(notes, ", ")
+}
+
+type instanceReport struct {
+	ID      string    `json:"id"`
+	Host    string    `json:"host"`
+	Version uint64    `json:"version"`
+	SHA256  string    `json:"sha256,omitempty"`
+	Current bool      `json:"current"`
+	Error   string    `json:"error,omitempty"`
+	Seen    time.Time `json:"seen"`
+}
+
+func (i instanceReport) name() string { return i.Host + "/" + i.ID }
+
+func (i instanceReport) state() string {
+	switch {
+	case i.Error != "":
+		return "failed: " + i.Error
+	case !i.Current:
+		return "has not switched yet"
+	}
+	return "current"
+}
+
+func (c *tenantClient) deployments(ctx context.Context, namespace string) (status deploymentStatus, err error) {
+	err = c.call(ctx, tenantRequest{method: http.MethodGet, namespace: namespace, path: "deployments"}, &status)
+	return status, err
+}
+
+type deploymentsCommand struct {
+	Namespace string `arg:"" help:"Namespace with loader.deployable."`
+	tenantAPI
+}
+
+// Run prints the history and the version on each instance.
+func (d deploymentsCommand) Run(ctx context.Context, io *streams) error {
+	c, err := d.connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	status, err := c.deployments(ctx, d.Namespace)
+	if err != nil {
+		return err
+	}
+	if d.JSON {
+		return writeJSON(io.out, status)
+	}
+	rows := []string{"VERSION\tTIME\tTOKEN\tCODE\tNOTES"}
+	if len(status.Deployments) == 0 {
+		rows = []string{"no deployments"}
+	}
+	for _, d := range status.Deployments {
+		rows = append(rows, fmt.Sprintf("%d\t%s\t%s\t%s\t%s", d.Version, d.Time.Format(time.RFC3339), d.Token, d.code(), d.notes(status.Version)))
+	}
+	rows = append(rows, "", "INSTANCE\tVERSION\tSTATE")
+	for _, i := range status.Instances {
+		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", i.name(), i.Version, i.state()))
+	}
+	table := tabwriter.NewWriter(io.out, 0, 0, 2, ' ', 0)
+	if _, err := fmt.Fprintln(table, escapeControls(strings.Join(rows, "\n"))); err != nil {
+		return err
+	}
+	return table.Flush()
+}

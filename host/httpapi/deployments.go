@@ -1,0 +1,198 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/httpapi/body"
+	"github.com/cocache/cocache/host/internal/compiler"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const (
+	// trialParameter names a key to load before a deployment goes live. It may be repeated.
+	trialParameter = "try"
+	maxTrialKeys   = 16
+)
+
+func deploymentOperations() map[string]operation {
+	return map[string]operation{
+		http.MethodGet: {name: "list-deployments", reads: true, run: (*call).listDeployments,
+			scopes: []tenant.Scope{tenant.Deploy, tenant.Observe}},
+		http.MethodPost: {name: "deploy", params: []string{"invalidate", trialParameter, "dry-run"}, run: (*call).deploy,
+			scopes: []tenant.Scope{tenant.Deploy}},
+	}
+}
+
+func rollbackOperations() map[string]operation {
+	return map[string]operation{
+		http.MethodPost: {name: "rollback", params: []string{"version", "invalidate", trialParameter, "dry-run"}, run: (*call).rollback,
+			scopes: []tenant.Scope{tenant.Deploy}},
+	}
+}
+
+func (c *call) listDeployments() *problem.Problem {
+	if c.deployments == nil {
+		return c.deploymentProblem(deploy.ErrNotDeployable)
+	}
+	status, err := c.deployments.Status(c.r.Context(), c.Namespace)
+	if err != nil {
+		return c.deploymentProblem(err)
+	}
+	c.writeJSON(status)
+	return nil
+}
+
+func (c *call) deploy() *problem.Problem {
+	req, refused := c.deploymentRequest()
+	if refused != nil {
+		return refused
+	}
+	limit, err := c.deployments.MaxBytes(c.Namespace)
+	if err != nil {
+		return c.deploymentProblem(err)
+	}
+	engine, refused := artifactEngine(c.r)
+	if refused != nil {
+		return refused
+	}
+	code, refused := c.body(limit, problem.TooLarge("artifact-too-large", "deploy.max-bytes", limit))
+	if refused != nil {
+		return refused
+	}
+	if engine == config.JS {
+		code = textfile.Decode(code)
+	}
+	if len(code) == 0 {
+		return problem.InvalidRequest("the request body is empty; send the script or the module")
+	}
+	d, err := c.deployments.Deploy(c.r.Context(), req, engine, code)
+	return c.deployed(req, d, err)
+}
+
+func (c *call) rollback() *problem.Problem {
+	req, refused := c.deploymentRequest()
+	if refused != nil {
+		return refused
+	}
+	var version *uint64
+	if c.query.Has("version") {
+		n, err := strconv.ParseUint(c.query.Get("version"), 10, 64)
+		if err != nil {
+			return problem.InvalidRequest("version must be the number of a deployment, or 0 for the configured loader")
+		}
+		version = &n
+	}
+	if refused := c.noBody(); refused != nil {
+		return refused
+	}
+	d, err := c.deployments.Rollback(c.r.Context(), req, version)
+	return c.deployed(req, d, err)
+}
+
+func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem) {
+	req = deploy.Request{Namespace: c.Namespace, Token: c.token.Name, Try: c.query[trialParameter]}
+	if c.deployments == nil {
+		return req, c.deploymentProblem(deploy.ErrNotDeployable)
+	}
+	if len(req.Try) > maxTrialKeys {
+		return req, problem.InvalidRequest(fmt.Sprintf("at most %d keys can be tried", maxTrialKeys))
+	}
+	for _, key := range req.Try {
+		if limit := c.limits.MaxKeyBytes; len(key) > limit {
+			return req, problem.InvalidRequest(fmt.Sprintf("a key to try exceeds limits.max-key-bytes = %d", limit))
+		}
+	}
+	if req.Invalidate, refused = c.booleanParameter("invalidate"); refused == nil {
+		req.DryRun, refused = c.booleanParameter("dry-run")
+	}
+	return req, refused
+}
+
+func (c *call) booleanParameter(name string) (bool, *problem.Problem) {
+	value := c.query.Get(name)
+	if c.query.Has(name) && value != "true" && value != "false" {
+		return false, problem.InvalidRequest(name + " must be true or false")
+	}
+	return value == "true", nil
+}
+
+func artifactEngine(r *http.Request) (config.Engine, *problem.Problem) {
+	contentType, refused := body.Type(r)
+	if refused != nil {
+		return "", refused
+	}
+	switch mediaType, _, _ := mime.ParseMediaType(contentType); mediaType {
+	case "application/wasm":
+		return config.Wasm, nil
+	case "text/javascript", "application/javascript":
+		return config.JS, nil
+	}
+	return "", problem.UnsupportedMedia("the Content-Type of a deployment must be text/javascript or application/wasm")
+}
+
+func (c *call) deployed(req deploy.Request, d deploy.Deployment, err error) *problem.Problem {
+	if err != nil {
+		return c.deploymentProblem(err)
+	}
+	status := http.StatusCreated
+	if req.DryRun {
+		status = http.StatusOK
+	}
+	c.setHeader("Content-Type", "application/json")
+	c.setHeader("Cache-Control", "no-store")
+	c.head(status)
+	_ = json.NewEncoder(c.w).Encode(d) // fails only if the client is gone
+	return nil
+}
+
+func (c *call) deploymentProblem(err error) *problem.Problem {
+	p := &problem.Problem{Status: http.StatusConflict, Detail: loader.Clean(err.Error())}
+	var limited *deploy.RateError
+	switch {
+	case errors.As(err, new(*deploy.RejectedError)):
+		p.Status, p.Code, p.Members = http.StatusUnprocessableEntity, "invalid-artifact", rejectionMembers(err)
+	case errors.As(err, &limited):
+		p.Status, p.Code, p.RetryAfter = http.StatusTooManyRequests, "rate-limited", limited.RetryAfter
+		p.Limit, p.Value = "deploy.max-per-minute", strconv.Itoa(limited.Limit)
+	case errors.As(err, new(*deploy.UnavailableError)):
+		p.Status, p.Code, p.RetryAfter = http.StatusServiceUnavailable, "deployments-unavailable", time.Second
+		if errors.Is(err, deploy.ErrOutcomeUnknown) {
+			p.OutcomeUnknown, p.Detail = new(true), p.Detail+"; "+deploy.ErrOutcomeUnknown.Error()
+		}
+	case errors.Is(err, deploy.ErrNotDeployable):
+		p.Code = "not-deployable"
+	case errors.Is(err, deploy.ErrNoVersion):
+		p.Code = "version-unavailable"
+	case errors.Is(err, deploy.ErrConflict):
+		p.Code = "deployment-conflict"
+	default:
+		return problem.Of(c.r.Context(), err)
+	}
+	return p
+}
+
+// rejectionMembers returns the position or the limit that an artifact was rejected for.
+func rejectionMembers(err error) problem.Members {
+	if e, ok := errors.AsType[*guest.SyntaxError](err); ok {
+		return problem.Members{Errors: []problem.Fault{{File: loader.Clean(e.File), Line: e.Line, Column: e.Column, Message: e.Message}}}
+	}
+	if e, ok := errors.AsType[*compiler.LimitError](err); ok {
+		return problem.Members{Limit: e.Setting, Value: e.Value}
+	}
+	if e, ok := errors.AsType[*loader.Error](err); ok {
+		return problem.Members{Limit: e.Limit, Value: e.Value, LoaderCode: e.Code}
+	}
+	return problem.Members{}
+}

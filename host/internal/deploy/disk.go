@@ -1,0 +1,122 @@
+package deploy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/files"
+)
+
+const (
+	recordFile     = "record"
+	artifactSuffix = ".artifact"
+)
+
+var errNoDirectory = errors.New("the service has no state directory; set deploy.dir")
+
+// disk is an instance's copy of one namespace's record and artifacts. Its content is authenticated
+// like that of Redis. Instances on one machine may share it.
+type disk struct {
+	dir    string // empty if there is none
+	signer signer
+}
+
+func newDisk(namespace string, settings config.Deploy) disk {
+	d := disk{signer: newSigner(namespace, settings)}
+	if settings.Dir != "" {
+		d.dir = filepath.Join(settings.Dir, namespace)
+	} else if state := stateDir(); state != "" {
+		d.dir = filepath.Join(state, "deployments", files.Sum([]byte(settings.ConfigFile))[:16], namespace)
+	}
+	return d
+}
+
+// stateDir prefers the directories that systemd provides, of which it may list several.
+func stateDir() string {
+	if dirs := cmp.Or(os.Getenv("STATE_DIRECTORY"), os.Getenv("CACHE_DIRECTORY")); dirs != "" {
+		return filepath.SplitList(dirs)[0]
+	}
+	if state := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(state) {
+		return filepath.Join(state, "cocache")
+	}
+	if home, err := os.UserHomeDir(); err == nil {
+		return filepath.Join(home, ".local", "state", "cocache")
+	}
+	return ""
+}
+
+// record returns the zero record if there is no copy.
+func (d disk) record() (record, error) {
+	if d.dir == "" {
+		return record{}, nil
+	}
+	stored, err := os.ReadFile(filepath.Join(d.dir, recordFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return record{}, nil
+	}
+	if err != nil {
+		return record{}, err
+	}
+	r, _, err := d.signer.decode(string(stored))
+	return r, err
+}
+
+// artifact returns nil unless the disk has an intact copy.
+func (d disk) artifact(sum string) []byte {
+	if d.dir == "" {
+		return nil
+	}
+	code, err := os.ReadFile(filepath.Join(d.dir, sum+artifactSuffix))
+	if err != nil || files.Sum(code) != sum {
+		return nil
+	}
+	return code
+}
+
+// save stores r with its live artifact, which may be nil, and removes artifacts that left the history.
+func (d disk) save(r record, code []byte) error {
+	if d.dir == "" {
+		return errNoDirectory
+	}
+	if saved, _ := d.record(); saved.Revision > r.Revision {
+		return nil // another instance that shares the directory is ahead
+	}
+	if err := os.MkdirAll(d.dir, 0o700); err != nil {
+		return err
+	}
+	var errs []error
+	if sum := r.live().SHA256; code != nil && d.artifact(sum) == nil {
+		errs = append(errs, d.write(sum+artifactSuffix, code))
+	}
+	errs = append(errs, d.write(recordFile, []byte(d.signer.encode(r))))
+	entries, err := os.ReadDir(d.dir)
+	for _, e := range entries {
+		if sum, ok := strings.CutSuffix(e.Name(), artifactSuffix); ok && !r.uses(sum) {
+			errs = append(errs, os.RemoveAll(filepath.Join(d.dir, e.Name())))
+		}
+	}
+	return errors.Join(append(errs, err)...)
+}
+
+// write replaces a file atomically.
+func (d disk) write(name string, content []byte) error {
+	f, err := os.CreateTemp(d.dir, ".write-*")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(content)
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		err = os.Rename(f.Name(), filepath.Join(d.dir, name))
+	}
+	if err != nil {
+		_ = os.Remove(f.Name())
+		return fmt.Errorf("write %s: %w", name, err)
+	}
+	return nil
+}

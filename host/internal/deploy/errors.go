@@ -1,0 +1,55 @@
+package deploy
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// Errors of a Manager's requests. After any of them the live version is unchanged.
+var (
+	ErrNotDeployable = errors.New("the namespace does not accept deployments; its operator must set loader.deployable: true")
+	ErrNoVersion     = errors.New("cannot roll back")
+	ErrConflict      = errors.New("the deployment record cannot be updated")
+)
+
+// RejectedError is an artifact that failed to compile, to start or to load a trial key.
+type RejectedError struct{ Err error }
+
+func (e *RejectedError) Error() string { return e.Err.Error() }
+func (e *RejectedError) Unwrap() error { return e.Err }
+
+// UnavailableError is a failure of Redis or of the host. Its text is safe to show to a tenant.
+type UnavailableError struct{ Err error }
+
+func (e *UnavailableError) Unwrap() error { return e.Err }
+
+func (e *UnavailableError) Error() string {
+	if _, ofRedis := errors.AsType[*l1.Error](e.Err); ofRedis {
+		return l1.Trouble(e.Err)
+	}
+	return "this instance cannot compile or start a loader now"
+}
+
+// ErrOutcomeUnknown marks an UnavailableError after which the deployment may still go live.
+var ErrOutcomeUnknown = errors.New("the deployment may have been recorded")
+
+// RateError is an attempt beyond deploy.max-per-minute.
+type RateError struct {
+	Limit      int
+	RetryAfter time.Duration
+}
+
+func (e *RateError) Error() string {
+	return fmt.Sprintf("the namespace exceeded deploy.max-per-minute = %d", e.Limit)
+}
+
+// unknownVersion explains why an instance without a disk copy cannot tell what is deployed.
+func unknownVersion(err error) error {
+	if _, ofRedis := errors.AsType[*l1.Error](err); ofRedis {
+		err = &UnavailableError{err}
+	}
+	return fmt.Errorf("the deployed version is unknown: %w", err)
+}

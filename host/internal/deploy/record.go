@@ -1,0 +1,182 @@
+package deploy
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+)
+
+// Deployment is one version of a namespace's loader. It is part of the stored record and of the API.
+type Deployment struct {
+	Version uint64 `json:"version"`
+	// Engine, SHA256 and Bytes describe the artifact. They are empty after a rollback to the
+	// configured loader.
+	Engine     config.Engine `json:"engine,omitempty"`
+	SHA256     string        `json:"sha256,omitempty"`
+	Bytes      int           `json:"bytes,omitempty"`
+	Time       time.Time     `json:"time"`
+	Token      string        `json:"token,omitempty"` // the token's name
+	Invalidate bool          `json:"invalidate,omitempty"`
+	RollbackTo *uint64       `json:"rollbackTo,omitempty"`
+}
+
+// record is the deployment history of a namespace. The zero record has no deployments.
+//
+// Revision and Generation advance to at least the current time in milliseconds. A record that is
+// started from nothing, after every copy was lost, therefore still outranks the older ones.
+type record struct {
+	Revision   uint64       `json:"revision"`   // orders the copies of the record
+	Generation uint64       `json:"generation"` // see cache.Options.Generation
+	History    []Deployment `json:"history"`    // newest first
+}
+
+// live returns the current deployment, which has version 0 if there is none.
+func (r record) live() Deployment {
+	if len(r.History) == 0 {
+		return Deployment{}
+	}
+	return r.History[0]
+}
+
+// with returns the record in which d is the next version.
+func (r record) with(d Deployment, maxHistory int) record {
+	now := uint64(d.Time.UnixMilli())
+	d.Version = r.live().Version + 1
+	r.Revision = max(r.Revision+1, now)
+	if d.Invalidate {
+		r.Generation = max(r.Generation+1, now)
+	}
+	r.History = slices.Concat([]Deployment{d}, r.History[:min(len(r.History), maxHistory-1)])
+	return r
+}
+
+// merge returns the later of two copies, or a if they have the same revision. The result has the
+// higher of their generations, even if the later copy does not descend from the other.
+func merge(a, b record) record {
+	if b.Revision > a.Revision {
+		a, b = b, a
+	}
+	if b.Generation > a.Generation {
+		a.Revision, a.Generation = a.Revision+1, b.Generation
+	}
+	return a
+}
+
+// uses reports whether a version in the history has the given artifact.
+func (r record) uses(sum string) bool {
+	return slices.ContainsFunc(r.History, func(d Deployment) bool { return d.SHA256 == sum })
+}
+
+// rollbackTarget finds a version. For nil it finds the latest one whose code is not live.
+// Version 0 is the configured loader, if there is one.
+func (r record) rollbackTarget(version *uint64, hasConfigured bool) (Deployment, error) {
+	candidates := r.History
+	if hasConfigured && len(candidates) > 0 {
+		candidates = append(slices.Clone(candidates), Deployment{})
+	}
+	for _, d := range candidates {
+		if version == nil && d.SHA256 != r.live().SHA256 || version != nil && d.Version == *version {
+			return d, nil
+		}
+	}
+	if version != nil {
+		return Deployment{}, fmt.Errorf("%w: version %d is not in the history", ErrNoVersion, *version)
+	}
+	return Deployment{}, fmt.Errorf("%w: the history has no earlier code", ErrNoVersion)
+}
+
+// A stored record is a header line followed by the record as JSON:
+//
+//	cocache-deployments 1 KEYID:MAC [KEYID:MAC]
+//
+// There is one HMAC-SHA256 for each configured key, so that instances can change keys one by one.
+const (
+	recordMagic  = "cocache-deployments"
+	recordFormat = "1"
+)
+
+var (
+	errCorrupt     = errors.New("the deployment record is damaged or forged")
+	errUnknownKey  = errors.New("the deployment record is signed with a different deploy.key")
+	errNewerFormat = errors.New("the deployment record was written by a newer release")
+)
+
+// signer encodes and authenticates the records of one namespace.
+type signer struct {
+	namespace string
+	keys      []string
+}
+
+func newSigner(namespace string, settings config.Deploy) signer {
+	s := signer{namespace, []string{settings.Key}}
+	if settings.PreviousKey != "" {
+		s.keys = append(s.keys, settings.PreviousKey)
+	}
+	return s
+}
+
+func (s signer) encode(r record) string {
+	body, err := json.Marshal(r)
+	if err != nil {
+		panic(err) // every field can be encoded
+	}
+	header := []string{recordMagic, recordFormat}
+	for _, key := range s.keys {
+		header = append(header, keyID(key)+":"+s.sign(key, string(body)))
+	}
+	return strings.Join(header, " ") + "\n" + string(body)
+}
+
+// decode returns an authentic record, and whether every key has signed it.
+func (s signer) decode(stored string) (r record, signedByAll bool, err error) {
+	line, body, _ := strings.Cut(stored, "\n")
+	header := strings.Fields(line)
+	if len(header) < 3 || header[0] != recordMagic {
+		return record{}, false, errCorrupt
+	}
+	if header[1] != recordFormat {
+		return record{}, false, errNewerFormat
+	}
+	signatures := 0
+	for _, key := range s.keys {
+		for _, signature := range header[2:] {
+			mac, ours := strings.CutPrefix(signature, keyID(key)+":")
+			if !ours {
+				continue
+			}
+			if !hmac.Equal([]byte(mac), []byte(s.sign(key, body))) {
+				return record{}, false, errCorrupt
+			}
+			signatures++
+			break
+		}
+	}
+	if signatures == 0 {
+		return record{}, false, errUnknownKey
+	}
+	if json.Unmarshal([]byte(body), &r) != nil {
+		return record{}, false, errCorrupt
+	}
+	return r, signatures == len(s.keys), nil
+}
+
+// sign includes the namespace, so that a record cannot be copied to another one.
+func (s signer) sign(key, body string) string {
+	return hexMAC(key, recordMagic+" "+recordFormat+"\n"+s.namespace+"\n"+body)
+}
+
+func keyID(key string) string { return hexMAC(key, "key id")[:8] }
+
+func hexMAC(key, message string) string {
+	mac := hmac.New(sha256.New, []byte(key))
+	mac.Write([]byte(message))
+	return hex.EncodeToString(mac.Sum(nil))
+}

@@ -1,0 +1,215 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const (
+	// maxSwaps bounds the retries of a compare-and-set that loses to other instances.
+	maxSwaps = 20
+	// maxActivationWait bounds how long a response waits for the local instance to switch.
+	maxActivationWait = 30 * time.Second
+)
+
+// Request is what deployments and rollbacks have in common.
+type Request struct {
+	Namespace  string
+	Token      string   // the name of the caller's token, for the history and the log
+	Try        []string // keys that must load before the code goes live
+	Invalidate bool
+	DryRun     bool // stop after the checks
+}
+
+// Status is a namespace's history and the state of its rollout.
+type Status struct {
+	Version     uint64       `json:"version"`     // the live one; 0 before the first deployment
+	Deployments []Deployment `json:"deployments"` // newest first
+	Instances   []Instance   `json:"instances"`
+}
+
+// MaxBytes returns the size limit of an upload to a namespace.
+func (m *Manager) MaxBytes(namespace string) (int64, error) {
+	f, err := m.follower(namespace)
+	if err != nil {
+		return 0, err
+	}
+	return f.settings.Load().MaxBytes, nil
+}
+
+// Deploy checks an artifact and makes it the live version. When it returns, this instance has
+// normally switched to it. The result of a dry run has version 0.
+func (m *Manager) Deploy(ctx context.Context, req Request, engine config.Engine, code []byte) (Deployment, error) {
+	return m.submit(ctx, req, func(*follower) (Release, error) {
+		return Release{Deployment: Deployment{Engine: engine, SHA256: files.Sum(code), Bytes: len(code)}, Code: code}, nil
+	})
+}
+
+// Rollback deploys the code of an earlier version again. A nil version selects the previous code.
+func (m *Manager) Rollback(ctx context.Context, req Request, version *uint64) (Deployment, error) {
+	return m.submit(ctx, req, func(f *follower) (Release, error) {
+		if _, err := f.readForUpdate(ctx); err != nil {
+			return Release{}, err
+		}
+		old, err := f.known().rollbackTarget(version, f.hasConfigured.Load())
+		if err != nil {
+			return Release{}, err
+		}
+		code, err := f.artifact(ctx, old)
+		if errors.Is(err, errNoArtifact) {
+			err = fmt.Errorf("%w to version %d: %w", ErrNoVersion, old.Version, err)
+		}
+		return Release{Deployment: Deployment{Engine: old.Engine, SHA256: old.SHA256, Bytes: old.Bytes, RollbackTo: &old.Version}, Code: code}, err
+	})
+}
+
+// Status reads the history and the instances' reports.
+func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) {
+	f, err := m.follower(namespace)
+	if err != nil {
+		return Status{}, err
+	}
+	if _, err := f.read(ctx); errors.As(err, new(*l1.Error)) { // other errors appear in this instance's report
+		return Status{}, &UnavailableError{err}
+	}
+	instances, err := f.store.instances(ctx, f.instance())
+	if err != nil {
+		return Status{}, &UnavailableError{err}
+	}
+	r := f.known()
+	live := r.live()
+	for i, instance := range instances {
+		instances[i].Current = instance.Version == live.Version && instance.SHA256 == live.SHA256 && instance.Error == ""
+	}
+	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances}, nil
+}
+
+// submit counts and logs an attempt to deploy what candidate returns.
+func (m *Manager) submit(ctx context.Context, req Request, candidate func(*follower) (Release, error)) (Deployment, error) {
+	f, err := m.follower(req.Namespace)
+	if err != nil {
+		return Deployment{}, err
+	}
+	if err := f.attempts.take(f.settings.Load().MaxPerMinute); err != nil {
+		m.counters.attempt(outcomeLimited)
+		return Deployment{}, err
+	}
+	d, err := f.submit(ctx, req, candidate)
+	log := f.log.With("token", req.Token)
+	switch {
+	case errors.As(err, new(*RejectedError)), errors.Is(err, ErrNoVersion):
+		m.counters.attempt(outcomeRejected)
+		log.Info("deployment rejected", "error", loader.Clean(err.Error()))
+	case err != nil:
+		m.counters.attempt(outcomeFailed)
+		log.Warn("deployment failed", "error", loader.Clean(err.Error()))
+	case req.DryRun:
+		m.counters.attempt(outcomeChecked)
+	case d.RollbackTo != nil:
+		m.counters.attempt(outcomeRolledBack)
+		log.Info("loader rolled back", "version", d.Version, "to", *d.RollbackTo, "sha256", d.SHA256, "invalidate", d.Invalidate)
+	default:
+		m.counters.attempt(outcomeDeployed)
+		log.Info("loader deployed", "version", d.Version, "engine", d.Engine, "sha256", d.SHA256, "invalidate", d.Invalidate)
+	}
+	return d, err
+}
+
+func (f *follower) submit(ctx context.Context, req Request, candidate func(*follower) (Release, error)) (Deployment, error) {
+	select { // one at a time, so that a tenant cannot fill the queue of the compiler
+	case f.uploadSlot <- struct{}{}:
+		defer func() { <-f.uploadSlot }()
+	case <-ctx.Done():
+		return Deployment{}, context.Cause(ctx)
+	}
+	release, err := candidate(f)
+	if err != nil {
+		return Deployment{}, err
+	}
+	switch err := f.m.runtime.Check(ctx, f.name, release, req.Try); {
+	case ctx.Err() != nil:
+		return Deployment{}, context.Cause(ctx)
+	case errors.Is(err, loader.ErrHostResources):
+		return Deployment{}, &UnavailableError{err}
+	case errors.Is(err, ErrNotDeployable):
+		return Deployment{}, err
+	case err != nil:
+		return Deployment{}, &RejectedError{err}
+	}
+	release.Token, release.Invalidate, release.Time = req.Token, req.Invalidate, time.Now().UTC().Truncate(time.Millisecond)
+	if req.DryRun {
+		return release.Deployment, nil
+	}
+	r, err := f.commit(context.WithoutCancel(ctx), release)
+	if err != nil {
+		return Deployment{}, err
+	}
+	f.activationDue.notify()
+	ctx, cancel := context.WithTimeout(ctx, maxActivationWait)
+	defer cancel()
+	f.await(ctx, func(s state) bool { return !f.behind(s) || s.failed() })
+	return r.live(), nil
+}
+
+// commit stores the artifact and then appends its deployment to the record.
+func (f *follower) commit(ctx context.Context, release Release) (record, error) {
+	if release.Code != nil {
+		if err := f.store.upload(ctx, release.SHA256, release.Code); err != nil {
+			return record{}, &UnavailableError{err}
+		}
+	}
+	for range maxSwaps {
+		stored, err := f.readForUpdate(ctx)
+		if err != nil {
+			return record{}, err
+		}
+		settings, old := f.settings.Load(), f.known()
+		next := old.with(release.Deployment, settings.MaxHistory)
+		swapped, err := f.store.swapRecord(ctx, stored.text, settings.disk.signer.encode(next))
+		if failure, ok := errors.AsType[*l1.Error](err); ok && failure.OutcomeUnknown {
+			err = errors.Join(err, ErrOutcomeUnknown)
+		}
+		if err != nil {
+			return record{}, &UnavailableError{err}
+		}
+		if swapped {
+			f.update(func(s *state) { s.record, s.recordErr = merge(next, s.record), nil })
+			f.settleArtifacts(ctx, old, next)
+			return next, nil
+		}
+	}
+	return record{}, fmt.Errorf("%w: too many concurrent deployments; try again", ErrConflict)
+}
+
+// readForUpdate accepts a record that is not authentic, so that a deployment can replace it.
+func (f *follower) readForUpdate(ctx context.Context) (storedRecord, error) {
+	switch stored, err := f.read(ctx); {
+	case err == nil, errors.Is(err, errCorrupt), errors.Is(err, errUnknownKey):
+		return stored, nil
+	case errors.Is(err, errNewerFormat):
+		return stored, fmt.Errorf("%w: %w; deploy through an upgraded instance", ErrConflict, err)
+	default:
+		return stored, &UnavailableError{err}
+	}
+}
+
+// settleArtifacts keeps the new artifact and deletes those that left the history. If a concurrent
+// deployment has just reused one of those, the next sync restores it.
+func (f *follower) settleArtifacts(ctx context.Context, old, next record) {
+	err := f.restoreArtifact(ctx, next.live())
+	for _, d := range old.History {
+		if d.SHA256 != "" && !next.uses(d.SHA256) {
+			err = errors.Join(err, f.store.deleteArtifact(ctx, d.SHA256))
+		}
+	}
+	if err != nil {
+		f.log.Warn("failed to clean up deployment artifacts in Redis", "error", err)
+	}
+}
