@@ -39,6 +39,8 @@ func fill(v reflect.Value, n uint64) {
 		v.SetInt(int64(n))
 	case reflect.Uint64:
 		v.SetUint(n)
+	case reflect.Bool:
+		v.SetBool(n > 0)
 	default:
 		panic("figures hold a " + v.Kind().String())
 	}
