@@ -26,6 +26,7 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -37,6 +38,7 @@ type Host struct {
 	embedded    *embedded.Server // nil with a real Redis
 	redis       *l1.Client
 	feed        feed
+	group       cache.Group
 	evictions   *evictions
 	credentials *redisCredentials
 	opener      *loading.Opener

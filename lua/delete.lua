@@ -19,7 +19,7 @@ if now > tonumber(ARGV[1]) then return {'late', clock} end
 
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
 local head = redis.pcall('GETRANGE', KEYS[1], 0, 57)
-local nothing = type(head) == 'string' and #head == 58 and string.find(head, '^\255\204[12]')
+local nothing = type(head) == 'string' and #head == 58 and string.find(head, '^\255\204[123]')
   and (string.sub(head, 4, 4) ~= 'V' or (tonumber(string.sub(head, 44, 58)) or 0) <= now)
 local existed = redis.call('DEL', KEYS[1]) == 1 and not nothing
 return {'done', clock, existed and '1' or '0'}

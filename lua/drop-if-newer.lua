@@ -30,7 +30,7 @@ local version, least, value = ARGV[4], string.rep('0', 20), false
 local stale_ttl, stale_until, since = tonumber(ARGV[6]), 0, ''
 local head = redis.pcall('GETRANGE', KEYS[1], 0, 142)
 if type(head) == 'table' and not string.find(head.err, 'WRONGTYPE', 1, true) then return head end
-local ours = type(head) == 'string' and #head == 143 and string.find(head, '^\255\204[12]')
+local ours = type(head) == 'string' and #head == 143 and string.find(head, '^\255\204[123]')
   and not string.find(string.sub(head, 29, 143), '%D')
 if ours then
   local state, ends = string.sub(head, 4, 4), tonumber(string.sub(head, 44, 58))

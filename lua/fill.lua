@@ -10,6 +10,7 @@
 --   3 ttl        ms; -1: never expires; 0: already expired
 --   4 tail       the entry from its version field on
 --   5 versions   1 where they count, else 0
+--   6 keep       the key's expiry in Redis, ms: ttl and the grace period
 -- Replies
 --   stored now version
 --   refused now    the key holds something else; nothing was done
@@ -25,7 +26,7 @@ if type(head) == 'table' then
   if string.find(head.err, 'WRONGTYPE', 1, true) then return {'refused', clock} end
   return head
 end
-if not string.find(head, '^\255\204[12]') or string.sub(head, 5, 28) ~= ARGV[1] then return {'refused', clock} end
+if not string.find(head, '^\255\204[123]') or string.sub(head, 5, 28) ~= ARGV[1] then return {'refused', clock} end
 
 local NONE = string.rep('\0', 24) .. string.rep('0', 15)
 local tail, floor, floor_left = ARGV[4], string.rep('0', 35), 0
@@ -56,6 +57,6 @@ local entry = '\255\204' .. ARGV[2] .. NONE .. pad(ends) .. floor .. string.rep(
 if ARGV[3] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else
-  redis.call('SET', KEYS[1], entry, 'PX', floor_left <= ends - now and ARGV[3] or string.format('%.0f', floor_left))
+  redis.call('SET', KEYS[1], entry, 'PX', floor_left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', floor_left))
 end
 return {'stored', clock, string.sub(tail, 1, 20)}

@@ -34,7 +34,7 @@ local function pad(n) return string.format('%015.0f', n) end
 -- what_stays: the end of the stale copy that the entry leaves behind and when it was
 -- invalidated, 0 for none; and the version that it leaves.
 local function what_stays(head)
-  if type(head) ~= 'string' or #head < 143 or not string.find(head, '^\255\204[12]')
+  if type(head) ~= 'string' or #head < 143 or not string.find(head, '^\255\204[123]')
     or string.find(string.sub(head, 29, 143), '%D') then
     return 0, '', ANY
   end

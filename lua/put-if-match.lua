@@ -29,7 +29,7 @@ if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
 local head = redis.pcall('GETRANGE', KEYS[1], 0, 205)
 if type(head) == 'table' and not string.find(head.err, 'WRONGTYPE', 1, true) then return head end
 local exists, digest = head ~= '' or redis.call('EXISTS', KEYS[1]) == 1, ''
-if exists and type(head) == 'string' and string.find(head, '^\255\204[12]') then
+if exists and type(head) == 'string' and string.find(head, '^\255\204[123]') then
   local lives = (tonumber(string.sub(head, 44, 58)) or 0) > now
   if lives and string.sub(head, 175, 206) == string.sub(ARGV[7], 52, 83) then return {'same', clock} end
   exists = lives and string.sub(head, 4, 4) == 'V'

@@ -11,12 +11,13 @@
 --   4 ttl         ms; -1: never expires
 --   5 tail        the entry from its version field on
 --   6 equal       1: where there is no value, the version that is remembered will do too; else 0
---   7 format      the entry's: 1, or 2 with a compressed payload
+--   7 format      the entry's format
+--   8 keep        the key's expiry in Redis, ms: ttl and the grace period
 -- Replies
 --   late now            began after not-after; nothing was done
 --   stored now
 --   same now            the key holds this version with these bytes already
---   alike now entry     the key holds this version, but one of the two is compressed: the caller compares
+--   alike now entry     the key holds this version, but one of the two is not in format 1: the caller compares
 --   older now version   the key was left alone; version: the one it is at
 -- Keeps: I2 I4 I7 I8 I15
 local time = redis.call('TIME')
@@ -29,7 +30,7 @@ local tail, least, value = ARGV[5], string.rep('0', 20), false
 local floor, floor_left = string.rep('0', 35), 0
 local entry = redis.pcall('GET', KEYS[1])
 if type(entry) == 'table' and not string.find(entry.err, 'WRONGTYPE', 1, true) then return entry end
-if type(entry) == 'string' and #entry >= 174 and string.find(entry, '^\255\204[12]')
+if type(entry) == 'string' and #entry >= 174 and string.find(entry, '^\255\204[123]')
   and not string.find(string.sub(entry, 29, 143), '%D') then
   local state = string.sub(entry, 4, 4)
   floor_left = tonumber(string.sub(entry, 79, 93)) - now
@@ -54,6 +55,6 @@ entry = '\255\204' .. ARGV[7] .. 'V' .. string.rep('\0', 24) .. string.rep('0', 
 if ARGV[4] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else
-  redis.call('SET', KEYS[1], entry, 'PX', string.format('%.0f', math.max(tonumber(ARGV[4]), floor_left)))
+  redis.call('SET', KEYS[1], entry, 'PX', string.format('%.0f', math.max(tonumber(ARGV[8]), floor_left)))
 end
 return {'stored', clock}

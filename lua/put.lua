@@ -11,6 +11,7 @@
 --   4 state       V or M behind the entry's format, as in 1V
 --   5 ttl         ms; -1: never expires
 --   6 tail        the entry from its version field on
+--   7 keep        the key's expiry in Redis, ms: ttl and the grace period
 -- Replies
 --   late now      began after not-after; nothing was done
 --   stored now
@@ -27,6 +28,6 @@ local entry = '\255\204' .. ARGV[4] .. string.rep('\0', 24) .. string.rep('0', 1
 if ARGV[5] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else
-  redis.call('SET', KEYS[1], entry, 'PX', ARGV[5])
+  redis.call('SET', KEYS[1], entry, 'PX', ARGV[7])
 end
 return {'stored', clock}

@@ -1,5 +1,6 @@
 -- read: return a living value or negative entry; on a miss take the lease in
--- the same step; inside the refresh window take the refresh token.
+-- the same step; inside the refresh window take the refresh token. A value that
+-- expired less than grace ago is returned too, and its refresh token replaces the lease.
 --
 -- KEYS
 --   1 entry
@@ -9,9 +10,11 @@
 --   3 lease-ttl        life of a lease or refresh token, ms
 --   4 refresh-window   rest of life, ms, at which a refresh token may be taken; 0: the token is for a lease
 --   5 most             length of the longest entry to answer with
+--   6 grace            how long after its expiry a value is still returned, ms
 -- Replies
 --   late now                     began after not-after; nothing was done
 --   value now entry refresh      refresh is granted, held or none
+--   expired now entry refresh    the same for a value in its grace period
 --   lease now copy floor         the token now holds the lease; copy: the entry with a living stale value, or empty
 --   held now left copy floor     another token holds the lease for left ms more; copy as above
 --   long now length              the entry is longer than most; nothing was done
@@ -19,7 +22,7 @@
 --   unreadable now content       not an entry of ours
 --   newer now                    an entry of a later format
 --   foreign-type now             not a string
--- Keeps: I2 I4 I8 I14 I15
+-- Keeps: I2 I4 I8 I14 I15 I19
 local NONE = string.rep('\0', 24)
 local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
 local stale_until, floor_until, floor = 0, 0, string.rep('0', 35)
@@ -39,7 +42,7 @@ if #entry > tonumber(ARGV[5]) then return {'long', clock, string.format('%.0f', 
 if entry ~= '' or redis.call('EXISTS', KEYS[1]) == 1 then
   if string.sub(entry, 1, 2) ~= '\255\204' then return {'unreadable', clock, entry} end
   local format = string.sub(entry, 3, 3)
-  if format > '2' then return {'newer', clock} end
+  if format > '3' then return {'newer', clock} end
   local state = string.sub(entry, 4, 4)
   if format < '1' or #entry < 174 or not string.find('LVMST', state, 1, true)
     or not string.find(string.sub(entry, 29, 143), '^%d*$') then
@@ -60,14 +63,15 @@ if entry ~= '' or redis.call('EXISTS', KEYS[1]) == 1 then
     end
   elseif state == 'S' or state == 'T' then
     -- nobody holds a lease: as absent, but for the copy and the floor
-  elseif ends > now then
+  elseif ends > now or state == 'V' and now - ends < tonumber(ARGV[6]) then
     local refresh = 'none'
     local window = tonumber(ARGV[4])
-    if ARGV[2] ~= '' and window > 0 and ends - now <= window then
+    if ARGV[2] ~= '' and (ends <= now or window > 0 and ends - now <= window) then
       local held = string.sub(entry, 5, 28) ~= NONE and issued <= now and now - issued < tonumber(ARGV[3])
       refresh = held and 'held' or 'granted'
       if not held then redis.call('SETRANGE', KEYS[1], 4, ARGV[2] .. pad(now)) end
     end
+    if ends <= now then return {'expired', clock, entry, refresh} end
     return {'value', clock, entry, refresh}
   end
 end

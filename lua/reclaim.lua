@@ -28,7 +28,7 @@ if not content or redis.sha1hex(content) ~= ARGV[2] then return {'changed', cloc
 
 local function pad(n) return string.format('%015.0f', n) end
 local floor, lasts = string.rep('0', 35), tonumber(ARGV[4])
-if ARGV[5] ~= '0' and #content >= 143 and string.find(content, '^\255\204[12]')
+if ARGV[5] ~= '0' and #content >= 143 and string.find(content, '^\255\204[123]')
   and not string.find(string.sub(content, 29, 143), '%D') then
   local least = string.sub(content, 124, 143)
   if tonumber(string.sub(content, 79, 93)) > now and string.sub(content, 59, 78) > least then

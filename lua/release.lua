@@ -1,7 +1,7 @@
 -- release: give a token back unused, if the key still holds exactly this one. A
 -- stale copy beside a lease stays until its own end, and so does a floor. A refresh
--- token may be made older instead: it keeps others from taking one until it has run
--- out.
+-- token may be replaced by an older pause marker instead, which keeps others from taking
+-- one until it has run out, and tells them that no load is running.
 --
 -- KEYS
 --   1 entry
@@ -21,12 +21,12 @@ if type(head) == 'table' then
   if string.find(head.err, 'WRONGTYPE', 1, true) then return {'refused', clock} end
   return head
 end
-if not string.find(head, '^\255\204[12]') or string.sub(head, 5, 28) ~= ARGV[1] then return {'refused', clock} end
+if not string.find(head, '^\255\204[123]') or string.sub(head, 5, 28) ~= ARGV[1] then return {'refused', clock} end
 
 local none = string.rep('\0', 24) .. string.rep('0', 15)
 if string.sub(head, 4, 4) ~= 'L' then
   local age = tonumber(ARGV[2])
-  redis.call('SETRANGE', KEYS[1], 4, age < 0 and none or ARGV[1] .. string.format('%015.0f', now - age))
+  redis.call('SETRANGE', KEYS[1], 4, age < 0 and none or string.rep('\255', 24) .. string.format('%015.0f', now - age))
   return {'released', clock}
 end
 local stale_left = (tonumber(string.sub(head, 94, 108)) or 0) - now

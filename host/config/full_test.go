@@ -105,13 +105,15 @@ func TestFull(t *testing.T) {
 			{Name: "users", CacheControl: "private, max-age=5", Policy: policy.Policy{
 				Type: policy.Cache, TombstoneTTL: 24 * time.Hour, MaxSetMembers: 100_000,
 				TTL: 90 * time.Minute, MaxTTL: 24 * time.Hour, TTLJitter: 5, AbsentTTL: policy.Forever,
-				RefreshWindow: time.Minute, StaleTTL: 5 * time.Second, LeaseTTL: 20 * time.Second, LeaseWait: 4 * time.Second,
+				RefreshWindow: time.Minute, StaleTTL: 5 * time.Second, StaleWhileRevalidate: policy.Off, StaleIfError: policy.Off,
+				LeaseTTL: 20 * time.Second, LeaseWait: 4 * time.Second,
 				LeasePoll: policy.Poll{Min: time.Millisecond, Max: time.Millisecond},
 				Local: policy.Local{
 					Disabled: true, MaxAge: 2 * time.Minute, DegradedMaxAge: 3 * time.Second, MaxEntries: 5, MaxBytes: 1 << 20,
 				},
 				Loads: policy.Loads{Timeout: 10 * time.Second, MaxConcurrent: 3, MaxQueued: 4, QueueWait: 6 * time.Second,
-					BatchWindow: 2 * time.Millisecond, BatchKeys: 7},
+					BatchWindow: 2 * time.Millisecond, BatchKeys: 7,
+					SoftTimeout: policy.Off, MaxBackoff: 2 * time.Second, CircuitBreaker: policy.CircuitBreaker{Cooldown: 5 * time.Second}},
 				ReadFailure: policy.Error, InvalidateFailure: policy.Error, UnknownRead: policy.AbsentUnknown, Codec: policy.Msgpack,
 				Compress: policy.Compress{Kind: policy.Zstd, MinBytes: 2 << 10}, Limits: limits,
 			}, Loader: &Loader{

@@ -35,7 +35,7 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 			c.counts.read(found)
 			continue
 		}
-		reads = append(slices.Grow(reads, len(keys)-i), read{Cache: c, key: key, index: i, batch: true, maxStale: policy.Off})
+		reads = append(slices.Grow(reads, len(keys)-i), read{Cache: c, key: key, index: i, batch: true, maxStale: policy.Off, fresh: inLoader})
 	}
 	if len(reads) > 0 {
 		c.fetch(ctx, reads, items)

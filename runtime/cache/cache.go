@@ -30,6 +30,8 @@ import (
 	"github.com/cocache/cocache/runtime/internal/backlog"
 	"github.com/cocache/cocache/runtime/internal/batcher"
 	"github.com/cocache/cocache/runtime/internal/limiter"
+	"github.com/cocache/cocache/runtime/internal/origin"
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
@@ -100,6 +102,12 @@ type Options struct {
 	// Caused may put something of the reader whose hit begins a refresh into that
 	// refresh's context, which has nothing of it else. May be nil.
 	Caused func(refresh, reader context.Context) context.Context
+	// Group lets loaders depend on the other namespaces of this process (see Policy.Tags).
+	// Nil: a group of its own.
+	Group *Group
+	// Generation is stored with each entry, and entries of a lower one count as misses. Raise
+	// it with Instead to discard what an earlier loader computed. It must never decrease.
+	Generation uint64
 	// Instead is the open namespace, of the same type and codec, whose place the new one
 	// takes under another policy or with another loader. It goes on with its copies, its
 	// stamps and its figures, hears what it hears, and uses its L1, Feed and Node. What is
@@ -117,6 +125,7 @@ type notices struct {
 	unreleased  notice.Notice // leases
 	unrefreshed notice.Notice // values
 	untold      notice.Notice // loads that were demanded
+	untracked   notice.Notice // results whose tags or dependencies cannot be recorded
 }
 
 // Space is what every open namespace offers, whatever its type.
@@ -153,7 +162,12 @@ type Cache struct {
 	loadFailed func(ctx context.Context, key string, err error) // may be nil
 
 	batchLoader loader.BatchLoader // loader, if it has LoadAll
-	batcher     *batcher.Batcher[string, loader.Outcome]
+	batcher     *batcher.Batcher[string, loaded]
+	backoff     *origin.Backoff
+	breaker     *origin.Breaker
+
+	generation uint64
+	epoch      uint64 // core.latestEpoch when this Cache was opened
 }
 
 // core is what a namespace keeps when its policy or its loader is replaced.
@@ -163,6 +177,12 @@ type core struct {
 	feed Feed
 	node entry.NodeID
 	log  *slog.Logger
+
+	tagL1    TagL1 // l1, if it supports tags
+	registry *witness.Registry
+	self     *witness.Namespace // in registry; nil without tagL1
+	// latestEpoch grows when a successor stops accepting what its predecessors load (I24).
+	latestEpoch atomic.Uint64
 
 	stamps   *stamp.Table
 	l2       *l2.Tier
@@ -212,7 +232,9 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c := &Cache{policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.loadFailed = o.Reserve, o.LoadFailed
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
-	c.batcher = &batcher.Batcher[string, loader.Outcome]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
+	c.batcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
+	c.backoff, c.generation = &origin.Backoff{Max: p.Loads.MaxBackoff}, o.Generation
+	c.breaker = &origin.Breaker{Failures: p.Loads.CircuitBreaker.Failures, Cooldown: p.Loads.CircuitBreaker.Cooldown}
 	var err error
 	if o.Instead != nil {
 		err = c.succeed(o.Instead)
@@ -234,7 +256,14 @@ func (c *Cache) succeed(instead Space) error {
 		return fmt.Errorf("a %s with codec %s cannot replace a %s with codec %s while it is open",
 			c.policy.Type, c.policy.Codec, was.Type, was.Codec)
 	}
-	c.core = old.core
+	if err := c.checkL1(old.l1); err != nil {
+		return err
+	}
+	c.core, c.epoch = old.core, old.latestEpoch.Load()
+	if c.generation > old.generation || c.policy.Tags && !was.Tags {
+		c.epoch = c.latestEpoch.Add(1) // before the reset, after which no predecessor may store
+		c.l2.Reset()
+	}
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	if rules := c.policy.Local; rules != *c.rules.Load() {
 		c.rules.Store(&rules)
@@ -251,6 +280,9 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	if o.L1 == nil || o.Feed == nil {
 		return errors.New("Options.L1 and Options.Feed are required")
 	}
+	if err := c.checkL1(o.L1); err != nil {
+		return err
+	}
 	stamps, rules := stamp.NewTable(), c.policy.Local
 	c.core = &core{name: o.Name, l1: o.L1, feed: o.Feed, node: o.Node, log: o.Logger.With("namespace", o.Name),
 		stamps: stamps, l2: l2.New(boundsOf(rules), stamps)}
@@ -259,6 +291,7 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	c.life, c.stop = context.WithCancel(context.Background())
 	c.loads, c.kill = context.WithCancel(context.Background())
+	c.register(o.Group)
 	err := c.join(ctx)
 	if err != nil {
 		c.Close(ctx)
@@ -319,6 +352,7 @@ func (c *core) shutDown(ctx context.Context) error {
 	}
 	c.kill()
 	c.l1.Leave(context.WithoutCancel(ctx))
+	c.unregister()
 	c.feed.Remove(c.l1.Channel(), c.node)
 	c.l2.Close()
 	return err

@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/limiter"
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -61,6 +62,12 @@ func (l *load) coalesces() bool {
 	return enabled && !l.batch && l.mode != modeRefresh && l.callerLoader == nil && loaderCallOf(l.ctx) == nil
 }
 
+// loaded is what a loader call produced for one key.
+type loaded struct {
+	loader.Outcome
+	inputs *witness.Inputs // of the whole call; nil unless the namespace has tags
+}
+
 // callLoader makes one loader call and sets the result of each load. A loader may ignore
 // its context, so after loads.timeout a timer fails the waiters and releases the tokens.
 func (c *Cache) callLoader(ctx context.Context, loads []*load) {
@@ -78,7 +85,7 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 	}
 	timer := time.AfterFunc(c.policy.Loads.Timeout, expire)
 
-	outcomes := make([]loader.Outcome, len(loads))
+	outcomes := make([]loaded, len(loads))
 	var err error = errExited // unless the loader returns
 	defer func() {
 		overdue := !timer.Stop()
@@ -90,22 +97,23 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 		}
 		for i, l := range loads {
 			l.overdue = overdue && err != errExited
-			l.setResult(outcomes[i].Result, cmp.Or(err, outcomes[i].Err))
+			l.setResult(outcomes[i].Result, outcomes[i].inputs, cmp.Or(err, outcomes[i].Err))
 			l.recordLoad(time.Since(began))
 		}
+		c.recordOrigin(loads)
 	}()
 	err = c.dispatch(ctx, loads, outcomes)
 }
 
 // dispatch chooses the loader method and sets one outcome per load.
-func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loader.Outcome) (err error) {
+func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) (err error) {
 	l, keys := loads[0], keysOf(loads)
 	switch {
 	case l.usesLoadAll():
 		return c.guard(ctx, keys, func(ctx context.Context) error { return c.loadAll(ctx, keys, outcomes) })
 	case l.coalesces():
-		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loader.Outcome, error) {
-			all := make([]loader.Outcome, len(keys))
+		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loaded, error) {
+			all := make([]loaded, len(keys))
 			return all, c.guard(context.WithoutCancel(ctx), keys, func(ctx context.Context) error {
 				if err := c.limiter.Acquire(ctx); err != nil {
 					return err
@@ -117,16 +125,17 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loader.O
 		return err
 	}
 	req := loader.Request{Key: l.key}
-	if l.mode == modeRefresh {
+	if l.mode == modeRefresh || l.grace.background {
 		req.Background, req.PreviousVersion = true, l.floor
 	}
 	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
+		outcomes[0].inputs = loaderCallOf(ctx).inputs
 		outcomes[0].Result, err = l.source().Load(ctx, req)
 		return err
 	})
 }
 
-func (c *Cache) loadAll(ctx context.Context, keys []string, outcomes []loader.Outcome) error {
+func (c *Cache) loadAll(ctx context.Context, keys []string, outcomes []loaded) error {
 	reqs := make([]loader.Request, len(keys))
 	for i, key := range keys {
 		reqs[i].Key = key
@@ -135,14 +144,23 @@ func (c *Cache) loadAll(ctx context.Context, keys []string, outcomes []loader.Ou
 	if err == nil && len(returned) != len(keys) {
 		return loader.Failf("%d results for %d keys", len(returned), len(keys))
 	}
-	copy(outcomes, returned)
-	return err
+	if err != nil {
+		return err
+	}
+	for i := range outcomes {
+		outcomes[i] = loaded{returned[i], loaderCallOf(ctx).inputs}
+	}
+	return nil
 }
 
 // guard runs call with a loader's context, which ends after loads.timeout or when Close
 // stops waiting. It converts a panic to a loader error.
 func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Context) error) (err error) {
-	ctx = context.WithValue(ctx, loaderCallKey{}, &loaderCall{c.core, keys, flight.Now(), loaderCallOf(ctx)})
+	running := &loaderCall{cache: c.core, keys: keys, started: flight.Now(), parent: loaderCallOf(ctx)}
+	if c.policy.Tags {
+		running.inputs = new(witness.Inputs)
+	}
+	ctx = context.WithValue(ctx, loaderCallKey{}, running)
 	ctx, cancel := context.WithTimeout(ctx, c.policy.Loads.Timeout)
 	defer cancel()
 	defer context.AfterFunc(c.loads, cancel)()
@@ -156,13 +174,14 @@ func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Cont
 }
 
 // setResult validates what the loader returned for the key.
-func (l *load) setResult(res loader.Result, err error) {
+func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
 	if err == nil {
 		l.value, err = l.check(res)
 	}
 	switch {
 	case err == nil:
 		l.noStore = res.NoStore
+		l.track(res.Tags, inputs.Dependencies())
 		l.Lookup = Lookup{Kind: kindOf(l.value.State), Source: FromLoader, Value: l.value.Body.Payload,
 			ContentType: l.value.Body.ContentType, Version: l.value.Version, Degraded: l.degraded, PassedL1: l.replaces}
 	case l.overdue:
@@ -182,8 +201,12 @@ func (c *Cache) check(res loader.Result) (l1.Fill, error) {
 	if res.Status != loader.Value && res.Status != loader.Absent {
 		return l1.Fill{}, loader.Failf("unknown status %d", res.Status)
 	}
+	if err := loader.CheckTags(res.Tags...); err != nil {
+		return l1.Fill{}, loader.Failf("tags: %v", err)
+	}
 	if res.Status == loader.Absent {
-		return l1.Fill{State: entry.Negative, TTL: ttl, Version: res.Version, Versions: c.policy.Type.Versioned()}, nil
+		return l1.Fill{State: entry.Negative, TTL: ttl, Version: res.Version, Versions: c.policy.Type.Versioned(),
+			Body: entry.Body{Validity: c.validity()}}, nil
 	}
 	if limit := c.policy.Limits.MaxValueBytes; int64(len(res.Value)) > limit {
 		return l1.Fill{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))

@@ -13,14 +13,14 @@ import (
 // classify returns the kind of a reading for this namespace. A value is unreadable if
 // it has another codec, or lacks the digest that a store requires.
 func (c *Cache) classify(reading *l1.Reading) l1.Kind {
-	if reading.Kind != l1.Hit || reading.Entry.State != entry.Value {
+	if reading.Kind != l1.Hit && reading.Kind != l1.Expired || reading.Entry.State != entry.Value {
 		return reading.Kind
 	}
 	sealed := c.policy.Type == policy.Store || c.policy.Type == policy.VersionedStore
 	if reading.Entry.Codec != codec.ID(c.policy.Codec) || sealed && reading.Entry.Digest == "" {
 		return l1.Unreadable
 	}
-	return l1.Hit
+	return reading.Kind
 }
 
 // missingFromStore answers a read without a hit when Redis has the only copy of the
@@ -41,6 +41,8 @@ func (l *load) readFailed(err error) {
 	switch {
 	case errors.Is(err, l1.ErrTooMuch):
 		l.finish(Lookup{}, TooMuch(l.policy.Limits.MaxBatchBytes))
+	case err == errPending:
+		l.withoutL1(PendingInvalidation, err)
 	case l.flight != nil && l.ctx.Err() != nil:
 		l.finish(Lookup{}, context.Cause(l.ctx))
 	default:
@@ -78,10 +80,7 @@ func (c *Cache) unknown(err error) (Lookup, error) {
 // key, so a key leaves its batch and starts over as a single read.
 func (l *load) reclaim(content string) {
 	if l.batch {
-		single := *l
-		single.batch, single.fastSent = false, false
-		l.advance(stepDone)
-		l.spawn([]*load{&single}, unlimited)
+		l.leaveBatch()
 		return
 	}
 	token, ok, err := l.l1.Reclaim(l.ctx, l.key, content, l.policy.LeaseTTL, l.remains().TombstoneTTL)

@@ -32,7 +32,7 @@ func TestUnreadableContent(t *testing.T) {
 		"unknown state": {[]string{"SET", whole[:3] + "Z" + whole[4:]}, true, cache.NotDegraded},
 		"other codec":   {[]string{"SET", whole[:167] + "\x01" + whole[168:]}, true, cache.NotDegraded},
 		"no zstd":       {[]string{"SET", whole[:2] + "2" + whole[3:]}, true, cache.NotDegraded},
-		"newer format":  {[]string{"SET", whole[:2] + "3" + whole[3:]}, false, cache.NewerFormat},
+		"newer format":  {[]string{"SET", whole[:2] + "4" + whole[3:]}, false, cache.NewerFormat},
 		"list":          {[]string{"RPUSH", "item"}, false, cache.ForeignContent},
 	}
 	for name, c := range cases {

@@ -17,6 +17,23 @@ type leaseWait struct {
 	next    time.Duration
 	changed <-chan struct{} // nil but while the lease is watched
 	unwatch func()          // nil until it is
+
+	holderUntil int64 // identifies the last token seen: its expiry on the server's clock
+	released    bool  // an earlier token ended before its expiry, and left no entry
+}
+
+// observe notes the token that another load holds now.
+func (w *leaseWait) observe(h l1.Holder) {
+	w.released = w.released || h.Until != w.holderUntil && h.Now < w.holderUntil
+	w.holderUntil = h.Until
+}
+
+// nothingToShare reports whether a load that the key waited for stored nothing, because it
+// failed or was no-store. Waiting for the next one would make the instances a queue. An
+// invalidation also ends a token early, so this is asked one poll later, when its frame
+// has bumped the stamp.
+func (l *load) nothingToShare() bool {
+	return l.leaseWait.released && !l.stamp.Before(l.stamps.Note(l.key))
 }
 
 // awaitLease handles a key whose token another load holds. It serves a stale value
@@ -28,6 +45,7 @@ func (l *load) awaitLease(held *l1.Reading) {
 		return
 	}
 	if found, ok := l.stale(held.Stale); ok && l.acceptsStale(found) {
+		l.basis = l.basisOf(&held.Stale.Entry)
 		l.finish(found, nil)
 		return
 	}
@@ -37,7 +55,9 @@ func (l *load) awaitLease(held *l1.Reading) {
 		l.finish(Lookup{}, err)
 	} else if !again {
 		l.endWait(&l.counts.leases.TimedOut)
-		l.bypass(LeaseWait)
+		if !l.serveExpired(held, GraceTimeout) {
+			l.bypass(LeaseWait)
+		}
 	}
 }
 
@@ -45,9 +65,10 @@ func (l *load) awaitLease(held *l1.Reading) {
 // It lasts lease-poll.min; what is beyond that is cut short, once in a wait, when the lease ends.
 func (l *load) pause(held *l1.Reading) (again bool, err error) {
 	w, poll := &l.leaseWait, l.policy.LeasePoll
-	if l.policy.LeaseWait == policy.Off {
+	if l.policy.LeaseWait == policy.Off || l.nothingToShare() {
 		return false, nil
 	}
+	w.observe(held.Holder)
 	if w.until.IsZero() {
 		w.until, w.next = time.Now().Add(l.policy.LeaseWait), poll.Min
 	}
@@ -92,8 +113,8 @@ func (l *load) endWait(outcome *atomic.Uint64) {
 	}
 }
 
-// release returns unused tokens in one round trip (I5). The token of a failed refresh
-// is postponed instead, which makes all instances back off.
+// release returns unused tokens in one round trip (I5). The token of a failed refresh or
+// revalidation is postponed instead, which makes all instances back off.
 func (c *Cache) release(ctx context.Context, loads []*load) {
 	var leases []l1.KeyToken
 	for _, l := range loads {
@@ -101,6 +122,8 @@ func (c *Cache) release(ctx context.Context, loads []*load) {
 		case !l.leased:
 		case l.mode == modeRefresh:
 			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, l.refreshBackoff()))
+		case l.grace.replaces:
+			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, max(l.backedOff, revalidationPause)))
 		default:
 			leases = append(leases, l1.KeyToken{Key: l.key, Token: l.token})
 		}

@@ -12,17 +12,22 @@ package cache
 // The steps take slices, so Get is a batch of one key. All keys in a slice have the
 // same options. Peeks and refreshes have no flight and enter at step 3. I1, I2 and so
 // on are the invariants in docs/protocol.md.
+//
+// Optional steps have their own files: witness.go (tags and dependencies), grace.go
+// (expired values) and protect.go (backoff and circuit breaker).
 
 import (
 	"context"
 	"slices"
 
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/stack"
+	"github.com/cocache/cocache/runtime/stamp"
 )
 
 // checkL2 is step 1. It writes to found because returning a Lookup would take a
@@ -45,12 +50,16 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 // fetch is step 2. It sets the item of each read. All flights start before the first
 // is awaited, so two batches that lead each other's keys cannot deadlock.
 func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
-	parent, arrival := loaderCallOf(ctx), flight.Now()
+	parent, arrival, now := loaderCallOf(ctx), flight.Now(), stamp.Now()
+	for i := range reads {
+		reads[i].since = now
+	}
 	c.joinFlights(ctx, parent, parent.start(), reads, items)
 	for i := range reads {
 		r, after := &reads[i], parent.start()
 		for !r.answered {
 			if res := r.wait(ctx); r.seat.Leads || r.accepts(res) {
+				r.basis = res.basis
 				r.answer(items, res.Item)
 				break
 			}
@@ -60,6 +69,7 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 			r.batch = false
 			c.joinFlights(ctx, parent, after, reads[i:i+1], items)
 		}
+		r.recordInput(parent, &items[r.index])
 	}
 }
 
@@ -93,7 +103,7 @@ func (c *Cache) joinFlights(ctx context.Context, parent *loaderCall, after fligh
 			item, done = r.awaitFastRead(ctx, &room)
 		}
 		if done {
-			r.group().Finish(r.flight, result{item, r.seq})
+			r.group().Finish(r.flight, r.result(item))
 			r.answer(items, item)
 			continue
 		}
@@ -119,6 +129,7 @@ func (c *Cache) spawn(loads []*load, room budget) {
 // (I3, I9). It reports whether L1 may be read, which a pending invalidation forbids.
 // The order matters: an invalidation queued after the check bumps the stamp (I13).
 func (r *read) takeStamp() (useL1 bool) {
+	r.since = stamp.Now()
 	r.stamp = r.stamps.Note(r.key)
 	if r.flight != nil {
 		r.group().Stamped(r.flight, r.stamp)
@@ -138,7 +149,7 @@ func (r *read) markSent(now l2.Instant) {
 // sendFastReads starts script-free reads of the keys that the caller leads, if the
 // namespace's hit rate makes them worthwhile (I18).
 func (c *Cache) sendFastReads(ctx context.Context, reads []read) {
-	if reads[0].mode == modeReload || !c.l1.Glances() {
+	if reads[0].mode == modeReload || c.policy.Tags || !c.l1.Glances() {
 		return
 	}
 	now := c.l2.Now()
@@ -176,7 +187,7 @@ func (r *read) awaitFastRead(ctx context.Context, room *budget) (item Item, hit 
 		return Item{Err: context.Cause(ctx)}, false
 	}
 	reading, err := r.fast.Reading(r.policy.Limits.MaxValueBytes)
-	if r.classify(&reading) != l1.Hit {
+	if r.classify(&reading) != l1.Hit || r.needsVerifying(&reading.Entry) {
 		return Item{Err: err}, false
 	}
 	if !room.take(reading.Entry.Payload) {
@@ -201,8 +212,15 @@ func (c *Cache) run(ctx context.Context, loads []*load, room budget) {
 	}
 	for unread := at(stepRead, loads); len(unread) > 0; unread = at(stepRead, unread) {
 		c.readL1(ctx, unread, room)
+		c.reclaimObsolete(ctx, at(stepReclaim, unread))
 	}
-	switch missing := at(stepLoad, loads); {
+	c.revalidate(at(stepRevalidate, loads))
+	c.loadMissing(at(stepLoad, loads))
+}
+
+// loadMissing groups keys into loader calls.
+func (c *Cache) loadMissing(missing []*load) {
+	switch {
 	case len(missing) == 0:
 	case len(missing) == 1 || missing[0].usesLoadAll():
 		c.loadAndFill(missing)
@@ -226,12 +244,18 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 	default:
 		ask.Lease = first.source() != nil
 	}
-	if !first.batch {
-		first.route(c.l1.Read(ctx, first.key, ask))
-		return
+	if ask.Lease {
+		ask.Grace = c.policy.Grace()
 	}
-	ask.MaxBatchBytes = max(int64(room), 1) // 0 means unlimited
-	for i, reply := range c.l1.ReadAll(ctx, keysOf(loads), ask) {
+	replies := make([]l1.Outcome, 1)
+	if first.batch {
+		ask.MaxBatchBytes = max(int64(room), 1) // 0 means unlimited
+		replies = c.l1.ReadAll(ctx, keysOf(loads), ask)
+	} else {
+		replies[0].Reading, replies[0].Err = c.l1.Read(ctx, first.key, ask)
+	}
+	c.verify(ctx, replies)
+	for i, reply := range replies {
 		loads[i].route(reply.Reading, reply.Err)
 	}
 }
@@ -246,6 +270,9 @@ func (l *load) route(reading l1.Reading, err error) {
 	}
 	switch {
 	case err != nil:
+		if reading.Granted() && kind != l1.Leased { // a refresh token for an entry that could not be verified
+			l.declineRefresh(reading.Token)
+		}
 		l.readFailed(err)
 	case l.mode == modeRefresh:
 		l.routeRefresh(kind, &reading)
@@ -254,6 +281,10 @@ func (l *load) route(reading l1.Reading, err error) {
 		l.finish(l.storeHit(&reading), nil)
 	case l.policy.Type.Sole():
 		l.finish(l.missingFromStore(kind))
+	case kind == l1.Obsolete:
+		l.routeObsolete(&reading)
+	case kind == l1.Expired:
+		l.routeExpired(&reading)
 	case reading.Granted():
 		l.counts.leases.Granted.Add(1)
 		l.endWait(&l.counts.leases.TakenOver)
@@ -278,6 +309,9 @@ func (l *load) route(reading l1.Reading, err error) {
 // loadAndFill is step 4 for the keys of one loader call.
 func (c *Cache) loadAndFill(loads []*load) {
 	defer c.fill(loads) // also runs if the loader calls runtime.Goexit
+	if loads = c.protectOrigin(loads); len(loads) == 0 {
+		return
+	}
 	ctx := sharedContext(loads)
 	if !loads[0].coalesces() { // a coalesced batch shares one slot
 		if !c.acquireSlot(ctx, loads) {
@@ -294,6 +328,7 @@ func (c *Cache) loadAndFill(loads []*load) {
 	}
 	c.fill(abandoned)
 	if wanted := at(stepLoad, loads); len(wanted) > 0 {
+		c.takeBookmark(ctx, wanted)
 		c.callLoader(ctx, wanted)
 	}
 }
@@ -308,12 +343,15 @@ func (c *Cache) fill(loads []*load) {
 	for _, l := range loads {
 		switch {
 		case l.Err != nil, l.noStore, l.overdue:
-		case l.leased:
-			l.step = stepFill
-		default:
+		case !l.leased:
 			l.storeDegraded()
+		case l.localOnly, l.overQuota():
+			l.refuseFill()
+		default:
+			l.step = stepFill
 		}
 	}
+	c.sealTags(ctx, at(stepFill, loads))
 	fillable, sent := at(stepFill, loads), c.l2.Now()
 	if len(fillable) == 1 { // allocates less than FillAll
 		l := fillable[0]
@@ -328,16 +366,45 @@ func (c *Cache) fill(loads []*load) {
 			fillable[i].filled(ctx, sent, reply.Filled, reply.Err)
 		}
 	}
+	c.discardSuperseded(ctx, loads)
 	c.release(ctx, loads)
 	for _, l := range loads {
 		l.finish(l.Lookup, l.Err)
 	}
 }
 
+// overQuota reports whether Options.Reserve refuses the loaded result.
+func (l *load) overQuota() bool {
+	return l.reserve != nil && l.value.TTL != policy.Off && l.reserve(l.sizeOf(l.key, l.value)) != nil
+}
+
+// refuseFill keeps a loaded result out of L1. Its callers still get it.
+func (l *load) refuseFill() {
+	l.step, l.localOnly, l.Lookup.Degraded = stepLoad, true, FillRefused
+	l.recordFill(l1.Filled{}, nil)
+	l.storeDegraded()
+}
+
+// discardSuperseded removes the values that a forced reload or a revalidation has outdated
+// but cannot replace. It stores an entry that has already expired.
+func (c *Cache) discardSuperseded(ctx context.Context, loads []*load) {
+	for _, l := range loads {
+		reloaded := l.mode == modeReload && l.replaces && l.localOnly
+		revalidated := l.grace.replaces && (l.localOnly || l.noStore)
+		if !l.leased || !reloaded && !revalidated {
+			continue
+		}
+		reply, err := c.l1.Fill(ctx, l.key, l.token, l1.Fill{State: entry.Negative, TTL: policy.Off, Versions: l.value.Versions})
+		if l.leased = err != nil; reloaded && reply.Stored {
+			l.publishReload(ctx)
+		}
+	}
+}
+
 // filled acts on the reply to a fill. The callers get the value even if L1 refused it.
 func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err error) {
 	// A fill of unknown outcome takes effect before any later invalidation, or never.
-	l.leased = err != nil && !outcomeUnknown(err)
+	l.leased = err != nil && !outcomeUnknown(err) || reply.Outdated && l.grace.replaces
 	if l.mode == modeRefresh {
 		l.refreshFilled(reply, err)
 	}
@@ -352,6 +419,7 @@ func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err
 		l.l2.Drop(l.key, l.stamp)
 	} else {
 		l.sent, l.Lookup.StoredL1, l.Lookup.TTL = sent, true, l.value.TTL
+		l.basis.inL1, l.basis.writeID = true, l.token
 		l.store(&l.Lookup, l.localEntry(&l.Lookup))
 	}
 	if l.mode == modeReload {
@@ -362,6 +430,12 @@ func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err
 // store is step 6, the only write to L2. It has no effect if the key was invalidated
 // after the stamp was taken (I3).
 func (r *read) store(found *Lookup, local *l2.Copy) {
+	if r.epoch < r.latestEpoch.Load() || !r.basis.guard.Holds() { // I24, I22
+		return
+	}
+	if r.basis.guard != nil {
+		local.SetGuard(r.basis.guard)
+	}
 	now := r.l2.Now()
 	if !r.rules.Load().Disabled && local.Until > now && r.l2.Store(r.key, r.stamp, local) {
 		found.LocalTTL = local.Until.Sub(now)

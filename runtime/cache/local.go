@@ -54,7 +54,7 @@ func (c *Cache) localAge() time.Duration {
 func (r *read) localEntry(found *Lookup) *l2.Copy {
 	ttl := found.TTL
 	local := &l2.Copy{Kind: found.Kind, Value: found.Value, Marks: found.marks(),
-		Asked: r.sent, L1Until: r.sent.Add(ttl), Until: r.sent.Add(min(ttl, r.localAge()))}
+		Asked: r.sent, L1Until: r.sent.Add(ttl), Until: r.sent.Add(min(ttl, r.registry.MaxAge(r.localAge(), r.basis.witnesses)))}
 	if window := r.policy.RefreshWindow; window != policy.Off && ttl != Forever && ttl > window && r.loader != nil {
 		local.SetRefresh(r.sent.Add(ttl - window))
 	}
@@ -64,6 +64,7 @@ func (r *read) localEntry(found *Lookup) *l2.Copy {
 // storeHit caches and returns an L1 hit.
 func (r *read) storeHit(hit *l1.Reading) Lookup {
 	found := lookupOf(hit)
+	r.basis = r.basisOf(&hit.Entry)
 	if !r.rules.Load().Disabled { // saves an allocation
 		r.store(&found, r.localEntry(&found))
 	}
@@ -72,6 +73,7 @@ func (r *read) storeHit(hit *l1.Reading) Lookup {
 
 // storeMiss caches an L1 miss in L2 only. A negative entry in L1 would hide a later put.
 func (r *read) storeMiss(found Lookup) Lookup {
+	r.basis.inL1 = true
 	r.store(&found, &l2.Copy{Kind: found.Kind, Asked: r.sent, Until: r.sent.Add(min(r.policy.AbsentTTL, r.localAge()))})
 	return found
 }

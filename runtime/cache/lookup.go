@@ -28,7 +28,7 @@ const (
 	FromL2
 	FromL1
 	FromLoader
-	FromStale // L1, of a value that has been invalidated
+	FromStale // L1, of a value that has been invalidated or has expired (see Lookup.Grace)
 )
 
 // Sources is how many there are.
@@ -55,6 +55,20 @@ var reasonNames = [...]string{"", "redis-down", "fill-refused", "lease-wait", "n
 
 func (r Reason) String() string { return reasonNames[r] }
 
+// Grace is why a read was answered with an expired value.
+type Grace uint8
+
+const (
+	NoGrace           Grace = iota // the value has not expired
+	GraceRevalidating              // stale-while-revalidate
+	GraceError                     // stale-if-error
+	GraceTimeout                   // loads.soft-timeout or lease-wait
+)
+
+var graceNames = [...]string{"", "stale-while-revalidate", "stale-if-error", "soft-timeout"}
+
+func (g Grace) String() string { return graceNames[g] }
+
 // Lookup is the answer to a read: what, from where, and for how long.
 type Lookup struct {
 	Kind   Kind
@@ -75,8 +89,10 @@ type Lookup struct {
 	// Degraded says why L1 has no part in the answer. An answer from L2 that
 	// was degraded when it was made says FillRefused, whatever the reason was.
 	Degraded Reason
-	// StaleFor is how long ago a stale answer was invalidated.
+	// StaleFor is how long ago a stale answer was invalidated, or expired.
 	StaleFor time.Duration
+	// Grace says why a stale answer is an expired value rather than an invalidated one.
+	Grace Grace
 	// Age is how long ago Redis was asked for what this process's copy holds; 0 for an
 	// answer that is no copy.
 	Age time.Duration

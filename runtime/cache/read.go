@@ -17,7 +17,7 @@ type Want struct {
 	// after the read began, so that it shows every write which had returned by then,
 	// whichever instance it was made on.
 	MaxAge time.Duration
-	// MaxStale bounds how long ago a stale answer was invalidated; 0: any will do;
+	// MaxStale bounds how long ago a stale answer was invalidated or expired; 0: any will do;
 	// policy.Off: none will.
 	MaxStale time.Duration
 	// Anew asks the loader, though a tier may hold the key, and has every instance follow.
@@ -90,6 +90,7 @@ func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want,
 	if inLoader || w.Anew {
 		r.maxStale = policy.Off
 	}
+	r.fresh = r.latest || r.maxStale == policy.Off
 	if w.Anew && c.loader != nil {
 		r.mode = modeReload
 	}
@@ -106,10 +107,12 @@ func (c *Cache) peek(ctx context.Context, key string) Item {
 	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
 	c.sendFastReads(ctx, reads)
 	if item, hit := reads[0].awaitFastRead(ctx, new(unlimited)); hit { // saves allocating a load
+		reads[0].recordInput(loaderCallOf(ctx), &item)
 		return item
 	}
 	l := &load{read: reads[0], ctx: ctx}
 	c.run(ctx, []*load{l}, unlimited)
+	l.recordInput(loaderCallOf(ctx), &l.Item)
 	return l.Item
 }
 

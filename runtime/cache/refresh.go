@@ -13,11 +13,16 @@ import (
 // startRefresh renews a copy whose refresh point has passed, in the background;
 // the hit that found it is answered from the copy all the same.
 func (c *Cache) startRefresh(reader context.Context, key string, copy *l2.Copy) {
-	ctx := c.life
-	if c.caused != nil {
-		ctx = c.caused(ctx, reader)
-	}
+	ctx := c.backgroundContext(reader)
 	c.start(func() { c.refresh(ctx, key, copy) }) // a closed cache refreshes nothing
+}
+
+// backgroundContext returns the context of a load that a reader causes but does not wait for.
+func (c *Cache) backgroundContext(reader context.Context) context.Context {
+	if c.caused != nil {
+		return c.caused(c.life, reader)
+	}
+	return c.life
 }
 
 // refresh reads L1 asking for the refresh token: the one instance of the
@@ -48,6 +53,7 @@ func (l *load) routeRefresh(kind l1.Kind, reading *l1.Reading) {
 	default: // another instance has refreshed the entry, or is doing so
 		l.counts.refreshes.Followed.Add(1)
 		found := lookupOf(reading)
+		l.basis = l.basisOf(&reading.Entry)
 		local := l.localEntry(&found)
 		if reading.Left <= l.policy.RefreshWindow {
 			local.SetRefresh(l.nextLook(l.sent, reading.Left))

@@ -37,7 +37,7 @@ func (r *Remote) Fill(ctx context.Context, key, ticket string, res loader.Result
 		}
 	}
 	l := &load{read: read{Cache: c, key: key}, ctx: ctx, step: stepLoad, token: token}
-	if l.setResult(res, nil); l.Err != nil {
+	if l.setResult(res, nil, nil); l.Err != nil {
 		return 0, &InvalidError{What: "value", Text: l.Err.Error()}
 	}
 	if !c.enter() {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/pending"
 )
@@ -16,16 +17,29 @@ func (c *core) retry(ctx context.Context, failures []*pending.Failure) []error {
 	if failures[0].WholeNamespace() {
 		return []error{c.current.Load().retryNamespace(ctx, failures[0])}
 	}
-	keys := make([]string, len(failures))
+	var keys, tags, tagKeys []string
+	var keysAt, tagsAt []int
 	for i, f := range failures {
-		keys[i] = f.Key
-	}
-	errs := c.current.Load().resend(ctx, keys)
-	for i, err := range errs {
-		if err == nil {
-			c.pending.Settle(failures[i])
-			c.l2.Invalidate(keys[i])
+		if tag, ok := witness.QueuedTag(f.Key); ok {
+			tags, tagKeys, tagsAt = append(tags, tag), append(tagKeys, l1.TagFrameKey(tag)), append(tagsAt, i)
+		} else {
+			keys, keysAt = append(keys, f.Key), append(keysAt, i)
 		}
+	}
+	errs, current := make([]error, len(failures)), c.current.Load()
+	settle := func(keys []string, at []int, results []error) {
+		for j, err := range results {
+			if errs[at[j]] = err; err == nil {
+				c.pending.Settle(failures[at[j]])
+				c.l2.Invalidate(keys[j])
+			}
+		}
+	}
+	if len(keys) > 0 {
+		settle(keys, keysAt, current.resend(ctx, keys))
+	}
+	if len(tags) > 0 {
+		settle(tagKeys, tagsAt, current.resent(OpInvalidateTag, tagKeys, c.tagL1.InvalidateTags(ctx, tags)))
 	}
 	return errs
 }
@@ -55,12 +69,16 @@ func (c *Cache) retryNamespace(ctx context.Context, marker *pending.Failure) err
 
 // resend invalidates keys in L1 and returns one error per key.
 func (c *Cache) resend(ctx context.Context, keys []string) []error {
-	errs := c.l1.Invalidate(ctx, keys, c.remains())
+	return c.resent(OpInvalidate, keys, c.l1.Invalidate(ctx, keys, c.remains()))
+}
+
+// resent records the outcome of a retry and returns errs.
+func (c *Cache) resent(op Op, keys []string, errs []error) []error {
 	for i, err := range errs {
 		if l1.Away(err) { // nothing was sent
 			continue
 		}
-		c.counts.write(OpInvalidate, err == nil, err)
+		c.counts.write(op, err == nil, err)
 		c.exceptOwn(keys[i], err)
 		if err == nil {
 			c.counts.sent.Add(1)

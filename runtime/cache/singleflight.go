@@ -6,12 +6,21 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/witness"
 )
 
 // result is what a flight delivers to its callers.
 type result struct {
 	Item
 	seq int // of the L1 read that it is based on
+
+	basis        basis
+	epoch        uint64 // of the Cache that ran the flight
+	graceRefused bool   // L1 had an expired value that the leader did not accept
+}
+
+func (r *read) result(item Item) result {
+	return result{Item: item, seq: r.seq, basis: r.basis, epoch: r.epoch}
 }
 
 // group returns the read's singleflight group. Forced reloads have their own, so that
@@ -59,6 +68,14 @@ func (r *read) accepts(res result) bool {
 	switch {
 	case r.callerLoader != nil && unknown, r.loader != nil && res.Lookup.Kind == Unpopulated:
 		return false // the leader could not load, but this caller can
+	case res.Err == nil && res.Lookup.Source != FromNone && res.epoch < r.epoch:
+		return false // I24
+	case !res.basis.guard.Covers(r.since):
+		return false // a tag or dependency was invalidated before this caller arrived (I22)
+	case res.Err != nil && res.graceRefused && !r.fresh:
+		return false // this caller can take the expired value
+	case res.Lookup.Grace != NoGrace:
+		return r.acceptsExpired(res.Lookup)
 	case res.Lookup.Source == FromStale:
 		return r.acceptsStale(res.Lookup) && r.seat.Came(res.seq) // I14
 	}
@@ -81,6 +98,7 @@ type loaderCall struct {
 	keys    []string
 	started flight.Serial
 	parent  *loaderCall
+	inputs  *witness.Inputs // nil unless the namespace has tags
 }
 
 type loaderCallKey struct{}

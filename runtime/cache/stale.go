@@ -59,8 +59,10 @@ func (r *read) stale(copy *l1.Copy) (found Lookup, ok bool) {
 // offerStale shows a stale copy to the waiters of the flight; its leader loads,
 // or goes on waiting.
 func (r *read) offerStale(copy *l1.Copy) {
-	if found, ok := r.stale(copy); ok {
-		r.group().Offer(r.flight, result{Item{Lookup: found}, r.seq})
+	if found, ok := r.stale(copy); ok && r.flight != nil {
+		res := r.result(Item{Lookup: found})
+		res.basis = r.basisOf(&copy.Entry)
+		r.group().Offer(r.flight, res)
 	}
 }
 

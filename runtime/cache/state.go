@@ -35,6 +35,7 @@ type read struct {
 	mode         mode
 	batch        bool // part of a GetAll
 	latest       bool // rejects L1 reads sent before the caller arrived
+	fresh        bool // rejects expired values
 
 	answered bool // the caller's item is set
 	fastSent bool // fast is valid
@@ -44,6 +45,8 @@ type read struct {
 	stamp    stamp.Stamp
 	sent     l2.Instant // just before the last L1 command
 	seq      int        // the flight's sequence number of the last L1 read
+	since    stamp.Time // when the stamp was taken; for a waiter, when it arrived
+	basis    basis      // of the result
 }
 
 func (r *read) answer(items []Item, item Item) { items[r.index], r.answered = item, true }
@@ -64,6 +67,8 @@ type step uint8
 
 const (
 	stepRead step = iota
+	stepReclaim
+	stepRevalidate
 	stepLoad
 	stepFill
 	stepDone
@@ -85,18 +90,26 @@ type load struct {
 	replaces  bool       // token is the refresh token of a live entry
 	expiry    l2.Instant // of that entry
 	degraded  Reason     // why the key is loaded without a token
+	obsolete  string     // the content to reclaim
+	reclaims  int        // attempts so far
+	grace     grace
 
 	// Set by the loader call and the fill.
-	value    l1.Fill
-	noStore  bool
-	overdue  bool // the call exceeded loads.timeout: only the leader gets the result
-	outdated bool // L1 refused the value's version
+	bookmark  l1.Bookmark
+	value     l1.Fill
+	tags      []string
+	backedOff time.Duration // the key's backoff after a failure
+	localOnly bool          // the result must not be stored in L1
+	noStore   bool
+	overdue   bool // the call exceeded loads.timeout: only the leader gets the result
+	outdated  bool // L1 refused the value's version
 }
 
 // loadUnder advances the key to the loader with the token that L1 granted.
 func (l *load) loadUnder(grant *l1.Reading) {
 	l.token, l.leased = grant.Token, true
 	l.replaces, l.expiry = grant.Kind == l1.Hit, l.l2.Now().Add(grant.Left)
+	l.grace.replaces = grant.Kind == l1.Expired
 	l.advance(stepLoad)
 }
 
@@ -113,8 +126,20 @@ func (l *load) finish(found Lookup, err error) {
 	l.Item = Item{found, err}
 	l.advance(stepDone)
 	if l.flight != nil {
-		l.group().Finish(l.flight, result{l.Item, l.seq})
+		res := l.result(l.Item)
+		res.graceRefused = l.grace.refused
+		l.group().Finish(l.flight, res)
+	} else if l.grace.done != nil {
+		close(l.grace.done)
 	}
+}
+
+// leaveBatch restarts the key as a single read, which may take several round trips.
+func (l *load) leaveBatch() {
+	single := *l
+	single.batch, single.fastSent = false, false
+	l.advance(stepDone)
+	l.spawn([]*load{&single}, unlimited)
 }
 
 func (l *load) advance(next step) {

@@ -43,6 +43,7 @@ const (
 	OpRemove
 	OpReplace
 	OpClear
+	OpInvalidateTag
 	opWords
 )
 
@@ -62,7 +63,7 @@ var answersOf = [Sources][]Kind{FromNone: {Absent, Unpopulated}, FromL2: {Value,
 	FromLoader: {Value, Absent}, FromStale: {Value}}
 
 var (
-	opNames     = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear"}
+	opNames     = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear", "invalidate-tag"}
 	resetCauses = [...]channel.Cause{channel.Subscribed, channel.Heartbeat, channel.BadFrame, channel.Audit, channel.Manual}
 )
 
@@ -77,6 +78,8 @@ type counts struct {
 	reads      [Sources][kinds]atomic.Uint64
 	readErrors atomic.Uint64
 	degraded   [reasons]atomic.Uint64
+	expired    [len(graceNames)]atomic.Uint64
+	suppressed stats.Suppressed
 	loads      stats.Loads
 	leases     stats.Leases
 	fills      stats.Fills
@@ -102,6 +105,9 @@ func (c *Cache) recordRead(item *Item, took time.Duration) {
 		c.counts.readErrors.Add(1)
 	} else {
 		c.counts.read(&item.Lookup)
+	}
+	if item.Lookup.Grace != NoGrace {
+		c.counts.expired[item.Lookup.Grace].Add(1)
 	}
 	c.observer.Read(item.Lookup.Source, took)
 }
@@ -211,6 +217,10 @@ type Stats struct {
 	L2Entries                  int
 	L2Bytes                    int64
 	L2Evictions                uint64
+
+	Expired     map[string]uint64 // reads answered with an expired value, by Grace
+	Suppressed  map[string]uint64 // loads that were not started, by reason
+	CircuitOpen bool
 }
 
 // Stats reads the figures.
@@ -228,6 +238,10 @@ func (c *Cache) Stats() Stats {
 		Dropped: c.retrier.Dropped(), Pending: c.pending.Len(),
 		LoadsInFlight: running, LoadsQueued: queued, Waiters: int(n.waiters.Load()),
 		L2Entries: tier.Entries, L2Bytes: tier.Bytes, L2Evictions: tier.Evicted,
+		Expired: map[string]uint64{}, Suppressed: n.suppressed.Snapshot(), CircuitOpen: c.breaker.Open(),
+	}
+	for grace := GraceRevalidating; int(grace) < len(graceNames); grace++ {
+		s.Expired[grace.String()] = n.expired[grace].Load()
 	}
 	for source := range n.reads {
 		for kind := range n.reads[source] {
@@ -241,7 +255,11 @@ func (c *Cache) Stats() Stats {
 	for reason := RedisDown; int(reason) < reasons; reason++ {
 		s.Degraded[reason.String()] = n.degraded[reason].Load()
 	}
-	for _, op := range opsOf[c.policy.Type] {
+	ops := opsOf[c.policy.Type]
+	if c.policy.Tags {
+		ops = append(slices.Clip(ops), OpInvalidateTag)
+	}
+	for _, op := range ops {
 		for outcome, count := range n.writes[op].Snapshot() {
 			s.Writes[[2]string{opNames[op], outcome}] = count
 		}

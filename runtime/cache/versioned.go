@@ -73,6 +73,11 @@ func (v *Versioned) InvalidateAll(ctx context.Context, keys []string) []Invalida
 	return v.cache.InvalidateAll(ctx, keys)
 }
 
+// InvalidateTags is Cache.InvalidateTags.
+func (v *Versioned) InvalidateTags(ctx context.Context, tags []string) []Invalidation {
+	return v.cache.InvalidateTags(ctx, tags)
+}
+
 // Evict drops the value and remembers its version. Unlike an invalidation it leaves
 // nothing to be shown on, and is not tried again in the background.
 func (v *Versioned) Evict(ctx context.Context, key string) error {

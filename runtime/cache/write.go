@@ -17,6 +17,7 @@ import (
 type PutOptions struct {
 	TTL         time.Duration // 0: the namespace's, without jitter; Forever
 	ContentType string        // codec raw only
+	Tags        Tags          // only with Policy.Tags
 }
 
 // Put stores a value over whatever is under the key and tells every instance.
@@ -45,6 +46,7 @@ func (c *Cache) PutAll(ctx context.Context, puts []Put) []error {
 		fills[i].Fill, errs[i] = c.putFill(p.Key, p.Value, p.PutOptions)
 	}
 	refused := c.admitPuts(ctx, fills, errs)
+	c.createTags(ctx, fills, errs)
 	c.sendPuts(ctx, fills, errs)
 	c.invalidateRefused(ctx, puts, refused, errs)
 	return errs
@@ -118,12 +120,18 @@ func (c *Cache) putFill(key string, value []byte, o PutOptions) (l1.Fill, error)
 	if err != nil {
 		return l1.Fill{}, err
 	}
-	return c.fillOf(value, o.ContentType, ttl), nil
+	f := c.fillOf(value, o.ContentType, ttl)
+	f.Body.Validity.Witnesses, err = c.putWitnesses(o.Tags)
+	return f, err
 }
 
 // fillOf is a value that was checked, as L1 is to keep it.
 func (c *Cache) fillOf(value []byte, contentType string, ttl time.Duration) l1.Fill {
 	f := l1.Fill{State: entry.Value, TTL: ttl, Body: entry.Body{Codec: codec.ID(c.policy.Codec), Payload: string(value)}}
+	f.Body.Validity = c.validity()
+	if !c.policy.Type.Sole() {
+		f.Grace = c.policy.Grace()
+	}
 	if c.policy.Codec == policy.Raw {
 		f.Body.ContentType = contentType
 	}
@@ -190,7 +198,10 @@ func (c *Cache) InvalidateAll(ctx context.Context, keys []string) []Invalidation
 // invalidated decides what a failure means; it is queued before the second
 // bump, so that a read which comes after that sees it.
 func (c *Cache) invalidated(key string, err error) Invalidation {
-	failed := c.written(OpInvalidate, err)
+	return c.queueIfFailed(key, c.written(OpInvalidate, err))
+}
+
+func (c *Cache) queueIfFailed(key string, failed error) Invalidation {
 	if failed != nil && c.policy.InvalidateFailure != policy.Error && c.retrier.Add(key) {
 		return Invalidation{Queued: true}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -57,6 +58,9 @@ func (w Writer) PutIfNewer(ctx context.Context, in VersionedL1, key string, valu
 	fill.Version = version
 	if err := w.admitVersioned(ctx, in, key, fill); err != nil {
 		return err
+	}
+	if err := witness.Identify(ctx, w.cache.tagL1, &fill); err != nil {
+		return w.cache.tagsNotCreated(err)
 	}
 	sole := w.cache.policy.Type.Sole()
 	return w.ifNewer(ctx, key, OpPut, func(ctx context.Context) (uint64, error) {

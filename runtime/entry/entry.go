@@ -38,6 +38,7 @@ type Format byte
 const (
 	Plain      Format = '1'
 	Compressed Format = '2' // the same, but for the payload; to older programs a newer format
+	Extended   Format = '3' // the payload starts with a Validity
 )
 
 // Layout: offset and size of each header field. HeaderSize is where the
@@ -115,10 +116,14 @@ type Body struct {
 	// Compressed is what stands in L1 for the payload; empty: the payload itself. In an
 	// entry that was decoded it stands alone, see Open.
 	Compressed string
+	Validity   Validity
 }
 
 // Format is that of an entry with this body.
 func (b Body) Format() Format {
+	if b.Validity != (Validity{}) {
+		return Extended
+	}
 	if b.Compressed != "" {
 		return Compressed
 	}
@@ -157,7 +162,7 @@ func Decode(s string) (Entry, error) {
 		return Entry{}, ErrForeign
 	}
 	switch f := Format(s[formatAt]); {
-	case f > Compressed:
+	case f > Extended:
 		return Entry{}, ErrNewer
 	case f < Plain:
 		return Entry{}, fmt.Errorf("%w: format %q", ErrForeign, f)
@@ -212,6 +217,9 @@ func decodeBody(e Entry, s string) (Entry, error) {
 	e.Codec = s[codecAt]
 	e.Digest = s[HeaderSize:typeAt]
 	e.ContentType = s[typeAt : typeAt+typeSize]
+	if Format(s[formatAt]) == Extended {
+		return decodeExtended(e, s[typeAt+typeSize:])
+	}
 	if Format(s[formatAt]) == Compressed {
 		if size == 0 {
 			return Entry{}, fmt.Errorf("%w: empty compressed payload", ErrForeign)
@@ -277,7 +285,7 @@ func SealedTail(version uint64, writeID Token, b Body) (tail, sum string, err er
 
 func tailOf(version uint64, writeID Token, b Body, digest string) (string, error) {
 	text, err := fields(version, writeID, b, len(digest))
-	return text + digest + b.ContentType + b.stored(), err
+	return text + digest + b.ContentType + b.extension() + b.stored(), err
 }
 
 // fields are the header's from the version on.
@@ -285,7 +293,7 @@ func fields(version uint64, writeID Token, b Body, digestSize int) (string, erro
 	if len(b.ContentType) > MaxContentType {
 		return "", fmt.Errorf("content type of %d bytes exceeds the limit of %d", len(b.ContentType), MaxContentType)
 	}
-	size := len(b.stored())
+	size := b.extensionSize() + len(b.stored())
 	if size > math.MaxUint32 {
 		return "", fmt.Errorf("payload of %d bytes exceeds the limit of %d", size, uint32(math.MaxUint32))
 	}

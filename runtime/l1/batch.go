@@ -2,6 +2,7 @@ package l1
 
 import (
 	"context"
+	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
 )
@@ -99,13 +100,43 @@ func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
 			continue
 		}
 		t.add(telling{script: putScript, names: []string{p.Key},
-			args: []string{e.state, ttl(p.Fill.TTL), e.tail}}, i, len(e.tail), send)
+			args: []string{e.state, ttl(p.Fill.TTL), e.tail, ttl(p.Fill.Keep())}}, i, len(e.tail), send)
 	}
 	t.end(send)
 	for i, p := range puts {
 		errs[i] = errs[later[p.Key]]
 	}
 	return errs
+}
+
+// KeyContent is one reclaim of a batch.
+type KeyContent struct{ Key, Content string }
+
+// ReclaimAll is Reclaim of several keys. Each reading is Leased, or a Miss if the content
+// has changed.
+func (n *Namespace) ReclaimAll(ctx context.Context, keys []KeyContent, leaseTTL, tombstoneTTL time.Duration) []Outcome {
+	calls, tokens := make([]call, len(keys)), make([]entry.Token, len(keys))
+	for i, k := range keys {
+		tokens[i] = n.tokens.Next()
+		calls[i] = n.reclaimCall(k.Key, k.Content, tokens[i], leaseTTL, tombstoneTTL)
+	}
+	outcomes := make([]Outcome, len(keys))
+	n.each(ctx, calls, func(i int, r reply, err error) {
+		if outcomes[i].Err = err; r.tag == tagLease {
+			outcomes[i].Reading = Reading{Kind: Leased, Token: tokens[i]}
+		}
+	})
+	return outcomes
+}
+
+// each runs calls that have small replies, keysPerTrip in a round trip.
+func (n *Namespace) each(ctx context.Context, calls []call, visit func(i int, r reply, err error)) {
+	for start := 0; start < len(calls); start += keysPerTrip {
+		replies, errs := n.do(ctx, 0, calls[start:min(start+keysPerTrip, len(calls))]...)
+		for i, r := range replies {
+			visit(start+i, r, errs[i])
+		}
+	}
 }
 
 // KeyToken is one release of a batch.

@@ -25,7 +25,7 @@ func (c call) Key() string { return c.keys[0] }
 
 // ReadOnly is true for the reads that carry no token.
 func (c call) ReadOnly() bool {
-	return c.script == setReadScript || c.script == readScript && c.args[0] == ""
+	return c.script == setReadScript || c.script == witnessScript || c.script == readScript && c.args[0] == ""
 }
 
 // reply is a script's result: a tag, the server's time, and the values that the tag calls for.

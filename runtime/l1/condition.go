@@ -122,7 +122,7 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 	if equal {
 		equalToo = "1"
 	}
-	r, err := n.writeOne(ctx, putIfNewerScript, key, ttl(f.TTL), e.tail, equalToo, e.state[:1])
+	r, err := n.writeOne(ctx, putIfNewerScript, key, ttl(f.TTL), e.tail, equalToo, e.state[:1], ttl(f.Keep()))
 	if err == nil && r.tag == tagAlike {
 		return n.alike(r, f)
 	}

@@ -14,7 +14,7 @@ import (
 
 var allScripts = []*script{readScript, fillScript, releaseScript, reclaimScript, putScript, invalidateScript, probeScript,
 	transferScript, deleteScript, putIfMatchScript, putIfNewerScript, dropIfNewerScript, setReadScript, setAddScript, setRemoveScript, setReplaceScript,
-	swapScript, classifyScript}
+	witnessScript, tagScript, journalScript, swapScript, classifyScript}
 
 func TestCallersKeepTheContractOfTheirScript(t *testing.T) {
 	for _, s := range allScripts {

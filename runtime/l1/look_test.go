@@ -30,7 +30,7 @@ var looks = []behaviour{
 			"an absence":   {func() { w.put("k", Fill{State: entry.Negative, TTL: time.Hour}) }, Hit, entry.Negative},
 			"a stale copy": {func() { w.put("k", value("v")); w.a.Invalidate(ctx, []string{"k"}, Remains{StaleTTL: time.Minute}) }, Miss, entry.Stale},
 			"a tombstone":  {func() { w.a.DropIfNewer(ctx, "k", 7, Remains{TombstoneTTL: day}) }, Miss, entry.Tombstone},
-			"a newer one":  {func() { w.do("SET", prefix+"k", whole[:2]+"3"+whole[3:]) }, Newer, 0},
+			"a newer one":  {func() { w.do("SET", prefix+"k", whole[:2]+"4"+whole[3:]) }, Newer, 0},
 			"a long one":   {func() { w.put("k", short(0, long)) }, Unreadable, 0},
 			"foreign text": {func() { w.do("SET", prefix+"k", "text") }, Unreadable, 0},
 			"empty text":   {func() { w.do("SET", prefix+"k", "") }, Unreadable, 0},

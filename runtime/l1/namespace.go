@@ -20,6 +20,7 @@ import (
 // Namespace is one tenant's part of L1, seen from one node.
 type Namespace struct {
 	client     *Client
+	name       string
 	node       entry.NodeID
 	tokens     *entry.Tokens
 	prefix     string // of every key
@@ -36,9 +37,10 @@ type Namespace struct {
 func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 	n := &Namespace{
 		client:  c,
+		name:    name,
 		node:    node,
 		tokens:  entry.NewTokens(node),
-		prefix:  c.opts.KeyPrefix + "{}" + name + ":",
+		prefix:  c.entryPrefix(name),
 		channel: c.opts.KeyPrefix + "inv:" + name,
 		sender:  audit.NewSender(time.Now()),
 		bulk:    c.redis.NewBulkLimiter(),
@@ -46,6 +48,13 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 	n.reader = &readbatch.Reader{Client: c.redis, Bulk: n.bulk, Qualify: n.keys}
 	return n
 }
+
+func (c *Client) entryPrefix(namespace string) string {
+	return c.opts.KeyPrefix + "{}" + namespace + ":"
+}
+
+// Name returns the namespace's name.
+func (n *Namespace) Name() string { return n.name }
 
 // Channel is where the namespace's invalidations are published.
 func (n *Namespace) Channel() string { return n.channel }
@@ -71,6 +80,16 @@ type Fill struct {
 	// CompressFrom is how many bytes a value has that is stored compressed, if that makes
 	// it smaller; 0: none is.
 	CompressFrom int64
+	// Grace is how long a value stays in Redis after its TTL.
+	Grace time.Duration
+}
+
+// Keep returns how long the entry stays in Redis.
+func (f Fill) Keep() time.Duration {
+	if f.TTL == policy.Off {
+		return f.TTL
+	}
+	return f.TTL + min(f.Grace, policy.Forever-f.TTL)
 }
 
 // Filled is what became of a fill.
@@ -80,7 +99,7 @@ type Filled struct {
 	Version  uint64 // of what was stored
 }
 
-// Fill stores f if the key still holds exactly the token.
+// Fill stores f if the key still holds exactly the token, which becomes its write ID.
 func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f Fill) (Filled, error) {
 	call, err := n.fillCall(key, token, f)
 	if err != nil {
@@ -90,7 +109,7 @@ func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f F
 }
 
 func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (call, error) {
-	e, err := n.encode(f, n.tokens.Next(), false)
+	e, err := n.encode(f, token, false)
 	if err != nil {
 		return call{}, err
 	}
@@ -98,7 +117,7 @@ func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (call, error
 	if f.Versions {
 		versions = "1"
 	}
-	return call{fillScript, n.keys(key), []string{string(token[:]), e.state, ttl(f.TTL), e.tail, versions}}, nil
+	return call{fillScript, n.keys(key), []string{string(token[:]), e.state, ttl(f.TTL), e.tail, versions, ttl(f.Keep())}}, nil
 }
 
 func filled(r reply, err error) (Filled, error) {
@@ -145,10 +164,14 @@ func (n *Namespace) releaseCall(key string, token entry.Token, age string) call 
 // version that it bears is remembered for a tombstoneTTL; 0: not at all.
 func (n *Namespace) Reclaim(ctx context.Context, key, content string, leaseTTL, tombstoneTTL time.Duration) (token entry.Token, ok bool, err error) {
 	token = n.tokens.Next()
-	sum := sha1.Sum([]byte(content))
-	r, err := n.one(ctx, call{reclaimScript, n.keys(key),
-		[]string{hex.EncodeToString(sum[:]), string(token[:]), milliseconds(leaseTTL), milliseconds(tombstoneTTL)}})
+	r, err := n.one(ctx, n.reclaimCall(key, content, token, leaseTTL, tombstoneTTL))
 	return token, r.tag == tagLease, err
+}
+
+func (n *Namespace) reclaimCall(key, content string, token entry.Token, leaseTTL, tombstoneTTL time.Duration) call {
+	sum := sha1.Sum([]byte(content))
+	return call{reclaimScript, n.keys(key),
+		[]string{hex.EncodeToString(sum[:]), string(token[:]), milliseconds(leaseTTL), milliseconds(tombstoneTTL)}}
 }
 
 // Put overwrites whatever is there and tells every instance.

@@ -24,6 +24,10 @@ const (
 	Unreadable              // bytes that are not an entry
 	Newer                   // an entry of a later format
 	ForeignType             // a Redis type other than string
+	Expired                 // a value in its grace period, for a read that asked for one
+	// Obsolete is a Hit or Expired entry that is no longer valid because of a tag, a
+	// dependency or a deployment. Only the cache can tell, so no read returns it.
+	Obsolete
 )
 
 // Ask is what a read should take if it can.
@@ -33,6 +37,7 @@ type Ask struct {
 	RefreshWindow time.Duration // > 0: take the refresh token when no more is left, and never a lease; or policy.Forever
 	MaxValueBytes int64         // of a value that is compressed; a longer one is unreadable
 	MaxBatchBytes int64         // of the values that a ReadAll answers together; 0: any
+	Grace         time.Duration // return a value that expired less than this ago; Lease then takes its refresh token
 }
 
 // ErrTooMuch: the value was left out, those before it fill the answer.
@@ -47,6 +52,18 @@ type Reading struct {
 	Stale   *Copy         // beside a lease, ours or another's, where one lives; else nil
 	Floor   uint64        // beside a lease: the least version that may be stored; 0: any
 	Content string        // of a Hit, and of what is Unreadable: the bytes as they are
+
+	// Holder describes another load's token on a Held or Expired entry.
+	Holder Holder
+	// ExpiredFor is how long ago an Expired value expired.
+	ExpiredFor time.Duration
+}
+
+// Holder describes the token of another load. Times are the server's, in milliseconds.
+type Holder struct {
+	Now, Until int64
+	// Paused reports that the load failed, and that no other may start before Until.
+	Paused bool
 }
 
 // Copy is an invalidated value that may still be shown to readers who would
@@ -172,12 +189,12 @@ func (n *Namespace) readCall(key string, ask Ask, most int) (call, entry.Token) 
 	if ask.RefreshWindow == policy.Forever {
 		window = strconv.FormatInt(entry.Never, 10) // more than is left of what has no end
 	}
-	return call{readScript, n.keys(key), []string{text, milliseconds(ask.LeaseTTL), window, strconv.Itoa(most)}}, token
+	return call{readScript, n.keys(key), []string{text, milliseconds(ask.LeaseTTL), window, strconv.Itoa(most), milliseconds(ask.Grace)}}, token
 }
 
 func (n *Namespace) reading(r reply, token entry.Token, ask Ask) (Reading, error) {
 	switch r.tag {
-	case tagValue:
+	case tagValue, tagExpired:
 		return n.hit(r, token, ask)
 	case tagLease:
 		stale, err1 := n.staleCopy(r, 0, ask)
@@ -187,7 +204,8 @@ func (n *Namespace) reading(r reply, token entry.Token, ask Ask) (Reading, error
 		left, err1 := r.rest[0].AsInt64()
 		stale, err2 := n.staleCopy(r, 1, ask)
 		floor, err3 := number(r, 2)
-		return Reading{Kind: Held, Left: time.Duration(left) * time.Millisecond, Stale: stale, Floor: floor}, errors.Join(err1, err2, err3)
+		holder := Holder{Now: r.now, Until: r.now + left}
+		return Reading{Kind: Held, Left: time.Duration(left) * time.Millisecond, Stale: stale, Floor: floor, Holder: holder}, errors.Join(err1, err2, err3)
 	case tagUnreadable:
 		content, err := r.rest[0].ToString()
 		return Reading{Kind: Unreadable, Content: content}, err
@@ -227,6 +245,13 @@ func (n *Namespace) hit(r reply, token entry.Token, ask Ask) (Reading, error) {
 	reading := hitOf(e, content, r.now)
 	if refresh == "granted" {
 		reading.Token = token
+	}
+	if r.tag == tagExpired {
+		reading.Kind, reading.ExpiredFor = Expired, time.Duration(r.now-e.Until)*time.Millisecond
+		if refresh == "held" {
+			reading.Holder = Holder{Now: r.now, Until: e.IssuedAt + ask.LeaseTTL.Milliseconds(), Paused: e.Token.IsPause()}
+			reading.Left = time.Duration(reading.Holder.Until-r.now) * time.Millisecond
+		}
 	}
 	return reading, nil
 }

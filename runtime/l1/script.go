@@ -27,6 +27,7 @@ func newScript(source, verb string, args []string, replies map[string][]string) 
 const (
 	tagLate        = "late"
 	tagValue       = "value"
+	tagExpired     = "expired"
 	tagLease       = "lease"
 	tagHeld        = "held"
 	tagLong        = "long"
@@ -54,13 +55,14 @@ var (
 	now = []string{"now"}
 
 	readScript = newScript(lua.Read, "read",
-		[]string{"not-after", "token", "lease-ttl", "refresh-window", "most"},
+		[]string{"not-after", "token", "lease-ttl", "refresh-window", "most", "grace"},
 		map[string][]string{
 			tagLate: now, tagValue: {"now", "entry", "refresh"}, tagLease: {"now", "copy", "floor"}, tagHeld: {"now", "left", "copy", "floor"},
 			tagLong: {"now", "length"}, tagMiss: now, tagUnreadable: {"now", "content"}, tagNewer: now, tagForeignType: now,
+			tagExpired: {"now", "entry", "refresh"},
 		})
 	fillScript = newScript(lua.Fill, "fill",
-		[]string{"token", "state", "ttl", "tail", "versions"},
+		[]string{"token", "state", "ttl", "tail", "versions", "keep"},
 		map[string][]string{tagStored: {"now", "version"}, tagRefused: now, tagOutdated: now})
 	releaseScript = newScript(lua.Release, "release",
 		[]string{"token", "age"},
@@ -69,7 +71,7 @@ var (
 		[]string{"not-after", "sha1", "token", "lease-ttl", "tombstone-ttl"},
 		map[string][]string{tagLate: now, tagLease: now, tagChanged: now})
 	putScript = newScript(lua.Put, "put",
-		[]string{"not-after", "channel", "frame", "state", "ttl", "tail"},
+		[]string{"not-after", "channel", "frame", "state", "ttl", "tail", "keep"},
 		map[string][]string{tagLate: now, tagStored: now})
 	invalidateScript = newScript(lua.Invalidate, "invalidate",
 		[]string{"not-after", "channel", "frame", "stale-ttl", "tombstone-ttl"},
@@ -81,7 +83,7 @@ var (
 		[]string{"not-after", "channel", "frame", "condition", "state", "ttl", "tail"},
 		map[string][]string{tagLate: now, tagStored: now, tagSame: now, tagUnmatched: {"now", "digest"}})
 	putIfNewerScript = newScript(lua.PutIfNewer, "put-if-newer",
-		[]string{"not-after", "channel", "frame", "ttl", "tail", "equal", "format"},
+		[]string{"not-after", "channel", "frame", "ttl", "tail", "equal", "format", "keep"},
 		map[string][]string{tagLate: now, tagStored: now, tagSame: now, tagAlike: {"now", "entry"}, tagOlder: {"now", "version"}})
 	dropIfNewerScript = newScript(lua.DropIfNewer, "drop-if-newer",
 		[]string{"not-after", "channel", "frame", "version", "tombstone-ttl", "stale-ttl"},

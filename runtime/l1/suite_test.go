@@ -251,7 +251,7 @@ var behaviours = []behaviour{
 		w.life("list", policy.Forever)
 	}},
 	{"an entry of a newer format is left alone by all but put and invalidate", func(w *world) {
-		newer := "\xff\xcc3" + strings.Repeat("x", 200)
+		newer := "\xff\xcc4" + strings.Repeat("x", 200)
 		w.do("SET", prefix+"k", newer)
 		for _, ask := range []Ask{{}, forLease} {
 			if r := w.read(w.a, "k", ask); r != (Reading{Kind: Newer}) {
@@ -689,7 +689,7 @@ func (w *world) states() map[string]entry.Token {
 	w.put("negative", Fill{State: entry.Negative, TTL: time.Hour})
 	w.put("refreshing", value("v"))
 	w.do("SET", prefix+"text", "text")
-	w.do("SET", prefix+"newer", "\xff\xcc3newer")
+	w.do("SET", prefix+"newer", "\xff\xcc4newer")
 	w.do("RPUSH", prefix+"list", "x")
 	w.do("HSET", prefix+"hash", "x", "y")
 	none := w.a.tokens.Next()

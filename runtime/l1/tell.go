@@ -18,7 +18,7 @@ type telling struct {
 	args   []string
 	number uint64 // of the frame
 	frame  string
-	keys   []string // the names in Redis; set by write
+	keys   []string // the names in Redis; write derives them from names if they are nil
 }
 
 func (w telling) Op() string   { return w.verb }
@@ -29,7 +29,9 @@ func (telling) ReadOnly() bool { return false }
 // right after it where scripts may not publish. One reply or error per write.
 func (n *Namespace) write(ctx context.Context, writes ...telling) ([]reply, []error) {
 	for i := range writes {
-		writes[i].keys = n.keys(writes[i].names...)
+		if writes[i].keys == nil {
+			writes[i].keys = n.keys(writes[i].names...)
+		}
 	}
 	// A write to an unreachable slot must fail before it takes a frame number.
 	return transport.ForReachable(n.client.redis, writes, func(writes []telling) ([]reply, []error) { return n.writeAll(ctx, writes) })

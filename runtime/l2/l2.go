@@ -50,7 +50,8 @@ type Copy struct {
 type Marks struct {
 	ContentType string
 	Version     uint64
-	Digest      string // of a store's value
+	Digest      string       // of a store's value
+	Guard       *stamp.Guard // of a value with tags or dependencies
 }
 
 // NewMarks is nil where there are none. They share no memory with what they were cut from.
@@ -58,7 +59,20 @@ func NewMarks(contentType string, version uint64, digest string) *Marks {
 	if contentType == "" && version == 0 && digest == "" {
 		return nil
 	}
-	return &Marks{strings.Clone(contentType), version, strings.Clone(digest)}
+	return &Marks{ContentType: strings.Clone(contentType), Version: version, Digest: strings.Clone(digest)}
+}
+
+// SetGuard makes the copy valid only while g holds. It must be called before Store.
+func (c *Copy) SetGuard(g *stamp.Guard) {
+	if c.Marks == nil {
+		c.Marks = &Marks{}
+	}
+	c.Marks.Guard = g
+}
+
+// live reports whether the copy may be served (I11, I22).
+func (c *Copy) live(now Instant) bool {
+	return now < c.Until && (c.Marks == nil || c.Marks.Guard.Holds())
 }
 
 // SetRefresh sets when hits should start a refresh.
@@ -174,7 +188,7 @@ func (t *Tier) Get(key string) (*Copy, Instant, bool) {
 		return nil, 0, false
 	}
 	now := t.Now()
-	return c, now, now < c.Until
+	return c, now, c.live(now)
 }
 
 // Store keeps a copy if no invalidation of the key's stripe came since noted,

@@ -7,7 +7,7 @@ func (t *Tier) Look(key string) (*Copy, Instant, bool) {
 		return nil, 0, false
 	}
 	now := t.Now()
-	return e.Value, now, now < e.Value.Until
+	return e.Value, now, e.Value.live(now)
 }
 
 // RefreshAt is when a hit should start a refresh; ok is false when none should.

@@ -73,7 +73,7 @@ func (t *Table) bump(i uint64) {
 	s := &t.stripes[i]
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.count.Add(1)
+	s.count.Store(uint64(tick()))
 }
 
 // Store runs store if no bump has come since noted, holding off bumps until it

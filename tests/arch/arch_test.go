@@ -61,6 +61,8 @@ var layers = []layer{
 	{"runtime/internal/backlog", []string{"runtime/l1", "runtime/notice", "runtime/pending"}, "it schedules retries; the cache sends them"},
 	{"runtime/internal/batcher", nil, "batching is independent of the request type"},
 	{"runtime/internal/limiter", nil, "the limiter is independent of the work it limits"},
+	{"runtime/internal/origin", []string{"runtime/loader", "runtime/stamp"}, "backoff and circuit breaker are local to the process"},
+	{"runtime/internal/witness", []string{"runtime/entry", "runtime/l1", "runtime/pending", "runtime/policy", "runtime/stamp"}, "it checks witnesses; the cache decides when"},
 	{"runtime/internal/stats", nil, "counters are plain data"},
 	{"runtime/internal/ticket", []string{"runtime/entry"}, "signing a ticket needs no connection"},
 	{"runtime/cache", []string{"runtime"}, "the story knows loaders as an interface and no engine"},

@@ -644,7 +644,7 @@ var leases = []claim{
 
 	{"A39", "an entry of a newer format is read around and stays as it is", func(w *world) {
 		content := encoded(entry.Entry{State: entry.Value, Until: entry.Never, Body: entry.Body{Payload: "newer"}})
-		content = content[:2] + "3" + content[3:]
+		content = content[:2] + "4" + content[3:]
 		w.lay("k", []string{"SET", content})
 		w.source.set("k", "v")
 		for range 3 {

@@ -470,7 +470,7 @@ var reads = []claim{
 }
 
 // laterFormat is an entry of a format to come.
-const laterFormat = "\xff\xcc3 of a later release"
+const laterFormat = "\xff\xcc4 of a later release"
 
 // misses holds no key, the lease of another instance and unreadable content against a
 // reader who should load.

@@ -29,6 +29,14 @@ func (c *Loads) Snapshot() map[string]uint64 {
 	}
 }
 
+// Suppressed counts the loads that were not started to protect a failing origin.
+type Suppressed struct{ Backoff, CircuitOpen atomic.Uint64 }
+
+// Snapshot returns the counts by label.
+func (c *Suppressed) Snapshot() map[string]uint64 {
+	return map[string]uint64{"backoff": c.Backoff.Load(), "circuit-open": c.CircuitOpen.Load()}
+}
+
 // Fills counts L1 fills by outcome.
 type Fills struct{ Stored, Refused, Failed atomic.Uint64 }
 

@@ -1,0 +1,13 @@
+package lua
+
+import _ "embed"
+
+// The scripts for tags and dependencies.
+var (
+	//go:embed witness.lua
+	Witness string
+	//go:embed tag.lua
+	Tag string
+	//go:embed journal.lua
+	Journal string
+)

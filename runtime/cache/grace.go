@@ -1,0 +1,148 @@
+package cache
+
+// This file serves expired values: stale-while-revalidate, stale-if-error and
+// loads.soft-timeout. Every such answer comes straight from an L1 read, because an
+// invalidation deletes the value there (I19).
+
+import (
+	"context"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// revalidationPause is the least time after a failed revalidation before any instance
+// tries the key again.
+const revalidationPause = time.Second
+
+// grace is the state of a key whose value in L1 has expired.
+type grace struct {
+	replaces bool        // the load's token is the refresh token of that value
+	refused  bool        // the read does not accept that value
+	reading  *l1.Reading // at stepRevalidate
+
+	// Of a load that runs apart from its flight.
+	background bool          // no reader waits for it
+	done       chan struct{} // closed when it has finished
+}
+
+// routeExpired acts on an L1 read that found an expired value.
+func (l *load) routeExpired(expired *l1.Reading) {
+	holder, soft := expired.Holder, l.policy.Loads.SoftTimeout
+	loadingFor := l.policy.LeaseTTL - expired.Left
+	l.grace.refused = !l.acceptsExpired(Lookup{StaleFor: expired.ExpiredFor})
+	switch {
+	case expired.Granted():
+		l.counts.leases.Granted.Add(1)
+		l.endWait(&l.counts.leases.TakenOver)
+		l.loadUnder(expired)
+		if !l.grace.refused {
+			l.step, l.grace.reading = stepRevalidate, new(*expired)
+		}
+	case l.grace.refused && holder.Paused && l.mode != modeReload:
+		l.bypass(LeaseWait)
+	case l.grace.refused:
+		l.awaitLease(expired)
+	case holder.Paused && expired.ExpiredFor < l.policy.StaleIfError:
+		l.serveExpired(expired, GraceError)
+	case l.revalidatesInBackground(expired):
+		l.serveExpired(expired, GraceRevalidating)
+	case soft != policy.Off && loadingFor >= soft:
+		l.serveExpired(expired, GraceTimeout)
+	case l.batch:
+		l.leaveBatch()
+	default:
+		if soft != policy.Off {
+			expired.Left = min(expired.Left, soft-loadingFor) // limits the pause
+		}
+		l.awaitLease(expired)
+	}
+}
+
+func (c *Cache) revalidatesInBackground(expired *l1.Reading) bool {
+	return expired.ExpiredFor < c.policy.StaleWhileRevalidate
+}
+
+func (r *read) acceptsExpired(found Lookup) bool {
+	return !r.fresh && (r.maxStale <= 0 || found.StaleFor <= r.maxStale)
+}
+
+// serveExpired finishes the load with the reading, if that is an expired value that the
+// read accepts.
+func (l *load) serveExpired(reading *l1.Reading, why Grace) bool {
+	found := lookupOf(reading)
+	found.Source, found.Grace, found.StaleFor, found.TTL = FromStale, why, reading.ExpiredFor, 0
+	if l.classify(reading) != l1.Expired || !l.acceptsExpired(found) {
+		return false
+	}
+	l.basis = l.basisOf(&reading.Entry)
+	l.finish(found, nil)
+	return true
+}
+
+// revalidate loads keys apart from their flights, so that those can finish first.
+func (c *Cache) revalidate(loads []*load) {
+	if len(loads) == 0 {
+		return
+	}
+	detached := make([]*load, len(loads))
+	for i, l := range loads {
+		d, expired := new(*l), l.grace.reading
+		d.flight, d.step, d.ctx = nil, stepLoad, context.WithoutCancel(l.ctx)
+		d.grace.done, d.grace.background = make(chan struct{}), c.revalidatesInBackground(expired)
+		detached[i], l.leased = d, false
+		if d.grace.background {
+			d.ctx = c.backgroundContext(l.ctx)
+			l.serveExpired(expired, GraceRevalidating)
+			continue
+		}
+		awaiting := new(*l) // the caller still reads l
+		l.step = stepDone
+		c.tasks.Go(func() { awaiting.awaitRevalidation(d) })
+	}
+	c.tasks.Go(func() { c.loadMissing(detached) })
+}
+
+// awaitRevalidation finishes the load with the result of its detached load, or with the
+// expired value if that is slow or fails.
+func (l *load) awaitRevalidation(detached *load) {
+	began := time.Now()
+	finishes := func(within time.Duration) bool {
+		select {
+		case <-detached.grace.done:
+			return true
+		case <-time.After(within - time.Since(began)):
+			return false
+		}
+	}
+	if soft := l.policy.Loads.SoftTimeout; soft != policy.Off && !finishes(soft) && l.fallBack(GraceTimeout) {
+		return
+	}
+	item := Item{Err: l.timeoutError()}
+	if finishes(l.policy.Loads.Timeout) {
+		item, l.basis = detached.Item, detached.basis
+	}
+	if item.Err == nil || !l.fallBack(GraceError) {
+		l.finish(item.Lookup, item.Err)
+	}
+}
+
+// fallBack reads L1 again, since the expired value may have been invalidated during the
+// load, and finishes with what it finds. It reports false if there is nothing to serve.
+func (l *load) fallBack(why Grace) bool {
+	if l.pending.Find(l.key) != nil { // I13
+		return false
+	}
+	replies := make([]l1.Outcome, 1)
+	reply, ask := &replies[0], l1.Ask{Grace: l.policy.Grace(), MaxValueBytes: l.policy.Limits.MaxValueBytes}
+	reply.Reading, reply.Err = l.l1.Read(l.ctx, l.key, ask)
+	if l.verify(l.ctx, replies); reply.Err != nil {
+		return false
+	}
+	if l.classify(&reply.Reading) == l1.Hit {
+		l.finish(l.storeHit(&reply.Reading), nil)
+		return true
+	}
+	return l.serveExpired(&reply.Reading, why)
+}

@@ -1,0 +1,75 @@
+package cache
+
+import (
+	"errors"
+
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// protectOrigin finishes the loads that a backoff or the circuit breaker suppresses, and
+// returns the others.
+func (c *Cache) protectOrigin(loads []*load) []*load {
+	if !loads[0].protected() {
+		return loads
+	}
+	var suppressed []*load
+	for _, l := range loads {
+		if l.Err = c.backoff.Check(l.key, c.stamps.Note(l.key)); l.Err != nil {
+			c.counts.suppressed.Backoff.Add(1)
+			suppressed = append(suppressed, l)
+		}
+	}
+	c.fill(suppressed)
+	if loads = at(stepLoad, loads); len(loads) == 0 {
+		return nil
+	}
+	err := c.breaker.Allow()
+	if err == nil {
+		return loads
+	}
+	c.counts.suppressed.CircuitOpen.Add(uint64(len(loads)))
+	for _, l := range loads {
+		l.Err = err
+	}
+	c.fill(loads)
+	return nil
+}
+
+// protected reports whether earlier failures can suppress the load. A forced reload asks for
+// the origin explicitly, and a caller's own loader may have another origin.
+func (l *load) protected() bool { return l.mode != modeReload && l.callerLoader == nil }
+
+// recordOrigin updates the backoff and the circuit breaker after one loader call.
+func (c *Cache) recordOrigin(loads []*load) {
+	if loads[0].callerLoader != nil {
+		return
+	}
+	var succeeded, failed bool
+	for _, l := range loads {
+		if l.Err == nil {
+			succeeded = true
+			c.backoff.Succeeded(l.key)
+		} else if l.originFailed() {
+			failed = true
+			l.backedOff = c.backoff.Failed(l.key, l.stamp, l.Err)
+		}
+	}
+	if !succeeded && !failed || !c.breaker.Record(succeeded) {
+		return
+	}
+	if succeeded {
+		c.log.Info("loader recovered; circuit breaker closed")
+	} else {
+		c.log.Warn("loader keeps failing; circuit breaker opened", "failures", c.breaker.Failures, "cooldown", c.breaker.Cooldown)
+	}
+}
+
+// originFailed reports whether the load's error says something about the origin, rather than
+// about the key, the caller or this process.
+func (l *load) originFailed() bool {
+	if failure, ok := errors.AsType[*loader.Error](l.Err); ok && failure.Kind == loader.BadKey {
+		return false
+	}
+	outcome := l.outcome()
+	return outcome != &l.counts.loads.Canceled && outcome != &l.counts.loads.Rejected
+}

@@ -1,0 +1,138 @@
+package cache
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/witness"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// TagL1 is what an L1 must also implement for Policy.Tags and Options.Generation.
+// *l1.Namespace implements it.
+type TagL1 interface {
+	Name() string
+	CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error
+	TagIDs(ctx context.Context, tags []string, keep time.Duration) ([]string, error)
+	Bookmark(ctx context.Context) (l1.Bookmark, error)
+	JournalSince(ctx context.Context, b l1.Bookmark) (l1.Journal, error)
+	InvalidateTags(ctx context.Context, tags []string) []error
+	ReclaimAll(ctx context.Context, keys []l1.KeyContent, leaseTTL, tombstoneTTL time.Duration) []l1.Outcome
+}
+
+func (c *Cache) checkL1(in L1) error {
+	if _, ok := in.(TagL1); !ok && (c.policy.Tags || c.generation > 0) {
+		return errors.New("tags and generations need an Options.L1 that implements TagL1")
+	}
+	return nil
+}
+
+// Group is the set of namespaces that one process has opened on one l1.Client. A value can
+// depend only on keys in its own Group. The zero Group is empty and ready to use.
+type Group struct{ registry witness.Registry }
+
+func (c *core) register(g *Group) {
+	if g == nil {
+		g = new(Group)
+	}
+	c.registry = &g.registry
+	if c.tagL1, _ = c.l1.(TagL1); c.tagL1 != nil {
+		c.self = &witness.Namespace{Name: c.tagL1.Name(), Stamps: c.stamps, Pending: &c.pending,
+			Reliance: func() time.Duration { return c.feed.Reliance(c.l1.Channel()) }}
+		c.registry.Add(c.self)
+	}
+}
+
+func (c *core) unregister() {
+	if c.self != nil {
+		c.registry.Remove(c.self)
+	}
+}
+
+// Tags is an immutable list of tags. The zero Tags is empty.
+type Tags struct{ list *[]string } // a pointer keeps PutOptions comparable
+
+// NewTags returns the list of the given tags.
+func NewTags(tags ...string) Tags {
+	if len(tags) == 0 {
+		return Tags{}
+	}
+	return Tags{new(slices.Clone(tags))}
+}
+
+// checkTags validates the tags that a caller names.
+func (c *Cache) checkTags(tags ...string) error {
+	if !c.policy.Tags {
+		return &InvalidError{What: "tag", Text: "the namespace does not have tags enabled; set tags: true"}
+	}
+	if err := loader.CheckTags(tags...); err != nil {
+		return &InvalidError{What: "tag", Text: err.Error()}
+	}
+	return nil
+}
+
+// putWitnesses returns the witnesses of a put, still without IDs.
+func (c *Cache) putWitnesses(tags Tags) (entry.Witnesses, error) {
+	if tags.list == nil {
+		return "", nil
+	}
+	if err := c.checkTags(*tags.list...); err != nil {
+		return "", err
+	}
+	return entry.EncodeWitnesses(witness.OfTags(c.self.Name, *tags.list)), nil
+}
+
+// createTags completes the witnesses of the puts whose error is nil, or sets their error.
+func (c *Cache) createTags(ctx context.Context, puts []l1.KeyFill, errs []error) {
+	var tagged []*l1.Fill
+	var at []int
+	for i := range puts {
+		if f := &puts[i].Fill; errs[i] == nil && f.Body.Validity.Witnesses != "" {
+			tagged, at = append(tagged, f), append(at, i)
+		}
+	}
+	if err := witness.Identify(ctx, c.tagL1, tagged...); err != nil {
+		for _, i := range at {
+			errs[i] = c.tagsNotCreated(err)
+		}
+	}
+}
+
+// tagsNotCreated returns the error of a put that was not sent.
+func (c *Cache) tagsNotCreated(err error) error {
+	c.counts.writes[OpPut].NotSent.Add(1)
+	return &WriteError{Op: OpPut.String(), Err: err}
+}
+
+// InvalidateTags invalidates every value and negative entry that has one of the tags, and
+// whatever depends on them. It returns one Invalidation per tag, with the guarantees of
+// Invalidate. Its cost does not depend on the number of entries, and it leaves no stale copies.
+func (c *Cache) InvalidateTags(ctx context.Context, tags []string) []Invalidation {
+	outcomes := make([]Invalidation, len(tags))
+	var valid, frameKeys []string
+	var at []int
+	for i, tag := range tags {
+		if outcomes[i].Err = c.checkTags(tag); outcomes[i].Err == nil {
+			valid, frameKeys, at = append(valid, tag), append(frameKeys, l1.TagFrameKey(tag)), append(at, i)
+		}
+	}
+	if len(valid) == 0 {
+		return outcomes
+	}
+	queueKeys := make([]string, len(valid))
+	for j, tag := range valid {
+		queueKeys[j] = witness.QueueKey(tag)
+	}
+	c.write(frameKeys, func() []error {
+		errs := c.supersede(queueKeys, func() []error { return c.tagL1.InvalidateTags(ctx, valid) })
+		for j, err := range errs {
+			outcomes[at[j]] = c.queueIfFailed(queueKeys[j], c.written(OpInvalidateTag, err))
+		}
+		return errs
+	})
+	return outcomes
+}

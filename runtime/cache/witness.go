@@ -1,0 +1,241 @@
+package cache
+
+// This file has the steps that tags, dependencies and generations add to the load path,
+// in their order: verify what L1 returned, reclaim what is obsolete, bookmark the journal,
+// record the loader's reads, and seal the result before its fill.
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/witness"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+// basis is what the validity of a result rests on.
+type basis struct {
+	inL1      bool        // L1 holds the result, or holds nothing and the result says so
+	writeID   entry.Token // of the entry in L1; zero without one
+	witnesses []entry.Witness
+	guard     *stamp.Guard // over witnesses; nil without any
+	untracked error        // why witnesses is incomplete
+}
+
+func (r *read) basisOf(e *entry.Entry) basis {
+	witnesses := e.Validity.Witnesses.List()
+	return basis{inL1: true, writeID: e.WriteID, witnesses: witnesses, guard: r.registry.Guard(r.since, witnesses)}
+}
+
+// validity is that of an entry that this Cache writes, without its witnesses.
+func (c *Cache) validity() entry.Validity {
+	return entry.Validity{Tracked: c.policy.Tags, Generation: c.generation}
+}
+
+// superseded reports whether an entry was written under an earlier generation (I24), or by an
+// instance that ignored its tags. A cache without a loader could not replace the latter.
+func (c *Cache) superseded(e *entry.Entry) bool {
+	return e.Validity.Generation < c.generation || c.policy.Tags && !e.Validity.Tracked && c.loader != nil
+}
+
+func (c *Cache) needsVerifying(e *entry.Entry) bool {
+	return e.Validity.Witnesses != "" || c.superseded(e)
+}
+
+// servable returns the entry that a reply offers to readers, or nil.
+func servable(reply *l1.Outcome) *entry.Entry {
+	switch r := &reply.Reading; {
+	case reply.Err != nil:
+		return nil
+	case r.Kind == l1.Hit, r.Kind == l1.Expired:
+		return &r.Entry
+	case r.Stale != nil:
+		return &r.Stale.Entry
+	}
+	return nil
+}
+
+// verify checks the witnesses of the entries in replies, in one round trip (I20). It makes an
+// invalid entry Obsolete, removes an invalid stale copy, and sets an error if it cannot tell.
+func (c *Cache) verify(ctx context.Context, replies []l1.Outcome) {
+	var lists [][]entry.Witness
+	var at []int
+	for i := range replies {
+		e := servable(&replies[i])
+		if e == nil || !c.needsVerifying(e) || c.policy.Type.Sole() {
+			continue
+		}
+		switch witnesses := e.Validity.Witnesses.List(); {
+		case c.superseded(e):
+			reject(&replies[i], l1.ErrWitnessChanged)
+		case c.tagL1 == nil:
+			reject(&replies[i], errNewer)
+		case c.registry.Pending(witnesses):
+			reject(&replies[i], errPending)
+		default:
+			lists, at = append(lists, witnesses), append(at, i)
+		}
+	}
+	if len(lists) == 0 {
+		return
+	}
+	for j, err := range witness.Check(ctx, c.tagL1, lists) {
+		if err != nil {
+			reject(&replies[at[j]], err)
+		}
+	}
+}
+
+func reject(reply *l1.Outcome, why error) {
+	switch {
+	case reply.Reading.Stale != nil:
+		reply.Reading.Stale = nil
+	case why == l1.ErrWitnessChanged:
+		reply.Reading.Kind = l1.Obsolete
+	default:
+		reply.Err = why
+	}
+}
+
+// maxReclaims limits the attempts to replace an obsolete entry that keeps changing.
+const maxReclaims = 4
+
+// routeObsolete treats an obsolete entry as a miss.
+func (l *load) routeObsolete(obsolete *l1.Reading) {
+	switch {
+	case l.mode == modePeek:
+		l.finish(Lookup{Kind: Unpopulated}, nil)
+	case l.source() == nil:
+		l.basis.writeID = obsolete.Entry.WriteID // it stays obsolete until a write replaces it
+		l.finish(l.storeMiss(Lookup{Kind: Unpopulated}), nil)
+	case l.reclaims == maxReclaims:
+		l.bypass(LeaseWait)
+	default:
+		l.step, l.obsolete = stepReclaim, obsolete.Content
+		l.reclaims++
+	}
+}
+
+// reclaimObsolete replaces obsolete entries with leases (I6). A key whose entry has changed is
+// read again, because another instance has probably taken its lease.
+func (c *Cache) reclaimObsolete(ctx context.Context, loads []*load) {
+	if len(loads) == 0 {
+		return
+	}
+	keys := make([]l1.KeyContent, len(loads))
+	for i, l := range loads {
+		keys[i] = l1.KeyContent{Key: l.key, Content: l.obsolete}
+		l.step, l.obsolete = stepRead, ""
+	}
+	for i, reply := range c.tagL1.ReclaimAll(ctx, keys, c.policy.LeaseTTL, c.remains().TombstoneTTL) {
+		if l := loads[i]; reply.Err != nil {
+			l.readFailed(reply.Err)
+		} else if reply.Reading.Granted() {
+			c.counts.leases.Granted.Add(1)
+			l.endWait(&c.counts.leases.TakenOver)
+			l.loadUnder(&reply.Reading)
+		}
+	}
+}
+
+// takeBookmark must precede the loader call (I21). If it fails, results with tags are not stored.
+func (c *Cache) takeBookmark(ctx context.Context, loads []*load) {
+	if !c.policy.Tags || !slices.ContainsFunc(loads, func(l *load) bool { return l.leased }) {
+		return
+	}
+	bookmark, err := c.tagL1.Bookmark(ctx)
+	c.logUntracked(err)
+	for _, l := range loads {
+		l.bookmark = bookmark
+	}
+}
+
+var errOtherGroup = errors.New("its loader read a namespace of another client")
+
+// recordInput makes the result of the read a dependency of the loader call that made it (I23).
+// Sets have no write ID and are not tracked.
+func (r *read) recordInput(call *loaderCall, item *Item) {
+	if call == nil || call.inputs == nil || r.policy.Type == policy.SetStore || r.checkRead(call, r.key) != nil {
+		return
+	}
+	if !call.cache.registry.Has(r.self) {
+		call.inputs.Fail(errOtherGroup)
+		return
+	}
+	if r.basis.untracked != nil {
+		call.inputs.Fail(r.basis.untracked)
+	}
+	found, inL1 := &item.Lookup, r.basis.inL1 && item.Err == nil
+	input, ttl := entry.Witness{Namespace: r.self.Name, Name: r.key, ID: found.Digest}, found.TTL
+	if input.ID == "" && r.basis.writeID != (entry.Token{}) {
+		input.ID = string(r.basis.writeID[:])
+	}
+	if !inL1 {
+		ttl = found.LocalTTL
+	} else if ttl == 0 { // the absence of an entry does not expire
+		ttl = Forever
+	}
+	call.inputs.Add(ttl, inL1, input)
+	call.inputs.Add(Forever, true, r.basis.witnesses...)
+}
+
+// track attaches tags and dependencies to a loaded result.
+func (l *load) track(tags []string, deps witness.Dependencies) {
+	if !l.policy.Tags {
+		if len(tags) > 0 && l.notices.untracked.Due() {
+			l.log.Warn("loader returned tags, which are ignored because the namespace does not set tags: true")
+		}
+		return
+	}
+	l.basis.witnesses = append(witness.OfTags(l.self.Name, tags), deps.Witnesses...)
+	l.basis.guard = l.registry.Guard(l.since, l.basis.witnesses)
+	if deps.Untracked != nil {
+		l.logUntracked(deps.Untracked)
+		l.basis.guard, l.basis.untracked = stamp.NewGuard(l.since), deps.Untracked
+		l.basis.guard.Break()
+	}
+	if l.value.TTL == policy.Off { // nothing is stored that could carry them
+		return
+	}
+	l.tags, l.value.TTL = tags, min(l.value.TTL, deps.TTL)
+	l.value.Body.Validity.Witnesses = entry.EncodeWitnesses(l.basis.witnesses)
+	l.localOnly = deps.Untracked != nil || deps.NotInL1 || deps.TTL < time.Millisecond
+}
+
+// sealTags gives the results of one loader call the IDs of their tags. Then it refuses those
+// with a tag that was invalidated since the bookmark. Any later invalidation deletes an ID
+// that was read here, so the order matters (I21).
+func (c *Cache) sealTags(ctx context.Context, loads []*load) {
+	var tagged []*load
+	var fills []*l1.Fill
+	for _, l := range loads {
+		if len(l.tags) > 0 {
+			tagged, fills = append(tagged, l), append(fills, &l.value)
+		}
+	}
+	if len(tagged) == 0 {
+		return
+	}
+	var journal l1.Journal
+	err := witness.Identify(ctx, c.tagL1, fills...)
+	if err == nil {
+		journal, err = c.tagL1.JournalSince(ctx, tagged[0].bookmark)
+	}
+	c.logUntracked(err)
+	for _, l := range tagged {
+		l.basis.witnesses = l.value.Body.Validity.Witnesses.List()
+		if slices.ContainsFunc(l.tags, journal.Contains) {
+			l.refuseFill()
+		}
+	}
+}
+
+func (c *Cache) logUntracked(err error) {
+	if err != nil && c.notices.untracked.Due() {
+		c.log.Warn("loaded value is not stored in Redis because its tags or dependencies cannot be recorded", "error", err)
+	}
+}

@@ -1,0 +1,126 @@
+package entry
+
+import (
+	"encoding/binary"
+	"fmt"
+)
+
+// Validity says what an entry depends on besides its own key. An entry with a non-zero
+// Validity has format 3.
+type Validity struct {
+	// Tracked reports that the writer had tags enabled, so Witnesses is complete.
+	Tracked bool
+	// Generation is that of the loader deployment under which the entry was written.
+	Generation uint64
+	// Witnesses must all hold for the entry to be valid.
+	Witnesses Witnesses
+}
+
+// Format 3 starts the payload with flags (1 byte), the generation (8) and the length of
+// the witnesses (4), which follow.
+const (
+	extensionHeader = 13
+
+	flagCompressed = 1
+	flagTracked    = 2
+)
+
+func (b Body) extensionSize() int {
+	if b.Format() != Extended {
+		return 0
+	}
+	return extensionHeader + len(b.Validity.Witnesses)
+}
+
+func (b Body) extension() string {
+	if b.Format() != Extended {
+		return ""
+	}
+	var flags byte
+	if b.Compressed != "" {
+		flags |= flagCompressed
+	}
+	if b.Validity.Tracked {
+		flags |= flagTracked
+	}
+	header := binary.BigEndian.AppendUint64([]byte{flags}, b.Validity.Generation)
+	header = binary.BigEndian.AppendUint32(header, uint32(len(b.Validity.Witnesses)))
+	return string(header) + string(b.Validity.Witnesses)
+}
+
+func decodeExtended(e Entry, s string) (Entry, error) {
+	if len(s) < extensionHeader || s[0]&^(flagCompressed|flagTracked) != 0 || e.Digest != "" {
+		return Entry{}, fmt.Errorf("%w: invalid format 3 header", ErrForeign)
+	}
+	flags, size := s[0], uint64(binary.BigEndian.Uint32([]byte(s[9:extensionHeader])))
+	e.Validity = Validity{Tracked: flags&flagTracked != 0, Generation: binary.BigEndian.Uint64([]byte(s[1:9]))}
+	if s = s[extensionHeader:]; size > uint64(len(s)) || !Witnesses(s[:size]).each(func(Witness) {}) {
+		return Entry{}, fmt.Errorf("%w: invalid witness list", ErrForeign)
+	}
+	e.Validity.Witnesses, s = Witnesses(s[:size]), s[size:]
+	switch {
+	case flags&flagCompressed == 0:
+		e.Payload = s
+	case s == "":
+		return Entry{}, fmt.Errorf("%w: empty compressed payload", ErrForeign)
+	default:
+		e.Compressed = s
+	}
+	return e, nil
+}
+
+// Witness names a tag or an entry, and what it held when another entry was written.
+type Witness struct {
+	Tag       bool // Name is a tag, not a key
+	Namespace string
+	Name      string
+	// ID is the tag's ID, or the entry's digest or write ID. It is empty for a key that
+	// had no entry.
+	ID string
+}
+
+// Witnesses is an encoded list. Each item is a kind ('T' for a tag, 'K' for a key) and
+// then the namespace, name and ID, each after its length as an unsigned varint.
+type Witnesses string
+
+// EncodeWitnesses encodes a list.
+func EncodeWitnesses(list []Witness) Witnesses {
+	var b []byte
+	for _, w := range list {
+		kind := byte('K')
+		if w.Tag {
+			kind = 'T'
+		}
+		b = append(b, kind)
+		for _, field := range [...]string{w.Namespace, w.Name, w.ID} {
+			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
+		}
+	}
+	return Witnesses(b)
+}
+
+// List decodes the witnesses. They share memory with ws.
+func (ws Witnesses) List() (list []Witness) {
+	ws.each(func(w Witness) { list = append(list, w) })
+	return list
+}
+
+// each visits the witnesses and reports whether the list is well formed.
+func (ws Witnesses) each(visit func(Witness)) bool {
+	for s := string(ws); s != ""; {
+		if s[0] != 'T' && s[0] != 'K' {
+			return false
+		}
+		w := Witness{Tag: s[0] == 'T'}
+		s = s[1:]
+		for _, field := range [...]*string{&w.Namespace, &w.Name, &w.ID} {
+			size, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen32)]))
+			if n <= 0 || size > uint64(len(s)-n) {
+				return false
+			}
+			*field, s = s[n:n+int(size)], s[n+int(size):]
+		}
+		visit(w)
+	}
+	return true
+}

@@ -1,0 +1,117 @@
+// Package origin protects a failing source from repeated loads, with a backoff per key
+// and a circuit breaker per namespace. Both are local to one process.
+package origin
+
+import (
+	"errors"
+	"hash/maphash"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+const (
+	firstPause = 100 * time.Millisecond
+	// MaxRetryDelay limits the delay that a loader can ask for.
+	MaxRetryDelay = 10 * time.Minute
+	// MaxKeys limits the keys in a Backoff. A further key replaces an arbitrary one.
+	MaxKeys = 10_000
+)
+
+var seed = maphash.MakeSeed()
+
+// Backoff spaces out the loads of keys that fail. One failure is retried at once, unless
+// the loader asks for a delay; after that the pause doubles. It is safe for concurrent use.
+type Backoff struct {
+	Max time.Duration // the longest pause; not positive: no backoff
+
+	size atomic.Int32 // len(keys), so that healthy namespaces take no lock
+	mu   sync.Mutex
+	keys map[uint64]failure // by hash, which bounds the memory per key
+}
+
+type failure struct {
+	err   error
+	stamp stamp.Stamp // taken before the load
+	until time.Time
+	next  time.Duration // the pause after another failure
+}
+
+// Check returns the key's last error while its pause lasts, and otherwise nil. current is
+// the key's stamp: an invalidation ends the pause.
+func (b *Backoff) Check(key string, current stamp.Stamp) error {
+	if b.size.Load() == 0 {
+		return nil
+	}
+	b.mu.Lock()
+	f, ok := b.keys[maphash.String(seed, key)]
+	b.mu.Unlock()
+	left := time.Until(f.until)
+	if !ok || left <= 0 || f.stamp.Before(current) {
+		return nil
+	}
+	if retry := retryOf(f.err); retry != nil {
+		updated := *retry
+		updated.After = left
+		return &updated
+	}
+	return f.err
+}
+
+// Failed records a failed load that began under the given stamp, and returns the pause.
+func (b *Backoff) Failed(key string, began stamp.Stamp, err error) time.Duration {
+	if b.Max <= 0 {
+		return 0
+	}
+	hash, now := maphash.String(seed, key), time.Now()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	last, known := b.keys[hash]
+	var pause time.Duration
+	if known && !last.stamp.Before(began) && now.Sub(last.until) < time.Minute {
+		pause = last.next
+	}
+	next := min(max(2*pause, firstPause), b.Max)
+	if retry := retryOf(err); retry != nil && retry.After > 0 {
+		pause = min(retry.After, MaxRetryDelay)
+	}
+	if !known {
+		b.makeRoom()
+	}
+	b.keys[hash] = failure{err: err, stamp: began, until: now.Add(pause), next: next}
+	b.size.Store(int32(len(b.keys)))
+	return pause
+}
+
+func (b *Backoff) makeRoom() {
+	if b.keys == nil {
+		b.keys = map[uint64]failure{}
+	}
+	for hash := range b.keys {
+		if len(b.keys) < MaxKeys {
+			return
+		}
+		delete(b.keys, hash)
+	}
+}
+
+// Succeeded forgets the key's failures.
+func (b *Backoff) Succeeded(key string) {
+	if b.size.Load() == 0 {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.keys, maphash.String(seed, key))
+	b.size.Store(int32(len(b.keys)))
+}
+
+func retryOf(err error) *loader.Error {
+	if e, ok := errors.AsType[*loader.Error](err); ok && e.Kind == loader.Retry {
+		return e
+	}
+	return nil
+}

@@ -1,0 +1,88 @@
+package witness
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// Checker is the part of L1 that compares witnesses.
+type Checker interface {
+	CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error
+}
+
+// Check verifies several lists in one round trip, sending each distinct witness once. It
+// returns one error per list: nil, l1.ErrWitnessChanged, or a failure of Redis.
+func Check(ctx context.Context, redis Checker, lists [][]entry.Witness) []error {
+	var distinct []entry.Witness
+	index := map[entry.Witness]int{}
+	for _, list := range lists {
+		for _, w := range list {
+			if _, seen := index[w]; !seen {
+				index[w], distinct = len(distinct), append(distinct, w)
+			}
+		}
+	}
+	results, errs := redis.CheckWitnesses(ctx, distinct), make([]error, len(lists))
+	for i, list := range lists {
+		for _, w := range list {
+			if err := results[index[w]]; err != nil && errs[i] != l1.ErrWitnessChanged {
+				errs[i] = err
+			}
+		}
+	}
+	return errs
+}
+
+// Tagger is the part of L1 that creates tags.
+type Tagger interface {
+	TagIDs(ctx context.Context, tags []string, keep time.Duration) ([]string, error)
+}
+
+// OfTags returns witnesses without IDs for the distinct tags.
+func OfTags(namespace string, tags []string) (witnesses []entry.Witness) {
+	for _, tag := range slices.Compact(slices.Sorted(slices.Values(tags))) {
+		witnesses = append(witnesses, entry.Witness{Tag: true, Namespace: namespace, Name: tag})
+	}
+	return witnesses
+}
+
+// Identify sets the IDs of the witnesses from OfTags in fills, creating the tags that do not
+// exist. It takes one round trip, or none without tags.
+func Identify(ctx context.Context, redis Tagger, fills ...*l1.Fill) error {
+	var tags []string
+	var keep time.Duration
+	lists := make([][]entry.Witness, len(fills))
+	for i, f := range fills {
+		lists[i] = f.Body.Validity.Witnesses.List()
+		for _, w := range lists[i] {
+			if unidentified(w) {
+				tags, keep = append(tags, w.Name), max(keep, f.Keep())
+			}
+		}
+	}
+	if len(tags) == 0 {
+		return nil
+	}
+	slices.Sort(tags)
+	tags = slices.Compact(tags)
+	ids, err := redis.TagIDs(ctx, tags, keep)
+	if err != nil {
+		return err
+	}
+	for i, list := range lists {
+		for j, w := range list {
+			if unidentified(w) {
+				at, _ := slices.BinarySearch(tags, w.Name)
+				list[j].ID = ids[at]
+			}
+		}
+		fills[i].Body.Validity.Witnesses = entry.EncodeWitnesses(list)
+	}
+	return nil
+}
+
+func unidentified(w entry.Witness) bool { return w.Tag && w.ID == "" }

@@ -1,0 +1,102 @@
+// Package witness implements tags and dependencies. An entry lists witnesses, which are
+// tags and other entries, and is valid only while all of them hold (I20 to I23 in
+// docs/protocol.md).
+package witness
+
+import (
+	"crypto/rand"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/pending"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+// Namespace is what one process knows about the invalidations of an open namespace.
+type Namespace struct {
+	Name     string
+	Stamps   *stamp.Table
+	Pending  *pending.Queue
+	Reliance func() time.Duration // how long its invalidation channel can be trusted
+}
+
+// Registry finds the open namespaces that witnesses name. The zero Registry is empty and
+// safe for concurrent use.
+type Registry struct{ open sync.Map }
+
+// Add registers n.
+func (r *Registry) Add(n *Namespace) { r.open.Store(n.Name, n) }
+
+// Remove unregisters n, and ends the guards that watch it: it hears no more invalidations.
+func (r *Registry) Remove(n *Namespace) {
+	r.open.CompareAndDelete(n.Name, n)
+	n.Stamps.BumpAll()
+}
+
+// Has reports whether n is registered.
+func (r *Registry) Has(n *Namespace) bool { return n != nil && r.find(n.Name) == n }
+
+func (r *Registry) find(name string) *Namespace {
+	n, _ := r.open.Load(name)
+	found, _ := n.(*Namespace)
+	return found
+}
+
+// Guard returns the guard of a value whose read began at since, or nil without witnesses.
+func (r *Registry) Guard(since stamp.Time, witnesses []entry.Witness) *stamp.Guard {
+	if len(witnesses) == 0 {
+		return nil
+	}
+	guard := stamp.NewGuard(since)
+	for _, w := range witnesses {
+		switch n := r.find(w.Namespace); {
+		case n == nil:
+			guard.Break()
+		case w.Tag:
+			guard.Watch(n.Stamps, l1.TagFrameKey(w.Name))
+		default:
+			guard.Watch(n.Stamps, w.Name)
+		}
+	}
+	return guard
+}
+
+// MaxAge lowers age to what the channels of all witnesses allow for an L2 entry (I10).
+func (r *Registry) MaxAge(age time.Duration, witnesses []entry.Witness) time.Duration {
+	for _, w := range witnesses {
+		if n := r.find(w.Namespace); n != nil {
+			age = min(age, n.Reliance())
+		}
+	}
+	return age
+}
+
+// Pending reports whether this process has accepted an invalidation of a witness that
+// Redis has not carried out (I13).
+func (r *Registry) Pending(witnesses []entry.Witness) bool {
+	for _, w := range witnesses {
+		n, key := r.find(w.Namespace), w.Name
+		if n == nil || n.Pending.Len() == 0 {
+			continue
+		}
+		if w.Tag {
+			key = QueueKey(w.Name)
+		}
+		if n.Pending.Find(key) != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// queuePrefix is random and never leaves the process, so no client's key starts with it.
+var queuePrefix = rand.Text()
+
+// QueueKey returns the key under which a failed tag invalidation waits in a pending.Queue.
+func QueueKey(tag string) string { return queuePrefix + tag }
+
+// QueuedTag is the inverse of QueueKey. It reports false for an ordinary key.
+func QueuedTag(key string) (tag string, ok bool) { return strings.CutPrefix(key, queuePrefix) }
