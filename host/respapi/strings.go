@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
@@ -97,16 +96,7 @@ func (k *call) set() (reply, error) {
 // store does what SET does, in a single round trip where the options allow it. old is set with GET.
 func (k *call) store(value []byte, o setOptions) (stored bool, old cache.Current, err error) {
 	conditional := o.match.Absent || o.match.Exists
-	switch {
-	case o.get || o.timing == "KEEPTTL" || conditional && k.space.Store == nil:
-	case o.expiry.At == 0:
-		stored, err = k.put(value, o.expiry.TTL, o.match)
-		return stored, old, err
-	case k.hasLoader(): // a put only takes a TTL
-		stored, err = k.put(value, max(time.Until(time.UnixMilli(o.expiry.At)), time.Millisecond), o.match)
-		return stored, old, err
-	}
-	err = k.updateValue(func(current cache.Current) (cache.Change, error) {
+	decide := func(current cache.Current) (cache.Change, error) {
 		old = current
 		if stored = !conditional || current.Exists == o.match.Exists; !stored {
 			return cache.Change{}, nil
@@ -116,7 +106,15 @@ func (k *call) store(value []byte, o setOptions) (stored bool, old cache.Current
 			change.Expiry = current.Expiry
 		}
 		return change, nil
-	})
+	}
+	switch {
+	case o.get || o.timing == "KEEPTTL" || conditional && k.space.Store == nil:
+		err = k.updateValue(decide)
+	case o.expiry.At == 0:
+		stored, err = k.put(value, o.expiry.TTL, o.match)
+	default: // only an update takes an absolute time
+		err = k.update(decide)
+	}
 	return stored, old, err
 }
 

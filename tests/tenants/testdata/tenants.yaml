@@ -22,6 +22,8 @@ auth:
     shop.writer: { sha256: ["${SHOP_WRITER}"], namespaces: [shop, shop.store], scopes: [write] }
     shop.observer: { sha256: ["${SHOP_OBSERVER}"], namespaces: [shop, shop.store], scopes: [observe] }
     shop.admin: { sha256: ["${SHOP_ADMIN}"], namespaces: [shop, shop.store], scopes: [admin] }
+    shop.app: { sha256: ["${SHOP_APP}"], namespaces: [shop.app], scopes: [read, write], default-namespace: shop.app }
+    shop.batch: { sha256: ["${SHOP_BATCH}"], namespaces: [shop.app], scopes: [read, write] }
 
     courier: { sha256: ["${COURIER}"], namespaces: [parcels], scopes: [read, write] }
 
@@ -43,9 +45,9 @@ namespaces:
   bank.versions: { type: versioned-cache }
   bank.store: { type: store }
   bank.states: { type: versioned-store }
-  bank.sets: { type: set-store }
+  bank.sets: { type: set-store, redis-compat: true }
   bank.view: { type: join, left: bank.store, right: bank.cache, on: { pointer: /door } }
-  shop2: { type: cache } # the bank's, too: a name that begins like another's
+  shop2: { type: cache, redis-compat: true } # the bank's, too: a name that begins like another's
   orgs: { type: cache } # and the one that the shop's module asks for
 
   # The keys of this one are scripts that its loader runs.
@@ -69,5 +71,6 @@ namespaces:
       allow: { http: ["${ORIGIN}"], networks: [127.0.0.0/8], namespaces: [shop.store] }
   shop.store: { type: store }
   shop.sets: { type: set-store }
+  shop.app: { type: store, redis-compat: true }
 
   parcels: { type: join, left: shop.store, right: bank.store, on: { pointer: /parcel } }
