@@ -50,6 +50,9 @@ func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loadin
 			n.times.Failed(s.Late)
 		}
 	}
+	if ns.Loader != nil {
+		o.Generation = ns.Loader.Generation
+	}
 	o.Node, o.Failed, o.Observer = n.node, n.failed.tell, n.times
 	h.limitStorage(n, instead, &o)
 	if err := h.openSpace(ctx, n, o); err != nil {
