@@ -15,6 +15,7 @@
 --   6 at          server time of the expiry, ms; a time that has passed deletes the key
 --   7 state       V behind the entry's format, as in 1V; empty: only the expiry changes
 --   8 tail        the entry from its version field on
+--   9 grace       how long the key stays in Redis after the expiry, ms
 -- Replies
 --   late now                began after not-after; nothing was done
 --   done now
@@ -38,7 +39,7 @@ if revision ~= ARGV[4] then return {'conflict', clock, revision} end
 local NEVER = 999999999999999
 local ends = tonumber(ARGV[6])
 if ends == 0 then ends = ARGV[5] == '-1' and NEVER or now + tonumber(ARGV[5]) end
-local left = string.format('%.0f', ends - now)
+local left = string.format('%.0f', ends - now + tonumber(ARGV[9]))
 local times = string.rep('\0', 24) .. string.rep('0', 15) .. string.format('%015.0f', ends) -- no token
 if ends <= now then
   redis.call('DEL', KEYS[1])

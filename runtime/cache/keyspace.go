@@ -3,6 +3,7 @@ package cache
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/cocache/cocache/runtime/codec"
@@ -75,29 +76,48 @@ func (k *Keyspace) existing(ctx context.Context, keys []string, match func(key s
 	if err != nil {
 		return nil, &ReadError{err}
 	}
-	var found []string
+	var found, unverified []string
+	olderFormatsInvalid := c.superseded(&entry.Entry{})
 	for i, s := range summaries {
-		exists := s.Kind == l1.Hit && s.Codec == codec.ID(c.policy.Codec)
 		switch {
 		case c.policy.Type == policy.SetStore:
-			exists = s.Kind == l1.ForeignType
-		case exists && k.needsConfirmation(s.Format):
-			current, _, err := k.read(ctx, keys[i])
-			if err != nil {
-				return nil, err
+			if s.Kind == l1.ForeignType {
+				found = append(found, keys[i])
 			}
-			exists = current.Exists
-		}
-		if exists {
+		case s.Kind != l1.Hit || s.Codec != codec.ID(c.policy.Codec):
+		case s.Format >= entry.Extended:
+			unverified = append(unverified, keys[i])
+		case !olderFormatsInvalid:
 			found = append(found, keys[i])
 		}
 	}
-	return found, nil
+	valid, err := k.verified(ctx, unverified)
+	return append(found, valid...), err
 }
 
-// needsConfirmation reports whether a live value in this format may still be invalid.
-func (k *Keyspace) needsConfirmation(format entry.Format) bool {
-	return format > entry.Compressed
+// verified reads whole entries, and returns the keys of those that no tag, dependency or
+// generation has invalidated.
+func (k *Keyspace) verified(ctx context.Context, keys []string) (valid []string, err error) {
+	c := k.cache
+	ask := l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes, MaxBatchBytes: max(c.policy.Limits.MaxBatchBytes, c.policy.Limits.MaxValueBytes)}
+	for len(keys) > 0 {
+		replies := k.l1.ReadAll(ctx, keys, ask)
+		c.verify(ctx, replies)
+		var deferred []string
+		for i := range replies {
+			switch r := &replies[i]; {
+			case errors.Is(r.Err, l1.ErrTooMuch) && len(deferred) < len(keys)-1: // each round must get shorter
+				deferred = append(deferred, keys[i])
+			case errors.Is(r.Err, errPending):
+			case r.Err != nil:
+				return nil, &ReadError{r.Err}
+			case c.classify(&r.Reading) == l1.Hit && r.Reading.Entry.State == entry.Value:
+				valid = append(valid, keys[i])
+			}
+		}
+		keys = deferred
+	}
+	return valid, nil
 }
 
 // Delete invalidates a key of a cache and reports atomically whether it had a value. It leaves no
@@ -106,6 +126,11 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 	c, keys := k.cache, []string{key}
 	if err := c.checkKey(key); err != nil {
 		return false, err
+	}
+	valid := true
+	if c.policy.Tags { // the script cannot tell that a tag has invalidated the value
+		current, _, err := k.read(ctx, key)
+		valid = current.Exists || err != nil
 	}
 	var outcome Invalidation
 	c.write(keys, func() []error {
@@ -116,7 +141,7 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 		outcome = c.invalidated(key, errs[0])
 		return errs
 	})
-	return existed || outcome.Queued, outcome.Err
+	return existed && valid || outcome.Queued, outcome.Err
 }
 
 // Clear removes every key of the namespace. It is not atomic: a key that is written meanwhile may

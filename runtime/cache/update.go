@@ -36,7 +36,7 @@ type Action uint8
 const (
 	Keep    Action = iota // change nothing
 	Replace               // store Value with Expiry, as a put does
-	Modify                // store Value, and keep everything else about an existing value
+	Modify                // store Value, and keep the expiry, content type and tags of an existing value
 	Expire                // give an existing value a new Expiry; one in the past removes it
 	Remove                // delete the key
 )
@@ -97,6 +97,11 @@ func (k *Keyspace) tryUpdate(ctx context.Context, key string, seen l1.Revision, 
 			return false, "", err
 		}
 	}
+	if change.Action == Expire {
+		if err := k.extendTags(ctx, old, swap); err != nil {
+			return false, "", err
+		}
+	}
 	if swap.Expected = seen; current.Exists {
 		swap.Expected = l1.RevisionOf(old)
 	}
@@ -122,9 +127,11 @@ func (k *Keyspace) read(ctx context.Context, key string) (Current, *entry.Entry,
 	if c.pending.Find(key) != nil { // I13
 		return Current{}, nil, &ReadError{errPending}
 	}
-	reading, err := k.l1.Read(ctx, key, l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes})
-	e := &reading.Entry
-	switch kind := c.classify(&reading); {
+	replies := make([]l1.Outcome, 1)
+	replies[0].Reading, replies[0].Err = k.l1.Read(ctx, key, l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes})
+	c.verify(ctx, replies)
+	reading, e, err := &replies[0].Reading, &replies[0].Reading.Entry, replies[0].Err
+	switch kind := c.classify(reading); {
 	case err != nil:
 		return Current{}, nil, &ReadError{err}
 	case kind == l1.Newer:
@@ -155,7 +162,13 @@ func (k *Keyspace) swapFor(key string, change Change, old *entry.Entry) (swap l1
 		if err != nil {
 			return swap, op, err
 		}
+		if change.Action == Modify && old != nil { // if a tag is invalidated meanwhile, so is the result
+			fill.Body.Validity.Witnesses = old.Validity.Witnesses
+		}
 		swap.Value = &fill
+	}
+	if !c.policy.Type.Sole() {
+		swap.Grace = c.policy.Grace()
 	}
 	switch swap.ExpiresAt = change.Expiry.At; {
 	case swap.ExpiresAt == 0:
@@ -164,4 +177,25 @@ func (k *Keyspace) swapFor(key string, change Change, old *entry.Entry) (swap l1
 		_, err = c.putTTL(max(time.Until(time.UnixMilli(swap.ExpiresAt)), time.Millisecond))
 	}
 	return swap, OpPut, err
+}
+
+// extendTags makes the tags of a value last until its new expiry. The value would end with them otherwise.
+func (k *Keyspace) extendTags(ctx context.Context, e *entry.Entry, swap l1.Swap) error {
+	var tags []string
+	for _, w := range e.Validity.Witnesses.List() {
+		if w.Tag && w.Namespace == k.l1.Name() {
+			tags = append(tags, w.Name)
+		}
+	}
+	lifetime := l1.Fill{TTL: swap.TTL, Grace: swap.Grace}
+	if swap.ExpiresAt != 0 {
+		lifetime.TTL = time.Until(time.UnixMilli(swap.ExpiresAt))
+	}
+	if len(tags) == 0 || lifetime.TTL <= 0 {
+		return nil
+	}
+	if _, err := k.l1.TagIDs(ctx, tags, lifetime.Keep()); err != nil {
+		return k.cache.tagsNotCreated(err)
+	}
+	return nil
 }

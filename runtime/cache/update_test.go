@@ -3,6 +3,7 @@ package cache_test
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -197,4 +198,69 @@ func TestInternalEntriesAreNotKeys(t *testing.T) {
 			}
 		}
 	})
+}
+
+// taggedInstance starts an instance with tags. It has no stage, which does not forward the tag operations.
+func (w *world) taggedInstance(change ...func(*cache.Options)) *instance {
+	return w.instance(append(change, func(o *cache.Options) {
+		o.L1, o.Policy.Tags = o.L1.(*stage).VersionedL1, true
+	})...)
+}
+
+func TestUpdateRespectsTags(t *testing.T) {
+	bubble(t, func(w *world) {
+		t, a := w.t, w.taggedInstance(dropLoader)
+		for _, key := range []string{"modified", "extended", "overtaken", "deleted", "invalid"} {
+			succeed(t, a.Put(t.Context(), key, []byte("v"), cache.PutOptions{TTL: time.Minute, Tags: cache.NewTags(key)}))
+		}
+		invalidate := func(tag string) { succeed(t, a.InvalidateTags(t.Context(), []string{tag})[0].Err) }
+
+		invalidate("deleted")
+		if existed, err := a.keyspace().Delete(t.Context(), "deleted"); existed || err != nil {
+			t.Errorf("deleting an invalid value: %v, %v", existed, err)
+		}
+		succeed(t, a.keyspace().Update(t.Context(), "modified", appendMark))
+		invalidate("modified")
+		succeed(t, a.keyspace().Update(t.Context(), "overtaken", func(current cache.Current) (cache.Change, error) {
+			invalidate("overtaken")
+			return appendMark(current)
+		}))
+		invalidate("invalid")
+		succeed(t, a.keyspace().Update(t.Context(), "invalid", expireIn(time.Hour)))
+		if keys := a.listed(t); !slices.Equal(keys, []string{"extended"}) {
+			t.Errorf("listed %q", keys)
+		}
+		succeed(t, a.keyspace().Update(t.Context(), "invalid", appendMark))
+		if got := a.get(t, "invalid"); got.Value != "+" {
+			t.Errorf("an update of an invalid value stored %q", got.Value)
+		}
+
+		succeed(t, a.keyspace().Update(t.Context(), "extended", expireIn(5*time.Minute)))
+		time.Sleep(4 * time.Minute)
+		if got := a.get(t, "extended"); got.Value != "v" {
+			t.Errorf("the value ended before its new expiry: %+v", got)
+		}
+	})
+}
+
+func TestValuesOfAnEarlierGenerationAreNotKeys(t *testing.T) {
+	bubble(t, func(w *world) {
+		t := w.t
+		for generation, writer := range []*instance{w.instance(), w.taggedInstance(atGeneration(1)), w.taggedInstance(atGeneration(2))} {
+			succeed(t, writer.Put(t.Context(), strconv.Itoa(generation), []byte("v"), cache.PutOptions{}))
+		}
+		latest := w.taggedInstance(atGeneration(2))
+		if keys := latest.listed(t); !slices.Equal(keys, []string{"2"}) {
+			t.Errorf("listed %q", keys)
+		}
+		for _, key := range []string{"0", "1"} {
+			if current, err := latest.keyspace().Read(t.Context(), key); current.Exists || err != nil {
+				t.Errorf("generation %s: %+v, %v", key, current, err)
+			}
+		}
+	})
+}
+
+func atGeneration(n uint64) func(*cache.Options) {
+	return func(o *cache.Options) { o.Generation = n }
 }

@@ -13,7 +13,7 @@ import (
 const tagConflict = "conflict"
 
 var swapScript = newScript(lua.Swap, "swap",
-	[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail"},
+	[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail", "grace"},
 	map[string][]string{tagLate: now, tagDone: now, tagConflict: {"now", "revision"}})
 
 // Revision identifies one write of a value together with its current expiry. A key without a
@@ -28,12 +28,14 @@ func RevisionOf(e *entry.Entry) Revision {
 // Swap is a write that is applied only if the key has the expected revision.
 type Swap struct {
 	Expected Revision
-	// Value replaces the entry; its TTL is ignored. If it is nil, only the expiry changes.
+	// Value replaces the entry; its TTL and Grace are ignored. If it is nil, only the expiry changes.
 	Value *Fill
 	// ExpiresAt is the new expiry in Unix milliseconds on the server's clock, or entry.Never.
 	// A time in the past deletes the key. If it is 0, TTL applies.
 	ExpiresAt int64
 	TTL       time.Duration
+	// Grace is how long the value stays in Redis after its expiry.
+	Grace time.Duration
 }
 
 // Swap applies s and publishes an invalidation. If the key has another revision, it changes
@@ -45,7 +47,7 @@ func (n *Namespace) Swap(ctx context.Context, key string, s Swap, sealed bool) (
 			return false, "", err
 		}
 	}
-	r, err := n.writeOne(ctx, swapScript, key, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail)
+	r, err := n.writeOne(ctx, swapScript, key, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail, milliseconds(s.Grace))
 	if err != nil || r.tag == tagDone {
 		return err == nil, "", err
 	}
