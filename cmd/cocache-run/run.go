@@ -45,6 +45,7 @@ type commands struct {
 	Reload        reload        `cmd:"" help:"Reload the configuration of a running service."`
 	Drain         drain         `cmd:"" help:"Shut down a running service after its in-flight requests finish."`
 	InvalidateAll invalidateAll `cmd:"" help:"Invalidate every entry of a namespace, in Redis and in every instance."`
+	InvalidateTag invalidateTag `cmd:"" help:"Invalidate every entry that has one of the given tags, in Redis and in every instance."`
 	Healthcheck   healthcheck   `cmd:"" help:"Exit with 0 if a running service is ready, otherwise with 1."`
 
 	Tail tail `cmd:"" help:"Follow a namespace's loader output and failures from all instances."`

@@ -59,6 +59,14 @@ groups:
           summary: "More than 5% of loads fail in {{ $labels.cocache_namespace }}"
           description: Check the origin, and look for the loader's errors in the log.
 
+      - alert: CocacheServingExpired
+        expr: sum by (job, cocache_namespace) (rate(cocache_expired_reads_total{reason="stale-if-error"}[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.cocache_namespace }} is serving expired values because its loads fail"
+          description: Check the origin. Reads of these keys start to fail when stale-if-error runs out.
+
       - alert: CocacheLoadsRejected
         expr: sum by (job, cocache_namespace) (rate(cocache_loads_total{outcome="rejected"}[5m])) > 0
         for: 10m

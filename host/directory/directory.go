@@ -67,6 +67,11 @@ type Invalidator interface {
 	InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation
 }
 
+// TagInvalidator invalidates entries by their tags.
+type TagInvalidator interface {
+	InvalidateTags(ctx context.Context, tags []string) []cache.Invalidation
+}
+
 // Sequencer orders the puts of a key by their versions.
 type Sequencer interface {
 	PutIfNewer(ctx context.Context, key string, value []byte, version uint64, o cache.PutOptions) error
@@ -151,6 +156,7 @@ type Offer struct {
 	Reader      Reader
 	Invalidator Invalidator
 	Sequencer   Sequencer
+	Tags        TagInvalidator // of a cache or versioned cache that implements it
 
 	Cache          Cache
 	VersionedCache VersionedCache
@@ -164,12 +170,14 @@ func (o Offer) Type() policy.Type { return types[o.Kind] }
 
 // OfCache offers a namespace of type cache.
 func OfCache(c Cache) Offer {
-	return Offer{Kind: KindCache, Reader: c, Invalidator: c, Cache: c}
+	tags, _ := c.(TagInvalidator)
+	return Offer{Kind: KindCache, Reader: c, Invalidator: c, Tags: tags, Cache: c}
 }
 
 // OfVersionedCache offers a namespace of type versioned-cache.
 func OfVersionedCache(c VersionedCache) Offer {
-	return Offer{Kind: KindVersionedCache, Reader: c, Invalidator: c, Sequencer: c, VersionedCache: c}
+	tags, _ := c.(TagInvalidator)
+	return Offer{Kind: KindVersionedCache, Reader: c, Invalidator: c, Tags: tags, Sequencer: c, VersionedCache: c}
 }
 
 // OfStore offers a namespace of type store.

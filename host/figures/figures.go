@@ -12,6 +12,7 @@ import "github.com/cocache/cocache/runtime/cache"
 type Figures struct {
 	Reads           map[string]map[string]uint64 `json:"reads"`         // by source, then outcome
 	DegradedReads   map[string]uint64            `json:"degradedReads"` // by reason
+	ExpiredReads    map[string]uint64            `json:"expiredReads"`  // by the setting that allowed them
 	Loads           Loads                        `json:"loads"`
 	Leases          map[string]uint64            `json:"leases"`
 	RemoteLeases    map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
@@ -36,6 +37,10 @@ type Loads struct {
 	Outcomes map[string]uint64 `json:"outcomes"`
 	InFlight int               `json:"inFlight"`
 	Queued   int               `json:"queued"`
+	// Suppressed counts the loads that were not started because of earlier failures, by reason.
+	Suppressed map[string]uint64 `json:"suppressed"`
+	// OpenCircuits is 1 while the circuit breaker is open, and more in a sum of namespaces.
+	OpenCircuits int `json:"openCircuits"`
 }
 
 // Invalidations are messages, but for those that Redis has not taken yet.
@@ -76,9 +81,13 @@ type Loader struct {
 
 // Of writes a cache's figures.
 func Of(s cache.Stats) Figures {
+	openCircuits := 0
+	if s.CircuitOpen {
+		openCircuits = 1
+	}
 	return Figures{
-		Reads: nested(s.Reads), DegradedReads: s.Degraded,
-		Loads:  Loads{Outcomes: s.Loads, InFlight: s.LoadsInFlight, Queued: s.LoadsQueued},
+		Reads: nested(s.Reads), DegradedReads: s.Degraded, ExpiredReads: s.Expired,
+		Loads:  Loads{Outcomes: s.Loads, InFlight: s.LoadsInFlight, Queued: s.LoadsQueued, Suppressed: s.Suppressed, OpenCircuits: openCircuits},
 		Leases: s.Leases, Fills: s.Fills, Writes: nested(s.Writes), Refreshes: s.Refreshes, Resets: s.Resets,
 		Invalidations: Invalidations{Sent: s.Sent, Received: s.Received, Pending: s.Pending, Dropped: s.Dropped},
 		Waiters:       s.Waiters,

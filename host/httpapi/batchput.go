@@ -17,11 +17,16 @@ type putItem struct {
 	value       jsonform.Value
 	ttl         *string
 	contentType string
+	tags        []string
 }
 
 // batchPut stores values in their order, so that of two for one key the later
 // stays. Nothing is stored before the whole body was understood.
 func (c *call) batchPut() *problem.Problem {
+	sharedTags, refused := c.tags()
+	if refused != nil {
+		return refused
+	}
 	items, refused := c.readPuts()
 	if refused != nil {
 		return refused
@@ -33,6 +38,7 @@ func (c *call) batchPut() *problem.Problem {
 	var puts []cache.Put
 	var at []int
 	for i, it := range items {
+		it.tags = append(it.tags, sharedTags...)
 		put, refused := c.putOf(it)
 		if refused != nil {
 			answers[i] = c.failed(it.key, refused)
@@ -81,6 +87,7 @@ func (c *call) readPut(d strictjson.Document, item string, into *putItem) error 
 			return nil
 		},
 		"ttl":         func() error { into.ttl = new(string); return d.Text(item+".ttl", into.ttl) },
+		"tags":        func() error { return readTags(d, item+".tags", &into.tags) },
 		"contentType": func() error { return d.Text(item+".contentType", &into.contentType) },
 	}, "key", "value")
 }
@@ -92,6 +99,7 @@ func (c *call) wrapHint() string {
 // putOf judges one value as a PUT of it would be.
 func (c *call) putOf(it putItem) (cache.Put, *problem.Problem) {
 	put := cache.Put{Key: it.key.Bytes, Value: []byte(it.value.Bytes), PutOptions: cache.PutOptions{ContentType: it.contentType}}
+	put.Tags = cache.NewTags(it.tags...)
 	if want := jsonform.FormOf(c.space.CodecOf()); it.value.Form != want {
 		return put, &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-value",
 			Detail: "the value does not match the namespace's codec; " + c.wrapHint()}

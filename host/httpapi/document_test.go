@@ -95,7 +95,7 @@ func (w *words) operation(t *testing.T, r target.Resource, path, method string, 
 	if method == "HEAD" && op.name != "head" {
 		id += "-head"
 	}
-	for _, collection := range []string{"keys-b64", "sets-b64", "members-b64"} {
+	for _, collection := range []string{"keys-b64", "sets-b64", "members-b64", "tags-b64"} {
 		if strings.Contains(path, collection) {
 			id += "-" + strings.TrimSuffix(collection, "s-b64") + "-b64"
 		}

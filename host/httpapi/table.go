@@ -90,9 +90,11 @@ func table() map[target.Resource]map[string]operation {
 		target.Purge: {http.MethodPost: {name: "purge", does: rows{
 			condition.None: {no, no, no, (*call).purge, no, no},
 		}}},
-		target.Lease:   {http.MethodPost: leaseOperation},
-		target.Fill:    {http.MethodPost: fillOperation},
-		target.Release: {http.MethodPost: releaseOperation},
+		target.Lease:               {http.MethodPost: leaseOperation},
+		target.Fill:                {http.MethodPost: fillOperation},
+		target.Release:             {http.MethodPost: releaseOperation},
+		target.Tag:                 {http.MethodDelete: invalidateTagOperation},
+		target.BatchInvalidateTags: {http.MethodPost: invalidateTagsOperation},
 		target.BatchGet: {http.MethodPost: {name: "batch-get", reads: true, does: rows{
 			condition.None: {getAll, getAll, getAll, getAll, no, getAll},
 		}}},

@@ -78,12 +78,16 @@ func (c *call) value() ([]byte, cache.PutOptions, *problem.Problem) {
 	if refused != nil {
 		return nil, cache.PutOptions{}, refused
 	}
+	tags, refused := c.tags()
+	if refused != nil {
+		return nil, cache.PutOptions{}, refused
+	}
 	limit := c.limits.MaxValueBytes
 	value, refused := c.body(limit, problem.TooLarge("value-too-large", "limits.max-value-bytes", limit))
 	if c.space.CodecOf() == policy.JSON {
 		value = strictjson.TrimBOM(value)
 	}
-	return value, cache.PutOptions{TTL: ttl, ContentType: given}, refused
+	return value, cache.PutOptions{TTL: ttl, ContentType: given, Tags: cache.NewTags(tags...)}, refused
 }
 
 // ttl is the query's; 0, which is the namespace's, without one.
@@ -104,7 +108,10 @@ func invalidTTL(err error) *problem.Problem {
 
 // invalidate drops the key, held or not; 202 when Redis could not be told yet.
 func (c *call) invalidate() *problem.Problem {
-	gone := c.space.Invalidator.InvalidateAll(c.writing(), []string{c.Key})[0]
+	return c.invalidated(c.space.Invalidator.InvalidateAll(c.writing(), []string{c.Key})[0])
+}
+
+func (c *call) invalidated(gone cache.Invalidation) *problem.Problem {
 	if gone.Err == nil && gone.Queued {
 		c.head(http.StatusAccepted)
 		return nil

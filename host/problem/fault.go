@@ -191,6 +191,8 @@ func invalidFault(e *cache.InvalidError) *Problem {
 		p.Code = "invalid-ttl"
 	case "version":
 		p.Code = "invalid-version"
+	case "tag":
+		p.Code = "invalid-tag"
 	case "ticket":
 		p.Code = "invalid-ticket"
 	case "cursor":

@@ -189,6 +189,7 @@ func joined(left, right cache.Lookup, err error, took time.Duration) (cache.Look
 		LocalTTL: min(rest(left.LocalTTL, took), right.LocalTTL),
 		Degraded: cmp.Or(left.Degraded, right.Degraded),
 		StaleFor: max(left.StaleFor, right.StaleFor),
+		Grace:    graceOf(left, right),
 		Age:      max(left.Age, right.Age),
 		PassedL2: left.PassedL2 || right.PassedL2,
 		PassedL1: left.PassedL1 || right.PassedL1,
@@ -196,6 +197,16 @@ func joined(left, right cache.Lookup, err error, took time.Duration) (cache.Look
 		Waited:   left.Waited || right.Waited,
 		StoredL1: left.StoredL1 || right.StoredL1,
 	}, nil
+}
+
+// graceOf returns why a side is an expired value. If a side was invalidated, the answer is
+// marked as that instead.
+func graceOf(left, right cache.Lookup) cache.Grace {
+	invalidated := func(side cache.Lookup) bool { return side.Source == cache.FromStale && side.Grace == cache.NoGrace }
+	if invalidated(left) || invalidated(right) {
+		return cache.NoGrace
+	}
+	return cmp.Or(left.Grace, right.Grace)
 }
 
 // rest is what is left of a life some time later.

@@ -31,10 +31,24 @@ func Status(found cache.Lookup) string {
 	case cache.FromLoader:
 		return member("cocache-l1", passedL1(found)...) + ", " + missedL2(found)
 	case cache.FromStale:
+		if found.Grace != cache.NoGrace {
+			return expiredStatus(found)
+		}
 		return member("cocache-l1", "hit", "ttl="+strconv.FormatInt(-int64(found.StaleFor/time.Second), 10), "detail=stale")
 	default:
 		return member("cocache-l1", "fwd=uri-miss", "detail=unpopulated")
 	}
+}
+
+// expiredStatus describes a value that is served after its expiry. Its ttl is rounded away
+// from zero, so that it is always negative, and every detail starts with "stale".
+func expiredStatus(found cache.Lookup) string {
+	detail := found.Grace.String()
+	if found.Grace == cache.GraceTimeout {
+		detail = "stale-" + detail
+	}
+	seconds := max((found.StaleFor+time.Second-1)/time.Second, 1)
+	return member("cocache-l1", "hit", "ttl=-"+strconv.FormatInt(int64(seconds), 10), "detail="+detail)
 }
 
 func member(tier string, params ...string) string {

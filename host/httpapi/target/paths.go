@@ -38,6 +38,8 @@ func templates(path string, shape []string) []string {
 	name := "/{key}"
 	if shape[0] == "members" {
 		name = "/{member}"
+	} else if shape[0] == "tags" {
+		name = "/{tag}"
 	}
 	return append(templates(path+"/"+shape[0]+name, shape[2:]), templates(path+"/"+shape[0]+"-b64"+name, shape[2:])...)
 }

@@ -20,34 +20,36 @@ import (
 type Resource uint8
 
 const (
-	Nothing         Resource = iota
-	Probe                    // /livez, /readyz, /metrics
-	OpenAPI                  // /v1/openapi.json
-	Listing                  // /v1/namespaces
-	Namespace                // /v1/namespaces/{ns}; the others are below it
-	Stats                    // stats
-	Key                      // keys/{k}
-	Evict                    // keys/{k}/evict
-	Purge                    // keys/{k}/purge
-	BatchGet                 // batch/get
-	BatchPut                 // batch/put
-	BatchInvalidate          // batch/invalidate
-	Set                      // sets/{k}
-	SetAdd                   // sets/{k}/add
-	SetRemove                // sets/{k}/remove
-	Member                   // sets/{k}/members/{m}
-	Lease                    // keys/{k}/lease
-	Fill                     // keys/{k}/fill
-	Release                  // keys/{k}/release
-	Logs                     // logs
-	Deployments              // deployments
-	Rollback                 // deployments/rollback
+	Nothing             Resource = iota
+	Probe                        // /livez, /readyz, /metrics
+	OpenAPI                      // /v1/openapi.json
+	Listing                      // /v1/namespaces
+	Namespace                    // /v1/namespaces/{ns}; the others are below it
+	Stats                        // stats
+	Key                          // keys/{k}
+	Evict                        // keys/{k}/evict
+	Purge                        // keys/{k}/purge
+	BatchGet                     // batch/get
+	BatchPut                     // batch/put
+	BatchInvalidate              // batch/invalidate
+	Set                          // sets/{k}
+	SetAdd                       // sets/{k}/add
+	SetRemove                    // sets/{k}/remove
+	Member                       // sets/{k}/members/{m}
+	Lease                        // keys/{k}/lease
+	Fill                         // keys/{k}/fill
+	Release                      // keys/{k}/release
+	Logs                         // logs
+	Deployments                  // deployments
+	Rollback                     // deployments/rollback
+	Tag                          // tags/{t}; the tag is in Target.Key
+	BatchInvalidateTags          // batch/invalidate-tags
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
 func (r Resource) NamesKey() bool {
 	switch r {
-	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member, Lease, Fill, Release:
+	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member, Lease, Fill, Release, Tag:
 		return true
 	}
 	return false
@@ -69,6 +71,8 @@ var inNamespace = map[[4]string]Resource{
 	{"batch", "get"}:              BatchGet,
 	{"batch", "put"}:              BatchPut,
 	{"batch", "invalidate"}:       BatchInvalidate,
+	{"tags", "*"}:                 Tag,
+	{"batch", "invalidate-tags"}:  BatchInvalidateTags,
 	{"sets", "*"}:                 Set,
 	{"sets", "*", "add"}:          SetAdd,
 	{"sets", "*", "remove"}:       SetRemove,
@@ -195,7 +199,7 @@ func resourceOf(parts []string) Resource {
 // isName reports whether a key or a member belongs at a place of the path.
 func isName(parts []string, at int) bool {
 	switch parts[at-1] {
-	case "keys", "keys-b64", "sets", "sets-b64":
+	case "keys", "keys-b64", "sets", "sets-b64", "tags", "tags-b64":
 		return at == keyAt
 	case "members", "members-b64":
 		return at == memberAt
@@ -227,6 +231,9 @@ func SlashHint(path string) string {
 	parts := strings.SplitN(strings.TrimPrefix(path, "/"), "/", keyAt+2)
 	if len(parts) > keyAt+1 && strings.HasPrefix(path, "/v1/namespaces/") && (parts[keyAt-1] == "keys" || parts[keyAt-1] == "sets") {
 		return "; write a slash in a key or member as %2F"
+	}
+	if len(parts) > keyAt+1 && strings.HasPrefix(path, "/v1/namespaces/") && parts[keyAt-1] == "tags" {
+		return "; write a slash in a tag as %2F"
 	}
 	return ""
 }

@@ -75,7 +75,7 @@ operations:
       - `only-if-cached`: never call the loader; returns 504 if the key is not cached
       - `max-age=N`: skip a local entry that is N seconds old or older. With 0, the response reflects every completed write on any instance
       - `no-cache`: reload the key and replace the cached value; requires the write scope
-      - `max-stale=N`: accept a stale value that was invalidated at most N seconds ago, or any stale value if N is omitted. Otherwise `max-age` and `no-cache` exclude stale values
+      - `max-stale=N`: accept a stale value that was invalidated or expired at most N seconds ago, or any stale value if N is omitted. Otherwise `max-age` and `no-cache` exclude stale values
     headers: [If-None-Match, Cache-Control]
     responses:
       "200":
@@ -104,6 +104,7 @@ operations:
     description: |
       Replaces the current value. Versioned namespaces require a newer `Cocache-Version`. In a store, `If-Match` writes only if the entity tag matches, and `If-None-Match: *` only if the key does not exist.
       The `Content-Type` must match the namespace's codec.
+    headers: [Cocache-Tags]
     body: { "*/*": {} }
     responses:
       "204": { description: Written, headers: &wrote { Cocache-Version: { $ref: "#/components/headers/Cocache-Version" }, ETag: { $ref: "#/components/headers/ETag" } } }
@@ -112,6 +113,12 @@ operations:
     responses:
       "202": { description: The invalidation is queued and will be retried until Redis accepts it }
       "204": { description: "Done, whether there was a value or not", headers: *wrote }
+  invalidate-tag:
+    summary: Invalidate every entry that has a tag
+    description: "Requires `tags: true` on the namespace. Values that depend on those entries are invalidated too."
+    responses:
+      "202": { description: The invalidation is queued and will be retried until Redis accepts it }
+      "204": { description: "Done, whether any entry had the tag or not" }
   evict:
     summary: Evict a value and keep its version
     responses: &done
@@ -183,7 +190,8 @@ operations:
               properties: { items: { type: array, items: { $ref: "#/components/schemas/ReadItem" } } }
   batch-put:
     summary: Write many values
-    description: The whole body is parsed before anything is written. If a key is repeated, the last value wins.
+    description: The whole body is parsed before anything is written. If a key is repeated, the last value wins. Tags in `Cocache-Tags` apply to every item.
+    headers: [Cocache-Tags]
     body:
       application/json:
         schema:
@@ -202,6 +210,7 @@ operations:
                   value: { $ref: "#/components/schemas/Value" }
                   ttl: { $ref: "#/components/schemas/TTL" }
                   contentType: { type: string, description: Content type of a raw value }
+                  tags: { $ref: "#/components/schemas/Names" }
     responses: &written
       "200":
         description: One item per key, in request order
@@ -215,6 +224,18 @@ operations:
     summary: Invalidate many keys
     body: { application/json: { schema: { type: object, additionalProperties: false, required: [keys], properties: { keys: { $ref: "#/components/schemas/Names" } } } } }
     responses: *written
+  batch-invalidate-tags:
+    summary: Invalidate many tags
+    body: { application/json: { schema: { type: object, additionalProperties: false, required: [tags], properties: { tags: { $ref: "#/components/schemas/Names" } } } } }
+    responses:
+      "200":
+        description: One item per tag, in request order, with the status of a single invalidation
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [items]
+              properties: { items: { type: array, items: { $ref: "#/components/schemas/TagItem" } } }
 
   set-get:
     summary: Read a page of a set
@@ -268,6 +289,9 @@ parameters:
   member: { in: path, description: "Percent-encoded, including slashes", schema: { type: string, minLength: 1 } }
   key-b64: { in: path, description: "base64url without padding; = for the empty key", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
   member-b64: { in: path, description: "base64url without padding; = for the empty member", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
+  tag: { in: path, description: "At most 256 bytes; percent-encoded, including slashes", schema: { type: string, minLength: 1 } }
+  tag-b64: { in: path, description: base64url without padding, schema: { type: string, pattern: "^[A-Za-z0-9_-]+$" } }
+  Cocache-Tags: { in: header, description: "Up to 64 tags of at most 256 bytes, separated by commas. Write a comma in a tag as %2C and a percent sign as %25. Requires tags: true", schema: { type: string } }
   ttl: { in: query, description: "Time to live; defaults to the namespace's ttl", schema: { $ref: "#/components/schemas/TTL" } }
   absent: { in: query, description: "Cache that the key does not exist; the body must be empty", schema: { type: boolean } }
   Cocache-Ticket: { in: header, required: true, description: The ticket of the lease, schema: { type: string } }
@@ -288,7 +312,7 @@ problem:
   description: |
     The request failed. Error codes by status:
 
-    - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, invalid-ticket, precondition-unsupported, token-in-url
+    - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, invalid-tag, invalid-ticket, precondition-unsupported, token-in-url
     - 401 unauthorized
     - 403 forbidden, cross-origin
     - 404 key-not-found, member-not-found, namespace-not-found, not-found
@@ -311,13 +335,13 @@ components:
   securitySchemes:
     token: { type: http, scheme: bearer, description: "Required if tokens are configured. Reads need the read scope and writes need the write scope." }
   headers:
-    Cache-Status: { description: "Source of the response (RFC 9211), with one entry per tier consulted, cocache-l1 (Redis) and cocache-l2 (this instance)", schema: { type: string } }
+    Cache-Status: { description: "Source of the response (RFC 9211), with one entry per tier consulted, cocache-l1 (Redis) and cocache-l2 (this instance). An expired value has a negative ttl and the detail stale-while-revalidate, stale-if-error or stale-soft-timeout", schema: { type: string } }
     Cocache-TTL: { description: "Remaining TTL in whole seconds, or forever. It caps max-age and s-maxage in Cache-Control; 0 implies no-store", schema: { type: string, pattern: "^([0-9]+|forever)$" } }
     Cocache-Version: { description: "The value's version, in versioned namespaces", schema: { $ref: "#/components/schemas/Version" } }
     ETag: { description: "Identifies one write to a store; writing the same bytes again changes it", schema: { type: string } }
   schemas:
     Name:
-      description: A key or a member. Responses use the same form as the request
+      description: A key, a member or a tag. Responses use the same form as the request
       oneOf:
         - { type: string }
         - { $ref: "#/components/schemas/Bytes" }
@@ -362,6 +386,15 @@ components:
       required: [key, status]
       properties:
         key: { $ref: "#/components/schemas/Name" }
+        status: { type: integer }
+        code: { type: string }
+        detail: { type: string }
+        outcomeUnknown: { type: boolean }
+    TagItem:
+      type: object
+      required: [tag, status]
+      properties:
+        tag: { $ref: "#/components/schemas/Name" }
         status: { type: integer }
         code: { type: string }
         detail: { type: string }
