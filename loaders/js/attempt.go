@@ -33,6 +33,7 @@ type attempt struct {
 	wasBlocked bool
 	bodies     bodyReservation
 	slowSource atomic.Bool // the deadline cut off one of its requests
+	slowQuery  atomic.Bool // that request was a SQL query
 }
 
 // operation is Inspect or Run.
@@ -84,6 +85,8 @@ func (a *attempt) explainTimeout(err error) error {
 	switch {
 	case a.activity == guest.Computing:
 		explained.Message += " while computing"
+	case a.slowQuery.Load():
+		explained.Message += " while waiting for ctx.query"
 	case a.slowSource.Load():
 		explained.Message += " while waiting for fetch or ctx.get"
 	}

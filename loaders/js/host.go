@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -17,7 +18,10 @@ type host struct {
 	fetch *capability.FetchBudget
 	log   *capability.Log
 
-	fetched atomic.Bool // the script called fetch
+	beginQueries sync.Once
+	queries      capability.Querier
+
+	fetched atomic.Bool // the script called fetch or ctx.query
 }
 
 var _ guest.Host = (*host)(nil)

@@ -48,10 +48,24 @@ export interface Context {
   fetch(input: Fetch["input"], init?: Fetch["init"]): Promise<Response>
   /** Reads and decodes a value from a namespace in allow.namespaces. Resolves to null if the key does not exist. */
   get(namespace: string, key: string | Uint8Array): Promise<Json | Uint8Array | null>
+  /**
+   * Runs one read-only statement on a database in allow.databases. The parameters are bound to $1, $2 and so on.
+   * If it fails, the error's code property is the SQLSTATE.
+   */
+  query(database: string, sql: string, params?: readonly QueryParam[]): Promise<Row[]>
   /** Writes to the namespace's log. */
   log: Record<"debug" | "info" | "warn" | "error", (...v: unknown[]) => void>
   sleep(ms: number): Promise<void>
 }
+
+/** A query parameter. Bytes are sent as bytea, an array as a PostgreSQL array, a Date as a timestamp, and other objects as JSON. */
+export type QueryParam = null | boolean | number | bigint | string | object
+
+/**
+ * A row of a query, by column name. Integers are numbers, or bigints beyond 2^53. numeric is a string, timestamps are
+ * ISO 8601 strings, bytea is a Uint8Array, json and jsonb are parsed, arrays are arrays, and other types are their text.
+ */
+export type Row = Record<string, any>
 
 /** The types of the global fetch, from globals.d.ts or the "dom" library, or a subset if the project has neither. */
 type Fetch = typeof globalThis extends { fetch(input: infer Input, init?: infer Init): Promise<infer Output> }

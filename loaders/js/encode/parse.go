@@ -23,10 +23,13 @@ func (vs *Values) ParseJSON(text goja.Value, more ...goja.Value) (v goja.Value, 
 	if !wellFormed {
 		source = escapeSurrogates(text.(goja.String))
 	}
-	if depth(source) > MaxJSONDepth {
+	return vs.parseJSON(jsonParser{Values: vs, text: source}, more...)
+}
+
+func (vs *Values) parseJSON(p jsonParser, more ...goja.Value) (v goja.Value, err error) {
+	if depth(p.text) > MaxJSONDepth {
 		return nil, errTooDeep
 	}
-	p := jsonParser{Values: vs, text: source}
 	thrown := vs.rt.Try(func() {
 		p.validate()
 		if v = p.value(); len(more) > 0 {
@@ -66,6 +69,7 @@ type jsonParser struct {
 	*Values
 	text  string // the unread input
 	items []any  // the elements of the open arrays
+	exact bool   // numbers keep their digits; see exactNumber
 	steps int
 	err   error // ends all loops
 }
@@ -142,6 +146,9 @@ func (p *jsonParser) value() goja.Value {
 	case "true", "false":
 		return p.rt.ToValue(word == "true")
 	default:
+		if p.exact {
+			return p.exactNumber(word)
+		}
 		f, _ := strconv.ParseFloat(word, 64) // out of range is an infinity, as the language requires
 		return p.rt.ToValue(f)
 	}

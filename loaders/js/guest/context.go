@@ -27,7 +27,7 @@ var _ goja.DynamicObject = (*scriptContext)(nil)
 func Members() []string {
 	return []string{
 		"namespace", "background", "deadline", "previousVersion", "settings", "secrets",
-		"value", "bytes", "absent", "retry", "fetch", "get", "log", "sleep",
+		"value", "bytes", "absent", "retry", "fetch", "get", "query", "log", "sleep",
 	}
 }
 
@@ -85,6 +85,8 @@ func (c *scriptContext) function(name string) native {
 		return c.realm.ContextFetch
 	case "get":
 		return c.get
+	case "query":
+		return c.query
 	case "sleep":
 		return c.sleep
 	}

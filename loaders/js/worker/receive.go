@@ -58,6 +58,8 @@ func (p *Process) dispatch(m wire.Message) error {
 		c.cancelRequest(m.ID)
 	case *wire.Fetch:
 		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Response, r.Err = c.host.Fetch(ctx, m.FetchRequest) })
+	case *wire.Query:
+		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Rows, r.Err = c.query(ctx, m.Query) })
 	case *wire.Get:
 		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Read, r.Found, r.Err = c.host.Get(ctx, m.Namespace, m.Key) })
 	}

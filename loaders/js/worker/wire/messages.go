@@ -28,6 +28,7 @@ const (
 	cancelKind
 	activityKind
 	warmKind
+	queryKind
 )
 
 func kindOf(m Message) kind {
@@ -46,6 +47,8 @@ func kindOf(m Message) kind {
 		return fetchKind
 	case *Get:
 		return getKind
+	case *Query:
+		return queryKind
 	case *Reply:
 		return replyKind
 	case *Cancel:
@@ -75,6 +78,8 @@ func newMessage(k kind) Message {
 		return new(Fetch)
 	case getKind:
 		return new(Get)
+	case queryKind:
+		return new(Query)
 	case replyKind:
 		return new(Reply)
 	case logKind:
@@ -130,7 +135,7 @@ func (m *Ready) code(c *coder) {
 }
 
 // Call asks for one call of the script. Its answer is Result; before it the
-// worker may send Fetch, Get, Cancel, Activity and Log with the same CallID.
+// worker may send Fetch, Get, Query, Cancel, Activity and Log with the same CallID.
 type Call struct {
 	CallID uint64
 	// Inspect asks for the exports only.
@@ -226,13 +231,29 @@ func (m *Get) code(c *coder) {
 	c.text(&m.Key)
 }
 
-// Reply answers a Fetch or a Get.
+// Query asks for a SQL query. Its answer is the Reply with its ID.
+type Query struct {
+	CallID uint64
+	ID     uint64
+	capability.Query
+}
+
+func (m *Query) code(c *coder) {
+	c.uint(&m.CallID)
+	c.uint(&m.ID)
+	c.text(&m.Database)
+	c.text(&m.SQL)
+	c.bytes(&m.Params)
+}
+
+// Reply answers a Fetch, a Get or a Query.
 type Reply struct {
 	ID       uint64
 	Err      error
 	Response capability.FetchResponse
 	Read     capability.Read
 	Found    bool
+	Rows     []byte
 }
 
 func (m *Reply) code(c *coder) {
@@ -249,6 +270,9 @@ func (m *Reply) code(c *coder) {
 	number(c, &m.Read.TTL)
 	c.uint(&m.Read.Version)
 	c.flag(&m.Found)
+	if c.bytes(&m.Rows); len(m.Rows) == 0 {
+		m.Rows = nil
+	}
 }
 
 // Log is a line for the log.
@@ -264,7 +288,7 @@ func (m *Log) code(c *coder) {
 	c.text(&m.Line)
 }
 
-// Cancel withdraws the Fetch or Get with this ID. A Reply may still arrive.
+// Cancel withdraws the Fetch, Get or Query with this ID. A Reply may still arrive.
 type Cancel struct{ CallID, ID uint64 }
 
 func (m *Cancel) code(c *coder) {
@@ -298,6 +322,8 @@ func CallOf(m Message) (id uint64, ok bool) {
 	case *Fetch:
 		return m.CallID, true
 	case *Get:
+		return m.CallID, true
+	case *Query:
 		return m.CallID, true
 	case *Log:
 		return m.CallID, true

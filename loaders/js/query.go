@@ -1,0 +1,26 @@
+package js
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cocache/cocache/loaders/capability"
+)
+
+// Query implements capability.Querier. Results share the call's buffers with response bodies.
+func (h *host) Query(ctx context.Context, q capability.Query) ([]byte, error) {
+	h.fetched.Store(true)
+	h.beginQueries.Do(func() { h.queries = h.set.BeginQueries(&h.bodies) })
+	result, err := h.queries.Query(ctx, q)
+	if errors.Is(err, context.DeadlineExceeded) {
+		h.slowSource.Store(true)
+		h.slowQuery.Store(true)
+	}
+	return result, err
+}
+
+// Query implements capability.Querier.
+func (h *denyingHost) Query(_ context.Context, q capability.Query) ([]byte, error) {
+	h.used.Store(true)
+	return nil, capability.DatabaseDenied(q.Database)
+}
