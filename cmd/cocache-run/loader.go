@@ -98,6 +98,7 @@ type grants struct {
 	ExposeSecrets  bool              `help:"Let the loader's code read the secrets."`
 	Allow          []string          `sep:"none" placeholder:"ORIGIN" help:"Origin that the loader may fetch from: scheme://host[:port]. Repeatable."`
 	AllowNetwork   []string          `sep:"none" placeholder:"CIDR" help:"Private network that allowed origins may resolve to, such as 127.0.0.0/8. Repeatable."`
+	Database       []string          `sep:"none" placeholder:"NAME=URL" help:"PostgreSQL database that the loader may query. The URL may refer to variables and files as in a configuration. Repeatable."`
 	CAFile         string            `name:"ca-file" placeholder:"FILE" help:"Additional certificate authorities to trust for HTTPS origins (PEM)."`
 	CertFile       string            `placeholder:"FILE" help:"Client certificate for HTTPS origins (PEM)."`
 	KeyFile        string            `placeholder:"FILE" help:"Private key of the client certificate (PEM)."`
@@ -125,7 +126,7 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 	l, err := author.FromFile(*s.File, io.in, author.Grants{
 		Entry: s.Entry, State: s.State, Codec: s.Codec, Settings: s.Settings, Secrets: s.Secret, Expose: s.ExposeSecrets,
 		CAFile: s.CAFile, CertFile: s.CertFile, KeyFile: s.KeyFile, Proxy: s.Proxy, ProxyRemoteDNS: s.ProxyRemoteDNS,
-		Origins: s.Allow, Networks: s.AllowNetwork, Timeout: s.Timeout,
+		Origins: s.Allow, Networks: s.AllowNetwork, Databases: s.Database, Timeout: s.Timeout,
 	}, worker)
 	if err != nil {
 		return nil, nil, err

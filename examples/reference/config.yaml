@@ -84,7 +84,7 @@ redis:
     ## PostgreSQL connection URL of the primary, usually given as ${VAR} or ${file:/path}
     # url: "postgres://cocache@db.internal/shop"
     # limits:                                # limits of loaders' queries
-      # max-connections: 4                   # maximum connections per namespace and instance
+      # max-connections: 8                   # maximum connections per namespace and instance
       # timeout: 2s                          # timeout per query; loader.limits.timeout also applies
       # max-rows: 10000                      # maximum rows per query
       # max-bytes: 8MiB                      # maximum total size of the queries and results of one loader call

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,15 +21,16 @@ import (
 // Grants are what a loader gets that no configuration names. They mean what the
 // settings of the same names do.
 type Grants struct {
-	Codec    string            // json when empty
-	Settings map[string]string // loader.settings
-	Secrets  map[string]string // loader.secrets: each name's file
-	Expose   bool              // secrets.*.expose
-	Origins  []string          // loader.allow.http
-	Networks []string          // loader.allow.networks
-	Timeout  time.Duration     // loader.limits.timeout; 0 is its default
-	Entry    string            // loader.wasm.entry
-	State    string            // loader.js.state
+	Codec     string            // json when empty
+	Settings  map[string]string // loader.settings
+	Secrets   map[string]string // loader.secrets: each name's file
+	Expose    bool              // secrets.*.expose
+	Origins   []string          // loader.allow.http
+	Networks  []string          // loader.allow.networks
+	Databases []string          // NAME=URL, for databases and loader.allow.databases
+	Timeout   time.Duration     // loader.limits.timeout; 0 is its default
+	Entry     string            // loader.wasm.entry
+	State     string            // loader.js.state
 
 	CAFile, CertFile, KeyFile string // loader.fetch.tls
 	Proxy                     string // loader.fetch.proxy.url, optionally with user:password@
@@ -60,9 +62,17 @@ func FromFile(name string, stdin io.Reader, g Grants, worker []string) (*Loader,
 		}
 		source["entry"] = strings.ReplaceAll(g.Entry, "$", "$$")
 	}
+	databases, err := g.databases()
+	if err != nil {
+		return nil, err
+	}
+	allow := g.allow()
+	if len(databases) > 0 {
+		allow["databases"] = slices.Sorted(maps.Keys(databases))
+	}
 	// The configuration of a service with this loader: so it has the checks and
 	// the defaults that it would have there.
-	l := tree{engine: source, "settings": escaped(g.Settings), "secrets": g.secrets(), "allow": g.allow()}
+	l := tree{engine: source, "settings": escaped(g.Settings), "secrets": g.secrets(), "allow": allow}
 	ns := tree{"type": "cache", "loader": l}
 	if fetch := g.fetch(); len(fetch) > 0 {
 		l["fetch"] = fetch
@@ -73,7 +83,7 @@ func FromFile(name string, stdin io.Reader, g Grants, worker []string) (*Loader,
 	if g.Timeout != 0 {
 		l["limits"] = tree{"timeout": g.Timeout.String()}
 	}
-	text, err := json.Marshal(tree{"version": 1, "namespaces": tree{trial: ns}}) // which is YAML, too
+	text, err := json.Marshal(tree{"version": 1, "databases": databases, "namespaces": tree{trial: ns}}) // which is YAML, too
 	if err != nil {
 		return nil, fmt.Errorf("describe loader %s: %w", name, err)
 	}

@@ -36,7 +36,7 @@ type Replication struct {
 }
 
 func newDatabase(name string) Database {
-	return Database{Name: name, Limits: DatabaseLimits{MaxConnections: 4, Timeout: 2 * time.Second, MaxRows: 10_000, MaxBytes: 8 << 20}}
+	return Database{Name: name, Limits: DatabaseLimits{MaxConnections: 8, Timeout: 2 * time.Second, MaxRows: 10_000, MaxBytes: 8 << 20}}
 }
 
 var (
@@ -112,7 +112,7 @@ func connStringProblem(err error) string {
 	return problem
 }
 
-// databasesValue describes the databases section. Database lists are sorted by name.
+// databasesValue describes the databases section.
 func (c *Config) databasesValue() field.Value {
 	plain := newDatabase("")
 	return field.Value{Shape: field.Named, Names: databaseNames, Fields: plain.fields(),

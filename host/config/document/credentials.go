@@ -12,7 +12,7 @@ var credentialPatterns = []struct {
 	// An access token of this service.
 	{regexp.MustCompile(`\bcck_[A-Za-z0-9_-]+`), "(secret)"},
 	// A PostgreSQL URL in an excerpt of the file.
-	{regexp.MustCompile(`(?i)(url["']?\s*:\s*["']?postgres(?:ql)?://)[^\s"']+`), "$1(secret)"},
+	{regexp.MustCompile(`(?i)(:\s*["']?postgres(?:ql)?://)[^\s"']+`), "$1(secret)"},
 	// A query parameter, a connection string option, or a YAML key without the space.
 	{regexp.MustCompile(`(?i)((?:\bpass|password|passwd|pwd|secret|token|api[_-]?key)\s*=\s*|password:)[^\s-].*`), "$1(secret)"},
 	// user:password@host, with or without a scheme. The password may contain any character.
