@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/effective"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -28,7 +29,10 @@ func (h *Host) Admin() http.Handler {
 func (h *Host) operated(g *generation) admin.Options {
 	at := g.cfg.Listen.Admin
 	return admin.Options{Service: operator{h, g}, Metrics: h.metrics, Logger: h.log, Level: h.o.Levels,
-		Access: g.access, Loopback: browsed(at), Hosts: at.Hosts, Page: web.Handler(), Logs: h.logs.Store}
+		Access: g.access, Loopback: browsed(at), Hosts: at.Hosts, Page: web.Handler(), Logs: h.logs.Store,
+		Deployments: func(ctx context.Context, namespace string) (deploy.Status, error) {
+			return h.deployments.Status(ctx, namespace) // the first generation exists before h.deployments
+		}}
 }
 
 // operator is what the admin plane may do to a service.

@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/httpapi/browser"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -108,6 +109,8 @@ type Options struct {
 	Level Level
 	// Logs has the tenants' logs; nil: they are empty.
 	Logs *tenantlog.Store
+	// Deployments returns a namespace's history and rollout; nil: no namespace is deployable.
+	Deployments func(ctx context.Context, namespace string) (deploy.Status, error)
 	// Page answers what is below no path of the API; nil: not found.
 	Page   http.Handler
 	Logger *slog.Logger // slog.Default()
@@ -116,7 +119,7 @@ type Options struct {
 // New serves the whole admin plane.
 func New(o Options) http.Handler {
 	p := newPlane(o, routes(), "admin")
-	p.page, p.level, p.logs = o.Page, o.Level, o.Logs
+	p.page, p.level, p.logs, p.deployments = o.Page, o.Level, o.Logs, o.Deployments
 	return p
 }
 
@@ -146,7 +149,9 @@ type plane struct {
 	routes   map[place]methods
 	page     http.Handler // nil: none
 	level    Level        // nil: it stays
-	logs     *tenantlog.Store
+
+	logs        *tenantlog.Store
+	deployments func(context.Context, string) (deploy.Status, error) // may be nil
 }
 
 // ServeHTTP implements http.Handler.

@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
@@ -37,7 +39,12 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 	for _, name := range f.Names() {
 		m.Watch(name, func() figures.Figures { return counted })
 	}
-	h := plane(f, func(o *admin.Options) { o.Metrics = m })
+	h := plane(f, func(o *admin.Options) {
+		o.Metrics = m
+		o.Deployments = func(context.Context, string) (deploy.Status, error) {
+			return deploy.Status{Deployments: make([]deploy.Deployment, 1), Instances: make([]deploy.Instance, 1)}, nil
+		}
+	})
 	_, _, text := outcome(t, ask(h, "GET", "/admin/v1/openapi.json", ""))
 	var doc document
 	if err := json.Unmarshal([]byte(text), &doc); err != nil {
@@ -70,8 +77,8 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 			}
 		}
 	}
-	if asked != 15 {
-		t.Errorf("the document has %d operations, want all 15", asked)
+	if asked != 16 {
+		t.Errorf("the document has %d operations, want all 16", asked)
 	}
 	_, _, text = outcome(t, ask(h, "GET", "/admin/v1/none", ""))
 	var problems struct {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -78,6 +79,8 @@ func routes() map[place]methods {
 			does: "Get the status and statistics of a namespace's loader."}),
 		aNamespace + "/logs": look(operation{name: "admin-logs", params: []string{"cursor", "limit"}, run: (*call).readLogs, gives: tenantlog.Page{}, long: true,
 			does: "Get a namespace's recent loader output and failures from all instances."}),
+		aNamespace + "/deployments": look(operation{name: "admin-deployments", run: (*call).listDeployments, gives: deploy.Status{},
+			does: "Get a namespace's deployment history and the version on each instance."}),
 		aKey + "/explain": look(operation{name: "admin-explain", run: (*call).explain, gives: Explanation{},
 			does: "Show a key's state in each tier and how a read would be served. Does not load the key or return its value."}),
 

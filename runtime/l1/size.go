@@ -29,13 +29,20 @@ func keySize(name string, content int64) int64 { return keyOverhead + int64(len(
 func membersSize(list []string) int64 { return int64(length(list) + len(list)*memberOverhead) }
 
 // SizeOf returns the bytes that f would count toward a storage quota. A sealed entry has a digest.
+// Tags that have no ID yet count as new keys, although they may exist.
 func (n *Namespace) SizeOf(key string, f Fill, sealed bool) int64 {
 	e, err := n.encode(f, entry.Token{}, sealed)
 	if err != nil {
 		return 0 // the write fails with the same error
 	}
 	empty, _ := entry.Tail(0, entry.Token{}, entry.Body{Codec: f.Body.Codec}) // valid, since f is
-	return keySize(n.prefix+key, int64(entry.HeaderSize+len(e.tail)-len(empty)))
+	size := keySize(n.prefix+key, int64(entry.HeaderSize+len(e.tail)-len(empty)))
+	for _, w := range f.Body.Validity.Witnesses.List() {
+		if w.Tag && w.ID == "" { // the ID will be stored in the entry and in the tag's key
+			size += keySize(n.client.tagKey(w.Namespace, w.Name), 2*int64(len(entry.Token{})))
+		}
+	}
+	return size
 }
 
 // Sizes returns the bytes that each key now counts toward a storage quota, 0 for a missing key.

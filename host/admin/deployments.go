@@ -1,0 +1,26 @@
+package admin
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/problem"
+)
+
+func (c *call) listDeployments() *problem.Problem {
+	status, err := deploy.Status{}, deploy.ErrNotDeployable
+	if c.deployments != nil {
+		status, err = c.deployments(c.r.Context(), c.space.Name)
+	}
+	switch {
+	case err == nil:
+		return c.answer(status)
+	case errors.Is(err, deploy.ErrNotDeployable):
+		return &problem.Problem{Status: http.StatusConflict, Code: "not-deployable", Detail: err.Error()}
+	case errors.As(err, new(*deploy.UnavailableError)):
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Code: "deployments-unavailable", Detail: err.Error(), RetryAfter: time.Second}
+	}
+	return problem.Of(c.r.Context(), err)
+}
