@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -61,6 +62,38 @@ type Service struct{ HTTP, RESP, Admin string }
 // ends. The config file must listen on ${HTTP}, and may use ${RESP} and ${ADMIN}.
 func (s Shell) Serve(t testing.TB, binary, config string) Service {
 	t.Helper()
+	return s.Start(t, binary, config).Service
+}
+
+// Process is a running instance.
+type Process struct {
+	Service
+	process *os.Process
+	exited  chan struct{}
+	killed  atomic.Bool
+}
+
+// PID returns the process ID.
+func (p *Process) PID() int { return p.process.Pid }
+
+// Signal sends a signal to the process.
+func (p *Process) Signal(t testing.TB, signal os.Signal) {
+	t.Helper()
+	if err := p.process.Signal(signal); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Kill crashes the instance and waits until it has exited.
+func (p *Process) Kill() {
+	p.killed.Store(true)
+	_ = p.process.Kill() // fails only if it has exited
+	<-p.exited
+}
+
+// Start is [Shell.Serve] for tests that need the process.
+func (s Shell) Start(t testing.TB, binary, config string) *Process {
+	t.Helper()
 	service := freeAddresses(t)
 	var log capture.Buffer
 	cmd := s.command(binary, config)
@@ -70,9 +103,10 @@ func (s Shell) Serve(t testing.TB, binary, config string) Service {
 		t.Fatal(err)
 	}
 	exited := make(chan struct{})
+	p := &Process{Service: service, process: cmd.Process, exited: exited}
 	go func() {
 		defer close(exited)
-		if err := cmd.Wait(); err != nil {
+		if err := cmd.Wait(); err != nil && !p.killed.Load() {
 			t.Errorf("%s: %v", cmd, err)
 		}
 	}()
@@ -93,7 +127,7 @@ func (s Shell) Serve(t testing.TB, binary, config string) Service {
 		response, err := Try(service.HTTP, "GET /readyz", "")
 		return err == nil && response.Status == http.StatusOK && strings.Contains(response.Body, `"ready"`)
 	})
-	return service
+	return p
 }
 
 func freeAddresses(t testing.TB) Service {

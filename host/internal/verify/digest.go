@@ -1,0 +1,50 @@
+package verify
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"strings"
+
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/vmihailenco/msgpack/v5"
+)
+
+// digest stands for a result, so that a sample of large values needs little memory.
+type digest struct {
+	kind cache.Kind
+	sum  [sha256.Size]byte
+}
+
+func digestOf(codec policy.Codec, found cache.Lookup) digest {
+	content, err := canonical(codec, found.Value)
+	if err != nil { // no value, or one with an extension that we cannot decode
+		content = []byte(found.Value)
+	}
+	return digest{found.Kind, sha256.Sum256(content)}
+}
+
+// canonical sorts the members of objects, whose order is random in some loaders' languages.
+// Larger values are left as they are, because decoding multiplies their size.
+func canonical(codec policy.Codec, value string) ([]byte, error) {
+	switch {
+	case codec == policy.JSON && len(value) <= 1<<20:
+		var decoded any
+		d := json.NewDecoder(strings.NewReader(value))
+		d.UseNumber()
+		if err := d.Decode(&decoded); err != nil {
+			return nil, err
+		}
+		return json.Marshal(decoded)
+	case codec == policy.Msgpack && len(value) <= 64<<10:
+		decoded, err := msgpack.NewDecoder(strings.NewReader(value)).DecodeInterface()
+		if err != nil {
+			return nil, err
+		}
+		var out bytes.Buffer
+		err = msgpack.NewEncoder(&out).SetSortMapKeys(true).Encode(decoded)
+		return out.Bytes(), err
+	}
+	return []byte(value), nil
+}
