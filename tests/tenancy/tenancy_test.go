@@ -1,0 +1,130 @@
+// Package tenancy tests storage quotas and tenant logs on fleets of real instances: with standalone
+// Redis and Redis Cluster under the documented ACL, and with the embedded store.
+package tenancy
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+const (
+	secret     = "hunter2-hunter2"
+	originBody = 50_000 // bytes in each response of the origin
+)
+
+type fleet struct {
+	binary    string
+	instances []servicetest.Service
+	redis     []*redistest.Server // empty with the embedded store
+}
+
+func TestFleet(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts Redis servers and several instances")
+	}
+	binary := servicetest.Build(t)
+	for _, mode := range []string{"standalone", "cluster", "embedded"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			f := startFleet(t, binary, mode)
+			for name, test := range map[string]func(*testing.T){
+				"store": f.testStore, "versioned store": f.testVersionedStore, "sets": f.testSets,
+				"cache puts": f.testCachePuts, "versioned cache": f.testVersionedCache, "loads": f.testLoads,
+				"tags": f.testTags, "logs": f.testLogs, "trap": f.testTrap,
+			} {
+				t.Run(name, func(t *testing.T) {
+					t.Parallel()
+					test(t)
+				})
+			}
+		})
+	}
+}
+
+func startFleet(t *testing.T, binary, mode string) *fleet {
+	f, size, redis := &fleet{binary: binary}, 1, "redis: { mode: embedded, command-timeout: 20s }\n"
+	switch mode {
+	case "standalone":
+		f.redis = []*redistest.Server{redistest.Start(t)}
+	case "cluster":
+		f.redis = redistest.StartMasters(t, 3, 0).Servers
+	}
+	for _, server := range f.redis {
+		server.Do(t, append([]string{"ACL", "SETUSER", "cocache", "on", ">password"}, redistest.Rights(t, "../../docs/redis.md")...)...)
+		t.Cleanup(func() {
+			if denied := server.Do(t, "ACL", "LOG"); regexp.MustCompile(`logs|storage|strlen|scan|scard`).MatchString(denied) {
+				t.Errorf("the documented ACL denied a command: %q", denied)
+			}
+		})
+		size, redis = 3, fmt.Sprintf("redis: { mode: %s, addresses: [%q], username: cocache, password: password, command-timeout: 20s }\n", mode, server.Addr)
+	}
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, strings.Repeat("x", originBody))
+	}))
+	t.Cleanup(origin.Close)
+	guest, err := filepath.Abs("../../loaders/wasm/testdata/guest-c/guest.wasm")
+	if err != nil {
+		t.Fatal(err)
+	}
+	shell := servicetest.Shell{Dir: t.TempDir(), Env: []string{"ORIGIN=" + origin.URL, "SECRET=" + secret, "GUEST=" + guest}}
+	servicetest.WriteFile(t, shell.Dir, "chatty.js", servicetest.ReadFile(t, "testdata/chatty.js"))
+	config := servicetest.WriteFile(t, shell.Dir, "config.yaml", servicetest.ReadFile(t, "testdata/config.yaml")+redis)
+	for range size {
+		f.instances = append(f.instances, shell.Serve(t, binary, config))
+	}
+	return f
+}
+
+func (f *fleet) instance(i int) servicetest.Service { return f.instances[i%len(f.instances)] }
+
+// try sends a request such as "GET store/keys/a" to instance i.
+func (f *fleet) try(i int, request, body string, headers ...string) (servicetest.Response, error) {
+	if strings.Contains(request, "/keys/") {
+		headers = append(headers, "Content-Type: text/plain")
+	}
+	return servicetest.Try(f.instance(i).HTTP, strings.Replace(request, " ", " /v1/namespaces/", 1), body, headers...)
+}
+
+// do is try for a request that must get the given status.
+func (f *fleet) do(t *testing.T, i, status int, request, body string, headers ...string) servicetest.Response {
+	t.Helper()
+	response, err := f.try(i, request, body, headers...)
+	if err != nil || response.Status != status {
+		t.Fatalf("%s: got %d %.300s (error %v), want %d", request, response.Status, response.Body, err, status)
+	}
+	return response
+}
+
+func decode[T any](t *testing.T, text string) (v T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &v); err != nil {
+		t.Fatalf("decode %.300q: %v", text, err)
+	}
+	return v
+}
+
+// metric returns the value of a series on instance i, or -1 if it is missing.
+func (f *fleet) metric(t *testing.T, i int, series string) float64 {
+	t.Helper()
+	_, rest, found := strings.Cut(servicetest.Do(t, f.instance(i).HTTP, "GET /metrics", "").Body, "\n"+series+" ")
+	if !found {
+		return -1
+	}
+	text, _, _ := strings.Cut(rest, "\n")
+	value, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
