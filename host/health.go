@@ -14,11 +14,11 @@ import (
 func (h *Host) status(ctx context.Context) admin.Status {
 	g := h.now.Load()
 	lost, feedUp := h.redis.Probe(ctx), h.feed.Up()
-	return admin.Status{
+	return h.addReplication(admin.Status{
 		Version: h.o.Version, Started: h.started, Readiness: h.judge(lost, feedUp), Life: lives[h.life.Load()],
 		Redis: admin.Redis{Up: lost == nil, Embedded: h.embedded != nil}, Subscription: admin.Subscription{Up: feedUp},
 		Configuration: admin.Configuration{Generation: g.number, Since: g.since, LastReload: h.lastReload()},
-	}
+	})
 }
 
 // lives are the stages as the status names them.

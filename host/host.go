@@ -61,6 +61,9 @@ type Host struct {
 
 	now     atomic.Pointer[generation]
 	reloads *reloads
+
+	replicas  atomic.Pointer[[]replica]
+	verifying sync.Map // names of the namespaces that are being verified
 }
 
 // Options of a Host.
@@ -111,6 +114,7 @@ func (h *Host) open(cfg *config.Config) error {
 	h.openTenantLogs()
 	h.openDeployments()
 	h.metrics.State(func() metrics.State { return h.status(context.Background()).Metrics() }) // bounded by command-timeout
+	h.metrics.Replication(h.replicationMetrics)
 	if h.o.LogDropped != nil {
 		h.metrics.LogLines(h.o.LogDropped)
 	}
@@ -120,6 +124,7 @@ func (h *Host) open(cfg *config.Config) error {
 		return err
 	}
 	h.adopt(first)
+	h.awaitReplication()
 	h.life.Store(serving)
 	close(h.opened)
 	return nil
@@ -131,6 +136,7 @@ func (h *Host) open(cfg *config.Config) error {
 func (h *Host) Close() error {
 	h.Drain() // no reload begins any more
 	err := h.shut()
+	h.stopReplication()
 	h.closeDeployments()
 	h.reloads.wait()
 	err = errors.Join(err, h.late(h.now.Load().close(h.lasts, &generation{}, h.reloads.backlogs)))

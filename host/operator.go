@@ -96,6 +96,7 @@ func (o operator) Namespace(name string) (*admin.Namespace, bool) {
 		return nil, false
 	}
 	out := &admin.Namespace{Name: name, Type: n.api.Type(), Codec: n.cfg.Policy.Codec, Policy: effective.Namespace(n.cfg)}
+	out.Verifier = o.verifierOf(n)
 	if n.space != nil {
 		out.Space = n.space
 	}

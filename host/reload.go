@@ -267,6 +267,7 @@ func (h *Host) adopt(next *generation) {
 	}
 	h.publish(next, old)
 	h.deployments.Configure(next.cfg)
+	h.replicate(next.cfg)
 }
 
 // publish makes next the current generation and retires old.

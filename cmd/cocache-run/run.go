@@ -30,7 +30,7 @@ var configFlag = regexp.MustCompile(`^unknown flag (--config|-c|-f)\b`)
 // commands is the command line.
 type commands struct {
 	Serve    serve          `cmd:"" default:"withargs" help:"Run the service (the default command)."`
-	Validate validate       `cmd:"" help:"Validate a configuration, open every loader and check the connection to Redis."`
+	Validate validate       `cmd:"" help:"Validate a configuration, open every loader, and check Redis and the databases' replication setup."`
 	Config   showConfig     `cmd:"" help:"Print the effective configuration and the source of each value, with secrets redacted."`
 	Schema   schemaOf       `cmd:"" help:"Print the JSON Schema of a configuration, for editors."`
 	Loader   loaderCommands `cmd:"" help:"Create, bundle, check, call and benchmark loaders."`
@@ -46,6 +46,7 @@ type commands struct {
 	Drain         drain         `cmd:"" help:"Shut down a running service after its in-flight requests finish."`
 	InvalidateAll invalidateAll `cmd:"" help:"Invalidate every entry of a namespace, in Redis and in every instance."`
 	InvalidateTag invalidateTag `cmd:"" help:"Invalidate every entry that has one of the given tags, in Redis and in every instance."`
+	Verify        verify        `cmd:"" help:"Compare a sample of a namespace's entries with its source, and report the stale ones."`
 	Healthcheck   healthcheck   `cmd:"" help:"Exit with 0 if a running service is ready, otherwise with 1."`
 
 	Tail tail `cmd:"" help:"Follow a namespace's loader output and failures from all instances."`

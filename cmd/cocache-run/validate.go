@@ -12,7 +12,7 @@ import (
 
 type validate struct {
 	file
-	Offline bool `help:"Skip the Redis connection check."`
+	Offline bool `help:"Skip the checks that connect to Redis and databases."`
 	JSON    bool `name:"json" help:"Print errors and warnings as JSON."`
 }
 
@@ -56,7 +56,24 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 	if errors.Is(err, host.ErrRedis) {
 		return cfg, &exit{exitUnavailable, err}
 	}
+	if err == nil && !v.Offline {
+		return cfg, checkReplication(ctx, io, cfg)
+	}
 	return cfg, openFailed(ctx, err)
+}
+
+// checkReplication prints its warnings and adds them to cfg.
+func checkReplication(ctx context.Context, io *streams, cfg *config.Config) error {
+	warnings, err := host.CheckReplication(ctx, cfg)
+	warn(io, &config.Config{Warnings: warnings})
+	cfg.Warnings = append(cfg.Warnings, warnings...)
+	switch {
+	case errors.Is(err, host.ErrReplication):
+		return &exit{exitUnavailable, err}
+	case err != nil:
+		return refuse(err)
+	}
+	return nil
 }
 
 // verdict is what validate finds, as JSON.

@@ -74,6 +74,8 @@ type Namespace struct {
 	// Derived is nil where Redis has the only copies, and for a join.
 	Derived Derived
 	Loader  *Loader // nil without one
+	// Verifier is nil unless it is a cache with a loader.
+	Verifier Verifier
 }
 
 // Space keeps copies in this process; every cache.Space is one.

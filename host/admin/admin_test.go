@@ -63,6 +63,7 @@ func (f *fake) Namespace(name string) (*admin.Namespace, bool) {
 	case "users":
 		n.Loader = &admin.Loader{Engine: "wasm", Digest: "abc", Times: &figures.Recorder{}}
 		n.Loader.Times.Failed(errors.New("no luck"))
+		n.Verifier = echoVerifier{}
 	case "carts":
 		n.Type, n.Derived = policy.Store, nil
 	case "view":

@@ -24,6 +24,9 @@ func (c *call) visible(s Status) Status {
 	if last := s.Configuration.LastReload; last != nil && !c.seesAll() {
 		s.Configuration.LastReload = &Reload{At: last.At, OK: last.OK}
 	}
+	if s.Replication != nil && !c.seesAll() {
+		s.Replication = s.Replication.withoutErrors()
+	}
 	return s
 }
 

@@ -39,6 +39,8 @@ type Status struct {
 	Redis         Redis         `json:"redis"`
 	Subscription  Subscription  `json:"subscription"`
 	Configuration Configuration `json:"configuration"`
+	// Replication is nil unless a database has a replication section.
+	Replication *Replication `json:"replication,omitempty"`
 }
 
 // Redis is whether it runs scripts.

@@ -94,6 +94,8 @@ func routes() map[place]methods {
 			does: "Clear the namespace's local cache (L2) on this instance."}),
 		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", run: (*call).invalidateAll, gives: Invalidated{},
 			does: "Invalidate every entry of a cache, in Redis and on all instances. Not allowed on stores."}),
+		aNamespace + "/verify": do(http.MethodPost, operation{name: "admin-verify", params: []string{"sample", "rate", "settle"}, run: (*call).verify, gives: Verification{},
+			does: "Load a sample of the cached keys again, without storing them, and count the stale entries."}),
 	})
 	return all
 }

@@ -17,7 +17,7 @@ func TestPage(t *testing.T) {
 		test func(t *testing.T, browser context.Context)
 	}{
 		{"modules", modules}, {"figures", readFigures}, {"search", search}, {"crowd", crowded}, {"keys", keys},
-		{"token", askForToken}, {"reload", failedReload}, {"lost", loseConnection}, {"degraded", degrade}, {"hidden", rest},
+		{"token", askForToken}, {"reload", failedReload}, {"replication", showReplication}, {"lost", loseConnection}, {"degraded", degrade}, {"hidden", rest},
 		{"hostile", hostileTexts}, {"namespace", lookAtNamespace}, {"types", everyType}, {"actions", act},
 		{"sizes", fitScreens}, {"contrast", readInLightAndDark},
 	} {

@@ -33,6 +33,8 @@ type service struct {
 	reload *admin.Reload
 	posts  []string
 	looks  bool // the token is for looking only
+
+	replication *admin.Replication
 }
 
 func serve(t *testing.T, spaces []*space) *service {
@@ -97,6 +99,7 @@ func (s *service) status(*http.Request) any {
 	now := admin.Status{Version: "v0.9.0", Started: epoch.Add(-76 * time.Hour), Life: admin.Serving,
 		Readiness: admin.Readiness{Status: admin.Ready}, Redis: admin.Redis{Up: !s.down}, Subscription: admin.Subscription{Up: !s.down},
 		Configuration: admin.Configuration{Generation: 7, Since: epoch.Add(-3 * time.Hour), LastReload: s.reload}}
+	now.Replication = s.replication
 	if s.down {
 		now.Readiness = admin.Readiness{Status: admin.Degraded, Reason: "Redis does not answer"}
 	}

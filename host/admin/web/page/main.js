@@ -94,6 +94,6 @@ addEventListener("keydown", (event) => {
   event.preventDefault()
   overview.find()
 })
-document.body.append(status.element, status.reload, place, notices.element)
+document.body.append(status.element, status.reload, status.replication, place, notices.element)
 go()
 run()

@@ -2,10 +2,11 @@
 // said if it failed.
 
 import { element, mark, write } from "./element.js"
-import { NOTHING, clock, duration, moment } from "./format.js"
+import { NOTHING, bytes, clock, duration, moment } from "./format.js"
 
 const ITEMS = ["Redis", "Subscription", "Version", "Uptime", "Configuration"]
 const WORDS = { ready: "Ready", degraded: "Degraded", "not-ready": "Not ready" }
+const MAX_LAG_SECONDS = 30 // as in /readyz
 
 export class Status {
   #ready = element("strong", { class: "sign" }, "Connecting")
@@ -14,6 +15,7 @@ export class Status {
   #live = element("p", { class: "live", role: "status" })
   reload = element("section", { class: "reload", role: "alert", hidden: true })
   #told = "" // of the reload that is shown
+  replication = element("section", { class: "replication", "aria-label": "Replication", hidden: true }, element("h2", {}, "Replication"), element("ul"))
 
   constructor() {
     this.element = element("header", { class: "top" },
@@ -37,12 +39,14 @@ export class Status {
     this.#say("Uptime", duration(Date.now() - Date.parse(status.started)))
     this.#say("Configuration", `${configuration.generation}, loaded ${duration(Date.now() - Date.parse(configuration.since))} ago`)
     this.#drawReload(configuration)
+    this.#drawReplication(status.replication?.databases ?? [])
   }
 
   // forget takes back what may have changed since the last answer.
   #forget() {
     this.#judge("unknown", "Unknown", "")
     for (const name of ["Redis", "Subscription", "Uptime"]) this.#say(name, NOTHING)
+    this.#drawReplication([])
   }
 
   #judge(status, word, reason) {
@@ -54,6 +58,22 @@ export class Status {
   #say(name, text, alarm = false) {
     write(this.#items[name], text)
     mark(this.#items[name], "data-is", alarm && "alarm")
+  }
+
+  // Rows are updated in place, so that an error stays selected while it is being copied.
+  #drawReplication(databases) {
+    const list = this.replication.lastChild
+    this.replication.hidden = databases.length === 0
+    if (list.children.length !== databases.length) {
+      list.replaceChildren(...databases.map(() => element("li", {}, element("code"), element("span"), element("span"))))
+    }
+    databases.forEach(({ database, state, up, lagSeconds, lagBytes, error = "" }, i) => {
+      const [name, progress, problem] = list.children[i].children
+      write(name, database)
+      write(progress, `${state}, lag ${duration(lagSeconds * 1000)} (${bytes(lagBytes)})`)
+      mark(progress, "data-is", (!up || lagSeconds > MAX_LAG_SECONDS) && "alarm")
+      write(problem, error)
+    })
   }
 
   #drawReload({ generation, lastReload }) {

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/admin/client"
+)
+
+type verify struct {
+	Namespace string `arg:"" help:"Cache namespace that has a loader."`
+	Sample    int    `default:"1000" placeholder:"N" help:"Maximum number of keys to check (default ${default})."`
+	Rate      int    `default:"100" placeholder:"N" help:"Maximum loads per second (default ${default})."`
+	Settle    string `default:"2s" placeholder:"DURATION" help:"How long an invalidation may take before a difference counts as stale (default ${default})."`
+	plane
+}
+
+// Run fails if an entry is stale, or if errors left nothing to compare.
+func (v verify) Run(ctx context.Context, io *streams) error {
+	query := url.Values{"sample": {strconv.Itoa(v.Sample)}, "rate": {strconv.Itoa(v.Rate)}, "settle": {v.Settle}}
+	var report admin.Verification
+	err := v.ask(ctx, "POST", client.Namespace(v.Namespace)+"/verify?"+query.Encode(), &report)
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Code == "invalid-request" {
+		return misuse("%s", p.Detail)
+	}
+	if err != nil {
+		return err
+	}
+	switch {
+	case report.Stale > 0:
+		err = fmt.Errorf("%d stale %s in %s; check that every writer invalidates", report.Stale, word(report.Stale == 1, "entry", "entries"), v.Namespace)
+	case report.Failed > 0 && report.Fresh == 0:
+		err = errors.New("no entry could be verified")
+	}
+	return errors.Join(err, v.show(io, report, verificationText(report)))
+}
+
+func verificationText(r admin.Verification) string {
+	lines := []string{fmt.Sprintf("%d sampled: %d stale, %d fresh, %d skipped, %d volatile, %d failed", r.Sampled, r.Stale, r.Fresh, r.Skipped, r.Volatile, r.Failed)}
+	for _, k := range r.StaleKeys {
+		lines = append(lines, word(k.KeyB64 == "", fmt.Sprintf("stale: %q", k.Key), "stale: --key-b64 "+k.KeyB64))
+	}
+	if more := r.Stale - len(r.StaleKeys); more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	if r.Volatile > 0 {
+		lines = append(lines, "volatile entries cannot be compared, because the loader returns another value on every call")
+	}
+	if r.Failed > 0 {
+		lines = append(lines, fmt.Sprintf("first failure: %q", r.Error))
+	}
+	return strings.Join(lines, "\n")
+}
