@@ -1,0 +1,123 @@
+// Package frameworks_test compares the Redis protocol of a whole service with redis-server: with real
+// cache frameworks, and with random sequences of commands.
+package frameworks_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/cocache/cocache/host"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+// backend is the Redis behind a service.
+type backend struct {
+	name  string
+	start func(t *testing.T) (redisSection string)
+}
+
+var (
+	embedded   = backend{"embedded", func(*testing.T) string { return "{ mode: embedded }" }}
+	standalone = backend{"standalone", func(t *testing.T) string {
+		// The documented access list must be enough for every command.
+		server := redistest.Start(t)
+		server.Do(t, append([]string{"ACL", "SETUSER", "cocache", "on", ">password"}, redistest.Rights(t, "../../docs/redis.md")...)...)
+		return fmt.Sprintf("{ addresses: %q, username: cocache, password: password, command-timeout: 20s }", server.Addr)
+	}}
+	cluster = backend{"cluster", func(t *testing.T) string {
+		return fmt.Sprintf("{ mode: cluster, addresses: %q, command-timeout: 20s }", redistest.StartMasters(t, 3, 0).Servers[0].Addr)
+	}}
+)
+
+// onEach runs a test once per backend.
+func onEach(t *testing.T, test func(t *testing.T, redisSection string), backends ...backend) {
+	for _, b := range backends {
+		t.Run(b.name, func(t *testing.T) { test(t, b.start(t)) })
+	}
+}
+
+// service is one instance with the configuration in testdata.
+type service struct {
+	t    *testing.T
+	addr string
+}
+
+func serve(t *testing.T, redisSection string) service {
+	t.Helper()
+	text, err := os.ReadFile("testdata/config.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	digest := func(token string) (string, bool) { return fmt.Sprintf("%x", tenant.DigestOf(token)), true }
+	cfg, err := config.Load("config.yaml", strings.NewReader(string(text)+"redis: "+redisSection), digest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := host.Open(t.Context(), cfg, host.Options{Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	stopped := make(chan error, 1)
+	go func() { stopped <- h.Run(ctx) }()
+	t.Cleanup(func() {
+		stop()
+		if err := errors.Join(<-stopped, h.Close()); err != nil {
+			t.Error(err)
+		}
+	})
+	return service{t, h.Addr("resp")}
+}
+
+// as connects with a token.
+func (s service) as(token string) client { return dial(s.t, s.addr, token, 2) }
+
+// client is a single connection.
+type client struct {
+	t *testing.T
+	*redis.Client
+}
+
+func dial(t *testing.T, addr, password string, protocol int) client {
+	c := redis.NewClient(&redis.Options{Addr: addr, Password: password, Protocol: protocol, PoolSize: 1, MaxRetries: -1,
+		ReadTimeout: time.Minute, DisableIdentity: true})
+	t.Cleanup(func() { _ = c.Close() })
+	return client{t, c}
+}
+
+// send returns a reply, or the error that it is.
+func (c client) send(words ...string) any {
+	args := make([]any, len(words))
+	for i, word := range words {
+		args[i] = word
+	}
+	reply, err := c.Do(context.Background(), args...).Result()
+	switch {
+	case errors.Is(err, redis.Nil):
+		return nil
+	case err != nil:
+		return err
+	}
+	return reply
+}
+
+// expect sends pairs of a command and the reply that it must get. A reply that ends in "…" is a prefix.
+func (c client) expect(steps ...string) {
+	c.t.Helper()
+	for ; len(steps) > 0; steps = steps[2:] {
+		got := fmt.Sprint(c.send(strings.Fields(steps[0])...))
+		if prefix, partial := strings.CutSuffix(steps[1], "…"); got != prefix && (!partial || !strings.HasPrefix(got, prefix)) {
+			c.t.Errorf("%.80s: got %.200s, want %s", steps[0], got, steps[1])
+		}
+	}
+}
