@@ -82,3 +82,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejected its new configuration"
           description: The previous configuration is still active. Run cocache-run reload --dry-run to see the errors.
+
+      - alert: CocacheReplicationDown
+        expr: cocache_replication_up == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reports that changes in database {{ $labels.database }} may not invalidate the cache"
+          description: GET /readyz?verbose reports the cause, and cocache-run validate prints the SQL that fixes the database's setup.
+
+      - alert: CocacheReplicationLagging
+        expr: max by (job, database) (cocache_replication_lag_seconds) > 30
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Invalidations from database {{ $labels.database }} are {{ $value | humanizeDuration }} behind"
+          description: Cached rows can be this stale, and PostgreSQL retains WAL. Check Redis, large transactions and the synchronous standbys.

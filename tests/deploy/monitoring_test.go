@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	_ "github.com/cocache/cocache/host" // a change to the service must invalidate cached test results
+	"github.com/cocache/cocache/tests/pgtest"
 	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
@@ -75,7 +76,10 @@ func TestNamedMetricsExist(t *testing.T) {
 func scrapeExample(t *testing.T) string {
 	redis, binary := redistest.Start(t), servicetest.Build(t)
 	local := strings.NewReplacer("0.0.0.0:8080", "${HTTP}", "0.0.0.0:9090", "${ADMIN}", "delay: 5s", "delay: 0s")
-	config := servicetest.WriteFile(t, t.TempDir(), "config.yaml", local.Replace(servicetest.ReadFile(t, examples+"config.yaml")))
+	pg := pgtest.Start(t, "wal_level=logical") // the replication series exist only with a database
+	pg.Exec(t, "create publication p")
+	database := fmt.Sprintf("databases: { main: { url: %q, replication: { publication: p, slot: s } } }\n", pg.URL)
+	config := servicetest.WriteFile(t, t.TempDir(), "config.yaml", local.Replace(servicetest.ReadFile(t, examples+"config.yaml"))+database)
 	service := servicetest.Shell{Env: append([]string{"REDIS_ADDRESS=" + redis.Addr}, tokenDigests...)}.Serve(t, binary, config)
 
 	servicetest.Shell{Env: []string{"COCACHE_ADMIN=" + service.Admin}}.Run(t, binary, "healthcheck") // as in the Dockerfile

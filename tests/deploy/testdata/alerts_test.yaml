@@ -14,6 +14,8 @@ tests:
       - { series: 'cocache_loads_total{outcome="error"}', values: 0+1x20 40+20x20 }
       - { series: 'cocache_loads_total{outcome="rejected"}', values: 0x20 1+1x20 }
       - { series: 'cocache_config_last_reload_successful', values: 1x20 0x20 }
+      - { series: 'cocache_replication_up', values: 1x20 0x20 }
+      - { series: 'cocache_replication_lag_seconds', values: 0x20 60+60x20 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 20m, exp_samples: [] }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -28,3 +30,5 @@ tests:
           - { labels: '{alertname="CocacheLoaderFailing"}', value: 1 }
           - { labels: '{alertname="CocacheLoadsRejected"}', value: 1 }
           - { labels: '{alertname="CocacheReloadFailed"}', value: 1 }
+          - { labels: '{alertname="CocacheReplicationDown"}', value: 1 }
+          - { labels: '{alertname="CocacheReplicationLagging"}', value: 1 }
