@@ -94,6 +94,8 @@ func neededBy(function string) string {
 	switch function {
 	case "cocache.fetch", "extism:host/env.http_request":
 		return "loader.allow.http"
+	case "cocache.query":
+		return "loader.allow.databases"
 	case "cocache.get":
 		return "loader.allow.namespaces"
 	case "cocache.setting", "extism:host/env.config_get":

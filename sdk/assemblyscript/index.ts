@@ -11,7 +11,7 @@ import {
   TTL_FOREVER,
   TTL_MAX,
 } from "./abi";
-import { QueryError } from "./query";
+import { QueryError } from "./host";
 import { bytes } from "./text";
 
 export {
@@ -36,18 +36,21 @@ export {
 export {
   Init,
   Pending,
+  QueryError,
   Response,
+  SqlValue,
+  Table,
   fetch,
   get,
   log,
   now,
+  query,
   random,
   secret,
   setting,
   startFetch,
   traceparent,
 } from "./host";
-export { QueryError, SqlValue, Table, query } from "./query";
 export { bytes, text } from "./text";
 
 /** Information about the current load. */
