@@ -72,6 +72,7 @@ var layers = []layer{
 	{"runtime/cocache", []string{"runtime"}, "the Go API must not link the host or a loader engine"},
 	{"runtime/join", []string{"runtime/cache", "runtime/loader"}, "a view reads namespaces and keeps nothing, so it needs no tier"},
 	{"loaders", []string{"internal/jsonsyntax", "loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
+	{"loaders/internal/postgres", []string{"loaders/capability", "runtime/loader", "runtime/units", "sdk/abi"}, "queries are the same for every engine"},
 	{"host/author", []string{"host", "loaders", "runtime", "sdk"}, "it hands out the kits"},
 	{"host/respapi/resp", nil, "the protocol is bytes"},
 	{"host/respapi/pipeline", []string{"host/respapi/resp", "runtime/notice"}, "connections know no commands"},
