@@ -39,7 +39,8 @@ func slowSysmon() {
 	}
 }
 
-// onGoroutineThreads calls f on every thread that can run goroutines, by occupying all of them at once.
+// onGoroutineThreads calls f on the threads that can run goroutines, by occupying all of them at once.
+// It can miss a thread that the kernel does not schedule meanwhile, whose timers then stay less precise.
 func onGoroutineThreads(f func()) {
 	f() // LockOSThread starts a helper thread, which inherits the state of this one
 	runtime.LockOSThread()
