@@ -31,7 +31,7 @@ type attempt struct {
 
 	soleCall   int // member.assigned when it began on an idle instance, else 0
 	wasBlocked bool
-	bodies     bodyReservation
+	bodies     *bodyReservation
 	slowSource atomic.Bool // the deadline cut off one of its requests
 	slowQuery  atomic.Bool // that request was a SQL query
 }
@@ -53,8 +53,8 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		}
 		limited, cancel := context.WithTimeout(ctx, l.spec.Timeout)
 		c.Deadline, _ = limited.Deadline()
-		a.bodies.limiter = l.bodies
-		err := op(limited, a.member.instance, l.host(a, &a.bodies), c)
+		a.bodies = l.bodies.begin()
+		err := op(limited, a.member.instance, l.host(a, a.bodies), c)
 		running, stuck := errors.AsType[*stillRunningError](err)
 		err = l.gate.verdict(ctx, limited, err)
 		cancel()
@@ -128,7 +128,7 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 	case timedOut && p.starved(a):
 		p.density.reduce(1)
 		return true
-	case timedOut && a.bodies.waited.Load() && !a.isolated:
+	case timedOut && a.bodies.congested() && !a.isolated:
 		p.density.reduce(maxDensity / densityDivisor)
 		return true
 	case timedOut && a.activity == guest.Computing, limit == loader.LimitMemory:

@@ -12,6 +12,7 @@ const sharedBodyBytes = 64 << 20
 // bodyLimiter bounds the memory that one namespace's response bodies take in the host process.
 type bodyLimiter struct {
 	used     atomic.Int64
+	waits    atomic.Int64  // how often a call has found all buffers in use
 	overflow chan struct{} // one element per call beyond sharedBodyBytes
 }
 
@@ -24,12 +25,20 @@ func newBodyLimiter(overflowCalls int) *bodyLimiter {
 // bodyReservation is one call's share of a bodyLimiter.
 type bodyReservation struct {
 	limiter *bodyLimiter
-	waited  atomic.Bool // other calls held all the buffers when it needed some
+	waits   int64 // limiter.waits when the call began
 
 	mu       sync.Mutex
 	bytes    int64 // guarded by mu
 	overflow bool  // guarded by mu
 }
+
+func (l *bodyLimiter) begin() *bodyReservation {
+	return &bodyReservation{limiter: l, waits: l.waits.Load()}
+}
+
+// congested reports whether any call had to wait for buffers since this one began. So much data
+// also delays the calls that did not wait, because they share the worker's socket and CPU.
+func (r *bodyReservation) congested() bool { return r != nil && r.limiter.waits.Load() != r.waits }
 
 // Reserve implements capability.MemoryReserver.
 func (r *bodyReservation) Reserve(ctx context.Context, bytes int64) error {
@@ -48,7 +57,7 @@ func (r *bodyReservation) Reserve(ctx context.Context, bytes int64) error {
 		r.overflow = true
 		return nil
 	default:
-		r.waited.Store(true)
+		r.limiter.waits.Add(1)
 	}
 	select {
 	case r.limiter.overflow <- struct{}{}:

@@ -88,7 +88,9 @@ func TestWhichTimeoutsAreRepeated(t *testing.T) {
 			}
 			worker.stalled = c.stalled
 			a.slowSource.Store(c.slowSource)
-			a.bodies.waited.Store(c.waited)
+			if a.bodies = newBodyLimiter(1).begin(); c.waited {
+				a.bodies.limiter.waits.Add(1)
+			}
 			if again := p.release(a, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout}); again != c.again {
 				t.Errorf("repeated = %v, want %v", again, c.again)
 			}
@@ -128,12 +130,12 @@ func TestBufferedBodiesAreBounded(t *testing.T) {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			r := &bodyReservation{limiter: limiter}
+			r, neighbor := limiter.begin(), limiter.begin()
 			if err := r.Reserve(ctx, sharedBodyBytes); err != want {
 				t.Fatalf("error = %v, want %v", err, want)
 			}
-			if waited := r.waited.Load(); waited != (want != nil) {
-				t.Errorf("waited = %v with the error %v", waited, want)
+			if waited := want != nil; r.congested() != waited || neighbor.congested() != waited {
+				t.Errorf("congested = %v, and %v for a concurrent call; want %v", r.congested(), neighbor.congested(), waited)
 			}
 			return r
 		}

@@ -10,7 +10,7 @@ import (
 // Query implements capability.Querier. Results share the call's buffers with response bodies.
 func (h *host) Query(ctx context.Context, q capability.Query) ([]byte, error) {
 	h.fetched.Store(true)
-	h.beginQueries.Do(func() { h.queries = h.set.BeginQueries(&h.bodies) })
+	h.beginQueries.Do(func() { h.queries = h.set.BeginQueries(h.bodies) })
 	result, err := h.queries.Query(ctx, q)
 	if errors.Is(err, context.DeadlineExceeded) {
 		h.slowSource.Store(true)
