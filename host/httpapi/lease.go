@@ -57,7 +57,7 @@ func (c *call) getOrLease() *problem.Problem {
 	case err != nil:
 		return problem.Of(c.r.Context(), err)
 	case grant.Ticket != "":
-		c.writeGrant(http.StatusCreated, grantBody{Ticket: grant.Ticket, LeaseMs: grant.LeaseTTL.Milliseconds()})
+		c.writeGrant(http.StatusCreated, grantBody{Ticket: grant.Ticket, LeaseMs: grant.LeaseTTL.Milliseconds(), StaleIfError: grant.StaleIfError})
 	case grant.Bypass != cache.NotDegraded:
 		c.writeGrant(http.StatusAccepted, grantBody{Reason: grant.Bypass.String()})
 	default:
@@ -71,9 +71,10 @@ func (c *call) getOrLease() *problem.Problem {
 }
 
 type grantBody struct {
-	Ticket  string `json:"ticket,omitempty"`
-	LeaseMs int64  `json:"leaseMs,omitempty"`
-	Reason  string `json:"reason,omitempty"`
+	Ticket       string `json:"ticket,omitempty"`
+	LeaseMs      int64  `json:"leaseMs,omitempty"`
+	StaleIfError bool   `json:"staleIfError,omitempty"`
+	Reason       string `json:"reason,omitempty"`
 }
 
 func (c *call) writeGrant(status int, body grantBody) {
@@ -106,6 +107,9 @@ func (c *call) loadResult() (result loader.Result, refused *problem.Problem) {
 		if result.Version, refused = condition.Version(c.r.Header); refused != nil {
 			return result, refused
 		}
+	}
+	if result.Tags, refused = c.tags(); refused != nil {
+		return result, refused
 	}
 	switch absent := c.query.Get("absent"); {
 	case absent == "true":

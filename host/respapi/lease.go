@@ -128,6 +128,8 @@ func (k *call) fillOption(result *loader.Result, name string, value []byte) (err
 		expiry, err := timeFormats[name].parsePositive(k.cmd.name, value)
 		result.TTL = expiry.TTL
 		return err
+	case name == "TAG":
+		result.Tags = append(result.Tags, string(value))
 	case name == "VERSION" && !k.space.Type().Versioned():
 		return refusal("ERR VERSION requires a namespace of type versioned-cache")
 	case name == "VERSION" && result.Version == 0:

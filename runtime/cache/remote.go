@@ -11,7 +11,6 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/stats"
-	"github.com/cocache/cocache/runtime/internal/ticket"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -19,8 +18,8 @@ import (
 
 // RemoteL1 is what remote leases need from L1 beyond a Cache. *l1.Namespace implements it.
 type RemoteL1 interface {
-	Transfer(ctx context.Context, key string, from, to entry.Token) l1.LeaseStatus
-	CheckLeases(ctx context.Context, leases []l1.KeyToken) []l1.LeaseStatus
+	Transfer(ctx context.Context, key string, from, to entry.Token, leaseTTL time.Duration) l1.LeaseStatus
+	CheckLeases(ctx context.Context, leases []l1.KeyToken, leaseTTL time.Duration) []l1.LeaseStatus
 }
 
 // Remote grants a cache's leases to clients that load values themselves. It is safe
@@ -64,6 +63,9 @@ type Grant struct {
 	// Ticket means that the caller must load the key, then call Fill or Release within LeaseTTL.
 	Ticket   string
 	LeaseTTL time.Duration
+	// StaleIfError accompanies a Ticket if the key has an expired value. Should the load fail,
+	// the caller can get that value by calling Release and then GetOrLease.
+	StaleIfError bool
 	// Bypass is the reason why the caller must load the key but cannot store the result.
 	Bypass Reason
 	// Held means that another load is running. It is set only with NoWait.
@@ -93,9 +95,9 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 	defer c.tasks.Done()
 
 	// There is no flight, because a flight would share its lease among its callers.
-	began, noStale := time.Now(), *c
-	noStale.policy.StaleTTL = policy.Off
-	l := &load{read: read{Cache: &noStale, key: key, callerLoader: clientLoader{}, maxStale: o.MaxStale}, ctx: ctx}
+	began := time.Now()
+	l := &load{read: read{Cache: c, key: key, callerLoader: clientLoader{}, maxStale: o.MaxStale}, ctx: ctx}
+	l.fresh = o.MaxAge != 0 || o.MaxStale == policy.Off
 	r.readOrLease(l, o.NoWait)
 	var grant Grant
 	if l.leased {
@@ -122,8 +124,9 @@ func (r *Remote) readOrLease(l *load, noWait bool) {
 	}
 	l.counts.waiters.Add(1)
 	defer l.counts.waiters.Add(-1)
-	for polls := false; ; {
-		l.readL1(l.ctx, []*load{l}, unlimited)
+	for loads, polls := []*load{l}, false; ; {
+		l.readL1(l.ctx, loads, unlimited)
+		l.reclaimObsolete(l.ctx, at(stepReclaim, loads))
 		if l.degraded == RedisDown && l.ctx.Err() != nil { // the caller left; Redis did not fail
 			l.finish(Lookup{}, context.Cause(l.ctx))
 		}
@@ -159,8 +162,9 @@ func (r *Remote) handOver(l *load) Grant {
 		l.finish(Lookup{}, l.Err)
 		return Grant{}
 	}
-	text, token := ticket.Issue(l.name, l.key, nil)
-	status := r.l1.Transfer(ctx, l.key, l.token, token)
+	l.takeBookmark(ctx, loads)
+	text, token := l.issueTicket()
+	status := r.l1.Transfer(ctx, l.key, l.token, token, l.policy.LeaseTTL)
 	l.token, l.leased = token, status.Left > 0
 	switch {
 	case l.ctx.Err() != nil:
@@ -174,7 +178,8 @@ func (r *Remote) handOver(l *load) Grant {
 		r.keepSlot(l1.KeyToken{Key: l.key, Token: token}, status.Left)
 		r.counts.Granted.Add(1)
 		l.finish(Lookup{Kind: Unpopulated}, nil)
-		return Grant{Ticket: text, LeaseTTL: status.Left}
+		expired := l.grace.reading
+		return Grant{Ticket: text, LeaseTTL: status.Left, StaleIfError: expired != nil && expired.ExpiredFor < l.policy.StaleIfError}
 	}
 	l.limiter.Release()
 	return Grant{}

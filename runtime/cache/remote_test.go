@@ -30,19 +30,26 @@ type stagedRemote struct {
 	stage *stage
 }
 
-func (s stagedRemote) Transfer(ctx context.Context, key string, from, to entry.Token) l1.LeaseStatus {
+func (s stagedRemote) Transfer(ctx context.Context, key string, from, to entry.Token, leaseTTL time.Duration) l1.LeaseStatus {
 	defer s.stage.enter("transfer")()
-	return s.RemoteL1.Transfer(ctx, key, from, to)
+	return s.RemoteL1.Transfer(ctx, key, from, to, leaseTTL)
 }
 
-func (s stagedRemote) CheckLeases(ctx context.Context, leases []l1.KeyToken) []l1.LeaseStatus {
+func (s stagedRemote) CheckLeases(ctx context.Context, leases []l1.KeyToken, leaseTTL time.Duration) []l1.LeaseStatus {
 	defer s.stage.enter("check")()
-	return s.RemoteL1.CheckLeases(ctx, leases)
+	return s.RemoteL1.CheckLeases(ctx, leases, leaseTTL)
 }
 
 func (w *world) lessor(change ...func(*cache.Options)) *lessor {
 	w.t.Helper()
-	i := w.instance(append([]func(*cache.Options){func(o *cache.Options) { o.Loader = nil }}, change...)...)
+	base := func(o *cache.Options) {
+		st := o.L1.(*stage)
+		o.Loader, o.L1 = nil, struct {
+			cache.L1
+			cache.TagL1
+		}{st, st.VersionedL1.(cache.TagL1)}
+	}
+	i := w.instance(append([]func(*cache.Options){base}, change...)...)
 	return &lessor{i, w.t, cache.NewRemote(i.Cache, stagedRemote{i.stage.VersionedL1.(cache.RemoteL1), i.stage}, nil)}
 }
 

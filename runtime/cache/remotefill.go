@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/cocache/cocache/runtime/entry"
-	"github.com/cocache/cocache/runtime/internal/ticket"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -19,6 +17,8 @@ func (e *FillRefusedError) Error() string { return "the value was not stored: " 
 var (
 	errLeaseEnded   = &FillRefusedError{"the key was invalidated or written, or the lease has expired or was already used"}
 	errBelowFloor   = &FillRefusedError{"its version is older than the last known version of the key"}
+	errOverQuota    = &FillRefusedError{"the namespace has reached storage.max-bytes"}
+	errTagOrQuota   = &FillRefusedError{"one of its tags was invalidated or could not be recorded, or the namespace has reached storage.max-bytes"}
 	errFillRejected = &FillRefusedError{"the key was invalidated, or Redis did not accept the write"}
 )
 
@@ -27,24 +27,19 @@ var (
 // *FillRefusedError, *InvalidError, *WriteError and ErrClosed. Invalid input leaves the lease held.
 func (r *Remote) Fill(ctx context.Context, key, ticket string, res loader.Result) (ttl time.Duration, err error) {
 	c := r.cache
-	token, err := r.parse(key, ticket)
+	l, generation, err := r.resume(key, ticket)
 	if err != nil {
 		return 0, err
 	}
-	if res.Status == loader.Value { // bad input is the client's error, not a loader failure
-		if _, err := c.putFill(key, res.Value, PutOptions{ContentType: res.ContentType}); err != nil {
-			return 0, err
-		}
+	if err := l.setRemoteResult(res); err != nil {
+		return 0, err
 	}
-	l := &load{read: read{Cache: c, key: key}, ctx: ctx, step: stepLoad, token: token}
-	if l.setResult(res, nil, nil); l.Err != nil {
-		return 0, &InvalidError{What: "value", Text: l.Err.Error()}
-	}
+	l.ctx, l.value.Body.Validity.Generation = context.WithoutCancel(ctx), generation
 	if !c.enter() {
 		return 0, ErrClosed
 	}
 	defer c.tasks.Done()
-	defer r.freeSlot(token)
+	defer r.freeSlot(l.token)
 	if err := r.fill(l); err != nil {
 		r.counts.Refused.Add(1)
 		return 0, err
@@ -53,18 +48,37 @@ func (r *Remote) Fill(ctx context.Context, key, ticket string, res loader.Result
 	return l.Lookup.TTL, nil
 }
 
+// setRemoteResult is setResult, but reports bad input as the client's error.
+func (l *load) setRemoteResult(res loader.Result) error {
+	if len(res.Tags) > 0 {
+		if err := l.checkTags(res.Tags...); err != nil {
+			return err
+		}
+	}
+	if res.Status == loader.Value {
+		if _, err := l.putFill(l.key, res.Value, PutOptions{ContentType: res.ContentType}); err != nil {
+			return err
+		}
+	}
+	if l.setResult(res, nil, nil); l.Err != nil {
+		return &InvalidError{What: "value", Text: l.Err.Error()}
+	}
+	return nil
+}
+
 // fill verifies the lease, which authenticates the ticket and enforces lease-ttl, and
 // then runs step 5.
 func (r *Remote) fill(l *load) error {
-	loads, ctx := []*load{l}, context.WithoutCancel(l.ctx)
-	switch status := r.l1.CheckLeases(ctx, []l1.KeyToken{{Key: l.key, Token: l.token}})[0]; {
+	loads, ctx := []*load{l}, l.ctx
+	switch status := r.l1.CheckLeases(ctx, []l1.KeyToken{{Key: l.key, Token: l.token}}, l.policy.LeaseTTL)[0]; {
 	case status.Err != nil:
 		return &WriteError{Op: "fill", Err: status.Err}
 	case status.Left == 0:
 		return errLeaseEnded
 	}
 	l.leased = true
-	if !l.takeStamp() { // this instance has accepted an invalidation that Redis has not seen (I13)
+	pending := !l.takeStamp()                                       // this instance has accepted an invalidation that Redis has not seen (I13)
+	if pending || l.value.Body.Validity.Generation < l.generation { // I24
 		l.release(ctx, loads)
 		return errLeaseEnded
 	}
@@ -78,6 +92,10 @@ func (r *Remote) fill(l *load) error {
 	switch {
 	case l.outdated:
 		return errBelowFloor
+	case l.localOnly && len(l.tags) > 0:
+		return errTagOrQuota
+	case l.localOnly:
+		return errOverQuota
 	case l.Lookup.Degraded != NotDegraded:
 		return errFillRejected
 	}
@@ -94,31 +112,22 @@ func (l *load) publishRemoteFill(ctx context.Context) {
 	}
 }
 
-// Release ends a lease without a result, so that a waiting caller can take over. It
-// succeeds if the lease has already ended. Errors are *InvalidError and *WriteError.
+// Release ends a lease without a result, so that another caller can take over. It succeeds
+// if the lease has already ended. Errors are *InvalidError and *WriteError.
 func (r *Remote) Release(ctx context.Context, key, ticket string) error {
-	token, err := r.parse(key, ticket)
+	l, _, err := r.resume(key, ticket)
 	if err != nil {
 		return err
 	}
-	defer r.freeSlot(token)
-	if err := r.cache.l1.Release(ctx, key, token); err != nil {
+	defer r.freeSlot(l.token)
+	if l.grace.replaces { // a failed revalidation: readers get the expired value during the pause
+		err = l.l1.Postpone(ctx, key, l.token, l.policy.LeaseTTL, revalidationPause)
+	} else {
+		err = l.l1.Release(ctx, key, l.token)
+	}
+	if err != nil {
 		return &WriteError{Op: "release", OutcomeUnknown: outcomeUnknown(err), Err: err}
 	}
 	r.counts.Released.Add(1)
 	return nil
-}
-
-// parse returns the token of a ticket. A client's bytes are never used as a token: the
-// zero token would match every entry that has no lease.
-func (r *Remote) parse(key, text string) (entry.Token, error) {
-	if err := r.cache.checkKey(key); err != nil {
-		return entry.Token{}, err
-	}
-	token, _, err := ticket.Parse(r.cache.name, key, text)
-	if err != nil {
-		r.counts.Invalid.Add(1)
-		return entry.Token{}, &InvalidError{What: "ticket", Text: err.Error()}
-	}
-	return token, nil
 }

@@ -54,15 +54,16 @@ func TestForgedTicketsStoreNothing(t *testing.T) {
 		a.mustFill("stale", a.ticket("stale"), "v")
 		a.mustInvalidate("stale")
 		held, otherKey := a.ticket("leased"), a.ticket("other")
+		_, claims, _ := ticket.Parse("n", "leased", held)
 		zeros := func(n int) string { return base64.RawURLEncoding.EncodeToString(make([]byte, n)) }
 
 		for key, state := range map[string]string{"value": "V", "stale": "S", "leased": "L", "missing": ""} {
-			otherNamespace, _ := ticket.Issue("m", key, nil)
-			for _, invalid := range []string{"", strings.Repeat("\x00", 24), zeros(24), strings.Repeat("A", len(held)), otherKey, otherNamespace} {
+			otherNamespace, _ := ticket.Issue("m", key, claims)
+			noClaims, _ := ticket.Issue("n", key, nil)
+			for _, invalid := range []string{"", strings.Repeat("\x00", 24), zeros(24), strings.Repeat("A", len(held)), otherKey, otherNamespace, noClaims} {
 				wantErrorType[*cache.InvalidError](t, a.fill(key, invalid, "forged"))
 				wantErrorType[*cache.InvalidError](t, a.remote.Release(ctx, key, invalid))
 			}
-			_, claims, _ := ticket.Parse("n", "leased", held)
 			wellFormed, _ := ticket.Issue("n", key, claims)
 			wantErrorType[*cache.FillRefusedError](t, a.fill(key, wellFormed, "forged"))
 			if err := a.remote.Release(ctx, key, wellFormed); err != nil {

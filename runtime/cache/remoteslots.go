@@ -63,12 +63,13 @@ func (r *Remote) reapSlots() {
 		if len(leases) == 0 {
 			return
 		}
+		policy := &c.current.Load().policy
 		active, _ := c.limiter.Usage()
-		if 2*active < c.current.Load().policy.Loads.MaxConcurrent && time.Since(checked) < slotCheckIdle {
+		if 2*active < policy.Loads.MaxConcurrent && time.Since(checked) < slotCheckIdle {
 			continue
 		}
 		checked = time.Now()
-		for i, status := range r.l1.CheckLeases(c.life, leases) {
+		for i, status := range r.l1.CheckLeases(c.life, leases, policy.LeaseTTL) {
 			if status.Err == nil && status.Left == 0 {
 				r.freeSlot(leases[i].Token)
 			}

@@ -10,7 +10,7 @@ import (
 )
 
 var transferScript = newScript(lua.Transfer, "transfer",
-	[]string{"not-after", "token", "new-token"},
+	[]string{"not-after", "token", "new-token", "lease-ttl"},
 	map[string][]string{tagLate: now, tagHeld: {"now", "left"}, tagRefused: now})
 
 // LeaseStatus is the state of one lease.
@@ -19,10 +19,10 @@ type LeaseStatus struct {
 	Err  error
 }
 
-// Transfer replaces the token of an unexpired lease. After an error the lease may have
+// Transfer replaces an unexpired lease or refresh token. After an error the key may have
 // either token, so both are released in the background (I5).
-func (n *Namespace) Transfer(ctx context.Context, key string, from, to entry.Token) LeaseStatus {
-	status := leaseStatus(n.one(ctx, call{transferScript, n.keys(key), []string{string(from[:]), string(to[:])}}))
+func (n *Namespace) Transfer(ctx context.Context, key string, from, to entry.Token, leaseTTL time.Duration) LeaseStatus {
+	status := leaseStatus(n.one(ctx, call{transferScript, n.keys(key), []string{string(from[:]), string(to[:]), milliseconds(leaseTTL)}}))
 	if status.Err != nil {
 		n.client.adopt(orphan{n.releaseCall(key, from, forGood), time.Now()})
 		n.client.adopt(orphan{n.releaseCall(key, to, forGood), time.Now()})
@@ -31,12 +31,12 @@ func (n *Namespace) Transfer(ctx context.Context, key string, from, to entry.Tok
 }
 
 // CheckLeases returns the status of each lease, in order. It changes nothing.
-func (n *Namespace) CheckLeases(ctx context.Context, leases []KeyToken) []LeaseStatus {
+func (n *Namespace) CheckLeases(ctx context.Context, leases []KeyToken, leaseTTL time.Duration) []LeaseStatus {
 	statuses := make([]LeaseStatus, 0, len(leases))
 	for chunk := range slices.Chunk(leases, keysPerTrip) {
 		calls := make([]call, len(chunk))
 		for i, lease := range chunk {
-			calls[i] = call{transferScript, n.keys(lease.Key), []string{string(lease.Token[:]), ""}}
+			calls[i] = call{transferScript, n.keys(lease.Key), []string{string(lease.Token[:]), "", milliseconds(leaseTTL)}}
 		}
 		replies, errs := n.do(ctx, 0, calls...)
 		for i, r := range replies {

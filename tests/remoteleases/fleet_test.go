@@ -25,6 +25,9 @@ namespaces:
   hasty:    { lease-ttl: 5m, lease-wait: off }
   narrow:   { lease-ttl: 5m, loads: { max-concurrent: 1, queue-wait: 1ms } }
   orders:   { type: versioned-cache, lease-ttl: 5m }
+  tagged:   { lease-ttl: 5m, tags: true }
+  graceful: { lease-ttl: 5m, stale-if-error: 1h }
+  small:    { lease-ttl: 5m, storage: { max-bytes: 1KiB } }
   sessions: { type: versioned-store }
 `
 

@@ -1,6 +1,7 @@
 package remoteleases_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -57,6 +58,15 @@ func (f *fleet) testHTTP(t *testing.T) {
 	expect(t, f.a, 409, "version is older", "POST orders/keys/1/fill", "4", lease(t, f.a, "orders/keys/1"), "Cocache-Version: 4")
 	expect(t, f.a, 204, "", "POST orders/keys/1/fill", "5", lease(t, f.a, "orders/keys/1"), "Cocache-Version: 5")
 
+	// The quota applies once the namespace has been measured.
+	attempt := 0
+	servicetest.Eventually(t, "the quota refuses a fill", func() bool {
+		attempt++
+		key := fmt.Sprint("small/keys/", attempt)
+		response := servicetest.Do(t, f.a.HTTP, "POST /v1/namespaces/"+key+"/fill", strings.Repeat("1", 1000), lease(t, f.a, key))
+		return response.Status == 409 && strings.Contains(response.Body, "storage.max-bytes")
+	})
+
 	metrics := servicetest.Do(t, f.a.HTTP, "GET /metrics", "").Body
 	for _, series := range []string{`outcome="granted"} 5`, `outcome="refused"} 4`, `outcome="invalid-ticket"} 6`} {
 		if !strings.Contains(metrics, `cocache_remote_leases_total{cocache_namespace="users",`+series+"\n") {
@@ -79,6 +89,7 @@ func (f *fleet) testHTTPErrors(t *testing.T) {
 	expect(t, f.a, 400, "true or false", fill+"?absent=yes", "", ticket)
 	expect(t, f.a, 400, "no body", fill+"?absent=true", "1", ticket)
 	expect(t, f.a, 400, "precondition-unsupported", fill, "1", ticket, "Cocache-Version: 1")
+	expect(t, f.a, 400, "invalid-tag", fill, "1", ticket, "Cocache-Tags: x")
 	expect(t, f.a, 204, "", fill, "1", ticket) // none of these errors used the ticket
 	lease(t, f.a, "narrow/keys/2")
 }

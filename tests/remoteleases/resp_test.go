@@ -49,7 +49,7 @@ func (f *fleet) testRESP(t *testing.T) {
 	ticket := command(t, a, "lease.get users:r", granted)
 	for options, want := range map[string]string{
 		"EX": "ERR syntax error", "EX 1 PX 1": "ERR syntax error", "NX 1": "ERR syntax error",
-		"EX 0": "ERR invalid expire time.*", "VERSION 1": "ERR VERSION requires.*",
+		"TAG x": "ERR invalid-tag .*", "EX 0": "ERR invalid expire time.*", "VERSION 1": "ERR VERSION requires.*",
 	} {
 		command(t, b, "LEASE.FILL users:r "+ticket+" 2 "+options, want)
 	}
@@ -64,6 +64,12 @@ func (f *fleet) testRESP(t *testing.T) {
 	command(t, a, "LEASE.GET hasty:r", `\[bypass lease-wait 0\]`)
 	command(t, a, "LEASE.GET users:r SOON", "ERR syntax error")
 	command(t, a, "LEASE.GET sessions:r", "WRONGTYPE .*")
+
+	command(t, b, "LEASE.ABSENT tagged:r "+command(t, a, "LEASE.GET tagged:r", granted)+" TAG x TAG y", `[1-9]\d+`)
+	command(t, a, "TAG.INVALIDATE tagged:y", "1")
+	ticket = command(t, a, "LEASE.GET tagged:r", granted)
+	command(t, a, "TAG.INVALIDATE tagged:y", "1")
+	command(t, b, "LEASE.FILL tagged:r "+ticket+" 1 TAG y", "0")
 
 	// A ticket is valid in both protocols.
 	ticket = strings.TrimPrefix(lease(t, f.a, "orders/keys/r"), "Cocache-Ticket: ")

@@ -142,7 +142,10 @@ operations:
             schema:
               type: object
               required: [ticket, leaseMs]
-              properties: { ticket: { type: string }, leaseMs: { type: integer, minimum: 1, description: Milliseconds until the lease expires } }
+              properties:
+                ticket: { type: string }
+                leaseMs: { type: integer, minimum: 1, description: Milliseconds until the lease expires }
+                staleIfError: { type: boolean, description: "If the load fails, release the lease and repeat this request to get the expired value" }
       "202":
         description: Load the key, but do not store the result
         content:
@@ -157,7 +160,7 @@ operations:
     description: |
       Returns 409 `fill-refused` if the result was not stored, for example because the key was invalidated after the lease was granted. Do not retry that as a PUT.
       The `Content-Type` must match the namespace's codec.
-    headers: [Cocache-Ticket]
+    headers: [Cocache-Ticket, Cocache-Tags]
     body: { "*/*": {} }
     responses:
       "204": { description: Stored, headers: { Cocache-TTL: { $ref: "#/components/headers/Cocache-TTL" } } }

@@ -17,6 +17,8 @@ export interface Load {
   ttlMs?: number
   /** The version of the result at the source, in a `versioned-cache`. */
   version?: number | bigint | string
+  /** Tags by which the result can be invalidated, in a namespace with `tags: true`. */
+  tags?: readonly string[]
 }
 
 /** Reads one key from the source. `undefined` means that the key does not exist, which is also cached. */
@@ -92,27 +94,36 @@ export class Cocache {
 
   /** Like {@link getOrLoad}, but also returns how long another cache may keep the value. */
   async getOrLoadEntry<T>(key: string, fn: LoadFunction<T>, options: ReadOptions = {}): Promise<Entry<T>> {
-    const url = this.#url(key)
+    const url = this.#url("keys", key)
     const reply = await this.#lease(url, options)
     if (reply?.status === 200) return entry(reply.body, reply.expires)
     if (reply?.error?.code === "key-not-found") return entry(undefined, reply.expires)
     if (reply?.error) throw reply.error
 
-    const ticket: string | undefined = reply?.status === 201 ? JSON.parse(reply.body).ticket : undefined
+    const { ticket, staleIfError } = grantOf(reply)
     const load: Load = {}
     let json: string | undefined
     try {
       json = JSON.stringify(await fn(load))
     } catch (error) {
       if (ticket) await this.#release(url, ticket)
-      throw error
+      const expired = staleIfError ? await this.#expiredValue(url) : undefined
+      if (!expired) throw error
+      this.#onError(error)
+      return entry(expired.body, expired.expires)
     }
     return entry(json, ticket ? await this.#fill(url, ticket, json, load) : 0)
   }
 
   /** Removes a key from the cache and stops running loads from storing it. Call it after changing the source. */
   async invalidate(key: string): Promise<void> {
-    const { error } = await this.#send("DELETE", this.#url(key), {})
+    const { error } = await this.#send("DELETE", this.#url("keys", key), {})
+    if (error) throw error
+  }
+
+  /** Like {@link invalidate}, for every key that has the tag. */
+  async invalidateTag(tag: string): Promise<void> {
+    const { error } = await this.#send("DELETE", this.#url("tags", tag), {})
     if (error) throw error
   }
 
@@ -128,6 +139,14 @@ export class Cocache {
     }
   }
 
+  /** Asks again after a failed load, because the expired value may have been invalidated in the meantime. */
+  async #expiredValue(url: string): Promise<Reply | undefined> {
+    const reply = await this.#lease(url, {})
+    const { ticket } = grantOf(reply)
+    if (ticket) await this.#release(url, ticket)
+    return reply?.status === 200 ? reply : undefined
+  }
+
   /** Ends the lease, and returns when the result expires. A result that was not stored has already expired. */
   async #fill(url: string, ticket: string, json: string | undefined, load: Load): Promise<number> {
     if (load.ttlMs !== undefined && load.ttlMs < 1) {
@@ -139,6 +158,7 @@ export class Cocache {
     const headers: Record<string, string> = { "Cocache-Ticket": ticket, "Content-Type": "application/json" }
     if (load.version !== undefined) headers["Cocache-Version"] = String(load.version)
     try {
+      if (load.tags) headers["Cocache-Tags"] = load.tags.map(encodeTag).join(",")
       const { error, expires } = await this.#send("POST", `${url}/fill?${query}`, headers, json)
       if (error && error.code !== "fill-refused") throw error
       return expires
@@ -171,12 +191,22 @@ export class Cocache {
     return { ...reply, error: new CocacheError(response.status, problem.code, problem.detail ?? response.statusText) }
   }
 
-  #url(key: string): string {
-    if (typeof key !== "string") throw new TypeError(`key must be a string, got ${typeof key}`)
+  #url(collection: "keys" | "tags", name: string): string {
+    if (typeof name !== "string") throw new TypeError(`${collection} must be strings, got ${typeof name}`)
     // URL parsers remove these path segments.
-    if (["", ".", ".."].includes(key)) return `${this.#base}/keys-b64/${btoa(key).replaceAll("=", "") || "="}`
-    return `${this.#base}/keys/${encodeURIComponent(key)}`
+    if (["", ".", ".."].includes(name)) return `${this.#base}/${collection}-b64/${btoa(name).replaceAll("=", "") || "="}`
+    return `${this.#base}/${collection}/${encodeURIComponent(name)}`
   }
+}
+
+function grantOf(reply: Reply | undefined): { ticket?: string; staleIfError?: boolean } {
+  return reply?.status === 201 ? JSON.parse(reply.body) : {}
+}
+
+/** The server would ignore an empty list element, and so store a value that lacks the tag. */
+function encodeTag(tag: string): string {
+  if (typeof tag !== "string" || tag === "") throw new TypeError("tags must be non-empty strings")
+  return encodeURIComponent(tag)
 }
 
 /** The caller that loaded a value also gets it from JSON, so that hits and misses have the same type. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict"
 import { once } from "node:events"
 import { createServer } from "node:http"
 import { test } from "node:test"
+import { setTimeout as sleep } from "node:timers/promises"
 import { Cocache, CocacheError } from "@cocache/client"
 
 const options = { url: process.env.A, namespace: "users", timeoutMs: 120_000, onError: assert.ifError }
@@ -46,6 +47,32 @@ test("the load function controls the TTL and the version", async () => {
   assert.equal((await orders.getOrLoadEntry("js", loadWith({ version: 1 }))).ttlMs, 0)
 })
 
+test("tags invalidate cached values and running loads", async () => {
+  const tagged = new Cocache({ ...options, namespace: "tagged" })
+  const tag = "org: a,b/é"
+  const loadTagged = (value) => (load) => Object.assign(load, { tags: ["other", tag] }) && value
+  await tagged.getOrLoad("js", loadTagged("first"))
+  assert.equal(await tagged.getOrLoad("js", noLoad), "first")
+  await tagged.invalidateTag(tag)
+  const overtaken = await tagged.getOrLoadEntry("js", async (load) => {
+    await tagged.invalidateTag(tag)
+    return loadTagged("second")(load)
+  })
+  assert.deepEqual(overtaken, { value: "second", ttlMs: 0 })
+})
+
+test("stale-if-error replaces a failure, unless the key was invalidated", async () => {
+  const errors = []
+  const graceful = new Cocache({ ...options, namespace: "graceful", onError: (error) => errors.push(error) })
+  const failure = new Error("the database is down")
+  for (const key of ["kept", "invalidated"]) await graceful.getOrLoad(key, (load) => Object.assign(load, { ttlMs: 1 }) && "old")
+  await sleep(10)
+  assert.deepEqual(await graceful.getOrLoadEntry("kept", () => Promise.reject(failure)), { value: "old", ttlMs: 0 })
+  assert.deepEqual(errors, [failure])
+  await assert.rejects(graceful.getOrLoad("invalidated", () => graceful.invalidate("invalidated").then(() => Promise.reject(failure))), failure)
+  assert.ok((await graceful.getOrLoadEntry("invalidated", () => "new")).ttlMs > 0)
+})
+
 test("a rejected fill is reported and releases its lease", async () => {
   const errors = []
   const client = new Cocache({ ...options, onError: (error) => errors.push(error.code) })
@@ -68,7 +95,7 @@ test("a rejected read throws", async () => {
   const client = new Cocache({ ...options, namespace: "unknown" })
   await assert.rejects(client.getOrLoad("k", noLoad), (error) => error instanceof CocacheError && error.code === "namespace-not-found")
   await assert.rejects(client.invalidate("k"), { status: 404 })
-  await assert.rejects(a.getOrLoad(7, noLoad), /key must be a string/)
+  await assert.rejects(a.getOrLoad(7, noLoad), /keys must be strings/)
   assert.throws(() => new Cocache({ ...options, url: "localhost:8080" }), /url must start with http/)
 })
 
