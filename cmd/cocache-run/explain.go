@@ -53,6 +53,14 @@ func explained(e admin.Explanation) string {
 	text.line("l1", shared(e.L1)...)
 	text.holder("lease", e.L1.Lease)
 	text.holder("refresh", e.L1.Refresh)
+	text.witnesses("tag", e.Tags)
+	text.witnesses("depends on", e.Dependencies)
+	if e.Backoff != nil {
+		text.line("backoff", "this instance will not load the key for "+life(e.Backoff))
+	}
+	if e.CircuitOpen != nil {
+		text.line("circuit", "open", "next trial call in "+life(e.CircuitOpen))
+	}
 	return strings.Join(text, "\n")
 }
 
@@ -64,9 +72,37 @@ func (s *sheet) line(name string, known ...string) {
 }
 
 func (s *sheet) holder(of string, h *admin.Holder) {
-	if h != nil {
+	if h != nil && h.Paused {
+		s.line(of, "failed", "paused on all instances for "+life(h.TTL))
+	} else if h != nil {
 		s.line(of, word(h.Own, "this instance", "instance "+h.Node), "ttl "+life(h.TTL))
 	}
+}
+
+func (s *sheet) witnesses(kind string, list *[]admin.ExplainedWitness) {
+	if list == nil {
+		return
+	}
+	for _, w := range *list {
+		if w.Namespace == "" {
+			s.line(kind, "in a namespace that the token cannot see", w.State)
+		} else {
+			s.line(kind, quotedName(w.Tag, w.Key)+" in "+w.Namespace, w.State)
+		}
+	}
+}
+
+// quotedName formats whichever of a tag and a key is set. Each is text, or {"b64": "…"}.
+func quotedName(names ...any) string {
+	for _, name := range names {
+		switch name := name.(type) {
+		case string:
+			return fmt.Sprintf("%q", name)
+		case map[string]any:
+			return fmt.Sprintf("base64url %q", name["b64"])
+		}
+	}
+	return `""`
 }
 
 func copied(c *admin.ExplainedL2) []string {
@@ -90,6 +126,12 @@ func shared(e admin.ExplainedL1) []string {
 	}
 	if e.Floor != "" {
 		known = append(known, "minimum version "+e.Floor)
+	}
+	if e.ExpiredFor != nil {
+		known = append(known, "expired "+life(e.ExpiredFor)+" ago", "may be served for "+life(e.GraceLeft))
+	}
+	if e.Obsolete != "" {
+		known = append(known, "cause "+e.Obsolete)
 	}
 	if e.Stale != nil {
 		known = append(known, "stale value may be served for "+life(e.Stale))

@@ -24,6 +24,13 @@ type Explanation struct {
 	L2                  *ExplainedL2 `json:"l2,omitempty"` // nil: no copy in this process
 	Flight              *Flight      `json:"flight,omitempty"`
 	L1                  ExplainedL1  `json:"l1"`
+
+	// The lists are pointers so that an Explanation stays comparable.
+	Tags         *[]ExplainedWitness `json:"tags,omitempty"`
+	Dependencies *[]ExplainedWitness `json:"dependencies,omitempty"`
+
+	Backoff     any `json:"backoff,omitempty"`     // how much longer this instance will not load the key
+	CircuitOpen any `json:"circuitOpen,omitempty"` // the time until the circuit breaker's next trial call
 }
 
 // ExplainedL2 is this process's copy.
@@ -44,7 +51,7 @@ type Flight struct {
 
 // ExplainedL1 is what Redis holds.
 type ExplainedL1 struct {
-	State   string  `json:"state"` // nothing, value, absent, lease, stale, tombstone, unreadable, newer-format, foreign-type; unknown: Redis cannot be read
+	State   string  `json:"state"` // nothing, value, absent, expired, obsolete, lease, stale, tombstone, unreadable, newer-format, foreign-type; unknown: Redis cannot be read
 	TTL     any     `json:"ttl,omitempty"`
 	Codec   string  `json:"codec,omitempty"`
 	Size    int     `json:"size,omitempty"` // bytes, or members of a set
@@ -53,6 +60,10 @@ type ExplainedL1 struct {
 	Stale   any     `json:"staleFor,omitempty"` // how long what was invalidated may still be shown
 	Lease   *Holder `json:"lease,omitempty"`
 	Refresh *Holder `json:"refresh,omitempty"` // who refreshes, or failed to: nobody else tries before
+
+	ExpiredFor any    `json:"expiredFor,omitempty"`
+	GraceLeft  any    `json:"graceLeft,omitempty"` // how much longer an expired value may be served
+	Obsolete   string `json:"obsolete,omitempty"`  // why reads treat the entry as a miss: witness, generation or untracked
 }
 
 // Holder is the instance that may load.
@@ -60,6 +71,8 @@ type Holder struct {
 	Node string `json:"node"`
 	Own  bool   `json:"own"` // this process
 	TTL  any    `json:"ttl"`
+	// Paused reports that the load failed, and that no instance tries again within TTL. Node is then empty.
+	Paused bool `json:"paused,omitempty"`
 }
 
 func (c *call) explain() *problem.Problem {
@@ -70,7 +83,9 @@ func (c *call) explain() *problem.Problem {
 	if err != nil {
 		return problem.Of(c.r.Context(), err)
 	}
-	return c.answer(explained(c.space.Name, c.keyAsAsked(), e))
+	out := explained(c.space.Name, c.keyAsAsked(), e)
+	c.addValidity(&out, e.Validity)
+	return c.answer(out)
 }
 
 // keyAsAsked repeats the key in the form in which it was named.
@@ -92,6 +107,12 @@ func explained(namespace string, key any, e explain.Explanation) Explanation {
 	if e.Flight != nil {
 		out.Flight = &Flight{Readers: e.Flight.Callers, Loading: e.Flight.Loads}
 	}
+	if left := e.Suppression.Backoff; left > 0 {
+		out.Backoff = seconds(left)
+	}
+	if left := e.Suppression.CircuitOpen; left > 0 {
+		out.CircuitOpen = seconds(left)
+	}
 	if e.L1.Unread != nil { // what Redis said names addresses
 		out.L1.State = "unknown"
 		return out
@@ -100,6 +121,9 @@ func explained(namespace string, key any, e explain.Explanation) Explanation {
 		Lease: holder(e.L1.Lease), Refresh: holder(e.L1.Refresh)}
 	if e.L1.Left > 0 {
 		out.L1.TTL = seconds(e.L1.Left)
+	}
+	if e.L1.State == explain.Expired {
+		out.L1.ExpiredFor, out.L1.GraceLeft = seconds(e.L1.ExpiredFor), seconds(e.L1.GraceLeft)
 	}
 	if e.L1.Stale > 0 {
 		out.L1.Stale = seconds(e.L1.Stale)
@@ -110,6 +134,9 @@ func explained(namespace string, key any, e explain.Explanation) Explanation {
 func holder(h *explain.Holder) *Holder {
 	if h == nil {
 		return nil
+	}
+	if h.Paused {
+		return &Holder{Paused: true, TTL: seconds(h.Left)}
 	}
 	return &Holder{Node: h.Node.String(), Own: h.Own, TTL: seconds(h.Left)}
 }

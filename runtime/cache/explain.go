@@ -23,8 +23,13 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 		seen.Flight = &flight
 	}
 	held, err := c.l1.Inspect(ctx, key, c.policy.Limits.MaxValueBytes)
+	if c.inGrace(held) {
+		held.Kind = l1.Expired
+	}
 	held.Kind = c.classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
 	_, seen.Shows = r.stale(&l1.Copy{Entry: held.Entry, Age: time.Duration(held.Now-held.Entry.InvalidatedAt) * time.Millisecond})
 	seen.L1, seen.Unread = held, err
+	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, r.stamp), CircuitOpen: c.breaker.Left()}
+	c.explainValidity(ctx, &seen)
 	return explain.Of(seen), nil
 }

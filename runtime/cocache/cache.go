@@ -30,10 +30,36 @@ type CacheOptions[V any] struct {
 	// MaxConcurrentLoads limits concurrent loader calls in this process. The default
 	// is 256. Up to 256 further loads wait for at most a second; the rest fail.
 	MaxConcurrentLoads int
+	// StaleWhileRevalidate is how long after its expiry a value is returned while one
+	// process reloads it in the background. By default, it is not.
+	StaleWhileRevalidate time.Duration
+	// StaleIfError is how long after its expiry a value is returned if reloading it
+	// fails. By default, it is not. Neither option ever returns an invalidated value.
+	StaleIfError time.Duration
+	// SoftTimeout is how long a read waits for a load before it returns the value that
+	// StaleIfError keeps. The load continues. By default, the read waits for the load.
+	SoftTimeout time.Duration
+	// MaxBackoff is the longest pause between failing loads of one key, or [Off]. During
+	// a pause, reads return the last error. The default is 2 seconds.
+	MaxBackoff time.Duration
+	// CircuitBreaker suspends all loads while the loader fails. It is off by default.
+	CircuitBreaker CircuitBreaker
+	// Tags enables [AddTags], [Cache.PutTagged] and [Cache.InvalidateTags]. It also makes
+	// a value depend on the keys that its loader reads, with its own context, from caches
+	// and stores of the same client. Every process that opens the cache must set it.
+	Tags bool
 	// Codec is the encoding of values. The default is [JSON].
 	Codec Codec
 	// Local limits the in-process tier.
 	Local LocalOptions
+}
+
+// CircuitBreaker configures the circuit breaker of one cache in one process.
+type CircuitBreaker struct {
+	// Failures is the number of consecutive failed loader calls that open the breaker.
+	Failures int
+	// Cooldown is the interval between trial calls while it is open. The default is 5 seconds.
+	Cooldown time.Duration
 }
 
 // Cache holds values of type V whose source is elsewhere, such as in a database.
@@ -57,12 +83,16 @@ func NewCache[V any](ctx context.Context, client *Client, name string,
 		return nil, fmt.Errorf("open namespace %q: %w", name, err)
 	}
 	o := cache.Options{Name: name, Loader: newLoader(codec, load, opts.LoadMany), Policy: policy.Policy{
-		TTL:           opts.TTL,
-		AbsentTTL:     opts.NotFoundTTL,
-		RefreshWindow: opts.RefreshWindow,
-		Loads:         policy.Loads{Timeout: opts.LoadTimeout, MaxConcurrent: opts.MaxConcurrentLoads},
-		Codec:         policy.Codec(opts.Codec),
-		Local:         opts.Local.policy(),
+		TTL:                  opts.TTL,
+		AbsentTTL:            opts.NotFoundTTL,
+		RefreshWindow:        opts.RefreshWindow,
+		StaleWhileRevalidate: opts.StaleWhileRevalidate,
+		StaleIfError:         opts.StaleIfError,
+		Tags:                 opts.Tags,
+		Loads: policy.Loads{Timeout: opts.LoadTimeout, MaxConcurrent: opts.MaxConcurrentLoads,
+			SoftTimeout: opts.SoftTimeout, MaxBackoff: opts.MaxBackoff, CircuitBreaker: policy.CircuitBreaker(opts.CircuitBreaker)},
+		Codec: policy.Codec(opts.Codec),
+		Local: opts.Local.policy(),
 	}}
 	c, err := openNamespace(ctx, client, o, func(ns *l1.Namespace, o cache.Options) (*cache.Cache, error) {
 		o.L1 = ns
@@ -93,14 +123,7 @@ func (c *Cache[V]) GetMany(ctx context.Context, keys []string) (map[string]V, er
 // After changing the source, prefer Invalidate: concurrent puts can reach Redis in
 // a different order than the changes reached the source.
 func (c *Cache[V]) Put(ctx context.Context, key string, value V) error {
-	if c.client.closed.Load() {
-		return ErrClosed
-	}
-	data, err := c.codec.encode(value)
-	if err != nil {
-		return err
-	}
-	return writeError(c.cache.Put(ctx, key, data, cache.PutOptions{}))
+	return c.PutTagged(ctx, key, value, nil)
 }
 
 // Invalidate removes keys and prevents loads that began earlier from caching their

@@ -28,6 +28,7 @@ import (
 // Client owns the connections to Redis and the namespaces that use them.
 type Client struct {
 	backend *backend
+	group   cache.Group // lets one namespace depend on another
 
 	mu         sync.Mutex
 	closed     atomic.Bool            // set under mu
@@ -108,6 +109,7 @@ func openNamespace[S cache.Space](ctx context.Context, c *Client, o cache.Option
 		}
 	}
 	o.Node, o.Feed, o.Logger = entry.NewNodeID(), b.feed, b.opts.Logger
+	o.Group = &c.group
 	return open(b.redis.Namespace(o.Name, o.Node), o)
 }
 

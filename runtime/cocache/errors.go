@@ -1,6 +1,7 @@
 package cocache
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -33,19 +34,20 @@ func writeError(err error) error {
 
 // keyErrors summarizes the failures of a batch in a message of bounded length.
 type keyErrors struct {
+	noun  string // what the batch consists of; "key" if empty
 	first error
 	count int
 }
 
 func (e *keyErrors) add(key string, err error) {
 	if e.count++; e.count == 1 {
-		e.first = fmt.Errorf("key %.100q: %w", key, err)
+		e.first = fmt.Errorf("%s %.100q: %w", cmp.Or(e.noun, "key"), key, err)
 	}
 }
 
 func (e *keyErrors) err() error {
 	if e.count > 1 {
-		return fmt.Errorf("%w (%d keys failed)", e.first, e.count)
+		return fmt.Errorf("%w (%d %ss failed)", e.first, e.count, cmp.Or(e.noun, "key"))
 	}
 	return e.first
 }

@@ -26,19 +26,25 @@ type singleLoader[V any] struct {
 }
 
 func (l singleLoader[V]) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
+	ctx, added := collectTags(ctx)
 	value, err := l.load(ctx, req.Key)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return loader.Result{}, err
 	}
-	return l.result(value, err == nil)
+	found := err == nil
+	tags, err := added.of(req.Key)
+	if err != nil {
+		return loader.Result{}, err
+	}
+	return l.result(value, found, tags[req.Key])
 }
 
-func (l singleLoader[V]) result(value V, found bool) (loader.Result, error) {
+func (l singleLoader[V]) result(value V, found bool, tags []string) (loader.Result, error) {
 	if !found {
-		return loader.Result{Status: loader.Absent}, nil
+		return loader.Result{Status: loader.Absent, Tags: tags}, nil
 	}
 	data, err := l.codec.encode(value)
-	return loader.Result{Value: data}, err
+	return loader.Result{Value: data, Tags: tags}, err
 }
 
 type batchLoader[V any] struct {
@@ -62,6 +68,7 @@ func (l batchLoader[V]) LoadAll(ctx context.Context, reqs []loader.Request) ([]l
 	for i, req := range reqs {
 		keys[i] = req.Key
 	}
+	ctx, added := collectTags(ctx)
 	values, err := l.loadMany(ctx, keys)
 	if errors.Is(err, ErrNotFound) { // readers would conclude that every key of the batch is missing
 		return nil, errors.New("LoadMany returned ErrNotFound; omit missing keys from its result instead")
@@ -69,10 +76,14 @@ func (l batchLoader[V]) LoadAll(ctx context.Context, reqs []loader.Request) ([]l
 	if err != nil {
 		return nil, err
 	}
+	tags, err := added.of(keys...)
+	if err != nil {
+		return nil, err
+	}
 	outcomes := make([]loader.Outcome, len(reqs))
 	for i, req := range reqs {
 		value, found := values[req.Key]
-		outcomes[i].Result, outcomes[i].Err = l.result(value, found)
+		outcomes[i].Result, outcomes[i].Err = l.result(value, found, tags[req.Key])
 	}
 	return outcomes, nil
 }

@@ -16,7 +16,8 @@ import (
 const (
 	// Forever is a TTL that never ends.
 	Forever time.Duration = policy.Forever
-	// Off disables negative caching when used as CacheOptions.NotFoundTTL.
+	// Off disables negative caching when used as CacheOptions.NotFoundTTL, and the
+	// backoff as CacheOptions.MaxBackoff.
 	Off time.Duration = policy.Off
 )
 

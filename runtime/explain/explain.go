@@ -30,6 +30,9 @@ type Seen struct {
 	L1      l1.Holding    // its Kind is what a read takes the entry for
 	Unread  error         // why Redis could not be asked, if it could not
 	Shows   bool          // the stale copy in L1, if there is one, may be shown to who waits
+
+	Validity    *Validity // of the entry in L1; nil if it depends on nothing
+	Suppression Suppression
 }
 
 // Explanation is what is known of a key.
@@ -39,6 +42,9 @@ type Explanation struct {
 	Flight  *flight.Sight
 	Pending bool
 	L1      Entry
+
+	Validity    *Validity // nil if the entry in L1 depends on nothing
+	Suppression Suppression
 }
 
 // Copy is this process's.
@@ -67,6 +73,9 @@ type Entry struct {
 	// Refresh is who refreshes the value, or failed to: nobody else tries before the
 	// end.
 	Refresh *Holder
+	// ExpiredFor and GraceLeft are how long ago an Expired value expired, and how much longer
+	// it may be served.
+	ExpiredFor, GraceLeft time.Duration
 }
 
 // Holder is who holds a token.
@@ -74,6 +83,8 @@ type Holder struct {
 	Node entry.NodeID
 	Own  bool // it is this process
 	Left time.Duration
+	// Paused reports that the load failed. Its holder is no longer known.
+	Paused bool
 }
 
 // State is the kind of an entry in L1.
@@ -89,11 +100,14 @@ const (
 	Unreadable State = "unreadable"
 	Newer      State = "newer-format"
 	Foreign    State = "foreign-type"
+	Expired    State = "expired"  // a value in its grace period
+	Obsolete   State = "obsolete" // see Validity.Obsolete
 )
 
 // Of explains what was seen.
 func Of(s Seen) Explanation {
-	e := Explanation{Next: s.next(), Flight: s.Flight, Pending: s.Pending, L1: Entry{Unread: s.Unread}}
+	e := Explanation{Next: s.unlessSuppressed(s.next()), Flight: s.Flight, Pending: s.Pending, L1: Entry{Unread: s.Unread}}
+	e.Validity, e.Suppression = s.Validity, s.Suppression
 	if s.Copy != nil {
 		e.L2 = copyOf(s.Copy, s.At)
 	}
@@ -132,11 +146,9 @@ func (s Seen) entry() Entry {
 		holder.Left = rest(held.Until, now)
 		e.Lease = holder
 	case l1.Hit:
-		e.Left = rest(held.Until, now)
-		holder.Left = rest(held.IssuedAt+s.Policy.LeaseTTL.Milliseconds(), now)
-		if held.Token != (entry.Token{}) && held.IssuedAt <= now && holder.Left > 0 {
-			e.Refresh = holder
-		}
+		e.Left, e.Refresh = rest(held.Until, now), s.refresher()
+	case l1.Expired:
+		e.ExpiredFor, e.GraceLeft, e.Refresh = s.expiredFor(), s.Policy.Grace()-s.expiredFor(), s.refresher()
 	}
 	if s.Policy.Type != policy.SetStore && (held.State == entry.Value || e.Stale > 0) {
 		e.Codec = codecOf(held.Codec)
@@ -161,6 +173,10 @@ func stateOf(h l1.Holding) State {
 		return Value
 	case l1.Held:
 		return Lease
+	case l1.Expired:
+		return Expired
+	case l1.Obsolete:
+		return Obsolete
 	case l1.Unreadable:
 		return Unreadable
 	case l1.Newer:

@@ -31,6 +31,7 @@ var (
 
 // next goes the way of a read without taking it.
 func (s Seen) next() Next {
+	unread := s.Unread != nil || (s.L1.Kind == l1.Hit || s.L1.Kind == l1.Expired) && s.Validity.Has(Unchecked)
 	switch {
 	case s.Copy != nil:
 		return toL2
@@ -38,9 +39,9 @@ func (s Seen) next() Next {
 		return toFlight
 	case s.Pending && s.Loads:
 		return pastPending
-	case s.Unread != nil && s.Loads && s.Policy.ReadFailure != policy.Error:
+	case unread && s.Loads && s.Policy.ReadFailure != policy.Error:
 		return pastRedis
-	case s.Pending, s.Unread != nil:
+	case s.Pending, unread:
 		return s.unknown()
 	case s.L1.Kind == l1.Hit:
 		return toL1
@@ -80,6 +81,10 @@ func (s Seen) load() Next {
 			return pastHolder
 		}
 		return toWait
+	case l1.Expired:
+		return s.expired()
+	case l1.Obsolete:
+		return pastObsolete[s.Validity.Obsolete]
 	case l1.Unreadable:
 		return toReclaim
 	case l1.Newer:

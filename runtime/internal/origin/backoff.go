@@ -43,14 +43,8 @@ type failure struct {
 // Check returns the key's last error while its pause lasts, and otherwise nil. current is
 // the key's stamp: an invalidation ends the pause.
 func (b *Backoff) Check(key string, current stamp.Stamp) error {
-	if b.size.Load() == 0 {
-		return nil
-	}
-	b.mu.Lock()
-	f, ok := b.keys[maphash.String(seed, key)]
-	b.mu.Unlock()
-	left := time.Until(f.until)
-	if !ok || left <= 0 || f.stamp.Before(current) {
+	f, left := b.pause(key, current)
+	if left == 0 {
 		return nil
 	}
 	if retry := retryOf(f.err); retry != nil {
@@ -59,6 +53,25 @@ func (b *Backoff) Check(key string, current stamp.Stamp) error {
 		return &updated
 	}
 	return f.err
+}
+
+// Left returns the rest of the key's pause, or 0.
+func (b *Backoff) Left(key string, current stamp.Stamp) time.Duration {
+	_, left := b.pause(key, current)
+	return left
+}
+
+func (b *Backoff) pause(key string, current stamp.Stamp) (failure, time.Duration) {
+	if b.size.Load() == 0 {
+		return failure{}, 0
+	}
+	b.mu.Lock()
+	f, ok := b.keys[maphash.String(seed, key)]
+	b.mu.Unlock()
+	if !ok || f.stamp.Before(current) {
+		return failure{}, 0
+	}
+	return f, max(time.Until(f.until), 0)
 }
 
 // Failed records a failed load that began under the given stamp, and returns the pause.

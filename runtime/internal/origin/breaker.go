@@ -54,6 +54,16 @@ func (b *Breaker) Record(succeeded bool) (changed bool) {
 	return !wasOpen && b.failed >= b.Failures
 }
 
+// Left returns the time until the next trial call, or 0 if a call may start.
+func (b *Breaker) Left() time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.Failures == 0 || b.failed < b.Failures {
+		return 0
+	}
+	return max(time.Until(b.nextTrial), 0)
+}
+
 // Open reports whether the breaker is open.
 func (b *Breaker) Open() bool {
 	b.mu.Lock()

@@ -14,6 +14,16 @@ function base64url(key) {
   return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "") || "="
 }
 
+/**
+ * Lists the tags or the dependencies of an entry.
+ * @param {string} kind
+ * @param {{ namespace?: string, tag?: unknown, key?: unknown, state: string }[]} [witnesses]
+ */
+function witnessFacts(kind, witnesses = []) {
+  return witnesses.map(({ namespace, tag, key, state }) =>
+    [kind, `${namespace ? `${JSON.stringify(tag ?? key)} in ${namespace}` : "in a namespace that the token cannot see"}, ${state}`])
+}
+
 export class LookupCard {
   #api
   #namespace
@@ -40,8 +50,11 @@ export class LookupCard {
   async #lookUp(key) {
     const number = ++this.#latest
     const parts = await this.#api.get(namespacePath(this.#namespace, `/keys-b64/${base64url(key)}/explain`)).then(
-      ({ next, why, pendingInvalidation, l2, flight, l1 }) => {
+      ({ next, why, pendingInvalidation, l2, flight, l1, tags, dependencies, backoff, circuitOpen }) => {
         const facts = flat({ key, "next read": next, why, "pending invalidation": pendingInvalidation, l2: l2 ?? "no entry", ...(flight && { flight }), l1 })
+        if (backoff !== undefined) facts.push(["backoff", `${backoff} s`])
+        if (circuitOpen !== undefined) facts.push(["circuit open", `${circuitOpen} s`])
+        facts.push(...witnessFacts("tag", tags), ...witnessFacts("depends on", dependencies))
         return element("dl", {}, ...facts.flatMap((/** @type {string[]} */ [name, text]) => [element("dt", {}, name), element("dd", {}, text)]))
       },
       (problem) => element("p", { "data-is": "alarm" }, `The lookup failed: ${problem.message}`),

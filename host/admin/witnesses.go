@@ -1,0 +1,41 @@
+package admin
+
+import (
+	"github.com/cocache/cocache/host/httpapi/jsonform"
+	"github.com/cocache/cocache/runtime/explain"
+)
+
+// ExplainedWitness is a tag or a key that an entry depends on. Tags and keys are text, or
+// {"b64": "…"}. Only the state is given if the token cannot see the namespace.
+type ExplainedWitness struct {
+	Namespace string `json:"namespace,omitempty"`
+	Tag       any    `json:"tag,omitempty"`
+	Key       any    `json:"key,omitempty"`
+	State     string `json:"state"` // holds, changed, pending or unknown
+}
+
+// addValidity lists the entry's tags, including those of its dependencies, and its dependencies.
+func (c *call) addValidity(out *Explanation, v *explain.Validity) {
+	if v == nil {
+		return
+	}
+	var tags, keys []ExplainedWitness
+	for _, w := range v.Witnesses {
+		shown := ExplainedWitness{State: string(w.State)}
+		name, list := &shown.Key, &keys
+		if w.Tag {
+			name, list = &shown.Tag, &tags
+		}
+		if c.sees(w.Namespace) {
+			shown.Namespace, *name = w.Namespace, jsonform.NameOf(w.Name)
+		}
+		*list = append(*list, shown)
+	}
+	out.L1.Obsolete = string(v.Obsolete)
+	if tags != nil {
+		out.Tags = &tags
+	}
+	if keys != nil {
+		out.Dependencies = &keys
+	}
+}

@@ -1,0 +1,48 @@
+package explain
+
+import "slices"
+
+// Validity is what an entry in L1 depends on besides its own key.
+type Validity struct {
+	Witnesses []Witness
+	// Obsolete says why reads treat the entry as a miss. It is empty for a valid entry.
+	Obsolete Cause
+}
+
+// Cause is why an entry is obsolete.
+type Cause string
+
+const (
+	ByWitness    Cause = "witness"    // a tag or dependency has changed
+	ByGeneration Cause = "generation" // an earlier deployment of the loader wrote it
+	ByUntracked  Cause = "untracked"  // its writer did not record tags
+)
+
+// Witness is a tag or a key that an entry depends on.
+type Witness struct {
+	Tag       bool // Name is a tag, not a key
+	Namespace string
+	Name      string
+	State     WitnessState
+}
+
+// WitnessState says whether a witness is as it was when the entry was written.
+type WitnessState string
+
+const (
+	Holds     WitnessState = "holds"
+	Changed   WitnessState = "changed" // invalidated, rewritten or evicted
+	Queued    WitnessState = "pending" // this instance has queued its invalidation
+	Unchecked WitnessState = "unknown" // Redis could not tell
+)
+
+// Has reports whether a witness is in the given state. A nil Validity has no witnesses.
+func (v *Validity) Has(state WitnessState) bool {
+	return v != nil && slices.ContainsFunc(v.Witnesses, func(w Witness) bool { return w.State == state })
+}
+
+var pastObsolete = map[Cause]Next{
+	ByWitness:    {"loader", "a tag or dependency of the entry has changed; a read takes the lease and calls the loader"},
+	ByGeneration: {"loader", "an earlier deployment of the loader wrote the entry; a read takes the lease and calls the loader"},
+	ByUntracked:  {"loader", "an instance without tags: true wrote the entry; a read takes the lease and calls the loader"},
+}
