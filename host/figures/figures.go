@@ -10,9 +10,9 @@ import "github.com/cocache/cocache/runtime/cache"
 
 // Figures are one namespace's in one process.
 type Figures struct {
-	Reads           map[string]map[string]uint64 `json:"reads"`         // by source, then outcome
-	DegradedReads   map[string]uint64            `json:"degradedReads"` // by reason
-	ExpiredReads    map[string]uint64            `json:"expiredReads"`  // by the setting that allowed them
+	Reads           map[string]map[string]uint64 `json:"reads"`                  // by source, then outcome
+	DegradedReads   map[string]uint64            `json:"degradedReads"`          // by reason
+	ExpiredReads    map[string]uint64            `json:"expiredReads,omitempty"` // by the setting that allowed them
 	Loads           Loads                        `json:"loads"`
 	Leases          map[string]uint64            `json:"leases"`
 	RemoteLeases    map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
@@ -38,7 +38,7 @@ type Loads struct {
 	InFlight int               `json:"inFlight"`
 	Queued   int               `json:"queued"`
 	// Suppressed counts the loads that were not started because of earlier failures, by reason.
-	Suppressed map[string]uint64 `json:"suppressed"`
+	Suppressed map[string]uint64 `json:"suppressed,omitempty"`
 	// OpenCircuits is 1 while the circuit breaker is open, and more in a sum of namespaces.
 	OpenCircuits int `json:"openCircuits"`
 }
