@@ -48,7 +48,8 @@ func TestQuery(t *testing.T) {
 
 func testQueryValues(t *testing.T, l loader.Loader) {
 	for expression, want := range map[string]string{
-		`q("select 1 as id, null as name, true as __proto__ union all select 2, 'é', false")`: `[{"id":1,"name":null,"__proto__":true},{"id":2,"name":"é","__proto__":false}]`,
+		`q("select 1 as id, null as name, true as __proto__ union all select 2, 'é', false")`:              `[{"id":1,"name":null,"__proto__":true},{"id":2,"name":"é","__proto__":false}]`,
+		`q("select '\\x00ff'::bytea b").then(([row]) => [row, JSON.stringify(row.b), Object.keys(row.b)])`: `[{"b":"\\x00ff"},"\"\\\\x00ff\"",["0","1"]]`,
 		`q("select 1 where false")`: `[]`,
 		`q("select 9007199254740991 a, 9007199254740993 b, -9223372036854775807 c, 1.10 d, 0.5::float8 e")`:                  `[{"a":9007199254740991,"b":9007199254740993,"c":-9223372036854775807,"d":"1.10","e":0.5}]`,
 		`q("select 7::int8 a, 9007199254740993 b, 1.10 c, 'NaN'::float8 d, now() e").then((rows) => types(rows[0]))`:         `"number,bigint,string,number,string"`,

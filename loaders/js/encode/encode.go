@@ -232,6 +232,9 @@ func (w *walk) objectValue(o *goja.Object) error {
 			return ErrTooLarge
 		}
 		if err := w.out.bytes(b); err != nil {
+			if text, ok := bytesAsJSON(o); ok {
+				return w.text(text)
+			}
 			return w.fail("%v", err)
 		}
 		return nil

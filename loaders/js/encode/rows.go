@@ -2,6 +2,7 @@ package encode
 
 import (
 	"bytes"
+	"encoding/hex"
 	"fmt"
 	"math/big"
 	"strconv"
@@ -41,7 +42,8 @@ func (vs *Values) DecodeRows(result []byte) (goja.Value, error) {
 
 type rowDecoder struct {
 	*Values
-	steps int
+	steps       int
+	byteaToJSON goja.Value // nil until needed
 }
 
 func (d *rowDecoder) row(names []string, cells []byte) (*goja.Object, error) {
@@ -78,7 +80,7 @@ func (d *rowDecoder) value(v abi.Value) (goja.Value, error) {
 		f, err := strconv.ParseFloat(string(v.Data), 64)
 		return d.rt.ToValue(f), err
 	case abi.ValueBytes:
-		return d.NewBytes(bytes.Clone(v.Data)), nil
+		return d.bytea(v.Data)
 	case abi.ValueJSON:
 		return d.parseJSON(jsonParser{Values: d.Values, text: string(v.Data), exact: true})
 	case abi.ValueArray:
@@ -93,6 +95,32 @@ func (d *rowDecoder) value(v abi.Value) (goja.Value, error) {
 		return d.rt.NewArray(items...), nil
 	}
 	return d.NewText(v.Data)
+}
+
+// bytea returns a Uint8Array with a toJSON method, so that a row can be cached as JSON. The method
+// returns the same text as PostgreSQL's to_json.
+func (d *rowDecoder) bytea(data []byte) (goja.Value, error) {
+	if rt := d.rt; d.byteaToJSON == nil {
+		d.byteaToJSON = rt.ToValue(func(c goja.FunctionCall) goja.Value {
+			b, _ := Bytes(c.This)
+			return rt.ToValue(`\x` + hex.EncodeToString(b))
+		})
+	}
+	array := d.NewBytes(bytes.Clone(data)).ToObject(d.rt)
+	return array, array.DefineDataProperty("toJSON", d.byteaToJSON, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE)
+}
+
+// bytesAsJSON returns the string that the toJSON method of a byte array gives, if there is one.
+func bytesAsJSON(array *goja.Object) (goja.Value, bool) {
+	toJSON, ok := goja.AssertFunction(array.Get("toJSON"))
+	if !ok {
+		return nil, false
+	}
+	text, err := toJSON(array)
+	if err != nil {
+		panic(err)
+	}
+	return text, goja.IsString(text)
 }
 
 // exactNumber converts a JSON number without losing digits. An integer beyond 2^53 becomes a
