@@ -1,0 +1,197 @@
+package sim
+
+// These histories cover tags, dependencies and expired values. Unlike those of TestSeeds they
+// are judged end to end. Every result records the version of each source fact that went into
+// it, and no read may return a version whose invalidation it must have seen.
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// requiredTagEvents must all occur, or the histories do not test what they claim to.
+var requiredTagEvents = []string{
+	"invalidated: tag", "invalidated: key", "invalidated: store key", "invalidation queued", "put with tags",
+	"evicted: tag", "evicted: journal", "evicted: entry", "frame lost", "origin outage",
+	"route: get", "route: get all", "route: peek", "route: latest", "route: forced reload", "load: background", "load: batch",
+	"answer: l2", "answer: l1", "answer: loader", "answer: joined", "answer: absent", "answer: derived from l2", "answer: derived from l1",
+	"answer: stale-while-revalidate", "answer: stale-if-error", "answer: soft-timeout", "fill refused",
+}
+
+func TestTagSeeds(t *testing.T) {
+	began, seen := time.Now(), tally{}
+	var mu sync.Mutex
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	count := *seeds
+	if count == usualSeeds {
+		count /= 2
+	}
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := next.Add(1); i <= int64(count) && !t.Failed(); i = next.Add(1) {
+				seed := uint64(*first) + uint64(i) - 1
+				var h *tagHistory
+				synctest.Test(t, func(*testing.T) { h = playTags(seed) })
+				if h.violation != "" {
+					t.Errorf("seed %d: %s\n%s", seed, h.violation, strings.Join(h.events, "\n"))
+				}
+				mu.Lock()
+				for event, n := range h.tally {
+					seen[event] += n
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	workers.Wait()
+	for _, event := range requiredTagEvents {
+		if seen[event] == 0 && count >= 250 && !t.Failed() {
+			t.Errorf("%q never occurred in %d histories", event, count)
+		}
+	}
+	report := fmt.Sprintf("\n## Tags, dependencies and expired values\n\nNo violation in %d further histories (%.0f s):\n\n| times | event |\n|---|---|\n",
+		count, time.Since(began).Seconds())
+	for _, event := range slices.Sorted(maps.Keys(seen)) {
+		report += fmt.Sprintf("| %d | %s |\n", seen[event], event)
+	}
+	if t.Failed() {
+		return
+	}
+	t.Log(report)
+	if *write != "" {
+		previous, err := os.ReadFile(*write) // written by TestSeeds
+		if err == nil {
+			err = os.WriteFile(*write, append(previous, report...), 0o644)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// facts are versions of source data, by the name under which a writer invalidates them:
+// "base/a" for a key and "base#x" for a tag.
+type facts map[string]int
+
+// merge keeps the oldest version of each fact.
+func (f facts) merge(other facts) {
+	for name, version := range other {
+		if known, ok := f[name]; !ok || version < known {
+			f[name] = version
+		}
+	}
+}
+
+// outcome is one result of a loader or a put. Its index is the result's version.
+type outcome struct {
+	facts facts
+	at    time.Time
+}
+
+// invalidation is a write that has returned. Versions of fact below version are invalid.
+type invalidation struct {
+	fact      string
+	version   int
+	instance  int
+	at        time.Time
+	confirmed bool // by Redis; otherwise it is queued on its instance
+}
+
+// answer is a successful read.
+type answer struct {
+	cache.Lookup
+	instance  int
+	namespace string
+	key       string
+	began     time.Time
+	fresh     bool // the read asked for the latest value
+}
+
+// record notes a result and returns it for the cache.
+func (h *tagHistory) record(f facts, tags []string) loader.Result {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.outcomes = append(h.outcomes, outcome{f, time.Now()})
+	return loader.Result{Value: []byte(value("v", len(h.outcomes))), Version: uint64(len(h.outcomes)), Tags: tags}
+}
+
+func (h *tagHistory) outcomeOf(found cache.Lookup) outcome {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if found.Kind == cache.Value {
+		return h.outcomes[versionOf("v", found.Value)-1]
+	}
+	return h.outcomes[found.Version-1]
+}
+
+// judge checks an answer against the invalidations that returned before its read began.
+func (h *tagHistory) judge(a answer) {
+	result, p := h.outcomeOf(a.Lookup), h.policies[a.namespace]
+	staleCopy := a.Source == cache.FromStale && a.Grace == cache.NoGrace
+	h.note("instance %d read %s/%s since %v: %v from %v %v", a.instance, a.namespace, a.key, a.began.Sub(h.began), result.facts, a.Source, a.Grace)
+	h.countAnswer(a, staleCopy)
+
+	expires := result.at.Add(p.TTL + 8*h.timeout) // up to four commands store a result
+	switch {
+	case a.Source == cache.FromStale && a.fresh:
+		h.violate("a read of the latest value got a stale one")
+	case a.Grace != cache.NoGrace && (a.StaleFor >= p.Grace() || a.began.After(expires.Add(p.Grace()+h.localBound))):
+		h.violate("a value was served after its grace period")
+	case a.Grace == cache.NoGrace && !a.Joined && a.began.After(expires):
+		h.violate("an expired value was served without being marked")
+	}
+
+	h.mu.Lock()
+	invalidations := slices.Clone(h.invalidations)
+	h.mu.Unlock()
+	for _, inv := range invalidations {
+		version, used := result.facts[inv.fact]
+		if !used || version >= inv.version || !inv.at.Before(a.began) || staleCopy && inv.fact == a.namespace+"/"+a.key {
+			continue
+		}
+		local := a.Source == cache.FromL2 || a.Joined && !a.fresh
+		switch {
+		case inv.instance == a.instance:
+			h.violate("instance %d served %s at version %d after its own invalidation", a.instance, inv.fact, version)
+		case inv.confirmed && !local:
+			h.violate("instance %d got %s at version %d from %v after its invalidation", a.instance, inv.fact, version, a.Source)
+		case inv.confirmed && a.began.Sub(inv.at) > h.localBound, h.settled.Load():
+			h.violate("instance %d still served %s at version %d, %v after its invalidation", a.instance, inv.fact, version, a.began.Sub(inv.at))
+		}
+	}
+}
+
+func (h *tagHistory) countAnswer(a answer, staleCopy bool) {
+	switch {
+	case staleCopy:
+		h.count("answer: stale copy")
+	case a.Grace != cache.NoGrace:
+		h.count("answer: " + a.Grace.String())
+	case a.namespace == derivedNS && a.Source != cache.FromLoader:
+		h.count("answer: derived from " + a.Source.String())
+	default:
+		h.count("answer: " + a.Source.String())
+	}
+	if a.Joined {
+		h.count("answer: joined")
+	}
+	if a.Kind == cache.Absent {
+		h.count("answer: absent")
+	}
+	if a.Source == cache.FromLoader && a.Degraded == cache.FillRefused {
+		h.count("fill refused")
+	}
+}
