@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/runtime/notice"
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -33,6 +34,7 @@ type session struct {
 	next         checkpoint    // the one to save, except for its position
 	saved        pglogrepl.LSN // the position of the last one saved; 0 before the first
 	confirmable  atomic.Uint64 // the position that may be confirmed
+	saveFailed   notice.Notice
 	// established is set once the initial sweeps are done.
 	established atomic.Bool
 }
@@ -264,8 +266,8 @@ func (s *session) checkpoint(ctx context.Context) error {
 		// A full Redis refuses this write but still invalidates. Going on costs the next session a sweep.
 		if err := s.next.save(ctx, s.store); err == nil {
 			s.saved = s.next.Position
-		} else if ctx.Err() == nil {
-			s.boundedLog.Warn("failed to save the replication checkpoint", "error", err)
+		} else if ctx.Err() == nil && s.saveFailed.Due() {
+			s.log.Warn("failed to save the replication checkpoint", "error", err)
 		}
 	}
 	s.confirmable.Store(uint64(s.next.Position))
