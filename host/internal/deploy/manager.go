@@ -134,18 +134,24 @@ func (m *Manager) every(interval time.Duration, task func()) {
 	}
 }
 
-// poller returns a task that syncs all namespaces after any of them has changed, and after Redis
-// has been unreachable or has lost its data.
+// poller returns a task that syncs the namespace that has changed. It syncs all of them if it may
+// have missed a change, or if Redis has lost its data.
 func (m *Manager) poller() func() {
-	var last string
+	var last change
 	return func() {
-		current, err := get(m.ctx, m.redis, changedKey)
+		current, err := lastChange(m.ctx, m.redis)
 		m.detectPause() // first, because a pause can be the cause of err
-		wasOffline := m.pauses.offline.Swap(err != nil)
-		if err == nil && (current != last || wasOffline) {
-			last = current
+		switch wasOffline := m.pauses.offline.Swap(err != nil); {
+		case err != nil:
+			return
+		case wasOffline || current != last && (current.previous != last.id || last.id == ""):
 			m.syncAll()
+		case current != last:
+			if f, err := m.follower(current.namespace); err == nil {
+				f.syncDue.notify()
+			}
 		}
+		last = current
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/config/files"
@@ -17,8 +18,8 @@ type Redis interface {
 }
 
 const (
-	// changedKey gets a new random value after any record has changed. Instances poll this one key
-	// often, and each record only once per heartbeat.
+	// changedKey names the record that changed last, as "v1 ID NAMESPACE PREVIOUS-ID" with random IDs.
+	// Instances poll this one key often, and each record only once per heartbeat.
 	changedKey = "!deploy-changed"
 
 	// uploadTTL removes an artifact whose deployment was never recorded.
@@ -29,7 +30,6 @@ const (
 
 var (
 	getScript    = l1.NewRecordScript("deploy-get", `return {redis.call('GET', KEYS[1]) or ''}`)
-	setScript    = l1.NewRecordScript("deploy-set", `redis.call('SET', KEYS[1], ARGV[1]) return {}`)
 	deleteScript = l1.NewRecordScript("deploy-delete", `redis.call('DEL', KEYS[1]) return {}`)
 	chunkScript  = l1.NewRecordScript("deploy-download", `return {redis.call('GETRANGE', KEYS[1], ARGV[1], ARGV[2])}`)
 
@@ -37,6 +37,11 @@ var (
 if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return {} end
 redis.call('SET', KEYS[1], ARGV[2])
 return {'stored'}`)
+
+	announceScript = l1.NewRecordScript("deploy-announce", `
+local previous = string.match(redis.call('GET', KEYS[1]) or '', '^v1 (%w+)') or 'none'
+redis.call('SET', KEYS[1], 'v1 ' .. ARGV[1] .. ' ' .. ARGV[2] .. ' ' .. previous)
+return {}`)
 
 	// An artifact that is already in the history must not get a TTL.
 	uploadScript = l1.NewRecordScript("deploy-upload", `
@@ -74,13 +79,24 @@ func get(ctx context.Context, redis Redis, key string) (string, error) {
 	return reply[0], nil
 }
 
+// change is the value of changedKey. It is zero if the key is missing.
+type change struct{ id, namespace, previous string }
+
+func lastChange(ctx context.Context, redis Redis) (change, error) {
+	text, err := get(ctx, redis, changedKey)
+	if fields := strings.Fields(text); len(fields) == 4 {
+		return change{fields[1], fields[2], fields[3]}, nil
+	}
+	return change{id: text}, err
+}
+
 // swapRecord replaces the record if it is still old, and then notifies the other instances.
 func (s store) swapRecord(ctx context.Context, old, next string) (bool, error) {
 	reply, err := s.redis.Eval(ctx, swapScript, s.recordKey(), old, next)
 	if err != nil || len(reply) == 0 {
 		return false, err
 	}
-	_, _ = s.redis.Eval(ctx, setScript, changedKey, rand.Text()) // otherwise they notice at their next heartbeat
+	_, _ = s.redis.Eval(ctx, announceScript, changedKey, rand.Text(), s.namespace) // otherwise they notice at their next heartbeat
 	return true, nil
 }
 
