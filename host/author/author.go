@@ -47,6 +47,9 @@ func FromConfig(cfg *config.Config, namespace string, worker []string) (*Loader,
 	if i < 0 {
 		return nil, Misuse("unknown namespace %q; the configuration defines %s", namespace, strings.Join(names, ", "))
 	}
+	if ns := cfg.Namespaces[i]; ns.Deployable() && ns.Loader.Engine == "" {
+		return nil, Misuse("namespace %s has no code in the configuration; to check a loader under its grants, run cocache-run deploy --dry-run", namespace)
+	}
 	if cfg.Namespaces[i].Loader == nil {
 		return nil, Misuse("the namespace %s has no loader", namespace)
 	}

@@ -25,7 +25,7 @@ type household struct {
 
 // admit opens a namespace's loader unless that was done, its neighbours first.
 func (h *household) admit(ctx context.Context, ns config.Namespace, worker []string, log *slog.Logger) error {
-	if _, known := h.open[ns.Name]; known || ns.Loader == nil {
+	if _, known := h.open[ns.Name]; known || ns.Loader == nil || ns.Loader.Engine == "" {
 		return nil
 	}
 	h.open[ns.Name] = nil // ends a circle

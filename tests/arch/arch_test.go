@@ -74,6 +74,8 @@ var layers = []layer{
 	{"loaders", []string{"internal/jsonsyntax", "loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
 	{"loaders/internal/postgres", []string{"loaders/capability", "runtime/loader", "runtime/units", "sdk/abi"}, "queries are the same for every engine"},
 	{"host/author", []string{"host", "loaders", "runtime", "sdk"}, "it hands out the kits"},
+	{"host/internal/compiler", []string{"loaders", "runtime/loader", "runtime/units"}, "the compiler process gets code, never a configuration or its secrets"},
+	{"host/internal/deploy", []string{"host/config", "loaders/child", "runtime/l1", "runtime/loader", "runtime/notice"}, "it distributes code; the host runs it"},
 	{"host/respapi/resp", nil, "the protocol is bytes"},
 	{"host/respapi/pipeline", []string{"host/respapi/resp", "runtime/notice"}, "connections know no commands"},
 	{"host", []string{"host", "loaders", "runtime"}, "hosting is above the cache and the engines, below the command"},

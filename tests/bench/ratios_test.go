@@ -30,6 +30,7 @@ var questions = []struct {
 }{
 	{respName, reportRESP},
 	{propagationName, reportPropagation},
+	{deploymentName, reportDeployment},
 	{memoryName, reportMemory},
 	{gateName, reportGate},
 	{startName, reportStart},
