@@ -99,6 +99,14 @@ type Target struct {
 type Error struct {
 	Key  bool // the fault is a key's or a member's
 	Text string
+
+	tag bool // the name at fault is a tag
+}
+
+// of notes which resource the path names.
+func (e *Error) of(r Resource) *Error {
+	e.tag = e.Key && r == Tag
+	return e
 }
 
 // Problem is what clients are told; nil without an Error.
@@ -106,6 +114,8 @@ func (e *Error) Problem() *problem.Problem {
 	switch {
 	case e == nil:
 		return nil
+	case e.tag:
+		return problem.InvalidTag(e.Text)
 	case e.Key:
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-key", Detail: e.Text}
 	}
@@ -135,14 +145,14 @@ func locate(escaped string) (Target, *Error) {
 	}
 	found := Target{Resource: resourceOf(parts)}
 	if refused := checkClean(parts, found.Resource); refused != nil {
-		return Target{}, refused
+		return Target{}, refused.of(found.Resource)
 	}
 	if found.Resource < Namespace {
 		return found, nil
 	}
 	found.Namespace = parts[namespaceAt]
 	if found.Key, refused = named(parts, keyAt); refused != nil {
-		return Target{}, refused
+		return Target{}, refused.of(found.Resource)
 	}
 	if found.Member, refused = named(parts, memberAt); refused != nil {
 		return Target{}, refused
