@@ -9,6 +9,7 @@ package deploy
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"log/slog"
 	"os"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/runtime/l1"
 )
 
 // pollInterval is how often an instance looks for changes. It bounds the delay of a rollout.
@@ -74,6 +76,7 @@ func NewManager(redis Redis, runtime Runtime, log *slog.Logger) *Manager {
 func (m *Manager) Resolve(ctx context.Context, cfg *config.Config, namespace string) Release {
 	f := m.newFollower(namespace, cfg)
 	_, err := f.read(ctx)
+	m.pauses.offline.Store(errors.As(err, new(*l1.Error)))
 	r := f.known()
 	if err != nil && len(r.History) == 0 {
 		return Release{Err: unknownVersion(err)}
@@ -94,13 +97,14 @@ func (m *Manager) Configure(cfg *config.Config) {
 		if f == nil {
 			f = m.newFollower(ns.Name, cfg)
 			f.start()
+			m.pauses.resume() // a rollout may have completed while the loaders were being opened
 		}
 		f.configure(cfg)
 		f.hasConfigured.Store(ns.Loader.Engine != "")
-		f.syncDue.notify()
 		next[ns.Name] = f
 	}
 	m.followers.Store(&next)
+	m.syncAll()
 	for name, f := range old {
 		if next[name] == nil {
 			f.stop()

@@ -267,11 +267,23 @@ func TestCatchUpAfterPause(t *testing.T) {
 	servicetest.Eventually(t, "b notices a pause", func() bool {
 		b.pauses.tick.Store(0)
 		now, resumed := b.detectPause()
-		return resumed == now
+		return resumed >= now
 	})
 	time.AfterFunc(20*time.Millisecond, func() { close(resume) })
 	if !b.CatchUp(namespace) || string(b.running().Code) != "two" {
 		t.Errorf("a request after the pause gets %q", b.running().Code)
+	}
+}
+
+func TestCatchUpAfterSlowStart(t *testing.T) {
+	f := newFleet(t)
+	a, b := f.start(), f.prepare()
+	a.deploy("one", false)
+	b.release = b.Resolve(t.Context(), b.cfg, namespace)
+	a.deploy("two", true)
+	b.Configure(b.cfg)
+	if !b.CatchUp(namespace) || string(b.running().Code) != "two" {
+		t.Errorf("the first request gets %q", b.running().Code)
 	}
 }
 

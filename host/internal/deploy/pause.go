@@ -26,13 +26,21 @@ type pauseDetector struct {
 func (p *pauseDetector) now() time.Duration { return time.Since(p.start) }
 func (p *pauseDetector) reset()             { p.tick.Store(int64(p.now())) }
 
+// resume records that a pause ends now, unless there is no way to catch up.
+func (p *pauseDetector) resume() bool {
+	if p.offline.Load() {
+		return false
+	}
+	p.resumed.Store(int64(p.now()))
+	return true
+}
+
 // detectPause returns the current time and the end of the last pause.
 func (m *Manager) detectPause() (now, resumed time.Duration) {
 	p := &m.pauses
 	now = p.now()
 	gap := now - time.Duration(p.tick.Load())
-	if gap > minPause && !p.offline.Load() {
-		p.resumed.Store(int64(now))
+	if gap > minPause && p.resume() {
 		m.syncAll()
 	}
 	if gap > pauseTick/2 { // most requests only read
