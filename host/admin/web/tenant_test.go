@@ -57,7 +57,7 @@ func TestTenantCards(t *testing.T) {
 	if response := send("POST deployments", tenantLoader, "Content-Type: text/javascript"); response.Status >= http.StatusMultipleChoices {
 		t.Fatal(response.Body)
 	}
-	shows("#deployments", "Version 1 runs on 1 of 1 instances.", "js, ", "current")
+	shows("#deployments", "Version 1 runs on 1 of 1 instances.", "– js, ", "current") // the dash stands for no token
 
 	send("GET keys/a%2F..%2F%C3%A9", "")
 	send("GET keys/broken", "", "X-Request-Id: <i>mine</i>")

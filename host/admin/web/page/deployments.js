@@ -3,10 +3,10 @@
 
 import { namespacePath } from "./api.js"
 import { element, write } from "./element.js"
-import { bytes, moment } from "./format.js"
+import { NOTHING, bytes, moment } from "./format.js"
 
 /**
- * @typedef {{version: number, engine: string, sha256: string, bytes: number, time: string, token: string, invalidate?: boolean, rollbackTo?: number}} Deployment
+ * @typedef {{version: number, engine: string, sha256: string, bytes: number, time: string, token?: string, invalidate?: boolean, rollbackTo?: number}} Deployment
  * @typedef {{id: string, host: string, version: number, current: boolean, error?: string}} Instance
  * @typedef {{version: number, deployments: Deployment[], instances: Instance[]}} Status
  */
@@ -25,7 +25,7 @@ function table(label, columns, rows) {
 /** @param {Deployment} d */
 function deploymentRow(d) {
   const notes = [d.rollbackTo !== undefined && `rollback to ${d.rollbackTo}`, d.invalidate && "invalidated the cache"]
-  return [String(d.version), moment(Date.parse(d.time)), d.token, `${d.engine}, ${bytes(d.bytes)}`, d.sha256.slice(0, 12), notes.filter(Boolean).join(", ")]
+  return [String(d.version), moment(Date.parse(d.time)), d.token ?? NOTHING, `${d.engine}, ${bytes(d.bytes)}`, d.sha256.slice(0, 12), notes.filter(Boolean).join(", ")]
 }
 
 /** @param {Instance} instance */
