@@ -401,13 +401,9 @@ func TestInvalidTags(t *testing.T) {
 	})
 }
 
-func withGeneration(n uint64) func(*cache.Options) {
-	return func(o *cache.Options) { o.Generation = n }
-}
-
 func TestLowerGenerationIsAMiss(t *testing.T) {
 	bubble(t, func(w *world) {
-		lagging, current := w.instance(tagCapable, deafToOthers), w.instance(glancing, tagCapable, withGeneration(2))
+		lagging, current := w.instance(tagCapable, deafToOthers), w.instance(glancing, tagCapable, atGeneration(2))
 		w.source.set("k", "old")
 		lagging.get(t, "k")
 		w.source.set("k", "new")

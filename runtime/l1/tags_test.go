@@ -16,38 +16,38 @@ func TestTagsOnEveryServer(t *testing.T) { everywhere(t, tagBehaviours) }
 func (w *world) journalKey() string { return w.a.client.tagKey(w.a.name, "") }
 
 func (w *world) bookmark() Bookmark {
-	w.t.Helper()
+	w.Helper()
 	b, err := w.a.Bookmark(ctx)
 	if err != nil {
-		w.t.Fatal(err)
+		w.Fatal(err)
 	}
 	return b
 }
 
 func (w *world) invalidateTags(tags ...string) {
-	w.t.Helper()
+	w.Helper()
 	for _, err := range w.b.InvalidateTags(ctx, tags) {
 		if err != nil {
-			w.t.Fatal(err)
+			w.Fatal(err)
 		}
 	}
 }
 
 // expectSince checks which of the tags a to d the journal reports after a bookmark.
 func (w *world) expectSince(b Bookmark, want ...string) {
-	w.t.Helper()
+	w.Helper()
 	journal, err := w.a.JournalSince(ctx, b)
 	got := slices.DeleteFunc([]string{"a", "b", "c", "d"}, func(tag string) bool { return !journal.Contains(tag) })
 	if err != nil || !slices.Equal(got, want) {
-		w.t.Errorf("invalidated %q, %v; want %q", got, err, want)
+		w.Errorf("invalidated %q, %v; want %q", got, err, want)
 	}
 }
 
 func (w *world) expectWitness(witness entry.Witness, want error) {
-	w.t.Helper()
+	w.Helper()
 	witness.Namespace = w.a.name
 	if got := w.b.CheckWitnesses(ctx, []entry.Witness{witness})[0]; got != want {
-		w.t.Errorf("witness %+v: %v, want %v", witness, got, want)
+		w.Errorf("witness %+v: %v, want %v", witness, got, want)
 	}
 }
 
@@ -72,7 +72,7 @@ var tagBehaviours = []behaviour{
 		w.bookmark()
 		replica, err := w.do("GET", w.journalKey()).ToString()
 		if err != nil {
-			w.t.Fatal(err)
+			w.Fatal(err)
 		}
 		w.invalidateTags("a")
 		b := w.bookmark()
@@ -91,12 +91,12 @@ var tagBehaviours = []behaviour{
 		for _, keep := range []time.Duration{time.Second, policy.Forever, time.Second} {
 			id, err := w.a.TagIDs(ctx, []string{"{a}"}, keep)
 			if err != nil {
-				w.t.Fatal(err)
+				w.Fatal(err)
 			}
 			ids = append(ids, id...)
 		}
 		if left, _ := w.do("PTTL", w.a.client.tagKey(w.a.name, "{a}")).AsInt64(); left != -1 || len(slices.Compact(ids)) != 1 {
-			w.t.Errorf("expires in %d ms, IDs %q", left, ids)
+			w.Errorf("expires in %d ms, IDs %q", left, ids)
 		}
 		w.expectWitness(entry.Witness{Tag: true, Name: "{a}", ID: ids[0]}, nil)
 		w.invalidateTags("{a}")

@@ -20,7 +20,7 @@ package mutation
 import (
 	"flag"
 	"os"
-	"strings"
+	"regexp"
 	"sync"
 	"testing"
 	"time"
@@ -30,7 +30,7 @@ import (
 
 var (
 	all   = flag.Bool("all", false, "TestFences: every fence, not only the quick ones")
-	only  = flag.String("only", "", "TestFences: the fences whose file name has this in it")
+	only  = flag.String("only", "", "TestFences: the fences whose file name matches this regular expression")
 	write = flag.String("write", "", "TestFences: file to write the results to")
 )
 
@@ -67,7 +67,7 @@ func TestFences(t *testing.T) {
 
 func (f *fence) chosen() bool {
 	if *only != "" {
-		return strings.Contains(f.file, *only)
+		return regexp.MustCompile(*only).MatchString(f.file)
 	}
 	return *all || f.quick
 }
