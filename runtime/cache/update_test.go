@@ -125,7 +125,7 @@ func TestUpdateFencesARunningLoad(t *testing.T) {
 		t, a, b := w.t, w.instance(), w.instance()
 		w.source.set("k", "loaded")
 		release := w.source.hold("k")
-		go a.get(t, "k")
+		go func() { _, _ = a.Get(t.Context(), "k") }()
 		synctest.Wait()
 		succeed(t, b.keyspace().Update(t.Context(), "k", appendMark))
 		release()

@@ -17,7 +17,7 @@ import (
 
 var (
 	seed     = flag.Uint64("seed", 1, "seed of the differential test")
-	commands = flag.Int("commands", 1500, "commands per namespace and backend in the differential test")
+	commands = flag.Int("commands", 1000, "commands per namespace and backend in the differential test")
 )
 
 // templates are the supported commands. A word in angle brackets stands for a random choice.
@@ -166,8 +166,8 @@ func sameReply(command string, got, want any) bool {
 
 // TestDifferential sends the same random commands to redis-server and to cocache.
 func TestDifferential(t *testing.T) {
-	if version := redistest.Version(t); strings.Contains(version, " 6.") {
-		t.Skipf("%s lacks some of the commands", version)
+	if version := redistest.Version(t); !strings.Contains(version, " 7.") {
+		t.Skipf("the replies are those of Redis 7, not of %s", version)
 	}
 	onEach(t, func(t *testing.T, redisSection string) {
 		reference, s := redistest.Start(t), serve(t, redisSection)

@@ -59,12 +59,12 @@ func TestConcurrentUpdatesOverThreeInstances(t *testing.T) {
 // scan runs a whole iteration, and returns the distinct keys in order.
 func (c client) scan(pattern, keyType string) (keys []string) {
 	c.t.Helper()
-	iterator := c.ScanType(c.t.Context(), 0, pattern, 0, keyType).Iterator()
-	for iterator.Next(c.t.Context()) {
-		keys = append(keys, iterator.Val())
-	}
-	if err := iterator.Err(); err != nil {
-		c.t.Fatal(err)
+	for cursor, more := uint64(0), true; more; more = cursor != 0 {
+		page, next, err := c.ScanType(c.t.Context(), cursor, pattern, 0, keyType).Result()
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		keys, cursor = append(keys, page...), next
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)

@@ -35,6 +35,9 @@ var (
 		return fmt.Sprintf("{ addresses: %q, username: cocache, password: password, command-timeout: 20s }", server.Addr)
 	}}
 	cluster = backend{"cluster", func(t *testing.T) string {
+		if testing.Short() {
+			t.Skip("a cluster takes seconds to start")
+		}
 		return fmt.Sprintf("{ mode: cluster, addresses: %q, command-timeout: 20s }", redistest.StartMasters(t, 3, 0).Servers[0].Addr)
 	}}
 )
