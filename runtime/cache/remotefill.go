@@ -77,8 +77,9 @@ func (r *Remote) fill(l *load) error {
 		return errLeaseEnded
 	}
 	l.leased = true
-	pending := !l.takeStamp()                                       // this instance has accepted an invalidation that Redis has not seen (I13)
-	if pending || l.value.Body.Validity.Generation < l.generation { // I24
+	// Redis does not know of this instance's pending invalidations (I13) or its generation (I24).
+	pending := !l.takeStamp() || l.registry.Pending(l.basis.witnesses)
+	if pending || l.value.Body.Validity.Generation < l.generation {
 		l.release(ctx, loads)
 		return errLeaseEnded
 	}

@@ -124,10 +124,9 @@ func TestRemoteFillIsPublished(t *testing.T) {
 	bubble(t, func(w *world) {
 		a, b := w.lessor(), w.lessor()
 		w.trust()
-		ticket := a.ticket("k")
+		a.get(t, "k") // both remember the key as unpopulated
 		b.get(t, "k")
-		a.stage.stageBefore("fill", func() { a.get(t, "k") })
-		a.mustFill("k", ticket, "v")
+		a.mustFill("k", a.ticket("k"), "v")
 		synctest.Wait()
 		for name, i := range map[string]*lessor{"the filling": a, "another": b} {
 			if found := i.get(t, "k"); found.Value != "v" {

@@ -1,7 +1,9 @@
 package cache_test
 
 import (
+	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +49,30 @@ func TestRemoteFillWithTags(t *testing.T) {
 		ticket = a.ticket("k") // reclaims the obsolete entry
 		a.mustInvalidateTag("org")
 		wantErrorType[*cache.FillRefusedError](t, b.fillTagged("k", ticket, "org"))
+		w.wantRaw("k", "")
+	})
+}
+
+// failingTagInvalidations rejects tag invalidations, which therefore stay pending.
+type failingTagInvalidations struct {
+	cache.L1
+	cache.TagL1
+}
+
+func (failingTagInvalidations) InvalidateTags(_ context.Context, tags []string) []error {
+	return slices.Repeat([]error{refusedByRedis}, len(tags))
+}
+
+func TestRemoteFillWithPendingTag(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.lessor(func(o *cache.Options) {
+			o.Policy.Tags, o.L1 = true, failingTagInvalidations{o.L1, o.L1.(cache.TagL1)}
+		})
+		ticket := a.ticket("k")
+		if outcome := a.InvalidateTags(ctx, []string{"org"})[0]; !outcome.Queued {
+			t.Fatalf("got %+v", outcome)
+		}
+		wantErrorType[*cache.FillRefusedError](t, a.fillTagged("k", ticket, "org"))
 		w.wantRaw("k", "")
 	})
 }
