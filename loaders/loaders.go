@@ -120,7 +120,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	}
 	databases, err := postgres.Open(s.Namespace, s.Databases, s.Log.With("namespace", s.Namespace))
 	if err != nil {
-		fetch.Close()
+		_ = fetch.Close()
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
 	}
 	opened, err := open(ctx, s, capability.Set{

@@ -21,7 +21,7 @@ func TestSpecHasEverything(t *testing.T) {
 		Secrets:  map[string]config.Secret{"hidden": {Value: "h"}, "shown": {Value: "s", Expose: true}},
 		FetchTLS: capability.FetchTLS{CAFile: "ca.pem"}, FetchProxy: capability.FetchProxy{URL: "http://proxy.test"},
 		AllowHTTP: []string{"http://a.test"}, AllowNetworks: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
-		Limits: config.LoaderLimits{Timeout: 1},
+		Limits: config.LoaderLimits{Timeout: 1}, Databases: []config.Database{{Name: "main", URL: "u", Limits: config.DatabaseLimits{MaxRows: 5}}},
 	}}
 	s := loading.Spec(ns)
 	for field, value := range reflect.ValueOf(s).Fields() {
@@ -34,6 +34,9 @@ func TestSpecHasEverything(t *testing.T) {
 	view := config.Namespace{Name: "view", Policy: ns.Policy, Join: &config.Join{Script: ns.Loader}}
 	if j := loading.Spec(view); !j.KeyFunction || j.Codec != "" || j.Name != "f" {
 		t.Errorf("a join's script: %+v", j)
+	}
+	if d := s.Databases[0]; d.Name != "main" || d.URL != "u" || d.MaxRows != 5 {
+		t.Errorf("database %+v", d)
 	}
 	if len(s.Secrets) != 2 || len(s.Exposed) != 1 || s.Exposed["shown"] != "s" {
 		t.Errorf("secrets %v, exposed %v", s.Secrets, s.Exposed)

@@ -117,7 +117,8 @@ func (c *client) expect(t *testing.T, want, sql string, params ...abi.Value) {
 	}
 }
 
-func (c *client) fails(t *testing.T, kind loader.Kind, code, message, sql string, params ...abi.Value) *loader.Error {
+// fails returns the error's text.
+func (c *client) fails(t *testing.T, kind loader.Kind, code, message, sql string, params ...abi.Value) string {
 	t.Helper()
 	_, err := c.query(t.Context(), sql, params...)
 	e, ok := errors.AsType[*loader.Error](err)
@@ -127,7 +128,7 @@ func (c *client) fails(t *testing.T, kind loader.Kind, code, message, sql string
 	if e.Kind != kind || e.Code != code || !strings.Contains(e.Error(), message) {
 		t.Errorf("%s: %v (code %s), want %v with code %s and %q", sql, e, e.Code, kind, code, message)
 	}
-	return e
+	return e.Error()
 }
 
 // waitFor polls a condition in SQL.
@@ -235,11 +236,11 @@ func testConnections(t *testing.T, s *pgtest.Server) {
 }
 
 func testOutages(t *testing.T, s *pgtest.Server) {
-	private := func(c *client, e *loader.Error) {
+	private := func(c *client, message string) {
 		t.Helper()
 		for _, detail := range []string{"hunter2", "intruder", "127.0.0.1"} {
-			if strings.Contains(e.Error(), detail) {
-				t.Errorf("the error reveals %q: %v", detail, e)
+			if strings.Contains(message, detail) {
+				t.Errorf("the error reveals %q: %s", detail, message)
 			}
 		}
 		if log := c.log.String(); !strings.Contains(log, "database connection failed") || strings.Contains(log, "hunter2") {
