@@ -144,7 +144,7 @@ func TestDataLossIsRepaired(t *testing.T) {
 		damage()
 		b := f.start()
 		if code := string(b.running().Code); code == "owt" {
-			t.Errorf("%s: a new instance runs %q", name, code)
+			t.Fatalf("%s: a new instance runs %q", name, code)
 		}
 		b.awaitCode("two")
 		servicetest.Eventually(t, name+" is repaired", func() bool { return f.get(f.store().recordKey()) == want })
