@@ -80,7 +80,7 @@ func (h *Host) replicate(cfg *config.Config) {
 	}
 	for i, source := range sources {
 		if next[i].Consumer == nil {
-			next[i] = replica{source, cdc.Start(source, h.withCache, cdc.RedisStore(h.redis, source.Name), h.log)}
+			next[i] = replica{source, cdc.Start(source, h.withCache, cdc.RedisStore(h.redis, source), h.log)}
 		}
 	}
 	h.replicas.Store(&next)

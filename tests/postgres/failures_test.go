@@ -70,7 +70,11 @@ func testFailures(t *testing.T, binary string) {
 			b.awaitConsistency(failure.name)
 		}
 	}
-	if *rounds > 1 { // this takes seconds, and relies on a lag below the settle time
+	if *rounds > 1 { // these wait for long timeouts
+		b.underTraffic(b.hangConsumer)
+		b.awaitConsistency("hanging the consumer")
+		b.underTraffic(b.fillRedis)
+		b.awaitConsistency("filling Redis")
 		b.underTraffic(func() { b.expect("verify accounts --settle 5s --admin "+b.instances[0].Load().Admin, 0, " 0 stale") })
 	}
 }
@@ -180,12 +184,32 @@ func (b *bank) suspendRedis() {
 func (b *bank) restoreRedis() {
 	b.redis.Do(b, "SAVE")
 	b.pg.Exec(b, quietWrite)
+	b.awaitConfirmed()
+	b.redis.Kill(b)
+	b.redis.Restart(b)
+}
+
+// fillRedis makes Redis refuse the checkpoint, which must not make WAL pile up.
+func (b *bank) fillRedis() {
+	b.redis.Do(b, "CONFIG", "SET", "maxmemory", "1")
+	b.pg.Exec(b, quietWrite)
+	b.awaitConfirmed()
+	b.redis.Do(b, "CONFIG", "SET", "maxmemory", "0")
+}
+
+func (b *bank) hangConsumer() {
+	victim := b.instances[b.consumer()].Load()
+	victim.Signal(b, syscall.SIGSTOP)
+	defer victim.Signal(b, syscall.SIGCONT)
+	b.pg.Exec(b, quietWrite)
+	b.awaitConfirmed()
+}
+
+func (b *bank) awaitConfirmed() {
 	end := b.pg.Exec(b, "select pg_current_wal_flush_lsn()")[0][0]
 	servicetest.Eventually(b, "the write is confirmed", func() bool {
 		return b.pg.Exec(b, "select confirmed_flush_lsn >= '"+end+"' from pg_replication_slots")[0][0] == "t"
 	})
-	b.redis.Kill(b)
-	b.redis.Restart(b)
 }
 
 // dropSlot writes in the same transaction, which a new slot has to wait for and does not stream.

@@ -11,9 +11,9 @@ var (
 	saveScript = l1.NewRecordScript("checkpoint-save", `redis.call('SET', KEYS[1], ARGV[1]) return {}`)
 )
 
-// RedisStore keeps the checkpoint of the database with the given name.
-func RedisStore(client *l1.Client, database string) Store {
-	return redisStore{client, "!replication:" + database}
+// RedisStore keeps the checkpoint of a source.
+func RedisStore(client *l1.Client, s Source) Store {
+	return redisStore{client, "!replication:" + s.Name + ":" + s.Slot}
 }
 
 type redisStore struct {

@@ -1,0 +1,20 @@
+package admin_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/host/admin"
+)
+
+func TestReplicationErrorsAreHiddenFromTenants(t *testing.T) {
+	f := newFake()
+	f.status.Replication = &admin.Replication{Databases: []admin.ReplicatedDatabase{{Database: "main", LagSeconds: 1.5, Error: "table payroll does not exist"}}}
+	h := plane(f, guarded)
+	for _, token := range []string{"crm", "prometheus"} {
+		_, _, text := outcome(t, ask(h, "GET", "/readyz?verbose", "", "Authorization: Bearer "+token))
+		if !strings.Contains(text, `"lagSeconds":1.5`) || strings.Contains(text, "payroll") != (token == "prometheus") {
+			t.Errorf("%s sees %s", token, text)
+		}
+	}
+}
