@@ -1,0 +1,134 @@
+package compat_test
+
+import (
+	"encoding/json"
+	"flag"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/redis/go-redis/v9"
+)
+
+func startWithTags(t *testing.T, binary string, server *redistest.Server, o *origin) instance {
+	t.Helper()
+	shell := servicetest.Shell{Env: []string{"REDIS=" + server.Addr, "ORIGIN=" + o.url}}
+	return instance{shell.Serve(t, binary, "testdata/tags.yaml"), t, binary, o}
+}
+
+// testFleetWithTags runs the release beside a build that has tags and stale-if-error enabled.
+func testFleetWithTags(t *testing.T, oldBinary, currentBinary string) {
+	server, origin := redistest.Start(t), startOrigin(t)
+	old, current := start(t, oldBinary, server, origin), startWithTags(t, currentBinary, server, origin)
+	latest := func(path, contains string) exchange {
+		return exchange{request: "GET " + path, header: "Cache-Control: max-age=0", status: http.StatusOK, contains: contains}
+	}
+
+	// The release loads around format 3 and leaves it intact.
+	current.expect(write("PUT cache/keys/k", `"tagged"`, "Cocache-Tags: t"))
+	old.expect(get("cache/keys/k", `"k@0"`))
+	if got := old.explain("cache/keys/k"); !strings.Contains(got, `"state":"newer-format"`) {
+		t.Errorf("the release explains format 3 as %s", got)
+	}
+	current.expect(latest("cache/keys/k", `"tagged"`))
+
+	// Its entries have unknown tags, so they are loaded again.
+	old.expect(write("PUT cache/keys/untracked", `"untracked"`, ""))
+	current.expect(latest("cache/keys/untracked", `"untracked@0"`))
+
+	// Its invalidations and writes reach dependent values, in L2 too.
+	current.expect(get("derived/keys/k", `["tagged",null]`))
+	old.expect(write("DELETE cache/keys/k", "", ""))
+	current.await(get("derived/keys/k", `["k@0",null]`))
+	for _, value := range []string{"1", "2"} {
+		old.expect(write("PUT store/keys/k", value, ""))
+		current.expect(latest("derived/keys/k", `["k@0",`+value+`]`))
+	}
+
+	// It never serves an expired value, and its invalidation removes one. Loads of "throw" fail.
+	failure := exchange{request: "GET stale/keys/throw", status: http.StatusBadGateway, contains: `"loader-failed"`}
+	for _, byRelease := range []exchange{failure, write("DELETE stale/keys/throw", "", "")} {
+		current.expect(write("PUT stale/keys/throw?ttl=1ms", `"expired"`, ""))
+		time.Sleep(5 * time.Millisecond)
+		current.expect(get("stale/keys/throw", `"expired"`))
+		old.expect(byRelease)
+	}
+	current.expect(failure)
+}
+
+var newFixture = flag.String("new-fixture", "", "save the Redis data of this build in this file, for testFormat3")
+
+// format3Writes produced testdata/format3.json, which maps Redis keys to their content. That file
+// must never change, because every later build has to read it.
+var format3Writes = []exchange{
+	write("PUT cache/keys/tagged", `"tagged"`, "Cocache-Tags: a, b"),
+	write("PUT cache/keys/large", compressible, "Cocache-Tags: b"),
+	write("PUT cache/keys/obsolete", `"old"`, "Cocache-Tags: invalidated"),
+	write("DELETE cache/tags/invalidated", "", ""),
+	write("PUT versioned-cache/keys/k", `"seven"`, "Cocache-Version: 7"),
+	write("PUT store/keys/tagged", "1", ""),
+	absent("cache/keys/absent"),
+	get("derived/keys/tagged", `["tagged",1]`),
+	get("derived/keys/loaded", `["loaded@0",null]`),
+}
+
+func testFormat3(t *testing.T, binary string) {
+	if *newFixture != "" {
+		saveFixture(t, binary)
+	}
+	var data map[string][]byte
+	if err := json.Unmarshal([]byte(servicetest.ReadFile(t, "testdata/format3.json")), &data); err != nil {
+		t.Fatal(err)
+	}
+	server, origin := redistest.Start(t), startOrigin(t)
+	for key, content := range data {
+		server.Do(t, "SET", key, string(content))
+	}
+	origin.revision.Store(1)
+	reader := startWithTags(t, binary, server, origin)
+	reader.expect(
+		get("cache/keys/tagged", `"tagged"`),
+		get("cache/keys/large", compressible),
+		absent("cache/keys/absent"),
+		get("versioned-cache/keys/k", `"seven"`),
+		exchange{"PUT versioned-cache/keys/k", "1", "Cocache-Version: 6", http.StatusConflict, `"version-not-newer"`},
+		get("derived/keys/tagged", `["tagged",1]`),
+		get("derived/keys/loaded", `["loaded@0",null]`),
+	)
+	if calls := origin.calls.Load(); calls != 0 {
+		t.Errorf("the reader loaded %d keys that are in the fixture", calls)
+	}
+	reader.expect(
+		get("cache/keys/obsolete", `"obsolete@1"`),
+		write("DELETE cache/tags/a", "", ""),
+		get("derived/keys/tagged", `["tagged@1",1]`),
+		get("cache/keys/large", compressible),
+		write("PUT store/keys/loaded", "2", ""),
+		get("derived/keys/loaded", `["loaded@0",2]`),
+	)
+}
+
+func saveFixture(t *testing.T, binary string) {
+	server := redistest.Start(t)
+	startWithTags(t, binary, server, startOrigin(t)).expect(format3Writes...)
+	client := redis.NewClient(&redis.Options{Addr: server.Addr})
+	defer func() { _ = client.Close() }()
+	keys, err := client.Keys(t.Context(), "*").Result()
+	if err != nil {
+		t.Fatal(err)
+	}
+	data := map[string][]byte{}
+	for _, key := range keys {
+		if data[key], err = client.Get(t.Context(), key).Bytes(); err != nil {
+			t.Fatalf("get %s: %v", key, err)
+		}
+	}
+	text, err := json.MarshalIndent(data, "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	servicetest.WriteFile(t, "", *newFixture, string(text)+"\n")
+}
