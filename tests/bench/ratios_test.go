@@ -35,6 +35,7 @@ var questions = []struct {
 	{gateName, reportGate},
 	{startName, reportStart},
 	{stampedeName, reportStampedes},
+	{tagInvalidationName, reportTagInvalidation},
 }
 
 // TestRatios answers every row: in each round each side works for a slice of

@@ -54,6 +54,7 @@ var faster = target{cost: 0.995}
 var rows = []row{
 	{"L2 hit", 1, onRedis(l2Hit)},
 	{"L2 hit, two goroutines", 2, onRedis(l2Hit)},
+	{"L2 hit with tags", 1, taggedHit},
 	{"L1 hit of 100 B, 64 callers", 64, onRedis(func(t testing.TB, s *redistest.Server) []side { return l1Hit(t, s, 100) })},
 	{"L1 hit of 10 KiB, 64 callers", 64, onRedis(func(t testing.TB, s *redistest.Server) []side { return l1Hit(t, s, 10<<10) })},
 	{"L1 hit of 100 B, one caller", 1, onRedis(func(t testing.TB, s *redistest.Server) []side { return untargeted(l1Hit(t, s, 100)) })},
