@@ -274,6 +274,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Request("get", 200, 0)
 	m.Command("get", "ok")
 	m.Script("read", 0)
+	m.Register(deployments(t))
 	m.LogLines(func() uint64 { return 0 })
 	text, _ := scrape(t, m, nil)
 	for _, found := range regexp.MustCompile(`(?m)^# TYPE (cocache_\w+)`).FindAllStringSubmatch(text, -1) {
