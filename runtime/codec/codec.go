@@ -12,8 +12,8 @@ import (
 	"mime"
 	"unicode/utf8"
 
-	"github.com/cocache/cocache/internal/jsonsyntax"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/jsonsyntax"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/vmihailenco/msgpack/v5"
 )

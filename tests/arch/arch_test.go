@@ -27,14 +27,14 @@ type layer struct {
 // layers: the longest dir that matches a package decides.
 var layers = []layer{
 	{"lua", nil, "scripts know nothing"},
-	{"internal/jsonsyntax", nil, "a syntax check is pure"},
+	{"runtime/jsonsyntax", nil, "a syntax check is pure"},
 	{"runtime/loader", nil, "the contract of a loader is read by authors who need nothing else of ours"},
 	{"runtime/units", []string{"runtime/loader"}, "words for times and sizes"},
 	{"runtime/policy", []string{"runtime/loader", "runtime/units"}, "a policy is plain data"},
 	{"runtime/entry", nil, "the wire format is pure"},
 	{"runtime/frame", []string{"runtime/entry"}, "the wire format is pure"},
 	{"runtime/audit", []string{"runtime/entry", "runtime/frame"}, "an account of messages needs no connection"},
-	{"runtime/codec", []string{"internal/jsonsyntax", "runtime/entry", "runtime/policy"}, "codecs judge bytes"},
+	{"runtime/codec", []string{"runtime/jsonsyntax", "runtime/entry", "runtime/policy"}, "codecs judge bytes"},
 	{"runtime/stamp", nil, "stamps know no keys' values"},
 	{"runtime/flight", []string{"runtime/stamp"}, "a flight does not know what it carries"},
 	{"runtime/stack", nil, "of a goroutine"},
@@ -71,7 +71,7 @@ var layers = []layer{
 	{"runtime/transaction", []string{"runtime/cache"}, "a transaction needs only what can be invalidated"},
 	{"runtime/cocache", []string{"runtime"}, "the Go API must not link the host or a loader engine"},
 	{"runtime/join", []string{"runtime/cache", "runtime/loader"}, "a view reads namespaces and keeps nothing, so it needs no tier"},
-	{"loaders", []string{"internal/jsonsyntax", "loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
+	{"loaders", []string{"runtime/jsonsyntax", "loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
 	{"loaders/internal/postgres", []string{"loaders/capability", "runtime/loader", "runtime/units", "sdk/abi"}, "queries are the same for every engine"},
 	{"host/author", []string{"host", "loaders", "runtime", "sdk"}, "it hands out the kits"},
 	{"host/internal/rowkey", nil, "the configuration checks templates without a database"},
@@ -204,7 +204,7 @@ func TestJudge(t *testing.T) {
 
 // Every folder at the top is one that a newcomer is told about.
 func TestTop(t *testing.T) {
-	known := []string{"cmd", "docs", "examples", "host", "internal", "loaders", "lua", "runtime", "sdk", "tests"}
+	known := []string{"cmd", "docs", "examples", "host", "loaders", "lua", "runtime", "sdk", "tests"}
 	entries, err := os.ReadDir("../..")
 	if err != nil {
 		t.Fatal(err)
