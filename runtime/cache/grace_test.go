@@ -98,8 +98,11 @@ func TestOutageIsServedFromExpiredValues(t *testing.T) {
 func TestGraceEndsByTheCurrentSetting(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.expire(w.instance(revalidating), "k")
-		short := w.instance(func(o *cache.Options) { o.Policy.StaleWhileRevalidate = 500 * time.Millisecond })
-		short.expectFrom(t, "k", "new", cache.FromLoader)
+		short := w.instance(func(o *cache.Options) { o.Policy.StaleIfError = 500 * time.Millisecond })
+		w.source.fail("k", errOrigin)
+		if found, err := short.Get(ctx, "k"); !errors.Is(err, errOrigin) {
+			t.Errorf("got %+v, %v", found, err)
+		}
 	})
 }
 

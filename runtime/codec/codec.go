@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/runtime/entry"
-	"github.com/cocache/cocache/runtime/jsonsyntax"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/vmihailenco/msgpack/v5"
 )
@@ -66,7 +65,7 @@ func checkJSON(value []byte) error {
 	if !utf8.Valid(value) {
 		return errors.New("not valid UTF-8")
 	}
-	if jsonsyntax.Valid(value) {
+	if json.Valid(value) {
 		return nil
 	}
 	var syntax *json.SyntaxError

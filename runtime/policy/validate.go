@@ -99,7 +99,7 @@ func (v *validator) origin(p Policy) {
 	if n := p.Loads.CircuitBreaker.Failures; n < 0 {
 		v.fail("loads.circuit-breaker.failures", "must not be negative, got %d", n)
 	}
-	if p.Loads.SoftTimeout != Off && p.Grace() == 0 {
+	if p.Loads.SoftTimeout != Off && p.StaleIfError == Off {
 		v.fail("loads.soft-timeout", "has no expired value to serve: also set stale-if-error")
 	}
 	if p.Loads.SoftTimeout >= p.Loads.Timeout {

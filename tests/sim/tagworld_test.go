@@ -128,7 +128,7 @@ func newTagPolicy(r *rand.Rand) policy.Policy {
 	if r.IntN(3) == 0 {
 		p.RefreshWindow = p.TTL / 2
 	}
-	if p.Grace() > 0 {
+	if p.StaleIfError != policy.Off {
 		p.Loads.SoftTimeout = pick(r, policy.Off, 15*time.Millisecond)
 	}
 	if r.IntN(3) == 0 {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"github.com/cocache/cocache/runtime/jsonsyntax"
+	"github.com/cocache/cocache/loaders/internal/jsonsyntax"
 )
 
 // Check says whether bytes that a script hands over are a value of the codec.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dop251/goja"
 
-	"github.com/cocache/cocache/runtime/jsonsyntax"
+	"github.com/cocache/cocache/loaders/internal/jsonsyntax"
 )
 
 // ParseJSON implements JSON.parse; more may hold a reviver. Syntax errors and

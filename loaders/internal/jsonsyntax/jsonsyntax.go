@@ -1,4 +1,4 @@
-// Package jsonsyntax checks JSON texts. A loaded value is checked up to three times, and
+// Package jsonsyntax checks JSON texts. A loaded value is checked in the worker and again in the service, and
 // encoding/json makes an indirect call for each byte, so the checks are worth a faster loop.
 package jsonsyntax
 
