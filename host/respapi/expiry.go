@@ -112,7 +112,7 @@ func (k *call) persist() (reply, error) {
 func (k *call) setExpiry(expiry cache.Expiry, conditions expireConditions) (reply, error) {
 	var changed bool
 	err := k.update(func(current cache.Current) (cache.Change, error) {
-		if changed = current.Exists && conditions.allow(current.Expiry, expiry); !changed {
+		if changed = current.Exists && conditions.allow(current.Expiry, expiry); current.Exists && !changed {
 			return cache.Change{}, nil
 		}
 		return cache.Change{Action: cache.Expire, Expiry: expiry}, nil

@@ -133,9 +133,7 @@ func (k *call) getSet() (reply, error) {
 func (k *call) getDel() (reply, error) {
 	var old cache.Current
 	err := k.updateValue(func(current cache.Current) (cache.Change, error) {
-		if old = current; !current.Exists {
-			return cache.Change{}, nil
-		}
+		old = current
 		return cache.Change{Action: cache.Remove}, nil
 	})
 	return valueOf(old), err
@@ -152,10 +150,10 @@ func (k *call) getEx() (reply, error) {
 	}
 	var old cache.Current
 	err := k.updateValue(func(current cache.Current) (cache.Change, error) {
-		if old = current; !current.Exists || o.timing == "" {
+		if old = current; o.timing == "" || invalid != nil && !current.Exists { // Redis checks the time only if the key exists
 			return cache.Change{}, nil
 		}
-		return cache.Change{Action: cache.Expire, Expiry: o.expiry}, invalid // Redis checks the time only if the key exists
+		return cache.Change{Action: cache.Expire, Expiry: o.expiry}, invalid
 	})
 	return valueOf(old), err
 }

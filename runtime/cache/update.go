@@ -37,7 +37,7 @@ const (
 	Keep    Action = iota // change nothing
 	Replace               // store Value with Expiry, as a put does
 	Modify                // store Value, and keep the expiry, content type and tags of an existing value
-	Expire                // give an existing value a new Expiry; one in the past removes it
+	Expire                // give an existing value a new Expiry; one in the past is Remove
 	Remove                // delete the key
 )
 
@@ -81,7 +81,10 @@ func (k *Keyspace) tryUpdate(ctx context.Context, key string, seen l1.Revision, 
 		return false, "", err
 	}
 	change, err := decide(current)
-	if err != nil || change.Action == Keep || change.Action == Expire && !current.Exists {
+	if !current.Exists {
+		change = k.withoutValue(change)
+	}
+	if err != nil || change.Action == Keep {
 		c.l2.Invalidate(key) // the caller's next read must not be older than what it has just seen
 		return true, "", err
 	}
@@ -110,6 +113,20 @@ func (k *Keyspace) tryUpdate(ctx context.Context, key string, seen l1.Revision, 
 		return done, err
 	})
 	return done, actual, err
+}
+
+// withoutValue returns what a change means for a key that has no value. A cache still applies a
+// deletion, which ends a lease and removes a negative entry or a stale copy (I2).
+func (k *Keyspace) withoutValue(change Change) Change {
+	at := change.Expiry.At
+	deletes := change.Action == Remove || change.Action == Expire && at != 0 && at <= time.Now().UnixMilli()
+	switch {
+	case deletes && !k.cache.policy.Type.Sole():
+		return Change{Action: Remove}
+	case deletes || change.Action == Expire:
+		return Change{Action: Keep}
+	}
+	return change
 }
 
 // Read returns the state of a key in Redis. Its errors are those of [Keyspace.Update].

@@ -111,7 +111,7 @@ func (c *Cache) putFill(key string, value []byte, o PutOptions) (l1.Fill, error)
 			Text: fmt.Sprintf("%d bytes exceed limits.max-value-bytes = %d", len(value), limit)}
 	}
 	if err := codec.Check(c.policy.Codec, value); err != nil {
-		return l1.Fill{}, &InvalidError{What: "value", Text: err.Error()}
+		return l1.Fill{}, &InvalidError{What: "value", Text: fmt.Sprintf("%v (the namespace has codec: %s)", err, c.policy.Codec)}
 	}
 	if err := codec.CheckContentType(c.policy.Codec, o.ContentType); err != nil {
 		return l1.Fill{}, &InvalidError{What: "content-type", Text: err.Error()}

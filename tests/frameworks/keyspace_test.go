@@ -132,6 +132,31 @@ func TestEveryScanPageCanBeDeleted(t *testing.T) {
 	}, embedded, standalone, cluster)
 }
 
+// A key that is being loaded has no value, but deleting it must still stop the fill.
+func TestEveryDeletionEndsALease(t *testing.T) {
+	onEach(t, func(t *testing.T, redisSection string) {
+		c := serve(t, redisSection).as("bare")
+		const refused, stored = "0", "-1"
+		for i, step := range []struct{ command, reply, fill string }{
+			{"DEL %d", "0", refused},
+			{"GETDEL %d", "<nil>", refused},
+			{"EXPIRE %d 0", "0", refused},
+			{"PEXPIREAT %d 5", "0", refused},
+			{"GETEX %d EXAT 5", "<nil>", refused},
+			{"GETEX %d EX 0", "<nil>", stored},
+			{"EXPIRE %d 100", "0", stored},
+			{"EXPIREAT %d 4000000000", "0", stored},
+			{"PERSIST %d", "0", stored},
+		} {
+			grant, err := c.Do(t.Context(), "LEASE.GET", i).Slice()
+			if err != nil || grant[0] != "lease" {
+				t.Fatalf("LEASE.GET returned %v, %v", grant, err)
+			}
+			c.expect(fmt.Sprintf(step.command, i), step.reply, fmt.Sprintf("LEASE.FILL %d %s old", i, grant[1]), step.fill)
+		}
+	}, embedded, cluster)
+}
+
 func TestPermissions(t *testing.T) {
 	s := serve(t, embedded.start(t))
 	s.as("plain").expect("SCAN 0", "ERR SCAN"+needsCompat, "KEYS *", "ERR KEYS"+needsCompat, "DBSIZE", "ERR DBSIZE"+needsCompat,
@@ -160,6 +185,7 @@ func TestNamespacePolicyApplies(t *testing.T) {
 	s := serve(t, embedded.start(t))
 	s.as("plain").expect("INCR plain:n", "1", "EXPIRE plain:n 700 NX", "0", "EXPIRE plain:n 3601", "ERR invalid-ttl…", "PERSIST plain:n", "ERR invalid-ttl…",
 		"EXPIREAT plain:n 9000000000", "ERR invalid-ttl…", "SET plain:n 1 EXAT 9000000000", "ERR invalid-ttl…", "APPEND plain:n x", "ERR invalid-value…",
+		"SET plain:n \xff", "ERR invalid-value invalid value: not valid UTF-8 (the namespace has codec: json)",
 		"SETRANGE plain:n 9000000 x", "ERR value-too-large…", "GET plain:n", "1", "DEL plain:none", "1")
 	s.as("loaded").expect("INCR loaded:n", "ERR this command or option depends on the current value…", "SET loaded:n 1 NX", "ERR this command…",
 		"EXPIRE loaded:n 100", "0", "GET loaded:n", "7", "PEXPIREAT loaded:n 4000000000123", "1", "PEXPIRETIME loaded:n", "4000000000123",
