@@ -69,8 +69,12 @@ func Start(t testing.TB, settings ...string) *Server {
 }
 
 // Program returns the path of a PostgreSQL program such as pgbench, or skips the test.
+// POSTGRES_BIN names the bin directory of another installation.
 func Program(t testing.TB, name string) string {
 	t.Helper()
+	if dir := os.Getenv("POSTGRES_BIN"); dir != "" {
+		return filepath.Join(dir, name)
+	}
 	// Debian keeps the server's programs off the PATH.
 	if paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name); len(paths) > 0 {
 		return paths[len(paths)-1]
@@ -92,6 +96,16 @@ func (s *Server) Exec(t testing.TB, sql string) [][]string {
 		t.Fatalf("%s: %v", sql, err)
 	}
 	return rows
+}
+
+// Version returns the server's major version.
+func (s *Server) Version(t testing.TB) int {
+	t.Helper()
+	number, err := strconv.Atoi(s.Exec(t, "show server_version_num")[0][0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return number / 10000
 }
 
 // Stop shuts the server down and ends its sessions. The data and the port are kept for Restart.

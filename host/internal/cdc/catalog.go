@@ -32,18 +32,31 @@ type publication struct {
 	OID        uint32 // 0 if it does not exist
 	AllActions bool
 	ViaRoot    bool
+	Generated  bool // it publishes stored generated columns
 }
 
 type table struct {
 	OID        uint32 // 0 if it does not exist
 	Kind       string // pg_class.relkind
 	Logged     bool
-	Columns    []string // without generated columns, which are not replicated
+	Columns    []string // without generated columns, which rules cannot use
 	Published  bool
 	Membership uint32   // changes when the table is removed from the publication and added again
 	ColumnList []string // of the publication; nil before PostgreSQL 15
 	RowFilter  bool
 	Identities []identity // of the table and its partitions
+	Inherited  bool       // it has children that are not partitions
+
+	// Stored and Virtual are its generated columns. They are empty before PostgreSQL 18, where they
+	// do not restrict the replica identity.
+	Stored, Virtual []string
+	// Restricting are the publications that have a column list for it or omit its stored columns.
+	Restricting []restriction
+}
+
+type restriction struct {
+	Publication string
+	ColumnList  bool
 }
 
 // identity lists the columns whose old values are logged for updates and deletes.
@@ -69,7 +82,8 @@ const publicationQuery = `
 select json_build_object(
   'OID', oid::bigint,
   'AllActions', pubinsert and pubupdate and pubdelete and pubtruncate,
-  'ViaRoot', to_json(p) -> 'pubviaroot')
+  'ViaRoot', to_json(p) -> 'pubviaroot',
+  'Generated', to_json(p) ->> 'pubgencols' = 's')
 from pg_publication p where pubname = $1`
 
 // to_json reads the columns that older servers lack.
@@ -90,9 +104,25 @@ select json_build_object(
         select from pg_index where indrelid = t.oid and indimmediate and attnum = any ((indkey::int2[])[0:indnkeyatts - 1])
           and (t.relreplident = 'd' and indisprimary or t.relreplident = 'i' and indisreplident)))))
     from pg_class t join pg_namespace tn on tn.oid = t.relnamespace
-    where t.oid = any (c.oid || array(select relid::oid from pg_partition_tree(c.oid) where isleaf)) order by t.oid))
+    where t.oid = any (c.oid || array(select relid::oid from pg_partition_tree(c.oid) where isleaf)) order by t.oid),
+  'Inherited', c.relkind = 'r' and c.relhassubclass,
+  'Stored', generated.stored,
+  'Virtual', generated.virtual,
+  'Restricting', array(
+    select json_build_object('Publication', o.pubname, 'ColumnList', listed)
+    from pg_publication o, lateral (select exists (
+      select from pg_publication_rel r where prpubid = o.oid and prrelid = any (family) and to_json(r) ->> 'prattrs' is not null)) l(listed)
+    where (pubupdate or pubdelete or o.pubname = $3) and (listed or case when generated.stored is not null and to_json(o) ->> 'pubgencols' = 'n' then exists (
+      select from pg_publication_tables m join pg_namespace mn on mn.nspname = m.schemaname
+      join pg_class mc on (mc.relnamespace, mc.relname) = (mn.oid, m.tablename)
+      where m.pubname = o.pubname and mc.oid = any (family)) end) order by o.pubname))
 from pg_class c
 join pg_namespace n on n.oid = c.relnamespace
+cross join lateral (select c.oid || array(select relid::oid from pg_partition_tree(c.oid)
+                                          union select relid::oid from pg_partition_ancestors(c.oid))) f(family)
+cross join lateral (
+  select array_agg(attname) filter (where attgenerated = 's'), array_agg(attname) filter (where attgenerated = 'v')
+  from pg_attribute where attrelid = c.oid and not attisdropped and current_setting('server_version_num')::int >= 180000) generated(stored, virtual)
 left join pg_publication_tables p on (p.pubname, p.schemaname, p.tablename) = ($3, n.nspname, c.relname)
 where n.nspname = $1 and c.relname = $2`
 

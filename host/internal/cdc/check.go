@@ -6,8 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/jackc/pgx/v5"
 )
 
 const minVersion = 130000 // for pg_current_snapshot and max_slot_wal_keep_size
@@ -158,34 +156,20 @@ func matchesConsumer(standbyNames string) bool {
 	})
 }
 
-// createPublication returns SQL that first gives each table a replica identity, because the
-// application's updates fail on a published table that has none.
-func (c *catalog) createPublication(s Source) string {
-	var statements, tables []string
-	options := ""
-	for _, rule := range s.Rules {
-		t, name := c.tables[rule.Table], quote(rule.Table.Schema, rule.Table.Name)
-		if !t.publishable() || slices.Contains(tables, name) {
-			continue
-		}
-		tables, statements = append(tables, name), append(statements, t.identityFixes(nil)...)
-		if t.partitioned() {
-			options = " WITH (publish_via_partition_root = true)"
-		}
-	}
-	create := "CREATE PUBLICATION " + quote(s.Publication)
-	if len(tables) > 0 {
-		create += " FOR TABLE " + strings.Join(tables, ", ")
-	}
-	return strings.Join(append(statements, create+options+";"), " ")
-}
-
 func (c *catalog) ruleProblems(s Source, rule *Rule) (problems []Problem) {
 	add := func(severity Severity, fix []string, format string, args ...any) {
 		problems = append(problems, Problem{severity, rule, fmt.Sprintf(format, args...), strings.Join(fix, " ")})
 	}
-	t, name, alter := c.tables[rule.Table], quote(rule.Table.Schema, rule.Table.Name), "ALTER PUBLICATION "+quote(s.Publication)
-	columns := rule.Template.Columns
+	t, columns := c.tables[rule.Table], rule.Template.Columns
+	// addChange suggests SQL that publishes the table or widens its identity, unless that would block writes.
+	addChange := func(full bool, fix []string, message string) {
+		if obstacle := t.obstacle(s.Publication, full); obstacle != "" {
+			add(Partial, nil, "%s; with REPLICA IDENTITY FULL its updates and deletes would fail, because %s, "+
+				"so use REPLICA IDENTITY USING INDEX with a unique index that includes the template's columns", message, obstacle)
+			return
+		}
+		add(Partial, append(c.preparations(s, rule.Table, full), fix...), "%s", message)
+	}
 	switch unknown := without(columns, t.Columns); {
 	case t.OID == 0:
 		add(Partial, nil, "table %s does not exist (names are case-sensitive)", rule.Table)
@@ -198,22 +182,22 @@ func (c *catalog) ruleProblems(s Source, rule *Rule) (problems []Problem) {
 		return problems
 	}
 	if fixes := t.identityFixes(columns); len(fixes) > 0 {
-		add(Partial, fixes, "the replica identity of %s is missing or does not cover the template's columns (%s)", rule.Table, strings.Join(columns, ", "))
+		addChange(true, fixes, fmt.Sprintf("the replica identity of %s is missing or does not cover the template's columns (%s)", rule.Table, strings.Join(columns, ", ")))
 	}
 	switch omitted := without(columns, t.ColumnList); {
 	case c.publication.OID == 0:
 	case !t.Published:
-		fixes := t.identityFixes(nil)
+		fixes, alter := t.identityFixes(nil), "ALTER PUBLICATION "+quote(s.Publication)
+		full := len(fixes) > 0
 		if t.partitioned() && !c.publication.ViaRoot {
 			fixes = append(fixes, alter+" SET (publish_via_partition_root = true);")
 		}
 		if t.Membership == 0 {
-			fixes = append(fixes, alter+" ADD TABLE "+name+";")
+			fixes = append(fixes, alter+" ADD TABLE "+c.member(rule.Table)+";")
 		}
-		add(Partial, fixes, "publication %s does not publish changes as table %s", s.Publication, rule.Table)
+		addChange(full, fixes, fmt.Sprintf("publication %s does not publish changes as table %s", s.Publication, rule.Table))
 	case t.ColumnList != nil && len(omitted) > 0:
-		add(Partial, []string{alter + " DROP TABLE " + name + ";", alter + " ADD TABLE " + name + ";"},
-			"publication %s omits column %s of %s", s.Publication, omitted[0], rule.Table)
+		add(Partial, c.dropColumnList(s, rule.Table), "publication %s omits column %s of %s", s.Publication, omitted[0], rule.Table)
 	case t.RowFilter:
 		add(Warning, nil, "publication %s has a row filter on %s, so changes to other rows invalidate nothing", s.Publication, rule.Table)
 	}
@@ -223,40 +207,6 @@ func (c *catalog) ruleProblems(s Source, rule *Rule) (problems []Problem) {
 func (t table) partitioned() bool { return t.Kind == "p" }
 func (t table) publishable() bool { return t.Logged && (t.Kind == "r" || t.partitioned()) }
 
-// identityFixes returns a statement for the table, and for each partition, whose replica identity
-// is missing or lacks one of the columns.
-func (t table) identityFixes(columns []string) (fixes []string) {
-	for _, id := range t.Identities {
-		if len(id.Columns) == 0 || len(without(columns, id.Columns)) > 0 {
-			fixes = append(fixes, fmt.Sprintf("ALTER TABLE %s REPLICA IDENTITY FULL;", quote(id.Schema, id.Table)))
-		}
-	}
-	return fixes
-}
-
 func without(names, excluded []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
-}
-
-var (
-	plainIdentifier = regexp.MustCompile(`^[a-z_][a-z0-9_]*$`)
-	// reservedWords cannot name a table or role without quotes (categories R and T of pg_get_keywords).
-	reservedWords = strings.Fields(`all analyse analyze and any array as asc asymmetric authorization binary both case cast
-		check collate collation column concurrently constraint create cross current_catalog current_date current_role
-		current_schema current_time current_timestamp current_user default deferrable desc distinct do else end except false
-		fetch for foreign freeze from full grant group having ilike in initially inner intersect into is isnull join lateral
-		leading left like limit localtime localtimestamp natural not notnull null offset on only or order outer overlaps
-		placing primary references returning right select session_user similar some symmetric system_user table tablesample
-		then to trailing true union unique user using variadic verbose when where window with`)
-)
-
-// quote returns a qualified name for SQL that people read, with quotes only where they are needed.
-func quote(parts ...string) string {
-	quoted := make([]string, len(parts))
-	for i, part := range parts {
-		if quoted[i] = part; !plainIdentifier.MatchString(part) || slices.Contains(reservedWords, part) {
-			quoted[i] = pgx.Identifier{part}.Sanitize()
-		}
-	}
-	return strings.Join(quoted, ".")
 }

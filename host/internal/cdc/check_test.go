@@ -86,6 +86,49 @@ func TestCheck(t *testing.T) {
 		})
 	}
 
+	// PostgreSQL accepts statements that make every later update fail.
+	const (
+		stored      = "create table users (id int primary key, org int, g int generated always as (id) stored);"
+		virtual     = "create table users (id int primary key, org int, g int generated always as (id) virtual);"
+		full        = "alter table users replica identity full;"
+		children    = usersTable + "create table child () inherits (users); insert into child values (2);"
+		unpublished = publish + "; drop publication pub"
+	)
+	for _, c := range []struct {
+		name, schema, unsolved string
+		version                int
+	}{
+		{"column list", usersTable + publish + ", users (id, org)", "", 15},
+		{"complete column list", usersTable + publish + ", users (id, org, name)", "", 15},
+		{"another column list", usersTable + publish + "; create publication other for table users (id)", "publication other restricts", 15},
+		{"another column list for inserts", usersTable + publish + "; create publication other for table users (id) with (publish = 'insert')", "", 15},
+		{"children", children + publish, "", 13},
+		{"children and no publication", children + unpublished, "", 13},
+		{"stored column", stored + publish + ", users", "", 13},
+		{"stored column and FULL", stored + full + publish, "", 13},
+		{"stored column and no publication", stored + unpublished, "", 13},
+		{"stored column in another publication", stored + publish + "; create publication other for all tables", "publication other restricts", 18},
+		{"virtual column", virtual + publish, "virtual column g", 18},
+		{"virtual column and FULL", virtual + full + unpublished, "virtual column g", 18},
+	} {
+		t.Run("writes survive/"+c.name, func(t *testing.T) {
+			if server.Version(t) < c.version {
+				return // the server cannot have this schema, or has no such restriction
+			}
+			f := newFixture(t, server, c.schema, "u users tag {org}")
+			f.exec("insert into users (id) values (1)")
+			for _, p := range f.problems() {
+				for statement := range strings.SplitSeq(p.Fix, ";") {
+					f.exec(statement)
+					f.exec("update users set org = 1")
+				}
+			}
+			if left := f.problems(); !strings.Contains(fmt.Sprint(left), c.unsolved) || (c.unsolved == "") != (len(left) == 0) {
+				t.Errorf("after the fixes: %v, want %q", left, c.unsolved)
+			}
+		})
+	}
+
 	t.Run("reserved words", func(t *testing.T) {
 		for _, row := range server.Exec(t, "select word from pg_get_keywords() where catcode in ('R', 'T')") {
 			if !slices.Contains(reservedWords, row[0]) {

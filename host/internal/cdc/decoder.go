@@ -1,11 +1,13 @@
 package cdc
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
 	"github.com/jackc/pglogrepl"
+	"github.com/jackc/pgx/v5/pgtype"
 )
 
 // transaction is a unit of work for the applier.
@@ -19,6 +21,7 @@ type transaction struct {
 type binding struct {
 	*Rule
 	columns   []int // for each of the template's columns; -1 if it is not sent
+	padded    []int // the positions in columns that have the type char(n)
 	oldValues bool  // the replica identity covers them
 }
 
@@ -80,6 +83,9 @@ func (d *decoder) bind(relation *pglogrepl.RelationMessage) {
 		b := binding{Rule: &d.rules[i], oldValues: !t.partitioned() || len(t.identityFixes(rule.Template.Columns)) == 0}
 		for _, name := range rule.Template.Columns {
 			at := slices.IndexFunc(relation.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Name == name })
+			if at >= 0 && relation.Columns[at].DataType == pgtype.BPCharOID {
+				b.padded = append(b.padded, len(b.columns))
+			}
 			b.columns = append(b.columns, at)
 			b.oldValues = b.oldValues && at >= 0 && relation.Columns[at].Flags&identityFlag != 0
 		}
@@ -124,6 +130,12 @@ func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
 		}
 	}
 	d.open.changes.add(b.Namespace, target{b.Template.Expand(values), b.Tag})
+	if len(b.padded) > 0 { // queries return char(n) with its padding, but applications omit it
+		for _, i := range b.padded {
+			values[i] = bytes.TrimRight(values[i], " ")
+		}
+		d.open.changes.add(b.Namespace, target{b.Template.Expand(values), b.Tag})
+	}
 }
 
 func (d *decoder) sweep(b binding, reason string) {

@@ -145,7 +145,9 @@ func TestRecovery(t *testing.T) {
 		f.exec("insert into users values (1)")
 		f.exec("create publication pub for all tables")
 		c := f.launch()
-		f.await("the slot is replaced", func() bool { return strings.Count(f.log.String(), "creating the replication slot") == 2 })
+		if server.Version(t) < 18 { // later servers skip the changes for which there is no publication
+			f.await("the slot is replaced", func() bool { return strings.Count(f.log.String(), "creating the replication slot") == 2 })
+		}
 		f.awaitState(c, Streaming)
 		f.expect("", "u all")
 	})

@@ -14,7 +14,7 @@ import (
 type slot struct {
 	exists    bool
 	active    bool          // a connection holds it
-	lost      bool          // the server has removed WAL that it needs
+	lost      bool          // the server has invalidated it
 	foreign   bool          // it belongs to another database or output plug-in
 	confirmed pglogrepl.LSN // where the stream resumes; 0 while the slot is missing or being created
 	walEnd    pglogrepl.LSN // of the server
@@ -45,7 +45,7 @@ func (s *session) prepareSlot(ctx context.Context, current slot) error {
 		return nil
 	}
 	if current.exists {
-		s.log.Warn("the replication slot fell behind by more than max_slot_wal_keep_size; replacing it")
+		s.log.Warn("the server has invalidated the replication slot; replacing it (check max_slot_wal_keep_size and idle_replication_slot_timeout)")
 		if err := s.dropSlot(ctx); err != nil {
 			return err
 		}

@@ -50,6 +50,12 @@ func TestRows(t *testing.T) {
 		f.expect(`insert into "Odd.name" values ('2024-01-02 03:04:05Z', 'a', 'é {x}')`, `u key 2024-01-02 03:04:05+00|\x61|é {x}`)
 	})
 
+	t.Run("char(n) with and without its padding", func(t *testing.T) {
+		f := newFixture(t, server, "create table items (name text, sku char(4), primary key (name, sku));", "i items key {sku}:{name}")
+		f.start()
+		f.expect("insert into items values ('x ', 'ab')", "i key ab  :x ", "i key ab:x ")
+	})
+
 	t.Run("unchanged TOAST value", func(t *testing.T) {
 		f := newFixture(t, server, "create table docs (path text primary key, n int); alter table docs alter path set storage external;", "d docs key {path}")
 		f.start()
