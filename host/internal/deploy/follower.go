@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,8 +49,9 @@ type follower struct {
 // settings are the parts of a follower that a reload can change.
 type settings struct {
 	config.Deploy
-	heartbeat time.Duration
-	disk      disk
+	heartbeat    time.Duration
+	historyBytes int64
+	disk         disk
 }
 
 type state struct {
@@ -76,7 +78,22 @@ func (m *Manager) newFollower(name string, cfg *config.Config) *follower {
 }
 
 func (f *follower) configure(cfg *config.Config) {
-	f.settings.Store(&settings{cfg.Deploy, cfg.Redis.Heartbeat, newDisk(f.name, cfg.Deploy)})
+	f.settings.Store(&settings{cfg.Deploy, cfg.Redis.Heartbeat, historyBytes(cfg, f.name), newDisk(f.name, cfg.Deploy)})
+}
+
+// historyBytes limits a namespace's stored code. Artifacts are never evicted and a tenant cannot
+// delete them, so they must leave room for its own entries and for other tenants.
+func historyBytes(cfg *config.Config, namespace string) int64 {
+	limit := int64(math.MaxInt64)
+	if cfg.Redis.Embedded() {
+		limit = cmp.Or(cfg.Redis.EmbeddedMaxBytes, config.DefaultEmbeddedMaxBytes) / 8
+	}
+	for _, ns := range cfg.Namespaces {
+		if ns.Name == namespace && ns.Storage.MaxBytes > 0 {
+			limit = min(limit, ns.Storage.MaxBytes/2)
+		}
+	}
+	return limit
 }
 
 func (f *follower) start() {

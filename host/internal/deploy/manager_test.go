@@ -62,6 +62,39 @@ func TestRolloutOnEveryBackend(t *testing.T) {
 	}
 }
 
+func TestHistoryLeavesRoomForData(t *testing.T) {
+	for name, limit := range map[string]func(*config.Config){ // each allows 300 bytes of code
+		"quota":    func(c *config.Config) { c.Namespaces[0].Storage.MaxBytes = 600 },
+		"embedded": func(c *config.Config) { c.Redis.Mode, c.Redis.EmbeddedMaxBytes = config.Embedded, 2400 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFleet(t)
+			a := f.start(limit, func(c *config.Config) { c.Deploy.MaxHistory = 10 })
+			for _, step := range []struct {
+				letter         string
+				size, versions int
+			}{
+				{"a", 100, 1}, {"b", 100, 2}, {"c", 100, 3},
+				{"c", 100, 4}, // the same code is stored once
+				{"d", 100, 4},
+				{"e", 400, 2}, {"e", 400, 3}, // the previous code stays, even over the limit
+			} {
+				d := a.deploy(strings.Repeat(step.letter, step.size), false)
+				if got := len(a.status().Deployments); got != step.versions {
+					t.Errorf("after version %d the history has %d versions, want %d", d.Version, got, step.versions)
+				}
+			}
+			if f.get(f.store().artifactKey(sum(strings.Repeat("b", 100)))) != "" {
+				t.Error("Redis still has an artifact that left the history")
+			}
+			if _, err := a.Rollback(t.Context(), Request{Namespace: namespace}, nil); err != nil {
+				t.Fatal(err)
+			}
+			a.awaitCode(strings.Repeat("d", 100))
+		})
+	}
+}
+
 func TestRefusedAttemptsChangeNothing(t *testing.T) {
 	f := newFleet(t)
 	a := f.start(func(c *config.Config) { c.Deploy.MaxPerMinute = 3 })

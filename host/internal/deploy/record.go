@@ -58,6 +58,23 @@ func (r record) with(d Deployment, maxHistory int) record {
 	return r
 }
 
+// trimmed drops the oldest versions until the artifacts fit in maxBytes. It always keeps the live
+// version and the one that a rollback would select.
+func (r record) trimmed(maxBytes int64) record {
+	counted := map[string]bool{}
+	for i, d := range r.History {
+		if counted[d.SHA256] {
+			continue
+		}
+		if maxBytes -= int64(d.Bytes); maxBytes < 0 && len(counted) >= 2 {
+			r.History = r.History[:i]
+			break
+		}
+		counted[d.SHA256] = true
+	}
+	return r
+}
+
 // merge returns the later of two copies, or a if they have the same revision. The result has the
 // higher of their generations, even if the later copy does not descend from the other.
 func merge(a, b record) record {

@@ -171,7 +171,7 @@ func (f *follower) commit(ctx context.Context, release Release) (record, error) 
 			return record{}, err
 		}
 		settings, old := f.settings.Load(), f.known()
-		next := old.with(release.Deployment, settings.MaxHistory)
+		next := old.with(release.Deployment, settings.MaxHistory).trimmed(settings.historyBytes)
 		swapped, err := f.store.swapRecord(ctx, stored.text, settings.disk.signer.encode(next))
 		if failure, ok := errors.AsType[*l1.Error](err); ok && failure.OutcomeUnknown {
 			err = errors.Join(err, ErrOutcomeUnknown)
