@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
@@ -88,8 +89,12 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
+	freeSlot := sync.OnceFunc(func() { <-slots })
+	defer freeSlot()
 	err := compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory})
-	<-slots
+	if !job.Wasm { // decoding a module here can take as much memory as compiling it did
+		freeSlot()
+	}
 	if err != nil {
 		_ = os.RemoveAll(job.CacheDir) // at worst it is evicted later
 		return nil, err
