@@ -1,6 +1,7 @@
 package host_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -8,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -107,6 +109,31 @@ func TestDeploymentReplacesOnlyItsNamespace(t *testing.T) {
 	d.want(200, "2", "GET counter/keys/b", "")
 	d.want(201, `"rollbackTo":0`, "POST right/deployments/rollback", "")
 	d.want(200, "initial", "GET right/keys/c", "")
+}
+
+func TestLogsNameTrialsAndInstances(t *testing.T) {
+	d := newDeployable(t, "").configure("  u: { loader: { deployable: true } }")
+	d.start(d.read)
+	d.want(201, "", "POST u/deployments?try=tried", `export const load = (key) => { console.log(key); return 1 }`, scriptType)
+	d.want(200, "1", "GET u/keys/served", "")
+	get := func(path string, into any) {
+		if err := json.Unmarshal([]byte(servicetest.Do(t, d.addr, "GET /v1/namespaces/u/"+path, "").Body), into); err != nil {
+			t.Fatal(err)
+		}
+	}
+	type entry struct {
+		Message, Instance string
+		Version           int
+		Trial             bool
+	}
+	var logs struct{ Entries []entry }
+	servicetest.Eventually(t, "both lines are logged", func() bool { get("logs", &logs); return len(logs.Entries) == 2 })
+	var status struct{ Instances []struct{ Host, ID string } }
+	get("deployments", &status)
+	name := status.Instances[0].Host + "/" + status.Instances[0].ID
+	if want := []entry{{"tried", name, 0, true}, {"served", name, 1, false}}; !slices.Equal(logs.Entries, want) {
+		t.Errorf("got %+v, want %+v", logs.Entries, want)
+	}
 }
 
 // gatedOrigin answers "ok", but fails while down is set and holds the request numbered hold.

@@ -111,8 +111,8 @@ func (h *Host) open(cfg *config.Config) error {
 	if err := h.openRedis(cfg); err != nil {
 		return err
 	}
-	h.openTenantLogs()
 	h.openDeployments()
+	h.openTenantLogs()
 	h.metrics.State(func() metrics.State { return h.status(context.Background()).Metrics() }) // bounded by command-timeout
 	h.metrics.Replication(h.replicationMetrics)
 	if h.o.LogDropped != nil {

@@ -1,9 +1,6 @@
 package host
 
 import (
-	"fmt"
-	"os"
-
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
@@ -24,8 +21,7 @@ func (h *Host) openTenantLogs() {
 		h.logs.client = l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: h.logs.server.Dial, Logger: h.log})
 		redis = h.logs.client
 	}
-	hostname, _ := os.Hostname() // without it, the process ID still tells instances apart
-	h.logs.Store = tenantlog.NewStore(redis, fmt.Sprintf("%s:%d", hostname, os.Getpid()))
+	h.logs.Store = tenantlog.NewStore(redis, h.deployments.InstanceName())
 	h.opener.SetTenantLogs(h.logs.Store)
 }
 

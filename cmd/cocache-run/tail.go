@@ -101,11 +101,16 @@ type logEntry struct {
 	Time                                            time.Time
 	Level, Message, Stack, Key, RequestID, Instance string
 	Version                                         uint64
+	Trial                                           bool
 }
 
 // String puts the service's own fields first, so that a message cannot imitate them.
 func (e logEntry) String() string {
-	text := fmt.Sprintf("%s %-5s instance=%s version=%d", e.Time.Local().Format("2006-01-02T15:04:05.000Z07:00"), strings.ToUpper(e.Level), e.Instance, e.Version)
+	version := strconv.FormatUint(e.Version, 10)
+	if e.Trial {
+		version = "trial"
+	}
+	text := fmt.Sprintf("%s %-5s instance=%s version=%s", e.Time.Local().Format("2006-01-02T15:04:05.000Z07:00"), strings.ToUpper(e.Level), e.Instance, version)
 	if e.RequestID != "" {
 		text += " request=" + e.RequestID
 	}

@@ -12,7 +12,8 @@ func (o *Opener) SetTenantLogs(logs *tenantlog.Store) { o.logs = logs }
 
 func (o *Opener) tenantLog(ns config.Namespace) *tenantlog.Writer {
 	own := config.Config{Namespaces: []config.Namespace{ns}}
-	return o.logs.Writer(ns.Name, tenantlog.Loader{Version: ns.Code().Version, SHA256: ns.Code().SHA256}, own.Secrets())
+	code := ns.Code()
+	return o.logs.Writer(ns.Name, tenantlog.Loader{Version: code.Version, SHA256: code.SHA256, Trial: code.Uploaded && code.Version == 0}, own.Secrets())
 }
 
 // LogFailure records a failed load in the namespace's log. s may be nil.

@@ -19,7 +19,7 @@ deploy: { key: "${KEY}" }
 namespaces:
   shop:
     storage: { max-bytes: 1MiB }
-    loader: { deployable: true }
+    loader: { deployable: true, js: { inline: "export const load = () => 1" } }
   plain: { type: cache }
 `
 
@@ -77,6 +77,11 @@ func TestTenantCards(t *testing.T) {
 	}
 	p.size(400, 800)
 	p.until(`document.documentElement.scrollWidth <= innerWidth`)
+
+	send("POST deployments/rollback", "")
+	shows("#deployments", "Version 2 runs on 1 of 1 instances.", "configured loader – rollback to 0")
+	send("POST deployments?try=new", tenantLoader, "Content-Type: text/javascript")
+	shows("#logs", `key "new" · trial`)
 
 	value[string](p, `location.hash = "#/namespaces/plain"`)
 	p.until(`document.querySelector("h1").textContent === "plain" && [...document.querySelectorAll(".card")].filter((card) => !card.hidden).map((card) => card.id).join() === "lookup"`)

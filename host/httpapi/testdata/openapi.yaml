@@ -453,6 +453,7 @@ components:
               instance: { type: string }
               version: { type: integer, description: The deployment; 0 is the loader in the configuration }
               sha256: { type: string, description: The first 12 digits of the loader's SHA-256 }
+              trial: { type: boolean, description: The code was being checked before a deployment and had no version yet }
     Deployment:
       type: object
       description: engine, sha256 and bytes are omitted after a rollback to the loader in the configuration

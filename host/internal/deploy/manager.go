@@ -72,6 +72,9 @@ func NewManager(redis Redis, runtime Runtime, log *slog.Logger) *Manager {
 	return m
 }
 
+// InstanceName returns "host/ID", by which the list of deployments identifies this instance.
+func (m *Manager) InstanceName() string { return m.host + "/" + m.id }
+
 // Resolve returns the release that a namespace must start with under cfg, from Redis or the disk.
 func (m *Manager) Resolve(ctx context.Context, cfg *config.Config, namespace string) Release {
 	f := m.newFollower(namespace, cfg)

@@ -55,6 +55,7 @@ type Entry struct {
 type Loader struct {
 	Version uint64 `json:"version"`          // of the deployment; 0 for the loader in the configuration
 	SHA256  string `json:"sha256,omitempty"` // the first 12 digits
+	Trial   bool   `json:"trial,omitempty"`  // an upload that is being checked, and has no version yet
 }
 
 // Redis is the part of *l1.Client that a Store uses.

@@ -6,7 +6,7 @@ import { element, write } from "./element.js"
 import { NOTHING, bytes, moment } from "./format.js"
 
 /**
- * @typedef {{version: number, engine: string, sha256: string, bytes: number, time: string, token?: string, invalidate?: boolean, rollbackTo?: number}} Deployment
+ * @typedef {{version: number, engine?: string, sha256?: string, bytes?: number, time: string, token?: string, invalidate?: boolean, rollbackTo?: number}} Deployment
  * @typedef {{id: string, host: string, version: number, current: boolean, error?: string}} Instance
  * @typedef {{version: number, deployments: Deployment[], instances: Instance[]}} Status
  */
@@ -25,13 +25,14 @@ function table(label, columns, rows) {
 /** @param {Deployment} d */
 function deploymentRow(d) {
   const notes = [d.rollbackTo !== undefined && `rollback to ${d.rollbackTo}`, d.invalidate && "invalidated the cache"]
-  return [String(d.version), moment(Date.parse(d.time)), d.token ?? NOTHING, `${d.engine}, ${bytes(d.bytes)}`, d.sha256.slice(0, 12), notes.filter(Boolean).join(", ")]
+  const artifact = d.sha256 ? [`${d.engine}, ${bytes(d.bytes)}`, d.sha256.slice(0, 12)] : ["configured loader", NOTHING]
+  return [String(d.version), moment(Date.parse(d.time)), d.token ?? NOTHING, ...artifact, notes.filter(Boolean).join(", ")]
 }
 
 /** @param {Instance} instance */
 function instanceRow({ id, host, version, current, error }) {
   const state = error ? element("span", { "data-is": "alarm" }, error) : current ? "current" : "updating"
-  return [`${host} (${id})`, String(version), state]
+  return [`${host}/${id}`, String(version), state]
 }
 
 export class DeploymentsCard {

@@ -5,13 +5,13 @@ import { namespacePath } from "./api.js"
 import { element, write } from "./element.js"
 import { moment } from "./format.js"
 
-/** @typedef {{time: string, level: string, message: string, stack?: string, key?: string, requestId?: string, version: number, instance: string}} Entry */
+/** @typedef {{time: string, level: string, message: string, stack?: string, key?: string, requestId?: string, version: number, trial?: boolean, instance: string}} Entry */
 
 const MAX_ENTRIES = 200
 
 /** @param {Entry} entry */
-function item({ time, level, message, stack, key, requestId, version, instance }) {
-  const context = [key && `key ${JSON.stringify(key)}`, requestId && `request ${requestId}`, `version ${version}`, instance]
+function item({ time, level, message, stack, key, requestId, version, trial, instance }) {
+  const context = [key && `key ${JSON.stringify(key)}`, requestId && `request ${requestId}`, trial ? "trial" : `version ${version}`, instance]
   return element("li", {},
     element("time", { datetime: time }, moment(Date.parse(time))),
     element("span", { "data-is": level === "error" && "alarm" }, level),

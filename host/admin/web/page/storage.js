@@ -18,7 +18,8 @@ export class StorageCard {
     if (!storage) return
     const { usedBytes, maxBytes, measured, refused } = storage
     marks(this.#meter, { value: usedBytes / maxBytes, hidden: measured ? null : "" })
-    write(this.#use, measured ? `${bytes(usedBytes)} of ${bytes(maxBytes)} (${percent(Math.min(usedBytes / maxBytes, 1))})` : `Not measured yet; the limit is ${bytes(maxBytes)}`)
+    const share = usedBytes > maxBytes ? "over the limit" : percent(usedBytes / maxBytes)
+    write(this.#use, measured ? `${bytes(usedBytes)} of ${bytes(maxBytes)} (${share})` : `Not measured yet; the limit is ${bytes(maxBytes)}`)
     write(this.#refused, `Writes and fills refused by this instance: ${count(refused)}`)
   }
 }
