@@ -21,6 +21,7 @@ spec:
           image: cocache
           env:
             - { name: REDIS_ADDRESS, value: "cocache-valkey:6379" }
+            - { name: STATE_DIRECTORY, value: /var/lib/cocache }
           envFrom:
             - secretRef: { name: cocache-tokens }
           ports:
@@ -43,11 +44,14 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: config, mountPath: /etc/cocache, readOnly: true }
-            - { name: tmp, mountPath: /tmp } # sockets of process plug-ins
+            - { name: tmp, mountPath: /tmp } # sockets of process plug-ins; uploads that are being compiled
+            - { name: state, mountPath: /var/lib/cocache } # the disk copy of deployed loaders
       volumes:
         - name: config
           configMap: { name: cocache-config }
         - name: tmp
+          emptyDir: {}
+        - name: state
           emptyDir: {}
 ---
 apiVersion: v1
