@@ -48,6 +48,12 @@ func testFleetWithTags(t *testing.T, oldBinary, currentBinary string) {
 		current.expect(latest("derived/keys/k", `["k@0",`+value+`]`))
 	}
 
+	// After a rollback, its invalidate-all removes format 3.
+	old.admin("POST /admin/v1/namespaces/cache/invalidate-all")
+	if got := old.explain("cache/keys/k"); !strings.Contains(got, `"state":"nothing"`) {
+		t.Errorf("after invalidate-all, the release explains the key as %s", got)
+	}
+
 	// It never serves an expired value, and its invalidation removes one. Loads of "throw" fail.
 	failure := exchange{request: "GET stale/keys/throw", status: http.StatusBadGateway, contains: `"loader-failed"`}
 	for _, byRelease := range []exchange{failure, write("DELETE stale/keys/throw", "", "")} {

@@ -48,3 +48,30 @@ func TestTagsAreIsolated(t *testing.T) {
 		t.Errorf("the bank lost its tagged entry: %s", answer)
 	}
 }
+
+// The operator lets the shop's loader read a join whose right side is the bank's store.
+func TestExplainHidesDependenciesOfOtherTenants(t *testing.T) {
+	h := openHouse(t)
+	h.write(strings.Replace(*h.text.Load(), "\n  shop.sets:", `
+  shop.parcels:
+    tags: true
+    loader:
+      js: { isolation: trusted, inline: 'export const load = (key, ctx) => ctx.get("parcels", key)' }
+      allow: { namespaces: [parcels] }
+  shop.sets:`, 1))
+	h.write(strings.Replace(*h.text.Load(), "namespaces: [shop, shop.wasm,", "namespaces: [shop.parcels, shop, shop.wasm,", 1))
+	if _, err := h.host.Reload(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
+	h.http("shop", "PUT /v1/namespaces/shop.store/keys/a\nContent-Type: application/json\n\n"+`{"parcel":"door"}`)
+	h.http("shop", "GET /v1/namespaces/shop.parcels/keys/a")
+	const own = `"dependencies":[{"namespace":"shop.store","key":"a","state":"holds"},`
+	for token, want := range map[string]string{
+		"shop":     own + `{"state":"holds"}]`,
+		"operator": own + `{"namespace":"bank.store","key":"door","state":"holds"}]`,
+	} {
+		if got := h.admin(token, "GET /admin/v1/namespaces/shop.parcels/keys/a/explain"); !strings.Contains(got, want) {
+			t.Errorf("%s gets %s, want %s", token, got, want)
+		}
+	}
+}
