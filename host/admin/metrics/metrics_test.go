@@ -275,6 +275,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Command("get", "ok")
 	m.Script("read", 0)
 	m.Register(deployments(t))
+	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
 	m.LogLines(func() uint64 { return 0 })
 	text, _ := scrape(t, m, nil)
 	for _, found := range regexp.MustCompile(`(?m)^# TYPE (cocache_\w+)`).FindAllStringSubmatch(text, -1) {
