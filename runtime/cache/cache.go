@@ -189,6 +189,7 @@ type core struct {
 	rules    atomic.Pointer[policy.Local] // for copies: the latest policy's, whoever makes one
 	flights  flight.Group[result]
 	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
+	strict   flight.Group[result] // reads that may refuse an expired value
 	limiter  limiter.Limiter
 	pending  pending.Queue
 	retrier  *backlog.Retrier
@@ -260,6 +261,9 @@ func (c *Cache) succeed(instead Space) error {
 		return err
 	}
 	c.core, c.epoch = old.core, old.latestEpoch.Load()
+	if c.self != nil {
+		c.self.Generation.Store(c.generation)
+	}
 	if c.generation > old.generation || c.policy.Tags && !was.Tags {
 		c.epoch = c.latestEpoch.Add(1) // before the reset, after which no predecessor may store
 		c.l2.Reset()
@@ -291,7 +295,7 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	c.life, c.stop = context.WithCancel(context.Background())
 	c.loads, c.kill = context.WithCancel(context.Background())
-	c.register(o.Group)
+	c.register(o.Group, o.Generation)
 	err := c.join(ctx)
 	if err != nil {
 		c.Close(ctx)

@@ -92,6 +92,34 @@ func TestDependentIsInvalidatedWithItsInput(t *testing.T) {
 	}
 }
 
+func TestDependentFollowsTheGenerationOfItsInput(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.pair(tagCapable)
+		raise := func(generation uint64) *instance {
+			c, err := cache.New(ctx, cache.Options{Instead: a.input.Cache, Loader: w.source, Generation: generation, Policy: policy.Policy{Codec: policy.String}})
+			succeed(t, err)
+			return &instance{c, a.input.stage}
+		}
+		w.source.set("k", "v0")
+		a.derived.get(t, "k")
+
+		w.source.set("k", "v1")
+		a.input = raise(1)
+		a.derived.expectFrom(t, "k", "of v1", cache.FromLoader)
+		a.derived.expectFrom(t, "k", "of v1", cache.FromL2)
+		w.pair(tagCapable).derived.expectFrom(t, "k", "of v1", cache.FromL1) // still at generation 0
+
+		w.source.set("k", "v2")
+		w.pair(tagCapable, func(o *cache.Options) { o.Generation = 2 }).derived.expectFrom(t, "k", "of v2", cache.FromLoader)
+
+		w.source.set("k", "v3")
+		current := raise(3)
+		a.derived.expectFrom(t, "k", "of v2", cache.FromLoader) // its loader still reads through the predecessor
+		a.input = current
+		a.derived.expectFrom(t, "k", "of v3", cache.FromLoader)
+	})
+}
+
 func TestDependentOfAMissingKey(t *testing.T) {
 	bubble(t, func(w *world) {
 		a, b := w.pair(tagCapable, noLoader), w.pair(tagCapable, noLoader)

@@ -21,6 +21,8 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	}
 	if flight, ok := c.flights.Look(key); ok {
 		seen.Flight = &flight
+	} else if flight, ok := c.strict.Look(key); ok {
+		seen.Flight = &flight
 	}
 	held, err := c.l1.Inspect(ctx, key, c.policy.Limits.MaxValueBytes)
 	if c.inGrace(held) {

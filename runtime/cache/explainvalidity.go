@@ -52,7 +52,7 @@ func (c *Cache) explainWitnesses(ctx context.Context, witnesses []entry.Witness)
 		switch {
 		case c.registry.Pending(witnesses[i : i+1]):
 			state = explain.Queued
-		case errors.Is(err, l1.ErrWitnessChanged):
+		case errors.Is(err, l1.ErrWitnessChanged), c.registry.Superseded(w):
 			state = explain.Changed
 		case err != nil:
 			state = explain.Unchecked

@@ -218,7 +218,8 @@ func TestExpiredValueIsNotForEveryReader(t *testing.T) {
 func TestWaitersDecideOnExpiredValuesThemselves(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance(staleIfError)
-		for _, wants := range [][2]cache.Want{{latest, {}}, {{}, {MaxStale: policy.Off}}} {
+		tolerant := cache.Want{MaxStale: time.Hour}
+		for _, wants := range [][2]cache.Want{{latest, tolerant}, {tolerant, {MaxStale: policy.Off}}} {
 			key := time.Now().String()
 			w.expire(a, key)
 			w.source.fail(key, errOrigin)
@@ -229,12 +230,31 @@ func TestWaitersDecideOnExpiredValuesThemselves(t *testing.T) {
 				synctest.Wait()
 			}
 			for i, want := range wants {
-				if got := <-results[i]; (got == cache.GraceError) != (want == cache.Want{}) {
+				if got := <-results[i]; (got == cache.GraceError) != (want == tolerant) {
 					t.Errorf("read %d with %+v got grace %q", i, want, got)
 				}
 			}
 		}
 	})
+}
+
+func TestReaderThatRefusesExpiredValuesDelaysNoOther(t *testing.T) {
+	for name, want := range map[string]cache.Want{"latest": latest, "max-stale": {MaxStale: time.Millisecond}} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := w.instance(revalidating)
+				w.expire(a, "k")
+				time.AfterFunc(time.Second, w.source.hold("k"))
+				strict := make(chan cache.Lookup)
+				go func() { found, _ := a.Read(ctx, "k", want); strict <- found }()
+				synctest.Wait()
+				a.expectExpired(t, "k", cache.GraceRevalidating)
+				if found := <-strict; found.Value != "new" || w.source.count("k") != 2 {
+					t.Errorf("after %d loads: %+v", w.source.count("k"), found)
+				}
+			})
+		})
+	}
 }
 
 func TestRevalidationReplacesTheExpiredValue(t *testing.T) {

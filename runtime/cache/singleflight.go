@@ -24,10 +24,14 @@ func (r *read) result(item Item) result {
 }
 
 // group returns the read's singleflight group. Forced reloads have their own, so that
-// callers that L1 can answer do not wait for the loader.
+// callers that L1 can answer do not wait for the loader. So do reads that may refuse an
+// expired value.
 func (r *read) group() *flight.Group[result] {
 	if r.mode == modeReload {
 		return &r.demanded
+	}
+	if (r.fresh || r.maxStale > 0) && r.policy.Grace() > 0 {
+		return &r.strict
 	}
 	return &r.flights
 }

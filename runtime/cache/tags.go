@@ -35,7 +35,7 @@ func (c *Cache) checkL1(in L1) error {
 // depend only on keys in its own Group. The zero Group is empty and ready to use.
 type Group struct{ registry witness.Registry }
 
-func (c *core) register(g *Group) {
+func (c *core) register(g *Group, generation uint64) {
 	if g == nil {
 		g = new(Group)
 	}
@@ -43,6 +43,7 @@ func (c *core) register(g *Group) {
 	if c.tagL1, _ = c.l1.(TagL1); c.tagL1 != nil {
 		c.self = &witness.Namespace{Name: c.tagL1.Name(), Stamps: c.stamps, Pending: &c.pending,
 			Reliance: func() time.Duration { return c.feed.Reliance(c.l1.Channel()) }}
+		c.self.Generation.Store(generation)
 		c.registry.Add(c.self)
 	}
 }

@@ -70,7 +70,7 @@ func (c *Cache) verify(ctx context.Context, replies []l1.Outcome) {
 			continue
 		}
 		switch witnesses := e.Validity.Witnesses.List(); {
-		case c.superseded(e):
+		case c.superseded(e), slices.ContainsFunc(witnesses, c.registry.Superseded):
 			reject(&replies[i], l1.ErrWitnessChanged)
 		case c.tagL1 == nil:
 			reject(&replies[i], errNewer)
@@ -170,7 +170,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 		call.inputs.Fail(r.basis.untracked)
 	}
 	found, inL1 := &item.Lookup, r.basis.inL1 && item.Err == nil
-	input, ttl := entry.Witness{Namespace: r.self.Name, Name: r.key, ID: found.Digest}, found.TTL
+	input, ttl := entry.Witness{Namespace: r.self.Name, Name: r.key, ID: found.Digest, Generation: r.generation}, found.TTL
 	if input.ID == "" && r.basis.writeID != (entry.Token{}) {
 		input.ID = string(r.basis.writeID[:])
 	}

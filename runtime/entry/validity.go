@@ -77,10 +77,13 @@ type Witness struct {
 	// ID is the tag's ID, or the entry's digest or write ID. It is empty for a key that
 	// had no entry.
 	ID string
+	// Generation is that of the key's namespace when the key was read. It is 0 for a tag.
+	Generation uint64
 }
 
 // Witnesses is an encoded list. Each item is a kind ('T' for a tag, 'K' for a key) and
-// then the namespace, name and ID, each after its length as an unsigned varint.
+// then the namespace, name and ID, each after its length as an unsigned varint. Kind 'G'
+// is a key whose generation follows, as another varint.
 type Witnesses string
 
 // EncodeWitnesses encodes a list.
@@ -90,10 +93,15 @@ func EncodeWitnesses(list []Witness) Witnesses {
 		kind := byte('K')
 		if w.Tag {
 			kind = 'T'
+		} else if w.Generation > 0 {
+			kind = 'G'
 		}
 		b = append(b, kind)
 		for _, field := range [...]string{w.Namespace, w.Name, w.ID} {
 			b = append(binary.AppendUvarint(b, uint64(len(field))), field...)
+		}
+		if kind == 'G' {
+			b = binary.AppendUvarint(b, w.Generation)
 		}
 	}
 	return Witnesses(b)
@@ -108,10 +116,11 @@ func (ws Witnesses) List() (list []Witness) {
 // each visits the witnesses and reports whether the list is well formed.
 func (ws Witnesses) each(visit func(Witness)) bool {
 	for s := string(ws); s != ""; {
-		if s[0] != 'T' && s[0] != 'K' {
+		kind := s[0]
+		if kind != 'T' && kind != 'K' && kind != 'G' {
 			return false
 		}
-		w := Witness{Tag: s[0] == 'T'}
+		w := Witness{Tag: kind == 'T'}
 		s = s[1:]
 		for _, field := range [...]*string{&w.Namespace, &w.Name, &w.ID} {
 			size, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen32)]))
@@ -119,6 +128,13 @@ func (ws Witnesses) each(visit func(Witness)) bool {
 				return false
 			}
 			*field, s = s[n:n+int(size)], s[n+int(size):]
+		}
+		if kind == 'G' {
+			generation, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen64)]))
+			if n <= 0 {
+				return false
+			}
+			w.Generation, s = generation, s[n:]
 		}
 		visit(w)
 	}

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
@@ -21,6 +22,8 @@ type Namespace struct {
 	Stamps   *stamp.Table
 	Pending  *pending.Queue
 	Reliance func() time.Duration // how long its invalidation channel can be trusted
+
+	Generation atomic.Uint64 // of its current loader
 }
 
 // Registry finds the open namespaces that witnesses name. The zero Registry is empty and
@@ -53,7 +56,7 @@ func (r *Registry) Guard(since stamp.Time, witnesses []entry.Witness) *stamp.Gua
 	guard := stamp.NewGuard(since)
 	for _, w := range witnesses {
 		switch n := r.find(w.Namespace); {
-		case n == nil:
+		case n == nil, r.Superseded(w):
 			guard.Break()
 		case w.Tag:
 			guard.Watch(n.Stamps, l1.TagFrameKey(w.Name))
@@ -62,6 +65,13 @@ func (r *Registry) Guard(since stamp.Time, witnesses []entry.Witness) *stamp.Gua
 		}
 	}
 	return guard
+}
+
+// Superseded reports whether w is a key that was read under an earlier generation of its
+// namespace. Redis may still hold that entry, but it counts as a miss (I24).
+func (r *Registry) Superseded(w entry.Witness) bool {
+	n := r.find(w.Namespace)
+	return !w.Tag && n != nil && w.Generation < n.Generation.Load()
 }
 
 // MaxAge lowers age to what the channels of all witnesses allow for an L2 entry (I10).
