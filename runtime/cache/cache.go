@@ -407,13 +407,13 @@ type handler struct{ c *core }
 // evicted after the script already; unless that writer did not learn whether
 // the script ran.
 func (h handler) Changed(f frame.Frame) {
-	if f.Sender != h.c.node && len(f.Keys) > 0 {
-		h.c.counts.received.Add(1)
-	}
 	for _, key := range f.Keys {
 		if f.Sender != h.c.node || h.c.own.counts(key) {
 			h.c.l2.Invalidate(key)
 		}
+	}
+	if f.Sender != h.c.node && len(f.Keys) > 0 { // last, so that a counted frame has taken effect
+		h.c.counts.received.Add(1)
 	}
 }
 

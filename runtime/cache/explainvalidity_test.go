@@ -96,11 +96,11 @@ func TestExplainPredictsReads(t *testing.T) {
 		"another instance revalidates": {ifError, func(s *explainScene) { s.expire(); s.startSlowLoad() }, explain.Expired, "wait", "waits", nil},
 		"soft-timeout": {func(o *cache.Options) { ifError(o); o.Policy.Loads.SoftTimeout = time.Second },
 			func(s *explainScene) { s.expire(); s.startSlowLoad() }, explain.Expired, "stale", "soft-timeout", nil},
-		"backoff": {plain, func(s *explainScene) { s.expire(); s.failLoads(s.a, "k", 2) }, explain.Nothing, "error", "backoff",
+		"backoff": {plain, func(s *explainScene) { s.expire(); s.failLoads(s.a, "k", 4) }, explain.Nothing, "error", "backoff",
 			func(e explain.Explanation) bool { return e.Suppression.Backoff == 100*time.Millisecond }},
 		"backoff after an invalidation": {plain, func(s *explainScene) {
 			s.expire()
-			s.failLoads(s.a, "k", 2)
+			s.failLoads(s.a, "k", 4)
 			s.source.fail("k", nil)
 			s.a.InvalidateAll(ctx, []string{"k"})
 		}, explain.Nothing, "loader", "not cached", nil},

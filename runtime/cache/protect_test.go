@@ -27,9 +27,9 @@ func TestFailingKeyBacksOff(t *testing.T) {
 	bubble(t, func(w *world) {
 		a, b := w.instance(), w.instance()
 		w.source.fail("k", errOrigin)
-		// Two calls at once, then after 0.1, 0.2, 0.4, 0.8, 1.6 and 2 seconds.
-		if err := readFor(t, a, 6*time.Second); !errors.Is(err, errOrigin) || w.source.count("k") != 8 {
-			t.Errorf("%d calls, want 8; last error: %v", w.source.count("k"), err)
+		// Four calls at once, then after 0.1, 0.2, 0.4, 0.8, 1.6 and 2 seconds.
+		if err := readFor(t, a, 6*time.Second); !errors.Is(err, errOrigin) || w.source.count("k") != 10 {
+			t.Errorf("%d calls, want 10; last error: %v", w.source.count("k"), err)
 		}
 		a.expectFrom(t, "other", "", cache.FromLoader)
 

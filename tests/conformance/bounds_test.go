@@ -109,7 +109,7 @@ var bounds = []claim{
 		}
 
 		other.want(cache.NewerFormat.String(), "v1")
-		w.do("SETRANGE", at(cache.NewerFormat.String()), "2", "3")
+		w.do("SETRANGE", at(cache.NewerFormat.String()), "2", "4")
 		w.do("RPUSH", at(cache.ForeignContent.String()), "x")
 		w.hold(cache.LeaseWait.String())
 		other.begin(cache.LeaseWait.String())

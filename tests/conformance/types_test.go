@@ -17,7 +17,7 @@ import (
 var types = []claim{
 	{"J1 J4 J6 J7 J8 J28", "a type offers its own writes only, so no store can be invalidated", func(w *world) {
 		for value, writes := range map[any]string{
-			&cache.Versioned{}: "Evict Invalidate InvalidateAll InvalidateEverything InvalidateIfNewer Purge PutIfNewer",
+			&cache.Versioned{}: "Evict Invalidate InvalidateAll InvalidateEverything InvalidateIfNewer InvalidateTags Purge PutIfNewer",
 			&store.Store{}:     "Delete DeleteIfMatch Put PutIfMatch",
 			&store.Versioned{}: "DeleteIfNewer Purge PutIfNewer",
 			&store.Sets{}:      "Add Clear Remove Replace",
@@ -26,7 +26,7 @@ var types = []claim{
 			for method := range reflect.TypeOf(value).Methods() {
 				names = append(names, method.Name)
 			}
-			reads := strings.Fields("AtHand ClearLocal Close Contains Explain Get GetAll GetWith Members Page Peek Policy Read Scan Size Stats WithMaxAge")
+			reads := strings.Fields("AtHand ClearLocal Close Contains Explain Get GetAll GetWith LoadUncached Members Page Peek Policy Read Scan Size Stats WithMaxAge")
 			names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(reads, name) })
 			if got := strings.Join(names, " "); got != writes {
 				w.Errorf("%T offers %s, want %s", value, got, writes)

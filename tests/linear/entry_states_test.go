@@ -1,6 +1,10 @@
 package linear
 
-import "github.com/cocache/cocache/runtime/entry"
+import (
+	"bytes"
+
+	"github.com/cocache/cocache/runtime/entry"
+)
 
 // The states that commands leave.
 
@@ -44,7 +48,7 @@ func (m moment) released() entryState {
 // postponed: a refresh token still fills, and nobody is granted another until it runs out.
 func (in *entryCommand) postponed(m moment) entryState {
 	s := m.entryState
-	s.tokenEnds = in.ran.plus(in.life)
+	s.token, s.tokenEnds = entry.Token(bytes.Repeat([]byte{0xff}, len(s.token))), in.ran.plus(in.life) // the pause marker
 	return s
 }
 

@@ -152,12 +152,12 @@ func lookAtNamespace(t *testing.T, browser context.Context) {
 func everyType(t *testing.T, browser context.Context) {
 	p := open(t, browser, serve(t, shop()), "")
 	for name, want := range map[string]struct{ panels, buttons int }{
-		"users": {15, 2}, "sessions": {9, 1}, "tags": {9, 1}, "users-with-organization": {0, 0},
+		"users": {17, 2}, "sessions": {9, 1}, "tags": {9, 1}, "users-with-organization": {0, 0},
 	} {
 		value[string](p, fmt.Sprintf(`location.hash = "#/namespaces/%s"`, name))
 		p.until(fmt.Sprintf(`document.querySelector("h1").textContent === %q && document.querySelector(".facts dd")`, name))
 		titles := value[[]string](p, `[...document.querySelectorAll("h3")].map((title) => title.textContent)`)
-		if len(titles) != want.panels || want.panels < 15 && slices.Contains(titles, "Loads") {
+		if len(titles) != want.panels || want.panels < 17 && slices.Contains(titles, "Loads") {
 			t.Errorf("%s has %d panels: %v", name, len(titles), titles)
 		}
 		sides := value[string](p, `document.querySelector(".body .empty")?.lastChild.innerText ?? ""`)

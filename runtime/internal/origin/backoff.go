@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	firstPause = 100 * time.Millisecond
+	freeFailures = 3 // consecutive failures that cause no pause
+	firstPause   = 100 * time.Millisecond
 	// MaxRetryDelay limits the delay that a loader can ask for.
 	MaxRetryDelay = 10 * time.Minute
 	// MaxKeys limits the keys in a Backoff. A further key replaces an arbitrary one.
@@ -23,8 +24,8 @@ const (
 
 var seed = maphash.MakeSeed()
 
-// Backoff spaces out the loads of keys that fail. One failure is retried at once, unless
-// the loader asks for a delay; after that the pause doubles. It is safe for concurrent use.
+// Backoff spaces out the loads of keys that fail. The first few can be retried at once,
+// unless the loader asks for a delay; after that the pause doubles. It is safe for concurrent use.
 type Backoff struct {
 	Max time.Duration // the longest pause; not positive: no backoff
 
@@ -37,7 +38,7 @@ type failure struct {
 	err   error
 	stamp stamp.Stamp // taken before the load
 	until time.Time
-	next  time.Duration // the pause after another failure
+	count int // of consecutive failures
 }
 
 // Check returns the key's last error while its pause lasts, and otherwise nil. current is
@@ -83,18 +84,21 @@ func (b *Backoff) Failed(key string, began stamp.Stamp, err error) time.Duration
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	last, known := b.keys[hash]
-	var pause time.Duration
+	count := 1
 	if known && !last.stamp.Before(began) && now.Sub(last.until) < time.Minute {
-		pause = last.next
+		count += last.count
 	}
-	next := min(max(2*pause, firstPause), b.Max)
+	var pause time.Duration
+	if doublings := count - freeFailures - 1; doublings >= 0 {
+		pause = min(firstPause<<min(doublings, 30), b.Max)
+	}
 	if retry := retryOf(err); retry != nil && retry.After > 0 {
 		pause = min(retry.After, MaxRetryDelay)
 	}
 	if !known {
 		b.makeRoom()
 	}
-	b.keys[hash] = failure{err: err, stamp: began, until: now.Add(pause), next: next}
+	b.keys[hash] = failure{err: err, stamp: began, until: now.Add(pause), count: count}
 	b.size.Store(int32(len(b.keys)))
 	return pause
 }

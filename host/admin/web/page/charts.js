@@ -122,6 +122,20 @@ const loading = [
       { label: "failed", tone: "red", of: ["refreshes.failed"], alarming: true },
     ],
   },
+  {
+    title: "Expired answers", hint: "Reads answered with an expired value", unit: "rate", stacked: true, series: [
+      { label: "revalidating", tone: "teal", of: ["expiredReads.stale-while-revalidate"] },
+      { label: "slow load", tone: "amber", of: ["expiredReads.soft-timeout"] },
+      { label: "failed load", tone: "red", of: ["expiredReads.stale-if-error"], alarming: true },
+    ],
+  },
+  {
+    title: "Suppressed loads", hint: "Loads that were not started because the origin keeps failing", unit: "rate", stacked: true, series: [
+      { label: "backoff", tone: "amber", of: ["suppressed.backoff"] },
+      { label: "circuit breaker", tone: "red", of: ["suppressed.circuit-open"], alarming: true },
+      { label: "open breakers", of: ["loads.openCircuits"], unit: "count", aside: true },
+    ],
+  },
 ]
 
 const rateLimited = { label: "rate limited", of: ["requests.rateLimited"], aside: true }

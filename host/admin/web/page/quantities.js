@@ -30,6 +30,8 @@ const counted = [
     read: (f) => Object.values(f.writes ?? {}).reduce((total, operation) => total + (operation[outcome] ?? 0), 0),
   })),
   ...family("refreshes", ["loaded", "followed", "gone", "failed"], (f) => f.refreshes),
+  ...family("expiredReads", ["stale-while-revalidate", "stale-if-error", "soft-timeout"], (f) => f.expiredReads),
+  ...family("suppressed", ["backoff", "circuit-open"], (f) => f.loads?.suppressed),
   ...family("resets", ["subscribed", "heartbeat", "frame", "audit", "manual"], (f) => f.resets),
   ...family("invalidations", ["sent", "received", "dropped"], (f) => f.invalidations),
   ...family("l2", ["evictions"], (f) => f.l2),
@@ -40,7 +42,7 @@ const counted = [
 ]
 
 const states = [
-  ...family("loads", ["inFlight", "queued"], (f) => f.loads),
+  ...family("loads", ["inFlight", "queued", "openCircuits"], (f) => f.loads),
   ...family("readers", ["waiters"], (f) => f),
   ...family("invalidations", ["pending"], (f) => f.invalidations),
   ...family("l2", ["entries", "bytes"], (f) => f.l2),
