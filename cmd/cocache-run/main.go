@@ -13,7 +13,6 @@ func main() {
 	if slices.Equal(os.Args[1:], []string{workerArgument}) {
 		os.Exit(serveWorker(os.Stderr))
 	}
-	slowSysmon()
 	ctx, end := context.WithCancel(context.Background())
 	signals := make(chan os.Signal, 2) // one channel for both: between two, a signal could be lost
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt)

@@ -55,8 +55,6 @@ func (c *callState) report(a Activity) {
 		c.publish(o)
 	case a == Waiting && f.timer != nil:
 		f.timer.Stop()
-	case a != Waiting && previous == Waiting && f.timer != nil:
-		f.timer.Reset(f.threshold)
 	case a != Waiting && previous == Waiting:
 		f.timer = time.AfterFunc(f.threshold, func() {
 			f.mu.Lock()

@@ -122,18 +122,7 @@ func (r *run) set(o *goja.Object, name string, v any) {
 	}
 }
 
-// captureFreeze keeps Object.freeze, before the script gets the global Object and can replace it.
-// A script that replaces it by another route only changes its own copies of ctx's members.
-func (r *run) captureFreeze() {
-	if r.freeze == nil {
-		r.freeze = method(r.builtin.Get("Object").ToObject(r.rt), "freeze")
-	}
-}
-
 func (r *run) frozen(o *goja.Object) *goja.Object {
-	if r.captureFreeze(); r.freeze == nil {
-		return o
-	}
 	if _, err := r.freeze(goja.Undefined(), o); err != nil {
 		panic(err)
 	}

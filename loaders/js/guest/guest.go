@@ -182,7 +182,7 @@ type run struct {
 	tried      func()
 
 	answerProto *goja.Object
-	freeze      goja.Callable // see captureFreeze
+	freeze      goja.Callable
 	mapForEach  goja.Callable // nil while the script cannot have a Map
 	context     *goja.Object
 }
@@ -191,11 +191,13 @@ func newRun(s *Script) *run {
 	return &run{script: s, rt: goja.New(), scheduler: scheduler{turn: make(chan struct{}, 1)}}
 }
 
-// furnish makes what the script finds.
+// furnish makes what the script finds. It takes the built-in functions that are
+// needed later, before a script can replace them.
 func (r *run) furnish() {
 	r.rt.SetMaxCallStackSize(maxCalls)
 	r.rt.SetParserOptions(parser.WithDisableSourceMaps) // of eval and new Function
 	r.answerProto, r.builtin = r.rt.NewObject(), r.rt.GlobalObject()
+	r.freeze, _ = goja.AssertFunction(r.builtin.Get("Object").ToObject(r.rt).Get("freeze"))
 	r.vs = encode.New(r.rt, r.script.MaxOutput, r.stopIfEnded)
 	r.realm = web.NewRealm(r.rt, r.script.Program.platform, r.vs, r.global, webHost{r})
 	r.context = r.rt.NewDynamicObject(&scriptContext{run: r})
@@ -212,8 +214,6 @@ func (r *run) global(name string, builtin goja.Value) goja.Value {
 		return r.rt.ToValue(r.setInterval)
 	case "clearTimeout", "clearInterval":
 		return r.rt.ToValue(r.clearTimer)
-	case "Object":
-		r.captureFreeze()
 	case "Map":
 		r.mapForEach, _ = goja.AssertFunction(builtin.ToObject(r.rt).Get("prototype").ToObject(r.rt).Get("forEach"))
 	}

@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"log/slog"
-	"runtime"
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -41,12 +40,7 @@ func (h *remoteHost) Log(_ context.Context, level slog.Level, line string) {
 }
 
 // Observe implements guest.Observer.
-func (h *remoteHost) Observe(a guest.Activity) {
-	h.send(&wire.Activity{CallID: h.call, Activity: a})
-	if a == guest.Computing {
-		runtime.GOMAXPROCS(processors)
-	}
-}
+func (h *remoteHost) Observe(a guest.Activity) { h.send(&wire.Activity{CallID: h.call, Activity: a}) }
 
 // ask sends a question and waits for its reply. If ctx ends first, the host cancels its work.
 func (h *remoteHost) ask(ctx context.Context, question func(id uint64) wire.Message) (*wire.Reply, error) {

@@ -136,7 +136,7 @@ func launch(command []string) (*Process, error) {
 	p.cmd.ExtraFiles = append(p.cmd.ExtraFiles, theirs)
 	p.cmd.Stderr, p.cmd.WaitDelay = p.stderr, endTime
 	child.Confine(p.cmd)
-	if err := startProcess(p.cmd); err != nil {
+	if err := p.cmd.Start(); err != nil {
 		return nil, errors.Join(err, ours.Close())
 	}
 	p.wg.Go(func() {

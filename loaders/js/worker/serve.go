@@ -38,13 +38,7 @@ const (
 // before anything else and ends when it returns: calls that do not stop go on
 // until then. It needs nothing but the socket that it inherited.
 func Serve() error {
-	if runtime.GOMAXPROCS(0) > processors {
-		runtime.GOMAXPROCS(processors)
-	} else {
-		// The host needs the other CPU, so waking a second thread for short calls only adds
-		// context switches. The first long computation raises the number; see remoteHost.Observe.
-		runtime.GOMAXPROCS(1)
-	}
+	runtime.GOMAXPROCS(processors)
 	debug.SetTraceback("none")
 	debug.SetMaxStack(maxStack)
 	debug.SetGCPercent(gcPercent)
