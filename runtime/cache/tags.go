@@ -3,7 +3,6 @@ package cache
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
@@ -55,14 +54,24 @@ func (c *core) unregister() {
 }
 
 // Tags is an immutable list of tags. The zero Tags is empty.
-type Tags struct{ list *[]string } // a pointer keeps PutOptions comparable
+type Tags struct {
+	packed entry.Witnesses // a string, so that PutOptions stays comparable
+}
 
 // NewTags returns the list of the given tags.
 func NewTags(tags ...string) Tags {
-	if len(tags) == 0 {
-		return Tags{}
+	list := make([]entry.Witness, len(tags))
+	for i, tag := range tags {
+		list[i] = entry.Witness{Tag: true, Name: tag}
 	}
-	return Tags{new(slices.Clone(tags))}
+	return Tags{entry.EncodeWitnesses(list)}
+}
+
+func (t Tags) list() (tags []string) {
+	for _, w := range t.packed.List() {
+		tags = append(tags, w.Name)
+	}
+	return tags
 }
 
 // checkTags validates the tags that a caller names.
@@ -78,13 +87,14 @@ func (c *Cache) checkTags(tags ...string) error {
 
 // putWitnesses returns the witnesses of a put, still without IDs.
 func (c *Cache) putWitnesses(tags Tags) (entry.Witnesses, error) {
-	if tags.list == nil {
+	names := tags.list()
+	if len(names) == 0 {
 		return "", nil
 	}
-	if err := c.checkTags(*tags.list...); err != nil {
+	if err := c.checkTags(names...); err != nil {
 		return "", err
 	}
-	return entry.EncodeWitnesses(witness.OfTags(c.self.Name, *tags.list)), nil
+	return entry.EncodeWitnesses(witness.OfTags(c.self.Name, names)), nil
 }
 
 // createTags completes the witnesses of the puts whose error is nil, or sets their error.

@@ -152,10 +152,10 @@ func (h *tagHistory) start(number int, batches bool) *tagInstance {
 		in := i.client.Namespace(name, o.Node)
 		if name == flagsNS {
 			o.Policy.Codec = policy.String
-			i.flags, err = store.New(ctx, in, o)
+			i.flags, err = store.New(ctx, in, o) //nolint:staticcheck // the history needs its own transport
 		} else {
 			o.L1, o.Loader = in, i.loader(name, batches)
-			i.caches[name], err = cache.New(ctx, o)
+			i.caches[name], err = cache.New(ctx, o) //nolint:staticcheck // likewise
 		}
 		if err != nil {
 			panic(err)
