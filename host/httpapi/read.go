@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"net/http"
 	"slices"
@@ -66,7 +67,7 @@ func (c *call) get() *problem.Problem {
 	}
 	head := c.r.Method == http.MethodHead
 	want.Held = want.Held || head
-	found, err := c.space.Reader.Read(c.loading(), c.Key, want)
+	found, err := c.read(want)
 	c.sight = sight{read: true, failed: err != nil, source: found.Source, kind: found.Kind}
 	if err != nil {
 		return c.readFault(err, want.Held)
@@ -88,6 +89,19 @@ func (c *call) get() *problem.Problem {
 	}
 	c.writeValue(found, caching.Control(c.space.CacheControl, found.TTL))
 	return nil
+}
+
+// read tries L2 first, because only a read that may load needs a request ID.
+func (c *call) read(want cache.Want) (cache.Lookup, error) {
+	type localReader interface {
+		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
+	}
+	if local, ok := c.space.Reader.(localReader); ok && want == (cache.Want{}) {
+		if found, hit := local.AtHand(c.r.Context(), c.Key); hit {
+			return found, nil
+		}
+	}
+	return c.space.Reader.Read(c.loading(), c.Key, want)
 }
 
 // writeValue sends a value that was found.

@@ -181,7 +181,7 @@ func TestFailingLoader(t *testing.T) {
 		s.others(o)
 		leave()
 		crowd.Wait()
-		if f := s.figures("busy"); sum(f.Loads.Outcomes) != uint64(failed.Load()) || f.L2.Entries > 0 || sum(f.Fills) > 0 {
+		if f := s.figures("busy"); sum(f.Loads.Outcomes)+sum(f.Loads.Suppressed) != uint64(failed.Load()) || f.L2.Entries > 0 || sum(f.Fills) > 0 {
 			s.Errorf("of %d loads that failed there is %+v", failed.Load(), f)
 		}
 		if f := s.figures("other"); f.Loads.Outcomes["value"] != 50 || sum(f.Loads.Outcomes) != 50 {
