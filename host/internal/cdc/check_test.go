@@ -113,7 +113,7 @@ func TestCheck(t *testing.T) {
 	} {
 		t.Run("writes survive/"+c.name, func(t *testing.T) {
 			if server.Version(t) < c.version {
-				return // the server cannot have this schema, or has no such restriction
+				t.Skipf("needs PostgreSQL %d: set POSTGRES_BIN", c.version)
 			}
 			f := newFixture(t, server, c.schema, "u users tag {org}")
 			f.exec("insert into users (id) values (1)")

@@ -1,0 +1,39 @@
+package cache
+
+// This file handles loaded results that step 5 does not send to L1.
+
+import (
+	"context"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// overQuota reports whether Options.Reserve refuses the loaded result.
+func (l *load) overQuota() bool {
+	return l.reserve != nil && l.value.TTL != policy.Off && l.reserve(l.sizeOf(l.key, l.value)) != nil
+}
+
+// refuseFill keeps a loaded result out of L1. Its callers still get it.
+func (l *load) refuseFill() {
+	l.step, l.localOnly, l.Lookup.Degraded = stepLoad, true, FillRefused
+	l.recordFill(l1.Filled{}, nil)
+	l.storeDegraded()
+}
+
+// discardSuperseded removes the values that a forced reload or a revalidation has outdated
+// but cannot replace. It stores an entry that has already expired.
+func (c *Cache) discardSuperseded(ctx context.Context, loads []*load) {
+	for _, l := range loads {
+		reloaded := l.mode == modeReload && l.replaces && l.localOnly
+		revalidated := l.grace.replaces && (l.localOnly || l.noStore)
+		if !l.leased || !reloaded && !revalidated {
+			continue
+		}
+		reply, err := c.l1.Fill(ctx, l.key, l.token, l1.Fill{State: entry.Negative, TTL: policy.Off, Versions: l.value.Versions})
+		if l.leased = err != nil; reloaded && reply.Stored {
+			l.publishReload(ctx)
+		}
+	}
+}
