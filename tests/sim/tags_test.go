@@ -146,8 +146,8 @@ func (h *tagHistory) judge(a answer) {
 
 	expires := result.at.Add(p.TTL + 8*h.timeout) // up to four commands store a result
 	switch {
-	case a.Source == cache.FromStale && a.fresh:
-		h.violate("a read of the latest value got a stale one")
+	case a.Grace != cache.NoGrace && a.fresh: // stale copies depend on max-stale alone
+		h.violate("a read of the latest value got an expired one")
 	case a.Grace != cache.NoGrace && (a.StaleFor >= p.Grace() || a.began.After(expires.Add(p.Grace()+h.localBound))):
 		h.violate("a value was served after its grace period")
 	case a.Grace == cache.NoGrace && !a.Joined && a.began.After(expires):
