@@ -16,13 +16,28 @@ import (
 // lastGasp is how long after its connection a process may end.
 const lastGasp = time.Second
 
+// deadlineRounding is how early a gRPC library with millisecond timers may enforce a deadline.
+const deadlineRounding = 5 * time.Millisecond
+
+// awaitDeadline reports whether a call that returned err has reached the deadline of ctx, and
+// if so, waits until ctx has ended. The plug-in has its own timer for the same deadline, so
+// its reaction can arrive before the timer of ctx fires.
+func awaitDeadline(ctx context.Context, err error) bool {
+	deadline, _ := ctx.Deadline()
+	if status.Code(err) == codes.DeadlineExceeded {
+		deadline = deadline.Add(-deadlineRounding)
+	}
+	if time.Now().Before(deadline) {
+		return false
+	}
+	<-ctx.Done()
+	return true
+}
+
 // failure names what ended a call of the process; when ctx has ended as well,
 // that counts.
 func (p *process) failure(ctx context.Context, err error) error {
 	s := status.Convert(err)
-	if deadline, _ := ctx.Deadline(); s.Code() == codes.DeadlineExceeded && !time.Now().Before(deadline) {
-		<-ctx.Done() // the process's clock was a moment faster
-	}
 	if s.Code() == codes.ResourceExhausted && strings.HasSuffix(s.Message(), fmt.Sprintf("vs. %d)", p.spec.maxAnswer())) {
 		return p.spec.tooLarge("the plug-in's response is too large")
 	}

@@ -170,8 +170,13 @@ func callOnce[T any](ctx context.Context, l *single, rpc func(context.Context, *
 		l.release()
 		return answer, cmp.Or(ctx.Err(), err)
 	}
-	if answer, err = rpc(l.spec.traced(limited), p); err == nil || err == errNoBatches {
+	answer, err = rpc(l.spec.traced(limited), p)
+	late := awaitDeadline(limited, err)
+	if err == nil || err == errNoBatches {
 		l.release()
+		if late { // the response may only say that the handler's context ended
+			return answer, cmp.Or(ctx.Err(), l.overtime())
+		}
 		return answer, err
 	}
 	err = p.failure(limited, err)

@@ -28,7 +28,7 @@ type process struct {
 	began   time.Time
 	runner  *runner
 	plugin  *plugin.Client
-	conn    *grpc.ClientConn
+	conn    grpc.ClientConnInterface
 	client  loaderv1.LoaderClient
 	loadAll bool
 }
