@@ -12,7 +12,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
@@ -20,11 +19,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/bench/internal/harness"
+	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/released"
 )
 
-const repository = "../../.."
+// document is the JSON that the origin returns for every key.
+var document = harness.Document("", 1<<10)
+
+// distinctKeys makes wrk request a new key every time.
+const distinctKeys = `
+local count = 0
+function request()
+  count = count + 1
+  return wrk.format(nil, wrk.path .. count)
+end`
 
 var (
 	results = flag.String("results", "", "run the benchmarks and write the table to this file")
@@ -33,16 +42,14 @@ var (
 
 type suite struct {
 	binary string
-	table  strings.Builder
+	table  harness.Table
 }
 
 func TestMissPath(t *testing.T) {
 	if *results == "" {
 		t.Skip("pass -results FILE to run these benchmarks")
 	}
-	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
-	s := &suite{binary: filepath.Join(t.TempDir(), "cocache-run")}
-	output(t, "go", "build", "-C", repository, "-buildvcs=false", "-o", s.binary, "./cmd/cocache-run")
+	s := &suite{binary: harness.Build(t)}
 	t.Run("slow-origin", s.slowOrigin)
 	t.Run("instant-origin", s.instantOrigin)
 	t.Run("density", s.density)
@@ -50,22 +57,10 @@ func TestMissPath(t *testing.T) {
 	t.Run("pooled", s.pooled)
 	page := fmt.Sprintf("# Miss path\n\n`go test -C tests/bench ./misspath -v -results RESULTS.md` with %s on %d %s CPUs, which the cache shares\n"+
 		"with wrk, the origin and Redis. Each wrk run takes %d s. CPU time and memory (proportional set size at the end of the run)\n"+
-		"cover the cache and its child processes, but not Redis.\n\n| workload | result | target | met |\n|---|---|---|---|\n%s",
+		"cover the cache and its child processes, but not Redis.\n\n%s",
 		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *seconds, &s.table)
 	t.Log("\n" + page)
-	check(t, os.WriteFile(*results, []byte(page), 0o644))
-}
-
-func (s *suite) reference(workload string, result any) {
-	fmt.Fprintf(&s.table, "| %s | %v | | |\n", workload, result)
-}
-
-func (s *suite) target(workload string, result any, target string, met bool) {
-	verdict := "**no**"
-	if met {
-		verdict = "yes"
-	}
-	fmt.Fprintf(&s.table, "| %s | %v | %s | %s |\n", workload, result, target, verdict)
+	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 
 // throughput is the result of one wrk run.
@@ -84,57 +79,57 @@ func (r throughput) versus(varnish throughput) string {
 	return fmt.Sprintf("%.2f × Varnish: %v", r.rate/varnish.rate, r)
 }
 
-// measureMisses requests distinct keys with wrk, and then stops the server.
-func measureMisses(t *testing.T, cache *server, o *origin, connections int) throughput {
-	defer cache.stop()
-	cache.timeRead(t, "bench", "first", document)
-	o.requests.Store(0)
-	before := cache.usage()
-	out := output(t, prereq.Program(t, "wrk", "install the package wrk"), "-t1", "-c"+strconv.Itoa(connections),
-		"-d"+strconv.Itoa(*seconds), "-s", "testdata/misses.lua", cache.keyURL("bench", "k"))
-	after := cache.usage()
-	var responses, failed, socketErrors, microseconds int64
-	_, summary, _ := strings.Cut(out, "summary ")
-	_, err := fmt.Sscan(summary, &responses, &failed, &socketErrors, &microseconds)
-	check(t, err)
-	misses := responses - failed
-	if misses == 0 || o.requests.Load() < misses {
-		t.Fatalf("%d successful responses for %d origin requests; each must be a miss", misses, o.requests.Load())
-	}
-	return throughput{1e6 * float64(misses) / float64(microseconds), failed + socketErrors, (after.cpu - before.cpu) / time.Duration(misses), after.mebibytes}
+func startOrigin(t *testing.T, delay time.Duration) *harness.Origin {
+	return harness.StartOrigin(t, delay, func(string) string { return document })
 }
 
-func (s *suite) measurePeers(t *testing.T, workload string, o *origin, connections int) (varnish throughput) {
-	varnish = measureMisses(t, startVarnish(t, o), o, connections)
-	s.reference(workload+"Varnish", varnish)
-	s.reference(workload+"nginx", measureMisses(t, startNginx(t, o), o, connections))
+// startCocache serves the namespaces with default settings and a Redis server of its own.
+func startCocache(t *testing.T, binary, namespaces string) *harness.Server {
+	return harness.StartCocache(t, binary, redistest.Start(t).Addr, "namespaces:\n"+namespaces)
+}
+
+// timeRead reads a key, checks its value and returns the latency.
+func timeRead(t *testing.T, cache *harness.Server, namespace, key, want string) time.Duration {
+	t.Helper()
+	began := time.Now()
+	if got, err := harness.Get(cache.URL(harness.KeyPath(namespace, key)), ""); err != nil || got != want {
+		t.Fatalf("read %s/%s = %q, %v; want %q", namespace, key, got, err, want)
+	}
+	return time.Since(began)
+}
+
+// measureMisses requests distinct keys with wrk, and then stops the server.
+func measureMisses(t *testing.T, cache *harness.Server, o *harness.Origin, connections int) throughput {
+	defer cache.Stop()
+	timeRead(t, cache, "bench", "first", document)
+	o.Requests.Store(0)
+	before := measureUsage(cache)
+	run := harness.Wrk{Connections: connections, Seconds: *seconds, Script: distinctKeys}.Run(t, cache.URL(harness.KeyPath("bench", "k")))
+	after := measureUsage(cache)
+	if run.Successes == 0 || o.Requests.Load() < run.Successes {
+		t.Fatalf("%d successful responses for %d origin requests; each must be a miss", run.Successes, o.Requests.Load())
+	}
+	return throughput{run.Rate, run.Errors, (after.cpu - before.cpu) / time.Duration(run.Successes), after.mebibytes}
+}
+
+func (s *suite) measurePeers(t *testing.T, workload string, o *harness.Origin, connections int) (varnish throughput) {
+	varnish = measureMisses(t, harness.StartVarnish(t, o, ""), o, connections)
+	s.table.Reference(workload+"Varnish", varnish)
+	s.table.Reference(workload+"nginx", measureMisses(t, harness.StartNginx(t, o, ""), o, connections))
 	return varnish
 }
 
-func (s *suite) measureLoader(t *testing.T, engine string, o *origin, connections int) throughput {
-	namespace := fmt.Sprintf("  bench: { type: cache, loader: { %s, allow: { http: [%q], networks: [127.0.0.0/8] } } }\n", engine, o.url)
-	return measureMisses(t, startCocache(t, s.binary, namespace), o, connections)
-}
-
-func jsLoader(o *origin, fetch string) string {
-	return fmt.Sprintf(`js: { inline: 'export async function load(key, ctx) { return (await %s("%s/" + key)).json() }' }`, fetch, o.url)
-}
-
-func cLoader(t *testing.T, o *origin) string {
-	module := filepath.Join(t.TempDir(), "fetch.wasm")
-	prereq.Program(t, "wasm-ld", "install the package lld")
-	output(t, prereq.Program(t, "clang", "install the package clang"), "--target=wasm32", "-nostdlib", "-ffreestanding", "-O2", "-mbulk-memory",
-		"-Wl,--no-entry", "-I"+repository+"/sdk/c", "-DORIGIN="+strconv.Quote(o.url), "-o", module, "testdata/fetch.c")
-	return fmt.Sprintf("wasm: { file: %q }", module)
+func (s *suite) measureLoader(t *testing.T, engine string, o *harness.Origin, connections int) throughput {
+	return measureMisses(t, startCocache(t, s.binary, harness.Namespace("bench", engine, o)), o, connections)
 }
 
 func (s *suite) slowOrigin(t *testing.T) {
 	const workload = "50 ms origin, 200 connections: "
 	o := startOrigin(t, 50*time.Millisecond)
 	varnish := s.measurePeers(t, workload, o, 200)
-	for _, loader := range []struct{ name, engine string }{{"JS", jsLoader(o, "ctx.fetch")}, {"Wasm (C)", cLoader(t, o)}} {
+	for _, loader := range []struct{ name, engine string }{{"JS", harness.JSLoader(o, "ctx.fetch")}, {"Wasm (C)", harness.CLoader(t, o)}} {
 		r := s.measureLoader(t, loader.engine, o, 200)
-		s.target(workload+loader.name, r.versus(varnish), "≥ 0.8 × Varnish, no errors, < 300 MiB", r.rate >= 0.8*varnish.rate && r.errors == 0 && r.mebibytes < 300)
+		s.table.Target(workload+loader.name, r.versus(varnish), "≥ 0.8 × Varnish, no errors, < 300 MiB", r.rate >= 0.8*varnish.rate && r.errors == 0 && r.mebibytes < 300)
 	}
 }
 
@@ -143,13 +138,13 @@ func (s *suite) instantOrigin(t *testing.T) {
 	o := startOrigin(t, 0)
 	varnish := s.measurePeers(t, workload, o, 32)
 	for _, fetch := range []string{"ctx.fetch", "fetch"} {
-		r := s.measureLoader(t, jsLoader(o, fetch), o, 32)
-		s.target(workload+"JS with `"+fetch+"`", r.versus(varnish), "≥ 0.5 × Varnish", r.rate >= 0.5*varnish.rate)
+		r := s.measureLoader(t, harness.JSLoader(o, fetch), o, 32)
+		s.table.Target(workload+"JS with `"+fetch+"`", r.versus(varnish), "≥ 0.5 × Varnish", r.rate >= 0.5*varnish.rate)
 	}
 	// These isolate the cost of a new runtime per call, and of JavaScript and its worker.
-	pooled := strings.Replace(jsLoader(o, "fetch"), "{", "{ state: pooled,", 1)
-	s.reference(workload+"JS with pooled state", s.measureLoader(t, pooled, o, 32).versus(varnish))
-	s.reference(workload+"Wasm (C)", s.measureLoader(t, cLoader(t, o), o, 32).versus(varnish))
+	pooled := strings.Replace(harness.JSLoader(o, "fetch"), "{", "{ state: pooled,", 1)
+	s.table.Reference(workload+"JS with pooled state", s.measureLoader(t, pooled, o, 32).versus(varnish))
+	s.table.Reference(workload+"Wasm (C)", s.measureLoader(t, harness.CLoader(t, o), o, 32).versus(varnish))
 }
 
 // tenants returns n namespaces, each with a different script that returns its number.
@@ -169,23 +164,23 @@ func (s *suite) density(t *testing.T) {
 		if i < idleSamples {
 			time.Sleep(300 * time.Millisecond)
 		}
-		latencies = append(latencies, cache.timeRead(t, "t"+strconv.Itoa(i), "k", strconv.Itoa(i)))
+		latencies = append(latencies, timeRead(t, cache, "t"+strconv.Itoa(i), "k", strconv.Itoa(i)))
 	}
-	u, idle := cache.usage(), median(latencies[:idleSamples])
-	s.target("200 JS tenants used once each", fmt.Sprintf("%.0f MiB, %d processes", u.mebibytes, u.processes), "≤ 600 MiB", u.mebibytes <= 600)
-	s.target("a tenant's first load on an idle service (median)", idle, "≤ 10 ms", idle <= 10*time.Millisecond)
-	s.reference("first loads back to back (median)", median(latencies[idleSamples:]))
+	u, idle := measureUsage(cache), median(latencies[:idleSamples])
+	s.table.Target("200 JS tenants used once each", fmt.Sprintf("%.0f MiB, %d processes", u.mebibytes, u.processes), "≤ 600 MiB", u.mebibytes <= 600)
+	s.table.Target("a tenant's first load on an idle service (median)", idle, "≤ 10 ms", idle <= 10*time.Millisecond)
+	s.table.Reference("first loads back to back (median)", median(latencies[idleSamples:]))
 }
 
 func (s *suite) startup(t *testing.T) {
 	measure := func(binary string) float64 {
 		cache := startCocache(t, binary, tenants(2000))
-		defer cache.stop()
-		cache.timeRead(t, "t1999", "k", "1999")
-		return cache.startup.Seconds()
+		defer cache.Stop()
+		timeRead(t, cache, "t1999", "k", "1999")
+		return cache.Startup.Seconds()
 	}
 	current, old := measure(s.binary), measure(released.Binary(t))
-	s.target("2,000 JS tenants: time until ready", fmt.Sprintf("%.2f × the last release: %.1f s against %.1f s", current/old, current, old), "≤ 0.2 ×", current <= old/5)
+	s.table.Target("2,000 JS tenants: time until ready", fmt.Sprintf("%.2f × the last release: %.1f s against %.1f s", current/old, current, old), "≤ 0.2 ×", current <= old/5)
 }
 
 // largeBundle generates a script that defines many classes and a large table at its top level.
@@ -202,18 +197,18 @@ func largeBundle() string {
 func (s *suite) pooled(t *testing.T) {
 	bundle := largeBundle()
 	measure := func(state string, loads int) time.Duration {
-		cache := startCocache(t, s.binary, fmt.Sprintf("  bench: { loader: { js: { file: %q, state: %s } } }\n", writeFile(t, "bundle.js", bundle), state))
-		defer cache.stop()
+		cache := startCocache(t, s.binary, fmt.Sprintf("  bench: { loader: { js: { file: %q, state: %s } } }\n", harness.WriteFile(t, "bundle.js", bundle), state))
+		defer cache.Stop()
 		latencies := make([]time.Duration, loads)
 		for i := range latencies {
-			latencies[i] = cache.timeRead(t, "bench", strconv.Itoa(i), "49")
+			latencies[i] = timeRead(t, cache, "bench", strconv.Itoa(i), "49")
 		}
 		return median(latencies)
 	}
 	workload := fmt.Sprintf("generated %d KiB script, empty `load`, whole HTTP miss (median): ", len(bundle)>>10)
-	s.reference(workload+"fresh state", measure("fresh", 21))
+	s.table.Reference(workload+"fresh state", measure("fresh", 21))
 	pooled := measure("pooled", 1001)
-	s.target(workload+"pooled state", pooled, "< 1 ms", pooled < time.Millisecond)
+	s.table.Target(workload+"pooled state", pooled, "< 1 ms", pooled < time.Millisecond)
 }
 
 func median(samples []time.Duration) time.Duration {

@@ -1,0 +1,50 @@
+package harness
+
+import (
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/prereq"
+)
+
+// repository returns the root directory of the checkout.
+func repository(t *testing.T) string {
+	return strings.TrimSpace(output(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/cocache/cocache"))
+}
+
+// Build builds cocache-run and returns its path.
+func Build(t *testing.T) string {
+	binary := filepath.Join(t.TempDir(), "cocache-run")
+	output(t, "go", "build", "-C", repository(t), "-buildvcs=false", "-o", binary, "./cmd/cocache-run")
+	return binary
+}
+
+// StartCocache starts an instance that uses the Redis server at the given address. The sections
+// are the rest of its configuration.
+func StartCocache(t *testing.T, binary, redis, sections string) *Server {
+	address := freeAddress(t)
+	config := fmt.Sprintf("version: 1\nlisten: { http: { address: %q } }\nredis: { addresses: [%q] }\n%s", address, redis, sections)
+	return start(t, address, binary, WriteFile(t, "config.yaml", config))
+}
+
+// Namespace returns the configuration line of a cache with default settings, whose loader may reach the origin.
+func Namespace(name, loader string, o *Origin) string {
+	return fmt.Sprintf("  %s: { type: cache, loader: { %s, allow: { http: [%q], networks: [127.0.0.0/8] } } }\n", name, loader, o.url())
+}
+
+// JSLoader returns a loader that requests the key from the origin with the named fetch function.
+func JSLoader(o *Origin, fetch string) string {
+	return fmt.Sprintf(`js: { inline: 'export async function load(key, ctx) { return (await %s("%s/" + key)).json() }' }`, fetch, o.url())
+}
+
+// CLoader compiles a Wasm loader that requests the key from the origin.
+func CLoader(t *testing.T, o *Origin) string {
+	root, module := repository(t), filepath.Join(t.TempDir(), "fetch.wasm")
+	prereq.Program(t, "wasm-ld", "install the package lld")
+	output(t, prereq.Program(t, "clang", "install the package clang"), "--target=wasm32", "-nostdlib", "-ffreestanding", "-O2", "-mbulk-memory",
+		"-Wl,--no-entry", "-I"+root+"/sdk/c", "-DORIGIN="+strconv.Quote(o.url()), "-o", module, root+"/tests/bench/internal/harness/testdata/fetch.c")
+	return fmt.Sprintf("wasm: { file: %q }", module)
+}

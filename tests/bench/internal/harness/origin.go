@@ -1,0 +1,45 @@
+package harness
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// Origin is the HTTP server behind the caches.
+type Origin struct {
+	Requests atomic.Int64
+	address  string
+}
+
+// StartOrigin serves JSON that may be cached for ten minutes, which is also cocache's default TTL.
+// It calls value with the last segment of the path, and responds after the delay.
+func StartOrigin(t *testing.T, delay time.Duration, value func(key string) string) *Origin {
+	o := &Origin{}
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		o.Requests.Add(1)
+		body := value(path.Base(r.URL.Path))
+		time.Sleep(delay)
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+		w.Header().Set("Cache-Control", "max-age=600")
+		_, _ = io.WriteString(w, body) // clients disconnect at the end of a run
+	}))
+	t.Cleanup(s.Close)
+	o.address = s.Listener.Addr().String()
+	return o
+}
+
+func (o *Origin) url() string { return "http://" + o.address }
+
+// Document returns a JSON object of size bytes, with one string that starts with the prefix.
+func Document(prefix string, size int) string {
+	head, tail := `{"text":"`+prefix, `"}`
+	return head + strings.Repeat("x", size-len(head)-len(tail)) + tail
+}

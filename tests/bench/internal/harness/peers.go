@@ -1,0 +1,68 @@
+package harness
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/prereq"
+)
+
+// varnishConfig adds PURGE and an optional token check to the built-in VCL.
+const varnishConfig = `vcl 4.1;
+backend origin { .host = %q; }
+sub vcl_recv {
+  if (req.url == "/readyz") { return (synth(200)); }
+  if (req.method == "PURGE") { return (purge); }
+  %s
+}`
+
+// StartVarnish starts Varnish in front of the origin, with additional arguments. Unless the token is
+// empty, every read needs it.
+func StartVarnish(t *testing.T, o *Origin, token string, args ...string) *Server {
+	var auth string
+	if token != "" { // the built-in VCL does not cache requests that have the header
+		auth = fmt.Sprintf(`if (req.http.Authorization != "Bearer %s") { return (synth(401)); } unset req.http.Authorization;`, token)
+	}
+	address, config := freeAddress(t), WriteFile(t, "default.vcl", fmt.Sprintf(varnishConfig, o.address, auth))
+	return start(t, address, daemon(t, "varnishd", "varnish"), append([]string{"-j", "none", "-F", "-a", address, "-f", config, "-n", t.TempDir()}, args...)...)
+}
+
+const nginxConfig = `daemon off;
+user root; # ignored for other users; root's workers could otherwise not enter the directory
+worker_processes auto;
+pid nginx.pid;
+events { worker_connections 768; }
+http {
+  access_log off;
+  client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
+  proxy_cache_path cache keys_zone=cache:64m;
+  upstream origin { server %s; keepalive 256; }
+  server {
+    listen %s;
+    location = /readyz { return 200; }
+    location / {
+      proxy_pass http://origin; proxy_cache cache; proxy_http_version 1.1; proxy_set_header Connection "";
+      %s
+    }
+  }
+}`
+
+// StartNginx starts nginx in front of the origin, with additional directives. Unless the token is
+// empty, every read needs it.
+func StartNginx(t *testing.T, o *Origin, token string, directives ...string) *Server {
+	if token != "" {
+		directives = append(directives, fmt.Sprintf(`if ($http_authorization != "Bearer %s") { return 401; }`, token))
+	}
+	address := freeAddress(t)
+	config := WriteFile(t, "nginx.conf", fmt.Sprintf(nginxConfig, o.address, address, strings.Join(directives, " ")))
+	return start(t, address, daemon(t, "nginx", "nginx"), "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
+}
+
+// daemon finds a program, also in /usr/sbin, which is not in an ordinary user's PATH.
+func daemon(t *testing.T, name, debianPackage string) string {
+	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
+	return prereq.Program(t, name, "install the package "+debianPackage)
+}
