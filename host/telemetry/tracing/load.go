@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
@@ -104,10 +105,11 @@ const failed = "error"
 // could take the answer, the request's span says.
 func outcomeOf(ctx context.Context, result loader.Result, err error) string {
 	var failure *loader.Error
+	deadline, limited := ctx.Deadline()
 	switch {
 	case errors.As(err, &failure):
 		return outcomeOfKind(failure.Kind)
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+	case limited && !time.Now().Before(deadline): // a loader can notice this before the timer of ctx fires
 		return "timeout"
 	case errors.Is(err, context.Canceled):
 		return "canceled"
