@@ -62,14 +62,18 @@ func testLimitHits(t *testing.T, open Opener) {
 	o := options(t)
 	o.Timeout = time.Second
 	l := open(t, o)
-	mustFail(t, l, loader.Request{Key: "sleep/600000"})
+	err := mustFail(t, l, loader.Request{Key: "sleep/600000"})
+	if hits := l.Figures().LimitHits; hits[loader.LimitTimeout] != 1 || count(hits) != 1 {
+		t.Errorf("limits hit: %v, want the timeout once; the load failed with %v", hits, err)
+	}
+
+	l = open(t, options(t)) // with enough time to produce the values
 	tooLong := fmt.Sprintf("size/%d", o.MaxOutput+1)
 	mustFail(t, l, loader.Request{Key: tooLong})
 	out := loadAll(t, l.(loader.BatchLoader), "empty", tooLong)
 	asError(t, tooLong, out[1].Result, out[1].Err)
-	hits := l.Figures().LimitHits
-	if hits[loader.LimitTimeout] != 1 || hits[loader.LimitOutput] != 2 || count(hits) != 3 {
-		t.Errorf("limits hit: %v, want the timeout once and the output twice", hits)
+	if hits := l.Figures().LimitHits; hits[loader.LimitOutput] != 2 || count(hits) != 2 {
+		t.Errorf("limits hit: %v, want the output twice", hits)
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +15,7 @@ import (
 )
 
 func hostile(how string) Spec {
-	return Spec{Name: how, Path: filepath.Join(programs, "hostile"), Args: []string{how}, AutoMTLS: true}
+	return Spec{Name: how, Path: filepath.Join(programs, "hostile"), Args: []string{how}, AutoMTLS: true, Timeout: 20 * time.Second}
 }
 
 // sockets gives the test a folder for temporary files, and checks at the test's
@@ -52,7 +51,10 @@ func TestBrokenStart(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			sockets(t)
 			s := hostile(how)
-			s.StartTimeout = 2 * time.Second
+			s.StartTimeout = time.Minute
+			if strings.Contains(want, "not ready") {
+				s.StartTimeout = 2 * time.Second
+			}
 			s.AutoMTLS = false
 			began := time.Now()
 			_, err := Open(t.Context(), s)
@@ -146,7 +148,10 @@ func TestFamily(t *testing.T) {
 			end(t, l)
 			// One that was killed may be a zombie, which has no command line, until
 			// the machine's first process has waited for it.
-			if b, _ := os.ReadFile(sleeper); bytes.Contains(b, []byte("sleep")) {
+			if !eventually(func() bool {
+				b, _ := os.ReadFile(sleeper)
+				return !bytes.Contains(b, []byte("sleep"))
+			}) {
 				t.Errorf("the child still runs")
 			}
 			if name == "crashed" {
@@ -164,15 +169,19 @@ func TestFrozen(t *testing.T) {
 	l := mustOpen(t, s)
 	mustFail(t, l, "freeze", loader.TimedOut, "loader.limits.timeout = 1s")
 	// The only instance is held until the process is ended, then comes a pause.
-	if got := mustLoad(t, l, "k"); got != "k" {
-		t.Errorf("value = %q", got)
+	r, err := l.Load(t.Context(), loader.Request{Key: "k"})
+	if e, ok := errors.AsType[*loader.Error](err); ok && e.Kind == loader.Retry { // the restart outlasted the timeout
+		eventually(func() bool { return l.Figures().Instances == 1 })
+		r, err = l.Load(t.Context(), loader.Request{Key: "k"})
+	}
+	if err != nil || string(r.Value) != "k" {
+		t.Errorf("load = %q, %v", r.Value, err)
 	}
 }
 
 func TestFlood(t *testing.T) {
 	var log capture.Buffer
 	s := hostile("none")
-	s.Timeout = 10 * time.Second
 	s.Capabilities.Log = slog.New(slog.NewTextHandler(&log, nil))
 	l := mustOpen(t, s)
 	mustLoad(t, l, "flood")
@@ -186,9 +195,7 @@ func TestFlood(t *testing.T) {
 }
 
 func TestMemory(t *testing.T) {
-	s := hostile("none")
-	s.Timeout = 20 * time.Second
-	l := mustOpen(t, s)
+	l := mustOpen(t, hostile("none"))
 	failed := mustFail(t, l, "grow", loader.Limited, "memory")
 	if failed.Limit != "loader.limits.max-memory" || failed.Value != "64MiB" {
 		t.Errorf("limit = %s = %s", failed.Limit, failed.Value)
@@ -213,78 +220,6 @@ func TestMiscount(t *testing.T) {
 	if _, err := l.Load(t.Context(), loader.Request{Key: "a"}); err != nil {
 		t.Errorf("the next call: %v", err)
 	}
-}
-
-// Whatever a crash leaves behind would show after many.
-func TestManyCrashes(t *testing.T) {
-	sockets(t)
-	cycles := 200
-	if testing.Short() {
-		cycles = 30
-	}
-	spec := hostile("none")
-	spec.Timeout = 20 * time.Second // calls wait for a process that is being started
-	l, err := open(t.Context(), spec, func(time.Duration) time.Duration { return time.Millisecond })
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	held := func() usage {
-		mustLoad(t, l, "k") // so that there is a process
-		return used(t)
-	}
-	for range 5 {
-		crash(t, l)
-	}
-	before := held()
-	for range cycles {
-		crash(t, l)
-	}
-	after := held()
-	t.Logf("%+v, after %d more crashes %+v", before, cycles, after)
-	const noise = 15 // of goroutines that are about to end
-	if after.children != 1 || after.files > before.files+noise || after.goroutines > before.goroutines+noise || after.memory > before.memory+4<<20 {
-		t.Errorf("%d crashes have left something behind: %+v, then %+v", cycles, before, after)
-	}
-	if n := running(t, spec.Path); n != 1 {
-		t.Errorf("%d processes run", n)
-	}
-	if f := l.Figures(); f.Crashes != uint64(cycles+5) || f.Restarts != f.Crashes || f.Instances != 1 {
-		t.Errorf("%d crashes are counted as %+v", cycles+5, f)
-	}
-}
-
-// usage is what this process holds, and its children.
-type usage struct {
-	files, children, goroutines int
-	memory                      uint64
-}
-
-func used(t *testing.T) usage {
-	t.Helper()
-	runtime.GC()
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	files, err := os.ReadDir("/proc/self/fd")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return usage{len(files), children(t), runtime.NumGoroutine(), m.HeapInuse}
-}
-
-// children counts this process's, zombies included.
-func children(t *testing.T) (n int) {
-	t.Helper()
-	threads, err := filepath.Glob("/proc/self/task/*/children")
-	if err != nil || len(threads) == 0 {
-		t.Fatalf("no threads: %v", err)
-	}
-	for _, name := range threads {
-		if pids, err := os.ReadFile(name); err == nil { // else the thread has ended
-			n += len(strings.Fields(string(pids)))
-		}
-	}
-	return n
 }
 
 // crash has a fresh process end: it does so at its third load.

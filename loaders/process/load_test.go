@@ -109,11 +109,13 @@ func TestChangedFile(t *testing.T) {
 	if err := os.WriteFile(s.Path, program, 0o700); err != nil {
 		t.Fatal(err)
 	}
+	s.Timeout = 2 * time.Second // a load waits this long for a restart
 	l := mustOpen(t, s)
 	replace(t, s.Path, append(program, 0))
 	mustLoad(t, l, "third")
 	mustLoad(t, l, "third")
 	mustFail(t, l, "third", loader.Failed, "exit status 3")
+	eventually(func() bool { return l.Figures().Restarts > 1 }) // the first restart has failed
 	mustFail(t, l, "k", loader.Retry, "does not match loader.process.sha256")
 	replace(t, s.Path, program)
 	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
@@ -227,7 +229,12 @@ func underWay(t *testing.T, l Loader, calls int) {
 }
 
 func TestClose(t *testing.T) {
-	l, err := Open(t.Context(), friendly())
+	s, calling := friendly(), make(chan struct{})
+	s.Trace = func(context.Context) (string, string) { // runs just before the call is sent
+		close(calling)
+		return "", ""
+	}
+	l, err := Open(t.Context(), s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +244,7 @@ func TestClose(t *testing.T) {
 			t.Errorf("a call under way: %q, %v", r.Value, err)
 		}
 	})
-	underWay(t, l, 1)
+	<-calling
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}
@@ -287,13 +294,17 @@ func TestStuckHandler(t *testing.T) {
 	s := friendly()
 	s.Timeout = 100 * time.Millisecond
 	l := mustOpen(t, s)
-	mustFail(t, l, "spin", loader.TimedOut, "")
 	ended := l.(*batch).keeper.state().process.runner.ended
-	select {
-	case <-ended:
-	case <-time.After(30 * time.Second):
-		t.Fatal("the program spins for ever")
+	// A call that times out before the plug-in has read it starts no handler.
+	for range 4 {
+		mustFail(t, l, "spin", loader.TimedOut, "")
+		select {
+		case <-ended:
+			return
+		case <-time.After(15 * time.Second):
+		}
 	}
+	t.Fatal("the program spins for ever")
 }
 
 // A program needs neither Go nor a library of ours.
