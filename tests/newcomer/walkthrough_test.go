@@ -5,7 +5,6 @@ package newcomer
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
@@ -66,15 +66,9 @@ func freePorts(t *testing.T) func(text string) string {
 	ports := map[string]string{}
 	return func(text string) string {
 		for _, port := range examplePort.FindAllString(text, -1) {
-			if ports[port] != "" {
-				continue
+			if ports[port] == "" {
+				ports[port] = strconv.Itoa(redistest.FreePort(t))
 			}
-			l, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = l.Close() }() // held until all are chosen, so that they differ
-			ports[port] = strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 		}
 		return examplePort.ReplaceAllStringFunc(text, func(port string) string { return ports[port] })
 	}

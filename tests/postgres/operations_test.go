@@ -126,13 +126,9 @@ func testOperations(t *testing.T, binary string) {
 // testExample follows the README of examples/postgres.
 func testExample(t *testing.T, binary string) {
 	psql := pgtest.Program(t, "psql")
-	ports := map[int]bool{}
-	for len(ports) < 3 {
-		ports[redistest.FreePort(t)] = true
-	}
-	var port []string
-	for p := range ports {
-		port = append(port, strconv.Itoa(p))
+	var port [3]string
+	for i := range port {
+		port[i] = strconv.Itoa(redistest.FreePort(t))
 	}
 	var log capture.Buffer
 	run := exec.Command("../../examples/postgres/run")

@@ -85,9 +85,6 @@ func clusterPorts(t testing.TB, n int) (ports []int) {
 	t.Helper()
 	for len(ports) < n {
 		port := FreePort(t)
-		if port+busOffset > 65535 || slices.Contains(ports, port) {
-			continue
-		}
 		bus, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port+busOffset))
 		if err != nil {
 			continue

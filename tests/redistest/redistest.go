@@ -110,7 +110,7 @@ func (s *Server) launch(t testing.TB) error {
 
 // started waits until the process serves.
 func (s *Server) started() error {
-	deadline := time.Now().Add(10 * time.Second)
+	deadline := time.Now().Add(soon)
 	for time.Now().Before(deadline) {
 		select {
 		case err := <-s.exited:
@@ -124,17 +124,6 @@ func (s *Server) started() error {
 		time.Sleep(10 * time.Millisecond)
 	}
 	return fmt.Errorf("does not start\n%s", s.log)
-}
-
-// FreePort is a loopback port that nobody listens on at the moment.
-func FreePort(t testing.TB) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 // Signal sends the server's process a signal; one that stops it is undone by

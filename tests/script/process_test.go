@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/redistest"
 )
 
 // process is a cocache-run that serves.
@@ -216,10 +217,7 @@ func lines(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 func freeAddr(ts *testscript.TestScript) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	ts.Check(err)
-	defer l.Close()
-	return l.Addr().String()
+	return fmt.Sprint("127.0.0.1:", redistest.FreePort(stateOf(ts).t))
 }
 
 // dial knows host:port and unix:/path, as the configuration does.

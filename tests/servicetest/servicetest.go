@@ -132,11 +132,7 @@ func (s Shell) Start(t testing.TB, binary, config string) *Process {
 
 func freeAddresses(t testing.TB) Service {
 	free := func() string { return "127.0.0.1:" + strconv.Itoa(redistest.FreePort(t)) }
-	for {
-		if s := (Service{free(), free(), free()}); s.HTTP != s.RESP && s.HTTP != s.Admin && s.RESP != s.Admin {
-			return s
-		}
-	}
+	return Service{free(), free(), free()}
 }
 
 // Response is an HTTP response that has been read to its end.
