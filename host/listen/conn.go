@@ -62,6 +62,23 @@ func (c *conn) Write(b []byte) (written int, err error) {
 	}
 }
 
+// WriteBuffers is Write for several buffers in one system call. It consumes them.
+func (c *conn) WriteBuffers(buffers *net.Buffers) (written int64, err error) {
+	if c.owned.Load() {
+		return buffers.WriteTo(c.duplex)
+	}
+	for {
+		if err := c.arm(); err != nil {
+			return written, err
+		}
+		n, err := buffers.WriteTo(c.duplex)
+		written += n
+		if n < progress || !errors.Is(err, os.ErrDeadlineExceeded) {
+			return written, err
+		}
+	}
+}
+
 // arm sets the deadline for a write. One of which half is left will do: that saves
 // most writes the call.
 func (c *conn) arm() error {

@@ -1,0 +1,249 @@
+package httpserver
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+	"unsafe"
+)
+
+// response is the http.ResponseWriter of a connection. A response that fits the buffer, or
+// whose body is one Write, takes one system call.
+type response struct {
+	conn   *conn
+	header http.Header
+	out    bytes.Buffer // the head and framing that have not been sent
+	body   []byte       // body bytes that have not been sent
+	date   dateCache
+	responseState
+}
+
+// responseState is the part of a response that is reset for each request.
+type responseState struct {
+	ctx         *requestContext
+	requestBody *requestBody // nil if there is none
+	isHead      bool
+	status      int   // 0 until WriteHeader
+	length      int64 // the declared Content-Length, or -1
+	written     int64
+	sniff       bool // the handler left Content-Type to the server
+	headEnded   bool
+	chunked     bool
+	closing     bool  // the connection ends after this response
+	err         error // of the first write that failed
+}
+
+func (w *response) begin(r *http.Request, ctx *requestContext, body *requestBody) {
+	w.responseState = responseState{ctx: ctx, requestBody: body, isHead: r.Method == http.MethodHead, length: -1, closing: r.Close}
+}
+
+// finish sends the rest of the response and reports whether the connection can be reused.
+func (w *response) finish() bool {
+	w.WriteHeader(http.StatusOK)
+	err := w.send(nil, true)
+	truncated := w.sendsBody() && w.written != w.length && w.length >= 0
+	reusable := err == nil && !truncated && !w.closing
+	clear(w.header)
+	w.responseState = responseState{}
+	return reusable
+}
+
+func (w *response) Header() http.Header { return w.header }
+
+// WriteHeader formats the handler's headers at once, so later changes have no effect.
+func (w *response) WriteHeader(status int) {
+	if w.status != 0 {
+		return
+	}
+	if status < 200 || status > 999 {
+		panic(fmt.Sprintf("unsupported response status %d", status))
+	}
+	w.status = status
+	w.takeFramingHeaders()
+	w.out.WriteString("HTTP/1.1 ")
+	w.writeInt(int64(status), 10)
+	w.out.WriteByte(' ')
+	w.out.WriteString(http.StatusText(status))
+	w.out.WriteString("\r\n")
+	_ = w.header.Write(&w.out) // a bytes.Buffer never fails
+	if _, set := w.header["Date"]; !set {
+		w.out.Write(w.date.line(time.Now()))
+	}
+}
+
+// takeFramingHeaders removes the headers that endHead writes or the status forbids.
+func (w *response) takeFramingHeaders() {
+	h := w.header
+	if values := h["Content-Length"]; len(values) > 0 {
+		if length, err := strconv.ParseUint(values[0], 10, 63); err == nil {
+			w.length = int64(length)
+		}
+		delete(h, "Content-Length")
+	}
+	if values := h["Connection"]; len(values) > 0 {
+		w.closing = w.closing || values[0] == "close"
+		delete(h, "Connection")
+	}
+	delete(h, "Transfer-Encoding")
+	if w.status == http.StatusNotModified {
+		delete(h, "Content-Type")
+	}
+	_, typed := h["Content-Type"]
+	w.sniff = !typed && len(h["Content-Encoding"]) == 0
+}
+
+func (w *response) statusAllowsBody() bool {
+	return w.status != http.StatusNoContent && w.status != http.StatusNotModified
+}
+
+func (w *response) sendsBody() bool { return w.statusAllowsBody() && !w.isHead }
+
+func (w *response) Write(p []byte) (int, error) {
+	w.WriteHeader(http.StatusOK)
+	switch {
+	case len(p) == 0:
+		return 0, nil
+	case w.err != nil:
+		return 0, w.err
+	case !w.statusAllowsBody():
+		return 0, http.ErrBodyNotAllowed
+	}
+	if w.written += int64(len(p)); w.length >= 0 && w.written > w.length {
+		return 0, http.ErrContentLength
+	}
+	if len(w.body)+len(p) <= bufferSize {
+		w.body = append(w.body, p...)
+	} else if err := w.send(p, false); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// WriteString writes a cached value without copying it. Write only reads its argument.
+func (w *response) WriteString(s string) (int, error) {
+	return w.Write(unsafe.Slice(unsafe.StringData(s), len(s)))
+}
+
+// Flush implements http.Flusher.
+func (w *response) Flush() { _ = w.FlushError() } // the next Write reports the error
+
+// FlushError serves http.ResponseController.
+func (w *response) FlushError() error {
+	w.WriteHeader(http.StatusOK)
+	return w.send(nil, false)
+}
+
+// SetReadDeadline serves http.ResponseController. The deadline is for the request body, so
+// it is ignored once there is none left to read.
+func (w *response) SetReadDeadline(deadline time.Time) error {
+	if w.requestBody == nil || w.requestBody.err != nil {
+		return nil
+	}
+	return w.conn.socket.SetReadDeadline(deadline)
+}
+
+// endHead adds the headers that depend on the body, which begins with w.body and more.
+func (w *response) endHead(more []byte, last bool) {
+	w.headEnded = true
+	// Skip the request body first: a client may not read before it has finished writing.
+	if w.conn.server.stopping.Load() || !w.closing && w.requestBody != nil && !w.requestBody.discard() {
+		w.closing = true
+	}
+	if w.closing {
+		w.out.WriteString("Connection: close\r\n")
+	}
+	if w.sniff && w.written > 0 {
+		const sniffed = 512 // bytes that DetectContentType considers
+		w.out.WriteString("Content-Type: " + http.DetectContentType(append(w.body, more[:min(len(more), sniffed)]...)) + "\r\n")
+	}
+	if last && w.length < 0 && (!w.isHead || w.written > 0) {
+		w.length = w.written
+	}
+	if w.length >= 0 && w.statusAllowsBody() {
+		w.out.WriteString("Content-Length: ")
+		w.writeInt(w.length, 10)
+		w.out.WriteString("\r\n")
+	} else if w.chunked = w.sendsBody(); w.chunked {
+		w.out.WriteString("Transfer-Encoding: chunked\r\n")
+	}
+	w.out.WriteString("\r\n")
+}
+
+// send writes everything that is buffered, followed by more, which it does not copy. If last
+// is set, more is empty and the response ends.
+func (w *response) send(more []byte, last bool) error {
+	if !w.headEnded {
+		w.endHead(more, last)
+	}
+	if w.isHead {
+		w.body, more = w.body[:0], nil
+	}
+	size := len(w.body) + len(more)
+	isChunk := w.chunked && size > 0
+	if isChunk {
+		w.writeInt(int64(size), 16)
+		w.out.WriteString("\r\n")
+	}
+	w.out.Write(w.body)
+	split := w.out.Len() // where more belongs
+	if isChunk {
+		w.out.WriteString("\r\n")
+	}
+	if w.chunked && last {
+		w.out.WriteString("0\r\n\r\n")
+	}
+	if out := w.out.Bytes(); w.err == nil {
+		if w.err = writeAround(w.conn.socket, out, split, more); w.err != nil {
+			w.ctx.cancel()
+		}
+	}
+	w.out.Reset()
+	w.body = w.body[:0]
+	return w.err
+}
+
+func (w *response) writeInt(n int64, base int) {
+	w.out.Write(strconv.AppendInt(w.out.AvailableBuffer(), n, base))
+}
+
+// buffersWriter is a connection that wraps a socket and still offers writev.
+type buffersWriter interface {
+	WriteBuffers(*net.Buffers) (int64, error)
+}
+
+// writeAround writes out with more inserted at split.
+func writeAround(socket net.Conn, out []byte, split int, more []byte) (err error) {
+	if len(more) == 0 {
+		if len(out) > 0 {
+			_, err = socket.Write(out)
+		}
+		return err
+	}
+	buffers := net.Buffers{out[:split], more}
+	if split < len(out) {
+		buffers = append(buffers, out[split:])
+	}
+	if vectored, ok := socket.(buffersWriter); ok {
+		_, err = vectored.WriteBuffers(&buffers)
+	} else {
+		_, err = buffers.WriteTo(socket)
+	}
+	return err
+}
+
+// dateCache formats the Date header once per second.
+type dateCache struct {
+	second int64
+	text   []byte
+}
+
+func (d *dateCache) line(now time.Time) []byte {
+	if second := now.Unix(); second != d.second {
+		d.second = second
+		d.text = append(now.UTC().AppendFormat(append(d.text[:0], "Date: "...), http.TimeFormat), "\r\n"...)
+	}
+	return d.text
+}

@@ -1,0 +1,174 @@
+// Package httpserver serves cleartext HTTP/1.1 with less work per request than
+// [http.Server], which starts a goroutine for every request to detect disconnects and
+// writes a large response in pieces.
+//
+// Requests are parsed by [http.ReadRequest] and answered by an ordinary [http.Handler].
+// The package never rejects a request itself. At the first request that is malformed or
+// needs more than plain HTTP/1.1 (see supported), it hands the connection to an
+// http.Server, which reads that request again from its first byte. TLS connections go there
+// at once.
+//
+// Handlers see these differences from http.Server:
+//   - A request's context notices a disconnect only after its Done method was called.
+//   - The context has no [http.ServerContextKey] or [http.LocalAddrContextKey].
+//   - There is no hijacking, trailer, 1xx response or write deadline, and the server alone
+//     chooses the Transfer-Encoding.
+package httpserver
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/host/drain"
+)
+
+// Server serves one listener.
+type Server struct {
+	standard  *http.Server
+	connState func(net.Conn, http.ConnState)
+	handoffs  *handoffListener
+	running   *drain.Group   // the goroutines of conns
+	serving   sync.WaitGroup // Serve
+	stopping  atomic.Bool
+
+	mu       sync.Mutex
+	listener net.Listener       // guarded by mu
+	conns    map[*conn]struct{} // guarded by mu; excludes those that were handed off
+}
+
+// New returns a server that takes ownership of standard and hands connections to it. It uses
+// the Handler, ReadHeaderTimeout, IdleTimeout, MaxHeaderBytes, ConnState and ErrorLog of
+// standard, and no other setting.
+func New(standard *http.Server) *Server {
+	s := &Server{standard: standard, connState: standard.ConnState, handoffs: newHandoffListener(),
+		running: drain.NewGroup(), conns: map[*conn]struct{}{}}
+	if s.connState == nil {
+		s.connState = func(net.Conn, http.ConnState) {}
+	}
+	if standard.ErrorLog == nil {
+		standard.ErrorLog = log.Default()
+	}
+	if standard.MaxHeaderBytes <= 0 {
+		standard.MaxHeaderBytes = http.DefaultMaxHeaderBytes
+	}
+	standard.ConnState = func(c net.Conn, state http.ConnState) {
+		if replayed, ok := c.(*replayConn); ok {
+			c = replayed.Conn
+		}
+		s.connState(c, state)
+	}
+	return s
+}
+
+// Serve accepts connections until l fails, and closes l. After Shutdown or Close it returns
+// [http.ErrServerClosed]. It must be called only once.
+//
+// The listener must retry temporary errors itself, and its connections must linger on Close
+// so that unread input does not reset a response. A listen.Listener does both.
+func (s *Server) Serve(l net.Listener) error {
+	defer func() { _ = l.Close() }() // Shutdown and Close report the error
+	if !s.register(l) {
+		return http.ErrServerClosed
+	}
+	defer s.serving.Done()
+
+	s.handoffs.addr = l.Addr()
+	var standard sync.WaitGroup
+	defer standard.Wait()
+	defer s.handoffs.close()
+	standard.Go(func() { _ = s.standard.Serve(s.handoffs) }) // ends when handoffs is closed
+
+	for {
+		accepted, err := l.Accept()
+		if err != nil {
+			if s.stopping.Load() {
+				return http.ErrServerClosed
+			}
+			return err
+		}
+		if _, encrypted := accepted.(*tls.Conn); encrypted {
+			s.handoffs.deliver(accepted)
+		} else {
+			s.start(accepted)
+		}
+	}
+}
+
+// register makes stop close l and wait for Serve. It fails if stop was called already.
+func (s *Server) register(l net.Listener) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopping.Load() {
+		return false
+	}
+	s.listener = l
+	s.serving.Add(1)
+	return true
+}
+
+// start serves a connection on a goroutine of its own.
+func (s *Server) start(accepted net.Conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopping.Load() || !s.running.Enter() {
+		_ = accepted.Close() // nothing was written
+		return
+	}
+	c := newConn(s, accepted)
+	s.conns[c] = struct{}{}
+	s.connState(accepted, http.StateNew)
+	go func() {
+		defer s.running.Leave()
+		replay := c.serve()
+		s.mu.Lock()
+		delete(s.conns, c)
+		s.mu.Unlock()
+		if replay != nil {
+			s.handoffs.deliver(replay)
+			return
+		}
+		_ = accepted.Close() // fails if the server has closed it already
+		s.connState(accepted, http.StateClosed)
+	}()
+}
+
+// Shutdown closes the listener and the idle connections, and waits until the requests in
+// progress have been answered or ctx ends. It must be called only once.
+func (s *Server) Shutdown(ctx context.Context) error {
+	closed := s.stop((*conn).closeIfIdle)
+	if err := s.standard.Shutdown(ctx); err != nil {
+		return err
+	}
+	if err := s.running.Drain(ctx); err != nil {
+		return err
+	}
+	return closed
+}
+
+// Close closes the listener and every connection, without waiting for handlers.
+func (s *Server) Close() error {
+	return errors.Join(s.stop((*conn).close), s.standard.Close())
+}
+
+// stop closes the listener, calls end for each connection and waits until no more are accepted.
+func (s *Server) stop(end func(*conn)) error {
+	defer s.serving.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stopping.Store(true)
+	for c := range s.conns {
+		end(c)
+	}
+	if s.listener != nil {
+		if err := s.listener.Close(); !errors.Is(err, net.ErrClosed) {
+			return err
+		}
+	}
+	return nil
+}
