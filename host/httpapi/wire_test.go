@@ -13,8 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi"
+	"github.com/cocache/cocache/host/internal/httpserver"
+	listener "github.com/cocache/cocache/host/listen"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -22,11 +25,16 @@ import (
 // listen serves h on a loopback port.
 func listen(t *testing.T, h http.Handler) (addr string) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := listener.Open("http", config.Listener{Address: "127.0.0.1:0"}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv := &http.Server{Handler: h, ReadTimeout: 500 * time.Millisecond, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, 0)}
+	srv := httpserver.New(l.HTTP(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength != 0 { // instead of the listener's minute; fails only on a closed connection
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(500 * time.Millisecond))
+		}
+		h.ServeHTTP(w, r)
+	})))
 	done := make(chan struct{})
 	go func() { srv.Serve(l); close(done) }()
 	t.Cleanup(func() { srv.Close(); <-done })

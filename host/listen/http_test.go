@@ -20,14 +20,15 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi"
+	"github.com/cocache/cocache/host/internal/httpserver"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
 // serve serves h until the test ends.
-func serve(t testing.TB, l *Listener, h http.Handler) *http.Server {
+func serve(t testing.TB, l *Listener, h http.Handler) *httpserver.Server {
 	t.Helper()
-	server := l.HTTP(h)
+	server := httpserver.New(l.HTTP(h))
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()
 	t.Cleanup(func() {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/httpserver"
 )
 
 // pipes is a listener inside this process, for time that is not real.
@@ -66,7 +67,7 @@ func bubble(t *testing.T, h http.Handler, use func(t *testing.T, c *http.Client)
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, p := inner()
-				server := l.HTTP(h)
+				server := httpserver.New(l.HTTP(h))
 				served := make(chan error)
 				go func() { served <- server.Serve(l) }()
 				transport := &http.Transport{DialContext: p.dial, Protocols: new(http.Protocols), DisableCompression: true}
@@ -202,7 +203,7 @@ func (dripping) Read([]byte) (int, error) {
 func TestNoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, p := inner()
-		server := l.HTTP(http.HandlerFunc(hello))
+		server := httpserver.New(l.HTTP(http.HandlerFunc(hello)))
 		served := make(chan error)
 		go func() { served <- server.Serve(l) }()
 		idle, _ := p.dial(t.Context(), "", "")

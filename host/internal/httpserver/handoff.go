@@ -63,7 +63,7 @@ func (c *replayConn) CloseWrite() error {
 
 // handoffListener is the listener from which http.Server accepts connections.
 type handoffListener struct {
-	addr   net.Addr
+	source net.Listener // that accepted the connections
 	conns  chan net.Conn
 	closed chan struct{}
 	close  func()
@@ -97,4 +97,4 @@ func (l *handoffListener) Close() error {
 	return nil
 }
 
-func (l *handoffListener) Addr() net.Addr { return l.addr }
+func (l *handoffListener) Addr() net.Addr { return l.source.Addr() }

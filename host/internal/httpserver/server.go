@@ -78,7 +78,7 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 	defer s.serving.Done()
 
-	s.handoffs.addr = l.Addr()
+	s.handoffs.source = l
 	var standard sync.WaitGroup
 	defer standard.Wait()
 	defer s.handoffs.close()
