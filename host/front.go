@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/endpoint"
 	"github.com/cocache/cocache/host/internal/fdlimit"
+	"github.com/cocache/cocache/host/internal/httpserver"
 	"github.com/cocache/cocache/host/listen"
 )
 
@@ -29,11 +29,17 @@ type server interface {
 	Shutdown(ctx context.Context) error
 }
 
+// httpServer is an *http.Server or an *httpserver.Server.
+type httpServer interface {
+	server
+	Close() error
+}
+
 // webServer closes what it cannot end.
-type webServer struct{ *http.Server }
+type webServer struct{ httpServer }
 
 func (s webServer) Shutdown(ctx context.Context) error {
-	if err := s.Server.Shutdown(ctx); err != nil {
+	if err := s.httpServer.Shutdown(ctx); err != nil {
 		return errors.Join(err, s.Close())
 	}
 	return nil
@@ -49,7 +55,7 @@ func (h *Host) openFronts(on config.Listen) error {
 		at   config.Listener
 		make func(*listen.Listener) server
 	}{
-		{"http", on.HTTP, func(l *listen.Listener) server { return webServer{l.HTTP(h)} }},
+		{"http", on.HTTP, func(l *listen.Listener) server { return webServer{httpserver.New(l.HTTP(h))} }},
 		{"resp", on.RESP, func(*listen.Listener) server { return h.resp() }},
 		{"admin", on.Admin, func(l *listen.Listener) server { return webServer{l.HTTP(h.Admin())} }},
 	} {
