@@ -97,13 +97,12 @@ func (c *Cache) joinFlights(ctx context.Context, parent *loaderCall, after fligh
 		if !r.seat.Leads {
 			continue
 		}
-		item, done := Item{Err: ErrClosed}, true
-		if open {
-			item, done = r.awaitFastRead(ctx, &room)
+		item := &items[r.index]
+		if !open {
+			*item = Item{Err: ErrClosed}
 		}
-		if done {
+		if r.answered = !open || r.awaitFastRead(ctx, &room, item); r.answered {
 			r.group().Finish(r.flight, r.result(item))
-			r.answer(items, item)
 			continue
 		}
 		r.group().Launch(ctx, r.flight)
@@ -176,31 +175,35 @@ func (c *Cache) sendFastReads(ctx context.Context, reads []read) {
 	}
 }
 
-// awaitFastRead waits for the fast read, if one was sent. Without a hit, the item has
-// an error only if no reply arrived.
-func (r *read) awaitFastRead(ctx context.Context, room *budget) (item Item, hit bool) {
+// awaitFastRead waits for the fast read, if one was sent, and writes to the zero item. Without
+// a hit, it sets an error only if no reply arrived.
+func (r *read) awaitFastRead(ctx context.Context, room *budget, item *Item) (hit bool) {
 	if !r.fastSent {
-		return Item{}, false
+		return false
 	}
 	if !r.fast.Wait(ctx) {
-		return Item{Err: context.Cause(ctx)}, false
+		item.Err = context.Cause(ctx)
+		return false
 	}
 	reading, err := r.fast.Reading(r.policy.Limits.MaxValueBytes)
 	if r.classify(&reading) != l1.Hit || r.needsVerifying(&reading.Entry) {
-		return Item{Err: err}, false
+		item.Err = err
+		return false
 	}
 	if !room.take(reading.Entry.Payload) {
-		return Item{Err: TooMuch(r.policy.Limits.MaxBatchBytes)}, true
+		item.Err = TooMuch(r.policy.Limits.MaxBatchBytes)
+		return true
 	}
-	return Item{Lookup: r.storeHit(&reading)}, true
+	item.Lookup = r.storeHit(&reading)
+	return true
 }
 
 // run takes keys through the rest of the path and finishes every one of them.
 func (c *Cache) run(ctx context.Context, loads []*load, room budget) {
 	for _, l := range loads {
-		item, hit := l.awaitFastRead(ctx, &room) // the leader may have left before the reply
+		var item Item
 		switch {
-		case hit:
+		case l.awaitFastRead(ctx, &room, &item): // the leader may have left before the reply
 			l.finish(item.Lookup, item.Err)
 		case !l.takeStamp():
 			l.withoutL1(PendingInvalidation, errPending)

@@ -74,19 +74,23 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 		return nil
 	}
 	began := time.Now()
-	item := c.fetchOne(ctx, inLoader, key, w, own)
-	c.recordRead(&item, time.Since(began))
+	items := make([]Item, 1)
+	c.fetchOne(ctx, inLoader, key, w, own, items)
+	item := &items[0]
+	c.recordRead(item, time.Since(began))
 	*found = item.Lookup
 	found.PassedL2 = held && item.Err == nil
 	return item.Err
 }
 
 // fetchOne translates a caller's options and sends its key down the load path.
-func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want, own loader.Loader) Item {
+func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want, own loader.Loader, items []Item) {
 	if w.Held {
-		return c.peek(ctx, key)
+		items[0] = c.peek(ctx, key)
+		return
 	}
-	r := read{Cache: c, key: key, callerLoader: own, maxStale: w.MaxStale, latest: w.MaxAge != 0 || w.Anew}
+	reads := []read{{Cache: c, key: key, callerLoader: own, maxStale: w.MaxStale, latest: w.MaxAge != 0 || w.Anew}}
+	r := &reads[0]
 	if inLoader || w.Anew {
 		r.maxStale = policy.Off
 	}
@@ -94,9 +98,7 @@ func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want,
 	if w.Anew && c.loader != nil {
 		r.mode = modeReload
 	}
-	var items [1]Item
-	c.fetch(ctx, []read{r}, items[:])
-	return items[0]
+	c.fetch(ctx, reads, items)
 }
 
 // peek reads L1 without a flight, so that it never waits for a load.
@@ -106,7 +108,7 @@ func (c *Cache) peek(ctx context.Context, key string) Item {
 	}
 	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
 	c.sendFastReads(ctx, reads)
-	if item, hit := reads[0].awaitFastRead(ctx, new(unlimited)); hit { // saves allocating a load
+	if item := (Item{}); reads[0].awaitFastRead(ctx, new(unlimited), &item) { // saves allocating a load
 		reads[0].recordInput(loaderCallOf(ctx), &item)
 		return item
 	}

@@ -19,8 +19,8 @@ type result struct {
 	graceRefused bool   // L1 had an expired value that the leader did not accept
 }
 
-func (r *read) result(item Item) result {
-	return result{Item: item, seq: r.seq, basis: r.basis, epoch: r.epoch}
+func (r *read) result(item *Item) result {
+	return result{Item: *item, seq: r.seq, basis: r.basis, epoch: r.epoch}
 }
 
 // group returns the read's singleflight group. Forced reloads have their own, so that

@@ -60,7 +60,7 @@ func (r *read) stale(copy *l1.Copy) (found Lookup, ok bool) {
 // or goes on waiting.
 func (r *read) offerStale(copy *l1.Copy) {
 	if found, ok := r.stale(copy); ok && r.flight != nil {
-		res := r.result(Item{Lookup: found})
+		res := r.result(&Item{Lookup: found})
 		res.basis = r.basisOf(&copy.Entry)
 		r.group().Offer(r.flight, res)
 	}

@@ -126,7 +126,7 @@ func (l *load) finish(found Lookup, err error) {
 	l.Item = Item{found, err}
 	l.advance(stepDone)
 	if l.flight != nil {
-		res := l.result(l.Item)
+		res := l.result(&l.Item)
 		res.graceRefused = l.grace.refused
 		l.group().Finish(l.flight, res)
 	} else if l.grace.done != nil {

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strconv"
 	"strings"
 	"time"
 	"unsafe"
@@ -157,28 +158,36 @@ func (e Entry) Left(now int64) (left time.Duration, ok bool) {
 }
 
 // Decode reads an entry.
-func Decode(s string) (Entry, error) {
+func Decode(s string) (e Entry, err error) {
+	if err = e.decode(s); err != nil {
+		e = Entry{}
+	}
+	return e, err
+}
+
+// decode works in place, because copying an Entry costs about as much as decoding it.
+func (e *Entry) decode(s string) error {
 	if len(s) < formatAt+1 || s[magicAt:formatAt] != magic {
-		return Entry{}, ErrForeign
+		return ErrForeign
 	}
 	switch f := Format(s[formatAt]); {
 	case f > Extended:
-		return Entry{}, ErrNewer
+		return ErrNewer
 	case f < Plain:
-		return Entry{}, fmt.Errorf("%w: format %q", ErrForeign, f)
+		return fmt.Errorf("%w: format %q", ErrForeign, f)
 	}
 	if len(s) < HeaderSize {
-		return Entry{}, fmt.Errorf("%w: header truncated at %d bytes", ErrForeign, len(s))
+		return fmt.Errorf("%w: header truncated at %d bytes", ErrForeign, len(s))
 	}
-	return decodeFields(s)
+	return e.decodeFields(s)
 }
 
-func decodeFields(s string) (Entry, error) {
-	e := Entry{State: State(s[stateAt])}
+func (e *Entry) decodeFields(s string) error {
+	e.State = State(s[stateAt])
 	switch e.State {
 	case Lease, Value, Negative, Stale, Tombstone:
 	default:
-		return Entry{}, fmt.Errorf("%w: state %q", ErrForeign, s[stateAt])
+		return fmt.Errorf("%w: state %q", ErrForeign, s[stateAt])
 	}
 	copy(e.Token[:], s[tokenAt:issuedAt])
 	copy(e.WriteID[:], s[writeIDAt:codecAt])
@@ -194,7 +203,7 @@ func decodeFields(s string) (Entry, error) {
 	} {
 		n, ok := digits(s[f.at : f.at+f.size])
 		if !ok {
-			return Entry{}, fmt.Errorf("%w: invalid number at offset %d", ErrForeign, f.at)
+			return fmt.Errorf("%w: invalid number at offset %d", ErrForeign, f.at)
 		}
 		*f.into = int64(n)
 	}
@@ -202,39 +211,42 @@ func decodeFields(s string) (Entry, error) {
 	e.Version, ok1 = digits(s[versionAt : versionAt+versionSize])
 	e.Floor, ok2 = digits(s[floorAt : floorAt+versionSize])
 	if !ok1 || !ok2 {
-		return Entry{}, fmt.Errorf("%w: invalid version field", ErrForeign)
+		return fmt.Errorf("%w: invalid version field", ErrForeign)
 	}
-	return decodeBody(e, s)
+	return e.decodeBody(s)
 }
 
-func decodeBody(e Entry, s string) (Entry, error) {
+func (e *Entry) decodeBody(s string) error {
 	typeSize, digestSize := int(s[typeSizeAt]), int(s[digestSizeAt])
 	size := int(binary.BigEndian.Uint32([]byte(s[sizeAt:HeaderSize])))
 	typeAt := HeaderSize + digestSize
 	if typeSize > MaxContentType || digestSize != 0 && digestSize != DigestSize || len(s) != typeAt+typeSize+size {
-		return Entry{}, fmt.Errorf("%w: size fields do not match the length", ErrForeign)
+		return fmt.Errorf("%w: size fields do not match the length", ErrForeign)
 	}
 	e.Codec = s[codecAt]
 	e.Digest = s[HeaderSize:typeAt]
 	e.ContentType = s[typeAt : typeAt+typeSize]
 	if Format(s[formatAt]) == Extended {
-		return decodeExtended(e, s[typeAt+typeSize:])
+		return e.decodeExtended(s[typeAt+typeSize:])
 	}
 	if Format(s[formatAt]) == Compressed {
 		if size == 0 {
-			return Entry{}, fmt.Errorf("%w: empty compressed payload", ErrForeign)
+			return fmt.Errorf("%w: empty compressed payload", ErrForeign)
 		}
 		e.Compressed = s[typeAt+typeSize:]
-		return e, nil // the digest is that of the payload
+		return nil // the digest is that of the payload
 	}
 	e.Payload = s[typeAt+typeSize:]
 	if e.Digest != "" && e.Digest != digest(s[versionAt:HeaderSize], s[typeAt:]) {
-		return Entry{}, fmt.Errorf("%w: digest mismatch", ErrForeign)
+		return fmt.Errorf("%w: digest mismatch", ErrForeign)
 	}
-	return e, nil
+	return nil
 }
 
-const unset = "00000000000000000000"
+const (
+	unset      = "00000000000000000000"
+	safeDigits = 19 // cannot overflow 64 bits
+)
 
 // digits reads a fixed-width decimal number, refusing all but digits and what
 // does not fit 64 bits.
@@ -245,7 +257,7 @@ func digits(s string) (uint64, bool) {
 	var n uint64
 	for i := range len(s) {
 		d := uint64(s[i] - '0')
-		if d > 9 || n > (1<<64-1-d)/10 {
+		if d > 9 || i >= safeDigits && n > (1<<64-1-d)/10 {
 			return 0, false
 		}
 		n = n*10 + d
@@ -298,7 +310,8 @@ func fields(version uint64, writeID Token, b Body, digestSize int) (string, erro
 		return "", fmt.Errorf("payload of %d bytes exceeds the limit of %d", size, uint32(math.MaxUint32))
 	}
 	text := make([]byte, 0, HeaderSize-versionAt)
-	text = fmt.Appendf(text, "%020d", version)
+	number := strconv.FormatUint(version, 10)
+	text = append(append(text, unset[len(number):]...), number...)
 	text = append(text, writeID[:]...)
 	text = append(text, b.Codec, byte(len(b.ContentType)), byte(digestSize))
 	return string(binary.BigEndian.AppendUint32(text, uint32(size))), nil

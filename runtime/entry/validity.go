@@ -48,25 +48,25 @@ func (b Body) extension() string {
 	return string(header) + string(b.Validity.Witnesses)
 }
 
-func decodeExtended(e Entry, s string) (Entry, error) {
+func (e *Entry) decodeExtended(s string) error {
 	if len(s) < extensionHeader || s[0]&^(flagCompressed|flagTracked) != 0 || e.Digest != "" {
-		return Entry{}, fmt.Errorf("%w: invalid format 3 header", ErrForeign)
+		return fmt.Errorf("%w: invalid format 3 header", ErrForeign)
 	}
 	flags, size := s[0], uint64(binary.BigEndian.Uint32([]byte(s[9:extensionHeader])))
 	e.Validity = Validity{Tracked: flags&flagTracked != 0, Generation: binary.BigEndian.Uint64([]byte(s[1:9]))}
 	if s = s[extensionHeader:]; size > uint64(len(s)) || !Witnesses(s[:size]).each(func(Witness) {}) {
-		return Entry{}, fmt.Errorf("%w: invalid witness list", ErrForeign)
+		return fmt.Errorf("%w: invalid witness list", ErrForeign)
 	}
 	e.Validity.Witnesses, s = Witnesses(s[:size]), s[size:]
 	switch {
 	case flags&flagCompressed == 0:
 		e.Payload = s
 	case s == "":
-		return Entry{}, fmt.Errorf("%w: empty compressed payload", ErrForeign)
+		return fmt.Errorf("%w: empty compressed payload", ErrForeign)
 	default:
 		e.Compressed = s
 	}
-	return e, nil
+	return nil
 }
 
 // Witness names a tag or an entry, and what it held when another entry was written.

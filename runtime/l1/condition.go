@@ -136,7 +136,8 @@ func (n *Namespace) alike(r reply, f Fill) (current uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	held, err := n.client.decode(content, int64(len(f.Body.Payload)))
+	var held entry.Entry
+	err = n.client.decode(&held, content, int64(len(f.Body.Payload)))
 	if err != nil || held.Body != f.Body {
 		return f.Version, nil // what cannot be read is another value
 	}

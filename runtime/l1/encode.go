@@ -30,12 +30,15 @@ func (n *Namespace) encode(f Fill, id entry.Token, sealed bool) (e written, err 
 	return e, nil
 }
 
-// decode reads an entry, whose value has most bytes if it is compressed.
-func (c *Client) decode(content string, most int64) (entry.Entry, error) {
-	e, err := entry.Decode(content)
-	if err != nil || e.Compressed == "" {
-		return e, err
+// decode reads an entry into e, which is zero after an error. A compressed value may have most bytes.
+func (c *Client) decode(e *entry.Entry, content string, most int64) (err error) {
+	if *e, err = entry.Decode(content); err == nil && e.Compressed != "" {
+		*e, err = c.decompress(e, most)
 	}
+	return err
+}
+
+func (c *Client) decompress(e *entry.Entry, most int64) (entry.Entry, error) {
 	value, err := c.compressor.Decompress(e.Compressed, most)
 	if err != nil {
 		return entry.Entry{}, fmt.Errorf("%w: %w", entry.ErrForeign, err)

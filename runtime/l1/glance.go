@@ -73,18 +73,28 @@ func (g Glance) Wait(ctx context.Context) bool { return g.read.Wait(ctx) }
 
 // Reading is the answer that Wait has waited for: a Hit, or else a Miss, which says only that Read is to be
 // asked. An error says that Redis did not answer, which nobody should wait for twice. maxValueBytes is as in Ask.
-func (g Glance) Reading(maxValueBytes int64) (Reading, error) {
+func (g Glance) Reading(maxValueBytes int64) (r Reading, err error) {
 	v, err := g.read.Result()
-	if err != nil && unreached(err) {
-		return Reading{}, err
+	if err = g.of.fastReading(&r, v, err, maxValueBytes); r.Kind == Hit {
+		g.of.luck.note(true)
 	}
-	if err != nil || v.Data == "" {
-		return Reading{}, nil
+	return r, err
+}
+
+// fastReading sets r, which must be zero, if a fast read found a live entry. It returns readErr only
+// if Redis did not answer.
+func (n *Namespace) fastReading(r *Reading, v readbatch.Value, readErr error, maxValueBytes int64) error {
+	if readErr != nil && unreached(readErr) {
+		return readErr
 	}
-	e, err := g.of.client.decode(v.Data, maxValueBytes)
-	if kindOf(e, err, v.Now) != Hit {
-		return Reading{}, nil
+	if readErr != nil || v.Data == "" {
+		return nil
 	}
-	g.of.luck.note(true)
-	return hitOf(e, v.Data, v.Now), nil
+	err := n.client.decode(&r.Entry, v.Data, maxValueBytes)
+	if kindOf(&r.Entry, err, v.Now) != Hit {
+		*r = Reading{}
+		return nil
+	}
+	r.setHit(v.Data, v.Now)
+	return nil
 }

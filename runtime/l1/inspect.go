@@ -38,13 +38,13 @@ func (n *Namespace) Inspect(ctx context.Context, key string, maxValueBytes int64
 		return h, failure("get", err)
 	}
 	h.Size = len(content)
-	h.Entry, err = n.client.decode(content, maxValueBytes)
-	h.Kind = kindOf(h.Entry, err, h.Now)
+	err = n.client.decode(&h.Entry, content, maxValueBytes)
+	h.Kind = kindOf(&h.Entry, err, h.Now)
 	return h, nil
 }
 
 // kindOf goes by the times in the entry, as the scripts do.
-func kindOf(e entry.Entry, err error, now int64) Kind {
+func kindOf(e *entry.Entry, err error, now int64) Kind {
 	switch alive := e.Until > now; {
 	case errors.Is(err, entry.ErrNewer):
 		return Newer

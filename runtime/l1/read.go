@@ -88,7 +88,7 @@ func (n *Namespace) Read(ctx context.Context, key string, ask Ask) (Reading, err
 	r, err := n.one(ctx, call)
 	n.luck.note(r.tag == tagValue)
 	if err == nil && r.tag == tagLong {
-		return n.readLong(ctx, key, ask, r)
+		return n.readOneLong(ctx, key, ask, r)
 	}
 	if err != nil {
 		return Reading{}, err
@@ -96,15 +96,36 @@ func (n *Namespace) Read(ctx context.Context, key string, ask Ask) (Reading, err
 	return n.reading(r, token, ask)
 }
 
-// readLong is Read of an entry that was too long for a shared trip.
-func (n *Namespace) readLong(ctx context.Context, key string, ask Ask, said reply) (Reading, error) {
+// readOneLong is Read of an entry that was too long for a shared trip.
+func (n *Namespace) readOneLong(ctx context.Context, key string, ask Ask, said reply) (Reading, error) {
 	length, err := number(said, 0)
 	if err != nil {
 		return Reading{}, err
 	}
 	outcome, left := make([]Outcome, 1), int64(math.MaxInt64)
-	n.readTrip(ctx, trip[string]{items: []string{key}, at: []int{0}, bytes: int(length)}, anyLength, ask, &left, outcome)
+	n.readLong(ctx, trip[string]{items: []string{key}, at: []int{0}, bytes: int(length)}, ask, &left, outcome)
 	return outcome[0].Reading, outcome[0].Err
+}
+
+// readLong reads entries whose total length is known. It tries a fast read first (I18), because
+// a script would copy each entry into Lua and out again.
+func (n *Namespace) readLong(ctx context.Context, t trip[string], ask Ask, left *int64, outcomes []Outcome) {
+	if ask.RefreshWindow == 0 && n.client.opts.Glances != GlanceNever {
+		rest := trip[string]{bytes: t.bytes}
+		values, errs := n.reader.GetLarge(ctx, t.items, t.bytes)
+		for i, at := range t.at {
+			o := &outcomes[at]
+			if o.Err = n.fastReading(&o.Reading, values[i], errs[i], ask.MaxValueBytes); o.Reading.Kind == Hit {
+				o.fit(left)
+			} else if o.Err == nil {
+				rest.items, rest.at = append(rest.items, t.items[i]), append(rest.at, at)
+			}
+		}
+		t = rest
+	}
+	if len(t.items) > 0 {
+		n.readTrip(ctx, t, anyLength, ask, left, outcomes)
+	}
 }
 
 // ReadAll reads keys, in one round trip for each keysPerTrip and more for what is long,
@@ -120,7 +141,7 @@ func (n *Namespace) ReadAll(ctx context.Context, keys []string, ask Ask) []Outco
 			}
 			return
 		}
-		n.readTrip(ctx, t, anyLength, ask, &left, outcomes)
+		n.readLong(ctx, t, ask, &left, outcomes)
 	}
 	sendShort := func(t trip[string]) {
 		for i, length := range n.readTrip(ctx, t, longestOf(len(t.items)), ask, &left, outcomes) {
@@ -225,8 +246,8 @@ func (n *Namespace) staleCopy(r reply, at int, ask Ask) (*Copy, error) {
 	if err != nil || content == "" {
 		return nil, err
 	}
-	e, err := n.client.decode(content, ask.MaxValueBytes)
-	if err != nil {
+	var e entry.Entry
+	if n.client.decode(&e, content, ask.MaxValueBytes) != nil {
 		return nil, nil // as good as none: the reader waits or loads
 	}
 	return &Copy{Entry: e, Age: time.Duration(max(r.now-e.InvalidatedAt, 0)) * time.Millisecond}, nil
@@ -238,11 +259,12 @@ func (n *Namespace) hit(r reply, token entry.Token, ask Ask) (Reading, error) {
 	if err1 != nil || err2 != nil {
 		return Reading{}, failure(readScript.verb, fmt.Errorf("unexpected reply: %w, %w", err1, err2))
 	}
-	e, err := n.client.decode(content, ask.MaxValueBytes)
-	if err != nil { // the script knows only the header's outline
+	var reading Reading
+	e := &reading.Entry
+	if n.client.decode(e, content, ask.MaxValueBytes) != nil { // the script knows only the header's outline
 		return Reading{Kind: Unreadable, Content: content}, nil
 	}
-	reading := hitOf(e, content, r.now)
+	reading.setHit(content, r.now)
 	if refresh == "granted" {
 		reading.Token = token
 	}
@@ -256,11 +278,11 @@ func (n *Namespace) hit(r reply, token entry.Token, ask Ask) (Reading, error) {
 	return reading, nil
 }
 
-// hitOf is an entry that lives at the server's time now.
-func hitOf(e entry.Entry, content string, now int64) Reading {
-	left, ends := e.Left(now)
+// setHit completes a Reading whose Entry is live at the server's time now.
+func (r *Reading) setHit(content string, now int64) {
+	left, ends := r.Entry.Left(now)
 	if !ends {
 		left = policy.Forever
 	}
-	return Reading{Kind: Hit, Entry: e, Left: left, Content: content}
+	r.Kind, r.Left, r.Content = Hit, left, content
 }

@@ -122,7 +122,7 @@ func (r *Reader) GetAll(ctx context.Context, keys []string, limits Limits, yield
 		remaining := limits.TotalBytes
 		for _, b := range batches {
 			if remaining >= 0 {
-				b.values, b.errs = r.fetch(ctx, b)
+				b.values, b.errs = r.fetch(ctx, b.keys, b.limit, 0)
 			}
 			for _, v := range b.values {
 				remaining -= int64(len(v.Data))
@@ -130,6 +130,12 @@ func (r *Reader) GetAll(ctx context.Context, keys []string, limits Limits, yield
 			close(b.done)
 		}
 	})
+}
+
+// GetLarge reads values of any size in one round trip, and waits for them. Their expected total
+// size chooses the connection and the timeout.
+func (r *Reader) GetLarge(ctx context.Context, keys []string, bytes int) ([]Value, []error) {
+	return r.fetch(ctx, keys, wholeValue, bytes)
 }
 
 func (r *Reader) join(key string) Future {
@@ -153,7 +159,7 @@ func (r *Reader) seal(b *batch) {
 
 // complete sends a batch of single reads and wakes their callers.
 func (r *Reader) complete(ctx context.Context, b *batch) {
-	b.values, b.errs = r.fetch(ctx, b)
+	b.values, b.errs = r.fetch(ctx, b.keys, b.limit, 0)
 	r.active.Add(-int32(len(b.keys)))
 	close(b.done)
 }
@@ -182,9 +188,12 @@ func (getRange) Op() string     { return "glance" } // a metric label
 func (getRange) ReadOnly() bool { return true }
 func (g getRange) Key() string  { return g.key }
 
-func (r *Reader) fetch(ctx context.Context, b *batch) ([]Value, []error) {
-	reads, end, bytes := make([]getRange, len(b.keys)), strconv.Itoa(b.limit), 0
-	for i, key := range r.Qualify(b.keys...) {
+// wholeValue is the end offset that means the last byte.
+const wholeValue = -1
+
+func (r *Reader) fetch(ctx context.Context, keys []string, limit, replyBytes int) ([]Value, []error) {
+	reads, end, bytes := make([]getRange, len(keys)), strconv.Itoa(limit), replyBytes
+	for i, key := range r.Qualify(keys...) {
 		reads[i] = getRange{key, end}
 		bytes += len(key) + len(end)
 	}
