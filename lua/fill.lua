@@ -28,8 +28,8 @@ if type(head) == 'table' then
 end
 if not string.find(head, '^\255\204[123]') or string.sub(head, 5, 28) ~= ARGV[1] then return {'refused', clock} end
 
-local NONE = string.rep('\0', 24) .. string.rep('0', 15)
-local tail, floor, floor_left = ARGV[4], string.rep('0', 35), 0
+local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\000000000000000000' -- no token (24 bytes) and no time (15)
+local tail, floor, floor_left = ARGV[4], '00000000000000000000000000000000000', 0
 if ARGV[5] == '1' then
   local least, lease = string.rep('0', 20), string.sub(head, 4, 4) == 'L'
   floor_left = tonumber(string.sub(head, 79, 93)) - now
@@ -53,7 +53,7 @@ end
 if ARGV[3] == '0' then floor_left = math.max(floor_left, 1) end -- PX must be positive
 
 local ends = ARGV[3] == '-1' and 999999999999999 or now + tonumber(ARGV[3])
-local entry = '\255\204' .. ARGV[2] .. NONE .. pad(ends) .. floor .. string.rep('0', 30) .. tail
+local entry = '\255\204' .. ARGV[2] .. NONE .. pad(ends) .. floor .. '000000000000000000000000000000' .. tail
 if ARGV[3] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else

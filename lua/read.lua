@@ -23,9 +23,9 @@
 --   newer now                    an entry of a later format
 --   foreign-type now             not a string
 -- Keeps: I2 I4 I8 I14 I15 I19
-local NONE = string.rep('\0', 24)
+local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- literals, because string.rep would take a tenth of the script's time
 local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
-local stale_until, floor_until, floor = 0, 0, string.rep('0', 35)
+local stale_until, floor_until, floor = 0, 0, '00000000000000000000000000000000000'
 
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
@@ -85,5 +85,6 @@ if stale_until > now then
   return {'lease', clock, entry, string.sub(floor, 1, 20)}
 end
 redis.call('SET', KEYS[1], '\255\2041L' .. ARGV[2] .. clock .. pad(now + life)
-  .. floor .. string.rep('0', 50) .. NONE .. string.rep('\0', 7), 'PX', lasts == life and ARGV[3] or string.format('%.0f', lasts))
+  .. floor .. '00000000000000000000000000000000000000000000000000' .. NONE .. '\0\0\0\0\0\0\0',
+  'PX', lasts == life and ARGV[3] or string.format('%.0f', lasts))
 return {'lease', clock, '', string.sub(floor, 1, 20)}

@@ -30,7 +30,7 @@ func (h heavy) Sent(c wire.Command) wire.Fate {
 }
 
 func (h heavy) Answered(_ wire.Command, answer wire.Message) wire.Fate {
-	if length(answer.Words()) < bulkFrom {
+	if len(answer.Text)+length(answer.Words()) < bulkFrom {
 		return wire.Fate{}
 	}
 	return wire.Fate{Delay: h.takes, Lost: h.lost}

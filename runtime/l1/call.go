@@ -41,6 +41,23 @@ func (n *Namespace) one(ctx context.Context, c call) (reply, error) {
 	return replies[0], errs[0]
 }
 
+// coalesced is like one, but shares the round trip with concurrent calls, and then outlasts the
+// cancellation of ctx. Calls stay alone in a cluster, where one unresponsive primary would delay
+// them all, and if they are large or have their own deadline.
+func (n *Namespace) coalesced(ctx context.Context, c call) (reply, error) {
+	_, hasDeadline := ctx.Deadline()
+	share := !hasDeadline && ctx.Err() == nil && length(c.keys)+length(c.args) <= shortAnswer && !n.client.redis.IsCluster()
+	b, index := n.calls.Join(c, share)
+	if index == 0 {
+		if b.Shared {
+			ctx = context.Background()
+		}
+		n.calls.Send(b, func(calls []call) ([]reply, []error) { return n.do(ctx, 0, calls...) })
+	}
+	<-b.Done
+	return b.Results[index], b.Errs[index]
+}
+
 // do runs calls in one round trip, and schedules the release of leases that failures leave behind.
 func (n *Namespace) do(ctx context.Context, replyBytes int, calls ...call) ([]reply, []error) {
 	bytes := max(replyBytes, size(calls))

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
-	"github.com/cocache/cocache/runtime/internal/readbatch"
+	"github.com/cocache/cocache/runtime/internal/coalesce"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/wire"
 )
@@ -152,7 +152,7 @@ func TestWhoGlancesAloneMayLeave(t *testing.T) {
 // Of readers who glance together each gets its own, whoever leaves.
 func TestGlancesTogether(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
-		const n = 3 * readbatch.MaxCoalesced
+		const n = 3 * coalesce.MaxRequests
 		for i := range n {
 			w.put(fmt.Sprint(i), value(fmt.Sprint(i)))
 		}

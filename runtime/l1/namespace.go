@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/coalesce"
 	"github.com/cocache/cocache/runtime/internal/readbatch"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -29,6 +30,7 @@ type Namespace struct {
 	bulk       transport.BulkLimiter
 	luck       luck
 	reader     *readbatch.Reader
+	calls      coalesce.Group[call, reply]
 	saidSteady bool // at the last heartbeat; of Client.announceAll alone
 }
 
@@ -105,7 +107,7 @@ func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f F
 	if err != nil {
 		return Filled{}, err
 	}
-	return filled(n.one(ctx, call))
+	return filled(n.coalesced(ctx, call))
 }
 
 func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (call, error) {

@@ -82,10 +82,15 @@ type Outcome struct {
 	Err     error
 }
 
-// Read reads a key, taking what ask names in the same step.
+// Read reads a key, taking what ask names in the same step. A read that asks for the lease may wait
+// for its reply after ctx is canceled, for at most the command timeout.
 func (n *Namespace) Read(ctx context.Context, key string, ask Ask) (Reading, error) {
 	call, token := n.readCall(key, ask, bulkFrom)
-	r, err := n.one(ctx, call)
+	send := n.one
+	if ask.Lease {
+		send = n.coalesced
+	}
+	r, err := send(ctx, call)
 	n.luck.note(r.tag == tagValue)
 	if err == nil && r.tag == tagLong {
 		return n.readOneLong(ctx, key, ask, r)

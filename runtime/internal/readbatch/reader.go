@@ -5,21 +5,15 @@ package readbatch
 
 import (
 	"context"
-	"runtime"
 	"slices"
 	"strconv"
-	"sync"
-	"sync/atomic"
 
+	"github.com/cocache/cocache/runtime/internal/coalesce"
 	"github.com/cocache/cocache/runtime/internal/serverclock"
 	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/cocache/cocache/runtime/stack"
 	"github.com/redis/rueidis"
 )
-
-// MaxCoalesced is the most single reads that share a round trip. It is small enough that the
-// callers of one batch have work to do while Redis serves the next.
-const MaxCoalesced = 32
 
 // Reader reads the keys of one tenant. It is safe for concurrent use.
 type Reader struct {
@@ -27,9 +21,7 @@ type Reader struct {
 	Bulk    transport.BulkLimiter
 	Qualify func(keys ...string) []string // returns the names of keys in Redis
 
-	active atomic.Int32 // calls of Get without a result yet
-	mu     sync.Mutex
-	open   *batch // guarded by mu; the batch that still accepts keys, or nil
+	singles coalesce.Group[string, Value]
 }
 
 // Value is the result of a read. Data is empty if the key is missing, was skipped, or holds more
@@ -39,33 +31,25 @@ type Value struct {
 	Now  int64 // the server's time after the read, in Unix milliseconds
 }
 
-type batch struct {
-	keys   []string      // guarded by Reader.mu while the batch is open
-	limit  int           // bytes per value
-	done   chan struct{} // closed when values and errs are final
-	values []Value       // nil if the batch was skipped
-	errs   []error
-}
-
-func newBatch(keys []string, limit int) *batch {
-	return &batch{keys: keys, limit: limit, done: make(chan struct{})}
-}
+// batch has no Results if it was skipped.
+type batch = coalesce.Batch[string, Value]
 
 // Future is a read in progress. It completes even if the caller that started it gives up.
 type Future struct {
 	batch *batch
 	index int
+	limit int // bytes per value
 }
 
 // Wait reports whether the result arrived before ctx ended.
 func (f Future) Wait(ctx context.Context) bool {
 	select {
-	case <-f.batch.done:
+	case <-f.batch.Done:
 		return true
 	default:
 	}
 	select {
-	case <-f.batch.done:
+	case <-f.batch.Done:
 		return true
 	case <-ctx.Done():
 		return false
@@ -75,29 +59,27 @@ func (f Future) Wait(ctx context.Context) bool {
 // Result must be called only after Wait has returned true.
 func (f Future) Result() (Value, error) {
 	b := f.batch
-	if b.values == nil || len(b.values[f.index].Data) > b.limit {
+	if b.Results == nil || len(b.Results[f.index].Data) > f.limit {
 		return Value{}, nil
 	}
-	return b.values[f.index], b.errs[f.index]
+	return b.Results[f.index], b.Errs[f.index]
 }
 
 // Get starts reading a value of up to transport.BulkBytes. Reads are not coalesced in a cluster,
 // where one unresponsive primary would delay them all. Get blocks only if ctx cannot be canceled.
 func (r *Reader) Get(ctx context.Context, key string) Future {
-	if r.active.Add(1) == 1 || r.Client.IsCluster() {
-		b := newBatch([]string{key}, transport.BulkBytes)
-		r.start(ctx, func(ctx context.Context) { r.complete(ctx, b) })
-		return Future{b, 0}
+	b, index := r.singles.Join(key, !r.Client.IsCluster())
+	if index == 0 {
+		send := func(ctx context.Context) {
+			r.singles.Send(b, func(keys []string) ([]Value, []error) { return r.fetch(ctx, keys, transport.BulkBytes, 0) })
+		}
+		if b.Shared {
+			r.detach(send)
+		} else {
+			r.start(ctx, send)
+		}
 	}
-	f := r.join(key)
-	if f.index == 0 {
-		r.detach(func(ctx context.Context) {
-			runtime.Gosched() // Let runnable callers join.
-			r.seal(f.batch)
-			r.complete(ctx, f.batch)
-		})
-	}
-	return f
+	return Future{b, index, transport.BulkBytes}
 }
 
 // Limits bound a call of GetAll.
@@ -112,22 +94,22 @@ type Limits struct {
 func (r *Reader) GetAll(ctx context.Context, keys []string, limits Limits, yield func(Future)) {
 	var batches []*batch
 	for chunk := range slices.Chunk(keys, limits.BatchKeys) {
-		b := newBatch(chunk, limits.ValueBytes(len(chunk)))
+		b, limit := coalesce.NewBatch[string, Value](chunk), limits.ValueBytes(len(chunk))
 		batches = append(batches, b)
 		for i := range chunk {
-			yield(Future{b, i})
+			yield(Future{b, i, limit})
 		}
 	}
 	r.start(ctx, func(ctx context.Context) {
 		remaining := limits.TotalBytes
 		for _, b := range batches {
 			if remaining >= 0 {
-				b.values, b.errs = r.fetch(ctx, b.keys, b.limit, 0)
+				b.Results, b.Errs = r.fetch(ctx, b.Requests, limits.ValueBytes(len(b.Requests)), 0)
 			}
-			for _, v := range b.values {
+			for _, v := range b.Results {
 				remaining -= int64(len(v.Data))
 			}
-			close(b.done)
+			close(b.Done)
 		}
 	})
 }
@@ -136,32 +118,6 @@ func (r *Reader) GetAll(ctx context.Context, keys []string, limits Limits, yield
 // size chooses the connection and the timeout.
 func (r *Reader) GetLarge(ctx context.Context, keys []string, bytes int) ([]Value, []error) {
 	return r.fetch(ctx, keys, wholeValue, bytes)
-}
-
-func (r *Reader) join(key string) Future {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.open == nil || len(r.open.keys) == MaxCoalesced {
-		r.open = newBatch(make([]string, 0, min(r.active.Load(), MaxCoalesced)), transport.BulkBytes)
-	}
-	r.open.keys = append(r.open.keys, key)
-	return Future{r.open, len(r.open.keys) - 1}
-}
-
-// seal stops b from accepting keys. It must be called before b is sent (I17).
-func (r *Reader) seal(b *batch) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.open == b {
-		r.open = nil
-	}
-}
-
-// complete sends a batch of single reads and wakes their callers.
-func (r *Reader) complete(ctx context.Context, b *batch) {
-	b.values, b.errs = r.fetch(ctx, b.keys, b.limit, 0)
-	r.active.Add(-int32(len(b.keys)))
-	close(b.done)
 }
 
 // start runs task inline only if ctx cannot be canceled. On an otherwise idle connection, rueidis
