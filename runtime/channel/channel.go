@@ -97,6 +97,10 @@ type Subscriber struct {
 	mu         sync.Mutex
 	channels   map[string]*subscription // guarded by mu
 	connection int                      // guarded by mu; number of the living connection
+
+	deferred    map[string]*subscription // guarded by mu; not in channels yet, see Defer
+	connected   bool                     // guarded by mu
+	sharedPulse bool                     // guarded by mu; see choosePulse
 }
 
 type subscription struct {
@@ -111,6 +115,7 @@ type subscription struct {
 	pulse time.Time       // guarded by Subscriber.mu; when this process last heard itself
 
 	rejection error // guarded by Subscriber.mu; the error reply to SUBSCRIBE, until one succeeds
+	lazy      bool  // guarded by Subscriber.mu; made by Defer and never confirmed
 }
 
 func newSubscription(node entry.NodeID, h Handler) *subscription {
@@ -133,6 +138,7 @@ func open(source Source, server string, verbs verbs, strayed chan<- struct{}, op
 	s := &Subscriber{source: source, server: server, verbs: verbs, strayed: strayed, opts: opts, stop: stop,
 		changed:  make(chan struct{}, 1),
 		audits:   make(chan struct{}, 1),
+		deferred: map[string]*subscription{},
 		channels: map[string]*subscription{}}
 	s.stopped.Go(func() { s.run(ctx) })
 	return s
@@ -151,7 +157,7 @@ func (s *Subscriber) Close() {
 func (s *Subscriber) Add(ctx context.Context, channel string, node entry.NodeID, h Handler) error {
 	sub := newSubscription(node, h)
 	s.mu.Lock()
-	if s.channels[channel] != nil {
+	if s.takenLocked(channel) {
 		s.mu.Unlock()
 		return fmt.Errorf("subscribe %s: %w", channel, ErrTaken)
 	}
@@ -200,6 +206,9 @@ func (s *Subscriber) remove(channel string, node entry.NodeID) (wasUp bool) {
 		wasUp = sub.up
 		delete(s.channels, channel)
 	}
+	if sub := s.deferred[channel]; sub != nil && sub.node == node {
+		delete(s.deferred, channel)
+	}
 	signal(s.changed)
 	return wasUp
 }
@@ -211,6 +220,8 @@ func (s *Subscriber) Reliance(channel string) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch sub := s.channels[channel]; {
+	case sub == nil && s.deferred[channel] != nil, sub != nil && sub.lazy:
+		return 0
 	case sub == nil || !sub.up:
 		return s.opts.Heartbeat
 	case sub.audit.OnTrial(time.Now()):
@@ -220,12 +231,13 @@ func (s *Subscriber) Reliance(channel string) time.Duration {
 	}
 }
 
-// Up reports whether every channel is confirmed.
+// Up reports whether every channel is confirmed. A deferred one counts only once Redis has
+// answered, so that a namespace's first read does not affect readiness.
 func (s *Subscriber) Up() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, sub := range s.channels {
-		if !sub.up {
+		if !sub.up && (!sub.lazy || sub.rejection != nil || !s.connected) {
 			return false
 		}
 	}

@@ -67,6 +67,9 @@ func (s *Subscriber) follow(ctx context.Context, conn rueidis.DedicatedClient) e
 		},
 	})
 	l := &link{Subscriber: s, conn: conn, asked: map[string]*subscription{}}
+	if err := l.choosePulse(ctx); err != nil {
+		return err
+	}
 	if err := l.follow(ctx, s.wanted()); err != nil {
 		return err
 	}
@@ -229,11 +232,12 @@ var (
 // beat proves that the connection answers, not only that it can be written to,
 // and that messages come over it.
 func (s *Subscriber) beat(ctx context.Context, l *link) error {
-	if err := l.ping(ctx); err != nil && !said(err) { // an error reply, such as MISCONF, is a sign of life too
-		return fmt.Errorf("heartbeat: %w", err)
-	}
+	// SUBSCRIBE returns at its first confirmation. The reply to PING comes after all of them.
 	if err := l.follow(ctx, s.wanted()); err != nil {
 		return err
+	}
+	if err := l.ping(ctx); err != nil && !said(err) { // an error reply, such as MISCONF, is a sign of life too
+		return fmt.Errorf("heartbeat: %w", err)
 	}
 	cluster := s.source.Cluster()
 	now := time.Now()
@@ -312,7 +316,7 @@ func (s *Subscriber) confirm(connection int, channel string) {
 	}
 	sub.up, sub.since = true, time.Now()
 	sub.confirm()
-	sub.rejection = nil
+	sub.rejection, sub.lazy = nil, false
 }
 
 // letGo: the server has ended a subscription by itself, as it does when the channel's slot
@@ -347,6 +351,7 @@ func (s *Subscriber) current(connection int, channel string) *subscription {
 func (s *Subscriber) down() bool {
 	s.mu.Lock()
 	s.connection++
+	s.connected = false
 	var lost []*subscription
 	for _, sub := range s.channels {
 		if sub.up {

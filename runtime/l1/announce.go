@@ -21,6 +21,9 @@ type announcer struct {
 	pulses     map[string]*audit.Pulse          // guarded by mu; by server
 	refused    bool                             // of announceAll alone; the server said no the last time
 	shards     atomic.Pointer[topology.SlotMap] // of sharded channels; nil: there are none, or none are known
+
+	private    *Namespace // guarded by mu; has only a channel, for the pulse
+	usePrivate bool       // guarded by mu
 }
 
 // Pulse is the latest sign of life of this client that was published over a server, or over
@@ -96,6 +99,9 @@ func (a *announcer) remove(n *Namespace) (was bool) {
 func (a *announcer) all() []*Namespace {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.usePrivate { // it comes first, so it carries the pulse
+		return append([]*Namespace{a.private}, a.namespaces...)
+	}
 	return slices.Clone(a.namespaces)
 }
 
@@ -127,8 +133,8 @@ type announcement struct {
 const announcementsPerTrip = 512
 
 // announceAll says what every namespace has to say; the first on each server, which is the
-// one that joined before all others, says something at every heartbeat. What could not be
-// sent is said at the next.
+// private channel or else the one that joined before all others, says something at every
+// heartbeat. What could not be sent is said at the next.
 func (c *Client) announceAll(ctx context.Context) {
 	now := time.Now()
 	led := map[string]bool{} // by server

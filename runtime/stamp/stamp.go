@@ -32,10 +32,14 @@ func (s Stamp) Before(t Stamp) bool { return s.count < t.count }
 // Stripe is the number of the key's stripe, below Stripes.
 func (s Stamp) Stripe() int { return int(s.stripe) }
 
-// Table is one namespace's stamps in this process.
+// Table is one namespace's stamps in this process. Its stripes take 64 KiB, so they are
+// allocated when they are first needed.
 type Table struct {
-	seed    maphash.Seed
-	stripes [Stripes]stripe
+	seed      maphash.Seed
+	allocated atomic.Pointer[[Stripes]stripe]
+
+	mu      sync.Mutex // held to allocate
+	initial Time       // guarded by mu; the count of every stripe until then
 }
 
 type stripe struct {
@@ -45,17 +49,42 @@ type stripe struct {
 
 // NewTable starts every counter at one.
 func NewTable() *Table {
-	t := &Table{seed: maphash.MakeSeed()}
-	for i := range t.stripes {
-		t.stripes[i].count.Store(1)
+	return &Table{seed: maphash.MakeSeed(), initial: 1}
+}
+
+func (t *Table) stripes() *[Stripes]stripe {
+	if s := t.allocated.Load(); s != nil {
+		return s
 	}
-	return t
+	return t.allocate()
+}
+
+func (t *Table) allocate() *[Stripes]stripe {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.allocated.Load() == nil {
+		s := new([Stripes]stripe)
+		for i := range s {
+			s[i].count.Store(uint64(t.initial))
+		}
+		t.allocated.Store(s)
+	}
+	return t.allocated.Load()
+}
+
+// bumpUnallocated bumps the stripes that do not exist yet, or returns false if they do. A Guard
+// that watches one of them later must still see the bump (I22).
+func (t *Table) bumpUnallocated() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.initial = tick()
+	return t.allocated.Load() == nil
 }
 
 // Note returns the key's stamp as it is now.
 func (t *Table) Note(key string) Stamp {
 	i := uint32(maphash.String(t.seed, key) % Stripes)
-	return Stamp{stripe: i, count: t.stripes[i].count.Load()}
+	return Stamp{stripe: i, count: t.stripes()[i].count.Load()}
 }
 
 // Bump makes every stamp noted for the key so far outdated. When it returns, no
@@ -64,13 +93,16 @@ func (t *Table) Bump(key string) { t.bump(maphash.String(t.seed, key) % Stripes)
 
 // BumpAll bumps every stripe.
 func (t *Table) BumpAll() {
+	if t.bumpUnallocated() {
+		return
+	}
 	for i := range uint64(Stripes) {
 		t.bump(i)
 	}
 }
 
 func (t *Table) bump(i uint64) {
-	s := &t.stripes[i]
+	s := &t.stripes()[i]
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.count.Store(uint64(tick()))
@@ -79,7 +111,7 @@ func (t *Table) bump(i uint64) {
 // Store runs store if no bump has come since noted, holding off bumps until it
 // returns, and reports whether it ran. store must not block or call the table.
 func (t *Table) Store(noted Stamp, store func()) bool {
-	s := &t.stripes[noted.stripe]
+	s := &t.stripes()[noted.stripe]
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count.Load() != noted.count {

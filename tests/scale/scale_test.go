@@ -103,7 +103,7 @@ func (f *fleet) measure(during time.Duration, do func()) cost {
 	return cost{float64(f.commands.Load()-commands) / took, float64(f.deliveries.Load()-deliveries) / took}
 }
 
-// Idle, each instance costs a few commands a second, and its pulse is brought to all; a write
+// Idle, each instance costs a few commands a second, and its pulse is brought to itself; a write
 // is brought to all, and the announcements after it.
 func TestCost(t *testing.T) {
 	sizes := [][2]int{{2, 1}, {10, 5}}
@@ -157,7 +157,7 @@ func (f *fleet) tell(t *testing.T, page io.Writer) {
 	instances := float64(f.instances)
 	fmt.Fprintf(page, "| %d | %d | %.1f | %.1f | %.1f | %.1f | %.1f |\n", f.instances, f.namespaces, float64(connections)/instances,
 		idle.commands/instances, idle.deliveries, (busy.commands-idle.commands)/perSecond, (busy.deliveries-idle.deliveries)/perSecond)
-	if want := instances * instances / heartbeat.Seconds(); math.Abs(idle.deliveries-want) > want/10 {
+	if want := instances / heartbeat.Seconds(); math.Abs(idle.deliveries-want) > want/10 {
 		t.Errorf("%d instances are brought %.1f messages a second while idle, want %.1f", f.instances, idle.deliveries, want)
 	}
 	if each := (busy.deliveries - idle.deliveries) / perSecond; each < instances || each > 4*instances {
