@@ -139,7 +139,8 @@ func (k *call) endBatch() (reply, error) {
 	// Replies are written as they come, so that a batch of large reads does not pile up in memory.
 	s.conn.Out.Array(len(b.commands))
 	for _, words := range b.commands {
-		queued := s.newCall(s.server.command(words[0]), words)
+		var queued call
+		s.initCall(&queued, s.server.command(words[0]), words)
 		if err := s.prepare(&queued, words[0]); err != nil { // the token or the namespace may have changed
 			queued.answer(nil, err)(s.conn.Out)
 			continue

@@ -16,20 +16,20 @@ func (k *call) read() (reply, error) {
 		return nil, k.readFault(k.space, err)
 	}
 	k.sight = sight{found.Source, found.Kind}
-	return func(w *resp.Writer) { k.cmd.shows(w, found) }, nil
+	return func(w *resp.Writer) { k.cmd.shows(w, found.Kind, found.Value) }, nil
 }
 
 // value is what GET shows.
-func value(w *resp.Writer, found cache.Lookup) {
-	if found.Kind == cache.Value {
-		w.Bulk(found.Value)
+func value(w *resp.Writer, kind cache.Kind, text string) {
+	if kind == cache.Value {
+		w.Bulk(text)
 	} else {
 		w.Null()
 	}
 }
 
 // length is what STRLEN shows.
-func length(w *resp.Writer, found cache.Lookup) { w.Int(len(found.Value)) }
+func length(w *resp.Writer, _ cache.Kind, text string) { w.Int(len(text)) }
 
 // values reads several values.
 func (k *call) values(p part) []outcome {
@@ -48,7 +48,7 @@ func allValues(all []outcome) reply {
 	return func(w *resp.Writer) {
 		w.Array(len(all))
 		for _, o := range all {
-			value(w, o.Lookup)
+			value(w, o.Lookup.Kind, o.Lookup.Value)
 		}
 	}
 }

@@ -60,6 +60,7 @@ type Server struct {
 	*pipeline.Server
 	options  Options
 	commands map[string]*command
+	get      *command
 	began    time.Time
 }
 
@@ -81,6 +82,7 @@ func New(o Options) *Server {
 		o.SendTimeout = 30 * time.Second
 	}
 	s := &Server{options: o, commands: commands(), began: time.Now()}
+	s.get = s.commands["get"]
 	s.Server = pipeline.New(pipeline.Options{
 		Open:           func(c *pipeline.Conn) pipeline.Session { return &session{server: s, conn: c} },
 		ArrivalTimeout: o.ArrivalTimeout, SendTimeout: o.SendTimeout, Logger: o.Logger,

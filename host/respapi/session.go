@@ -121,7 +121,7 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 	}
 	defer s.held.Release()
 	k := &s.now
-	*k = s.newCall(cmd, words)
+	s.initCall(k, cmd, words)
 	err := s.prepare(k, words[0])
 	if s.batch != nil && !cmd.ends {
 		s.held.Release() // the batch accounts for its commands
@@ -145,9 +145,11 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 	}}
 }
 
-func (s *session) newCall(cmd *command, words [][]byte) call {
-	return call{server: s.server, cmd: cmd, args: words[1:], ctx: s.conn.Life(), limits: s.limits,
-		mayRead: s.token != nil && s.token.May(tenant.Read)}
+// initCall resets k for a command. Returning a call would copy the large struct twice.
+func (s *session) initCall(k *call, cmd *command, words [][]byte) {
+	*k = call{}
+	k.server, k.cmd, k.args, k.ctx, k.limits = s.server, cmd, words[1:], s.conn.Life(), s.limits
+	k.mayRead = s.token != nil && s.token.May(tenant.Read)
 }
 
 // atHand answers a read of what this process has, without a moment's wait.
@@ -164,7 +166,7 @@ func (s *session) atHand(k *call) bool {
 	found, ok := at.AtHand(k.ctx, k.key)
 	if ok {
 		k.sight = sight{found.Source, found.Kind}
-		k.cmd.shows(s.conn.Out, found)
+		k.cmd.shows(s.conn.Out, found.Kind, found.Value)
 		k.end("ok", nil)
 	}
 	return ok
@@ -172,6 +174,9 @@ func (s *session) atHand(k *call) bool {
 
 // command finds one by its name in any case.
 func (s *Server) command(name []byte) *command {
+	if string(name) == "GET" || string(name) == "get" { // saves the lookup for the most common command
+		return s.get
+	}
 	var lower [16]byte // longer than any
 	if len(name) > len(lower) {
 		return s.commands[other]

@@ -31,10 +31,10 @@ type command struct {
 	one     row     // or
 	many    rowOfMany
 
-	shows func(*resp.Writer, cache.Lookup) // of a row that reads a value: what of it is answered
-	sums  func([]outcome) reply            // of many: what of the outcomes
-	early bool                             // before a token was shown
-	ends  bool                             // a transaction
+	shows func(*resp.Writer, cache.Kind, string) // of a row that reads a value: what of it is answered
+	sums  func([]outcome) reply                  // of many: what of the outcomes
+	early bool                                   // before a token was shown
+	ends  bool                                   // a transaction
 
 	pairs   bool // of many: each key is followed by a value
 	reveals bool // the reply depends on the value, so the read scope is needed too

@@ -159,7 +159,7 @@ func reportRESP(t *testing.T, w *bytes.Buffer) {
 	for _, c := range []struct {
 		pipeline, requests int
 		speed              float64
-	}{{1, 10_000, 0.9}, {16, 160_000, 0.6}} {
+	}{{1, 10_000, 0.9}, {16, 160_000, 1}} {
 		r := row{name: fmt.Sprint(respName, ", 50 connections, pipeline ", c.pipeline), workers: 1}
 		var rate float64 // of the latest run, by its own account, which leaves out its start
 		against := func(address string) func(_, n int) error {

@@ -36,6 +36,8 @@ type Metrics struct {
 
 	answers  known[answer, answerSeries]
 	outcomes known[[2]string, prometheus.Counter] // of commands
+
+	successfulGets func() prometheus.Counter // creates the series on first use
 }
 
 // New makes the series of a process of that version.
@@ -57,6 +59,7 @@ func New(version string) *Metrics {
 		scripts:  timer("cocache_redis_script_duration_seconds", "Round-trip time of Redis scripts.", scriptBounds, "script"),
 		faults:   counter("cocache_redis_errors_total", "Failed Redis commands by cause.", "kind"),
 	}
+	m.successfulGets = sync.OnceValue(func() prometheus.Counter { return m.commands.WithLabelValues("get", "ok") })
 	for _, listener := range []string{"http", "resp", "admin"} {
 		m.refused.WithLabelValues(listener)
 	}
@@ -116,6 +119,10 @@ func (k *known[Labels, Series]) of(labels Labels, find func() Series) Series {
 
 // Command counts one command of the Redis protocol; both are words of fixed lists.
 func (m *Metrics) Command(command, outcome string) {
+	if command == "get" && outcome == "ok" { // the lookup below would cost as much as a pipelined hit in L2
+		m.successfulGets().Inc()
+		return
+	}
 	m.outcomes.of([2]string{command, outcome}, func() prometheus.Counter { return m.commands.WithLabelValues(command, outcome) }).Inc()
 }
 

@@ -55,7 +55,7 @@ type arrival struct {
 func newConn(s *Server, client net.Conn) *Conn {
 	c := &Conn{ID: s.nextID(), server: s, net: client, arrived: make(chan arrival, 1)}
 	c.life, c.leave = context.WithCancel(s.life)
-	c.Out = resp.NewWriter(sender{client, s.options.SendTimeout})
+	c.Out = resp.NewWriter(&sender{net: client, timeout: s.options.SendTimeout})
 	c.session = s.options.Open(c)
 	c.in.Hold = c.session.Hold
 	return c
@@ -63,12 +63,18 @@ func newConn(s *Server, client net.Conn) *Conn {
 
 // sender gives every write its time.
 type sender struct {
-	net     net.Conn
-	timeout time.Duration
+	net      net.Conn
+	timeout  time.Duration
+	deadline time.Time
 }
 
-func (s sender) Write(b []byte) (int, error) {
-	s.net.SetWriteDeadline(time.Now().Add(s.timeout)) // if it fails, so does the write
+// Write allows up to a thousandth more than the timeout, so that most writes of a busy
+// connection keep the previous deadline.
+func (s *sender) Write(b []byte) (int, error) {
+	if time.Until(s.deadline) < s.timeout {
+		s.deadline = time.Now().Add(s.timeout + s.timeout/1000)
+		_ = s.net.SetWriteDeadline(s.deadline) // if it fails, so does the write
+	}
 	return s.net.Write(b)
 }
 
