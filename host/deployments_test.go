@@ -24,6 +24,8 @@ import (
 const (
 	scriptType = "Content-Type: text/javascript"
 	moduleType = "Content-Type: application/wasm"
+
+	generousTimeouts = "defaults: { loader: { limits: { timeout: 20s } } }"
 )
 
 // deployable is a service with a deploy section and its own directories.
@@ -39,7 +41,8 @@ func newDeployable(t *testing.T, limits string) *deployable {
 }
 
 func (d *deployable) configure(namespaces string) *deployable {
-	d.write(namespaces + "\ndeploy: { key: 0123456789abcdef, " + d.limits + " }")
+	d.write(namespaces + "\ndeploy: { key: 0123456789abcdef, " + d.limits + " }\n" + generousTimeouts)
+	d.text.Store(new(strings.Replace(*d.text.Load(), "mode: embedded", "mode: embedded, command-timeout: 20s", 1)))
 	return d
 }
 

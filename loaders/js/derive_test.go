@@ -48,13 +48,17 @@ func TestKeyFunction(t *testing.T) {
 
 func TestKeyFunctionLimits(t *testing.T) {
 	inBoth(t, func(t *testing.T, in js.Spec) {
-		in.Name, in.KeyFunction, in.Timeout, in.MaxOutput = "on.js", true, 100*time.Millisecond, 10
+		in.Name, in.KeyFunction, in.MaxOutput = "on.js", true, 10
 		in.Source = []byte(`export default (left) => { while (left === "loop"); return left }; export function loadAll() {}`)
 		l := open(t, in)
 		if _, batch := l.(loader.BatchLoader); batch {
 			t.Error("it takes batches")
 		}
 		for key, want := range map[string]loader.Kind{`"loop"`: loader.TimedOut, `"eleven bytes"`: loader.Limited, `{`: loader.Failed, strings.Repeat("[", 1e6): loader.Failed} {
+			js.SetTimeout(l, generous)
+			if want == loader.TimedOut {
+				js.SetTimeout(l, 100*time.Millisecond)
+			}
 			r, err := l.Load(t.Context(), loader.Request{Key: key})
 			if e := failure(t, r, err); e.Kind != want {
 				t.Errorf("%.20s: error = %v, want %v", key, e, want)

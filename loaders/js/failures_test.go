@@ -116,11 +116,13 @@ func TestEndless(t *testing.T) {
 }
 
 func endless(t *testing.T, in js.Spec, body string) {
-	in.Name, in.Timeout = "a.js", 100*time.Millisecond
+	in.Name = "a.js"
 	in.Source = []byte(`export async function load(key, ctx) { if (key === "") return 1; ` + body + ` }`)
 	l := open(t, in)
 	defer soon(t, 10*time.Second)()
+	js.SetTimeout(l, 100*time.Millisecond)
 	r, err := l.Load(t.Context(), loader.Request{Key: "k"})
+	js.SetTimeout(l, generous)
 	if strings.HasPrefix(body, "return new Proxy") && err != nil && strings.Contains(err.Error(), "loader failed") {
 		return
 	}
@@ -160,7 +162,7 @@ func (h held) Handle(context.Context, slog.Record) error {
 // the same, and keeps its instance until it has stopped.
 func TestLate(t *testing.T) {
 	h := held{slog.DiscardHandler, make(chan struct{})}
-	l := open(t, js.Spec{Isolation: js.Trusted, Name: "a.js", Timeout: 20 * time.Millisecond, MaxInstances: 1,
+	l := open(t, js.Spec{Isolation: js.Trusted, Name: "a.js", Timeout: time.Second, MaxInstances: 1,
 		Capabilities: capability.Set{Log: slog.New(h)}, Source: []byte(`function load(key, ctx) { if (key !== "") ctx.log.info("x"); return 1 }`)})
 	r, err := l.Load(t.Context(), loader.Request{Key: "k"})
 	if e := failure(t, r, err); e.Kind != loader.TimedOut {
@@ -171,6 +173,7 @@ func TestLate(t *testing.T) {
 	if _, err := l.Load(soon, loader.Request{}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("beside the late call: error = %v", err)
 	}
+	js.SetTimeout(l, generous)
 	close(h.release)
 	if r, err := l.Load(t.Context(), loader.Request{}); err != nil || string(r.Value) != "1" {
 		t.Errorf("the next call: %q, %v", r.Value, err)
@@ -183,6 +186,7 @@ func TestClose(t *testing.T) {
 		began := make(chan struct{})
 		in.Capabilities.Log = slog.New(beginning{slog.DiscardHandler, began})
 		in.Name, in.Source = "a.js", []byte(`async function load(key, ctx) { ctx.log.info("x"); await ctx.sleep(100); return key }`)
+		in.Timeout = generous
 		l, err := js.Open(t.Context(), in)
 		if err != nil {
 			t.Fatal(err)

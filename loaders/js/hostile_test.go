@@ -53,10 +53,12 @@ func TestHostile(t *testing.T) {
 			if !slices.Contains(tt.limits, timeout) {
 				limit = 5 * time.Second // something else ends it, however busy the machine is
 			}
-			l := open(t, js.Spec{Name: "a.js", Timeout: limit, MaxInstances: 1, Source: []byte(
+			l := open(t, js.Spec{Name: "a.js", MaxInstances: 1, Source: []byte(
 				`export async function load(key, ctx) { if (key === "") return 1; ` + tt.body + ` }`)})
 			defer soon(t, 5*time.Second)()
+			js.SetTimeout(l, limit)
 			r, err := l.Load(t.Context(), loader.Request{Key: "k"})
+			js.SetTimeout(l, generous)
 			if e := failure(t, r, err); !slices.Contains(tt.limits, e.Limit) {
 				t.Errorf("error = %v, want one of %q", e, tt.limits)
 			}

@@ -1,12 +1,14 @@
 package js_test
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -62,12 +64,16 @@ func inBoth(t *testing.T, test func(t *testing.T, in js.Spec)) {
 	t.Run("trusted", func(t *testing.T) { test(t, js.Spec{Isolation: js.Trusted}) })
 }
 
+// generous is the timeout of calls that are not meant to reach it.
+const generous = 30 * time.Second
+
 // open opens a script, in a worker unless the Spec says otherwise.
 func open(t *testing.T, s js.Spec) js.Loader {
 	t.Helper()
 	if s.Isolation != js.Trusted {
 		s.Worker = workerCommand
 	}
+	s.Timeout = cmp.Or(s.Timeout, generous)
 	l, err := js.Open(t.Context(), s)
 	if err != nil {
 		t.Fatalf("open: %v", err)

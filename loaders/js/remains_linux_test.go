@@ -25,7 +25,8 @@ func TestNothingRemains(t *testing.T) {
 func endMany(t *testing.T, kind loader.Kind, timeout time.Duration, body string) {
 	// few is what may come and go by itself; one thing left by each round is more.
 	const rounds, atOnce, few = 200, 8, 10
-	l := open(t, js.Spec{Name: "a.js", Timeout: timeout, MaxInstances: atOnce, Source: []byte(`function load() { return ` + body + ` }`)})
+	l := open(t, js.Spec{Name: "a.js", MaxInstances: atOnce, Source: []byte(`function load() { return ` + body + ` }`)})
+	js.SetTimeout(l, timeout)
 	end := func(times int) {
 		var wg sync.WaitGroup
 		for range atOnce {

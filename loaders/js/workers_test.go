@@ -15,7 +15,7 @@ import (
 func openInWorkers(t *testing.T) (Loader, *pool) {
 	t.Helper()
 	l, err := Open(t.Context(), Spec{
-		Name: "a.js", Worker: []string{os.Args[0], "js-worker"}, Source: []byte(`async function load(key, ctx) { ctx.log.info("began"); await ctx.sleep(Number(key)); return 1 }`),
+		Name: "a.js", Timeout: 30 * time.Second, Worker: []string{os.Args[0], "js-worker"}, Source: []byte(`async function load(key, ctx) { ctx.log.info("began"); await ctx.sleep(Number(key)); return 1 }`),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -82,6 +82,7 @@ func TestGrowForever(t *testing.T) {
 	fails(t, mustOpen(t, spec), "key", loader.TimedOut, "loader.limits.timeout = 300ms")
 
 	many := slices.Repeat(grow, 40)
+	spec.Timeout = 30 * time.Second
 	spec.Module = guest(append(many, opUnreachable)).bytes()
 	fails(t, mustOpen(t, spec), "key", loader.Limited, "loader.limits.max-memory = 16MiB")
 }

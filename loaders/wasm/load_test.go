@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -154,7 +155,12 @@ func TestMemoryLimit(t *testing.T) {
 }
 
 func TestClose(t *testing.T) {
-	l, err := Open(t.Context(), Spec{Module: guestC(t), MaxInstances: 1, Capabilities: quiet()})
+	module := guestC(t)
+	synctest.Test(t, func(t *testing.T) { testClose(t, module) })
+}
+
+func testClose(t *testing.T, module []byte) {
+	l, err := Open(t.Context(), Spec{Module: module, MaxInstances: 1, Capabilities: quiet()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,13 +170,13 @@ func TestClose(t *testing.T) {
 			t.Errorf("the load that ran answers %q, %v", r.Value, err)
 		}
 	})
-	time.Sleep(100 * time.Millisecond)
+	synctest.Wait()
 	wg.Go(func() {
 		if _, err := l.Load(t.Context(), loader.Request{Key: "empty"}); !errors.Is(err, errClosed) {
 			t.Errorf("the load that waited: %v", err)
 		}
 	})
-	time.Sleep(50 * time.Millisecond)
+	synctest.Wait()
 	for range 2 {
 		if err := l.Close(); err != nil {
 			t.Error(err)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -91,6 +92,9 @@ func mustOpen(t testing.TB, spec Spec) Loader {
 	t.Helper()
 	if spec.Library == nil {
 		spec.Library = library
+	}
+	if spec.Timeout == 0 {
+		spec.Timeout = 30 * time.Second // the default is too short for a busy machine
 	}
 	l, err := Open(t.Context(), spec)
 	if err != nil {

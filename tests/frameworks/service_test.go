@@ -27,7 +27,7 @@ type backend struct {
 }
 
 var (
-	embedded   = backend{"embedded", func(*testing.T) string { return "{ mode: embedded }" }}
+	embedded   = backend{"embedded", func(*testing.T) string { return "{ mode: embedded, command-timeout: 20s }" }}
 	standalone = backend{"standalone", func(t *testing.T) string {
 		// The documented access list must be enough for every command.
 		server := redistest.Start(t)

@@ -50,6 +50,7 @@ type bank struct {
 // hide what an earlier failure left behind.
 func testFailures(t *testing.T, binary string) {
 	b := &bank{fleet: newFleet(t, binary, accountsNamespace)}
+	b.shell.Env = append(b.shell.Env, "COMMAND_TIMEOUT=1s") // suspendRedis waits for it
 	b.shell.Run(t, pgtest.Program(t, "pgbench"), "--initialize", "--init-steps=dtGp", b.pg.URL)
 	b.pg.Exec(t, "create publication cocache for table pgbench_accounts")
 	servicetest.WriteFile(t, b.shell.Dir, "transfer.sql",

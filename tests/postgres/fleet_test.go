@@ -38,12 +38,13 @@ func TestService(t *testing.T) {
 
 const commonConfig = `version: 1
 listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" } }
-redis: { addresses: "${REDIS}" }
+redis: { addresses: "${REDIS}", command-timeout: "${COMMAND_TIMEOUT:-20s}" }
 databases:
   main:
     url: ${DATABASE_URL}
     replication: { publication: cocache, slot: cocache }
-defaults: { ttl: 1h, absent-ttl: 1h }
+    limits: { timeout: 20s }
+defaults: { ttl: 1h, absent-ttl: 1h, loader: { limits: { timeout: 20s } } }
 namespaces:
 `
 

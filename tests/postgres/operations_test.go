@@ -99,8 +99,12 @@ func testOperations(t *testing.T, binary string) {
 	f.expect("reload --admin "+p.Admin, 0, "changed: namespaces.users.invalidate-on")
 	awaitValue(t, p.HTTP, "users/keys/1", `"Alan"`)
 	f.pg.Exec(t, "update users set name = 'Edsger' where id = 1")
-	awaitValue(t, p.HTTP, "users/keys/1", `"Edsger"`)
-	f.expect(verify, 0, "0 stale, 1 fresh")
+	// If the initial sweep kept the old row out of the cache, the new one is read before its invalidation.
+	servicetest.Eventually(t, "the new row is cached", func() bool {
+		awaitValue(t, p.HTTP, "users/keys/1", `"Edsger"`)
+		out, code := f.command(strings.Fields(verify)...)
+		return code == 0 && strings.Contains(out, "0 stale, 1 fresh")
+	})
 
 	const sweeps = `cocache_replication_invalidations_total{database="main",kind="namespace"}`
 	f.configure(usersNamespace + usersRule + "    ttl: 2h\n")

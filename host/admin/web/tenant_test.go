@@ -14,12 +14,13 @@ import (
 const tenantConfig = `
 version: 1
 listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" } }
+redis: { mode: embedded, command-timeout: 20s }
 shutdown: { delay: 0s }
 deploy: { key: "${KEY}" }
 namespaces:
   shop:
     storage: { max-bytes: 1MiB }
-    loader: { deployable: true, js: { inline: "export const load = () => 1" } }
+    loader: { deployable: true, js: { inline: "export const load = () => 1" }, limits: { timeout: 20s } }
   plain: { type: cache }
 `
 

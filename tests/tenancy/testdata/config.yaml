@@ -4,6 +4,11 @@ listen:
   resp: { address: "${RESP}" }
   admin: { address: "${ADMIN}" }
 shutdown: { delay: 0s }
+# Timeouts are long, so that a slow machine does not end a load or a lease.
+defaults:
+  lease-ttl: 5m
+  loads: { timeout: 2m }
+  loader: { limits: { timeout: 2m } }
 namespaces:
   store: { type: store, codec: string, storage: &quota { max-bytes: 128KiB } }
   store.free: { type: store, codec: string }

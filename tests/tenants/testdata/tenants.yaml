@@ -5,7 +5,7 @@ listen:
   resp: { address: "127.0.0.1:0" }
   admin: { address: "127.0.0.1:0" }
 shutdown: { timeout: 1s }
-redis: { mode: standalone, addresses: ["${REDIS}"], heartbeat: 1h }
+redis: { mode: standalone, addresses: ["${REDIS}"], heartbeat: 1h, command-timeout: 20s }
 
 auth:
   tokens:
