@@ -57,9 +57,10 @@ var rows = []row{
 	{"L2 hit with tags", 1, taggedHit},
 	{"L1 hit of 100 B, 64 callers", 64, onRedis(func(t testing.TB, s *redistest.Server) []side { return l1Hit(t, s, 100) })},
 	{"L1 hit of 10 KiB, 64 callers", 64, onRedis(func(t testing.TB, s *redistest.Server) []side { return l1Hit(t, s, 10<<10) })},
+	{"L1 hit of 1 MiB, 64 callers", 64, onRedis(largeL1Hit)},
 	{"L1 hit of 100 B, one caller", 1, onRedis(func(t testing.TB, s *redistest.Server) []side { return untargeted(l1Hit(t, s, 100)) })},
 	{"cold miss", 1, onRedis(coldMiss)},
-	{"cold miss, 64 callers", 64, onRedis(coldMiss)},
+	{"cold miss, 64 callers", 64, onRedis(concurrentColdMiss)},
 	{"cold miss of a narrow source, 64 callers", 64, onRedis(gathered)},
 	{"getAll of 100 from L1", 1, onRedis(getAll)},
 	{"getAll of 100 from L1, 8 callers", 8, onRedis(getAll)},
@@ -223,6 +224,14 @@ func l1Hit(t testing.TB, s *redistest.Server, size int) []side {
 	}
 }
 
+// largeL1Hit reads values that are too large for a shared connection.
+func largeL1Hit(t testing.TB, s *redistest.Server) []side {
+	sides := l1Hit(t, s, 1<<20)
+	ours, peer, scripted := sides[0], sides[1], sides[3]
+	peer.target = target{cost: 1.3}
+	return []side{ours, peer, scripted}
+}
+
 // own is an item of one of 64 workers.
 func own(items []item, worker, i int) *item {
 	each := len(items) / 64
@@ -315,6 +324,13 @@ func coldMiss(t testing.TB, s *redistest.Server) []side {
 			return nil
 		}},
 	}
+}
+
+// concurrentColdMiss has its own target, because pipelining hides the peer's third round trip.
+func concurrentColdMiss(t testing.TB, s *redistest.Server) []side {
+	sides := coldMiss(t, s)
+	sides[1].target = target{cost: 1.1}
+	return sides
 }
 
 var makesValue = loader.Func(func(_ context.Context, req loader.Request) (loader.Result, error) {
