@@ -41,7 +41,7 @@ func (c *call) setHeader(name, text string) {
 		return
 	}
 	if c.texts == nil {
-		c.texts = make([]string, 0, 8) // as many as a value has
+		c.texts = c.inline[:0]
 	}
 	c.texts = append(c.texts, text)
 	c.w.Header()[name] = slices.Clip(c.texts[len(c.texts)-1:])

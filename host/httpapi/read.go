@@ -3,10 +3,10 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
+	"unsafe"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/condition"
@@ -112,7 +112,9 @@ func (c *call) writeValue(found cache.Lookup, cacheControl string) {
 	c.setHeader("Content-Length", strconv.Itoa(len(found.Value)))
 	c.start(contentType(c.space, found), cacheControl)
 	if c.r.Method != http.MethodHead {
-		io.WriteString(c.w, found.Value) // a client that does not take it has its own troubles
+		// Write only reads its argument. WriteString would make net/http copy the value and
+		// send it in pieces of 4 KiB. After a failure the server closes the connection.
+		_, _ = c.w.Write(unsafe.Slice(unsafe.StringData(found.Value), len(found.Value)))
 	}
 }
 

@@ -27,6 +27,7 @@ type call struct {
 	status int                  // answered
 	named  string               // the request's id; empty until somebody needs it
 	texts  []string             // of the answer's headers, in one piece of memory
+	inline [8]string            // backs texts, and fits the headers of a value
 	sight  sight
 	held   tenant.Held // for its body
 }

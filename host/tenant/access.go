@@ -29,7 +29,9 @@ const All = "*"
 type Digest = [sha256.Size]byte
 
 // DigestOf is the digest of a token.
-func DigestOf(token string) Digest { return sha256.Sum256([]byte(token)) }
+func DigestOf(token string) Digest {
+	return sha256.Sum256(append(make([]byte, 0, 128), token...)) // a usual token stays on the stack
+}
 
 // Token is what a holder of it may do. Several digests are several tokens with the same
 // rights: while one takes another's place both are valid.

@@ -22,12 +22,12 @@ func TTL(ttl time.Duration) string {
 func Status(found cache.Lookup) string {
 	switch found.Source {
 	case cache.FromL2:
-		return member("cocache-l2", "hit", life(found.LocalTTL), localDetail(found))
+		return hit("cocache-l2", found.LocalTTL, localDetail(found))
 	case cache.FromL1:
 		if found.Waited {
 			return member("cocache-l1", "fwd=uri-miss", "collapsed") + ", " + missedL2(found)
 		}
-		return member("cocache-l1", "hit", life(found.TTL), absentDetail(found)) + ", " + missedL2(found)
+		return hit("cocache-l1", found.TTL, absentDetail(found)) + ", " + missedL2(found)
 	case cache.FromLoader:
 		return member("cocache-l1", passedL1(found)...) + ", " + missedL2(found)
 	case cache.FromStale:
@@ -61,12 +61,17 @@ func member(tier string, params ...string) string {
 	return string(text)
 }
 
-// life is left out where there is no end: the parameter is a number.
-func life(ttl time.Duration) string {
-	if ttl == policy.Forever {
-		return ""
+// hit is the member of the tier that answered, built with one allocation. Its ttl parameter
+// is a number, so a value that never expires has none.
+func hit(tier string, ttl time.Duration, detail string) string {
+	text := append(append(make([]byte, 0, 64), tier...), "; hit"...)
+	if ttl != policy.Forever {
+		text = strconv.AppendInt(append(text, "; ttl="...), int64(ttl/time.Second), 10)
 	}
-	return "ttl=" + TTL(ttl)
+	if detail != "" {
+		text = append(append(text, "; "...), detail...)
+	}
+	return string(text)
 }
 
 // localDetail: that a negative copy is one matters more than how it was made,

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strconv"
 	"time"
-	"unsafe"
 )
 
 // response is the http.ResponseWriter of a connection. A response that fits the buffer, or
@@ -120,11 +119,6 @@ func (w *response) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	return len(p), nil
-}
-
-// WriteString writes a cached value without copying it. Write only reads its argument.
-func (w *response) WriteString(s string) (int, error) {
-	return w.Write(unsafe.Slice(unsafe.StringData(s), len(s)))
 }
 
 // Flush implements http.Flusher.
