@@ -42,7 +42,6 @@ func newDeployable(t *testing.T, limits string) *deployable {
 
 func (d *deployable) configure(namespaces string) *deployable {
 	d.write(namespaces + "\ndeploy: { key: 0123456789abcdef, " + d.limits + " }\n" + generousTimeouts)
-	d.text.Store(new(strings.Replace(*d.text.Load(), "mode: embedded", "mode: embedded, command-timeout: 20s", 1)))
 	return d
 }
 

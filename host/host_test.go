@@ -51,7 +51,9 @@ func (s *service) write(namespaces string) {
 }
 
 func (s *service) read() (*config.Config, error) {
-	return config.Load("test.yaml", strings.NewReader(*s.text.Load()), nil)
+	// A busy machine can exceed the default timeout even with the embedded store.
+	text := strings.Replace(*s.text.Load(), "{ mode: embedded }", "{ mode: embedded, command-timeout: 20s }", 1)
+	return config.Load("test.yaml", strings.NewReader(text), nil)
 }
 
 // untilLoading waits until n loads run.

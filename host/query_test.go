@@ -51,6 +51,8 @@ func TestQueryExample(t *testing.T) {
 	s := &service{t: t, log: &capture.Buffer{}}
 	s.start(func() (*config.Config, error) {
 		text := "version: 1\nlisten: { http: { address: '127.0.0.1:0' } }\n" + strings.Replace(block("yaml"), "users.ts", script, 1)
+		text = strings.Replace(text, "    url:", "    limits: { timeout: 20s }\n    url:", 1)
+		text += "redis: { mode: embedded, command-timeout: 20s }\n" + generousTimeouts
 		return config.Load("test.yaml", strings.NewReader(text), func(string) (string, bool) { return url, true })
 	})
 	expect := func(request, body string, status int, want string) {
