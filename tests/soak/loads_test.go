@@ -1,0 +1,110 @@
+//go:build linux
+
+package soak_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+func hits(r round) {
+	key := r.key("hot", 31)
+	r.read(r.here, "users/keys/"+key, r.origin.value(key))
+	r.read(r.here, "users/keys/"+key, r.origin.value(key))
+}
+
+func batches(r round) {
+	keys := []string{r.key("batch", 3), r.key("other-batch", 5), r.key("hot", 31)}
+	var result struct {
+		Items []struct {
+			Value struct{ JSON json.RawMessage }
+		}
+	}
+	r.decode(r.expect(http.StatusOK, r.here, "POST users/batch/get", `{"keys":["`+strings.Join(keys, `","`)+`"]}`), &result)
+	for i, key := range keys {
+		if len(result.Items) != len(keys) || string(result.Items[i].Value.JSON) != r.origin.value(key) {
+			r.Fatalf("round %d: batch of %q = %s", r.n, keys, result.Items)
+		}
+	}
+}
+
+// uniqueKeys exposes state that outlives its key. The short TTL bounds the number of live keys.
+func uniqueKeys(r round) {
+	key := "unique-" + strconv.Itoa(r.n)
+	r.read(r.here, "unique/keys/"+key, r.origin.value(key))
+	r.read(r.there, "unique/keys/"+key, r.origin.value(key))
+}
+
+func invalidation(r round) {
+	key := r.key("changed", 21)
+	value := r.origin.change(key)
+	if r.n%4 < 2 {
+		r.expect(http.StatusNoContent, r.here, "DELETE users/keys/"+key, "")
+	} else {
+		r.expect(http.StatusNoContent, r.here, "DELETE users/tags/tag-"+key, "")
+	}
+	r.read(r.here, "users/keys/"+key, value)
+	r.awaitValue(r.there, "users/keys/"+key, value)
+}
+
+func dependencies(r round) {
+	key := r.key("org", 3)
+	value := r.origin.change(key)
+	r.expect(http.StatusNoContent, r.here, "DELETE orgs/keys/"+key, "")
+	r.read(r.here, "profiles/keys/"+key, value)
+	r.awaitValue(r.there, "profiles/keys/"+key, value)
+}
+
+func revalidation(r round) {
+	key := r.key("revalidated", 3)
+	r.awaitValue(r.here, "revalidated/keys/"+key, r.origin.change(key))
+}
+
+func originFailures(r round) {
+	key := r.key("outage", 5)
+	value := r.origin.change(key)
+	r.awaitValue(r.here, "outages/keys/"+key, value)
+	fail := func(w http.ResponseWriter, _ *http.Request) {
+		if r.n%4 < 2 {
+			panic(http.ErrAbortHandler) // closes the connection
+		}
+		w.WriteHeader(http.StatusInternalServerError)
+	}
+	defer r.origin.override(key, fail)()
+	r.await(r.there, "GET outages/keys/"+key, func(got servicetest.Response) bool {
+		return got.Body == value && strings.Contains(got.Header.Get("Cache-Status"), "stale-if-error")
+	})
+	uncached := r.key("broken", 5)
+	defer r.origin.override(uncached, fail)()
+	r.expect(http.StatusBadGateway, r.here, "GET outages/keys/"+uncached, "")
+}
+
+func wasmLoader(r round) {
+	key := r.key("wasm", 11)
+	value := r.origin.change(key)
+	r.read(r.here, "wasm/keys/"+url.PathEscape("fetch/"+r.origin.url+"/"+key), value, "Cache-Control: no-cache")
+	if r.n%10 == 0 { // a trap discards the instance
+		r.expect(http.StatusBadGateway, r.here, "GET wasm/keys/crash", "", "Cache-Control: no-cache")
+	}
+}
+
+func processPlugin(r round) {
+	key := r.key("plugin", 11)
+	r.read(r.here, "plugin/keys/echo%2F"+key, key, "Cache-Control: no-cache")
+}
+
+func changedRows(r round) {
+	key := r.key("row", 3)
+	sql := fmt.Sprintf("insert into counters values ('%s', %d) on conflict (id) do update set n = excluded.n", key, r.n)
+	if err := r.database.Exec(r.Context(), sql).Close(); err != nil {
+		r.Fatal(err)
+	}
+	r.awaitValue(r.here, "rows/keys/"+key, strconv.Itoa(r.n))
+	r.awaitValue(r.there, "rows/keys/"+key, strconv.Itoa(r.n))
+}

@@ -1,0 +1,75 @@
+# Each reload replaces @revision@. Timeouts are long, so that a busy machine causes no errors.
+version: 1
+listen:
+  http: { address: "${HTTP}" }
+  resp: { address: "${RESP}" }
+  admin: { address: "${ADMIN}" }
+redis: { addresses: "${REDIS}", command-timeout: 20s }
+databases:
+  main:
+    url: "${DATABASE_URL}"
+    limits: { timeout: 30s }
+    replication: { publication: cocache, slot: cocache }
+deploy: { key: "${DEPLOY_KEY}", dir: deployments, max-history: 4, max-per-minute: 600, compile-timeout: 1m }
+auth:
+  tokens:
+    soak: { sha256: "${TOKEN_DIGEST}", namespaces: ["*"], scopes: [read, write, deploy, admin] }
+
+x-loader: &loader
+  settings: { origin: "${ORIGIN}", revision: "@revision@" }
+  allow: { http: "${ORIGIN}", networks: [127.0.0.0/8] }
+  limits: { timeout: 30s }
+x-module: &module
+  <<: *loader
+  wasm: { file: "${FILES}/guest.wasm" }
+x-script: &script
+  <<: *loader
+  js: { file: "${FILES}/origin.js" }
+
+defaults:
+  ttl: 30s
+  lease-ttl: 1m
+  lease-wait: 30s
+  loads: { timeout: 1m, queue-wait: 30s }
+  local: { max-entries: 50 }
+
+namespaces:
+  users: { tags: true, refresh-window: 10s, loader: *script }
+  orgs: { tags: true, loader: *script }
+  unique: { ttl: 2s, tags: true, compress: { kind: zstd, min-bytes: 64 }, loader: *script }
+  revalidated: { ttl: 200ms, stale-while-revalidate: 1h, loader: *script }
+  outages: { ttl: 200ms, stale-if-error: 1h, loader: *script }
+  profiles:
+    tags: true
+    loader:
+      js: { file: "${FILES}/profiles.js", state: pooled }
+      allow: { namespaces: [orgs] }
+      limits: { timeout: 30s }
+  rows:
+    ttl: 1h
+    loader:
+      js: { file: "${FILES}/rows.js" }
+      allow: { databases: [main] }
+      settings: { revision: "@revision@" }
+      limits: { timeout: 30s }
+    invalidate-on: [{ database: main, table: public.counters, key: "{id}" }]
+  wasm: { codec: string, loader: *module }
+  plugin:
+    codec: string
+    loader:
+      process: { file: "${FILES}/plugin", dev: true }
+      settings: { revision: "@revision@" }
+      limits: { timeout: 30s }
+  deployed:
+    codec: string
+    loader: { deployable: true, limits: { timeout: 30s } }
+  leased: {}
+  sessions: { type: store }
+  prices: { type: versioned-store }
+  groups: { type: set-store }
+  session-prices: { type: join, left: sessions, right: prices, on: { pointer: /price } }
+  commands: { codec: raw, ttl: forever, redis-compat: true }
+  small: { type: store, codec: raw, storage: { max-bytes: 64KiB } }
+  limited: { type: store, rate-limit: { per-second: 1, burst: 1 } }
+  # This one logs nothing, because Redis keeps the log of a removed namespace for a day.
+  temporary-@revision@: { ttl: 2s, codec: string, loader: *module }
