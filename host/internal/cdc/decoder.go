@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
 	"github.com/jackc/pglogrepl"
@@ -35,9 +36,12 @@ type decoder struct {
 
 // decode returns a transaction when data is its commit.
 func (d *decoder) decode(data []byte) (committed *transaction, err error) {
-	message, err := pglogrepl.Parse(data)
+	message, err := parseMessage(data)
 	if err != nil {
 		return nil, fmt.Errorf("decode a replication message: %w", err)
+	}
+	if d.open == nil && strings.IndexByte(transactionMessages, data[0]) >= 0 {
+		return nil, fmt.Errorf("decode a replication message: %s outside a transaction", message.Type())
 	}
 	switch m := message.(type) {
 	case *pglogrepl.BeginMessage:
@@ -68,6 +72,20 @@ func (d *decoder) decode(data []byte) (committed *transaction, err error) {
 		committed.end = m.TransactionEndLSN
 	}
 	return committed, nil
+}
+
+// transactionMessages are the types that must follow a begin message: insert, update, delete,
+// truncate and commit.
+const transactionMessages = "IUDTC"
+
+// parseMessage recovers because pglogrepl panics on a truncated message.
+func parseMessage(data []byte) (_ pglogrepl.Message, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("the message is malformed: %v", p)
+		}
+	}()
+	return pglogrepl.Parse(data)
 }
 
 // bind runs before the first change of a table, and again after its definition has changed. Rules
@@ -111,12 +129,12 @@ func (d *decoder) addOldRow(b binding, row *pglogrepl.TupleData) {
 func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
 	values := make([][]byte, len(b.columns))
 	for i, at := range b.columns {
-		if at < 0 {
+		if at < 0 || at >= len(row.Columns) {
 			d.sweep(b, "does not replicate the column "+b.Template.Columns[i])
 			return
 		}
 		column := row.Columns[at]
-		if column.DataType == pglogrepl.TupleDataTypeToast && old != nil {
+		if column.DataType == pglogrepl.TupleDataTypeToast && old != nil && at < len(old.Columns) {
 			column = old.Columns[at]
 		}
 		switch column.DataType {
