@@ -91,7 +91,7 @@ func (h *Host) swapLoader(cfg *config.Config, ns config.Namespace, r release, so
 	next.sources, next.namespaces, next.releases = maps.Clone(old.sources), maps.Clone(old.namespaces), maps.Clone(old.releases)
 	next.sources[ns.Name], next.releases[ns.Name] = source, r
 
-	n, err := h.openNamespace(context.Background(), ns, source, old.namespaces[ns.Name]) // waits for nothing
+	n, err := h.openNamespace(context.Background(), ns, source, old.namespaces[ns.Name], false) // waits for nothing
 	if err != nil {
 		return err
 	}

@@ -83,10 +83,15 @@ func (h *Host) prepare(ctx context.Context, cfg *config.Config) (*generation, er
 	return next, nil
 }
 
+// eagerNamespaces is how many namespaces, from the top of the configuration, subscribe before
+// they are read. A small service then finds missing channel rights before it reports ready.
+const eagerNamespaces = 8
+
 // openNew opens the namespaces that were not there, side by side: without a Redis each
 // waits for one as long as a command may take.
 func (h *Host) openNew(ctx context.Context, next, old *generation) error {
 	isOld := func(ns config.Namespace) bool { return ns.Join != nil || old.has(ns.Name) }
+	eager := next.Names()[:min(eagerNamespaces, len(next.cfg.Namespaces))]
 	var mu sync.Mutex // for next.namespaces
 	err := sideBySide(slices.DeleteFunc(slices.Clone(next.cfg.Namespaces), isOld), func(ns config.Namespace) error {
 		if err := h.reloads.room(ctx, ns.Name); err != nil {
@@ -95,7 +100,7 @@ func (h *Host) openNew(ctx context.Context, next, old *generation) error {
 		if err := h.reloads.backlogs.admit(ns); err != nil {
 			return err
 		}
-		n, err := h.openNamespace(ctx, next.releases[ns.Name].applyTo(ns), next.sources[ns.Name], nil)
+		n, err := h.openNamespace(ctx, next.releases[ns.Name].applyTo(ns), next.sources[ns.Name], nil, !slices.Contains(eager, ns.Name))
 		if err != nil {
 			return err
 		}
@@ -125,7 +130,7 @@ func (h *Host) succeed(next, old *generation) error {
 		if ns.Join != nil || !old.has(ns.Name) {
 			continue
 		}
-		n, err := h.openNamespace(context.Background(), next.releases[ns.Name].applyTo(ns), next.sources[ns.Name], old.namespaces[ns.Name]) // which waits for nothing
+		n, err := h.openNamespace(context.Background(), next.releases[ns.Name].applyTo(ns), next.sources[ns.Name], old.namespaces[ns.Name], false) // which waits for nothing
 		if err != nil {
 			return err
 		}

@@ -35,10 +35,10 @@ type namespace struct {
 }
 
 // openNamespace opens a namespace that keeps something, or one that takes the place of
-// another with what that keeps.
-func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loading.Source, instead *namespace) (*namespace, error) {
+// another with what that keeps. A lazy one subscribes to its invalidations when it is first read.
+func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loading.Source, instead *namespace, lazy bool) (*namespace, error) {
 	n := &namespace{cfg: ns}
-	o := cache.Options{Name: ns.Name, Policy: ns.Policy, Logger: h.log, Feed: h.feed, Group: &h.group,
+	o := cache.Options{Name: ns.Name, Policy: ns.Policy, Logger: h.log, Feed: h.feed, Group: &h.group, Lazy: lazy,
 		Loader: h.o.Tracer.Loader(ns.Name, s.Loader()), Caused: h.o.Tracer.Caused, LoadFailed: s.LogFailure}
 	if instead != nil {
 		n.in, n.node, n.failed, n.times, o.Instead = instead.in, instead.node, instead.failed, instead.times, instead.space

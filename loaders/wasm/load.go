@@ -73,24 +73,6 @@ func (l *single) Close() error {
 	return l.giveBack()
 }
 
-// try starts one instance, to see that it can. It is not kept: of many
-// namespaces, few are read soon.
-func (l *single) try(ctx context.Context) error {
-	slot, err := l.pool.acquire(ctx)
-	if err != nil {
-		return err
-	}
-	defer l.pool.release(slot)
-	c := l.begin(ctx, slot)
-	defer c.End()
-	if err := l.start(c, slot); err != nil {
-		return err
-	}
-	slot.retire()
-	l.usage.Update()
-	return nil
-}
-
 // run makes one call of the guest: reqs go in, as many outcomes come out.
 func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) ([]loader.Outcome, error) {
 	slot, err := l.pool.acquire(ctx)

@@ -27,6 +27,8 @@ type program struct {
 	module  wazero.CompiledModule
 	gated   *gate.Module
 	unkept  error // why it is not in the folder; nil when it is, or there is none
+
+	trials sync.Map // the set of trialKeys under which it has started
 }
 
 // compileTimeout bounds the compilation of one module.

@@ -114,6 +114,9 @@ type Options struct {
 	// under way in the old one ends as it began; but how copies are kept and how many loads
 	// may run is up to the new policy in both. Close either of them, once. Nil: none.
 	Instead Space
+	// Lazy puts off the subscription until the first read, which waits for it for up to one
+	// command timeout. It has no effect with Instead, or if Feed is not a *channel.Subscriber.
+	Lazy bool
 }
 
 // notices are the kinds of log lines that callers can cause.
@@ -183,6 +186,8 @@ type core struct {
 	self     *witness.Namespace // in registry; nil without tagL1
 	// latestEpoch grows when a successor stops accepting what its predecessors load (I24).
 	latestEpoch atomic.Uint64
+
+	dormant atomic.Bool // opened with Options.Lazy and not read yet
 
 	stamps   *stamp.Table
 	l2       *l2.Tier
@@ -296,7 +301,7 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	c.life, c.stop = context.WithCancel(context.Background())
 	c.loads, c.kill = context.WithCancel(context.Background())
 	c.register(o.Group, o.Generation)
-	err := c.join(ctx)
+	err := c.join(ctx, o.Lazy)
 	if err != nil {
 		c.Close(ctx)
 	}
@@ -304,8 +309,8 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 }
 
 // join subscribes and learns whether the namespace may publish.
-func (c *core) join(ctx context.Context) error {
-	if err := c.feed.Add(ctx, c.l1.Channel(), c.node, handler{c}); errors.Is(err, channel.ErrTaken) {
+func (c *core) join(ctx context.Context, lazy bool) error {
+	if err := c.addToFeed(ctx, lazy); errors.Is(err, channel.ErrTaken) {
 		return err
 	}
 	if err := c.l1.Join(ctx); err != nil {
@@ -417,4 +422,8 @@ func (h handler) Changed(f frame.Frame) {
 	}
 }
 
-func (h handler) Reset(cause channel.Cause) { h.c.reset(cause) }
+func (h handler) Reset(cause channel.Cause) {
+	if !h.c.dormant.Load() { // see subscribe
+		h.c.reset(cause)
+	}
+}

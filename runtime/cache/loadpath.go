@@ -49,6 +49,7 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 // fetch is step 2. It sets the item of each read. All flights start before the first
 // is awaited, so two batches that lead each other's keys cannot deadlock.
 func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
+	c.subscribe(ctx)
 	parent, arrival, now := loaderCallOf(ctx), flight.Now(), stamp.Now()
 	for i := range reads {
 		reads[i].since = now

@@ -106,6 +106,7 @@ func (c *Cache) peek(ctx context.Context, key string) Item {
 	if err := c.checkKey(key); err != nil {
 		return Item{Err: err}
 	}
+	c.subscribe(ctx)
 	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
 	c.sendFastReads(ctx, reads)
 	if item := (Item{}); reads[0].awaitFastRead(ctx, new(unlimited), &item) { // saves allocating a load

@@ -32,12 +32,29 @@ func (c *Cache) remains() l1.Remains {
 // ownWrites is when this instance last wrote on each stripe, on L2's clock: for
 // stale-ttl after that it shows nobody a stale value there, so that its readers
 // see its writes (I14).
-type ownWrites [stamp.Stripes]atomic.Int64
+type ownWrites struct {
+	stripes atomic.Pointer[[stamp.Stripes]atomic.Int64] // 32 KiB, allocated by the first write
+}
+
+func (w *ownWrites) record(s stamp.Stamp, at l2.Instant) {
+	if w.stripes.Load() == nil {
+		w.stripes.CompareAndSwap(nil, new([stamp.Stripes]atomic.Int64))
+	}
+	w.stripes.Load()[s.Stripe()].Store(int64(at))
+}
+
+// last returns 0 if the stripe was never written.
+func (w *ownWrites) last(s stamp.Stamp) int64 {
+	if stripes := w.stripes.Load(); stripes != nil {
+		return stripes[s.Stripe()].Load()
+	}
+	return 0
+}
 
 // wroteNow notes a write of this instance, before its second bump: a read that
 // comes after that sees the note.
 func (c *Cache) wroteNow(key string) {
-	c.wrote[c.stamps.Note(key).Stripe()].Store(int64(c.l2.Now()))
+	c.wrote.record(c.stamps.Note(key), c.l2.Now())
 }
 
 // stale is the answer that a stale copy gives to those who would otherwise wait;
@@ -48,7 +65,7 @@ func (r *read) stale(copy *l1.Copy) (found Lookup, ok bool) {
 	if copy == nil || copy.Age >= r.staleTTL() || copy.Entry.Codec != codec.ID(r.policy.Codec) {
 		return Lookup{}, false
 	}
-	wrote := r.wrote[r.stamp.Stripe()].Load()
+	wrote := r.wrote.last(r.stamp)
 	if wrote != 0 && r.sent.Sub(l2.Instant(wrote)) < r.staleTTL() {
 		return Lookup{}, false
 	}

@@ -40,7 +40,7 @@ func (c *core) register(g *Group, generation uint64) {
 	}
 	c.registry = &g.registry
 	if c.tagL1, _ = c.l1.(TagL1); c.tagL1 != nil {
-		c.self = &witness.Namespace{Name: c.tagL1.Name(), Stamps: c.stamps, Pending: &c.pending,
+		c.self = &witness.Namespace{Name: c.tagL1.Name(), Stamps: c.stamps, Pending: &c.pending, Subscribe: c.subscribe,
 			Reliance: func() time.Duration { return c.feed.Reliance(c.l1.Channel()) }}
 		c.self.Generation.Store(generation)
 		c.registry.Add(c.self)

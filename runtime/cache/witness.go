@@ -77,6 +77,7 @@ func (c *Cache) verify(ctx context.Context, replies []l1.Outcome) {
 		case c.registry.Pending(witnesses):
 			reject(&replies[i], errPending)
 		default:
+			c.registry.Subscribe(ctx, witnesses) // before the check, so that no later invalidation is missed (I25)
 			lists, at = append(lists, witnesses), append(at, i)
 		}
 	}

@@ -116,7 +116,7 @@ type Options struct {
 
 // Tier is one namespace's copies.
 type Tier struct {
-	copies  *otter.Cache[string, *Copy]
+	copies  lazyCache
 	stamps  *stamp.Table
 	epoch   time.Time
 	share   atomic.Int64  // least weight of a copy
@@ -127,8 +127,13 @@ type Tier struct {
 // New makes an empty tier fenced by stamps.
 func New(o Options, stamps *stamp.Table) *Tier {
 	t := &Tier{stamps: stamps, epoch: time.Now().Add(-1)}
-	t.copies = otter.Must(&otter.Options[string, *Copy]{
-		MaximumWeight: t.weigh(o),
+	t.copies.options = t.options
+	t.copies.SetMaximum(t.weigh(o))
+	return t
+}
+
+func (t *Tier) options() *otter.Options[string, *Copy] {
+	return &otter.Options[string, *Copy]{
 		Weigher: func(key string, c *Copy) uint32 {
 			return uint32(min(max(size(key, c), t.share.Load()), math.MaxUint32))
 		},
@@ -138,8 +143,7 @@ func New(o Options, stamps *stamp.Table) *Tier {
 				t.evicted.Add(1)
 			}
 		},
-	})
-	return t
+	}
 }
 
 // weigh makes one weight keep both bounds: each copy weighs at least the share that
@@ -183,7 +187,11 @@ func (t *Tier) Now() Instant { return Instant(time.Since(t.epoch)) }
 
 // Get returns the key's living copy and the moment it was found alive.
 func (t *Tier) Get(key string) (*Copy, Instant, bool) {
-	c, ok := t.copies.GetIfPresent(key)
+	copies := t.copies.cache.Load()
+	if copies == nil {
+		return nil, 0, false
+	}
+	c, ok := copies.GetIfPresent(key)
 	if !ok {
 		return nil, 0, false
 	}

@@ -131,7 +131,7 @@ func (a asked) RecordMisses(int) { a.missed() }
 // comparison of its stamp and the write, when it looks for a living copy.
 func (t *Tier) amidStore(do func()) {
 	t.copies.StopAllGoroutines()
-	t.copies = otter.Must(&otter.Options[string, *Copy]{StatsRecorder: asked{stats.NewCounter(), sync.OnceFunc(do)}})
+	t.copies.cache.Store(otter.Must(&otter.Options[string, *Copy]{StatsRecorder: asked{stats.NewCounter(), sync.OnceFunc(do)}}))
 }
 
 // TestAStoreThatComparedBeforeTheBumpCannotOutliveInvalidate (I3): the store
@@ -215,7 +215,7 @@ func TestBoundsHold(t *testing.T) {
 			for i := range test.entries {
 				tr.store(fmt.Sprintf("key%05d", i), strings.Repeat("v", test.value), time.Hour)
 			}
-			tr.copies.CleanUp()
+			tr.copies.create().CleanUp()
 			stats := tr.Stats()
 			if stats.Entries > test.o.MaxEntries || stats.Bytes > test.o.MaxBytes {
 				t.Errorf("%+v is over %+v", stats, test.o)
@@ -234,7 +234,7 @@ func TestWhatIsLargerThanTheTierIsNotKept(t *testing.T) {
 	tr := tier(t, Options{MaxEntries: 10, MaxBytes: 1000})
 	tr.store("small", "v", time.Hour)
 	tr.store("huge", strings.Repeat("v", 2000), time.Hour)
-	tr.copies.CleanUp()
+	tr.copies.create().CleanUp()
 	if stats := tr.Stats(); stats.Bytes > 1000 || tr.value("huge") != "-" {
 		t.Errorf("%+v", stats)
 	}
@@ -244,7 +244,7 @@ func TestBytesAreExact(t *testing.T) {
 	tr := tier(t, Options{})
 	check := func(after string, entries int, bytes int64) {
 		t.Helper()
-		tr.copies.CleanUp()
+		tr.copies.create().CleanUp()
 		if got := tr.Stats(); got.Entries != entries || got.Bytes != bytes {
 			t.Errorf("after %s: %+v; want %d entries, %d bytes", after, got, entries, bytes)
 		}
@@ -301,9 +301,9 @@ func TestBytesStayExactUnderConcurrency(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	tr.copies.CleanUp()
+	tr.copies.create().CleanUp()
 	var sum int64
-	for key, c := range tr.copies.All() {
+	for key, c := range tr.copies.create().All() {
 		sum += size(key, c)
 	}
 	if got := tr.Stats().Bytes; got != sum || got > 1000 {

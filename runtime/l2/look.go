@@ -2,7 +2,11 @@ package l2
 
 // Look is Get for people: it leaves no trace in what gives way for room.
 func (t *Tier) Look(key string) (*Copy, Instant, bool) {
-	e, ok := t.copies.GetEntryQuietly(key)
+	copies := t.copies.cache.Load()
+	if copies == nil {
+		return nil, 0, false
+	}
+	e, ok := copies.GetEntryQuietly(key)
 	if !ok {
 		return nil, 0, false
 	}

@@ -68,6 +68,8 @@ type Call struct {
 	stdio       [2]*capability.Output // standard output and error, once used
 	streams     *Streams              // nil unless redirected
 	resources   Resources
+
+	usedCapabilities bool
 }
 
 var _ context.Context = (*Call)(nil)
@@ -145,9 +147,19 @@ func (c *Call) End() {
 	}
 }
 
+// capabilities returns what the namespace grants, and records that the guest asked for it.
+func (c *Call) capabilities() *capability.Set {
+	c.usedCapabilities = true
+	return &c.host.Capabilities
+}
+
+// UsedCapabilities reports whether the guest asked for a setting, a secret, a request, a query
+// or another namespace. If not, the call would have gone the same way in any namespace.
+func (c *Call) UsedCapabilities() bool { return c.usedCapabilities }
+
 // Setting is a text of the configuration.
 func (c *Call) Setting(name string) (text string, ok bool) {
-	text, ok = c.host.Capabilities.Settings[name]
+	text, ok = c.capabilities().Settings[name]
 	return text, ok
 }
 
@@ -160,7 +172,7 @@ func (c *Call) Fetch(r capability.FetchRequest) (capability.FetchResponse, error
 
 func (c *Call) requests() *capability.FetchBudget {
 	if c.budget == nil {
-		c.budget = c.host.Capabilities.Fetch.BeginReserving(c.resources)
+		c.budget = c.capabilities().Fetch.BeginReserving(c.resources)
 	}
 	return c.budget
 }

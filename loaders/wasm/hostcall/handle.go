@@ -150,14 +150,14 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	if !ok || !ok2 {
 		return abi.ErrBadArgument
 	}
-	if c.host.Capabilities.Namespaces == nil {
+	if c.capabilities().Namespaces == nil {
 		return abi.ErrDenied
 	}
 	if c.handles.full() {
 		return abi.ErrLimit
 	}
 	c.resources.SetBlocked(true)
-	v, found, err := c.host.Capabilities.Namespaces.Read(c.waiting(), namespace, key)
+	v, found, err := c.capabilities().Namespaces.Read(c.waiting(), namespace, key)
 	c.resources.SetBlocked(false)
 	if err != nil {
 		return c.refusal("get "+namespace, err)

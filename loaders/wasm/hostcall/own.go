@@ -78,13 +78,13 @@ func logLevel(l uint32) slog.Level {
 }
 
 func hostSetting(c *Call, mem api.Memory, a []uint32) int32 {
-	return lookUp(c.host.Capabilities.Settings, mem, a, abi.ErrNotFound)
+	return lookUp(c.capabilities().Settings, mem, a, abi.ErrNotFound)
 }
 
 // hostSecret does not tell a secret that is not exposed from one that does not
 // exist.
 func hostSecret(c *Call, mem api.Memory, a []uint32) int32 {
-	return lookUp(c.host.Capabilities.Secrets, mem, a, abi.ErrDenied)
+	return lookUp(c.capabilities().Secrets, mem, a, abi.ErrDenied)
 }
 
 // maxName is how long a name of a setting, secret or namespace may be before

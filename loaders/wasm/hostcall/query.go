@@ -27,7 +27,7 @@ func hostQuery(c *Call, mem api.Memory, a []uint32) int32 {
 		return abi.ErrBadArgument
 	}
 	if c.queries == nil {
-		c.queries = c.host.Capabilities.BeginQueries(c.resources)
+		c.queries = c.capabilities().BeginQueries(c.resources)
 	}
 	c.resources.SetBlocked(true)
 	result, err := c.queries.Query(c.waiting(), capability.Query{Database: database, SQL: sql, Params: params})

@@ -4,6 +4,7 @@
 package witness
 
 import (
+	"context"
 	"crypto/rand"
 	"strings"
 	"sync"
@@ -22,6 +23,8 @@ type Namespace struct {
 	Stamps   *stamp.Table
 	Pending  *pending.Queue
 	Reliance func() time.Duration // how long its invalidation channel can be trusted
+
+	Subscribe func(context.Context) // subscribes to that channel, if that was put off
 
 	Generation atomic.Uint64 // of its current loader
 }
@@ -65,6 +68,15 @@ func (r *Registry) Guard(since stamp.Time, witnesses []entry.Witness) *stamp.Gua
 		}
 	}
 	return guard
+}
+
+// Subscribe makes this process receive the invalidations of all witnesses.
+func (r *Registry) Subscribe(ctx context.Context, witnesses []entry.Witness) {
+	for _, w := range witnesses {
+		if n := r.find(w.Namespace); n != nil {
+			n.Subscribe(ctx)
+		}
+	}
 }
 
 // Superseded reports whether w is a key that was read under an earlier generation of its

@@ -1,0 +1,41 @@
+package wasm
+
+import (
+	"context"
+	"time"
+)
+
+// trialKey is everything that can make one start of a module differ from another, unless the
+// module uses its namespace's capabilities.
+type trialKey struct {
+	timeout   time.Duration
+	memory    int64
+	fuel      int64
+	abi       ABI
+	isolation Isolation
+}
+
+// try starts one instance, to see that it can, unless another loader has done so under the same
+// conditions. The instance is not kept: of many namespaces, few are read soon.
+func (l *single) try(ctx context.Context) error {
+	key := trialKey{l.spec.Timeout, l.spec.MaxMemory, l.spec.MaxFuel, l.spec.ABI, l.spec.Isolation}
+	if _, passed := l.program.trials.Load(key); passed {
+		return nil
+	}
+	slot, err := l.pool.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer l.pool.release(slot)
+	c := l.begin(ctx, slot)
+	defer c.End()
+	if err := l.start(c, slot); err != nil {
+		return err
+	}
+	if !c.UsedCapabilities() {
+		l.program.trials.Store(key, nil)
+	}
+	slot.retire()
+	l.usage.Update()
+	return nil
+}
