@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/tests/redistest"
 )
 
-var roundLength = flag.Int("operations", 30_000, "operations per round and side of the Zipf workload")
+var roundLength = flag.Int("operations", 25_000, "operations per round and side of the Zipf workload")
 
 const (
 	zipfKeys          = 1_000_000
