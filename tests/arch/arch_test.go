@@ -79,6 +79,7 @@ var layers = []layer{
 	{"host/internal/verify", []string{"host/httpapi/target", "runtime"}, "verification is independent of the loader's engine"},
 	{"host/internal/compiler", []string{"loaders", "runtime/loader", "runtime/units"}, "the compiler process gets code, never a configuration or its secrets"},
 	{"host/internal/deploy", []string{"host/config", "loaders/child", "runtime/l1", "runtime/loader", "runtime/notice"}, "it distributes code; the host runs it"},
+	{"host/internal/httpserver", []string{"host/drain"}, "the server is independent of its handler and its listener"},
 	{"host/respapi/resp", nil, "the protocol is bytes"},
 	{"host/respapi/pipeline", []string{"host/respapi/resp", "runtime/notice"}, "connections know no commands"},
 	{"host", []string{"host", "loaders", "runtime"}, "hosting is above the cache and the engines, below the command"},

@@ -79,7 +79,7 @@ func httpHit(t testing.TB) []side {
 		io.WriteString(w, served.value)
 	}))
 	t.Cleanup(bare.Close)
-	return []side{{"cocache", target{}, asking(t, ours)}, {"net/http alone", target{speed: 0.9}, asking(t, bare.Listener.Addr().String())}}
+	return []side{{"cocache", target{}, asking(t, ours)}, {"net/http alone", target{speed: 1}, asking(t, bare.Listener.Addr().String())}}
 }
 
 // tracedHit: spans go to a collector that drops them.
