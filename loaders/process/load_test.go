@@ -297,7 +297,7 @@ func TestStuckHandler(t *testing.T) {
 	ended := l.(*batch).keeper.state().process.runner.ended
 	// A call that times out before the plug-in has read it starts no handler.
 	for range 4 {
-		mustFail(t, l, "spin", loader.TimedOut, "")
+		_ = mustFail(t, l, "spin", loader.TimedOut, "")
 		select {
 		case <-ended:
 			return
