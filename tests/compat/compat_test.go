@@ -28,6 +28,8 @@ func TestBinary(t *testing.T) {
 	t.Run("dump rollback", func(t *testing.T) { testDump(t, current, old) })
 	t.Run("fleet old writer", func(t *testing.T) { testFleet(t, old, current) })
 	t.Run("fleet new writer", func(t *testing.T) { testFleet(t, current, old) })
+	t.Run("loss from an old writer", func(t *testing.T) { testLossDetection(t, old, current) })
+	t.Run("loss from a new writer", func(t *testing.T) { testLossDetection(t, current, old) })
 	t.Run("fleet with tags", func(t *testing.T) { testFleetWithTags(t, old, current) })
 	t.Run("format 3", func(t *testing.T) { testFormat3(t, current) })
 }
