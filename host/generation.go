@@ -83,7 +83,7 @@ func (h *Host) prepare(ctx context.Context, cfg *config.Config) (*generation, er
 	return next, nil
 }
 
-// eagerNamespaces is how many namespaces, from the top of the configuration, subscribe before
+// eagerNamespaces is how many namespaces, in the order of their names, subscribe before
 // they are read. A small service then finds missing channel rights before it reports ready.
 const eagerNamespaces = 8
 

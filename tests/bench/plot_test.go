@@ -10,6 +10,7 @@ import (
 // plot is times over some steps, on a logarithmic scale.
 type plot struct {
 	title, what string
+	unit        string // of the values, if they are not times
 	steps       []int
 	lines       []line
 }
@@ -44,11 +45,15 @@ func (p *plot) svg() []byte {
 	}
 	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" width="760" height="325" font-family="sans-serif" font-size="13">` +
 		`<rect width="100%" height="100%" fill="white"/>` + "\n")
-	text(left, 22, "start", "black", p.title+": time of one")
+	unit, label := "time of one", duration
+	if p.unit != "" {
+		unit, label = p.unit, func(n float64) string { return fmt.Sprint(n) }
+	}
+	text(left, 22, "start", "black", p.title+": "+unit)
 	text((left+right)/2, bottom+42, "middle", "black", p.what)
 	for power := low; power <= high; power++ {
 		fmt.Fprintf(&b, `<path d="M%.0f %.0f H%.0f" stroke="#ddd"/>`+"\n", left, y(power), right)
-		text(left-8, y(power)+4, "end", "#555", duration(math.Pow(10, power)))
+		text(left-8, y(power)+4, "end", "#555", label(math.Pow(10, power)))
 	}
 	for i, step := range p.steps {
 		text(x(i), bottom+20, "middle", "#555", step)

@@ -34,6 +34,8 @@ var questions = []struct {
 	{memoryName, reportMemory},
 	{gateName, reportGate},
 	{startName, reportStart},
+	{idleName, reportIdleMessages},
+	{unusedName, reportUnusedNamespaces},
 	{stampedeName, reportStampedes},
 	{tagInvalidationName, reportTagInvalidation},
 }

@@ -4,5 +4,13 @@ listen:
   http: { address: "${HTTP}" }
   admin: { address: "${ADMIN}" }
 redis: { addresses: ["${REDIS}"], heartbeat: 250ms, command-timeout: 20s }
-defaults: { type: store }
-namespaces: { n1: {}, n2: {}, n3: {}, n4: {}, n5: {}, n6: {}, n7: {}, n8: {}, lazy: {} }
+namespaces:
+  eager-1: { type: store }
+  eager-2: { type: store }
+  eager-3: { type: store }
+  eager-4: { type: store }
+  eager-5: { type: store }
+  eager-6: { type: store }
+  eager-7: { type: store }
+  eager-8: { type: store }
+  lazy: { type: store }
