@@ -43,7 +43,7 @@ func (r *Realm) parseMultipart(body []byte, contentType string) ([]any, error) {
 		if err != nil {
 			return nil, err
 		}
-		_, disposition, err := mime.ParseMediaType(part.Header.Get("Content-Disposition"))
+		disposition, err := parseDisposition(part.Header.Get("Content-Disposition"))
 		if err != nil {
 			return nil, fmt.Errorf("parse Content-Disposition: %w", err)
 		}
@@ -61,4 +61,14 @@ func (r *Realm) parseMultipart(body []byte, contentType string) ([]any, error) {
 		}
 		fields = append(fields, r.newObject(field))
 	}
+}
+
+// parseDisposition returns the parameters of a part. Browsers write a backslash in a name as it is.
+// Other senders use it to escape a quote, which is tried second.
+func parseDisposition(header string) (map[string]string, error) {
+	_, params, err := mime.ParseMediaType(strings.ReplaceAll(header, `\`, `\\`))
+	if err != nil {
+		_, params, err = mime.ParseMediaType(header)
+	}
+	return params, err
 }
