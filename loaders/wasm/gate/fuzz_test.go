@@ -3,6 +3,7 @@ package gate
 import (
 	"bytes"
 	"context"
+	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,19 +28,40 @@ func FuzzRewrite(f *testing.F) {
 			f.Add(b)
 		}
 	}
-	f.Fuzz(func(t *testing.T, original []byte) {
-		gated, err := Rewrite(original, Options{})
-		if err != nil {
-			return
-		}
-		before, after := validate(t, withoutCustom(original)), validate(t, gated.Binary)
-		if before != nil && strings.Contains(before.Error(), "reserved bytes not zero") {
-			return // a zero written in more bytes than one, which the gate reads as a zero
-		}
-		if (before == nil) != (after == nil) {
-			t.Errorf("the original: %v, rewritten: %v", before, after)
-		}
+	// The fuzzer tries to shorten each input that adds coverage, for up to a minute and without
+	// fuzzing meanwhile. That fails for a module, because deleting bytes breaks its section sizes.
+	if err := flag.Set("test.fuzzminimizetime", "1x"); err != nil {
+		f.Fatal(err)
+	}
+	f.Fuzz(checkRewrite)
+}
+
+// FuzzFunction mutates only a function's body, so that instructions can be inserted and deleted
+// without breaking the module around them.
+func FuzzFunction(f *testing.F) {
+	f.Add([]byte("\x02\x40\x03\x40\x20\x00\x0e\x01\x00\x01\x0b\x0b\x20\x01"))                 // block, loop, br_table
+	f.Add([]byte("\x20\x00\x04\x7f\x41\x01\x10\x00\x05\x41\x00\x41\x00\x11\x00\x00\x0b\x0f")) // if, call, call_indirect
+	f.Add([]byte("\x41\x00\x41\x00\x20\x00\xfc\x0b\x00\x41\x00\x28\x02\x00\x40\x00"))         // memory.fill, load, grow
+	f.Add([]byte("\xd2\x00\x41\x01\xfc\x0f\x00\xfd\x11\xfd\x1b\x00"))                         // table.grow, SIMD
+	f.Fuzz(func(t *testing.T, body []byte) {
+		p := one(2, func(c *code) { *c = append(*c, body...) })
+		p.memory, p.tables = []byte{0, 1}, [][]byte{{0, 1}}
+		checkRewrite(t, p.bytes())
 	})
+}
+
+func checkRewrite(t *testing.T, original []byte) {
+	gated, err := Rewrite(original, Options{})
+	if err != nil {
+		return
+	}
+	before, after := validate(t, withoutCustom(original)), validate(t, gated.Binary)
+	if before != nil && strings.Contains(before.Error(), "reserved bytes not zero") {
+		return // a zero written in more bytes than one, which the gate reads as a zero
+	}
+	if (before == nil) != (after == nil) {
+		t.Errorf("the original: %v, rewritten: %v", before, after)
+	}
 }
 
 // validate asks the engine, without the cost of compiling.
