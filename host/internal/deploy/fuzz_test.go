@@ -1,0 +1,23 @@
+package deploy
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// FuzzRecord checks that nothing but the signed record is accepted, whatever Redis or the disk holds.
+func FuzzRecord(f *testing.F) {
+	s := signer{"users", []string{"current key", "previous key"}}
+	signed := record{}.with(Deployment{Engine: "js", SHA256: strings.Repeat("ab", 32), Bytes: 7, Time: time.Unix(1, 0).UTC(), Invalidate: true}, 10)
+	stored := s.encode(signed)
+	f.Add(stored)
+	f.Add(strings.Replace(stored, `"version":1`, `"version":2`, 1))
+	f.Add(signer{"users", s.keys[1:]}.encode(signed))
+	f.Add(signer{"orders", s.keys}.encode(record{}))
+	f.Fuzz(func(t *testing.T, text string) {
+		if got, _, err := s.decode(text); err == nil && s.encode(got) != stored {
+			t.Fatalf("accepted a record that was never signed: %+v", got)
+		}
+	})
+}
