@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -20,20 +21,27 @@ const (
 	unusedName = "100 used namespaces as configured ones grow"
 )
 
+// buildService compiles cocache-run in the main module, which has its dependencies.
+func buildService(t testing.TB) string {
+	binary := filepath.Join(t.TempDir(), "cocache-run")
+	servicetest.Shell{Dir: "../.."}.Run(t, "go", "build", "-o", binary, "./cmd/cocache-run")
+	return binary
+}
+
 // namespacesConfig writes a configuration whose namespaces are n00000, n00001 and so on.
-func namespacesConfig(t testing.TB, redis *redistest.Server, heartbeat time.Duration, namespaces int, definition func(i int) string) string {
+func namespacesConfig(t testing.TB, dir string, redis *redistest.Server, heartbeat time.Duration, namespaces int, definition func(i int) string) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "version: 1\nlisten: { http: { address: \"${HTTP}\" }, admin: { address: \"${ADMIN}\" } }\n"+
 		"redis: { addresses: [%q], heartbeat: %v }\nnamespaces:\n", redis.Addr, heartbeat)
 	for i := range namespaces {
 		fmt.Fprintf(&text, "  n%05d: { type: cache, %s }\n", i, definition(i))
 	}
-	return servicetest.WriteFile(t, t.TempDir(), "config.yaml", text.String())
+	return servicetest.WriteFile(t, dir, "config.yaml", text.String())
 }
 
 // reportIdleMessages counts the deliveries to idle services, for this build and the last release.
 func reportIdleMessages(t *testing.T, w *bytes.Buffer) {
-	current, old := servicetest.Build(t), released.Binary(t)
+	current, old := buildService(t), released.Binary(t)
 	p := plot{title: idleName, what: "idle instances", steps: []int{5, 10, 20, 40}, unit: "messages per heartbeat"}
 	fmt.Fprintf(w, "## %s\n\n| instances | messages per heartbeat | last release | per instance, ≤ 1.20 |\n|---|---|---|---|\n", idleName)
 	for _, n := range p.steps {
@@ -52,7 +60,7 @@ func reportIdleMessages(t *testing.T, w *bytes.Buffer) {
 func idleMessages(t *testing.T, binary string, instances int) float64 {
 	const heartbeat, heartbeats = 250 * time.Millisecond, 8
 	redis := redistest.Start(t, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "100000") // it records every command
-	config := namespacesConfig(t, redis, heartbeat, 1, func(int) string { return "ttl: 1m" })
+	config := namespacesConfig(t, t.TempDir(), redis, heartbeat, 1, func(int) string { return "ttl: 1m" })
 	for range instances {
 		servicetest.Shell{}.Serve(t, binary, config)
 	}
@@ -87,7 +95,8 @@ func numberIn(t testing.TB, text, pattern string) float64 {
 // reportUnusedNamespaces starts a service with more and more namespaces, and reads 100 of them.
 func reportUnusedNamespaces(t *testing.T, w *bytes.Buffer) {
 	const used = 100
-	binary, module := servicetest.Build(t), goGuest(t)
+	binary := buildService(t)
+	dir, module := filepath.Split(goGuest(t)) // a relative path keeps the configuration under 1 MiB
 	shell := servicetest.Shell{Env: []string{"CACHE_DIRECTORY=" + t.TempDir()}}
 	script := func(i int) string {
 		return fmt.Sprintf(`loader: { js: { inline: "export const load = key => key + %d" } }`, i)
@@ -101,7 +110,7 @@ func reportUnusedNamespaces(t *testing.T, w *bytes.Buffer) {
 		{"one Go module", func(int) string { return fmt.Sprintf("codec: raw, loader: { wasm: { file: %q } }", module) }},
 	}
 	t.Run("compile", func(t *testing.T) {
-		shell.Serve(t, binary, namespacesConfig(t, redistest.Start(t), 5*time.Second, 1, loaders[2].definition))
+		shell.Serve(t, binary, namespacesConfig(t, dir, redistest.Start(t), 5*time.Second, 1, loaders[2].definition))
 	})
 	p := plot{title: unusedName, what: "configured namespaces", steps: []int{used, 1000, 10_000}, unit: "MB resident"}
 	fmt.Fprintf(w, "## %s\n\nMemory is that of the main process, without JS workers.\n\n"+
@@ -110,7 +119,7 @@ func reportUnusedNamespaces(t *testing.T, w *bytes.Buffer) {
 		for _, n := range p.steps {
 			t.Run(fmt.Sprint(l.name, " ", n), func(t *testing.T) {
 				redis := redistest.Start(t)
-				config, began := namespacesConfig(t, redis, 5*time.Second, n, l.definition), time.Now()
+				config, began := namespacesConfig(t, dir, redis, 5*time.Second, n, l.definition), time.Now()
 				service := shell.Start(t, binary, config)
 				took := time.Since(began)
 				for i := range used {
