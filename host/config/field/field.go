@@ -143,7 +143,7 @@ func (f Field) In(kind string) bool {
 // OfType is the fields of one type. While that is not known they are those of all,
 // and nothing is missing that only some have.
 func (s Section) OfType(kind string) Section {
-	var own Section
+	own := slices.Grow(Section(nil), len(s))
 	for _, f := range s {
 		if !f.In(kind) {
 			continue
