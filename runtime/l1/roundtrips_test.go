@@ -3,6 +3,7 @@ package l1
 import (
 	"context"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -41,25 +42,68 @@ func TestCoalescedLeasesAndFillsKeepTheirKeys(t *testing.T) {
 	})
 }
 
-func TestCanceledCallerDoesNotFailItsBatch(t *testing.T) {
-	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
-		tap.Slow(wire.All, 2*time.Millisecond)
-		canceled, cancel := context.WithCancel(ctx)
-		var loads sync.WaitGroup
-		for i := range 2 * coalesce.MaxRequests {
-			loads.Go(func() {
-				caller := []context.Context{ctx, canceled}[i%2]
-				if r, err := w.a.Read(caller, strconv.Itoa(i), forLease); caller == ctx && (err != nil || r.Kind != Leased) {
-					t.Errorf("read %d: %+v, %v", i, r, err)
+func TestOnlySmallCallsWithoutDeadlineAreCoalesced(t *testing.T) {
+	bubble(t, Options{}, func(w *world, _ *wire.Wire) {
+		// The test joins as two callers. The second opens a shared batch, and delays sending it.
+		probe, _ := w.a.readCall("probe", Ask{}, bulkFrom)
+		w.a.calls.Join(probe, true)
+		batch, _ := w.a.calls.Join(probe, true)
+
+		withDeadline, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		var callers sync.WaitGroup
+		for _, c := range []struct {
+			key    string
+			caller context.Context
+			fill   Fill
+			joins  int // of the lease and the fill
+		}{
+			{"deadline", withDeadline, value("v"), 0},
+			{"large", ctx, value(strings.Repeat("v", shortAnswer)), 1},
+			{"small", ctx, value("v"), 2},
+		} {
+			before := len(batch.Requests)
+			callers.Go(func() {
+				if r, err := w.a.Read(c.caller, c.key, forLease); err != nil || r.Kind != Leased {
+					t.Errorf("%s: read %v, %v", c.key, r.Kind, err)
 				}
 			})
-			if i == 0 {
-				synctest.Wait() // The others now find a call in progress.
+			callers.Go(func() {
+				if filled, err := w.a.Fill(c.caller, c.key, w.a.tokens.Next(), c.fill); err != nil || filled.Stored {
+					t.Errorf("%s: fill without the lease: %+v, %v", c.key, filled, err)
+				}
+			})
+			synctest.Wait()
+			if joined := len(batch.Requests) - before; joined != c.joins {
+				t.Errorf("%s: %d calls joined the batch, want %d", c.key, joined, c.joins)
 			}
 		}
-		synctest.Wait()
-		cancel()
-		loads.Wait()
+		w.a.calls.Send(batch, func(calls []call) ([]reply, []error) { return w.a.do(ctx, 0, calls...) })
+		callers.Wait()
+	})
+}
+
+// canceledOnceChecked is canceled right after a caller has found it live.
+type canceledOnceChecked struct {
+	context.Context
+	cancel func()
+}
+
+func (c canceledOnceChecked) Err() error {
+	defer c.cancel()
+	return c.Context.Err()
+}
+
+// The caller that sends a shared batch must not cancel it, or the others would fail too.
+func TestSharedBatchOutlastsItsSender(t *testing.T) {
+	bubble(t, Options{}, func(w *world, _ *wire.Wire) {
+		w.a.calls.Join(call{}, true) // With a call in progress, the next one opens a shared batch.
+		sender, cancel := context.WithCancel(ctx)
+		defer cancel()
+		r, err := w.a.Read(canceledOnceChecked{sender, cancel}, "k", forLease)
+		if err != nil || r.Kind != Leased || sender.Err() == nil {
+			t.Errorf("read %v, %v; the sender's context has %v", r.Kind, err, sender.Err())
+		}
 	})
 }
 
