@@ -52,6 +52,9 @@ func (s *suite) hits(t *testing.T, w hitWorkload) {
 	nginx := &hitSide{name: "nginx", server: harness.StartNginx(t, o, token, tuning...)}
 	varnish := &hitSide{name: "Varnish", server: harness.StartVarnish(t, o, token)}
 	sides := []*hitSide{ours, nginx, varnish}
+	if tuning != nil { // isolates the cost of copying the value into the socket
+		sides = append(sides, &hitSide{name: "nginx without `sendfile`", server: harness.StartNginx(t, o, token)})
+	}
 	for _, side := range sides {
 		side.verify(t, token, document)
 	}
@@ -67,7 +70,9 @@ func (s *suite) hits(t *testing.T, w hitWorkload) {
 
 	speed, latency := ours.rate.over(nginx.rate), ours.p99.over(varnish.p99)
 	s.table.Reference(w.name+": nginx", nginx)
-	s.table.Reference(w.name+": Varnish", varnish)
+	for _, side := range sides[2:] {
+		s.table.Reference(w.name+": "+side.name, fmt.Sprintf("%s: %v", side.rate.over(nginx.rate).times("nginx"), side))
+	}
 	s.table.Target(w.name+": cocache", fmt.Sprintf("%s: %v", speed.times("nginx"), ours), fmt.Sprintf("≥ %v × nginx", hitTarget), speed.median() >= hitTarget)
 	if w.p99Target {
 		s.table.Target(w.name+": cocache's p99", latency.times("Varnish"), "≤ 1 × Varnish", latency.median() <= 1)

@@ -141,9 +141,11 @@ func (s *suite) instantOrigin(t *testing.T) {
 		r := s.measureLoader(t, harness.JSLoader(o, fetch), o, 32)
 		s.table.Target(workload+"JS with `"+fetch+"`", r.versus(varnish), "≥ 0.5 × Varnish", r.rate >= 0.5*varnish.rate)
 	}
-	// These isolate the cost of a new runtime per call, and of JavaScript and its worker.
+	// These isolate the cost of a new runtime per call, of the worker process, and of JavaScript.
 	pooled := strings.Replace(harness.JSLoader(o, "fetch"), "{", "{ state: pooled,", 1)
 	s.table.Reference(workload+"JS with pooled state", s.measureLoader(t, pooled, o, 32).versus(varnish))
+	trusted := strings.Replace(harness.JSLoader(o, "fetch"), "{", "{ isolation: trusted,", 1)
+	s.table.Reference(workload+"JS without a worker (`isolation: trusted`)", s.measureLoader(t, trusted, o, 32).versus(varnish))
 	s.table.Reference(workload+"Wasm (C)", s.measureLoader(t, harness.CLoader(t, o), o, 32).versus(varnish))
 }
 
