@@ -24,7 +24,12 @@ type announcer struct {
 
 	private    *Namespace // guarded by mu; has only a channel, for the pulse
 	usePrivate bool       // guarded by mu
+
+	joining chan struct{} // holds one for each Join in progress
 }
+
+// maxJoining keeps thousands of namespaces that open at once from exceeding the command timeout.
+const maxJoining = 256
 
 // Pulse is the latest sign of life of this client that was published over a server, or over
 // any if that is ""; nil before the first.
@@ -37,6 +42,11 @@ func (c *Client) Pulse(server string) *audit.Pulse {
 // Join publishes a frame without keys, to learn whether this node may publish at
 // all, and has it announced from then on, unless the server says no.
 func (n *Namespace) Join(ctx context.Context) error {
+	select {
+	case n.client.announcer.joining <- struct{}{}:
+		defer func() { <-n.client.announcer.joining }()
+	case <-ctx.Done(): // publish reports it
+	}
 	number, message := n.nextFrame()
 	err := n.client.publish(ctx, n.channel, message)[0]
 	n.sender.Told(number, err == nil)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -88,10 +89,9 @@ func historyBytes(cfg *config.Config, namespace string) int64 {
 	if cfg.Redis.Embedded() {
 		limit = cmp.Or(cfg.Redis.EmbeddedMaxBytes, config.DefaultEmbeddedMaxBytes) / 8
 	}
-	for _, ns := range cfg.Namespaces {
-		if ns.Name == namespace && ns.Storage.MaxBytes > 0 {
-			limit = min(limit, ns.Storage.MaxBytes/2)
-		}
+	i, found := slices.BinarySearchFunc(cfg.Namespaces, namespace, func(ns config.Namespace, name string) int { return cmp.Compare(ns.Name, name) })
+	if found && cfg.Namespaces[i].Storage.MaxBytes > 0 {
+		limit = min(limit, cfg.Namespaces[i].Storage.MaxBytes/2)
 	}
 	return limit
 }

@@ -65,7 +65,7 @@ type Manager struct {
 // NewManager returns a manager that follows nothing until Configure is called.
 func NewManager(redis Redis, runtime Runtime, log *slog.Logger) *Manager {
 	host, _ := os.Hostname() // only a label
-	m := &Manager{redis: redis, runtime: runtime, log: log, id: strings.ToLower(rand.Text()[:10]), host: host, counters: newCounters()}
+	m := &Manager{redis: throttle(redis), runtime: runtime, log: log, id: strings.ToLower(rand.Text()[:10]), host: host, counters: newCounters()}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.followers.Store(&map[string]*follower{})
 	m.pauses.start = time.Now()
