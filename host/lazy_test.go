@@ -56,7 +56,7 @@ func TestOnlyUsedNamespacesAreSubscribed(t *testing.T) {
 
 	reload(configured + 1) // a namespace that is taken over stays unsubscribed
 	for i := configured - used; i < configured; i++ {
-		for _, want := range []string{"fwd=", "hit"} {
+		for _, want := range []string{"fwd=", "cocache-l2; hit"} {
 			if got := s.get(fmt.Sprint("n", i), "k").header.Get("Cache-Status"); !strings.Contains(got, want) {
 				t.Errorf("n%d has Cache-Status %q, want %q", i, got, want)
 			}

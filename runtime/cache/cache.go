@@ -300,8 +300,7 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	c.life, c.stop = context.WithCancel(context.Background())
 	c.loads, c.kill = context.WithCancel(context.Background())
-	c.register(o.Group, o.Generation)
-	err := c.join(ctx, o.Lazy)
+	err := c.join(ctx, o)
 	if err != nil {
 		c.Close(ctx)
 	}
@@ -309,10 +308,11 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 }
 
 // join subscribes and learns whether the namespace may publish.
-func (c *core) join(ctx context.Context, lazy bool) error {
-	if err := c.addToFeed(ctx, lazy); errors.Is(err, channel.ErrTaken) {
+func (c *core) join(ctx context.Context, o Options) error {
+	if err := c.addToFeed(ctx, o.Lazy); errors.Is(err, channel.ErrTaken) {
 		return err
 	}
+	c.register(o.Group, o.Generation) // only now, because a dependent may call subscribe at once
 	if err := c.l1.Join(ctx); err != nil {
 		if saidNo(err) {
 			return err

@@ -1,14 +1,17 @@
 package cache_test
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -123,5 +126,86 @@ func TestDependentSubscribesToItsInput(t *testing.T) {
 		succeed(t, first.input.Put(ctx, "k", []byte("new"), cache.PutOptions{}))
 		synctest.Wait()
 		wantLookup(t, second.derived.get(t, "k"), "of new", cache.FromLoader)
+	})
+}
+
+// checkedL1 calls afterCheck once, after the next check of witnesses.
+type checkedL1 struct {
+	*l1.Namespace
+	afterCheck func()
+}
+
+func (c *checkedL1) CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error {
+	errs := c.Namespace.CheckWitnesses(ctx, witnesses)
+	if after := c.afterCheck; after != nil {
+		c.afterCheck = nil
+		after()
+	}
+	return errs
+}
+
+// lateInput is a process that has opened "derived", but not yet its input.
+type lateInput struct {
+	derived *instance
+	l1      *checkedL1
+	group   cache.Group
+	writer  *pair // another process, which has stored "of old" under "k"
+}
+
+func (w *world) lateInput() *lateInput {
+	p := &lateInput{writer: w.pair(tagCapable)}
+	w.source.set("k", "old")
+	p.writer.derived.get(w.t, "k")
+	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: w.log})
+	w.t.Cleanup(client.Close)
+	node := entry.NewNodeID()
+	p.l1 = &checkedL1{Namespace: client.Namespace("derived", node)}
+	c, err := cache.New(ctx, cache.Options{Name: "derived", L1: p.l1, Feed: silentFeed{}, Node: node, Logger: w.log,
+		Group: &p.group, Policy: policy.Policy{Tags: true, Codec: policy.String}})
+	w.closing(c, err)
+	p.derived = &instance{Cache: c}
+	return p
+}
+
+func (p *lateInput) inGroup(o *cache.Options) { o.Group = &p.group }
+
+// The input is opened after the check of the witnesses, and subscribes after a write (I25).
+func TestInputOpenedDuringADependentsRead(t *testing.T) {
+	bubble(t, func(w *world) {
+		p := w.lateInput()
+		p.l1.afterCheck = func() {
+			input := w.instance(tagCapable, lazy, p.inGroup)
+			succeed(t, p.writer.input.Put(ctx, "k", []byte("new"), cache.PutOptions{}))
+			time.Sleep(time.Second) // until the feed has connected
+			input.get(t, "other")
+		}
+		wantLookup(t, p.derived.get(t, "k"), "of old", cache.FromL1)
+		if found := p.derived.get(t, "k"); found.Kind != cache.Unpopulated {
+			t.Errorf("got %q from %v after the input was written", found.Value, found.Source)
+		}
+	})
+}
+
+// stagedFeed calls beforeDefer at the start of Defer.
+type stagedFeed struct {
+	*channel.Subscriber
+	beforeDefer func()
+}
+
+func (f stagedFeed) Defer(name string, node entry.NodeID, h channel.Handler) error {
+	f.beforeDefer()
+	return f.Subscriber.Defer(name, node, h)
+}
+
+// A dependent's read must not use up the activation of a channel that the feed does not know yet.
+func TestDependentReadsWhileItsInputOpens(t *testing.T) {
+	bubble(t, func(w *world) {
+		p := w.lateInput()
+		input := w.instance(tagCapable, lazy, p.inGroup, func(o *cache.Options) {
+			o.Feed = stagedFeed{o.Feed.(*channel.Subscriber), func() { p.derived.get(t, "k") }}
+		})
+		synctest.Wait()
+		wantLookup(t, input.get(t, "k"), "old", cache.FromL1)
+		wantLookup(t, input.get(t, "k"), "old", cache.FromL2)
 	})
 }

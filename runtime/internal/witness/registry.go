@@ -33,8 +33,12 @@ type Namespace struct {
 // safe for concurrent use.
 type Registry struct{ open sync.Map }
 
-// Add registers n.
-func (r *Registry) Add(n *Namespace) { r.open.Store(n.Name, n) }
+// Add registers n. Reads that began earlier could not subscribe to it, so their guards must
+// not hold (I25).
+func (r *Registry) Add(n *Namespace) {
+	r.open.Store(n.Name, n)
+	n.Stamps.BumpAll()
+}
 
 // Remove unregisters n, and ends the guards that watch it: it hears no more invalidations.
 func (r *Registry) Remove(n *Namespace) {
