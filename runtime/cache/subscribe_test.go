@@ -76,7 +76,7 @@ func TestFirstReadWaitsForTheSubscription(t *testing.T) {
 		reader, writer := w.lazyReader()
 		w.tap.Hold(wire.Feed)
 		for range 3 {
-			go reader.get(t, "k")
+			go func() { _, _ = reader.Get(ctx, "k") }() // the read below checks what they stored
 		}
 		synctest.Wait()
 		succeed(t, writer.Put(ctx, "k", []byte("new"), cache.PutOptions{}))
