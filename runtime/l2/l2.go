@@ -127,7 +127,7 @@ type Tier struct {
 // New makes an empty tier fenced by stamps.
 func New(o Options, stamps *stamp.Table) *Tier {
 	t := &Tier{stamps: stamps, epoch: time.Now().Add(-1)}
-	t.copies.options = t.options
+	t.copies.tier = t
 	t.copies.SetMaximum(t.weigh(o))
 	return t
 }

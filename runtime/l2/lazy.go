@@ -12,16 +12,16 @@ import (
 type lazyCache struct {
 	cache atomic.Pointer[otter.Cache[string, *Copy]]
 
-	mu      sync.Mutex                           // held to create the cache
-	maximum uint64                               // guarded by mu
-	options func() *otter.Options[string, *Copy] // without MaximumWeight
+	mu      sync.Mutex // held to create the cache
+	maximum uint64     // guarded by mu
+	tier    *Tier      // supplies the other options
 }
 
 func (l *lazyCache) create() *otter.Cache[string, *Copy] {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.cache.Load() == nil {
-		o := l.options()
+		o := l.tier.options()
 		o.MaximumWeight = l.maximum
 		l.cache.Store(otter.Must(o))
 	}
