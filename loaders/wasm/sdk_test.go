@@ -144,7 +144,7 @@ func testClockAndRandom(t *testing.T, l Loader) {
 		t.Errorf("random: %x, then %x", a, b)
 	}
 	ms, err := strconv.ParseInt(load("deadline"), 10, 64)
-	if left := time.Until(time.UnixMilli(ms)); err != nil || left <= 0 || left > DefaultTimeout+time.Second {
+	if left := time.Until(time.UnixMilli(ms)); err != nil || left <= 0 || left > 31*time.Second { // mustOpen allows 30 s
 		t.Errorf("the deadline is in %v, %v", left, err)
 	}
 }
