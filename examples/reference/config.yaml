@@ -74,7 +74,7 @@ redis:
   heartbeat: 5s                              # heartbeat interval on the invalidation channel
   ## pubsub | sharded: how invalidations are published: ordinary or sharded pub/sub (Redis 7 clusters)
   broadcast: pubsub
-  ## refuse | warn: what to do if there are stores and maxmemory-policy is neither noeviction nor volatile-*
+  ## refuse | warn: what to do if there are stores or deployable namespaces and maxmemory-policy is neither noeviction nor volatile-*
   eviction-policy: refuse
   ## size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is
   # embedded-max-bytes: 128MiB

@@ -54,7 +54,7 @@ func (c *Redis) fields() field.Section {
 		{Name: "heartbeat", Restart: true, Doc: "heartbeat interval on the invalidation channel", Value: field.Time(&c.Heartbeat)},
 		{Name: "broadcast", Restart: true, Doc: "how invalidations are published: ordinary or sharded pub/sub (Redis 7 clusters)",
 			Value: field.OneOf(&c.Broadcast, string(PubSub), string(Sharded))},
-		{Name: "eviction-policy", Restart: true, Doc: "what to do if there are stores and maxmemory-policy is neither noeviction nor volatile-*",
+		{Name: "eviction-policy", Restart: true, Doc: "what to do if there are stores or deployable namespaces and maxmemory-policy is neither noeviction nor volatile-*",
 			Value: field.OneOf(&c.EvictionPolicy, string(Refuse), string(Warn))},
 		{Name: "embedded-max-bytes", Restart: true, Doc: "size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is",
 			Example: "128MiB", Value: field.Unless(&c.EmbeddedMaxBytes, field.Memory(&c.EmbeddedMaxBytes))},

@@ -65,7 +65,8 @@ func (o *observer) asked(c wire.Command) {
 	defer o.mu.Unlock()
 	switch {
 	case c.Is("SUBSCRIBE"):
-		o.deaf, o.wish = false, o.w.now()
+		o.wish = o.w.now()
+		o.deaf = o.deaf && !isPulseChannel(c.Words[1]) // which each new connection subscribes to first
 	case !c.Is("UNSUBSCRIBE"):
 		o.asks = append(o.asks, c.At)
 	}
@@ -149,9 +150,17 @@ func at(n *namespace, key string) string { return l1.DefaultKeyPrefix + "{}" + n
 // channelOf is where a namespace's messages are published.
 func channelOf(n *namespace) string { return l1.DefaultKeyPrefix + "inv:" + n.name }
 
+func isPulseChannel(channel string) bool {
+	return strings.HasPrefix(channel, l1.DefaultKeyPrefix+"inv:!")
+}
+
 // brought gives what a subscription brings its fate, and tells the checker when the
 // process has it.
 func (o *observer) brought(m wire.Message) wire.Fate {
+	if m.Parts[0].Text == "message" && isPulseChannel(m.Parts[1].Text) {
+		name := o.name("pulse")
+		return wire.Fate{Delay: o.w.delay(name), Lost: o.loses(name)}
+	}
 	at := slices.IndexFunc(o.w.namespaces, func(n *namespace) bool { return channelOf(n) == m.Parts[1].Text })
 	if at < 0 {
 		return wire.Fate{}

@@ -25,6 +25,7 @@ type plan struct {
 	steps     []step
 	glances   l1.Glances
 	inBatches bool // the loader takes batches
+	lazy      bool // namespaces subscribe at their first read
 }
 
 // odds are of a message's bad fates: one in so many, 0 for none.
@@ -101,6 +102,7 @@ func newPlan(seed uint64, kind policy.Type) *plan {
 		p.policies, p.external = append(p.policies, policy), append(p.external, r.IntN(8) == 0)
 	}
 	p.setType(kind)
+	p.lazy = seed%3 == 1
 	if seed%2 == 1 { // few histories have hits enough for them to pay
 		p.glances = l1.GlanceAlways
 	}

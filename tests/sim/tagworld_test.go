@@ -148,7 +148,7 @@ func (h *tagHistory) start(number int, batches bool) *tagInstance {
 	var group cache.Group
 	var err error
 	for _, name := range []string{baseNS, derivedNS, flagsNS} {
-		o := cache.Options{Name: name, Policy: h.policies[name], Feed: i.feed, Node: entry.NewNodeID(), Logger: log, Group: &group}
+		o := cache.Options{Name: name, Policy: h.policies[name], Feed: i.feed, Node: entry.NewNodeID(), Logger: log, Group: &group, Lazy: h.dice.seed%3 == 1}
 		in := i.client.Namespace(name, o.Node)
 		if name == flagsNS {
 			o.Policy.Codec = policy.String

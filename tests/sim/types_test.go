@@ -29,7 +29,7 @@ func (w *world) open(p *process, i int) (cache.Reader, error) {
 	if w.dice.roll(fmt.Sprint("compress ", p.number, " ", i)).IntN(2) == 0 { // as while it is being switched on or off
 		settings.Compress = policy.Compress{Kind: policy.Zstd, MinBytes: 1}
 	}
-	o := cache.Options{Name: n.name, Policy: settings, Loader: w.loader(p, i), L1: in, Feed: p.feed, Node: node, Logger: w.log}
+	o := cache.Options{Name: n.name, Policy: settings, Loader: w.loader(p, i), L1: in, Feed: p.feed, Node: node, Logger: w.log, Lazy: w.lazy}
 	switch n.Type {
 	case policy.VersionedCache:
 		return cache.NewVersioned(ctx, in, o)
