@@ -25,11 +25,27 @@ type announcer struct {
 	private    *Namespace // guarded by mu; has only a channel, for the pulse
 	usePrivate bool       // guarded by mu
 
-	joining chan struct{} // holds one for each Join in progress
+	slots chan struct{} // holds one for each Join or Leave in progress
 }
 
-// maxJoining keeps thousands of namespaces that open at once from exceeding the command timeout.
-const maxJoining = 256
+// announcerSlots keeps thousands of namespaces that open or close at once from exceeding the
+// command timeout.
+const announcerSlots = 256
+
+// slotPatience is how many command timeouts Join and Leave wait for a slot. While Redis does not
+// answer, each slot is held for a whole timeout, and the queue would outlast the shutdown timeout.
+const slotPatience = 5
+
+// acquireSlot waits for a slot. The caller proceeds without one when ctx or the patience ends.
+func (c *Client) acquireSlot(ctx context.Context) (release func()) {
+	select {
+	case c.announcer.slots <- struct{}{}:
+		return func() { <-c.announcer.slots }
+	case <-time.After(slotPatience * c.opts.CommandTimeout):
+	case <-ctx.Done():
+	}
+	return func() {}
+}
 
 // Pulse is the latest sign of life of this client that was published over a server, or over
 // any if that is ""; nil before the first.
@@ -42,11 +58,8 @@ func (c *Client) Pulse(server string) *audit.Pulse {
 // Join publishes a frame without keys, to learn whether this node may publish at
 // all, and has it announced from then on, unless the server says no.
 func (n *Namespace) Join(ctx context.Context) error {
-	select {
-	case n.client.announcer.joining <- struct{}{}:
-		defer func() { <-n.client.announcer.joining }()
-	case <-ctx.Done(): // publish reports it
-	}
+	release := n.client.acquireSlot(ctx)
+	defer release()
 	number, message := n.nextFrame()
 	err := n.client.publish(ctx, n.channel, message)[0]
 	n.sender.Told(number, err == nil)
@@ -68,6 +81,8 @@ func (n *Namespace) Tell(ctx context.Context, key string) error {
 
 // Leave says goodbye: nothing more comes from this node.
 func (n *Namespace) Leave(ctx context.Context) {
+	release := n.client.acquireSlot(ctx)
+	defer release()
 	if !n.client.announcer.remove(n) {
 		return
 	}

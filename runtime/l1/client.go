@@ -100,7 +100,7 @@ func Open(opts Options) *Client {
 	if opts.Heartbeat <= 0 {
 		opts.Heartbeat = 5 * time.Second
 	}
-	c := &Client{opts: opts, announcer: announcer{pulses: map[string]*audit.Pulse{}, joining: make(chan struct{}, maxJoining)}}
+	c := &Client{opts: opts, announcer: announcer{pulses: map[string]*audit.Pulse{}, slots: make(chan struct{}, announcerSlots)}}
 	o := transport.Options{
 		Mode:        transport.Mode(opts.Mode),
 		Addresses:   opts.Addresses,
