@@ -36,7 +36,9 @@ func batches(r round) {
 
 // uniqueKeys exposes state that outlives its key. The short TTL bounds the number of live keys.
 func uniqueKeys(r round) {
-	key := "unique-" + strconv.Itoa(r.n)
+	// Keys share the tag before "~". Tags outlive their entries, so with one per key, the number of
+	// Redis keys would follow the rate that a busy machine achieves.
+	key := fmt.Sprintf("unique-%d~%d", r.n/8, r.n%8)
 	r.read(r.here, "unique/keys/"+key, r.origin.value(key))
 	r.read(r.there, "unique/keys/"+key, r.origin.value(key))
 }

@@ -5,6 +5,6 @@ export default {
     for (const step of ["loading", "fetching"]) console.debug(`${step} ${key}`.padEnd(1000, "."))
     const response = await fetch(new URL(key, ctx.settings.origin))
     if (!response.ok) throw new Error(`origin returned ${response.status}`)
-    return ctx.value(await response.json(), { tags: [`tag-${key}`] })
+    return ctx.value(await response.json(), { tags: [`tag-${key.split("~")[0]}`] })
   },
 }
