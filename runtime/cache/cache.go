@@ -26,7 +26,6 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/explain"
 	"github.com/cocache/cocache/runtime/flight"
-	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/backlog"
 	"github.com/cocache/cocache/runtime/internal/batcher"
 	"github.com/cocache/cocache/runtime/internal/limiter"
@@ -322,77 +321,6 @@ func (c *core) join(ctx context.Context, o Options) error {
 	return nil
 }
 
-// Close stops the background work, waits until ctx ends for what is under way,
-// and gives up the subscription. Loads that are still running then are cut
-// short, so that their leases do not outlive them, and it is an error.
-// Pending invalidations get one more attempt; use Retire to keep retrying them.
-func (c *core) Close(ctx context.Context) error {
-	c.refuseWork()
-	c.retrier.Stop()
-	c.retrier.Wait(ctx)
-	return c.shutDown(ctx)
-}
-
-// refuseWork stops refreshes and rejects new loads and retries.
-func (c *core) refuseWork() {
-	c.mu.Lock()
-	c.closed = true
-	c.mu.Unlock()
-	c.retrier.Seal()
-	c.stop()
-}
-
-// shutDown waits for running tasks and releases everything but the retrier.
-func (c *core) shutDown(ctx context.Context) error {
-	idle := make(chan struct{})
-	go func() { c.tasks.Wait(); close(idle) }()
-	var err error
-	select {
-	case <-idle:
-	case <-ctx.Done():
-		if running, queued := c.limiter.Usage(); running+queued > 0 {
-			err = fmt.Errorf("close namespace %s: %d loads are still running: %w", c.name, running+queued, ctx.Err())
-		}
-		c.kill()
-		select {
-		case <-idle:
-		case <-time.After(closeGrace):
-		}
-	}
-	c.kill()
-	c.l1.Leave(context.WithoutCancel(ctx))
-	c.unregister()
-	c.feed.Remove(c.l1.Channel(), c.node)
-	c.l2.Close()
-	return err
-}
-
-// closeGrace is the time of a load that was cut short to end, and of its lease
-// to be released.
-const closeGrace = time.Second
-
-// enter counts the caller among the tasks that Close waits for, until he calls tasks.Done; false when closed.
-func (c *core) enter() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !c.closed {
-		c.tasks.Add(1)
-	}
-	return !c.closed
-}
-
-// start runs task on a goroutine that Close waits for; false when closed.
-func (c *core) start(task func()) bool {
-	if !c.enter() {
-		return false
-	}
-	go func() {
-		defer c.tasks.Done()
-		task()
-	}()
-	return true
-}
-
 // Policy is the namespace's, defaults filled in.
 func (c *Cache) Policy() policy.Policy { return c.policy }
 
@@ -402,28 +330,4 @@ func (c *Cache) ClearLocal() { c.reset(channel.Manual) }
 func (c *core) reset(cause channel.Cause) {
 	c.counts.reset(cause)
 	c.l2.Reset()
-}
-
-// handler is what the feed sees of a namespace.
-type handler struct{ c *core }
-
-// Changed is the second half of another instance's write: bump, then evict. A
-// node's own messages say nothing new, because its writer has bumped and
-// evicted after the script already; unless that writer did not learn whether
-// the script ran.
-func (h handler) Changed(f frame.Frame) {
-	for _, key := range f.Keys {
-		if f.Sender != h.c.node || h.c.own.counts(key) {
-			h.c.l2.Invalidate(key)
-		}
-	}
-	if f.Sender != h.c.node && len(f.Keys) > 0 { // last, so that a counted frame has taken effect
-		h.c.counts.received.Add(1)
-	}
-}
-
-func (h handler) Reset(cause channel.Cause) {
-	if !h.c.dormant.Load() { // see subscribe
-		h.c.reset(cause)
-	}
 }

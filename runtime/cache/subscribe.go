@@ -5,6 +5,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/frame"
 )
 
 // deferringFeed is a Feed that can put off a subscription; *channel.Subscriber is one.
@@ -32,5 +33,29 @@ func (c *core) subscribe(ctx context.Context) {
 	if c.dormant.Load() {
 		c.feed.(deferringFeed).Activate(ctx, c.l1.Channel())
 		c.dormant.Store(false)
+	}
+}
+
+// handler is what the feed sees of a namespace.
+type handler struct{ c *core }
+
+// Changed is the second half of another instance's write: bump, then evict. A
+// node's own messages say nothing new, because its writer has bumped and
+// evicted after the script already; unless that writer did not learn whether
+// the script ran.
+func (h handler) Changed(f frame.Frame) {
+	for _, key := range f.Keys {
+		if f.Sender != h.c.node || h.c.own.counts(key) {
+			h.c.l2.Invalidate(key)
+		}
+	}
+	if f.Sender != h.c.node && len(f.Keys) > 0 { // last, so that a counted frame has taken effect
+		h.c.counts.received.Add(1)
+	}
+}
+
+func (h handler) Reset(cause channel.Cause) {
+	if !h.c.dormant.Load() { // see subscribe
+		h.c.reset(cause)
 	}
 }
