@@ -81,7 +81,14 @@ func (w *Wire) record(c *conn, words []string) (command Command, delay time.Dura
 	if w.judge == nil {
 		w.sent = append(w.sent, command)
 	}
-	return command, w.slow[c.part], c.numb || w.dead&c.part != 0
+	return command, w.slow[c.part], w.deadLocked(c)
+}
+
+// deadLocked reports whether c loses the bytes that are passing. It then stays dead, because TCP
+// never continues a stream after a gap. Replies would reach the wrong commands.
+func (w *Wire) deadLocked(c *conn) bool {
+	c.numb = c.numb || w.dead&c.part != 0
+	return c.numb
 }
 
 func (w *Wire) judgedBy() Judge {
@@ -195,7 +202,7 @@ func (c Command) confirmedBy(m Message) bool {
 }
 
 func (w *Wire) losesLocked(c *conn, text string) bool {
-	if c.numb || (w.mute|w.dead)&c.part != 0 {
+	if w.deadLocked(c) || w.mute&c.part != 0 {
 		return true
 	}
 	if c.part != Feed {

@@ -115,7 +115,8 @@ func (w *Wire) Slow(p Part, by time.Duration) {
 // Mute loses every answer while on; what is sent arrives.
 func (w *Wire) Mute(p Part, on bool) { w.set(&w.mute, p, on) }
 
-// Dead loses what passes in both directions while on, and closes nothing.
+// Dead loses what passes in both directions while on, and closes nothing. A connection that
+// has lost something stays dead.
 func (w *Wire) Dead(p Part, on bool) { w.set(&w.dead, p, on) }
 
 // Numb makes the connections there are dead for good: half-open ones. New ones
