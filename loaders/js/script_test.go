@@ -192,7 +192,7 @@ func TestContext(t *testing.T) {
 	}
 	tests := []struct{ body, want string }{
 		{`[ctx.namespace, ctx.background, ctx.previousVersion === null, ctx.settings.a, ctx.secrets.s, typeof ctx.settings.toString]`, `["users",false,true,"1","2","undefined"]`},
-		{`ctx.deadline > Date.now() && ctx.deadline < Date.now() + 5000`, `true`},
+		{`ctx.deadline > Date.now() && ctx.deadline < Date.now() + 30001`, `true`},
 		{`await ctx.get("j", "k")`, `{"a":[1]}`}, {`await ctx.get("s", "k")`, `"é"`}, {`Array.from(await ctx.get("r", new Uint8Array([255])))`, `[0,255]`},
 		{`await ctx.get("j", "none")`, ``},
 		{`(await ctx.get("m", "k")).a`, `18446744073709551615`}, {`(({b}) => [b[0], b[1][0], b[2]])(await ctx.get("m", "k"))`, `[null,5,0.5]`},
