@@ -44,11 +44,11 @@ func Dial(ctx context.Context, address string, dialer *net.Dialer, config *tls.C
 		}
 		return nil, &NotSentError{err}
 	}
-	c := &conn{Conn: opened, socket: opened}
+	socket := opened
 	if encrypted, ok := opened.(*tls.Conn); ok {
-		c.socket = encrypted.NetConn()
+		socket = encrypted.NetConn()
 	}
-	return c, nil
+	return &conn{Conn: opened, readable: readableFunc(socket)}, nil
 }
 
 // noTLSReply reports whether the server accepted the connection but did not answer in TLS.
@@ -67,7 +67,7 @@ func noTLSReply(err error) bool {
 //     pipelining connection has no deadline, and its reader notices a close by itself.
 type conn struct {
 	net.Conn
-	socket   net.Conn    // below TLS
+	readable func() bool // of the socket below TLS
 	answered atomic.Bool // the server has replied to the handshake
 	idle     atomic.Bool // the next write starts a synchronous round trip
 }
@@ -79,7 +79,7 @@ func (c *conn) SetDeadline(deadline time.Time) error {
 
 func (c *conn) Write(p []byte) (int, error) {
 	// No reply is due on an idle connection, so input is an EOF, a TLS alert or a parting error.
-	if c.idle.Swap(false) && readable(c.socket) {
+	if c.idle.Swap(false) && c.readable() {
 		return 0, &NotSentError{errClosedIdle}
 	}
 	n, err := c.Conn.Write(p)

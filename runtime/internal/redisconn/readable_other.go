@@ -4,5 +4,5 @@ package redisconn
 
 import "net"
 
-// readable cannot peek at a socket on this platform. The next command finds a closed connection.
-func readable(net.Conn) bool { return false }
+// readableFunc cannot peek at a socket on this platform. The next command finds a closed connection.
+func readableFunc(net.Conn) func() bool { return func() bool { return false } }

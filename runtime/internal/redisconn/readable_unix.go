@@ -7,21 +7,21 @@ import (
 	"syscall"
 )
 
-// readable reports whether a read would return at once, with data, EOF or an error. It consumes
-// no data, and does not block because Go's sockets are non-blocking.
-func readable(socket net.Conn) bool {
+// readableFunc returns a function that reports whether a read would return at once, with data, EOF
+// or an error. That function consumes no data, allocates nothing, and does not block because Go's
+// sockets are non-blocking. It is not safe for concurrent use.
+func readableFunc(socket net.Conn) func() bool {
 	sc, ok := socket.(syscall.Conn)
 	if !ok {
-		return false
+		return func() bool { return false }
 	}
-	raw, err := sc.SyscallConn()
-	if err != nil {
-		return true
-	}
+	raw, rawErr := sc.SyscallConn()
 	var peekErr error
-	err = raw.Control(func(fd uintptr) {
+	peek := func(fd uintptr) {
 		var b [1]byte
 		_, _, peekErr = syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK)
-	})
-	return err != nil || peekErr != syscall.EAGAIN && peekErr != syscall.EINTR
+	}
+	return func() bool {
+		return rawErr != nil || raw.Control(peek) != nil || peekErr != syscall.EAGAIN && peekErr != syscall.EINTR
+	}
 }
