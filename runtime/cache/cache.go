@@ -7,13 +7,14 @@
 // copy is in Redis are package store's; they read through a Cache without a loader
 // and write through its Writer.
 //
-// Every read follows the steps in loadpath.go;
-// the parts it is made of know nothing of each other: stamps, flights, L2, and L1
+// Every read follows the steps in loadpath.go, and every write passes the fence in
+// internal/coherence. The parts know nothing of each other: stamps, flights, L2, and L1
 // behind the small interface below. Loaders are an interface, slow and
 // possibly hostile. Every goroutine that a Cache starts is waited for by Close.
 package cache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,8 +27,9 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/explain"
 	"github.com/cocache/cocache/runtime/flight"
-	"github.com/cocache/cocache/runtime/internal/backlog"
 	"github.com/cocache/cocache/runtime/internal/batcher"
+	"github.com/cocache/cocache/runtime/internal/coherence"
+	"github.com/cocache/cocache/runtime/internal/entryrules"
 	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/internal/origin"
 	"github.com/cocache/cocache/runtime/internal/witness"
@@ -154,7 +156,9 @@ type Reader interface {
 // Cache is one namespace in this process. It is safe for concurrent use.
 type Cache struct {
 	*core
-	policy   policy.Policy
+	rules    *entryrules.Rules
+	policy   *policy.Policy // of rules
+	verifier witness.Verifier
 	loader   loader.Loader
 	observer Observer
 	failed   func(error)
@@ -168,39 +172,29 @@ type Cache struct {
 	backoff     *origin.Backoff
 	breaker     *origin.Breaker
 
-	generation uint64
-	epoch      uint64 // core.latestEpoch when this Cache was opened
+	epoch uint64 // core.latestEpoch when this Cache was opened
 }
 
 // core is what a namespace keeps when its policy or its loader is replaced.
 type core struct {
-	name string
-	l1   L1
-	feed Feed
-	node entry.NodeID
-	log  *slog.Logger
+	name  string
+	l1    L1
+	tagL1 TagL1 // l1, if it supports tags
+	log   *slog.Logger
 
-	tagL1    TagL1 // l1, if it supports tags
-	registry *witness.Registry
-	self     *witness.Namespace // in registry; nil without tagL1
+	tiers   *coherence.Namespace
+	stamps  *stamp.Table   // of tiers
+	l2      *l2.Tier       // of tiers
+	pending *pending.Queue // of tiers
+
 	// latestEpoch grows when a successor stops accepting what its predecessors load (I24).
 	latestEpoch atomic.Uint64
 
-	dormant atomic.Bool // opened with Options.Lazy and not read yet
-
-	stamps   *stamp.Table
-	l2       *l2.Tier
-	rules    atomic.Pointer[policy.Local] // for copies: the latest policy's, whoever makes one
 	flights  flight.Group[result]
 	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
 	strict   flight.Group[result] // reads that may refuse an expired value
 	limiter  limiter.Limiter
-	pending  pending.Queue
-	retrier  *backlog.Retrier
-	current  atomic.Pointer[Cache] // the latest one, whose policy retries follow
-	own      own
 	notices  notices
-	wrote    ownWrites
 	counts   counts
 
 	mu     sync.Mutex
@@ -233,12 +227,13 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	if o.Failed == nil {
 		o.Failed = func(error) {}
 	}
-	p := o.Policy.WithDefaults()
-	c := &Cache{policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
+	rules := &entryrules.Rules{Policy: o.Policy.WithDefaults(), Generation: o.Generation}
+	p := &rules.Policy
+	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.loadFailed = o.Reserve, o.LoadFailed
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
 	c.batcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
-	c.backoff, c.generation = &origin.Backoff{Max: p.Loads.MaxBackoff}, o.Generation
+	c.backoff = &origin.Backoff{Max: p.Loads.MaxBackoff}
 	c.breaker = &origin.Breaker{Failures: p.Loads.CircuitBreaker.Failures, Cooldown: p.Loads.CircuitBreaker.Cooldown}
 	var err error
 	if o.Instead != nil {
@@ -249,7 +244,8 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open namespace %s: %w", o.Name, err)
 	}
-	c.current.Store(c)
+	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation,
+		RequireTracked: p.Tags && o.Loader != nil, Disabled: p.Type.Sole()}
 	return c, nil
 }
 
@@ -265,23 +261,13 @@ func (c *Cache) succeed(instead Space) error {
 		return err
 	}
 	c.core, c.epoch = old.core, old.latestEpoch.Load()
-	if c.self != nil {
-		c.self.Generation.Store(c.generation)
-	}
-	if c.generation > old.generation || c.policy.Tags && !was.Tags {
+	c.tiers.Reconfigure(c.rules)
+	if c.rules.Generation > old.rules.Generation || c.policy.Tags && !was.Tags {
 		c.epoch = c.latestEpoch.Add(1) // before the reset, after which no predecessor may store
 		c.l2.Reset()
 	}
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))
-	if rules := c.policy.Local; rules != *c.rules.Load() {
-		c.rules.Store(&rules)
-		c.l2.Resize(boundsOf(rules)) // then, so that nothing stays which was made by the old ones
-	}
 	return nil
-}
-
-func boundsOf(rules policy.Local) l2.Options {
-	return l2.Options{MaxEntries: rules.MaxEntries, MaxBytes: rules.MaxBytes}
 }
 
 func (c *Cache) open(ctx context.Context, o Options) error {
@@ -291,43 +277,23 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	if err := c.checkL1(o.L1); err != nil {
 		return err
 	}
-	stamps, rules := stamp.NewTable(), c.policy.Local
-	c.core = &core{name: o.Name, l1: o.L1, feed: o.Feed, node: o.Node, log: o.Logger.With("namespace", o.Name),
-		stamps: stamps, l2: l2.New(boundsOf(rules), stamps)}
-	c.retrier = backlog.New(&c.pending, c.core.retry, c.log)
-	c.rules.Store(&rules)
+	c.core = &core{name: o.Name, l1: o.L1, log: o.Logger.With("namespace", o.Name)}
+	c.tagL1, _ = o.L1.(TagL1)
+	c.tiers = coherence.New(coherence.Options{Node: o.Node, L1: o.L1, TagL1: c.tagL1, Feed: o.Feed,
+		Registry: &cmp.Or(o.Group, new(Group)).registry, Log: c.log, OnRetry: c.counts.retry}, c.rules)
+	c.stamps, c.l2, c.pending = c.tiers.Stamps, c.tiers.L2, &c.tiers.Pending
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	c.life, c.stop = context.WithCancel(context.Background())
 	c.loads, c.kill = context.WithCancel(context.Background())
-	err := c.join(ctx, o)
+	err := c.tiers.Join(ctx, o.Lazy)
 	if err != nil {
 		c.Close(ctx)
 	}
 	return err
 }
 
-// join subscribes and learns whether the namespace may publish.
-func (c *core) join(ctx context.Context, o Options) error {
-	if err := c.addToFeed(ctx, o.Lazy); errors.Is(err, channel.ErrTaken) {
-		return err
-	}
-	c.register(o.Group, o.Generation) // only now, because a dependent may call subscribe at once
-	if err := c.l1.Join(ctx); err != nil {
-		if saidNo(err) {
-			return err
-		}
-		c.log.Warn("Redis is not accepting writes yet", "error", err)
-	}
-	return nil
-}
-
 // Policy is the namespace's, defaults filled in.
-func (c *Cache) Policy() policy.Policy { return c.policy }
+func (c *Cache) Policy() policy.Policy { return *c.policy }
 
 // ClearLocal drops this process's copies of every key; L1 keeps its entries.
-func (c *Cache) ClearLocal() { c.reset(channel.Manual) }
-
-func (c *core) reset(cause channel.Cause) {
-	c.counts.reset(cause)
-	c.l2.Reset()
-}
+func (c *Cache) ClearLocal() { c.tiers.Reset(channel.Manual) }

@@ -5,17 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"runtime/debug"
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/runtime/codec"
-	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/internal/witness"
-	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -176,7 +172,7 @@ func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Cont
 // setResult validates what the loader returned for the key.
 func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
 	if err == nil {
-		l.value, err = l.check(res)
+		l.value, err = l.rules.Loaded(res)
 	}
 	switch {
 	case err == nil:
@@ -189,66 +185,4 @@ func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
 	default:
 		l.Err = err
 	}
-}
-
-// check holds a loader's result against the codec, the limits and the ttl
-// rules; what does not pass is the loader's failure.
-func (c *Cache) check(res loader.Result) (l1.Fill, error) {
-	ttl, err := c.fillTTL(res)
-	if err != nil {
-		return l1.Fill{}, err
-	}
-	if res.Status != loader.Value && res.Status != loader.Absent {
-		return l1.Fill{}, loader.Failf("unknown status %d", res.Status)
-	}
-	if err := loader.CheckTags(res.Tags...); err != nil {
-		return l1.Fill{}, loader.Failf("tags: %v", err)
-	}
-	if res.Status == loader.Absent {
-		return l1.Fill{State: entry.Negative, TTL: ttl, Version: res.Version, Versions: c.policy.Type.Versioned(),
-			Body: entry.Body{Validity: c.validity()}}, nil
-	}
-	if limit := c.policy.Limits.MaxValueBytes; int64(len(res.Value)) > limit {
-		return l1.Fill{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))
-	}
-	if err := codec.Check(c.policy.Codec, res.Value); err != nil {
-		return l1.Fill{}, loader.Failf("value is invalid for codec %s: %v", c.policy.Codec, err)
-	}
-	if err := codec.CheckContentType(c.policy.Codec, res.ContentType); err != nil {
-		return l1.Fill{}, loader.Failf("content type: %v", err)
-	}
-	f := c.fillOf(res.Value, res.ContentType, ttl)
-	f.Version, f.Versions = res.Version, c.policy.Type.Versioned()
-	return f, nil
-}
-
-// fillTTL is the life of what was loaded: the loader's own ttl or the
-// namespace's, spread by the jitter for a value, and at most max-ttl. A loader's ttl is
-// an upper bound, so jitter only shortens it. policy.Off means that nothing is kept.
-func (c *Cache) fillTTL(res loader.Result) (time.Duration, error) {
-	ttl := res.TTL
-	switch {
-	case ttl < 0 || ttl > 0 && ttl < time.Millisecond:
-		return 0, loader.Failf("ttl %s is under 1ms", ttl)
-	case res.Status == loader.Absent:
-		if ttl == 0 {
-			ttl = c.policy.AbsentTTL
-		}
-		return min(ttl, c.policy.MaxTTL), nil
-	case ttl == 0:
-		return min(jitter(c.policy.TTL, c.policy.TTLJitter, 2*rand.Float64()-1), c.policy.MaxTTL), nil
-	}
-	return min(jitter(ttl, c.policy.TTLJitter, -rand.Float64()), c.policy.MaxTTL), nil
-}
-
-// jitter moves ttl by percent times factor, which is between -1 and 1.
-func jitter(ttl time.Duration, percent int, factor float64) time.Duration {
-	if percent <= 0 || ttl == Forever {
-		return ttl
-	}
-	spread := float64(ttl) * float64(percent) / 100 * factor
-	if moved := float64(ttl) + spread; moved < float64(Forever) {
-		return max(time.Duration(moved), time.Millisecond)
-	}
-	return ttl
 }

@@ -12,8 +12,8 @@ import (
 // Pending invalidations get one more attempt; use Retire to keep retrying them.
 func (c *core) Close(ctx context.Context) error {
 	c.refuseWork()
-	c.retrier.Stop()
-	c.retrier.Wait(ctx)
+	c.tiers.Retrier.Stop()
+	c.tiers.Retrier.Wait(ctx)
 	return c.shutDown(ctx)
 }
 
@@ -22,7 +22,7 @@ func (c *core) refuseWork() {
 	c.mu.Lock()
 	c.closed = true
 	c.mu.Unlock()
-	c.retrier.Seal()
+	c.tiers.Retrier.Seal()
 	c.stop()
 }
 
@@ -44,10 +44,7 @@ func (c *core) shutDown(ctx context.Context) error {
 		}
 	}
 	c.kill()
-	c.l1.Leave(context.WithoutCancel(ctx))
-	c.unregister()
-	c.feed.Remove(c.l1.Channel(), c.node)
-	c.l2.Close()
+	c.tiers.Leave(context.WithoutCancel(ctx))
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -17,10 +18,10 @@ var (
 )
 
 // errPending: L1 may hold a value that this instance has invalidated.
-var errPending = errors.New("an invalidation of the key has not reached Redis yet")
+var errPending = witness.ErrPending
 
 // errNewer: a later version of this program wrote the value.
-var errNewer = errors.New("the value was stored in a newer format; upgrade this instance to read it")
+var errNewer = witness.ErrNewer
 
 // ReadError: Redis could not be read and nothing else may answer.
 type ReadError struct{ Err error }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/explain"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -15,7 +16,7 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 		return explain.Explanation{}, err
 	}
 	r := read{Cache: c, stamp: c.stamps.Note(key), sent: c.l2.Now()}
-	seen := explain.Seen{Policy: c.policy, Loads: c.loader != nil, Node: c.node, Pending: c.pending.Find(key) != nil}
+	seen := explain.Seen{Policy: *c.policy, Loads: c.loader != nil, Node: c.tiers.Node, Pending: c.pending.Find(key) != nil}
 	if copy, now, alive := c.l2.Look(key); alive {
 		seen.Copy, seen.At = copy, now
 	}
@@ -28,10 +29,16 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	if c.inGrace(held) {
 		held.Kind = l1.Expired
 	}
-	held.Kind = c.classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
+	held.Kind = c.rules.Classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
 	_, seen.Shows = r.stale(&l1.Copy{Entry: held.Entry, Age: time.Duration(held.Now-held.Entry.InvalidatedAt) * time.Millisecond})
 	seen.L1, seen.Unread = held, err
 	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, r.stamp), CircuitOpen: c.breaker.Left()}
-	c.explainValidity(ctx, &seen)
+	c.verifier.Explain(ctx, &seen)
 	return explain.Of(seen), nil
+}
+
+// inGrace reports whether a read would find an expired value that it may serve.
+func (c *Cache) inGrace(held l1.Holding) bool {
+	return c.loader != nil && held.Kind == l1.Miss && held.Entry.State == entry.Value &&
+		held.Now-held.Entry.Until < c.policy.Grace().Milliseconds()
 }

@@ -4,24 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/cocache/cocache/runtime/codec"
-	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
-
-// classify returns the kind of a reading for this namespace. A value is unreadable if
-// it has another codec, or lacks the digest that a store requires.
-func (c *Cache) classify(reading *l1.Reading) l1.Kind {
-	if reading.Kind != l1.Hit && reading.Kind != l1.Expired || reading.Entry.State != entry.Value {
-		return reading.Kind
-	}
-	sealed := c.policy.Type == policy.Store || c.policy.Type == policy.VersionedStore
-	if reading.Entry.Codec != codec.ID(c.policy.Codec) || sealed && reading.Entry.Digest == "" {
-		return l1.Unreadable
-	}
-	return reading.Kind
-}
 
 // missingFromStore answers a read without a hit when Redis has the only copy of the
 // data. Unreadable content must not be reported as absent.
@@ -83,7 +68,7 @@ func (l *load) reclaim(content string) {
 		l.leaveBatch()
 		return
 	}
-	token, ok, err := l.l1.Reclaim(l.ctx, l.key, content, l.policy.LeaseTTL, l.remains().TombstoneTTL)
+	token, ok, err := l.l1.Reclaim(l.ctx, l.key, content, l.policy.LeaseTTL, l.rules.Remains().TombstoneTTL)
 	switch {
 	case err != nil:
 		l.readFailed(err)

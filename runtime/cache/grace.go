@@ -73,7 +73,7 @@ func (r *read) acceptsExpired(found Lookup) bool {
 func (l *load) serveExpired(reading *l1.Reading, why Grace) bool {
 	found := lookupOf(reading)
 	found.Source, found.Grace, found.StaleFor, found.TTL = FromStale, why, reading.ExpiredFor, 0
-	if l.classify(reading) != l1.Expired || !l.acceptsExpired(found) {
+	if l.rules.Classify(reading) != l1.Expired || !l.acceptsExpired(found) {
 		return false
 	}
 	l.basis = l.basisOf(&reading.Entry)
@@ -131,18 +131,13 @@ func (l *load) awaitRevalidation(detached *load) {
 // fallBack reads L1 again, since the expired value may have been invalidated during the
 // load, and finishes with what it finds. It reports false if there is nothing to serve.
 func (l *load) fallBack(why Grace) bool {
-	if l.pending.Find(l.key) != nil { // I13
+	reading, err := l.readVerified(l.ctx, l.key, l.policy.Grace())
+	if err != nil {
 		return false
 	}
-	replies := make([]l1.Outcome, 1)
-	reply, ask := &replies[0], l1.Ask{Grace: l.policy.Grace(), MaxValueBytes: l.policy.Limits.MaxValueBytes}
-	reply.Reading, reply.Err = l.l1.Read(l.ctx, l.key, ask)
-	if l.verify(l.ctx, replies); reply.Err != nil {
-		return false
-	}
-	if l.classify(&reply.Reading) == l1.Hit {
-		l.finish(l.storeHit(&reply.Reading), nil)
+	if l.rules.Classify(reading) == l1.Hit {
+		l.finish(l.storeHit(reading), nil)
 		return true
 	}
-	return l.serveExpired(&reply.Reading, why)
+	return l.serveExpired(reading, why)
 }

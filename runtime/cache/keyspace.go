@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/keylock"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -19,7 +20,7 @@ import (
 type Keyspace struct {
 	cache   *Cache
 	l1      *l1.Namespace
-	updates keyQueues
+	updates keylock.Map
 }
 
 // NewKeyspace returns the keyspace of an open namespace and of the L1 that it was opened with.
@@ -77,7 +78,7 @@ func (k *Keyspace) existing(ctx context.Context, keys []string, match func(key s
 		return nil, &ReadError{err}
 	}
 	var found, unverified []string
-	olderFormatsInvalid := c.superseded(&entry.Entry{})
+	olderFormatsInvalid := c.verifier.Superseded(&entry.Entry{})
 	for i, s := range summaries {
 		switch {
 		case c.policy.Type == policy.SetStore:
@@ -102,7 +103,7 @@ func (k *Keyspace) verified(ctx context.Context, keys []string) (valid []string,
 	ask := l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes, MaxBatchBytes: max(c.policy.Limits.MaxBatchBytes, c.policy.Limits.MaxValueBytes)}
 	for len(keys) > 0 {
 		replies := k.l1.ReadAll(ctx, keys, ask)
-		c.verify(ctx, replies)
+		c.verifier.Verify(ctx, replies)
 		var deferred []string
 		for i := range replies {
 			switch r := &replies[i]; {
@@ -111,7 +112,7 @@ func (k *Keyspace) verified(ctx context.Context, keys []string) (valid []string,
 			case errors.Is(r.Err, errPending):
 			case r.Err != nil:
 				return nil, &ReadError{r.Err}
-			case c.classify(&r.Reading) == l1.Hit && r.Reading.Entry.State == entry.Value:
+			case c.rules.Classify(&r.Reading) == l1.Hit && r.Reading.Entry.State == entry.Value:
 				valid = append(valid, keys[i])
 			}
 		}
@@ -133,8 +134,8 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 		valid = current.Exists || err != nil
 	}
 	var outcome Invalidation
-	c.write(keys, func() []error {
-		errs := c.supersede(keys, func() []error {
+	c.tiers.Write(keys, func() []error {
+		errs := c.tiers.Supersede(keys, func() []error {
 			existed, err = k.l1.Delete(ctx, key)
 			return []error{err}
 		})
@@ -155,7 +156,7 @@ func (k *Keyspace) Clear(ctx context.Context) error {
 	// A store's failed deletion is never queued, because a retry could undo a later write.
 	err := k.eachPage(ctx, func(keys []string) error {
 		for batch := range slices.Chunk(keys, frame.MaxKeys) {
-			errs := c.write(batch, func() []error { return k.l1.Invalidate(ctx, batch, c.remains()) })
+			errs := c.tiers.Write(batch, func() []error { return k.l1.Invalidate(ctx, batch, c.rules.Remains()) })
 			for i, err := range errs {
 				errs[i] = c.written(OpDelete, err)
 			}

@@ -49,7 +49,7 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 // fetch is step 2. It sets the item of each read. All flights start before the first
 // is awaited, so two batches that lead each other's keys cannot deadlock.
 func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
-	c.subscribe(ctx)
+	c.tiers.Subscribe(ctx)
 	parent, arrival, now := loaderCallOf(ctx), flight.Now(), stamp.Now()
 	for i := range reads {
 		reads[i].since = now
@@ -187,7 +187,7 @@ func (r *read) awaitFastRead(ctx context.Context, room *budget, item *Item) (hit
 		return false
 	}
 	reading, err := r.fast.Reading(r.policy.Limits.MaxValueBytes)
-	if r.classify(&reading) != l1.Hit || r.needsVerifying(&reading.Entry) {
+	if r.rules.Classify(&reading) != l1.Hit || r.verifier.Applies(&reading.Entry) {
 		item.Err = err
 		return false
 	}
@@ -257,7 +257,7 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 	} else {
 		replies[0].Reading, replies[0].Err = c.l1.Read(ctx, first.key, ask)
 	}
-	c.verify(ctx, replies)
+	c.verifier.Verify(ctx, replies)
 	for i, reply := range replies {
 		loads[i].route(reply.Reading, reply.Err)
 	}
@@ -266,7 +266,7 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 // route acts on L1's reply: it finishes the key, advances it to the loader, or leaves
 // it to be read again.
 func (l *load) route(reading l1.Reading, err error) {
-	kind := l.classify(&reading)
+	kind := l.rules.Classify(&reading)
 	l.missed = kind == l1.Miss
 	if err == nil {
 		l.floor = max(reading.Floor, reading.Entry.Version)
@@ -412,7 +412,7 @@ func (r *read) store(found *Lookup, local *l2.Copy) {
 		local.SetGuard(r.basis.guard)
 	}
 	now := r.l2.Now()
-	if !r.rules.Load().Disabled && local.Until > now && r.l2.Store(r.key, r.stamp, local) {
+	if !r.tiers.Local().Disabled && local.Until > now && r.l2.Store(r.key, r.stamp, local) {
 		found.LocalTTL = local.Until.Sub(now)
 	}
 }

@@ -1,8 +1,6 @@
 package cache
 
 import (
-	"time"
-
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
@@ -43,18 +41,13 @@ func kindOf(s entry.State) Kind {
 	return Value
 }
 
-// localAge limits the TTL of L2 entries. It is lower while invalidations may be missed (I10).
-func (c *Cache) localAge() time.Duration {
-	return min(c.rules.Load().MaxAge, c.feed.Reliance(c.l1.Channel()))
-}
-
 // localEntry builds the L2 entry for a result that is in L1, and which it must not
 // outlive (I11). An entry that is already inside the refresh window gets no refresh
 // time, because every hit would reload it.
 func (r *read) localEntry(found *Lookup) *l2.Copy {
 	ttl := found.TTL
 	local := &l2.Copy{Kind: found.Kind, Value: found.Value, Marks: found.marks(),
-		Asked: r.sent, L1Until: r.sent.Add(ttl), Until: r.sent.Add(min(ttl, r.registry.MaxAge(r.localAge(), r.basis.witnesses)))}
+		Asked: r.sent, L1Until: r.sent.Add(ttl), Until: r.sent.Add(min(ttl, r.tiers.Registry.MaxAge(r.tiers.MaxAge(), r.basis.witnesses)))}
 	if window := r.policy.RefreshWindow; window != policy.Off && ttl != Forever && ttl > window && r.loader != nil {
 		local.SetRefresh(r.sent.Add(ttl - window))
 	}
@@ -65,7 +58,7 @@ func (r *read) localEntry(found *Lookup) *l2.Copy {
 func (r *read) storeHit(hit *l1.Reading) Lookup {
 	found := lookupOf(hit)
 	r.basis = r.basisOf(&hit.Entry)
-	if !r.rules.Load().Disabled { // saves an allocation
+	if !r.tiers.Local().Disabled { // saves an allocation
 		r.store(&found, r.localEntry(&found))
 	}
 	return found
@@ -74,7 +67,7 @@ func (r *read) storeHit(hit *l1.Reading) Lookup {
 // storeMiss caches an L1 miss in L2 only. A negative entry in L1 would hide a later put.
 func (r *read) storeMiss(found Lookup) Lookup {
 	r.basis.inL1 = true
-	r.store(&found, &l2.Copy{Kind: found.Kind, Asked: r.sent, Until: r.sent.Add(min(r.policy.AbsentTTL, r.localAge()))})
+	r.store(&found, &l2.Copy{Kind: found.Kind, Asked: r.sent, Until: r.sent.Add(min(r.policy.AbsentTTL, r.tiers.MaxAge()))})
 	return found
 }
 
@@ -85,7 +78,7 @@ func (l *load) storeDegraded() {
 	if l.outdated || belowFloor {
 		return
 	}
-	found, ttl := &l.Lookup, min(l.value.TTL, l.rules.Load().DegradedMaxAge)
+	found, ttl := &l.Lookup, min(l.value.TTL, l.tiers.Local().DegradedMaxAge)
 	l.store(found, &l2.Copy{Kind: found.Kind, Degraded: true, Value: found.Value, Marks: found.marks(),
 		Asked: l.sent, Until: l.l2.Now().Add(ttl)})
 }

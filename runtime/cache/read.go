@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -106,7 +107,7 @@ func (c *Cache) peek(ctx context.Context, key string) Item {
 	if err := c.checkKey(key); err != nil {
 		return Item{Err: err}
 	}
-	c.subscribe(ctx)
+	c.tiers.Subscribe(ctx)
 	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
 	c.sendFastReads(ctx, reads)
 	if item := (Item{}); reads[0].awaitFastRead(ctx, new(unlimited), &item) { // saves allocating a load
@@ -133,4 +134,17 @@ func (c *Cache) checkKey(key string) error {
 			Text: fmt.Sprintf("%d bytes exceed limits.max-key-bytes = %d", len(key), limit)}
 	}
 	return nil
+}
+
+// readVerified returns the verified entry of a key, without taking a lease or touching L2. It
+// includes a value that expired less than grace ago.
+func (c *Cache) readVerified(ctx context.Context, key string, grace time.Duration) (*l1.Reading, error) {
+	if c.pending.Find(key) != nil { // I13
+		return nil, errPending
+	}
+	replies := make([]l1.Outcome, 1)
+	reply := &replies[0]
+	reply.Reading, reply.Err = c.l1.Read(ctx, key, l1.Ask{Grace: grace, MaxValueBytes: c.policy.Limits.MaxValueBytes})
+	c.verifier.Verify(ctx, replies)
+	return &reply.Reading, reply.Err
 }

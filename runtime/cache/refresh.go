@@ -127,9 +127,14 @@ func (c *Cache) nextLook(now l2.Instant, left time.Duration) l2.Instant {
 func (l *load) publishReload(ctx context.Context) {
 	l.l2.Invalidate(l.key)
 	l.Lookup.LocalTTL = 0
+	l.publish(ctx, "could not publish the invalidation after a forced reload")
+}
+
+// publish invalidates the key in the L2 of other instances, which a fill alone does not.
+func (l *load) publish(ctx context.Context, warning string) {
 	if err := l.l1.Tell(ctx, l.key); err == nil {
-		l.counts.sent.Add(1)
+		l.tiers.Counts.Sent.Add(1)
 	} else if l.notices.untold.Due() {
-		l.log.Warn("could not publish the invalidation after a forced reload", "error", err)
+		l.log.Warn(warning, "error", err)
 	}
 }

@@ -93,7 +93,7 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 		return Grant{}, ErrClosed
 	}
 	defer c.tasks.Done()
-	c.subscribe(ctx)
+	c.tiers.Subscribe(ctx)
 
 	// There is no flight, because a flight would share its lease among its callers.
 	began := time.Now()

@@ -78,16 +78,17 @@ func (r *Remote) fill(l *load) error {
 	}
 	l.leased = true
 	// Redis does not know of this instance's pending invalidations (I13) or its generation (I24).
-	pending := !l.takeStamp() || l.registry.Pending(l.basis.witnesses)
-	if pending || l.value.Body.Validity.Generation < l.generation {
+	pending := !l.takeStamp() || l.tiers.Registry.Pending(l.basis.witnesses)
+	if pending || l.value.Body.Validity.Generation < l.rules.Generation {
 		l.release(ctx, loads)
 		return errLeaseEnded
 	}
-	// The stamp does not cover the client's load. The first bump of write outdates it,
+	// The stamp does not cover the client's load. The first bump of Write outdates it,
 	// so the result cannot enter L2 (I12).
-	l.write([]string{l.key}, func() []error {
+	l.tiers.Write([]string{l.key}, func() []error {
 		l.fill(loads)
-		l.publishRemoteFill(ctx)
+		// Other instances may have cached a miss. Redis may have applied even a fill that failed.
+		l.publish(ctx, "could not publish a remote fill; other instances may report a miss for absent-ttl")
 		return []error{nil}
 	})
 	switch {
@@ -101,16 +102,6 @@ func (r *Remote) fill(l *load) error {
 		return errFillRejected
 	}
 	return nil
-}
-
-// publishRemoteFill makes other instances forget that the key was unpopulated. It also
-// follows a fill that failed, which Redis may have applied.
-func (l *load) publishRemoteFill(ctx context.Context) {
-	if err := l.l1.Tell(ctx, l.key); err == nil {
-		l.counts.sent.Add(1)
-	} else if l.notices.untold.Due() {
-		l.log.Warn("could not publish a remote fill; other instances may report a miss for absent-ttl", "error", err)
-	}
 }
 
 // Release ends a lease without a result, so that another caller can take over. It succeeds

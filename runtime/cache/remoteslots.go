@@ -63,7 +63,7 @@ func (r *Remote) reapSlots() {
 		if len(leases) == 0 {
 			return
 		}
-		policy := &c.current.Load().policy
+		policy := c.tiers.Policy()
 		active, _ := c.limiter.Usage()
 		if 2*active < policy.Loads.MaxConcurrent && time.Since(checked) < slotCheckIdle {
 			continue

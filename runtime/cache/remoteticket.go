@@ -21,7 +21,7 @@ func (l *load) issueTicket() (string, entry.Token) {
 	if l.grace.replaces {
 		flags = flagRevalidates
 	}
-	claims := append(binary.BigEndian.AppendUint64(nil, l.generation), flags)
+	claims := append(binary.BigEndian.AppendUint64(nil, l.rules.Generation), flags)
 	return ticket.Issue(l.name, l.key, append(claims, l.bookmark...))
 }
 

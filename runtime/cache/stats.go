@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"
@@ -62,10 +61,7 @@ var opsOf = map[policy.Type][]Op{
 var answersOf = [Sources][]Kind{FromNone: {Absent, Unpopulated}, FromL2: {Value, Absent, Unpopulated}, FromL1: {Value, Absent},
 	FromLoader: {Value, Absent}, FromStale: {Value}}
 
-var (
-	opNames     = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear", "invalidate-tag"}
-	resetCauses = [...]channel.Cause{channel.Subscribed, channel.Heartbeat, channel.BadFrame, channel.Audit, channel.Manual}
-)
+var opNames = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear", "invalidate-tag"}
 
 const (
 	kinds   = int(Unpopulated) + 1
@@ -85,9 +81,6 @@ type counts struct {
 	fills      stats.Fills
 	writes     [opWords]stats.Writes
 	refreshes  stats.Refreshes
-	resets     [len(resetCauses)]atomic.Uint64
-	sent       atomic.Uint64
-	received   atomic.Uint64
 	waiters    atomic.Int64
 }
 
@@ -112,14 +105,6 @@ func (c *Cache) recordRead(item *Item, took time.Duration) {
 	c.observer.Read(item.Lookup.Source, took)
 }
 
-func (c *counts) reset(cause channel.Cause) {
-	for i, known := range resetCauses {
-		if known == cause {
-			c.resets[i].Add(1)
-		}
-	}
-}
-
 // write counts one that was done, or that the key's state did not let be done, or
 // that failed.
 func (c *counts) write(op Op, done bool, err error) {
@@ -133,6 +118,14 @@ func (c *counts) write(op Op, done bool, err error) {
 	default:
 		writes.Refused.Add(1)
 	}
+}
+
+func (c *counts) retry(tag bool, err error) {
+	op := OpInvalidate
+	if tag {
+		op = OpInvalidateTag
+	}
+	c.write(op, err == nil, err)
 }
 
 func (c *Cache) recordFill(reply l1.Filled, err error) {
@@ -225,7 +218,7 @@ type Stats struct {
 
 // Stats reads the figures.
 func (c *Cache) Stats() Stats {
-	n := &c.counts
+	n, frames := &c.counts, &c.tiers.Counts
 	tier := c.l2.Stats()
 	running, queued := c.limiter.Usage()
 	s := Stats{
@@ -233,9 +226,9 @@ func (c *Cache) Stats() Stats {
 		Degraded: map[string]uint64{},
 		Loads:    n.loads.Snapshot(), Leases: n.leases.Snapshot(),
 		Fills: n.fills.Snapshot(), Refreshes: n.refreshes.Snapshot(),
-		Writes: map[[2]string]uint64{}, Resets: map[string]uint64{},
-		Sent: n.sent.Load(), Received: n.received.Load(),
-		Dropped: c.retrier.Dropped(), Pending: c.pending.Len(),
+		Writes: map[[2]string]uint64{}, Resets: frames.Resets(),
+		Sent: frames.Sent.Load(), Received: frames.Received.Load(),
+		Dropped: c.tiers.Retrier.Dropped(), Pending: c.pending.Len(),
 		LoadsInFlight: running, LoadsQueued: queued, Waiters: int(n.waiters.Load()),
 		L2Entries: tier.Entries, L2Bytes: tier.Bytes, L2Evictions: tier.Evicted,
 		Expired: map[string]uint64{}, Suppressed: n.suppressed.Snapshot(), CircuitOpen: c.breaker.Open(),
@@ -263,9 +256,6 @@ func (c *Cache) Stats() Stats {
 		for outcome, count := range n.writes[op].Snapshot() {
 			s.Writes[[2]string{opNames[op], outcome}] = count
 		}
-	}
-	for i, cause := range resetCauses {
-		s.Resets[string(cause)] = n.resets[i].Load()
 	}
 	return s
 }

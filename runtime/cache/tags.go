@@ -24,7 +24,7 @@ type TagL1 interface {
 }
 
 func (c *Cache) checkL1(in L1) error {
-	if _, ok := in.(TagL1); !ok && (c.policy.Tags || c.generation > 0) {
+	if _, ok := in.(TagL1); !ok && (c.policy.Tags || c.rules.Generation > 0) {
 		return errors.New("tags and generations need an Options.L1 that implements TagL1")
 	}
 	return nil
@@ -33,25 +33,6 @@ func (c *Cache) checkL1(in L1) error {
 // Group is the set of namespaces that one process has opened on one l1.Client. A value can
 // depend only on keys in its own Group. The zero Group is empty and ready to use.
 type Group struct{ registry witness.Registry }
-
-func (c *core) register(g *Group, generation uint64) {
-	if g == nil {
-		g = new(Group)
-	}
-	c.registry = &g.registry
-	if c.tagL1, _ = c.l1.(TagL1); c.tagL1 != nil {
-		c.self = &witness.Namespace{Name: c.tagL1.Name(), Stamps: c.stamps, Pending: &c.pending, Subscribe: c.subscribe,
-			Reliance: func() time.Duration { return c.feed.Reliance(c.l1.Channel()) }}
-		c.self.Generation.Store(generation)
-		c.registry.Add(c.self)
-	}
-}
-
-func (c *core) unregister() {
-	if c.self != nil {
-		c.registry.Remove(c.self)
-	}
-}
 
 // Tags is an immutable list of tags. The zero Tags is empty.
 type Tags struct {
@@ -94,7 +75,7 @@ func (c *Cache) putWitnesses(tags Tags) (entry.Witnesses, error) {
 	if err := c.checkTags(names...); err != nil {
 		return "", err
 	}
-	return entry.EncodeWitnesses(witness.OfTags(c.self.Name, names)), nil
+	return entry.EncodeWitnesses(witness.OfTags(c.tiers.Self.Name, names)), nil
 }
 
 // createTags completes the witnesses of the puts whose error is nil, or sets their error.
@@ -138,8 +119,8 @@ func (c *Cache) InvalidateTags(ctx context.Context, tags []string) []Invalidatio
 	for j, tag := range valid {
 		queueKeys[j] = witness.QueueKey(tag)
 	}
-	c.write(frameKeys, func() []error {
-		errs := c.supersede(queueKeys, func() []error { return c.tagL1.InvalidateTags(ctx, valid) })
+	c.tiers.Write(frameKeys, func() []error {
+		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tagL1.InvalidateTags(ctx, valid) })
 		for j, err := range errs {
 			outcomes[at[j]] = c.queueIfFailed(queueKeys[j], c.written(OpInvalidateTag, err))
 		}

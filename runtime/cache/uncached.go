@@ -33,7 +33,7 @@ func (c *Cache) LoadUncached(ctx context.Context, key string) (Lookup, error) {
 	if err != nil {
 		return Lookup{}, err
 	}
-	f, err := c.check(res)
+	f, err := c.rules.Loaded(res)
 	if err != nil {
 		return Lookup{}, err
 	}

@@ -59,8 +59,8 @@ func (k *Keyspace) Update(ctx context.Context, key string, decide func(Current) 
 	// This deadline does not cancel commands, whose outcome would then be unknown.
 	waiting, cancel := context.WithTimeoutCause(ctx, updateTimeout, ErrContended)
 	defer cancel()
-	// Correctness does not depend on the queue. It limits the competitors to one per instance.
-	return k.updates.do(waiting, key, func() error {
+	// Correctness does not depend on the lock. It limits the competitors to one per instance.
+	return k.updates.Do(waiting, key, func() error {
 		for seen := l1.Revision(""); waiting.Err() == nil; {
 			done, actual, err := k.tryUpdate(ctx, key, seen, decide)
 			if done || err != nil {
@@ -141,16 +141,12 @@ func (k *Keyspace) Read(ctx context.Context, key string) (Current, error) {
 // read also returns the entry of an existing value, and otherwise nil.
 func (k *Keyspace) read(ctx context.Context, key string) (Current, *entry.Entry, error) {
 	c := k.cache
-	if c.pending.Find(key) != nil { // I13
-		return Current{}, nil, &ReadError{errPending}
-	}
-	replies := make([]l1.Outcome, 1)
-	replies[0].Reading, replies[0].Err = k.l1.Read(ctx, key, l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes})
-	c.verify(ctx, replies)
-	reading, e, err := &replies[0].Reading, &replies[0].Reading.Entry, replies[0].Err
-	switch kind := c.classify(reading); {
-	case err != nil:
+	reading, err := c.readVerified(ctx, key, 0)
+	if err != nil {
 		return Current{}, nil, &ReadError{err}
+	}
+	e := &reading.Entry
+	switch kind := c.rules.Classify(reading); {
 	case kind == l1.Newer:
 		return Current{}, nil, &ReadError{errNewer}
 	case (kind == l1.Unreadable || kind == l1.ForeignType) && c.policy.Type.Sole():

@@ -1,7 +1,7 @@
 package cache
 
 // This file has the steps that tags, dependencies and generations add to the load path,
-// in their order: verify what L1 returned, reclaim what is obsolete, bookmark the journal,
+// in their order: reclaim what witness.Verifier found obsolete, bookmark the journal,
 // record the loader's reads, and seal the result before its fill.
 
 import (
@@ -28,78 +28,7 @@ type basis struct {
 
 func (r *read) basisOf(e *entry.Entry) basis {
 	witnesses := e.Validity.Witnesses.List()
-	return basis{inL1: true, writeID: e.WriteID, witnesses: witnesses, guard: r.registry.Guard(r.since, witnesses)}
-}
-
-// validity is that of an entry that this Cache writes, without its witnesses.
-func (c *Cache) validity() entry.Validity {
-	return entry.Validity{Tracked: c.policy.Tags, Generation: c.generation}
-}
-
-// superseded reports whether an entry was written under an earlier generation (I24), or by an
-// instance that ignored its tags. A cache without a loader could not replace the latter.
-func (c *Cache) superseded(e *entry.Entry) bool {
-	return e.Validity.Generation < c.generation || c.policy.Tags && !e.Validity.Tracked && c.loader != nil
-}
-
-func (c *Cache) needsVerifying(e *entry.Entry) bool {
-	return e.Validity.Witnesses != "" || c.superseded(e)
-}
-
-// servable returns the entry that a reply offers to readers, or nil.
-func servable(reply *l1.Outcome) *entry.Entry {
-	switch r := &reply.Reading; {
-	case reply.Err != nil:
-		return nil
-	case r.Kind == l1.Hit, r.Kind == l1.Expired:
-		return &r.Entry
-	case r.Stale != nil:
-		return &r.Stale.Entry
-	}
-	return nil
-}
-
-// verify checks the witnesses of the entries in replies, in one round trip (I20). It makes an
-// invalid entry Obsolete, removes an invalid stale copy, and sets an error if it cannot tell.
-func (c *Cache) verify(ctx context.Context, replies []l1.Outcome) {
-	var lists [][]entry.Witness
-	var at []int
-	for i := range replies {
-		e := servable(&replies[i])
-		if e == nil || !c.needsVerifying(e) || c.policy.Type.Sole() {
-			continue
-		}
-		switch witnesses := e.Validity.Witnesses.List(); {
-		case c.superseded(e), slices.ContainsFunc(witnesses, c.registry.Superseded):
-			reject(&replies[i], l1.ErrWitnessChanged)
-		case c.tagL1 == nil:
-			reject(&replies[i], errNewer)
-		case c.registry.Pending(witnesses):
-			reject(&replies[i], errPending)
-		default:
-			c.registry.Subscribe(ctx, witnesses) // before the check, so that no later invalidation is missed (I25)
-			lists, at = append(lists, witnesses), append(at, i)
-		}
-	}
-	if len(lists) == 0 {
-		return
-	}
-	for j, err := range witness.Check(ctx, c.tagL1, lists) {
-		if err != nil {
-			reject(&replies[at[j]], err)
-		}
-	}
-}
-
-func reject(reply *l1.Outcome, why error) {
-	switch {
-	case reply.Reading.Stale != nil:
-		reply.Reading.Stale = nil
-	case why == l1.ErrWitnessChanged:
-		reply.Reading.Kind = l1.Obsolete
-	default:
-		reply.Err = why
-	}
+	return basis{inL1: true, writeID: e.WriteID, witnesses: witnesses, guard: r.tiers.Registry.Guard(r.since, witnesses)}
 }
 
 // maxReclaims limits the attempts to replace an obsolete entry that keeps changing.
@@ -132,7 +61,7 @@ func (c *Cache) reclaimObsolete(ctx context.Context, loads []*load) {
 		keys[i] = l1.KeyContent{Key: l.key, Content: l.obsolete}
 		l.step, l.obsolete = stepRead, ""
 	}
-	for i, reply := range c.tagL1.ReclaimAll(ctx, keys, c.policy.LeaseTTL, c.remains().TombstoneTTL) {
+	for i, reply := range c.tagL1.ReclaimAll(ctx, keys, c.policy.LeaseTTL, c.rules.Remains().TombstoneTTL) {
 		if l := loads[i]; reply.Err != nil {
 			l.readFailed(reply.Err)
 		} else if reply.Reading.Granted() {
@@ -163,7 +92,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 	if call == nil || call.inputs == nil || r.policy.Type == policy.SetStore || r.checkRead(call, r.key) != nil {
 		return
 	}
-	if !call.cache.registry.Has(r.self) {
+	if !call.cache.tiers.Registry.Has(r.tiers.Self) {
 		call.inputs.Fail(errOtherGroup)
 		return
 	}
@@ -171,7 +100,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 		call.inputs.Fail(r.basis.untracked)
 	}
 	found, inL1 := &item.Lookup, r.basis.inL1 && item.Err == nil
-	input, ttl := entry.Witness{Namespace: r.self.Name, Name: r.key, ID: found.Digest, Generation: r.generation}, found.TTL
+	input, ttl := entry.Witness{Namespace: r.tiers.Self.Name, Name: r.key, ID: found.Digest, Generation: r.rules.Generation}, found.TTL
 	if input.ID == "" && r.basis.writeID != (entry.Token{}) {
 		input.ID = string(r.basis.writeID[:])
 	}
@@ -192,8 +121,8 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 		}
 		return
 	}
-	l.basis.witnesses = append(witness.OfTags(l.self.Name, tags), deps.Witnesses...)
-	l.basis.guard = l.registry.Guard(l.since, l.basis.witnesses)
+	l.basis.witnesses = append(witness.OfTags(l.tiers.Self.Name, tags), deps.Witnesses...)
+	l.basis.guard = l.tiers.Registry.Guard(l.since, l.basis.witnesses)
 	if deps.Untracked != nil {
 		l.logUntracked(deps.Untracked)
 		l.basis.guard, l.basis.untracked = stamp.NewGuard(l.since), deps.Untracked

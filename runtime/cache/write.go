@@ -7,9 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/codec"
-	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
-	"github.com/cocache/cocache/runtime/pending"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -66,39 +64,9 @@ func (c *Cache) sendPuts(ctx context.Context, all []l1.KeyFill, errs []error) {
 		return
 	}
 	put := func() []error { return c.l1.PutAll(ctx, fills) }
-	for j, err := range c.write(keys, func() []error { return c.supersede(keys, put) }) {
+	for j, err := range c.tiers.Write(keys, func() []error { return c.tiers.Supersede(keys, put) }) {
 		errs[at[j]] = c.written(OpPut, err)
 	}
-}
-
-// write fences every write to L1. The second local invalidation catches readers that
-// took their stamp after the first and read L1 before the write (I3). It comes last, so
-// later readers see everything that was recorded about the write (I7, I13, I14).
-func (c *Cache) write(keys []string, send func() []error) []error {
-	c.invalidateLocal(keys)
-	errs := send()
-	for i, key := range keys {
-		c.exceptOwn(key, errs[i])
-		c.wroteNow(key)
-	}
-	c.invalidateLocal(keys)
-	return errs
-}
-
-// supersede sends an unconditional write. Where it succeeds, it settles the pending
-// invalidations that were queued before it was sent (I13).
-func (c *Cache) supersede(keys []string, send func() []error) []error {
-	failures := make([]*pending.Failure, len(keys))
-	for i, key := range keys {
-		failures[i] = c.pending.Find(key)
-	}
-	errs := send()
-	for i, err := range errs {
-		if err == nil {
-			c.pending.Settle(failures[i])
-		}
-	}
-	return errs
 }
 
 // putFill checks what a caller wants stored.
@@ -120,25 +88,9 @@ func (c *Cache) putFill(key string, value []byte, o PutOptions) (l1.Fill, error)
 	if err != nil {
 		return l1.Fill{}, err
 	}
-	f := c.fillOf(value, o.ContentType, ttl)
+	f := c.rules.Value(value, o.ContentType, ttl)
 	f.Body.Validity.Witnesses, err = c.putWitnesses(o.Tags)
 	return f, err
-}
-
-// fillOf is a value that was checked, as L1 is to keep it.
-func (c *Cache) fillOf(value []byte, contentType string, ttl time.Duration) l1.Fill {
-	f := l1.Fill{State: entry.Value, TTL: ttl, Body: entry.Body{Codec: codec.ID(c.policy.Codec), Payload: string(value)}}
-	f.Body.Validity = c.validity()
-	if !c.policy.Type.Sole() {
-		f.Grace = c.policy.Grace()
-	}
-	if c.policy.Codec == policy.Raw {
-		f.Body.ContentType = contentType
-	}
-	if c.policy.Compress.Kind == policy.Zstd {
-		f.CompressFrom = c.policy.Compress.MinBytes
-	}
-	return f
 }
 
 func (c *Cache) putTTL(ttl time.Duration) (time.Duration, error) {
@@ -185,8 +137,8 @@ func (c *Cache) InvalidateAll(ctx context.Context, keys []string) []Invalidation
 	if len(valid) == 0 {
 		return outcomes
 	}
-	c.write(valid, func() []error {
-		errs := c.supersede(valid, func() []error { return c.l1.Invalidate(ctx, valid, c.remains()) })
+	c.tiers.Write(valid, func() []error {
+		errs := c.tiers.Supersede(valid, func() []error { return c.l1.Invalidate(ctx, valid, c.rules.Remains()) })
 		for j, err := range errs {
 			outcomes[at[j]] = c.invalidated(valid[j], err)
 		}
@@ -202,23 +154,17 @@ func (c *Cache) invalidated(key string, err error) Invalidation {
 }
 
 func (c *Cache) queueIfFailed(key string, failed error) Invalidation {
-	if failed != nil && c.policy.InvalidateFailure != policy.Error && c.retrier.Add(key) {
+	if failed != nil && c.policy.InvalidateFailure != policy.Error && c.tiers.Retrier.Add(key) {
 		return Invalidation{Queued: true}
 	}
 	return Invalidation{Err: failed}
-}
-
-func (c *Cache) invalidateLocal(keys []string) {
-	for _, key := range keys {
-		c.l2.Invalidate(key)
-	}
 }
 
 // written counts a write and makes its error the caller's.
 func (c *Cache) written(op Op, err error) error {
 	c.counts.write(op, err == nil, err)
 	if err == nil {
-		c.counts.sent.Add(1)
+		c.tiers.Counts.Sent.Add(1)
 		return nil
 	}
 	if saidNo(err) && c.notices.denied.Due() { // one that is away is told by its client

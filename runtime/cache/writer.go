@@ -74,7 +74,7 @@ func (w Writer) DropIfNewer(ctx context.Context, in VersionedL1, op Op, key stri
 		return false, err
 	}
 	err = w.ifNewer(ctx, key, op, func(ctx context.Context) (current uint64, err error) {
-		existed, current, err = in.DropIfNewer(ctx, key, version, w.cache.remains())
+		existed, current, err = in.DropIfNewer(ctx, key, version, w.cache.rules.Remains())
 		return current, err
 	})
 	return existed, err
@@ -106,7 +106,7 @@ func (c *Cache) change(ctx context.Context, key string, op Op, run func(context.
 	}
 	var done bool
 	var err error
-	c.write([]string{key}, func() []error {
+	c.tiers.Write([]string{key}, func() []error {
 		done, err = run(ctx) // which settles no failed invalidation: it may have left an older load alone
 		return []error{err}
 	})

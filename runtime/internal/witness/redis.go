@@ -14,9 +14,9 @@ type Checker interface {
 	CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error
 }
 
-// Check verifies several lists in one round trip, sending each distinct witness once. It
+// check verifies several lists in one round trip, sending each distinct witness once. It
 // returns one error per list: nil, l1.ErrWitnessChanged, or a failure of Redis.
-func Check(ctx context.Context, redis Checker, lists [][]entry.Witness) []error {
+func check(ctx context.Context, redis Checker, lists [][]entry.Witness) []error {
 	var distinct []entry.Witness
 	index := map[entry.Witness]int{}
 	for _, list := range lists {

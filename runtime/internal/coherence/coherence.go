@@ -1,0 +1,114 @@
+// Package coherence keeps one namespace's L2 consistent with L1. It applies the invalidations
+// of other instances, fences this instance's writes, and retries its failed invalidations.
+// It never reads or loads a value. I1, I2 and so on are the invariants in docs/protocol.md.
+package coherence
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/backlog"
+	"github.com/cocache/cocache/runtime/internal/entryrules"
+	"github.com/cocache/cocache/runtime/internal/stats"
+	"github.com/cocache/cocache/runtime/internal/witness"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/pending"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+// L1 is the part of *l1.Namespace that carries invalidations.
+type L1 interface {
+	Channel() string
+	Join(ctx context.Context) error
+	Leave(ctx context.Context)
+	Invalidate(ctx context.Context, keys []string, remains l1.Remains) []error
+	EachKey(ctx context.Context, visit func(keys []string) error) error
+	TellReset(ctx context.Context) error
+}
+
+// TagL1 is what tags add to L1.
+type TagL1 interface {
+	Name() string
+	InvalidateTags(ctx context.Context, tags []string) []error
+}
+
+// Options configure a Namespace. Only TagL1 may be nil.
+type Options struct {
+	Node     entry.NodeID // the sender of L1's frames
+	L1       L1
+	TagL1    TagL1
+	Feed     Feed
+	Registry *witness.Registry
+	Log      *slog.Logger
+	// OnRetry receives the outcome of each retried invalidation that was sent.
+	OnRetry func(tag bool, err error)
+}
+
+// Namespace is what one process keeps of an open namespace. It outlives configuration
+// reloads, and is safe for concurrent use.
+type Namespace struct {
+	Options
+	Stamps  *stamp.Table
+	L2      *l2.Tier
+	Pending pending.Queue // invalidations that have not reached Redis
+	Retrier *backlog.Retrier
+	Self    *witness.Namespace // in Registry; nil without TagL1
+	Counts  stats.Invalidations
+
+	rules       atomic.Pointer[entryrules.Rules] // the latest
+	dormant     atomic.Bool                      // joined lazily and not read yet
+	unconfirmed unconfirmedWrites
+	lastWrites  atomic.Pointer[[stamp.Stripes]atomic.Int64] // 32 KiB, allocated by the first write
+}
+
+// New returns a Namespace that has yet to Join.
+func New(o Options, rules *entryrules.Rules) *Namespace {
+	n := &Namespace{Options: o, Stamps: stamp.NewTable()}
+	n.L2 = l2.New(boundsOf(rules.Policy.Local), n.Stamps)
+	n.Retrier = backlog.New(&n.Pending, n.retry, o.Log)
+	n.rules.Store(rules)
+	if o.TagL1 != nil {
+		n.Self = &witness.Namespace{Name: o.TagL1.Name(), Stamps: n.Stamps, Pending: &n.Pending, Subscribe: n.Subscribe, Reliance: n.reliance}
+		n.Self.Generation.Store(rules.Generation)
+	}
+	return n
+}
+
+func boundsOf(local policy.Local) l2.Options {
+	return l2.Options{MaxEntries: local.MaxEntries, MaxBytes: local.MaxBytes}
+}
+
+// Reconfigure replaces the rules for L2 and for retries, including those of running work.
+func (n *Namespace) Reconfigure(rules *entryrules.Rules) {
+	if n.Self != nil {
+		n.Self.Generation.Store(rules.Generation)
+	}
+	if old := n.rules.Swap(rules); old.Policy.Local != rules.Policy.Local {
+		n.L2.Resize(boundsOf(rules.Policy.Local)) // after the swap, so that no entry made under the old rules stays
+	}
+}
+
+// Policy returns the latest policy.
+func (n *Namespace) Policy() *policy.Policy { return &n.rules.Load().Policy }
+
+// Local returns the latest settings of L2.
+func (n *Namespace) Local() *policy.Local { return &n.Policy().Local }
+
+// MaxAge limits the TTL of L2 entries. It is lower while invalidations may be missed (I10).
+func (n *Namespace) MaxAge() time.Duration {
+	return min(n.Local().MaxAge, n.reliance())
+}
+
+func (n *Namespace) reliance() time.Duration { return n.Feed.Reliance(n.L1.Channel()) }
+
+// Reset drops all L2 entries and outdates all stamps.
+func (n *Namespace) Reset(cause channel.Cause) {
+	n.Counts.Reset(cause)
+	n.L2.Reset()
+}

@@ -1,0 +1,71 @@
+package coherence
+
+import (
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+func (n *Namespace) noteIfUnconfirmed(key string, err error) {
+	if e, ok := errors.AsType[*l1.Error](err); ok && e.OutcomeUnknown {
+		n.unconfirmed.add(key, time.Now().Add(n.Local().MaxAge))
+	}
+}
+
+// maxUnconfirmed limits the keys that unconfirmedWrites tracks individually.
+const maxUnconfirmed = 10_000
+
+// unconfirmedWrites holds the keys of writes whose outcome is unknown. Redis may still apply such
+// a write after this node has read the old value. For local.max-age, this node's frames for these
+// keys therefore invalidate L2 like those of other nodes.
+type unconfirmedWrites struct {
+	used  atomic.Bool // lets frames skip the lock
+	mu    sync.Mutex
+	until map[string]time.Time // guarded by mu
+	all   time.Time            // guarded by mu; until then, every key counts as unconfirmed
+}
+
+func (u *unconfirmedWrites) add(key string, until time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.until == nil {
+		u.until = map[string]time.Time{}
+	}
+	if len(u.until) >= maxUnconfirmed {
+		u.all = until
+		clear(u.until)
+	} else {
+		u.until[key] = until
+	}
+	u.used.Store(true)
+}
+
+func (u *unconfirmedWrites) has(key string) bool {
+	if !u.used.Load() {
+		return false
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	now := time.Now()
+	return u.all.After(now) || u.until[key].After(now)
+}
+
+func (n *Namespace) noteWriteTime(key string) {
+	if n.lastWrites.Load() == nil {
+		n.lastWrites.CompareAndSwap(nil, new([stamp.Stripes]atomic.Int64))
+	}
+	n.lastWrites.Load()[n.Stamps.Note(key).Stripe()].Store(int64(n.L2.Now()))
+}
+
+// LastWrite returns when this instance last wrote a key of the stamp's stripe, or 0 if it never did.
+func (n *Namespace) LastWrite(s stamp.Stamp) l2.Instant {
+	if stripes := n.lastWrites.Load(); stripes != nil {
+		return l2.Instant(stripes[s.Stripe()].Load())
+	}
+	return 0
+}

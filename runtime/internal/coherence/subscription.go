@@ -1,0 +1,96 @@
+package coherence
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// Feed delivers the invalidations of other instances. *channel.Subscriber implements it.
+type Feed interface {
+	Add(ctx context.Context, channel string, node entry.NodeID, h channel.Handler) error
+	Remove(channel string, node entry.NodeID)
+	Reliance(channel string) time.Duration
+}
+
+// deferringFeed is a Feed that can defer a subscription.
+type deferringFeed interface {
+	Defer(channel string, node entry.NodeID, h channel.Handler) error
+	Activate(ctx context.Context, channel string)
+}
+
+// Join subscribes to the namespace's invalidations and checks that it may publish. An unavailable
+// Redis is not an error. If lazy is set and the feed supports it, Subscribe subscribes instead.
+func (n *Namespace) Join(ctx context.Context, lazy bool) error {
+	if err := n.addToFeed(ctx, lazy); errors.Is(err, channel.ErrTaken) {
+		return err
+	}
+	if n.Self != nil {
+		n.Registry.Add(n.Self) // only now, because a dependent may call Subscribe at once
+	}
+	if err := n.L1.Join(ctx); err != nil {
+		if e, ok := errors.AsType[*l1.Error](err); ok && e.Answered() {
+			return err
+		}
+		n.Log.Warn("Redis is not accepting writes yet", "error", err)
+	}
+	return nil
+}
+
+func (n *Namespace) addToFeed(ctx context.Context, lazy bool) error {
+	if feed, ok := n.Feed.(deferringFeed); ok && lazy {
+		n.dormant.Store(true)
+		return feed.Defer(n.L1.Channel(), n.Node, handler{n})
+	}
+	return n.Feed.Add(ctx, n.L1.Channel(), n.Node, handler{n})
+}
+
+// Leave undoes Join, even one that failed, and closes L2. The Retrier keeps running.
+func (n *Namespace) Leave(ctx context.Context) {
+	n.L1.Leave(ctx)
+	if n.Self != nil {
+		n.Registry.Remove(n.Self)
+	}
+	n.Feed.Remove(n.L1.Channel(), n.Node)
+	n.L2.Close()
+}
+
+// Subscribe must precede every read of L1 whose result can enter L2, in this namespace or in
+// one that depends on it (I25).
+//
+// No such read has begun while the namespace is dormant, so resets are skipped, and the first
+// read's result is kept. If the wait ends without a confirmation, the namespace stops being
+// dormant all the same. The confirmation then resets it and outdates the stamps taken meanwhile.
+func (n *Namespace) Subscribe(ctx context.Context) {
+	if n.dormant.Load() {
+		n.Feed.(deferringFeed).Activate(ctx, n.L1.Channel())
+		n.dormant.Store(false)
+	}
+}
+
+// handler implements channel.Handler.
+type handler struct{ n *Namespace }
+
+// Changed invalidates the keys of a frame. It skips this node's frames, because Write has already
+// invalidated their keys after the script, unless the outcome of that write was unknown.
+func (h handler) Changed(f frame.Frame) {
+	for _, key := range f.Keys {
+		if f.Sender != h.n.Node || h.n.unconfirmed.has(key) {
+			h.n.L2.Invalidate(key)
+		}
+	}
+	if f.Sender != h.n.Node && len(f.Keys) > 0 { // last, so that a counted frame has taken effect
+		h.n.Counts.Received.Add(1)
+	}
+}
+
+func (h handler) Reset(cause channel.Cause) {
+	if !h.n.dormant.Load() { // see Subscribe
+		h.n.Reset(cause)
+	}
+}

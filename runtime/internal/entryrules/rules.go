@@ -1,0 +1,84 @@
+// Package entryrules applies a namespace's policy to entries. It decides which loaded results may be
+// stored, in what form and for how long, and which stored values are readable. It does no I/O.
+package entryrules
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// Rules must not change once they are in use. A reload creates new ones.
+type Rules struct {
+	Policy     policy.Policy // with defaults filled in
+	Generation uint64        // of the loader; stored with each entry
+}
+
+// Loaded validates a loader's result. The error is a *loader.Error.
+func (r *Rules) Loaded(res loader.Result) (l1.Fill, error) {
+	ttl, err := r.loadedTTL(res)
+	if err != nil {
+		return l1.Fill{}, err
+	}
+	if res.Status != loader.Value && res.Status != loader.Absent {
+		return l1.Fill{}, loader.Failf("unknown status %d", res.Status)
+	}
+	if err := loader.CheckTags(res.Tags...); err != nil {
+		return l1.Fill{}, loader.Failf("tags: %v", err)
+	}
+	if res.Status == loader.Absent {
+		return l1.Fill{State: entry.Negative, TTL: ttl, Version: res.Version, Versions: r.Policy.Type.Versioned(),
+			Body: entry.Body{Validity: r.validity()}}, nil
+	}
+	if limit := r.Policy.Limits.MaxValueBytes; int64(len(res.Value)) > limit {
+		return l1.Fill{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))
+	}
+	if err := codec.Check(r.Policy.Codec, res.Value); err != nil {
+		return l1.Fill{}, loader.Failf("value is invalid for codec %s: %v", r.Policy.Codec, err)
+	}
+	if err := codec.CheckContentType(r.Policy.Codec, res.ContentType); err != nil {
+		return l1.Fill{}, loader.Failf("content type: %v", err)
+	}
+	f := r.Value(res.Value, res.ContentType, ttl)
+	f.Version, f.Versions = res.Version, r.Policy.Type.Versioned()
+	return f, nil
+}
+
+// Value returns the fill for a value that has been validated.
+func (r *Rules) Value(value []byte, contentType string, ttl time.Duration) l1.Fill {
+	f := l1.Fill{State: entry.Value, TTL: ttl, Body: entry.Body{Codec: codec.ID(r.Policy.Codec), Payload: string(value)}}
+	f.Body.Validity = r.validity()
+	if !r.Policy.Type.Sole() {
+		f.Grace = r.Policy.Grace()
+	}
+	if r.Policy.Codec == policy.Raw {
+		f.Body.ContentType = contentType
+	}
+	if r.Policy.Compress.Kind == policy.Zstd {
+		f.CompressFrom = r.Policy.Compress.MinBytes
+	}
+	return f
+}
+
+// validity is that of a new entry, without its witnesses.
+func (r *Rules) validity() entry.Validity {
+	return entry.Validity{Tracked: r.Policy.Tags, Generation: r.Generation}
+}
+
+// Classify returns the kind of a reading for this namespace. A value is unreadable if
+// it has another codec, or lacks the digest that a store requires.
+func (r *Rules) Classify(reading *l1.Reading) l1.Kind {
+	if reading.Kind != l1.Hit && reading.Kind != l1.Expired || reading.Entry.State != entry.Value {
+		return reading.Kind
+	}
+	sealed := r.Policy.Type == policy.Store || r.Policy.Type == policy.VersionedStore
+	if reading.Entry.Codec != codec.ID(r.Policy.Codec) || sealed && reading.Entry.Digest == "" {
+		return l1.Unreadable
+	}
+	return reading.Kind
+}

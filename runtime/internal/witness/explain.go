@@ -1,0 +1,57 @@
+package witness
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/explain"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// Explain applies the checks of Verify to what was seen, and reports each witness.
+func (v *Verifier) Explain(ctx context.Context, seen *explain.Seen) {
+	held := &seen.L1
+	live := held.Kind == l1.Hit || held.Kind == l1.Expired
+	if !live && held.Entry.StaleUntil <= held.Now || !v.Applies(&held.Entry) || v.Disabled || v.L1 == nil {
+		return
+	}
+	validity := &explain.Validity{Witnesses: v.explainWitnesses(ctx, held.Entry.Validity.Witnesses.List())}
+	switch {
+	case held.Entry.Validity.Generation < v.Generation:
+		validity.Obsolete = explain.ByGeneration
+	case v.Superseded(&held.Entry):
+		validity.Obsolete = explain.ByUntracked
+	case validity.Has(explain.Changed):
+		validity.Obsolete = explain.ByWitness
+	}
+	seen.Validity = validity
+	switch {
+	case !live:
+		seen.Shows = seen.Shows && validity.Obsolete == "" && !validity.Has(explain.Queued) && !validity.Has(explain.Unchecked)
+	case validity.Has(explain.Queued) && !v.Superseded(&held.Entry):
+		seen.Pending = true
+	case validity.Obsolete != "":
+		held.Kind = l1.Obsolete
+	}
+}
+
+func (v *Verifier) explainWitnesses(ctx context.Context, witnesses []entry.Witness) []explain.Witness {
+	if len(witnesses) == 0 {
+		return nil
+	}
+	explained := make([]explain.Witness, len(witnesses))
+	for i, err := range v.L1.CheckWitnesses(ctx, witnesses) {
+		w, state := witnesses[i], explain.Holds
+		switch {
+		case v.Registry.Pending(witnesses[i : i+1]):
+			state = explain.Queued
+		case errors.Is(err, l1.ErrWitnessChanged), v.Registry.Superseded(w):
+			state = explain.Changed
+		case err != nil:
+			state = explain.Unchecked
+		}
+		explained[i] = explain.Witness{Tag: w.Tag, Namespace: w.Namespace, Name: w.Name, State: state}
+	}
+	return explained
+}
