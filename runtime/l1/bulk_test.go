@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/internal/breaker"
+	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -23,14 +24,14 @@ type heavy struct {
 }
 
 func (h heavy) Sent(c wire.Command) wire.Fate {
-	if length(c.Words) < bulkFrom {
+	if transport.Length(c.Words) < bulkFrom {
 		return wire.Fate{}
 	}
 	return wire.Fate{Delay: h.takes, Lost: h.lost}
 }
 
 func (h heavy) Answered(_ wire.Command, answer wire.Message) wire.Fate {
-	if len(answer.Text)+length(answer.Words()) < bulkFrom {
+	if len(answer.Text)+transport.Length(answer.Words()) < bulkFrom {
 		return wire.Fate{}
 	}
 	return wire.Fate{Delay: h.takes, Lost: h.lost}

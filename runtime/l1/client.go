@@ -1,12 +1,13 @@
 // Package l1 is the shared tier: Redis or Valkey, one key per entry, changed
-// only by the scripts of package lua, which it alone calls.
+// only by the scripts of package lua.
 //
 // It guarantees that no token is ever sent twice unless the answer proves that
 // the script did not run, that a command whose caller gave up changes nothing
 // afterwards (not-after), and that writes are neither retried nor queued while
 // Redis is away: each failure is an *Error that says whether the command may
 // have run. It decides nothing: when to read, wait, load or fill is package
-// cache's. Connections, retries and circuit breakers are in package transport.
+// cache's. Connections, retries and circuit breakers are in package transport,
+// script calls in package script, and publishing in package broadcast.
 package l1
 
 import (
@@ -16,10 +17,10 @@ import (
 	"net"
 	"time"
 
-	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/internal/broadcast"
+	"github.com/cocache/cocache/runtime/internal/orphan"
 	"github.com/cocache/cocache/runtime/internal/transport"
-	"github.com/cocache/cocache/runtime/notice"
 	"github.com/redis/rueidis"
 )
 
@@ -76,12 +77,11 @@ const DefaultKeyPrefix = "cocache:"
 // Client is the connection to Redis. It connects by itself, in the background
 // when Redis is away, and is safe for concurrent use.
 type Client struct {
-	opts       Options
-	redis      *transport.Client
-	announcer  announcer
-	orphans    orphans
-	untold     notice.Notice
-	compressor codec.Compressor
+	opts        Options
+	redis       *transport.Client
+	broadcaster *broadcast.Broadcaster
+	orphans     *orphan.Releaser
+	compressor  codec.Compressor
 }
 
 // Open starts a client. It tries to connect for up to one command timeout and
@@ -100,7 +100,7 @@ func Open(opts Options) *Client {
 	if opts.Heartbeat <= 0 {
 		opts.Heartbeat = 5 * time.Second
 	}
-	c := &Client{opts: opts, announcer: announcer{pulses: map[string]*audit.Pulse{}, slots: make(chan struct{}, announcerSlots)}}
+	c := &Client{opts: opts}
 	o := transport.Options{
 		Mode:        transport.Mode(opts.Mode),
 		Addresses:   opts.Addresses,
@@ -123,7 +123,8 @@ func Open(opts Options) *Client {
 		o.OnFailure = func(kind string) { opts.Observer.Failed(Fault(kind)) }
 	}
 	c.redis = transport.Open(o)
-	c.redis.Go(c.announceAlways)
+	c.broadcaster = broadcast.Start(c.redis, c.broadcastOptions())
+	c.orphans = &orphan.Releaser{Client: c.redis, Timeout: opts.CommandTimeout}
 	return c
 }
 
@@ -149,6 +150,6 @@ func (c *Client) Owners(ctx context.Context) (server func(channel string) string
 	if err != nil {
 		return nil, failure("get cluster slots", err)
 	}
-	c.announcer.shards.Store(&slots)
+	c.broadcaster.SetShards(slots)
 	return slots.Primary, nil
 }

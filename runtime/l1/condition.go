@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/script"
 )
 
 // Match says what a key must hold for a write to be done. The zero Match is never
@@ -72,17 +73,16 @@ func (n *Namespace) swap(ctx context.Context, key string, f Fill, condition stri
 	if err != nil {
 		return Swapped{}, err
 	}
-	r, err := n.writeOne(ctx, putIfMatchScript, key, condition, e.state, ttl(f.TTL), e.tail)
-	if err == nil && r.tag == tagUnmatched {
-		digest, err := r.rest[0].ToString()
-		return Swapped{Digest: digest, WriteID: id}, err
+	r, err := n.writeOne(ctx, script.PutIfMatch, key, condition, e.state, ttl(f.TTL), e.tail)
+	if err == nil && r.Tag == script.TagUnmatched {
+		return Swapped{Digest: r.Text(0), WriteID: id}, r.Err()
 	}
 	return Swapped{Done: err == nil, Digest: e.digest, WriteID: id}, err
 }
 
 // writeOne runs one write of one key; it returns when the write can no longer begin.
-func (n *Namespace) writeOne(ctx context.Context, s *script, key string, args ...string) (reply, error) {
-	replies, errs := n.write(ctx, telling{script: s, names: []string{key}, args: args})
+func (n *Namespace) writeOne(ctx context.Context, s *script.Script, key string, args ...string) (script.Reply, error) {
+	replies, errs := n.publisher.Write(ctx, n.newWrite(s, []string{key}, args...))
 	outlast(errs[0])
 	return replies[0], errs[0]
 }
@@ -90,24 +90,23 @@ func (n *Namespace) writeOne(ctx context.Context, s *script, key string, args ..
 // Delete removes whatever is under the key and what is remembered of it, and tells
 // every instance; existed is whether there was a value or a set.
 func (n *Namespace) Delete(ctx context.Context, key string) (existed bool, err error) {
-	r, err := n.writeOne(ctx, deleteScript, key)
+	r, err := n.writeOne(ctx, script.Delete, key)
 	return yes(r, err)
 }
 
 // Evict removes the value, remembers its version for a tombstoneTTL, and tells every
 // instance.
 func (n *Namespace) Evict(ctx context.Context, key string, tombstoneTTL time.Duration) error {
-	_, err := n.writeOne(ctx, invalidateScript, key, "0", milliseconds(tombstoneTTL))
+	_, err := n.writeOne(ctx, script.Invalidate, key, "0", milliseconds(tombstoneTTL))
 	return err
 }
 
 // yes reads a reply whose first part is 1 or 0.
-func yes(r reply, err error) (bool, error) {
+func yes(r script.Reply, err error) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	text, err := r.rest[0].ToString()
-	return text == "1", err
+	return r.Text(0) == "1", r.Err()
 }
 
 // PutIfNewer stores a value if its version is later than that of the key; if not,
@@ -122,8 +121,8 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 	if equal {
 		equalToo = "1"
 	}
-	r, err := n.writeOne(ctx, putIfNewerScript, key, ttl(f.TTL), e.tail, equalToo, e.state[:1], ttl(f.Keep()))
-	if err == nil && r.tag == tagAlike {
+	r, err := n.writeOne(ctx, script.PutIfNewer, key, ttl(f.TTL), e.tail, equalToo, e.state[:1], ttl(f.Keep()))
+	if err == nil && r.Tag == script.TagAlike {
 		return n.alike(r, f)
 	}
 	return older(r, err)
@@ -131,9 +130,9 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 
 // alike compares a value with the one that the key holds under the same version; current
 // is 0 where they are the same.
-func (n *Namespace) alike(r reply, f Fill) (current uint64, err error) {
-	content, err := r.rest[0].ToString()
-	if err != nil {
+func (n *Namespace) alike(r script.Reply, f Fill) (current uint64, err error) {
+	content := r.Text(0)
+	if err := r.Err(); err != nil {
 		return 0, err
 	}
 	var held entry.Entry
@@ -144,19 +143,19 @@ func (n *Namespace) alike(r reply, f Fill) (current uint64, err error) {
 	return 0, nil
 }
 
-func older(r reply, err error) (current uint64, failure error) {
-	if err != nil || r.tag != tagOlder {
+func older(r script.Reply, err error) (current uint64, failure error) {
+	if err != nil || r.Tag != script.TagOlder {
 		return 0, err
 	}
-	return number(r, 0)
+	return r.Uint(0), r.Err()
 }
 
 // DropIfNewer removes what is older than a version, which then is the least that may
 // be stored; if the key is at that version or a later one, current is the key's.
 func (n *Namespace) DropIfNewer(ctx context.Context, key string, version uint64, remains Remains) (existed bool, current uint64, err error) {
-	r, err := n.writeOne(ctx, dropIfNewerScript, key, fmt.Sprintf("%020d", version),
+	r, err := n.writeOne(ctx, script.DropIfNewer, key, fmt.Sprintf("%020d", version),
 		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL))
-	if err == nil && r.tag == tagDropped {
+	if err == nil && r.Tag == script.TagDropped {
 		existed, err = yes(r, nil)
 		return existed, 0, err
 	}

@@ -10,36 +10,37 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/lua"
+	"github.com/cocache/cocache/runtime/internal/script"
 )
 
-var allScripts = []*script{readScript, fillScript, releaseScript, reclaimScript, putScript, invalidateScript, probeScript,
-	transferScript, deleteScript, putIfMatchScript, putIfNewerScript, dropIfNewerScript, setReadScript, setAddScript, setRemoveScript, setReplaceScript,
-	witnessScript, tagScript, journalScript, swapScript, classifyScript}
+var allScripts = []*script.Script{script.Read, script.Fill, script.Release, script.Reclaim, script.Put, script.Invalidate, script.Probe,
+	script.Transfer, script.Delete, script.PutIfMatch, script.PutIfNewer, script.DropIfNewer, script.SetRead, script.SetAdd, script.SetRemove, script.SetReplace,
+	script.Witness, script.Tag, script.Journal, script.Swap, script.Classify}
 
 func TestCallersKeepTheContractOfTheirScript(t *testing.T) {
 	for _, s := range allScripts {
-		t.Run(s.verb, func(t *testing.T) {
-			h, err := lua.ParseHeader(s.source)
+		t.Run(s.Name, func(t *testing.T) {
+			h, err := lua.ParseHeader(s.Source)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if h.Verb != s.verb {
-				t.Errorf("called %q, is %q", s.verb, h.Verb)
+			if h.Verb != s.Name {
+				t.Errorf("called %q, is %q", s.Name, h.Verb)
 			}
-			if !slices.Equal(h.Args, s.args) {
-				t.Errorf("sends %q, takes %q", s.args, h.Args)
+			if !slices.Equal(h.Args, s.Args) {
+				t.Errorf("sends %q, takes %q", s.Args, h.Args)
 			}
-			if !reflect.DeepEqual(h.Replies, s.replies) {
-				t.Errorf("expects %q, answers %q", s.replies, h.Replies)
+			if !reflect.DeepEqual(h.Replies, s.Replies) {
+				t.Errorf("expects %q, answers %q", s.Replies, h.Replies)
 			}
-			if h.Variadic != s.variadic || len(h.Keys) != 1 {
-				t.Errorf("variadic %v, the header says %v of %q", s.variadic, h.Variadic, h.Keys)
+			if variadic := s == script.Invalidate; h.Variadic != variadic || len(h.Keys) != 1 {
+				t.Errorf("variadic %v, the header says %v of %q", variadic, h.Variadic, h.Keys)
 			}
-			if h.VariadicArgs != s.variadicArgs {
-				t.Errorf("variadic arguments %v, the header says %v", s.variadicArgs, h.VariadicArgs)
+			if variadic := s.Args[len(s.Args)-1] == "member"; h.VariadicArgs != variadic {
+				t.Errorf("variadic arguments %v, the header says %v", variadic, h.VariadicArgs)
 			}
-			if fenced := h.Args[0] == "not-after"; fenced != s.fenced() || fenced == (s.replies[tagLate] == nil) {
-				t.Errorf("not-after %v, fenced %v, late %v", fenced, s.fenced(), s.replies[tagLate])
+			if fenced := h.Args[0] == "not-after"; fenced != s.Fenced() || fenced == (s.Replies[script.TagLate] == nil) {
+				t.Errorf("not-after %v, fenced %v, late %v", fenced, s.Fenced(), s.Replies[script.TagLate])
 			}
 		})
 	}
@@ -48,8 +49,8 @@ func TestCallersKeepTheContractOfTheirScript(t *testing.T) {
 func TestOnlyFillAndReleaseHaveNoNotAfter(t *testing.T) {
 	var unfenced []string
 	for _, s := range allScripts {
-		if !s.fenced() {
-			unfenced = append(unfenced, s.verb)
+		if !s.Fenced() {
+			unfenced = append(unfenced, s.Name)
 		}
 	}
 	if !slices.Equal(unfenced, []string{"fill", "release"}) {
@@ -60,7 +61,7 @@ func TestOnlyFillAndReleaseHaveNoNotAfter(t *testing.T) {
 func TestEveryScriptFileHasACaller(t *testing.T) {
 	called := map[string]bool{}
 	for _, s := range allScripts {
-		called[s.verb] = true
+		called[s.Name] = true
 	}
 	files, err := filepath.Glob("../../lua/*.lua")
 	if err != nil || len(files) == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/breaker"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 )
@@ -144,7 +145,7 @@ func TestWriteToADeadServerBehindAProxyHasAKnownOutcome(t *testing.T) {
 		t.Fatal("read from a dead server")
 	}
 	for range 2 * breaker.Threshold { // large, so that each needs a new connection
-		if err := n.Put(ctx, "k", value(strings.Repeat("v", bulkFrom))); err == nil || outcomeUnknown(err) {
+		if err := n.Put(ctx, "k", value(strings.Repeat("v", bulkFrom))); err == nil || classify(err).OutcomeUnknown {
 			t.Fatalf("put: %v, want a failure with a known outcome", err)
 		}
 	}
@@ -170,7 +171,7 @@ func TestAFullServerDoesNotGrow(t *testing.T) {
 	_, _, errs["versioned delete"] = n.DropIfNewer(ctx, "missing", 5, Remains{TombstoneTTL: day})
 	_, errs["conditional delete"] = n.DeleteIfMatch(ctx, "missing", Match{Absent: true}, entry.Token{1})
 	for operation, err := range errs {
-		if !isOOM(err) {
+		if classify(err).Kind != rediserr.Memory {
 			t.Errorf("%s: %v, want OOM", operation, err)
 		}
 	}

@@ -38,7 +38,7 @@ func (e *Error) Error() string {
 func (e *Error) Unwrap() error { return e.Err }
 
 // Answered reports whether Redis itself said no, rather than being away.
-func (e *Error) Answered() bool { return answered(e) }
+func (e *Error) Answered() bool { return classify(e).Replied }
 
 func newError(op string, cause error, deadline time.Time) error {
 	return &Error{Op: op, OutcomeUnknown: rediserr.Classify(cause).OutcomeUnknown, Err: cause, ends: deadline}
@@ -71,14 +71,4 @@ func outlast(err error) {
 	if e, ok := errors.AsType[*Error](err); ok && e.OutcomeUnknown {
 		time.Sleep(time.Until(e.ends))
 	}
-}
-
-func answered(err error) bool       { return classify(err).Replied }
-func outcomeUnknown(err error) bool { return classify(err).OutcomeUnknown }
-func isOOM(err error) bool          { return classify(err).Kind == rediserr.Memory }
-
-// unreached reports whether a command failed for another reason than a healthy server's rejection.
-func unreached(err error) bool {
-	class := classify(err)
-	return err != nil && (!class.Replied || class.Outage)
 }

@@ -2,7 +2,6 @@ package l1
 
 import (
 	"context"
-	"sync/atomic"
 
 	"github.com/cocache/cocache/runtime/internal/readbatch"
 )
@@ -20,30 +19,10 @@ const (
 	GlanceNever
 )
 
-// luck is how a namespace's reads have gone lately. Of two that end together one may not count.
-type luck struct{ credit atomic.Int32 }
-
-const (
-	missCosts    = 2 // a hit earns one
-	enoughCredit = 32
-	mostCredit   = 64
-)
-
-func (l *luck) note(hit bool) {
-	was := l.credit.Load()
-	credit := max(was-missCosts, 0)
-	if hit {
-		credit = min(was+1, mostCredit)
-	}
-	if credit != was {
-		l.credit.Store(credit)
-	}
-}
-
 // Glances reports whether the next read should begin with a glance.
 func (n *Namespace) Glances() bool {
 	when := n.client.opts.Glances
-	return when == GlanceAlways || when == GlanceWherePaying && n.luck.credit.Load() >= enoughCredit
+	return when == GlanceAlways || when == GlanceWherePaying && n.hitRate.High()
 }
 
 // Glance is one that has been sent. It goes on when its reader leaves, so that others may have the answer.
@@ -76,7 +55,7 @@ func (g Glance) Wait(ctx context.Context) bool { return g.read.Wait(ctx) }
 func (g Glance) Reading(maxValueBytes int64) (r Reading, err error) {
 	v, err := g.read.Result()
 	if err = g.of.fastReading(&r, v, err, maxValueBytes); r.Kind == Hit {
-		g.of.luck.note(true)
+		g.of.hitRate.Record(true)
 	}
 	return r, err
 }
@@ -84,7 +63,7 @@ func (g Glance) Reading(maxValueBytes int64) (r Reading, err error) {
 // fastReading sets r, which must be zero, if a fast read found a live entry. It returns readErr only
 // if Redis did not answer.
 func (n *Namespace) fastReading(r *Reading, v readbatch.Value, readErr error, maxValueBytes int64) error {
-	if readErr != nil && unreached(readErr) {
+	if readErr != nil && classify(readErr).Unreached() {
 		return readErr
 	}
 	if readErr != nil || v.Data == "" {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/redis/rueidis"
 )
@@ -60,20 +61,19 @@ func kindOf(e *entry.Entry, err error, now int64) Kind {
 
 // Inspect looks at a set; it has no more than an end.
 func (s Sets) Inspect(ctx context.Context, key string, _ int64) (Holding, error) {
-	r, err := s.one(ctx, call{setReadScript, s.keys(key), []string{"0"}}) // no member: how many there are
+	r, err := s.one(ctx, script.SetRead.Call(s.keys(key), "0")) // no member: how many there are
 	if err != nil {
 		return Holding{}, err
 	}
-	h := Holding{Now: r.now}
+	h := Holding{Now: r.Now}
 	reading, err := setReading(r)
 	if h.Kind = reading.Kind; err != nil || h.Kind != Hit {
 		return h, err
 	}
 	h.Entry = entry.Entry{State: entry.Value, Until: entry.Never}
 	if reading.Left != policy.Forever {
-		h.Entry.Until = r.now + int64(reading.Left/time.Millisecond)
+		h.Entry.Until = r.Now + int64(reading.Left/time.Millisecond)
 	}
-	size, err := number(r, 1)
-	h.Size = int(size)
-	return h, err
+	h.Size = int(r.Uint(1))
+	return h, r.Err()
 }

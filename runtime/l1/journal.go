@@ -7,12 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cocache/cocache/lua"
+	"github.com/cocache/cocache/runtime/internal/script"
 )
-
-var journalScript = newScript(lua.Journal, "journal",
-	[]string{"not-after", "op", "data", "capacity"},
-	map[string][]string{tagLate: now, tagValue: {"now", "data"}, tagMiss: now, tagDone: now})
 
 // The layout of the journal, on which all instances must agree.
 const (
@@ -43,18 +39,17 @@ func (n *Namespace) Bookmark(ctx context.Context) (Bookmark, error) {
 	if err != nil {
 		return "", err
 	}
-	bookmark, err := r.rest[0].ToString()
-	return Bookmark(bookmark), err
+	return Bookmark(r.Text(0)), r.Err()
 }
 
 // JournalSince returns the tag invalidations after b.
 func (n *Namespace) JournalSince(ctx context.Context, b Bookmark) (Journal, error) {
 	r, err := n.journal(ctx, "since", string(b))
-	if err != nil || r.tag != tagValue {
+	if err != nil || r.Tag != script.TagValue {
 		return Journal{}, err
 	}
-	records, err := r.rest[0].ToString()
-	return Journal{complete: err == nil, records: records}, err
+	records := r.Text(0)
+	return Journal{complete: r.Err() == nil, records: records}, r.Err()
 }
 
 func (n *Namespace) appendJournal(ctx context.Context, tags []string) error {
@@ -66,9 +61,9 @@ func (n *Namespace) appendJournal(ctx context.Context, tags []string) error {
 	return err
 }
 
-func (n *Namespace) journal(ctx context.Context, op, data string) (reply, error) {
+func (n *Namespace) journal(ctx context.Context, op, data string) (script.Reply, error) {
 	key := n.client.tagKey(n.name, "") // no tag is empty
-	return n.one(ctx, call{journalScript, []string{key}, []string{op, data, strconv.Itoa(journalCapacity)}})
+	return n.one(ctx, script.Journal.Call([]string{key}, op, data, strconv.Itoa(journalCapacity)))
 }
 
 func journalRecord(tag string) string {

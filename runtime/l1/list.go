@@ -3,15 +3,11 @@ package l1
 import (
 	"context"
 	"errors"
-	"slices"
 
-	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
 )
-
-var classifyScript = newScript(lua.Classify, "classify", []string{"not-after"},
-	map[string][]string{tagLate: now, tagValue: {"now", "format", "codec"}, tagForeignType: now, tagMiss: now})
 
 // ScanPage returns some of the namespace's Redis keys, whatever they hold, and the cursor of the
 // next page. An iteration starts and ends with cursor 0, and any instance can continue it. count
@@ -29,38 +25,34 @@ type Summary struct {
 
 // Summarize reads the headers of keys, and returns one Summary per key.
 func (n *Namespace) Summarize(ctx context.Context, keys []string) ([]Summary, error) {
+	calls := make([]script.Call, len(keys))
+	for i, key := range keys {
+		calls[i] = script.Classify.Call(n.keys(key))
+	}
 	summaries := make([]Summary, 0, len(keys))
-	for batch := range slices.Chunk(keys, keysPerTrip) {
-		calls := make([]call, len(batch))
-		for i, key := range batch {
-			calls[i] = call{classifyScript, n.keys(key), nil}
+	for r, err := range n.each(ctx, calls) {
+		if err != nil {
+			return nil, err
 		}
-		replies, errs := n.do(ctx, 0, calls...)
-		for i, r := range replies {
-			if errs[i] != nil {
-				return nil, errs[i]
-			}
-			summary, err := summaryOf(r)
-			if err != nil {
-				return nil, failure(classifyScript.verb, err)
-			}
-			summaries = append(summaries, summary)
+		summary, err := summaryOf(r)
+		if err != nil {
+			return nil, failure(script.Classify.Name, err)
 		}
+		summaries = append(summaries, summary)
 	}
 	return summaries, nil
 }
 
-func summaryOf(r reply) (Summary, error) {
-	switch r.tag {
-	case tagMiss:
+func summaryOf(r script.Reply) (Summary, error) {
+	switch r.Tag {
+	case script.TagMiss:
 		return Summary{Kind: Miss}, nil
-	case tagForeignType:
+	case script.TagForeignType:
 		return Summary{Kind: ForeignType}, nil
 	}
-	format, err1 := r.rest[0].ToString()
-	codec, err2 := r.rest[1].ToString()
+	format, codec := r.Text(0), r.Text(1)
 	if len(format) != 1 || len(codec) != 1 {
-		return Summary{}, errors.Join(errors.New("unexpected reply"), err1, err2)
+		return Summary{}, errors.Join(errors.New("unexpected reply"), r.Err())
 	}
 	return Summary{Kind: Hit, Format: entry.Format(format[0]), Codec: codec[0]}, nil
 }

@@ -130,13 +130,13 @@ func TestOneSilentMaster(t *testing.T) {
 				return down, answered
 			}
 			w.eventually("nothing is sent to it", func() bool { down, _ := read(); return down > 0 })
-			number := w.a.sender.Next()
+			number := w.a.publisher.Sender.Next()
 			for key, silent := range its {
 				if err := w.a.Put(ctx, key, value("v")); errors.Is(err, ErrDown) != silent {
 					t.Fatalf("put %s: %v; its master is silent: %v", key, err, silent)
 				}
 			}
-			if sent := int(w.a.sender.Next() - number - 1); sent >= len(its) {
+			if sent := int(w.a.publisher.Sender.Next() - number - 1); sent >= len(its) {
 				t.Errorf("%d writes took a number, and not all were sent", sent)
 			}
 			silence.end(first)

@@ -4,49 +4,46 @@ import (
 	"context"
 	"crypto/sha1"
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/broadcast"
 	"github.com/cocache/cocache/runtime/internal/coalesce"
 	"github.com/cocache/cocache/runtime/internal/readbatch"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
+	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
 // Namespace is one tenant's part of L1, seen from one node.
 type Namespace struct {
-	client     *Client
-	name       string
-	node       entry.NodeID
-	tokens     *entry.Tokens
-	prefix     string // of every key
-	channel    string
-	sender     *audit.Sender // of its frames
-	bulk       transport.BulkLimiter
-	luck       luck
-	reader     *readbatch.Reader
-	calls      coalesce.Group[call, reply]
-	saidSteady bool // at the last heartbeat; of Client.announceAll alone
+	client    *Client
+	name      string
+	tokens    *entry.Tokens
+	prefix    string // of every key
+	publisher *broadcast.Publisher
+	bulk      transport.BulkLimiter
+	hitRate   readbatch.HitRate
+	reader    *readbatch.Reader
+	calls     coalesce.Group[script.Call, script.Reply]
 }
 
 // Namespace opens a namespace. The empty tag in its keys makes Redis Cluster
 // hash whole keys, so that braces in a tenant's key mean nothing.
 func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 	n := &Namespace{
-		client:  c,
-		name:    name,
-		node:    node,
-		tokens:  entry.NewTokens(node),
-		prefix:  c.entryPrefix(name),
-		channel: c.opts.KeyPrefix + "inv:" + name,
-		sender:  audit.NewSender(time.Now()),
-		bulk:    c.redis.NewBulkLimiter(),
+		client: c,
+		name:   name,
+		tokens: entry.NewTokens(node),
+		prefix: c.entryPrefix(name),
+		bulk:   c.redis.NewBulkLimiter(),
 	}
+	n.publisher = c.broadcaster.NewPublisher(name, node, n.bulk)
 	n.reader = &readbatch.Reader{Client: c.redis, Bulk: n.bulk, Qualify: n.keys}
 	return n
 }
@@ -57,9 +54,6 @@ func (c *Client) entryPrefix(namespace string) string {
 
 // Name returns the namespace's name.
 func (n *Namespace) Name() string { return n.name }
-
-// Channel is where the namespace's invalidations are published.
-func (n *Namespace) Channel() string { return n.channel }
 
 // Watch closes changed when another's lease of the key has ended, if Redis tells (package watch). The
 // caller must stop it.
@@ -110,56 +104,43 @@ func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f F
 	return filled(n.coalesced(ctx, call))
 }
 
-func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (call, error) {
+func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (script.Call, error) {
 	e, err := n.encode(f, token, false)
 	if err != nil {
-		return call{}, err
+		return script.Call{}, err
 	}
 	versions := "0"
 	if f.Versions {
 		versions = "1"
 	}
-	return call{fillScript, n.keys(key), []string{string(token[:]), e.state, ttl(f.TTL), e.tail, versions, ttl(f.Keep())}}, nil
+	return script.Fill.Call(n.keys(key), string(token[:]), e.state, ttl(f.TTL), e.tail, versions, ttl(f.Keep())), nil
 }
 
-func filled(r reply, err error) (Filled, error) {
-	if err != nil || r.tag != tagStored {
-		return Filled{Outdated: r.tag == tagOutdated}, err
+func filled(r script.Reply, err error) (Filled, error) {
+	if err != nil || r.Tag != script.TagStored {
+		return Filled{Outdated: r.Tag == script.TagOutdated}, err
 	}
-	version, err := number(r, 0)
-	return Filled{Stored: true, Version: version}, err
+	return Filled{Stored: true, Version: r.Uint(0)}, r.Err()
 }
-
-// number is a part of a reply that is one.
-func number(r reply, at int) (uint64, error) {
-	text, err := r.rest[at].ToString()
-	if err != nil {
-		return 0, err
-	}
-	return strconv.ParseUint(text, 10, 64)
-}
-
-// forGood is the age of a token that is gone.
-const forGood = "-1"
 
 // Release gives a token back unused.
 func (n *Namespace) Release(ctx context.Context, key string, token entry.Token) error {
-	return n.giveBack(ctx, key, token, forGood)
+	return n.release(ctx, key, token, script.NoPause)
 }
 
 // Postpone gives a refresh token back unused, but lets nobody take one before the
 // pause is over; leaseTTL is what the token was asked for with.
 func (n *Namespace) Postpone(ctx context.Context, key string, token entry.Token, leaseTTL, pause time.Duration) error {
-	return n.giveBack(ctx, key, token, milliseconds(max(leaseTTL-pause, 0)))
+	return n.release(ctx, key, token, milliseconds(max(leaseTTL-pause, 0)))
 }
 
-func (n *Namespace) giveBack(ctx context.Context, key string, token entry.Token, age string) error {
+func (n *Namespace) release(ctx context.Context, key string, token entry.Token, age string) error {
 	_, err := n.one(ctx, n.releaseCall(key, token, age))
 	return err
 }
 
-func (n *Namespace) releaseCall(key string, token entry.Token, age string) call {
-	return call{releaseScript, n.keys(key), []string{string(token[:]), age}}
+func (n *Namespace) releaseCall(key string, token entry.Token, age string) script.Call {
+	return script.Release.Call(n.keys(key), string(token[:]), age)
 }
 
 // Reclaim turns unreadable content into a lease, if it is still what was read. A
@@ -167,13 +148,12 @@ func (n *Namespace) releaseCall(key string, token entry.Token, age string) call 
 func (n *Namespace) Reclaim(ctx context.Context, key, content string, leaseTTL, tombstoneTTL time.Duration) (token entry.Token, ok bool, err error) {
 	token = n.tokens.Next()
 	r, err := n.one(ctx, n.reclaimCall(key, content, token, leaseTTL, tombstoneTTL))
-	return token, r.tag == tagLease, err
+	return token, r.Tag == script.TagLease, err
 }
 
-func (n *Namespace) reclaimCall(key, content string, token entry.Token, leaseTTL, tombstoneTTL time.Duration) call {
+func (n *Namespace) reclaimCall(key, content string, token entry.Token, leaseTTL, tombstoneTTL time.Duration) script.Call {
 	sum := sha1.Sum([]byte(content))
-	return call{reclaimScript, n.keys(key),
-		[]string{hex.EncodeToString(sum[:]), string(token[:]), milliseconds(leaseTTL), milliseconds(tombstoneTTL)}}
+	return script.Reclaim.Call(n.keys(key), hex.EncodeToString(sum[:]), string(token[:]), milliseconds(leaseTTL), milliseconds(tombstoneTTL))
 }
 
 // Put overwrites whatever is there and tells every instance.
@@ -197,13 +177,15 @@ func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []
 	errs := n.invalidate(ctx, keys, frame.MaxKeys, r)
 	// A sharded database behind one endpoint looks like a single server but rejects scripts that
 	// span shards, with CROSSSLOT or in a proxy's own words. Invalidating twice is harmless.
-	rejected := indexes(errs, func(err error) bool { return classify(err).Kind == rediserr.Other })
+	var rejected []int
+	var again []string
+	for i, err := range errs {
+		if classify(err).Kind == rediserr.Other {
+			rejected, again = append(rejected, i), append(again, keys[i])
+		}
+	}
 	if len(rejected) == 0 {
 		return errs
-	}
-	again := make([]string, len(rejected))
-	for i, at := range rejected {
-		again[i] = keys[at]
 	}
 	for i, err := range n.invalidate(ctx, again, 1, r) {
 		if err == nil && !sessionOf(conn).singleKey.Swap(true) {
@@ -217,14 +199,13 @@ func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []
 // invalidate sends scripts of up to size keys each in one round trip.
 func (n *Namespace) invalidate(ctx context.Context, keys []string, size int, r Remains) []error {
 	errs := make([]error, 0, len(keys))
-	var writes []telling
-	for start := 0; start < len(keys); start += size {
-		writes = append(writes, telling{script: invalidateScript, names: keys[start:min(start+size, len(keys))],
-			args: []string{milliseconds(r.StaleTTL), milliseconds(r.TombstoneTTL)}})
+	var writes []broadcast.Write
+	for chunk := range slices.Chunk(keys, size) {
+		writes = append(writes, n.newWrite(script.Invalidate, chunk, milliseconds(r.StaleTTL), milliseconds(r.TombstoneTTL)))
 	}
-	_, failures := n.write(ctx, writes...)
+	_, failures := n.publisher.Write(ctx, writes...)
 	for i, err := range failures {
-		for range writes[i].names {
+		for range writes[i].FrameKeys {
 			errs = append(errs, err)
 		}
 	}
@@ -234,7 +215,7 @@ func (n *Namespace) invalidate(ctx context.Context, keys []string, size int, r R
 // keys are the names in Redis, in one piece of memory.
 func (n *Namespace) keys(keys ...string) []string {
 	var all strings.Builder
-	all.Grow(len(keys)*len(n.prefix) + length(keys))
+	all.Grow(len(keys)*len(n.prefix) + transport.Length(keys))
 	full := make([]string, len(keys))
 	for i, key := range keys {
 		from := all.Len()

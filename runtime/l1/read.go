@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"strconv"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/script"
+	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -91,8 +92,8 @@ func (n *Namespace) Read(ctx context.Context, key string, ask Ask) (Reading, err
 		send = n.coalesced
 	}
 	r, err := send(ctx, call)
-	n.luck.note(r.tag == tagValue)
-	if err == nil && r.tag == tagLong {
+	n.hitRate.Record(r.Tag == script.TagValue)
+	if err == nil && r.Tag == script.TagLong {
 		return n.readOneLong(ctx, key, ask, r)
 	}
 	if err != nil {
@@ -102,33 +103,33 @@ func (n *Namespace) Read(ctx context.Context, key string, ask Ask) (Reading, err
 }
 
 // readOneLong is Read of an entry that was too long for a shared trip.
-func (n *Namespace) readOneLong(ctx context.Context, key string, ask Ask, said reply) (Reading, error) {
-	length, err := number(said, 0)
-	if err != nil {
+func (n *Namespace) readOneLong(ctx context.Context, key string, ask Ask, r script.Reply) (Reading, error) {
+	length := r.Uint(0)
+	if err := r.Err(); err != nil {
 		return Reading{}, err
 	}
 	outcome, left := make([]Outcome, 1), int64(math.MaxInt64)
-	n.readLong(ctx, trip[string]{items: []string{key}, at: []int{0}, bytes: int(length)}, ask, &left, outcome)
+	n.readLong(ctx, transport.Batch[string]{Items: []string{key}, Indexes: []int{0}, Bytes: int(length)}, ask, &left, outcome)
 	return outcome[0].Reading, outcome[0].Err
 }
 
 // readLong reads entries whose total length is known. It tries a fast read first (I18), because
 // a script would copy each entry into Lua and out again.
-func (n *Namespace) readLong(ctx context.Context, t trip[string], ask Ask, left *int64, outcomes []Outcome) {
+func (n *Namespace) readLong(ctx context.Context, t transport.Batch[string], ask Ask, left *int64, outcomes []Outcome) {
 	if ask.RefreshWindow == 0 && n.client.opts.Glances != GlanceNever {
-		rest := trip[string]{bytes: t.bytes}
-		values, errs := n.reader.GetLarge(ctx, t.items, t.bytes)
-		for i, at := range t.at {
+		rest := transport.Batch[string]{Bytes: t.Bytes}
+		values, errs := n.reader.GetLarge(ctx, t.Items, t.Bytes)
+		for i, at := range t.Indexes {
 			o := &outcomes[at]
 			if o.Err = n.fastReading(&o.Reading, values[i], errs[i], ask.MaxValueBytes); o.Reading.Kind == Hit {
 				o.fit(left)
 			} else if o.Err == nil {
-				rest.items, rest.at = append(rest.items, t.items[i]), append(rest.at, at)
+				rest.Items, rest.Indexes = append(rest.Items, t.Items[i]), append(rest.Indexes, at)
 			}
 		}
 		t = rest
 	}
-	if len(t.items) > 0 {
+	if len(t.Items) > 0 {
 		n.readTrip(ctx, t, anyLength, ask, left, outcomes)
 	}
 }
@@ -138,29 +139,29 @@ func (n *Namespace) readLong(ctx context.Context, t trip[string], ask Ask, left 
 func (n *Namespace) ReadAll(ctx context.Context, keys []string, ask Ask) []Outcome {
 	outcomes := make([]Outcome, len(keys))
 	left := cmp.Or(ask.MaxBatchBytes, math.MaxInt64)
-	var long, short trip[string]
-	sendLong := func(t trip[string]) {
+	var long, short transport.Batch[string]
+	sendLong := func(t transport.Batch[string]) {
 		if left < 0 {
-			for _, at := range t.at {
+			for _, at := range t.Indexes {
 				outcomes[at].Err = ErrTooMuch
 			}
 			return
 		}
 		n.readLong(ctx, t, ask, &left, outcomes)
 	}
-	sendShort := func(t trip[string]) {
-		for i, length := range n.readTrip(ctx, t, longestOf(len(t.items)), ask, &left, outcomes) {
-			n.luck.note(outcomes[t.at[i]].Reading.Kind == Hit)
+	sendShort := func(t transport.Batch[string]) {
+		for i, length := range n.readTrip(ctx, t, longestOf(len(t.Items)), ask, &left, outcomes) {
+			n.hitRate.Record(outcomes[t.Indexes[i]].Reading.Kind == Hit)
 			if length > 0 {
-				long.add(t.items[i], t.at[i], length, sendLong)
+				long.Add(t.Items[i], t.Indexes[i], length, sendLong)
 			}
 		}
 	}
 	for i, key := range keys {
-		short.add(key, i, 0, sendShort)
+		short.Add(key, i, 0, sendShort)
 	}
-	short.end(sendShort)
-	long.end(sendLong)
+	short.Flush(sendShort)
+	long.Flush(sendLong)
 	return outcomes
 }
 
@@ -170,22 +171,20 @@ func longestOf(entries int) int { return max(bulkFrom/entries, shortAnswer) }
 // readTrip reads keys in one round trip, and takes the length of their values off what is
 // left. Those whose entries are longer than most are not read: it answers how long they
 // are, and 0 for the others.
-func (n *Namespace) readTrip(ctx context.Context, t trip[string], most int, ask Ask, left *int64, outcomes []Outcome) []int {
-	long := make([]int, len(t.items))
-	calls, tokens := make([]call, len(t.items)), make([]entry.Token, len(t.items))
-	for i, key := range t.items {
+func (n *Namespace) readTrip(ctx context.Context, t transport.Batch[string], most int, ask Ask, left *int64, outcomes []Outcome) []int {
+	long := make([]int, len(t.Items))
+	calls, tokens := make([]script.Call, len(t.Items)), make([]entry.Token, len(t.Items))
+	for i, key := range t.Items {
 		calls[i], tokens[i] = n.readCall(key, ask, most)
 	}
-	replies, errs := n.do(ctx, t.bytes, calls...)
+	replies, errs := n.do(ctx, t.Bytes, calls...)
 	for i, r := range replies {
-		o := &outcomes[t.at[i]]
+		o := &outcomes[t.Indexes[i]]
 		switch {
 		case errs[i] != nil:
 			o.Err = errs[i]
-		case r.tag == tagLong:
-			var length uint64
-			length, o.Err = number(r, 0)
-			long[i] = int(length)
+		case r.Tag == script.TagLong:
+			long[i], o.Err = int(r.Uint(0)), r.Err()
 		default:
 			o.Reading, o.Err = n.reading(r, tokens[i], ask)
 			o.fit(left)
@@ -204,7 +203,7 @@ func (o *Outcome) fit(left *int64) {
 // anyLength is more than an entry can have.
 const anyLength = math.MaxInt
 
-func (n *Namespace) readCall(key string, ask Ask, most int) (call, entry.Token) {
+func (n *Namespace) readCall(key string, ask Ask, most int) (script.Call, entry.Token) {
 	var token entry.Token
 	text := ""
 	if ask.Lease || ask.RefreshWindow > 0 {
@@ -215,29 +214,24 @@ func (n *Namespace) readCall(key string, ask Ask, most int) (call, entry.Token) 
 	if ask.RefreshWindow == policy.Forever {
 		window = strconv.FormatInt(entry.Never, 10) // more than is left of what has no end
 	}
-	return call{readScript, n.keys(key), []string{text, milliseconds(ask.LeaseTTL), window, strconv.Itoa(most), milliseconds(ask.Grace)}}, token
+	return script.Read.Call(n.keys(key), text, milliseconds(ask.LeaseTTL), window, strconv.Itoa(most), milliseconds(ask.Grace)), token
 }
 
-func (n *Namespace) reading(r reply, token entry.Token, ask Ask) (Reading, error) {
-	switch r.tag {
-	case tagValue, tagExpired:
+func (n *Namespace) reading(r script.Reply, token entry.Token, ask Ask) (Reading, error) {
+	switch r.Tag {
+	case script.TagValue, script.TagExpired:
 		return n.hit(r, token, ask)
-	case tagLease:
-		stale, err1 := n.staleCopy(r, 0, ask)
-		floor, err2 := number(r, 1)
-		return Reading{Kind: Leased, Token: token, Stale: stale, Floor: floor}, errors.Join(err1, err2)
-	case tagHeld:
-		left, err1 := r.rest[0].AsInt64()
-		stale, err2 := n.staleCopy(r, 1, ask)
-		floor, err3 := number(r, 2)
-		holder := Holder{Now: r.now, Until: r.now + left}
-		return Reading{Kind: Held, Left: time.Duration(left) * time.Millisecond, Stale: stale, Floor: floor, Holder: holder}, errors.Join(err1, err2, err3)
-	case tagUnreadable:
-		content, err := r.rest[0].ToString()
-		return Reading{Kind: Unreadable, Content: content}, err
-	case tagNewer:
+	case script.TagLease:
+		return Reading{Kind: Leased, Token: token, Stale: n.staleCopy(r.Text(0), r.Now, ask), Floor: r.Uint(1)}, r.Err()
+	case script.TagHeld:
+		left, stale := r.Int(0), n.staleCopy(r.Text(1), r.Now, ask)
+		holder := Holder{Now: r.Now, Until: r.Now + left}
+		return Reading{Kind: Held, Left: time.Duration(left) * time.Millisecond, Stale: stale, Floor: r.Uint(2), Holder: holder}, r.Err()
+	case script.TagUnreadable:
+		return Reading{Kind: Unreadable, Content: r.Text(0)}, r.Err()
+	case script.TagNewer:
 		return Reading{Kind: Newer}, nil
-	case tagForeignType:
+	case script.TagForeignType:
 		return Reading{Kind: ForeignType}, nil
 	default:
 		return Reading{Kind: Miss}, nil
@@ -246,38 +240,36 @@ func (n *Namespace) reading(r reply, token entry.Token, ask Ask) (Reading, error
 
 // staleCopy is the stale value in a reply; nil when there is none, or none that
 // can be read.
-func (n *Namespace) staleCopy(r reply, at int, ask Ask) (*Copy, error) {
-	content, err := r.rest[at].ToString()
-	if err != nil || content == "" {
-		return nil, err
+func (n *Namespace) staleCopy(content string, now int64, ask Ask) *Copy {
+	if content == "" {
+		return nil
 	}
 	var e entry.Entry
 	if n.client.decode(&e, content, ask.MaxValueBytes) != nil {
-		return nil, nil // as good as none: the reader waits or loads
+		return nil // as good as none: the reader waits or loads
 	}
-	return &Copy{Entry: e, Age: time.Duration(max(r.now-e.InvalidatedAt, 0)) * time.Millisecond}, nil
+	return &Copy{Entry: e, Age: time.Duration(max(now-e.InvalidatedAt, 0)) * time.Millisecond}
 }
 
-func (n *Namespace) hit(r reply, token entry.Token, ask Ask) (Reading, error) {
-	content, err1 := r.rest[0].ToString()
-	refresh, err2 := r.rest[1].ToString()
-	if err1 != nil || err2 != nil {
-		return Reading{}, failure(readScript.verb, fmt.Errorf("unexpected reply: %w, %w", err1, err2))
+func (n *Namespace) hit(r script.Reply, token entry.Token, ask Ask) (Reading, error) {
+	content, refresh := r.Text(0), r.Text(1)
+	if err := r.Err(); err != nil {
+		return Reading{}, failure(script.Read.Name, err)
 	}
 	var reading Reading
 	e := &reading.Entry
 	if n.client.decode(e, content, ask.MaxValueBytes) != nil { // the script knows only the header's outline
 		return Reading{Kind: Unreadable, Content: content}, nil
 	}
-	reading.setHit(content, r.now)
+	reading.setHit(content, r.Now)
 	if refresh == "granted" {
 		reading.Token = token
 	}
-	if r.tag == tagExpired {
-		reading.Kind, reading.ExpiredFor = Expired, time.Duration(r.now-e.Until)*time.Millisecond
+	if r.Tag == script.TagExpired {
+		reading.Kind, reading.ExpiredFor = Expired, time.Duration(r.Now-e.Until)*time.Millisecond
 		if refresh == "held" {
-			reading.Holder = Holder{Now: r.now, Until: e.IssuedAt + ask.LeaseTTL.Milliseconds(), Paused: e.Token.IsPause()}
-			reading.Left = time.Duration(reading.Holder.Until-r.now) * time.Millisecond
+			reading.Holder = Holder{Now: r.Now, Until: e.IssuedAt + ask.LeaseTTL.Milliseconds(), Paused: e.Token.IsPause()}
+			reading.Left = time.Duration(reading.Holder.Until-r.Now) * time.Millisecond
 		}
 	}
 	return reading, nil

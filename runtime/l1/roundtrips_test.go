@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/internal/coalesce"
+	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -78,7 +79,7 @@ func TestOnlySmallCallsWithoutDeadlineAreCoalesced(t *testing.T) {
 				t.Errorf("%s: %d calls joined the batch, want %d", c.key, joined, c.joins)
 			}
 		}
-		w.a.calls.Send(batch, func(calls []call) ([]reply, []error) { return w.a.do(ctx, 0, calls...) })
+		w.a.calls.Send(batch, func(calls []script.Call) ([]script.Reply, []error) { return w.a.do(ctx, 0, calls...) })
 		callers.Wait()
 	})
 }
@@ -97,7 +98,7 @@ func (c canceledOnceChecked) Err() error {
 // The caller that sends a shared batch must not cancel it, or the others would fail too.
 func TestSharedBatchOutlastsItsSender(t *testing.T) {
 	bubble(t, Options{}, func(w *world, _ *wire.Wire) {
-		w.a.calls.Join(call{}, true) // With a call in progress, the next one opens a shared batch.
+		w.a.calls.Join(script.Call{}, true) // With a call in progress, the next one opens a shared batch.
 		sender, cancel := context.WithCancel(ctx)
 		defer cancel()
 		r, err := w.a.Read(canceledOnceChecked{sender, cancel}, "k", forLease)

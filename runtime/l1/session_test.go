@@ -12,12 +12,12 @@ func TestScriptsPublishAgainAfterATemporaryDenial(t *testing.T) {
 	server.Do(t, "ACL", "SETUSER", "default", "resetchannels")
 	c, n := openAt(t, Options{Heartbeat: 10 * time.Millisecond}, server.Addr)
 	s := sessionOf(c.redis.Conn())
-	if s.scriptsPublish.Load() {
+	if s.publishMode.InScript.Load() {
 		t.Fatal("scripts publish without channel rights")
 	}
 
 	server.Do(t, "ACL", "SETUSER", "default", "allchannels")
-	for deadline := time.Now().Add(20 * time.Second); !s.scriptsPublish.Load(); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(20 * time.Second); !s.publishMode.InScript.Load(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the client still publishes after each write")
 		}
@@ -36,7 +36,7 @@ func TestMissingReplicasDoNotSelectThePublishFallback(t *testing.T) {
 	c, _ := openAt(t, Options{}, server.Addr)
 	server.Do(t, "CONFIG", "SET", "min-replicas-to-write", "0")
 	<-c.Ready()
-	if !sessionOf(c.redis.Conn()).scriptsPublish.Load() {
+	if !sessionOf(c.redis.Conn()).publishMode.InScript.Load() {
 		t.Error("the client publishes after each write")
 	}
 }

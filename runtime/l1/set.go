@@ -3,12 +3,12 @@ package l1
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"strconv"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/members"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/redis/rueidis"
@@ -31,38 +31,33 @@ func (Sets) Glances() bool { return false }
 
 // Read reads a set; there is nothing to ask for.
 func (s Sets) Read(ctx context.Context, key string, _ Ask) (Reading, error) {
-	r, err := s.one(ctx, call{setReadScript, s.keys(key), []string{strconv.Itoa(cmp.Or(s.Whole, WholeSet))}})
+	r, err := s.one(ctx, script.SetRead.Call(s.keys(key), strconv.Itoa(cmp.Or(s.Whole, WholeSet))))
 	if err != nil {
 		return Reading{}, err
 	}
 	return setReading(r)
 }
 
-func setReading(r reply) (Reading, error) {
-	switch r.tag {
-	case tagMiss:
+func setReading(r script.Reply) (Reading, error) {
+	switch r.Tag {
+	case script.TagMiss:
 		return Reading{Kind: Miss}, nil
-	case tagForeignType:
+	case script.TagForeignType:
 		return Reading{Kind: ForeignType}, nil
 	}
-	left, err := r.rest[0].ToString()
-	if err != nil {
+	left := r.Int(0)
+	if err := r.Err(); err != nil {
 		return Reading{}, err
 	}
-	rest, err := strconv.ParseInt(left, 10, 64)
-	if err != nil {
-		return Reading{}, fmt.Errorf("unexpected reply from script %s: %w", setReadScript.verb, err)
-	}
 	reading := Reading{Kind: Hit, Left: policy.Forever, Entry: entry.Entry{State: entry.Value}}
-	if rest >= 0 {
-		reading.Left = time.Duration(rest) * time.Millisecond
+	if left >= 0 {
+		reading.Left = time.Duration(left) * time.Millisecond
 	}
-	if r.tag == tagMany {
+	if r.Tag == script.TagMany {
 		return reading, nil
 	}
-	list, err := r.rest[1].AsStrSlice()
-	reading.Entry.Payload = string(members.Pack(list))
-	return reading, err
+	reading.Entry.Payload = string(members.Pack(r.List(1)))
+	return reading, r.Err()
 }
 
 // ReadAll reads sets one after the other.
@@ -83,27 +78,25 @@ func (s Sets) ReadAll(ctx context.Context, keys []string, ask Ask) []Outcome {
 // Add adds members and sets the set's life anew; full is true, and nothing done, when
 // it would have more than most.
 func (s Sets) Add(ctx context.Context, key string, list []string, life time.Duration, most int) (changed int, full bool, err error) {
-	r, err := s.writeOne(ctx, setAddScript, key, append([]string{ttl(life), strconv.Itoa(most)}, list...)...)
-	if err != nil || r.tag == tagFull {
+	r, err := s.writeOne(ctx, script.SetAdd, key, append([]string{ttl(life), strconv.Itoa(most)}, list...)...)
+	if err != nil || r.Tag == script.TagFull {
 		return 0, err == nil, err
 	}
-	n, err := number(r, 0)
-	return int(n), false, err
+	return int(r.Uint(0)), false, r.Err()
 }
 
 // Remove removes members and sets the life of what is left anew.
 func (s Sets) Remove(ctx context.Context, key string, list []string, life time.Duration) (changed int, err error) {
-	r, err := s.writeOne(ctx, setRemoveScript, key, append([]string{ttl(life)}, list...)...)
+	r, err := s.writeOne(ctx, script.SetRemove, key, append([]string{ttl(life)}, list...)...)
 	if err != nil {
 		return 0, err
 	}
-	n, err := number(r, 0)
-	return int(n), err
+	return int(r.Uint(0)), r.Err()
 }
 
 // Replace makes a set of exactly these members, of which there is one at least.
 func (s Sets) Replace(ctx context.Context, key string, list []string, life time.Duration) error {
-	_, err := s.writeOne(ctx, setReplaceScript, key, append([]string{ttl(life)}, list...)...)
+	_, err := s.writeOne(ctx, script.SetReplace, key, append([]string{ttl(life)}, list...)...)
 	return err
 }
 
@@ -134,12 +127,5 @@ func (s Sets) Size(ctx context.Context, key string) (int, error) {
 // from a cursor on; 0 begins and ends. Those that are there all the time are among them
 // at least once.
 func (s Sets) Scan(ctx context.Context, key string, cursor uint64, count int) (list []string, next uint64, err error) {
-	m, err := s.client.redis.Query(ctx, "sscan", func(b rueidis.Builder) rueidis.Completed {
-		return b.Sscan().Key(s.prefix + key).Cursor(cursor).Count(int64(count)).Build()
-	})
-	if err != nil {
-		return nil, 0, err
-	}
-	page, err := m.AsScanEntry()
-	return page.Elements, page.Cursor, err
+	return s.client.redis.ScanSet(ctx, s.prefix+key, cursor, count)
 }

@@ -6,15 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/script"
 )
-
-const tagConflict = "conflict"
-
-var swapScript = newScript(lua.Swap, "swap",
-	[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail", "grace"},
-	map[string][]string{tagLate: now, tagDone: now, tagConflict: {"now", "revision"}})
 
 // Revision identifies one write of a value together with its current expiry. A key without a
 // live value has the empty revision.
@@ -47,10 +41,9 @@ func (n *Namespace) Swap(ctx context.Context, key string, s Swap, sealed bool) (
 			return false, "", err
 		}
 	}
-	r, err := n.writeOne(ctx, swapScript, key, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail, milliseconds(s.Grace))
-	if err != nil || r.tag == tagDone {
+	r, err := n.writeOne(ctx, script.Swap, key, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail, milliseconds(s.Grace))
+	if err != nil || r.Tag == script.TagDone {
 		return err == nil, "", err
 	}
-	text, err := r.rest[0].ToString()
-	return false, Revision(text), err
+	return false, Revision(r.Text(0)), r.Err()
 }

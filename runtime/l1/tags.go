@@ -7,18 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/broadcast"
+	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/policy"
-)
-
-var (
-	witnessScript = newScript(lua.Witness, "witness",
-		[]string{"not-after", "kind"},
-		map[string][]string{tagLate: now, tagValue: {"now", "id"}, tagExpired: {"now", "id"}, tagMiss: now})
-	tagScript = newScript(lua.Tag, "tag",
-		[]string{"not-after", "id", "keep"},
-		map[string][]string{tagLate: now, tagValue: {"now", "id"}})
 )
 
 // tagMargin covers the time between extending a tag and storing the entry that names it.
@@ -36,25 +28,26 @@ func (c *Client) tagKey(namespace, tag string) string { return c.entryPrefix(nam
 // CheckWitnesses returns one error per witness: nil if it holds, ErrWitnessChanged if it
 // does not, or the reason why Redis could not tell. Witnesses may be of any namespace.
 func (n *Namespace) CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error {
-	calls := make([]call, len(witnesses))
+	calls := make([]script.Call, len(witnesses))
 	for i, w := range witnesses {
 		if w.Tag {
-			calls[i] = call{witnessScript, []string{n.client.tagKey(w.Namespace, w.Name)}, []string{"tag"}}
+			calls[i] = script.Witness.Call([]string{n.client.tagKey(w.Namespace, w.Name)}, "tag")
 		} else {
-			calls[i] = call{witnessScript, []string{n.client.entryPrefix(w.Namespace) + w.Name}, []string{"entry"}}
+			calls[i] = script.Witness.Call([]string{n.client.entryPrefix(w.Namespace) + w.Name}, "entry")
 		}
 	}
-	errs := make([]error, len(witnesses))
-	n.each(ctx, calls, func(i int, r reply, err error) {
-		id, want := "", witnesses[i].ID
+	errs := make([]error, 0, len(witnesses))
+	for r, err := range n.each(ctx, calls) {
+		id, want := "", witnesses[len(errs)].ID
 		// An expired entry still matches its own ID, and it also counts as no entry.
-		if err == nil && (r.tag == tagValue || r.tag == tagExpired && want != "") {
-			id, err = r.rest[0].ToString()
+		if err == nil && (r.Tag == script.TagValue || r.Tag == script.TagExpired && want != "") {
+			id, err = r.Text(0), r.Err()
 		}
-		if errs[i] = err; err == nil && id != want {
-			errs[i] = ErrWitnessChanged
+		if err == nil && id != want {
+			err = ErrWitnessChanged
 		}
-	})
+		errs = append(errs, err)
+	}
 	return errs
 }
 
@@ -62,17 +55,19 @@ func (n *Namespace) CheckWitnesses(ctx context.Context, witnesses []entry.Witnes
 // outlast an entry that stays in Redis for keep.
 func (n *Namespace) TagIDs(ctx context.Context, tags []string, keep time.Duration) ([]string, error) {
 	keep += min(tagMargin, policy.Forever-keep)
-	calls := make([]call, len(tags))
+	calls := make([]script.Call, len(tags))
 	for i, tag := range tags {
 		id := n.tokens.Next()
-		calls[i] = call{tagScript, []string{n.client.tagKey(n.name, tag)}, []string{string(id[:]), ttl(keep)}}
+		calls[i] = script.Tag.Call([]string{n.client.tagKey(n.name, tag)}, string(id[:]), ttl(keep))
 	}
-	ids, errs := make([]string, len(tags)), make([]error, len(tags))
-	n.each(ctx, calls, func(i int, r reply, err error) {
-		if errs[i] = err; err == nil {
-			ids[i], errs[i] = r.rest[0].ToString()
+	ids, errs := make([]string, 0, len(tags)), make([]error, 0, len(tags))
+	for r, err := range n.each(ctx, calls) {
+		var id string
+		if err == nil {
+			id, err = r.Text(0), r.Err()
 		}
-	})
+		ids, errs = append(ids, id), append(errs, err)
+	}
 	return ids, cmp.Or(errs...)
 }
 
@@ -92,11 +87,11 @@ func (n *Namespace) InvalidateTags(ctx context.Context, tags []string) (errs []e
 }
 
 func (n *Namespace) deleteTags(ctx context.Context, tags []string) []error {
-	writes := make([]telling, len(tags))
+	writes := make([]broadcast.Write, len(tags))
 	for i, tag := range tags {
-		writes[i] = telling{script: invalidateScript, names: []string{TagFrameKey(tag)},
-			keys: []string{n.client.tagKey(n.name, tag)}, args: []string{"0", "0"}}
+		call := script.Invalidate.Call([]string{n.client.tagKey(n.name, tag)}, "0", "0")
+		writes[i] = broadcast.Write{Call: call, FrameKeys: []string{TagFrameKey(tag)}}
 	}
-	_, errs := n.write(ctx, writes...)
+	_, errs := n.publisher.Write(ctx, writes...)
 	return errs
 }

@@ -45,7 +45,7 @@ func TestWhereScriptsMayNotPublishWritesAreToldAfter(t *testing.T) {
 	}
 	next()
 	for _, s := range allScripts {
-		w.do("SCRIPT", "LOAD", s.source)
+		w.do("SCRIPT", "LOAD", s.Source)
 	}
 	over.Forget()
 	w.put("k", value("v"))
@@ -65,7 +65,7 @@ func TestWhereScriptsMayNotPublishWritesAreToldAfter(t *testing.T) {
 	if !strings.Contains(e.Error(), "its invalidation was not published") || w.entry("k").Payload != "v2" {
 		t.Errorf("%v; the key holds %+v", e, w.entry("k"))
 	}
-	if err := w.b.Join(ctx); !answered(err) {
+	if err := w.b.Join(ctx); !classify(err).Replied {
 		t.Errorf("a node that may not publish at all joined: %v", err)
 	}
 }
@@ -94,7 +94,7 @@ func TestAWriteThatChangesNothingIsToldToo(t *testing.T) {
 // again once it can no longer begin; one that was not sent is not told.
 func TestAfterAWriteOfUnknownOutcomeEverybodyIsToldTwice(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
-		sessionOf(w.client.redis.Conn()).scriptsPublish.Store(false)
+		sessionOf(w.client.redis.Conn()).publishMode.InScript.Store(false)
 		next := w.hear()
 		tap.Forget()
 		tap.Mute(wire.All, true)
@@ -154,11 +154,11 @@ func TestAnnouncements(t *testing.T) {
 		if got := w.announced(next, 3); !slices.Equal(got, want) {
 			w.Errorf("announced %q, want %q", got, want)
 		}
-		if p := w.client.Pulse(""); p == nil || p.Channel != first.Channel() || p.Node != first.node || time.Since(p.At) > 5*time.Second {
+		if p := w.client.Pulse(""); p == nil || p.Channel != first.Channel() || p.Node != first.publisher.Node || time.Since(p.At) > 5*time.Second {
 			w.Errorf("pulse %+v", p)
 		}
 		time.Sleep(time.Minute) // nothing more to say
-		w.a.sender.Told(w.a.sender.Next(), false)
+		w.a.publisher.Sender.Told(w.a.publisher.Sender.Next(), false)
 		first.Leave(ctx)
 		time.Sleep(6 * time.Second)
 		if got, want := w.announced(next, 1), []string{"3 since 2 but [{3 3}] steady"}; !slices.Equal(got, want) {
@@ -185,21 +185,21 @@ func TestEachServerHasAPulse(t *testing.T) {
 			for channel, master := range server {
 				s = append(s, topology.SlotRange{First: topology.Slot(channel), Last: topology.Slot(channel), Primary: master})
 			}
-			w.client.announcer.shards.Store(&s)
+			w.client.broadcaster.SetShards(s)
 		}
 		first, third := w.client.Namespace("1", entry.NewNodeID()), w.client.Namespace("3", entry.NewNodeID())
 		if err := errors.Join(first.Join(ctx), w.a.Join(ctx), third.Join(ctx)); err != nil {
 			w.Fatal(err)
 		}
 		next := w.hear()
-		on(map[string]string{first.channel: "a", w.a.channel: "b", third.channel: "b"})
+		on(map[string]string{first.Channel(): "a", w.a.Channel(): "b", third.Channel(): "b"})
 		time.Sleep(62 * time.Second)
-		if a, b := w.client.Pulse("a"), w.client.Pulse("b"); a == nil || b == nil || a.Node != first.node || b.Node != w.a.node {
+		if a, b := w.client.Pulse("a"), w.client.Pulse("b"); a == nil || b == nil || a.Node != first.publisher.Node || b.Node != w.a.publisher.Node {
 			w.Fatalf("pulses %+v and %+v", a, b)
 		}
-		on(map[string]string{first.channel: "a", w.a.channel: "a", third.channel: "b"}) // where the first one leads
+		on(map[string]string{first.Channel(): "a", w.a.Channel(): "a", third.Channel(): "b"}) // where the first one leads
 		time.Sleep(62 * time.Second)
-		if b := w.client.Pulse("b"); b.Node != third.node {
+		if b := w.client.Pulse("b"); b.Node != third.publisher.Node {
 			w.Errorf("pulse %+v", b)
 		}
 		said := w.announced(next, 13)
@@ -215,7 +215,7 @@ func TestPutsThatGoTogetherAreAnnouncedEach(t *testing.T) {
 	for name, tells := range map[string]bool{"scripts publish": true, "told after": false} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, Options{}, func(w *world, _ *wire.Wire) {
-				sessionOf(w.client.redis.Conn()).scriptsPublish.Store(tells)
+				sessionOf(w.client.redis.Conn()).publishMode.InScript.Store(tells)
 				if err := w.a.Join(ctx); err != nil {
 					w.Fatal(err)
 				}
@@ -262,8 +262,8 @@ func TestTooManyFailuresAreAnnouncedAsAReset(t *testing.T) {
 			w.Fatal(err)
 		}
 		for range frame.MaxSpans + 1 {
-			w.a.sender.Told(w.a.sender.Next(), false)
-			w.a.sender.Told(w.a.sender.Next(), true)
+			w.a.publisher.Sender.Told(w.a.publisher.Sender.Next(), false)
+			w.a.publisher.Sender.Told(w.a.publisher.Sender.Next(), true)
 		}
 		heard := make(chan error, 10)
 		conn, cancel := w.raw.Dedicate()

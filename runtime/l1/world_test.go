@@ -82,7 +82,7 @@ func bubble(t *testing.T, o Options, test func(w *world, tap *wire.Wire)) {
 		o.Addresses, o.Dial = []string{"embedded"}, tap.Dial
 		w := newWorldOver(t, o, server.Dial)
 		for _, s := range allScripts {
-			w.do("SCRIPT", "LOAD", s.source) // else what is held on the wire is answered NOSCRIPT
+			w.do("SCRIPT", "LOAD", s.Source) // else what is held on the wire is answered NOSCRIPT
 		}
 		for range 64 { // the library has four connections and takes any
 			w.read(w.a, "k", Ask{})

@@ -52,6 +52,9 @@ type Class struct {
 	reason string // see Describe
 }
 
+// Unreached reports whether the command failed for another reason than a healthy server's rejection.
+func (c Class) Unreached() bool { return c != Class{} && (!c.Replied || c.Outage) }
+
 const noPermission = "the Redis ACL denies access to a command, key or channel (NOPERM)"
 
 // replies maps the prefixes of well-known error replies to their classes.

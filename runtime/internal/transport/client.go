@@ -50,8 +50,8 @@ type Options struct {
 	KeyPrefix   string                                  // of the keys that probes write
 	Sharded     bool                                    // publish with SPUBLISH
 	Logger      *slog.Logger
-	// WrapError builds the error that is returned for a failed command. The deadline is zero
-	// unless the command was sent by Do.
+	// WrapError builds the error that is returned for a failed command, which must unwrap to
+	// cause. The deadline is zero unless the command was sent by Do.
 	WrapError func(op string, cause error, deadline time.Time) error
 
 	CheckEviction func(policy string) error           // can reject a server's maxmemory-policy

@@ -167,6 +167,9 @@ func (c *Client) recordProbe(ctx context.Context) {
 
 func (c *Client) wrap(op string, err error) error { return c.opts.WrapError(op, err, time.Time{}) }
 
+// Classify is rediserr.Classify for nil or an error that Options.WrapError built.
+func Classify(err error) rediserr.Class { return rediserr.Classify(errors.Unwrap(err)) }
+
 func (c *Client) reportFailure(err error) {
 	kind := rediserr.Classify(err).Kind
 	if kind != "" && c.opts.OnFailure != nil {

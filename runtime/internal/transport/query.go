@@ -40,6 +40,21 @@ func (c *Client) query(caller context.Context, op string, send func(context.Cont
 	return reply, nil
 }
 
+// ScanSet returns one page of a set's members and the next cursor, as SSCAN does.
+func (c *Client) ScanSet(ctx context.Context, key string, cursor uint64, count int) (members []string, next uint64, err error) {
+	reply, err := c.Query(ctx, "sscan", func(b rueidis.Builder) rueidis.Completed {
+		return b.Sscan().Key(key).Cursor(cursor).Count(int64(count)).Build()
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	page, err := reply.AsScanEntry()
+	if err != nil {
+		return nil, 0, c.wrap("sscan", err)
+	}
+	return page.Elements, page.Cursor, nil
+}
+
 // Scan calls visit with pages of the keys that start with prefix, with the prefix removed. In a
 // cluster, an unreachable primary is reported after the others have been scanned.
 func (c *Client) Scan(ctx context.Context, prefix string, visit func(keys []string) error) error {
