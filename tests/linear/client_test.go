@@ -50,6 +50,11 @@ func (c *client) act() {
 		c.record(c.id, key, in, out, called, returned)
 	case errors.As(err, &failed) && failed.OutcomeUnknown:
 		c.doubt = in
+		if e, ok := in.(*entryCommand); ok && e.token == neverGranted {
+			// In the model it changes nothing. It would stay open until the history ends, and
+			// each such command doubles the checker's search.
+			break
+		}
 		c.record(c.id, key, in, unknown, called, c.notAfter(ctx, in.common().verb))
 	default:
 		time.Sleep(time.Millisecond) // it certainly changed nothing

@@ -7,7 +7,9 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/anishathalye/porcupine"
 	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/tests/redistest"
 )
@@ -62,7 +64,8 @@ func TestPlantedFaultsAreCaught(t *testing.T) {
 			w := newWorld(t, f.kind, server.Addr, altered(t, server.Addr, f.in, f.old, f.new))
 			for round := range enough {
 				for _, h := range w.play(f.game, *seed, round) {
-					if !h.legal(t) {
+					// An undecided history proves nothing, so the search goes on with the next one.
+					if porcupine.CheckOperationsTimeout(h.rules, h.operations, 5*time.Second) == porcupine.Illegal {
 						t.Logf("caught in round %d", round)
 						return
 					}

@@ -203,5 +203,8 @@ func (r *round) token(client int, key string, random *rand.Rand) entry.Token {
 			return g.token
 		}
 	}
-	return entry.Token{0: '?'}
+	return neverGranted
 }
+
+// neverGranted is a token that no key ever holds.
+var neverGranted = entry.Token{0: '?'}
