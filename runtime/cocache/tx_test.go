@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/runtime/cocache"
@@ -43,6 +44,12 @@ func TestTxInvalidatesAfterCommit(t *testing.T) {
 
 	wantError(t, begin(io.EOF).Commit(), io.EOF)
 	wantEqual(t, must(counter.Get(ctx, "k")), 3)
+
+	tx = begin(nil)
+	tx.Invalidate(counter, strings.Repeat("k", 5000))
+	if err := tx.Commit(); err == nil || len(err.Error()) > 300 {
+		t.Errorf("an overlong key gave %.400v", err)
+	}
 
 	wantError(t, client.Close(), nil)
 	wantError(t, begin(nil).Commit(), cocache.ErrInvalidationsLost)

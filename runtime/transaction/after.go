@@ -71,7 +71,7 @@ func (d drop) run(ctx context.Context) error {
 	var errs []error
 	for i, o := range d.cache.InvalidateAll(ctx, keys) {
 		if o.Err != nil {
-			errs = append(errs, fmt.Errorf("key %q: %w", keys[i], o.Err))
+			errs = append(errs, fmt.Errorf("key %.100q: %w", keys[i], o.Err))
 		}
 	}
 	return errors.Join(errs...)

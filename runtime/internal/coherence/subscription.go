@@ -25,7 +25,8 @@ type deferringFeed interface {
 }
 
 // Join subscribes to the namespace's invalidations and checks that it may publish. An unavailable
-// Redis is not an error. If lazy is set and the feed supports it, Subscribe subscribes instead.
+// Redis is not an error. If lazy is set and the feed supports it, the subscription is deferred
+// until the first call of Subscribe.
 func (n *Namespace) Join(ctx context.Context, lazy bool) error {
 	if err := n.addToFeed(ctx, lazy); errors.Is(err, channel.ErrTaken) {
 		return err

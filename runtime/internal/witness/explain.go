@@ -9,7 +9,7 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 )
 
-// Explain applies the checks of Verify to what was seen, and reports each witness.
+// Explain applies the checks of Verify to seen.L1, and adds the state of each witness.
 func (v *Verifier) Explain(ctx context.Context, seen *explain.Seen) {
 	held := &seen.L1
 	live := held.Kind == l1.Hit || held.Kind == l1.Expired
