@@ -85,17 +85,17 @@ type instance struct {
 }
 
 // openCache opens a cache on the server with everything at its default but for
-// what change says.
+// what change says, and for a command timeout that outlasts a stall of the machine.
 func openCache(t testing.TB, s *redistest.Server, load loader.Loader, change ...func(*cache.Options, *l1.Options)) *instance {
 	t.Helper()
 	node := entry.NewNodeID()
-	conn := l1.Options{Addresses: []string{s.Addr}, Logger: quiet}
+	conn := l1.Options{Addresses: []string{s.Addr}, Logger: quiet, CommandTimeout: 30 * time.Second}
 	o := cache.Options{Name: namespace, Node: node, Loader: load, Logger: quiet}
 	for _, c := range change {
 		c(&o, &conn)
 	}
 	client := l1.Open(conn)
-	feed := channel.Open(client, channel.Options{Logger: quiet})
+	feed := channel.Open(client, channel.Options{Logger: quiet, Heartbeat: conn.Heartbeat, Timeout: conn.CommandTimeout})
 	t.Cleanup(func() { feed.Close(); client.Close() })
 	o.L1, o.Feed = client.Namespace(namespace, node), settled{feed}
 	return &instance{open(t, o), client, o.Feed}
