@@ -86,7 +86,7 @@ func (h *Host) resolveReleases(ctx context.Context, cfg *config.Config, old *gen
 		running, known := old.releases[ns.Name]
 		r := running.Release
 		if !known {
-			r = h.deployments.Resolve(ctx, cfg, ns.Name)
+			r = h.deployments.Resolve(ctx, cfg, ns)
 		}
 		if !known && old.has(ns.Name) && r.Err != nil {
 			r = deploy.Release{} // it has just become deployable, and keeps serving until Redis says otherwise

@@ -111,7 +111,7 @@ func (f fleet) prepare(changes ...func(*config.Config)) *instance {
 }
 
 func (i *instance) run() {
-	i.release = i.Resolve(i.Context(), i.cfg, namespace)
+	i.release = i.Resolve(i.Context(), i.cfg, i.cfg.Namespaces[0])
 	i.Configure(i.cfg)
 }
 
@@ -130,6 +130,9 @@ func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, arg
 		if err := (*before)(s); err != nil {
 			return nil, err
 		}
+	}
+	if s == reportScript { // a stall of the machine must not let withdrawTimeout cut off a withdrawal
+		ctx = context.WithoutCancel(ctx)
 	}
 	return i.fleet.redis.Eval(ctx, s, key, args...)
 }

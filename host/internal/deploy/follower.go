@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"math"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,10 +66,10 @@ type state struct {
 // failed reports whether the last attempt to activate the current record failed.
 func (s state) failed() bool { return s.activationErr != nil && s.failedRevision == s.record.Revision }
 
-func (m *Manager) newFollower(name string, cfg *config.Config) *follower {
-	f := &follower{m: m, name: name, log: m.log.With("namespace", name), store: store{m.redis, name},
+func (m *Manager) newFollower(cfg *config.Config, ns config.Namespace) *follower {
+	f := &follower{m: m, name: ns.Name, log: m.log.With("namespace", ns.Name), store: store{m.redis, ns.Name},
 		syncDue: make(signal, 1), activationDue: make(signal, 1), uploadSlot: make(chan struct{}, 1), changed: make(chan struct{})}
-	f.configure(cfg)
+	f.configure(cfg, ns)
 	var err error
 	if f.state.record, err = f.settings.Load().disk.record(); err != nil {
 		f.log.Warn("ignoring the disk copy of the deployment record", "error", err)
@@ -78,20 +77,19 @@ func (m *Manager) newFollower(name string, cfg *config.Config) *follower {
 	return f
 }
 
-func (f *follower) configure(cfg *config.Config) {
-	f.settings.Store(&settings{cfg.Deploy, cfg.Redis.Heartbeat, historyBytes(cfg, f.name), newDisk(f.name, cfg.Deploy)})
+func (f *follower) configure(cfg *config.Config, ns config.Namespace) {
+	f.settings.Store(&settings{cfg.Deploy, cfg.Redis.Heartbeat, historyBytes(cfg, ns), newDisk(f.name, cfg.Deploy)})
 }
 
 // historyBytes limits a namespace's stored code. Artifacts are never evicted and a tenant cannot
 // delete them, so they must leave room for its own entries and for other tenants.
-func historyBytes(cfg *config.Config, namespace string) int64 {
+func historyBytes(cfg *config.Config, ns config.Namespace) int64 {
 	limit := int64(math.MaxInt64)
 	if cfg.Redis.Embedded() {
 		limit = cmp.Or(cfg.Redis.EmbeddedMaxBytes, config.DefaultEmbeddedMaxBytes) / 8
 	}
-	i, found := slices.BinarySearchFunc(cfg.Namespaces, namespace, func(ns config.Namespace, name string) int { return cmp.Compare(ns.Name, name) })
-	if found && cfg.Namespaces[i].Storage.MaxBytes > 0 {
-		limit = min(limit, cfg.Namespaces[i].Storage.MaxBytes/2)
+	if ns.Storage.MaxBytes > 0 {
+		limit = min(limit, ns.Storage.MaxBytes/2)
 	}
 	return limit
 }

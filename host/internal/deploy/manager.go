@@ -76,8 +76,8 @@ func NewManager(redis Redis, runtime Runtime, log *slog.Logger) *Manager {
 func (m *Manager) InstanceName() string { return m.host + "/" + m.id }
 
 // Resolve returns the release that a namespace must start with under cfg, from Redis or the disk.
-func (m *Manager) Resolve(ctx context.Context, cfg *config.Config, namespace string) Release {
-	f := m.newFollower(namespace, cfg)
+func (m *Manager) Resolve(ctx context.Context, cfg *config.Config, ns config.Namespace) Release {
+	f := m.newFollower(cfg, ns)
 	_, err := f.read(ctx)
 	m.pauses.offline.Store(errors.As(err, new(*l1.Error)))
 	r := f.known()
@@ -98,11 +98,11 @@ func (m *Manager) Configure(cfg *config.Config) {
 		}
 		f := old[ns.Name]
 		if f == nil {
-			f = m.newFollower(ns.Name, cfg)
+			f = m.newFollower(cfg, ns)
 			f.start()
 			m.pauses.resume() // a rollout may have completed while the loaders were being opened
 		}
-		f.configure(cfg)
+		f.configure(cfg, ns)
 		f.hasConfigured.Store(ns.Loader.Engine != "")
 		next[ns.Name] = f
 	}

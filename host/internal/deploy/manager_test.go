@@ -312,7 +312,7 @@ func TestCatchUpAfterSlowStart(t *testing.T) {
 	f := newFleet(t)
 	a, b := f.start(), f.prepare()
 	a.deploy("one", false)
-	b.release = b.Resolve(t.Context(), b.cfg, namespace)
+	b.release = b.Resolve(t.Context(), b.cfg, b.cfg.Namespaces[0])
 	a.deploy("two", true)
 	b.Configure(b.cfg)
 	if !b.CatchUp(namespace) || string(b.running().Code) != "two" {
