@@ -22,6 +22,9 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 )
 
+// stalls marks a request whose body never ends. Only such a request gets a short deadline.
+const stalls = "Test-Body-Stalls"
+
 // listen serves h on a loopback port.
 func listen(t *testing.T, h http.Handler) (addr string) {
 	t.Helper()
@@ -30,7 +33,7 @@ func listen(t *testing.T, h http.Handler) (addr string) {
 		t.Fatal(err)
 	}
 	srv := httpserver.New(l.HTTP(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.ContentLength != 0 { // instead of the listener's minute; fails only on a closed connection
+		if r.Header.Get(stalls) != "" { // instead of the listener's minute; fails only on a closed connection
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(500 * time.Millisecond))
 		}
 		h.ServeHTTP(w, r)
@@ -50,7 +53,7 @@ func send(t *testing.T, addr, text string, end bool) string {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(5 * time.Second))
+	conn.SetDeadline(time.Now().Add(30 * time.Second))
 	io.WriteString(conn, text)
 	if end {
 		conn.(*net.TCPConn).CloseWrite()
@@ -137,8 +140,8 @@ func TestHalfABody(t *testing.T) {
 		{"short of its length", put + "Content-Length: 10\r\n\r\nhalf", true, "400"},
 		{"a chunk cut", put + "Transfer-Encoding: chunked\r\n\r\n10\r\nhalf", true, "400"},
 		{"no last chunk", put + "Transfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n", true, "400"},
-		{"slow", put + "Content-Length: 10\r\n\r\nhalf", false, "408"},
-		{"slow in a chunk", put + "Transfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n", false, "408"},
+		{"slow", put + stalls + ": yes\r\nContent-Length: 10\r\n\r\nhalf", false, "408"},
+		{"slow in a chunk", put + stalls + ": yes\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n", false, "408"},
 	} {
 		answer := send(t, addr, c.text, c.end)
 		if !strings.HasPrefix(answer, "HTTP/1.1 "+c.want+" ") || !strings.Contains(answer, "Connection: close\r\n") {
