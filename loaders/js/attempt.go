@@ -51,7 +51,7 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		if err := l.pool.acquire(ctx, a); err != nil {
 			return err
 		}
-		limited, cancel := context.WithTimeout(ctx, l.spec.Timeout)
+		limited, cancel := l.withTimeout(ctx, l.spec.Timeout)
 		c.Deadline, _ = limited.Deadline()
 		a.bodies = l.bodies.begin()
 		err := op(limited, a.member.instance, l.host(a, a.bodies), c)

@@ -1,6 +1,11 @@
 package js
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"github.com/cocache/cocache/loaders/js/guest"
+)
 
 // SetTimeout changes the timeout of an idle loader. A test can then give an endless call little
 // time, without requiring the top level and the other calls to be fast.
@@ -12,4 +17,27 @@ func SetTimeout(l Loader, timeout time.Duration) {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	s.spec.Timeout, s.gate.timeout = timeout, timeout
+}
+
+// ManualTimeouts returns a channel with a function for each attempt that an idle loader starts
+// from now on. Calling the function ends the attempt's time.
+func ManualTimeouts(l Loader) <-chan func() {
+	timeouts := make(chan func(), 1024)
+	l.(*single).withTimeout = func(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		timeouts <- cancel
+		return limited, cancel
+	}
+	return timeouts
+}
+
+// CountCalls returns how many running calls are known to have the activity.
+func CountCalls(l Loader, activity guest.Activity) (calls int) {
+	p := l.(*single).pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, m := range p.members {
+		calls += m.activities[activity]
+	}
+	return calls
 }

@@ -130,7 +130,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if err := s.complete(); err != nil {
 		return nil, fmt.Errorf("open script %s: %w", s.Name, err)
 	}
-	l := &single{spec: s, gate: newGate(&s), bodies: newBodyLimiter(heavy)}
+	l := &single{spec: s, gate: newGate(&s), bodies: newBodyLimiter(heavy), withTimeout: context.WithTimeout}
 	start := l.startWorker
 	if s.Isolation == Trusted {
 		program, err := guest.Compile(s.Name, s.Source)
@@ -223,7 +223,9 @@ type single struct {
 	bodies *bodyLimiter
 	tally  tally.Tally
 	scale  child.Scale
-	warn   sync.Once // calls Spec.Unconfined
+	// withTimeout limits an attempt. Tests replace it to choose when the time is up.
+	withTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+	warn        sync.Once // calls Spec.Unconfined
 }
 
 // batch is a script with loadAll.

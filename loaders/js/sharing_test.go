@@ -12,7 +12,9 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js"
+	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/servicetest"
 )
 
 // barrier is a namespace whose reads block until it is opened. Scripts read it to stage a schedule.
@@ -143,16 +145,33 @@ func TestEndlessCallSparesItsNeighbors(t *testing.T) {
 	for name, body := range map[string]string{"loop": `for (;;);`, "native code": `/^((a+)\2?)+$/.test("a".repeat(40) + "b")`} {
 		t.Run(name, func(t *testing.T) {
 			inBothStates(t, func(t *testing.T, s js.Spec) {
-				s.Timeout = time.Second
 				l, b := openWithBarrier(t, s, withBadKey(`ctx.get("barrier", key);`+body))
+				timeouts := js.ManualTimeouts(l)
+				oneComputes := func() bool { return js.CountCalls(l, guest.Computing) == 1 && js.CountCalls(l, guest.Waiting) == 0 }
 				wait := startEchoes(t, l, 5)
 				b.awaitReads(t, 5)
 				var bad sync.WaitGroup
-				bad.Go(func() { expectLimit(t, l, "bad", timeout) })
+				var ended atomic.Bool
+				t.Cleanup(bad.Wait)
+				bad.Go(func() {
+					expectLimit(t, l, "bad", timeout)
+					ended.Store(true)
+				})
 				b.awaitReads(t, 1)
 				close(b.opened)
+
+				// The neighbors started first, so those that the endless call blocks time out first.
+				servicetest.Eventually(t, "the neighbors have finished or are blocked", oneComputes)
+				for range 5 {
+					(<-timeouts)()
+				}
 				wait()
-				bad.Wait()
+				servicetest.Eventually(t, "the endless call has timed out", func() bool {
+					for oneComputes() && len(timeouts) > 0 {
+						(<-timeouts)()
+					}
+					return ended.Load()
+				})
 				expectLoad(t, l, "next", "next")
 			})
 		})
@@ -160,17 +179,27 @@ func TestEndlessCallSparesItsNeighbors(t *testing.T) {
 }
 
 func TestStuckWorkerFinishesItsOtherCalls(t *testing.T) {
-	l, b := openWithBarrier(t, js.Spec{}, withBadKey(`/^((a+)\2?)+$/.test("a".repeat(40) + "b")`))
+	// No script code runs between the read and the match, so the call cannot be interrupted there.
+	l, b := openWithBarrier(t, js.Spec{}, withBadKey(`
+		const read = ctx.get.bind(ctx, "barrier", key), match = RegExp.prototype.test.bind(/^((a+)\2?)+$/, "a".repeat(40) + "b")
+		Array.of(read, match).forEach(Function.prototype.call, Function.prototype.call)`))
 	wait := startEchoes(t, l, 5)
 	b.awaitReads(t, 5)
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := l.Load(ctx, loader.Request{Key: "bad"}); !errors.Is(err, context.DeadlineExceeded) {
+	result := make(chan error, 1)
+	go func() {
+		_, err := l.Load(ctx, loader.Request{Key: "bad"})
+		result <- err
+	}()
+	b.awaitReads(t, 1)
+	cancel()
+	if err := <-result; !errors.Is(err, context.Canceled) {
 		t.Errorf("error = %v", err)
 	}
 	close(b.opened)
 	wait()
-	if f, n := l.Figures(), b.reads.Load(); n != 5 || f.Restarts != 1 {
-		t.Errorf("%d reads and %d restarts, want 5 and 1", n, f.Restarts)
+	if f, n := l.Figures(), b.reads.Load(); n != 6 || f.Restarts != 1 {
+		t.Errorf("%d reads and %d restarts, want 6 and 1", n, f.Restarts)
 	}
 }
