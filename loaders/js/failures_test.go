@@ -148,12 +148,13 @@ func TestEndlessTopLevel(t *testing.T) {
 // held is a log whose lines take until it is released.
 type held struct {
 	slog.Handler
-	release chan struct{}
+	arrived, release chan struct{}
 }
 
 func (held) Enabled(context.Context, slog.Level) bool { return true }
 
 func (h held) Handle(context.Context, slog.Record) error {
+	close(h.arrived)
 	<-h.release
 	return nil
 }
@@ -161,9 +162,14 @@ func (h held) Handle(context.Context, slog.Record) error {
 // TestLate: a trusted call that does not stop in time is answered in time all
 // the same, and keeps its instance until it has stopped.
 func TestLate(t *testing.T) {
-	h := held{slog.DiscardHandler, make(chan struct{})}
-	l := open(t, js.Spec{Isolation: js.Trusted, Name: "a.js", Timeout: time.Second, MaxInstances: 1,
+	h := held{slog.DiscardHandler, make(chan struct{}), make(chan struct{})}
+	l := open(t, js.Spec{Isolation: js.Trusted, Name: "a.js", MaxInstances: 1,
 		Capabilities: capability.Set{Log: slog.New(h)}, Source: []byte(`function load(key, ctx) { if (key !== "") ctx.log.info("x"); return 1 }`)})
+	timeouts := js.ManualTimeouts(l)
+	go func() {
+		<-h.arrived
+		(<-timeouts)()
+	}()
 	r, err := l.Load(t.Context(), loader.Request{Key: "k"})
 	if e := failure(t, r, err); e.Kind != loader.TimedOut {
 		t.Errorf("error = %v, want the timeout", e)
@@ -173,7 +179,6 @@ func TestLate(t *testing.T) {
 	if _, err := l.Load(soon, loader.Request{}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("beside the late call: error = %v", err)
 	}
-	js.SetTimeout(l, generous)
 	close(h.release)
 	if r, err := l.Load(t.Context(), loader.Request{}); err != nil || string(r.Value) != "1" {
 		t.Errorf("the next call: %q, %v", r.Value, err)

@@ -41,7 +41,11 @@ func TestSupervisedOpenReportsBrokenScripts(t *testing.T) {
 		`"x".repeat(2 ** 30)`:     memory,
 		`for (;;);`:               timeout,
 	} {
-		_, err := js.Open(t.Context(), js.Spec{Name: "broken.js", Source: []byte(source), Worker: workerCommand, Supervisor: supervisor, Timeout: time.Second})
+		broken := js.Spec{Name: "broken.js", Source: []byte(source), Worker: workerCommand, Supervisor: supervisor, Timeout: generous}
+		if want == timeout {
+			broken.Timeout = time.Second
+		}
+		_, err := js.Open(t.Context(), broken)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error = %v, want %q", source, err, want)
 		}
