@@ -16,6 +16,7 @@ import (
 
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
@@ -91,6 +92,17 @@ func TestInvalidUploadsAreRefused(t *testing.T) {
 	d.want(200, `"version":0,"deployments":[]`, "GET u/deployments", "")
 	d.deploy("u", good)
 	d.want(429, "deploy.max-per-minute", "POST u/deployments", good, scriptType)
+	d.want(200, "1", "GET u/keys/k", "")
+}
+
+func TestUploadedScriptHasTheLimitOfAConfiguredOne(t *testing.T) {
+	d := newDeployable(t, "").configure("  u: { loader: { deployable: true } }")
+	d.start(d.read)
+	const script = `export const load = () => 1`
+	largest := script + strings.Repeat(" ", files.MaxScript-len(script))
+	d.want(413, "the script is larger than the limit of 2MiB", "POST u/deployments", largest+" ", scriptType)
+	d.want(422, "invalid-artifact", "POST u/deployments", largest+" ", moduleType) // a module may be larger
+	d.deploy("u", largest)
 	d.want(200, "1", "GET u/keys/k", "")
 }
 

@@ -135,7 +135,7 @@ metrics:                                     # Prometheus metrics
   # previous-key: "${OLD_DEPLOY_KEY:-}"      # the key that is being replaced, during a rotation
   ## directory for the disk copy of deployments (default: below $STATE_DIRECTORY or ~/.local/state)
   # dir: /var/lib/cocache
-  # max-bytes: 16MiB                         # maximum size of an upload; a script is also limited to 4MiB
+  # max-bytes: 16MiB                         # maximum size of an upload; a script is also limited to 2MiB
   # max-per-minute: 30                       # maximum deployment attempts per namespace and instance
   # max-history: 10                          # versions kept per namespace, including the live one
   # compile-timeout: 30s                     # time limit for compiling an upload

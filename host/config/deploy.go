@@ -43,7 +43,7 @@ func (d *Deploy) value() field.Value {
 			Example: "${OLD_DEPLOY_KEY:-}", Value: field.Unless(&d.PreviousKey, field.SecretText(&d.PreviousKey))},
 		{Name: "dir", Doc: "directory for the disk copy of deployments (default: below $STATE_DIRECTORY or ~/.local/state)",
 			Example: "/var/lib/cocache", Value: field.Unless(&d.Dir, field.Text(&d.Dir))},
-		{Name: "max-bytes", Doc: "maximum size of an upload; a script is also limited to 4MiB", Value: field.Bytes(&d.MaxBytes)},
+		{Name: "max-bytes", Doc: "maximum size of an upload; a script is also limited to 2MiB", Value: field.Bytes(&d.MaxBytes)},
 		{Name: "max-per-minute", Doc: "maximum deployment attempts per namespace and instance", Value: field.Count(&d.MaxPerMinute, 1)},
 		{Name: "max-history", Doc: "versions kept per namespace, including the live one", Value: field.Count(&d.MaxHistory, 2)},
 		{Name: "compile-timeout", Doc: "time limit for compiling an upload", Value: field.Time(&d.CompileTimeout)},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/internal/compiler"
 	"github.com/cocache/cocache/host/internal/deploy"
@@ -18,6 +19,7 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/units"
 )
 
 const (
@@ -67,7 +69,7 @@ func (c *call) deploy() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	code, refused := c.body(limit, problem.TooLarge("artifact-too-large", "deploy.max-bytes", limit))
+	code, refused := c.body(artifactLimit(engine, limit))
 	if refused != nil {
 		return refused
 	}
@@ -79,6 +81,17 @@ func (c *call) deploy() *problem.Problem {
 	}
 	d, err := c.deployments.Deploy(c.r.Context(), req, engine, code)
 	return c.deployed(req, d, err)
+}
+
+// artifactLimit returns the size limit of an upload, and the refusal of a larger one. An uploaded
+// script has the same limit as a configured or bundled one.
+func artifactLimit(engine config.Engine, maxBytes int64) (int64, *problem.Problem) {
+	const code = "artifact-too-large"
+	if engine == config.JS && maxBytes >= files.MaxScript {
+		return files.MaxScript, &problem.Problem{Status: http.StatusRequestEntityTooLarge, Code: code,
+			Detail: "the script is larger than the limit of " + units.SizeText(files.MaxScript) + "; minify it or import less"}
+	}
+	return maxBytes, problem.TooLarge(code, "deploy.max-bytes", maxBytes)
 }
 
 func (c *call) rollback() *problem.Problem {

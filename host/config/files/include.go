@@ -14,7 +14,7 @@ import (
 const (
 	// MaxConfiguration bounds each file of a configuration.
 	MaxConfiguration = 1 << 20
-	// MaxScript limits a script file. Compiling it takes hundreds of times as much memory.
+	// MaxScript limits a script file or upload. Compiling it takes hundreds of times as much memory.
 	MaxScript = 2 << 20
 	// maxIncluded bounds how many files one configuration includes, and maxText how much
 	// they hold together.
