@@ -1,6 +1,7 @@
 package process
 
 import (
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -114,4 +115,5 @@ func message(s string) string {
 	return "the loader returned no error message"
 }
 
-func code(s string) string { return loader.Clean(s[:min(len(s), maxCode)]) }
+// code drops a character that the cut would split.
+func code(s string) string { return loader.Clean(strings.ToValidUTF8(s[:min(len(s), maxCode)], "")) }
