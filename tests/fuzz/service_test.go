@@ -26,14 +26,15 @@ const (
 	timeout = time.Minute
 )
 
+// The token names its namespaces, so it cannot drain or reload the service.
 // No request waits for another's lease, and the quota keeps a long run from filling the store.
 const configuration = `version: 1
-listen: { http: { address: "127.0.0.1:0" }, resp: { address: "localhost:0" } }
+listen: { http: { address: "127.0.0.1:0" }, resp: { address: "localhost:0" }, admin: { address: "127.0.0.1:0" } }
 redis: { mode: embedded, command-timeout: 30s }
 limits: { max-value-bytes: 64KiB }
 auth:
   tokens:
-    fuzz: { sha256: "sha256:%x", scopes: [read, write, observe], namespaces: [cache, raw, versioned, store, flags, sets, join] }
+    fuzz: { sha256: "sha256:%x", scopes: [read, write, observe, admin], namespaces: [cache, raw, versioned, store, flags, sets, join] }
 defaults: { lease-wait: off, lease-ttl: 100ms, storage: { max-bytes: 8MiB } }
 namespaces:
   cache: { tags: true, redis-compat: true }

@@ -25,6 +25,11 @@ func FuzzWebAPIs(f *testing.F) {
 		{"TextDecoder", "shift_jis", "a", "\x93\xfa\x96"},
 		{"base64", " YW Jj\nZA==", "", "\x00\xff"},
 		{"Intl", "de-CH-u-nu-latn", "Asia/Kolkata", "\x01\x90\x00\x00\x00\x00"},
+		{"URLPattern", "https://*.example:8080/users/:id(\\d+){/:rest}?\\?q=*#:hash", "a b/é", ""},
+		{"URLPattern", "/:a/:a(", "..", ""},
+		{"DecompressionStream", "gzip", "abc", "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03\x4b\x04\x00\x43\xbe\xb7\xe8\x01\x00\x00\x00"},
+		{"DecompressionStream", "deflate", "a", "\x78\x9c\x4b\x04\x00\x00\x62\x00\x62"},
+		{"DecompressionStream", "deflate-raw", "", "\x4b\x04\x00trailing"},
 	}
 	for i, seed := range seeds {
 		f.Add(uint8(i), seed.a, seed.b, []byte(seed.data))

@@ -13,6 +13,17 @@ async function attempt(errorName, parse) {
   }
 }
 
+/** Returns the output of a transform stream for the chunks, as an array of bytes. */
+async function transform(stream, ...chunks) {
+  const input = new ReadableStream({
+    start(controller) {
+      for (const chunk of chunks) controller.enqueue(chunk)
+      controller.close()
+    },
+  })
+  return [...(await new Response(input.pipeThrough(stream)).bytes())]
+}
+
 globalThis.properties = {
   async URL(input, value) {
     const url = await attempt("TypeError", () => new URL(input, "https://base.example/a/b?c"))
@@ -22,6 +33,25 @@ globalThis.properties = {
     await attempt("TypeError", () => Object.assign(url, { pathname: value, search: value, hash: value, username: value }))
     equal(url.origin, origin)
     equal(URL.parse(url.href)?.origin ?? origin, origin) // the result may exceed a size limit
+  },
+
+  async URLPattern(source, segment) {
+    const id = encodeURIComponent(segment)
+    const url = `https://base.example/users/${id}`
+    if (!/^\.{0,2}$/.test(id) && URL.canParse(url)) equal(new URLPattern({ pathname: "/users/:id" }).exec(url).pathname.groups.id, id)
+    // The pattern is only parsed: a match can take exponential time, which a call's timeout limits.
+    const pattern = await attempt("TypeError", () => new URLPattern(source, "https://base.example/"))
+    if (pattern) equal(typeof pattern.pathname, "string")
+  },
+
+  async DecompressionStream(format, text, bytes) {
+    const compressor = await attempt("TypeError", () => new CompressionStream(format))
+    if (!compressor || bytes.length > 1024) return // the output can be a thousand times as large
+    const decompress = (input, cut) => transform(new DecompressionStream(format), input.subarray(0, cut), input.subarray(cut))
+    equal(await attempt("TypeError", () => decompress(bytes, text.length)), await attempt("TypeError", () => decompress(bytes, 0)))
+    const compressed = Uint8Array.from(await transform(compressor, bytes))
+    equal(await decompress(compressed, text.length), [...bytes])
+    equal(await attempt("TypeError", () => decompress(compressed.subarray(0, text.length % compressed.length), 0)), undefined)
   },
 
   async URLSearchParams(query, value) {
