@@ -53,7 +53,7 @@ func send(t *testing.T, addr, text string, end bool) string {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(30 * time.Second))
+	_ = conn.SetDeadline(time.Now().Add(30 * time.Second)) // fails only on a closed connection
 	io.WriteString(conn, text)
 	if end {
 		conn.(*net.TCPConn).CloseWrite()
