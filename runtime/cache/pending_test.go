@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -161,8 +160,14 @@ func TestPendingBeforeSecondBump(t *testing.T) {
 					a.stage.stageAfter("read", invalidate)
 					read()
 				} else {
-					a.stage.breakOff("invalidate", observed{refusedByRedis, sync.OnceFunc(read)})
+					var returned atomic.Bool
+					a.stage.breakOff("invalidate", observed{refusedByRedis, func() {
+						if !returned.Load() && a.Stats().Pending == 0 {
+							read()
+						}
+					}})
 					invalidate()
+					returned.Store(true)
 				}
 				if found := a.get(t, "k"); found.Value != "v2" {
 					t.Errorf("the read after: %+v", found)
