@@ -13,7 +13,7 @@ const module = "github.com/cocache/cocache"
 
 // TestGoAPI runs apidiff on every importable package outside tests/.
 func TestGoAPI(t *testing.T) {
-	source := released.Source(t)
+	source := released.First().Source(t)
 	apidiff := filepath.Join(t.TempDir(), "apidiff")
 	servicetest.Shell{Dir: "../tools"}.Run(t, "go", "build", "-o", apidiff, "golang.org/x/exp/cmd/apidiff")
 

@@ -18,7 +18,7 @@ import (
 )
 
 func TestBinary(t *testing.T) {
-	old, current := released.Binary(t), servicetest.Build(t)
+	old, current := released.First().Binary(t), servicetest.Build(t)
 	t.Run("examples", func(t *testing.T) { testReleasedExamples(t, current) })
 	t.Run("command line", func(t *testing.T) { wantSuperset(t, commandLine(t, old), commandLine(t, current)) })
 	t.Run("exit codes", func(t *testing.T) { testExitCodes(t, old); testExitCodes(t, current) })

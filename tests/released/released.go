@@ -1,9 +1,9 @@
-// Package released provides the source and the binary of the last release, for
-// compatibility tests and benchmarks. The file COMMIT names that release.
+// Package released provides the source and the binary of each release, for
+// compatibility tests and benchmarks. The file COMMITS lists the releases, oldest first.
 //
-// Both come from the git history and are cached in cocache-tests under the
-// user's cache directory. Callers must not modify them. Without git or the
-// history, the test is skipped.
+// Source and binary come from the git history and are cached in cocache-tests
+// under the user's cache directory. Callers must not modify them. Without git or
+// the history, the test is skipped.
 package released
 
 import (
@@ -20,45 +20,64 @@ import (
 	"github.com/cocache/cocache/tests/prereq"
 )
 
-//go:embed COMMIT
-var commitFile string
+//go:embed COMMITS
+var commits string
 
-var commit = strings.TrimSpace(commitFile)
+// Release is a released commit.
+type Release struct{ commit string }
+
+// All returns the releases, oldest first.
+func All() []Release {
+	var all []Release
+	for commit := range strings.FieldsSeq(commits) {
+		all = append(all, Release{commit})
+	}
+	return all
+}
+
+// First returns the oldest release.
+func First() Release { return All()[0] }
+
+// Last returns the newest release.
+func Last() Release { all := All(); return all[len(all)-1] }
+
+// String returns the abbreviated commit.
+func (r Release) String() string { return r.commit[:7] }
 
 // Source returns the root directory of the released source tree.
-func Source(t testing.TB) string {
+func (r Release) Source(t testing.TB) string {
 	t.Helper()
-	return cached(t, "source", func(path string) {
+	return r.cached(t, "source", func(path string) {
 		git := prereq.Program(t, "git", "install the package git")
-		if exec.Command(git, "cat-file", "-e", commit).Run() != nil {
+		if exec.Command(git, "cat-file", "-e", r.commit).Run() != nil {
 			prereq.Missing(t, "git history", "use a full clone, or run git fetch --unshallow")
 		}
 		root := strings.TrimSpace(string(output(t, git, "rev-parse", "--show-toplevel")))
-		archive := output(t, git, "-C", root, "archive", "--format=zip", "-0", commit)
+		archive := output(t, git, "-C", root, "archive", "--format=zip", "-0", r.commit)
 		files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 		if err == nil {
 			err = os.CopyFS(path, files)
 		}
 		if err != nil {
-			t.Fatalf("unpack commit %s: %v", commit, err)
+			t.Fatalf("unpack commit %s: %v", r, err)
 		}
 	})
 }
 
 // Binary returns the path of the released cocache-run, built with the current Go toolchain.
-func Binary(t testing.TB) string {
+func (r Release) Binary(t testing.TB) string {
 	t.Helper()
-	return cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOARCH, func(path string) {
-		output(t, "go", "build", "-C", Source(t), "-buildvcs=false", "-race=false", "-o", path, "./cmd/cocache-run")
+	return r.cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOARCH, func(path string) {
+		output(t, "go", "build", "-C", r.Source(t), "-buildvcs=false", "-race=false", "-o", path, "./cmd/cocache-run")
 	})
 }
 
 // cached returns the path of a cache entry. A missing entry is created at a
 // temporary path and then renamed, so concurrent test binaries never see part of one.
-func cached(t testing.TB, name string, create func(path string)) string {
+func (r Release) cached(t testing.TB, name string, create func(path string)) string {
 	t.Helper()
 	base, err := os.UserCacheDir()
-	dir := filepath.Join(base, "cocache-tests", commit)
+	dir := filepath.Join(base, "cocache-tests", r.commit)
 	if err != nil || os.MkdirAll(dir, 0o755) != nil {
 		dir = t.TempDir()
 	}

@@ -1,12 +1,13 @@
 # shellcheck shell=bash
 # The lint suite. tests/run sources this file and provides check and need.
 
-release=$(cat tests/released/COMMIT)
+# Files that this commit had predate the linters and are exempt. It stays fixed when a release is added.
+baseline=0c2fb024177e35dbc69323fb39d13de06c7a62f9
 npm_bin=tests/tools/node_modules/.bin
 
-# added PATHSPEC... lists the files that the last release did not have, committed or not.
+# added PATHSPEC... lists the files that the baseline did not have, committed or not.
 added() {
-  git diff --name-only --find-renames --diff-filter=A "$release" -- "$@"
+  git diff --name-only --find-renames --diff-filter=A "$baseline" -- "$@"
   git ls-files --others --exclude-standard -- "$@"
 }
 
@@ -58,7 +59,7 @@ check go vet -C tests/bench ./...
 if need "shellcheck: install the package shellcheck" command -v shellcheck; then
   check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/release examples/postgres/run
 fi
-if need "git history: use a full clone, or run git fetch --unshallow" git cat-file -e "$release"; then
+if need "git history: use a full clone, or run git fetch --unshallow" git cat-file -e "$baseline"; then
   if need "golangci-lint: install the version in tests/tools/environment.yaml" command -v golangci-lint; then
     check lint_go .
     check lint_go tests/bench
