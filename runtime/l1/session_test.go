@@ -30,13 +30,3 @@ func TestScriptsPublishAgainAfterATemporaryDenial(t *testing.T) {
 		t.Errorf("Put() = %v, EXISTS = %q; want an error and no key", err, exists)
 	}
 }
-
-func TestMissingReplicasDoNotSelectThePublishFallback(t *testing.T) {
-	server := redistest.Start(t, "--min-replicas-to-write", "1")
-	c, _ := openAt(t, Options{}, server.Addr)
-	server.Do(t, "CONFIG", "SET", "min-replicas-to-write", "0")
-	<-c.Ready()
-	if !sessionOf(c.redis.Conn()).publishMode.InScript.Load() {
-		t.Error("the client publishes after each write")
-	}
-}

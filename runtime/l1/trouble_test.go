@@ -25,7 +25,7 @@ func TestRejectedWritesNameTheirCause(t *testing.T) {
 		fault Fault
 		setUp func(*redistest.Server, testing.TB)
 	}{
-		"too few replicas": {"NOREPLICAS", rediserr.NoReplicas, commands("CONFIG SET min-replicas-to-write 1")},
+		"too few replicas": {"NOREPLICAS", rediserr.NoReplicas, (*redistest.Server).RequireReplica},
 		"failed snapshot":  {"MISCONF", rediserr.Misconf, (*redistest.Server).FailSnapshots},
 		"changed password": {"WRONGPASS", rediserr.Denied, commands("ACL SETUSER app resetpass >other", "CLIENT KILL USER app")},
 		"no scripts":       {"NOPERM", rediserr.Denied, commands("ACL SETUSER app -@scripting")},

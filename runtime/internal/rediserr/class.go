@@ -46,6 +46,7 @@ type Class struct {
 	Disconnected bool // the connection broke under the command; another one may work
 	Reconnect    bool // only a new client can get past the error
 	Rerouting    bool // the command did not run because its slot is migrating or failing over
+	Moved        bool // another cluster node owns the slot
 	AuthFailed   bool // the reply rejected the credentials, not the command
 	WrongType    bool // the key holds another Redis type
 
@@ -69,14 +70,16 @@ var replies = map[string]Class{
 	"MISCONF ":     {Kind: Misconf, reason: "Redis rejects writes because it cannot persist to disk (MISCONF)"},
 	"MASTERDOWN ":  {Kind: Cluster, Outage: true, reason: "Redis is a replica that has lost its primary (MASTERDOWN)"},
 	"CLUSTERDOWN ": {Kind: Cluster, Outage: true, Rerouting: true, reason: ErrSlotsDown.Error()},
-	"MOVED ":       {Kind: Cluster, Rerouting: true, reason: "Redis redirects commands to another cluster node (MOVED)"},
+	"MOVED ":       {Kind: Cluster, Rerouting: true, Moved: true, reason: "Redis redirects commands to another cluster node (MOVED)"},
 	"ASK ":         {Kind: Cluster, Rerouting: true, reason: "Redis is migrating a hash slot (ASK)"},
 	"TRYAGAIN ":    {Kind: Cluster, Rerouting: true, reason: "Redis is migrating a hash slot (TRYAGAIN)"},
 	"NOAUTH ":      {Kind: Denied, AuthFailed: true, reason: "Redis requires authentication (NOAUTH)"},
 	"WRONGPASS ":   {Kind: Denied, AuthFailed: true, reason: "Redis authentication failed (WRONGPASS)"},
 	"NOPERM ":      {Kind: Denied, reason: noPermission},
 
-	"The user executing the script ": {Kind: Denied, reason: noPermission}, // Redis 7.0
+	"max number of clients": {Kind: Connection, Outage: true},
+
+	"The user executing the script ": {Kind: Denied, reason: noPermission}, // Redis 6.2 and 7.0
 	"ACL failure in script":          {Kind: Denied, reason: noPermission}, // Redis 7.2 and later
 }
 
@@ -100,10 +103,12 @@ func Classify(err error) Class {
 	return classifyNetwork(err)
 }
 
+// scriptLocation matches what Redis 6 puts before the error of a command in a script. Only some of
+// these errors start with a hyphen.
+var scriptLocation = regexp.MustCompile(`^(Error running script.*?)?(@user_script: ?\d+: )+-?`)
+
 func classifyReply(text string) Class {
-	if strings.Contains(text, "@user_script: ") { // Redis 6 wraps the errors of commands in scripts.
-		_, text, _ = strings.Cut(text, ": -")
-	}
+	text = scriptLocation.ReplaceAllString(text, "")
 	for prefix, class := range replies {
 		if strings.HasPrefix(text, prefix) {
 			class.Replied = true
@@ -134,7 +139,7 @@ func Describe(err error) string {
 	if errors.As(err, new(EvictionError)) {
 		return "the Redis maxmemory-policy can evict store data"
 	}
-	for _, known := range []error{ErrNoPrimary, ErrSlotsDown, ErrNotCluster} {
+	for _, known := range []error{ErrNoPrimary, ErrSlotsDown, ErrNotCluster, ErrClusterNode} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}

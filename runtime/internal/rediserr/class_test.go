@@ -38,6 +38,9 @@ func TestClassifyReply(t *testing.T) {
 		"BUSY Redis is busy running a script":                        Busy,
 		"BUSYKEY Target key name already exists":                     Other,
 		"Error running script: @user_script: 7: -OOM command denied": Memory,
+		"Error running script (call to f_1): @user_script:1: @user_script: 1: The user executing the script can't run this command": Denied,
+		"@user_script: 1: -READONLY You can't write against a read only replica.":                                                   ReadOnly,
+		"max number of clients + cluster connections reached":                                                                       Connection,
 	} {
 		if got := classifyReply(text); got.Kind != want || !got.Replied || got.OutcomeUnknown {
 			t.Errorf("%q: %+v, want a reply of kind %s", text, got, want)

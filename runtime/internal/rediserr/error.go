@@ -19,6 +19,8 @@ var (
 	// two instances could pick different primaries and miss each other's invalidations.
 	ErrNotCluster = errors.New("the Redis server is not a cluster node: several addresses need a cluster or mode: sentinel; " +
 		"for a single server, list only the primary and use mode: standalone")
+	ErrClusterNode = errors.New("the Redis server is a cluster node, but the connection is not in cluster mode: " +
+		"use mode: cluster or auto, and allow CLUSTER SLOTS and CLUSTER SHARDS in the ACL")
 
 	errAbandoned = errors.New("not sent")
 )

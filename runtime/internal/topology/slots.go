@@ -33,6 +33,15 @@ func Slot(name string) int {
 	return int(sum % SlotCount)
 }
 
+// KeyIn returns a key in the given slot. It starts with prefix, which must not contain braces.
+func KeyIn(slot int, prefix string) string {
+	for n := 0; ; n++ {
+		if tag := "{" + strconv.Itoa(n) + "}"; Slot(tag) == slot {
+			return prefix + tag
+		}
+	}
+}
+
 // SlotRange is an inclusive range of slots and the host:port of their primary.
 type SlotRange struct {
 	First, Last int

@@ -72,6 +72,7 @@ type Client struct {
 	breaker      breaker.Server
 	slots        breaker.Slots
 	outage       atomic.Pointer[error] // the cause; nil while Redis is usable
+	movedSlot    atomic.Pointer[int]   // see rememberRedirect
 	monitoring   atomic.Bool           // monitorSlots is running
 	recheckDue   atomic.Bool           // recheckEviction has scheduled a check
 	policyLog    sync.Once             // the warning about a hidden maxmemory-policy

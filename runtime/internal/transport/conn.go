@@ -3,13 +3,11 @@ package transport
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -86,8 +84,8 @@ func (c *Client) resolve(ctx context.Context) ([]string, error) {
 
 // prepare checks that the servers are usable and completes conn.
 func (c *Client) prepare(ctx context.Context, conn *Conn) error {
-	if c.opts.Mode == Cluster && !conn.Cluster {
-		return rediserr.ErrNotCluster
+	if err := c.checkSingleServer(ctx, conn); err != nil {
+		return err
 	}
 	if err := c.findPrimary(ctx, conn); err != nil {
 		return err
@@ -111,7 +109,8 @@ func (conn *Conn) NewClient(o rueidis.ClientOption) (rueidis.Client, error) {
 	o.AuthCredentialsFn = c.serverAuth(o.DisableAutoPipelining)
 	o.DialCtxFn = c.dial
 	o.TLSConfig = c.opts.Credentials.TLS // makes rueidis choose the TLS port of a cluster node
-	o.ForceSingleClient = c.opts.Mode == Standalone || c.opts.Mode == Sentinel || c.opts.Dial != nil
+	o.ForceSingleClient = c.opts.Mode == Standalone || c.opts.Mode == Sentinel || c.opts.Dial != nil ||
+		conn.Client != nil && !conn.Cluster // the first client decides for all
 	o.DisableRetry = true
 	o.ClusterOption.MaxMovedRedirections = 3 // further redirects are retried with backoff
 	o.ReadBufferEachConn, o.WriteBufferEachConn = connBuffer, connBuffer
@@ -125,6 +124,9 @@ func (conn *Conn) NewClient(o rueidis.ClientOption) (rueidis.Client, error) {
 		o.ForceSingleClient = true
 		client, err = redisconn.NewClient(o)
 	}
+	if err == nil && conn.Cluster && client.Mode() != rueidis.ClientModeCluster {
+		err = rediserr.ErrClusterNode
+	}
 	if err != nil {
 		if client != nil {
 			client.Close()
@@ -132,16 +134,6 @@ func (conn *Conn) NewClient(o rueidis.ClientOption) (rueidis.Client, error) {
 		return nil, err
 	}
 	return client, nil
-}
-
-// rejectsClusterCommand reports whether connecting failed because CLUSTER is disabled or unknown.
-func rejectsClusterCommand(err error) bool {
-	reply, ok := errors.AsType[*rueidis.RedisError](err)
-	if !ok || rediserr.Classify(reply).Kind != rediserr.Other {
-		return false
-	}
-	text := strings.ToLower(reply.Error())
-	return strings.Contains(text, "cluster") || strings.Contains(text, "command")
 }
 
 func (c *Client) newSentinelClient(address string) rueidis.Client {

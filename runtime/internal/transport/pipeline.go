@@ -125,7 +125,7 @@ func retry[C Command, R any](ctx context.Context, conn *Conn, commands []C, send
 		for i, err := range errs {
 			switch {
 			case err == nil:
-			case rediserr.Classify(err).Rerouting:
+			case conn.classify(err).Rerouting:
 				pending, rerouting = append(pending, i), true
 			case attempts <= connsPerServer && canRetryNow(err, commands[i].ReadOnly()):
 				pending = append(pending, i)

@@ -13,8 +13,11 @@ import (
 )
 
 const (
-	// primaryScript returns the time. It fails on a replica, but not on a full server.
-	primaryScript = `local t = redis.call('TIME') redis.call('DEL', KEYS[1]) return {t[1], t[2]}`
+	// primaryScript returns the time. It fails on a replica, but not on a primary that is full or
+	// refuses writes. In a script, READONLY takes precedence over NOREPLICAS and MISCONF.
+	primaryScript = `local t, r = redis.call('TIME'), redis.pcall('DEL', KEYS[1]) ` +
+		`if type(r) == 'table' and not r.err:find('NOREPLICAS') and not r.err:find('MISCONF') then return r end ` +
+		`return {t[1], t[2]}`
 	// writeScript returns the time. It also fails on a full server.
 	writeScript = `local t = redis.call('TIME') redis.call('SET', KEYS[1], '', 'PX', 1000) return {t[1], t[2]}`
 	// refreshScript makes rueidis reload its slot map, which it does not do after a timeout.
@@ -32,7 +35,7 @@ func (c *Client) Probe(ctx context.Context, conn *Conn) error {
 		return err
 	}
 	err := c.probe(ctx, conn, writeScript)
-	if reply, ok := errors.AsType[*rueidis.RedisError](err); ok && rediserr.Classify(reply).Reconnect {
+	if reply, ok := errors.AsType[*rueidis.RedisError](err); ok && conn.classify(reply).Reconnect {
 		c.record(conn, reply) // Reads alone would never detect a demoted primary.
 	}
 	return err

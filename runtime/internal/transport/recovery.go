@@ -26,7 +26,7 @@ func (c *Client) record(conn *Conn, errs ...error) {
 	var cause error
 	served, reconnect := false, false
 	for _, err := range errs {
-		if class := rediserr.Classify(err); class.Outage {
+		if class := conn.classify(err); class.Outage {
 			cause, reconnect = err, reconnect || class.Reconnect
 		} else {
 			served = true
@@ -46,6 +46,7 @@ func (c *Client) record(conn *Conn, errs ...error) {
 		opened = c.breaker.Failure()
 	}
 	if opened {
+		c.rememberRedirect(cause)
 		c.outage.Store(new(cause))
 		c.opts.Logger.Warn(rediserr.Describe(cause)+"; continuing without Redis", "error", cause)
 		c.Go(c.reconnect)
