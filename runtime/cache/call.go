@@ -96,7 +96,7 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 			l.setResult(outcomes[i].Result, outcomes[i].inputs, cmp.Or(err, outcomes[i].Err))
 			l.recordLoad(time.Since(began))
 		}
-		c.recordOrigin(loads)
+		c.recordOrigin(loads, err)
 	}()
 	err = c.dispatch(ctx, loads, outcomes)
 }
@@ -109,6 +109,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 		return c.guard(ctx, keys, func(ctx context.Context) error { return c.loadAll(ctx, keys, outcomes) })
 	case l.coalesces():
 		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loaded, error) {
+			l.coalesced = keys
 			all := make([]loaded, len(keys))
 			return all, c.guard(context.WithoutCancel(ctx), keys, func(ctx context.Context) error {
 				if err := c.limiter.Acquire(ctx); err != nil {

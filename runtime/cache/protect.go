@@ -3,6 +3,7 @@ package cache
 import (
 	"errors"
 
+	"github.com/cocache/cocache/runtime/internal/origin"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -23,7 +24,7 @@ func (c *Cache) protectOrigin(loads []*load) []*load {
 	if loads = at(stepLoad, loads); len(loads) == 0 {
 		return nil
 	}
-	err := c.breaker.Allow()
+	err := c.breaker.Allow(keysOf(loads)...)
 	if err == nil {
 		return loads
 	}
@@ -39,25 +40,29 @@ func (c *Cache) protectOrigin(loads []*load) []*load {
 // the origin explicitly, and a caller's own loader may have another origin.
 func (l *load) protected() bool { return l.mode != modeReload && l.callerLoader == nil }
 
-// recordOrigin updates the backoff and the circuit breaker after one loader call.
-func (c *Cache) recordOrigin(loads []*load) {
+// recordOrigin updates the backoff and the circuit breaker after one loader call. callErr is
+// the error of the call as a whole.
+func (c *Cache) recordOrigin(loads []*load, callErr error) {
 	if loads[0].callerLoader != nil {
 		return
 	}
-	var succeeded, failed bool
+	call := origin.Call{FailedAsWhole: callErr != nil}
 	for _, l := range loads {
 		if l.Err == nil {
-			succeeded = true
+			call.Loaded = append(call.Loaded, l.key)
 			c.backoff.Succeeded(l.key)
 		} else if l.originFailed() {
-			failed = true
+			call.Failed = append(call.Failed, l.key)
 			l.backedOff = c.backoff.Failed(l.key, l.stamp, l.Err)
 		}
 	}
-	if !succeeded && !failed || !c.breaker.Record(succeeded) {
+	if l := loads[0]; l.coalesces() && call.FailedAsWhole && call.Failed != nil {
+		call.Failed = l.coalesced // only the load that made the call reports it
+	}
+	if !c.breaker.Record(call) {
 		return
 	}
-	if succeeded {
+	if call.Loaded != nil {
 		c.log.Info("loader recovered; circuit breaker closed")
 	} else {
 		c.log.Warn("loader keeps failing; circuit breaker opened", "failures", c.breaker.Failures, "cooldown", c.breaker.Cooldown)

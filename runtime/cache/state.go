@@ -98,6 +98,7 @@ type load struct {
 	bookmark  l1.Bookmark
 	value     l1.Fill
 	tags      []string
+	coalesced []string      // the keys of the coalesced call, if this load made it
 	backedOff time.Duration // the key's backoff after a failure
 	localOnly bool          // the result must not be stored in L1
 	noStore   bool

@@ -57,6 +57,7 @@ type CacheOptions[V any] struct {
 // CircuitBreaker configures the circuit breaker of one cache in one process.
 type CircuitBreaker struct {
 	// Failures is the number of consecutive failed loader calls that open the breaker.
+	// Keys that were already failing count as one, so broken keys cannot block the others.
 	Failures int
 	// Cooldown is the interval between trial calls while it is open. The default is 5 seconds.
 	Cooldown time.Duration

@@ -96,9 +96,9 @@ func TestOutageOptions(t *testing.T) {
 	calls.Store(0)
 	c := must(cocache.NewCache(ctx, client, "breaker", failing, &cocache.CacheOptions[int]{
 		MaxBackoff: cocache.Off, CircuitBreaker: cocache.CircuitBreaker{Failures: 3, Cooldown: time.Hour}}))
-	for range 3 {
-		wantError(t, errOf(c.Get(ctx, "k")), errDown)
+	for _, key := range []string{"a", "a", "a", "b", "c"} {
+		wantError(t, errOf(c.Get(ctx, key)), errDown)
 	}
 	wantMessage(t, errOf(c.Get(ctx, "other")), "circuit breaker is open")
-	wantEqual(t, calls.Load(), 3)
+	wantEqual(t, calls.Load(), 5)
 }

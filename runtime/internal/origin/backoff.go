@@ -18,7 +18,7 @@ const (
 	firstPause   = 100 * time.Millisecond
 	// MaxRetryDelay limits the delay that a loader can ask for.
 	MaxRetryDelay = 10 * time.Minute
-	// MaxKeys limits the keys in a Backoff. A further key replaces an arbitrary one.
+	// MaxKeys limits the keys in a Backoff or a Breaker. A further key replaces an arbitrary one.
 	MaxKeys = 10_000
 )
 
@@ -96,23 +96,25 @@ func (b *Backoff) Failed(key string, began stamp.Stamp, err error) time.Duration
 		pause = min(retry.After, MaxRetryDelay)
 	}
 	if !known {
-		b.makeRoom()
+		b.keys = withRoom(b.keys)
 	}
 	b.keys[hash] = failure{err: err, stamp: began, until: now.Add(pause), count: count}
 	b.size.Store(int32(len(b.keys)))
 	return pause
 }
 
-func (b *Backoff) makeRoom() {
-	if b.keys == nil {
-		b.keys = map[uint64]failure{}
+// withRoom returns keys, or a new map if it is nil, with room for one more entry.
+func withRoom[V any](keys map[uint64]V) map[uint64]V {
+	if keys == nil {
+		return map[uint64]V{}
 	}
-	for hash := range b.keys {
-		if len(b.keys) < MaxKeys {
-			return
+	for hash := range keys {
+		if len(keys) < MaxKeys {
+			break
 		}
-		delete(b.keys, hash)
+		delete(keys, hash)
 	}
+	return keys
 }
 
 // Succeeded forgets the key's failures.
