@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/endpoint"
@@ -24,22 +25,21 @@ type front struct {
 type server interface {
 	// Serve serves until Shutdown, and then returns whatever.
 	Serve(l net.Listener) error
+	// Dismiss makes connected clients move elsewhere during the delay that precedes Shutdown.
+	// It returns at once.
+	Dismiss(delay time.Duration)
 	// Shutdown takes nothing new, and waits for what is under way; it cuts off what is not
 	// done when ctx ends, and returns an error then.
 	Shutdown(ctx context.Context) error
 }
 
-// httpServer is an *http.Server or an *httpserver.Server.
-type httpServer interface {
-	server
-	Close() error
-}
-
 // webServer closes what it cannot end.
-type webServer struct{ httpServer }
+type webServer struct{ *httpserver.Server }
+
+func (s webServer) Dismiss(time.Duration) { s.DisableKeepAlives() }
 
 func (s webServer) Shutdown(ctx context.Context) error {
-	if err := s.httpServer.Shutdown(ctx); err != nil {
+	if err := s.Server.Shutdown(ctx); err != nil {
 		return errors.Join(err, s.Close())
 	}
 	return nil
@@ -57,7 +57,7 @@ func (h *Host) openFronts(on config.Listen) error {
 	}{
 		{"http", on.HTTP, func(l *listen.Listener) server { return webServer{httpserver.New(l.HTTP(h))} }},
 		{"resp", on.RESP, func(*listen.Listener) server { return h.resp() }},
-		{"admin", on.Admin, func(l *listen.Listener) server { return webServer{l.HTTP(h.Admin())} }},
+		{"admin", on.Admin, func(l *listen.Listener) server { return webServer{httpserver.New(l.HTTP(h.Admin()))} }},
 	} {
 		if f.at.Address == "" {
 			continue

@@ -42,8 +42,8 @@ func (h *Host) awaitStart() {
 }
 
 // Run serves until ctx ends, or Drain is called, and then drains: not ready at once,
-// serving on for shutdown.delay, then only what is under way for up to shutdown.timeout.
-// What takes longer is cut off, and no error.
+// serving on for shutdown.delay while connected clients are sent away, then only what is
+// under way for up to shutdown.timeout. What takes longer is cut off, and no error.
 func (h *Host) Run(ctx context.Context) error {
 	defer context.AfterFunc(ctx, h.Drain)()
 	defer h.attend()()
@@ -61,6 +61,9 @@ func (h *Host) Run(ctx context.Context) error {
 	shutdown := h.now.Load().cfg.Shutdown
 	h.log.Info("draining", "delay", shutdown.Delay, "timeout", shutdown.Timeout)
 	h.manager.Stopping("draining")
+	for _, f := range h.fronts { // a balancer only stops sending new connections
+		f.server.Dismiss(shutdown.Delay)
+	}
 	h.life.Store(leaving)
 	time.Sleep(shutdown.Delay)
 	return h.shut()

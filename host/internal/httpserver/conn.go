@@ -89,6 +89,7 @@ func (c *conn) readRequest(timeout time.Duration) (*http.Request, *replayConn) {
 	if err != nil || c.source.err != nil || !supported(r) {
 		return nil, &replayConn{Conn: c.socket, unread: c.source.recorded, err: c.source.err}
 	}
+	r.Close = r.Close || len(r.TransferEncoding) > 0 && hasContentLength(c.source.recorded)
 	c.source.stop()
 	return r, nil
 }
@@ -111,7 +112,7 @@ func (c *conn) handle(r *http.Request) (reusable bool) {
 		r.Body, ctx.bodyPending = body, true
 	}
 	c.response.begin(r, ctx, body)
-	c.server.standard.Handler.ServeHTTP(&c.response, r)
+	c.server.handler.ServeHTTP(&c.response, r)
 	return c.response.finish()
 }
 

@@ -83,7 +83,6 @@ var requestCases = []struct {
 	{"chunk longer than its size", put + chunked + "\r\n1\r\nab\r\n0\r\n\r\n", "422", false},
 	{"malformed trailer", put + chunked + "\r\n0\r\nno colon\r\n\r\n", "422", false},
 
-	{"length and chunks", put + "Content-Length: 2\r\n" + chunked + "\r\n1\r\na\r\n0\r\n\r\n", "200 200", false},
 	{"equal lengths", put + "Content-Length: 1\r\nContent-Length: 1\r\n\r\na", "200 200", false},
 	{"different lengths", put + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", "400", false},
 	{"signed length", put + "Content-Length: +1\r\n\r\na", "400", false},
@@ -139,6 +138,29 @@ func TestRequestsMatchNetHTTP(t *testing.T) {
 	}
 }
 
+// Unlike net/http, the server ends the connection after a request whose length a proxy may have
+// read differently.
+func TestAmbiguousFramingEndsConnection(t *testing.T) {
+	const body = "\r\n1\r\na\r\n0\r\n\r\n"
+	const handOff = "GET http://a/b" + version + "\r\n"
+	addr := start(t, ours, http.HandlerFunc(echo))
+	for _, c := range []struct {
+		name, raw, statuses string
+		closes              bool
+	}{
+		{"length first", put + "Content-Length: 2\r\n" + chunked + body, "200", true},
+		{"length last", get + put + chunked + "content-LENGTH:0\n" + body, "200 200", true},
+		{"after a handoff", handOff + put + "Content-Length: 2\r\n" + chunked + body, "200 200", true},
+		{"length of the next request", put + chunked + body + put + "Content-Length: 0\r\n\r\n", "200 200 200", false},
+		{"length in a folded value", put + chunked + "A: b\r\n Content-Length: 2\r\n" + body, "200 200", false},
+	} {
+		got := exchange(t, addr, c.raw+get)
+		if statuses(got) != c.statuses || strings.Contains(got, "Connection: close\r\n") != c.closes {
+			t.Errorf("%s: want statuses %s and Connection: close %v, got\n%s", c.name, c.statuses, c.closes, got)
+		}
+	}
+}
+
 func FuzzRequestsMatchNetHTTP(f *testing.F) {
 	const maxInput = 2 << 10 // the responses must fit the socket while exchange still writes
 	for _, c := range requestCases {
@@ -146,10 +168,18 @@ func FuzzRequestsMatchNetHTTP(f *testing.F) {
 			f.Add(c.raw + get)
 		}
 	}
-	reference, tested := start(f, standard, http.HandlerFunc(echo)), start(f, ours, http.HandlerFunc(echo))
+	var ambiguous atomic.Bool // see TestAmbiguousFramingEndsConnection
+	reference := start(f, standard, http.HandlerFunc(echo))
+	tested := start(f, ours, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if len(r.TransferEncoding) > 0 && (r.Close || handedOff(r)) {
+			ambiguous.Store(true)
+		}
+		echo(w, r)
+	}))
 	f.Fuzz(func(t *testing.T, raw string) {
 		raw = raw[:min(len(raw), maxInput)]
-		if got, want := exchange(t, tested, raw), exchange(t, reference, raw); normalized(got) != normalized(want) {
+		got, want := exchange(t, tested, raw), exchange(t, reference, raw)
+		if !ambiguous.Swap(false) && normalized(got) != normalized(want) {
 			t.Errorf("got\n%s\nnet/http answers\n%s", got, want)
 		}
 	})

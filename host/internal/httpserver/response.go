@@ -143,7 +143,7 @@ func (w *response) SetReadDeadline(deadline time.Time) error {
 func (w *response) endHead(more []byte, last bool) {
 	w.headEnded = true
 	// Skip the request body first: a client may not read before it has finished writing.
-	if w.conn.server.stopping.Load() || !w.closing && w.requestBody != nil && !w.requestBody.discard() {
+	if w.conn.server.dismissing.Load() || !w.closing && w.requestBody != nil && !w.requestBody.discard() {
 		w.closing = true
 	}
 	if w.closing {

@@ -8,6 +8,9 @@
 // http.Server, which reads that request again from its first byte. TLS connections go there
 // at once.
 //
+// Clients see one difference from http.Server: a chunked request ends its connection if it also
+// has a Content-Length. After a handoff that cannot be seen, so every chunked request does.
+//
 // Handlers see these differences from http.Server:
 //   - A request's context notices a disconnect only after its Done method was called.
 //   - The context has no [http.ServerContextKey] or [http.LocalAddrContextKey].
@@ -30,12 +33,14 @@ import (
 
 // Server serves one listener.
 type Server struct {
-	standard  *http.Server
-	connState func(net.Conn, http.ConnState)
-	handoffs  *handoffListener
-	running   *drain.Group   // the goroutines of conns
-	serving   sync.WaitGroup // Serve
-	stopping  atomic.Bool
+	standard   *http.Server
+	handler    http.Handler
+	connState  func(net.Conn, http.ConnState)
+	handoffs   *handoffListener
+	running    *drain.Group   // the goroutines of conns
+	serving    sync.WaitGroup // Serve
+	stopping   atomic.Bool
+	dismissing atomic.Bool // every response ends its connection
 
 	mu       sync.Mutex
 	listener net.Listener       // guarded by mu
@@ -46,7 +51,7 @@ type Server struct {
 // the Handler, ReadHeaderTimeout, IdleTimeout, MaxHeaderBytes, ConnState and ErrorLog of
 // standard, and no other setting.
 func New(standard *http.Server) *Server {
-	s := &Server{standard: standard, connState: standard.ConnState, handoffs: newHandoffListener(),
+	s := &Server{standard: standard, handler: standard.Handler, connState: standard.ConnState, handoffs: newHandoffListener(),
 		running: drain.NewGroup(), conns: map[*conn]struct{}{}}
 	if s.connState == nil {
 		s.connState = func(net.Conn, http.ConnState) {}
@@ -57,6 +62,7 @@ func New(standard *http.Server) *Server {
 	if standard.MaxHeaderBytes <= 0 {
 		standard.MaxHeaderBytes = http.DefaultMaxHeaderBytes
 	}
+	standard.Handler = http.HandlerFunc(s.serveHandedOff)
 	standard.ConnState = func(c net.Conn, state http.ConnState) {
 		if replayed, ok := c.(*replayConn); ok {
 			c = replayed.Conn
@@ -162,6 +168,7 @@ func (s *Server) stop(end func(*conn)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stopping.Store(true)
+	s.DisableKeepAlives()
 	for c := range s.conns {
 		end(c)
 	}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/respapi/resp"
@@ -44,6 +45,10 @@ type Conn struct {
 	gone    bool             // the client, or its sending half
 	late    <-chan time.Time // after its grace
 	parting bool             // after a last answer
+
+	// Set by Server.Dismiss, on another goroutine:
+	leaveBy atomic.Pointer[time.Time] // nil until the connection is dismissed
+	woken   atomic.Bool               // the next read timeout only announces the dismissal
 }
 
 // arrival is what a read brought.
@@ -163,6 +168,9 @@ func (c *Conn) receive() bool {
 	if c.server.Draining() { // asked after the limit was set, which would undo the waking
 		return false
 	}
+	if c.mayDismiss() {
+		return c.receiveUnlessPaused()
+	}
 	if c.reading {
 		c.reading = false
 		c.took(<-c.arrived)
@@ -189,7 +197,7 @@ func (c *Conn) limit() {
 // readAhead reads while commands are under way, to begin others beside them, and to know
 // when nobody waits any more.
 func (c *Conn) readAhead() {
-	if c.reading || c.gone {
+	if c.reading || c.gone || c.overdue() {
 		return
 	}
 	free := c.in.Free()
@@ -213,6 +221,8 @@ func (c *Conn) took(a arrival) {
 	case a.err == nil:
 	case c.server.Draining() && errors.Is(a.err, os.ErrDeadlineExceeded):
 		c.limited = true // only woken
+	case errors.Is(a.err, os.ErrDeadlineExceeded) && c.woken.Swap(false):
+		c.limited, c.taken = true, true // limit replaces the expired deadline
 	case a.err == io.EOF:
 		c.gone, c.late = true, time.After(grace)
 	default:
