@@ -66,6 +66,9 @@ func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loadin
 		n.api.Leases = cache.NewRemote(n.space, n.in, previous)
 	}
 	n.describe(instead)
+	if n.storage != nil {
+		n.storage.Sweep = n.api.Keyspace.Sweep
+	}
 	return n, nil
 }
 

@@ -1,6 +1,8 @@
 -- fill: store what was loaded, if the key still holds exactly this token. Where
 -- versions count, one below the floor, or below the value that a refresh replaces,
 -- is refused and its lease given back; what has none takes the least that may be.
+-- A renewal of an entry that was not invalidated keeps its retention, and its write ID
+-- except for the count of renewals in bytes 17 and 18.
 --
 -- KEYS
 --   1 entry
@@ -11,17 +13,18 @@
 --   4 tail       the entry from its version field on
 --   5 versions   1 where they count, else 0
 --   6 keep       the key's expiry in Redis, ms: ttl and the grace period
+--   7 renews     1 if the load is routine, 0 if it overrides the previous entry
 -- Replies
---   stored now version
+--   stored now version id   id: the write ID of a renewal, else empty
 --   refused now    the key holds something else; nothing was done
 --   outdated now   the version is too old; a lease is given back, a refresh token stays
--- Keeps: I1 I2 I4 I15
+-- Keeps: I1 I2 I4 I15 I26
 local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = pad(now)
 
-local head = redis.pcall('GETRANGE', KEYS[1], '0', '142')
+local head = redis.pcall('GETRANGE', KEYS[1], '0', '166')
 if type(head) == 'table' then
   if string.find(head.err, 'WRONGTYPE', 1, true) then return {'refused', clock} end
   return head
@@ -52,11 +55,22 @@ if ARGV[5] == '1' then
 end
 if ARGV[3] == '0' then floor_left = math.max(floor_left, 1) end -- PX must be positive
 
+local id, retained = '', string.sub(head, 94, 108) == '000000000000000' and tonumber(string.sub(head, 109, 123)) or 0
+-- A new version is no renewal, because its invalidation may still arrive and would be ignored.
+if ARGV[7] == '1' and (retained > now or string.sub(head, 4, 4) ~= 'L')
+  and (ARGV[5] ~= '1' or string.sub(tail, 1, 20) == string.sub(head, 124, 143)) then
+  local count = (string.byte(head, 160) * 256 + string.byte(head, 161) + 1) % 65536
+  id = string.sub(head, 144, 159) .. string.char(math.floor(count / 256), count % 256) .. string.sub(head, 162, 167)
+  tail = string.sub(tail, 1, 20) .. id .. string.sub(tail, 45)
+end
+local retention, left = '000000000000000', floor_left
+if id ~= '' and retained > now then retention, left = pad(retained), math.max(left, retained - now) end
+
 local ends = ARGV[3] == '-1' and 999999999999999 or now + tonumber(ARGV[3])
-local entry = '\255\204' .. ARGV[2] .. NONE .. pad(ends) .. floor .. '000000000000000000000000000000' .. tail
+local entry = '\255\204' .. ARGV[2] .. NONE .. pad(ends) .. floor .. '000000000000000' .. retention .. tail
 if ARGV[3] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else
-  redis.call('SET', KEYS[1], entry, 'PX', floor_left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', floor_left))
+  redis.call('SET', KEYS[1], entry, 'PX', left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left))
 end
-return {'stored', clock, string.sub(tail, 1, 20)}
+return {'stored', clock, string.sub(tail, 1, 20), id}

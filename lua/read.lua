@@ -1,6 +1,7 @@
 -- read: return a living value or negative entry; on a miss take the lease in
 -- the same step; inside the refresh window take the refresh token. A value that
 -- expired less than grace ago is returned too, and its refresh token replaces the lease.
+-- A lease over a retained entry keeps that entry's retention, version and write ID.
 --
 -- KEYS
 --   1 entry
@@ -22,7 +23,7 @@
 --   unreadable now content       not an entry of ours
 --   newer now                    an entry of a later format
 --   foreign-type now             not a string
--- Keeps: I2 I4 I8 I14 I15 I19
+-- Keeps: I2 I4 I8 I14 I15 I19 I26
 local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- literals, because string.rep would take a tenth of the script's time
 local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
 local stale_until, floor_until, floor = 0, 0, '00000000000000000000000000000000000'
@@ -84,7 +85,10 @@ if stale_until > now then
   redis.call('PEXPIRE', KEYS[1], string.format('%.0f', math.max(lasts, stale_until - now)))
   return {'lease', clock, entry, string.sub(floor, 1, 20)}
 end
+local previous = '00000000000000000000000000000000000' .. NONE
+local retained = stale_until == 0 and entry ~= '' and tonumber(string.sub(entry, 109, 123)) or 0
+if retained > now then previous, lasts = string.sub(entry, 109, 167), math.max(lasts, retained - now) end
 redis.call('SET', KEYS[1], '\255\2041L' .. ARGV[2] .. clock .. pad(now + life)
-  .. floor .. '00000000000000000000000000000000000000000000000000' .. NONE .. '\0\0\0\0\0\0\0',
+  .. floor .. '000000000000000' .. previous .. '\0\0\0\0\0\0\0',
   'PX', lasts == life and ARGV[3] or string.format('%.0f', lasts))
 return {'lease', clock, '', string.sub(floor, 1, 20)}

@@ -10,4 +10,12 @@ var (
 	Tag string
 	//go:embed journal.lua
 	Journal string
+	//go:embed retain.lua
+	Retain string
+	//go:embed expire.lua
+	Expire string
+	//go:embed outline.lua
+	Outline string
+	//go:embed discard.lua
+	Discard string
 )

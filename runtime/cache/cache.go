@@ -244,7 +244,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open namespace %s: %w", o.Name, err)
 	}
-	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation,
+	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation, Grace: p.Grace(),
 		RequireTracked: p.Tags && o.Loader != nil, Disabled: p.Type.Sole()}
 	return c, nil
 }

@@ -17,6 +17,7 @@ package cache
 // (expired values) and protect.go (backoff and circuit breaker).
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -394,7 +395,7 @@ func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err
 		l.l2.Drop(l.key, l.stamp)
 	} else {
 		l.sent, l.Lookup.StoredL1, l.Lookup.TTL = sent, true, l.value.TTL
-		l.basis.inL1, l.basis.writeID = true, l.token
+		l.basis.inL1, l.basis.writeID = true, cmp.Or(reply.RenewalID, l.token)
 		l.store(&l.Lookup, l.localEntry(&l.Lookup))
 	}
 	if l.mode == modeReload {

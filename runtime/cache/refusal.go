@@ -31,7 +31,7 @@ func (c *Cache) discardSuperseded(ctx context.Context, loads []*load) {
 		if !l.leased || !reloaded && !revalidated {
 			continue
 		}
-		reply, err := c.l1.Fill(ctx, l.key, l.token, l1.Fill{State: entry.Negative, TTL: policy.Off, Versions: l.value.Versions})
+		reply, err := c.l1.Fill(ctx, l.key, l.token, l1.Fill{State: entry.Negative, TTL: policy.Off, Versions: l.value.Versions, Renews: l.value.Renews})
 		if l.leased = err != nil; reloaded && reply.Stored {
 			l.publishReload(ctx)
 		}

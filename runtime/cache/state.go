@@ -85,13 +85,14 @@ type load struct {
 	missed    bool // the last read found nothing
 	leaseWait leaseWait
 	token     entry.Token
-	leased    bool       // token has been neither used nor released
-	floor     uint64     // the lowest version that may be stored
-	replaces  bool       // token is the refresh token of a live entry
-	expiry    l2.Instant // of that entry
-	degraded  Reason     // why the key is loaded without a token
-	obsolete  string     // the content to reclaim
-	reclaims  int        // attempts so far
+	leased    bool        // token has been neither used nor released
+	floor     uint64      // the lowest version that may be stored
+	replaces  bool        // token is the refresh token of a live entry
+	expiry    l2.Instant  // of that entry
+	degraded  Reason      // why the key is loaded without a token
+	obsolete  string      // the content to reclaim
+	toExpire  l1.Revision // the entry to expire instead
+	reclaims  int         // attempts so far
 	grace     grace
 
 	// Set by the loader call and the fill.

@@ -44,6 +44,9 @@ func (l *load) routeObsolete(obsolete *l1.Reading) {
 		l.finish(l.storeMiss(Lookup{Kind: Unpopulated}), nil)
 	case l.reclaims == maxReclaims:
 		l.bypass(LeaseWait)
+	case l.verifier.CanExpire(obsolete):
+		l.step, l.toExpire = stepReclaim, l1.RevisionOf(&obsolete.Entry)
+		l.reclaims++
 	default:
 		l.step, l.obsolete = stepReclaim, obsolete.Content
 		l.reclaims++
@@ -53,7 +56,7 @@ func (l *load) routeObsolete(obsolete *l1.Reading) {
 // reclaimObsolete replaces obsolete entries with leases (I6). A key whose entry has changed is
 // read again, because another instance has probably taken its lease.
 func (c *Cache) reclaimObsolete(ctx context.Context, loads []*load) {
-	if len(loads) == 0 {
+	if loads = c.expireRenewed(ctx, loads); len(loads) == 0 {
 		return
 	}
 	keys := make([]l1.KeyContent, len(loads))
@@ -70,6 +73,29 @@ func (c *Cache) reclaimObsolete(ctx context.Context, loads []*load) {
 			l.loadUnder(&reply.Reading)
 		}
 	}
+}
+
+// expireRenewed starts the grace period of the entries whose inputs were only renewed (I26). Their
+// keys are read again. It returns the other loads.
+func (c *Cache) expireRenewed(ctx context.Context, loads []*load) (others []*load) {
+	var expiring []*load
+	var revisions []l1.Revision
+	for _, l := range loads {
+		if l.toExpire == "" {
+			others = append(others, l)
+			continue
+		}
+		expiring, revisions = append(expiring, l), append(revisions, l.toExpire)
+		l.step, l.toExpire = stepRead, ""
+	}
+	if len(expiring) > 0 {
+		for i, err := range c.verifier.Expire(ctx, keysOf(expiring), revisions) {
+			if err != nil {
+				expiring[i].readFailed(err)
+			}
+		}
+	}
+	return others
 }
 
 // takeBookmark must precede the loader call (I21). If it fails, results with tags are not stored.
@@ -115,6 +141,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 
 // track attaches tags and dependencies to a loaded result.
 func (l *load) track(tags []string, deps witness.Dependencies) {
+	l.value.Renews = l.mode != modeReload // a forced reload counts as an invalidation (I26)
 	if !l.policy.Tags {
 		if len(tags) > 0 && l.notices.untracked.Due() {
 			l.log.Warn("loader returned tags, which are ignored because the namespace does not set tags: true")
@@ -140,6 +167,7 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 // with a tag that was invalidated since the bookmark. Any later invalidation deletes an ID
 // that was read here, so the order matters (I21).
 func (c *Cache) sealTags(ctx context.Context, loads []*load) {
+	c.retainInputs(ctx, loads)
 	var tagged []*load
 	var fills []*l1.Fill
 	for _, l := range loads {
@@ -161,6 +189,20 @@ func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 		if slices.ContainsFunc(l.tags, journal.Contains) {
 			l.refuseFill()
 		}
+	}
+}
+
+// retainInputs protects the grace period of results (I26). They are stored even if it fails.
+func (c *Cache) retainInputs(ctx context.Context, loads []*load) {
+	if !c.policy.Tags || c.policy.Grace() <= 0 {
+		return
+	}
+	fills := make([]*l1.Fill, len(loads))
+	for i, l := range loads {
+		fills[i] = &l.value
+	}
+	if err := c.verifier.Retain(ctx, fills); err != nil && c.notices.untracked.Due() {
+		c.log.Warn("could not retain the inputs of a loaded value; its grace period may end early", "error", err)
 	}
 }
 

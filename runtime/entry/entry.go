@@ -101,8 +101,11 @@ type Entry struct {
 	// StaleUntil and InvalidatedAt, ms, are of the body of a stale entry, or of
 	// a lease that keeps one; 0 without.
 	StaleUntil, InvalidatedAt int64
-	Version                   uint64
-	WriteID                   Token
+	// RetainedUntil, ms, is how long a value or negative entry stays in Redis for the values
+	// that depend on it; 0 without any. It is stored in the place of InvalidatedAt.
+	RetainedUntil int64
+	Version       uint64
+	WriteID       Token
 	// Digest, DigestSize bytes, covers all that the writer decided; empty where nobody
 	// asked for one.
 	Digest string
@@ -206,6 +209,9 @@ func (e *Entry) decodeFields(s string) error {
 			return fmt.Errorf("%w: invalid number at offset %d", ErrForeign, f.at)
 		}
 		*f.into = int64(n)
+	}
+	if e.State == Value || e.State == Negative {
+		e.RetainedUntil, e.InvalidatedAt = e.InvalidatedAt, 0
 	}
 	var ok1, ok2 bool
 	e.Version, ok1 = digits(s[versionAt : versionAt+versionSize])
@@ -328,6 +334,6 @@ func Encode(e Entry) (string, error) {
 	head = append(head, byte(e.Format()), byte(e.State))
 	head = append(head, e.Token[:]...)
 	head = fmt.Appendf(head, "%015d%015d", e.IssuedAt, e.Until)
-	head = fmt.Appendf(head, "%020d%015d%015d%015d", e.Floor, e.FloorUntil, e.StaleUntil, e.InvalidatedAt)
+	head = fmt.Appendf(head, "%020d%015d%015d%015d", e.Floor, e.FloorUntil, e.StaleUntil, cmp.Or(e.InvalidatedAt, e.RetainedUntil))
 	return string(head) + tail, nil
 }

@@ -32,6 +32,7 @@ type WitnessState string
 const (
 	Holds     WitnessState = "holds"
 	Changed   WitnessState = "changed" // invalidated, rewritten or evicted
+	Renewed   WitnessState = "renewed" // loaded again without an invalidation
 	Queued    WitnessState = "pending" // this instance has queued its invalidation
 	Unchecked WitnessState = "unknown" // Redis could not tell
 )

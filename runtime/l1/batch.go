@@ -40,7 +40,7 @@ func (n *Namespace) FillAll(ctx context.Context, fills []KeyFill) []FillOutcome 
 			outcomes[i].Err = err
 			continue
 		}
-		t.Add(call, i, len(f.Fill.Body.Payload), send)
+		t.Add(call, i, len(f.Fill.Body.Payload)+len(f.Fill.Body.Validity.Witnesses), send)
 	}
 	t.Flush(send)
 	return outcomes

@@ -78,6 +78,9 @@ type Fill struct {
 	CompressFrom int64
 	// Grace is how long a value stays in Redis after its TTL.
 	Grace time.Duration
+	// Renews marks a routine load. If it replaces an entry that was not invalidated, the values
+	// that depend on that entry keep their grace period (I26). Puts ignore it.
+	Renews bool
 }
 
 // Keep returns how long the entry stays in Redis.
@@ -93,9 +96,12 @@ type Filled struct {
 	Stored   bool
 	Outdated bool   // not stored: its version is too old
 	Version  uint64 // of what was stored
+	// RenewalID is the write ID of a renewal. It is zero if the token became the write ID.
+	RenewalID entry.Token
 }
 
-// Fill stores f if the key still holds exactly the token, which becomes its write ID.
+// Fill stores f if the key still holds exactly the token, which becomes its write ID unless
+// the fill is a renewal.
 func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f Fill) (Filled, error) {
 	call, err := n.fillCall(key, token, f)
 	if err != nil {
@@ -109,18 +115,23 @@ func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (script.Call
 	if err != nil {
 		return script.Call{}, err
 	}
-	versions := "0"
+	versions, renews := "0", "0"
 	if f.Versions {
 		versions = "1"
 	}
-	return script.Fill.Call(n.keys(key), string(token[:]), e.state, ttl(f.TTL), e.tail, versions, ttl(f.Keep())), nil
+	if f.Renews {
+		renews = "1"
+	}
+	return script.Fill.Call(n.keys(key), string(token[:]), e.state, ttl(f.TTL), e.tail, versions, ttl(f.Keep()), renews), nil
 }
 
 func filled(r script.Reply, err error) (Filled, error) {
 	if err != nil || r.Tag != script.TagStored {
 		return Filled{Outdated: r.Tag == script.TagOutdated}, err
 	}
-	return Filled{Stored: true, Version: r.Uint(0)}, r.Err()
+	stored := Filled{Stored: true, Version: r.Uint(0)}
+	copy(stored.RenewalID[:], r.Text(1))
+	return stored, r.Err()
 }
 
 // Release gives a token back unused.

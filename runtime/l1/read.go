@@ -58,6 +58,8 @@ type Reading struct {
 	Holder Holder
 	// ExpiredFor is how long ago an Expired value expired.
 	ExpiredFor time.Duration
+	// Renewed reports that an entry is Obsolete only because its inputs were renewed.
+	Renewed bool
 }
 
 // Holder describes the token of another load. Times are the server's, in milliseconds.

@@ -43,5 +43,11 @@ func (s Sets) AddGrowth(ctx context.Context, key string, list []string) (int64, 
 // entries and in its hidden keys ("namespace!…"). It calls pause after each page of keys, and stops
 // if that fails. Keys that change during the scan may or may not be counted.
 func (c *Client) MeasureStorage(ctx context.Context, namespaces []string, pause func() error) (map[string]int64, error) {
-	return keysize.ByNamespace(ctx, c.redis, c.opts.KeyPrefix+"{}", namespaces, pause)
+	return c.ScanStorage(ctx, namespaces, func(string, []string) {}, pause)
+}
+
+// ScanStorage is MeasureStorage that passes the keys of each page to visit, by namespace, before it
+// measures them. Hidden keys are not passed.
+func (c *Client) ScanStorage(ctx context.Context, namespaces []string, visit func(namespace string, keys []string), pause func() error) (map[string]int64, error) {
+	return keysize.ByNamespace(ctx, c.redis, c.opts.KeyPrefix+"{}", namespaces, visit, pause)
 }

@@ -3,11 +3,9 @@ package l1
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/broadcast"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/policy"
@@ -16,40 +14,11 @@ import (
 // tagMargin covers the time between extending a tag and storing the entry that names it.
 const tagMargin = time.Minute
 
-// ErrWitnessChanged reports that a witness no longer holds.
-var ErrWitnessChanged = errors.New("a tag or dependency of the entry has changed")
-
 // TagFrameKey returns the key under which invalidation frames name a tag. A real key with
 // the same bytes is harmless, since a frame only evicts.
 func TagFrameKey(tag string) string { return "\x00tag:" + tag }
 
 func (c *Client) tagKey(namespace, tag string) string { return c.entryPrefix(namespace+"!tags") + tag }
-
-// CheckWitnesses returns one error per witness: nil if it holds, ErrWitnessChanged if it
-// does not, or the reason why Redis could not tell. Witnesses may be of any namespace.
-func (n *Namespace) CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error {
-	calls := make([]script.Call, len(witnesses))
-	for i, w := range witnesses {
-		if w.Tag {
-			calls[i] = script.Witness.Call([]string{n.client.tagKey(w.Namespace, w.Name)}, "tag")
-		} else {
-			calls[i] = script.Witness.Call([]string{n.client.entryPrefix(w.Namespace) + w.Name}, "entry")
-		}
-	}
-	errs := make([]error, 0, len(witnesses))
-	for r, err := range n.each(ctx, calls) {
-		id, want := "", witnesses[len(errs)].ID
-		// An expired entry still matches its own ID, and it also counts as no entry.
-		if err == nil && (r.Tag == script.TagValue || r.Tag == script.TagExpired && want != "") {
-			id, err = r.Text(0), r.Err()
-		}
-		if err == nil && id != want {
-			err = ErrWitnessChanged
-		}
-		errs = append(errs, err)
-	}
-	return errs
-}
 
 // TagIDs returns the ID of each tag. It creates missing tags, and makes all of them
 // outlast an entry that stays in Redis for keep.

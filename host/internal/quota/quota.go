@@ -36,7 +36,7 @@ var (
 // Redis is the part of *l1.Client that quotas use.
 type Redis interface {
 	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
-	MeasureStorage(ctx context.Context, namespaces []string, pause func() error) (map[string]int64, error)
+	ScanStorage(ctx context.Context, namespaces []string, visit func(namespace string, keys []string), pause func() error) (map[string]int64, error)
 }
 
 // ExceededError reports a write that does not fit in the quota.
@@ -49,6 +49,10 @@ func (e *ExceededError) Error() string {
 
 // Quota is the limit of one namespace in one configuration. It is safe for concurrent use.
 type Quota struct {
+	// Sweep frees the space of those keys that can never be served again, and returns their number.
+	// It must be set before a Monitor sees the Quota. If it is nil, nothing is swept.
+	Sweep func(ctx context.Context, keys []string) (int, error)
+
 	maxBytes int64
 	*meter
 }
@@ -66,6 +70,8 @@ type meter struct {
 	failedAt   time.Time
 	refusedAt  time.Time
 	refused    uint64
+	sweptAt    time.Time // when the last sweep began
+	nextSweep  time.Time // none begins earlier
 }
 
 // estimate is the record in Redis; see usage.lua.
@@ -77,9 +83,9 @@ type estimate struct {
 // New returns a quota of maxBytes. It continues the accounting of previous, which may be nil.
 func New(redis Redis, namespace string, maxBytes int64, previous *Quota) *Quota {
 	if previous != nil {
-		return &Quota{maxBytes, previous.meter}
+		return &Quota{maxBytes: maxBytes, meter: previous.meter}
 	}
-	return &Quota{maxBytes, &meter{redis: redis, namespace: namespace}}
+	return &Quota{maxBytes: maxBytes, meter: &meter{redis: redis, namespace: namespace}}
 }
 
 // Reserve admits a write that adds the given number of bytes, or returns an *ExceededError. Once per

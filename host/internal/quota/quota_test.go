@@ -28,7 +28,7 @@ func (r *stagedRedis) Eval(ctx context.Context, s *l1.RecordScript, key string, 
 	return r.Client.Eval(ctx, s, key, args...)
 }
 
-func (r *stagedRedis) MeasureStorage(context.Context, []string, func() error) (map[string]int64, error) {
+func (r *stagedRedis) ScanStorage(context.Context, []string, func(string, []string), func() error) (map[string]int64, error) {
 	return map[string]int64{"ns": r.scan()}, nil
 }
 

@@ -66,19 +66,28 @@ func AddGrowth(ctx context.Context, client *transport.Client, name string, list 
 func distinct(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
 // ByNamespace scans the keys that start with prefix and totals those that continue with one of the
-// namespaces and ":" or "!". It calls pause after each page of keys, and stops if that fails.
-func ByNamespace(ctx context.Context, client *transport.Client, prefix string, namespaces []string, pause func() error) (map[string]int64, error) {
+// namespaces and ":" or "!". For each page of keys, it passes those after a ":" to visit, measures
+// all, and calls pause. It stops if that fails.
+func ByNamespace(ctx context.Context, client *transport.Client, prefix string, namespaces []string,
+	visit func(namespace string, keys []string), pause func() error) (map[string]int64, error) {
 	totals := make(map[string]int64, len(namespaces))
 	for _, name := range namespaces {
 		totals[name] = 0
 	}
 	err := client.Scan(ctx, prefix, func(keys []string) error {
 		var names, owners []string
+		entries := map[string][]string{}
 		for _, key := range keys {
 			owner := key[:max(strings.IndexAny(key, ":!"), 0)]
 			if _, wanted := totals[owner]; wanted {
 				names, owners = append(names, prefix+key), append(owners, owner)
+				if name, ok := strings.CutPrefix(key[len(owner):], ":"); ok {
+					entries[owner] = append(entries[owner], name)
+				}
 			}
+		}
+		for owner, keys := range entries {
+			visit(owner, keys)
 		}
 		sizes, err := Measure(ctx, client, names)
 		if err != nil {

@@ -25,7 +25,7 @@ func (c Call) Key() string { return c.Keys[0] }
 
 // ReadOnly is true for the reads that carry no token.
 func (c Call) ReadOnly() bool {
-	return c.Script == SetRead || c.Script == Witness || c.Script == Read && c.Args[0] == ""
+	return c.Script == SetRead || c.Script == Witness || c.Script == Outline || c.Script == Read && c.Args[0] == ""
 }
 
 // Size returns the number of bytes in the keys and arguments of calls.

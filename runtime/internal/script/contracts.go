@@ -46,8 +46,8 @@ var (
 			TagExpired: {"now", "entry", "refresh"},
 		})
 	Fill = New("fill", lua.Fill,
-		[]string{"token", "state", "ttl", "tail", "versions", "keep"},
-		Replies{TagStored: {"now", "version"}, TagRefused: now, TagOutdated: now})
+		[]string{"token", "state", "ttl", "tail", "versions", "keep", "renews"},
+		Replies{TagStored: {"now", "version", "id"}, TagRefused: now, TagOutdated: now})
 	Release = New("release", lua.Release,
 		[]string{"token", "age"},
 		Replies{TagReleased: now, TagRefused: now})
@@ -100,9 +100,21 @@ var (
 		[]string{"not-after", "op", "data", "capacity"},
 		Replies{TagLate: now, TagValue: {"now", "data"}, TagMiss: now, TagDone: now})
 	Witness = New("witness", lua.Witness,
-		[]string{"not-after", "kind"},
+		[]string{"not-after"},
 		Replies{TagLate: now, TagValue: {"now", "id"}, TagExpired: {"now", "id"}, TagMiss: now})
 	Tag = New("tag", lua.Tag,
 		[]string{"not-after", "id", "keep"},
 		Replies{TagLate: now, TagValue: {"now", "id"}})
+	Retain = New("retain", lua.Retain,
+		[]string{"not-after", "kind", "keep"},
+		Replies{TagLate: now, TagDone: now, TagMiss: now})
+	Expire = New("expire", lua.Expire,
+		[]string{"not-after", "revision", "grace"},
+		Replies{TagLate: now, TagDone: now, TagChanged: now})
+	Outline = New("outline", lua.Outline,
+		[]string{"not-after", "most"},
+		Replies{TagLate: now, TagValue: {"now", "outline"}, TagLong: {"now", "length"}, TagMiss: now})
+	Discard = New("discard", lua.Discard,
+		[]string{"not-after", "header", "remainder", "until"},
+		Replies{TagLate: now, TagDone: now, TagChanged: now})
 )

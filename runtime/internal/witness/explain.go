@@ -2,7 +2,6 @@ package witness
 
 import (
 	"context"
-	"errors"
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/explain"
@@ -23,6 +22,11 @@ func (v *Verifier) Explain(ctx context.Context, seen *explain.Seen) {
 	case v.Superseded(&held.Entry):
 		validity.Obsolete = explain.ByUntracked
 	case validity.Has(explain.Changed):
+		validity.Obsolete = explain.ByWitness
+	case !validity.Has(explain.Renewed), held.Kind == l1.Expired:
+	case live && v.Grace > 0 && held.Entry.State == entry.Value: // the next read expires it
+		held.Kind, held.Entry.Until = l1.Expired, held.Now
+	default:
 		validity.Obsolete = explain.ByWitness
 	}
 	seen.Validity = validity
@@ -46,8 +50,10 @@ func (v *Verifier) explainWitnesses(ctx context.Context, witnesses []entry.Witne
 		switch {
 		case v.Registry.Pending(witnesses[i : i+1]):
 			state = explain.Queued
-		case errors.Is(err, l1.ErrWitnessChanged), v.Registry.Superseded(w):
+		case err == l1.ErrWitnessChanged, v.Registry.Superseded(w):
 			state = explain.Changed
+		case err == l1.ErrWitnessRenewed:
+			state = explain.Renewed
 		case err != nil:
 			state = explain.Unchecked
 		}

@@ -15,7 +15,7 @@ type Checker interface {
 }
 
 // check verifies several lists in one round trip, sending each distinct witness once. It
-// returns one error per list: nil, l1.ErrWitnessChanged, or a failure of Redis.
+// returns the most severe result in each list.
 func check(ctx context.Context, redis Checker, lists [][]entry.Witness) []error {
 	var distinct []entry.Witness
 	index := map[entry.Witness]int{}
@@ -29,12 +29,25 @@ func check(ctx context.Context, redis Checker, lists [][]entry.Witness) []error 
 	results, errs := redis.CheckWitnesses(ctx, distinct), make([]error, len(lists))
 	for i, list := range lists {
 		for _, w := range list {
-			if err := results[index[w]]; err != nil && errs[i] != l1.ErrWitnessChanged {
+			if err := results[index[w]]; severity(err) > severity(errs[i]) {
 				errs[i] = err
 			}
 		}
 	}
 	return errs
+}
+
+// severity orders the results of a check. A failure of Redis may hide a change, so it outweighs a renewal.
+func severity(err error) int {
+	switch err {
+	case nil:
+		return 0
+	case l1.ErrWitnessRenewed:
+		return 1
+	case l1.ErrWitnessChanged:
+		return 3
+	}
+	return 2
 }
 
 // Tagger is the part of L1 that creates tags.

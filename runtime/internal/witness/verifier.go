@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -19,8 +20,9 @@ var (
 // Verifier decides whether the entries that one namespace reads from L1 are still valid.
 type Verifier struct {
 	Registry   *Registry
-	L1         Checker // nil if L1 cannot check witnesses
-	Generation uint64  // of the namespace's loader
+	L1         Checker       // nil if L1 cannot check witnesses
+	Generation uint64        // of the namespace's loader
+	Grace      time.Duration // of the namespace's values
 	// RequireTracked rejects entries from an instance that ignored their tags. A cache without
 	// a loader could not replace them, and leaves it unset.
 	RequireTracked bool
@@ -40,6 +42,7 @@ func (v *Verifier) Applies(e *entry.Entry) bool {
 
 // Verify checks the witnesses of the entries in replies, in one round trip (I20). It makes an
 // invalid entry Obsolete, removes an invalid stale copy, and sets an error if it cannot tell.
+// An expired value stays valid if its inputs were only renewed (I26).
 func (v *Verifier) Verify(ctx context.Context, replies []l1.Outcome) {
 	var lists [][]entry.Witness
 	var at []int
@@ -87,6 +90,10 @@ func reject(reply *l1.Outcome, why error) {
 	switch {
 	case reply.Reading.Stale != nil:
 		reply.Reading.Stale = nil
+	case why == l1.ErrWitnessRenewed:
+		if reply.Reading.Kind != l1.Expired {
+			reply.Reading.Kind, reply.Reading.Renewed = l1.Obsolete, true
+		}
 	case why == l1.ErrWitnessChanged:
 		reply.Reading.Kind = l1.Obsolete
 	default:

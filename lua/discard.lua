@@ -1,0 +1,29 @@
+-- discard: remove an entry that can no longer be served, if its header is still the one that
+-- was read. The header has the write ID and the token, so a newer value or load is never
+-- affected. Nothing is published, because no read would have returned the entry.
+--
+-- KEYS
+--   1 entry
+-- ARGV
+--   1 not-after   latest server time at which to begin, ms
+--   2 header      that was read, 174 bytes
+--   3 remainder   an entry without a value to leave in its place
+--   4 until       server time at which the remainder ends, ms; if that has passed, nothing is left
+-- Replies
+--   late now      began after not-after; nothing was done
+--   done now
+--   changed now   the key holds something else; nothing was done
+-- Keeps: I4 I8 I15 I27
+local time = redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local clock = string.format('%.0f', now)
+if now > tonumber(ARGV[1]) then return {'late', clock} end
+
+local head = redis.pcall('GETRANGE', KEYS[1], 0, 173)
+if type(head) == 'table' and not string.find(head.err, 'WRONGTYPE', 1, true) then return head end
+if head ~= ARGV[2] then return {'changed', clock} end
+
+redis.call('DEL', KEYS[1]) -- first, so that a full Redis accepts the smaller remainder
+local left = tonumber(ARGV[4]) - now
+if left > 0 then redis.call('SET', KEYS[1], ARGV[3], 'PX', string.format('%.0f', left)) end
+return {'done', clock}

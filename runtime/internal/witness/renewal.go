@@ -1,0 +1,53 @@
+package witness
+
+// This file lets a value keep its grace period when its inputs expire or are renewed (I26).
+
+import (
+	"context"
+	"time"
+
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// renewalL1 is the part of *l1.Namespace that this takes. With an L1 that lacks it, values may
+// become obsolete instead.
+type renewalL1 interface {
+	RetainWitnesses(ctx context.Context, witnesses []entry.Witness, keep time.Duration) error
+	ExpireAll(ctx context.Context, keys []string, revisions []l1.Revision, grace time.Duration) []error
+}
+
+// Retain keeps the inputs and inherited tags of fills in Redis until their grace periods end.
+// It must precede Identify, and sends nothing if there are no such witnesses.
+func (v *Verifier) Retain(ctx context.Context, fills []*l1.Fill) error {
+	var inputs []entry.Witness
+	var keep time.Duration
+	seen := map[entry.Witness]bool{}
+	for _, f := range fills {
+		if f.Grace <= 0 {
+			continue
+		}
+		for _, w := range f.Body.Validity.Witnesses.List() {
+			if len(w.ID) == len(entry.Token{}) && !seen[w] { // not a missing key, a store value or a new tag
+				seen[w], inputs = true, append(inputs, w)
+			}
+		}
+		keep = max(keep, f.Keep())
+	}
+	if redis, ok := v.L1.(renewalL1); ok && len(inputs) > 0 {
+		return redis.RetainWitnesses(ctx, inputs, keep)
+	}
+	return nil
+}
+
+// CanExpire reports whether an obsolete entry should be expired rather than replaced by a lease:
+// its inputs were only renewed, and it has a grace period or dependents that have one.
+func (v *Verifier) CanExpire(obsolete *l1.Reading) bool {
+	_, ok := v.L1.(renewalL1)
+	return ok && obsolete.Renewed && (v.Grace > 0 || obsolete.Entry.RetainedUntil > 0)
+}
+
+// Expire starts the grace period of entries for which CanExpire was true. It returns one error per key.
+func (v *Verifier) Expire(ctx context.Context, keys []string, revisions []l1.Revision) []error {
+	return v.L1.(renewalL1).ExpireAll(ctx, keys, revisions, v.Grace)
+}
