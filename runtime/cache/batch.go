@@ -20,6 +20,10 @@ type Item struct {
 // one call of a loader that has a batch, one round trip of fills. A key that
 // fails fails alone. The answer has one Item per key, in their order; a key
 // named twice is read once.
+//
+// A loader without LoadAll is called for each key, up to loads.max-concurrent at a time.
+// GetAll does not wait for another instance's lease: it loads that key too, without
+// storing it in L1.
 func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 	began := time.Now()
 	items := make([]Item, len(keys))
@@ -38,7 +42,12 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 		reads = append(slices.Grow(reads, len(keys)-i), read{Cache: c, key: key, index: i, batch: true, maxStale: policy.Off, fresh: inLoader})
 	}
 	if len(reads) > 0 {
+		slots := c.limiter.NewBatch()
+		for i := range reads {
+			reads[i].slots = slots
+		}
 		c.fetch(ctx, reads, items)
+		c.fetchDeferred(ctx, reads, items)
 	}
 	took, room := time.Since(began), budget(c.policy.Limits.MaxBatchBytes)
 	for i := range reads {
@@ -79,19 +88,4 @@ func (r *read) byteBudget() budget {
 func TooMuch(most int64) error {
 	return &InvalidError{What: "batch", Limit: "limits.max-batch-bytes", Value: fmt.Sprint(most),
 		Text: fmt.Sprintf("the batch's values exceed limits.max-batch-bytes = %d", most)}
-}
-
-// loadersPerBatch limits the concurrent loads of one batch if the loader has no LoadAll.
-const loadersPerBatch = 8
-
-// loadEach loads each key on its own goroutine.
-func (c *Cache) loadEach(loads []*load) {
-	slots := make(chan struct{}, loadersPerBatch)
-	for i := range loads {
-		slots <- struct{}{}
-		c.tasks.Go(func() {
-			defer func() { <-slots }()
-			c.loadAndFill(loads[i : i+1])
-		})
-	}
 }

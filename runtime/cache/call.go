@@ -23,7 +23,7 @@ func (c *Cache) timeoutError() error { return &LoadTimeoutError{c.policy.Loads.T
 
 func limitsOf(p policy.Loads) limiter.Limits {
 	return limiter.Limits{
-		MaxActive: p.MaxConcurrent, MaxQueued: p.MaxQueued, MaxWait: p.QueueWait,
+		MaxActive: p.MaxConcurrent, MaxQueued: p.MaxQueued, MaxWait: p.QueueWait, MaxHold: p.Timeout,
 		ErrBusy:      &OverloadedError{Limit: "loads.max-concurrent", Value: fmt.Sprint(p.MaxConcurrent), RetryAfter: p.QueueWait},
 		ErrQueueFull: &OverloadedError{Limit: "loads.max-queued", Value: fmt.Sprint(max(p.MaxQueued, 0)), RetryAfter: p.QueueWait},
 	}
@@ -40,12 +40,29 @@ func (c *Cache) acquireSlot(ctx context.Context, loads []*load) bool {
 	}
 	err := c.limiter.Acquire(ctx)
 	if err != nil {
-		for _, l := range loads {
-			l.Err = err
-			l.outcome().Add(1)
-		}
+		reject(loads, err)
 	}
 	return err == nil
+}
+
+// reject sets the error of loads that got no slot.
+func reject(loads []*load, err error) {
+	for _, l := range loads {
+		l.Err = err
+		l.outcome().Add(1)
+	}
+}
+
+// needsSlot reports whether the load takes a limiter slot. A coalesced call takes one for all
+// its keys. A load for a batch's own loader runs in that loader's slot, because the batch may
+// hold all the others.
+func (l *load) needsSlot() bool {
+	for call := loaderCallOf(l.ctx); call != nil; call = call.parent {
+		if call.cache == l.core && call.ofBatch {
+			return false
+		}
+	}
+	return !l.coalesces()
 }
 
 // usesLoadAll reports whether the key is loaded in one call with the rest of its batch.
@@ -106,7 +123,10 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	l, keys := loads[0], keysOf(loads)
 	switch {
 	case l.usesLoadAll():
-		return c.guard(ctx, keys, func(ctx context.Context) error { return c.loadAll(ctx, keys, outcomes) })
+		return c.guard(ctx, keys, func(ctx context.Context) error {
+			loaderCallOf(ctx).ofBatch = true
+			return c.loadAll(ctx, keys, outcomes)
+		})
 	case l.coalesces():
 		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loaded, error) {
 			l.coalesced = keys
@@ -126,7 +146,8 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 		req.Background, req.PreviousVersion = true, l.floor
 	}
 	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
-		outcomes[0].inputs = loaderCallOf(ctx).inputs
+		call := loaderCallOf(ctx)
+		call.ofBatch, outcomes[0].inputs = l.slots != nil, call.inputs
 		outcomes[0].Result, err = l.source().Load(ctx, req)
 		return err
 	})

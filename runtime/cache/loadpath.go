@@ -14,7 +14,8 @@ package cache
 // on are the invariants in docs/protocol.md.
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
-// (expired values) and protect.go (backoff and circuit breaker).
+// (expired values), protect.go (backoff and circuit breaker) and turns.go (batches that
+// wait for slots).
 
 import (
 	"cmp"
@@ -202,6 +203,14 @@ func (r *read) awaitFastRead(ctx context.Context, room *budget, item *Item) (hit
 
 // run takes keys through the rest of the path and finishes every one of them.
 func (c *Cache) run(ctx context.Context, loads []*load, room budget) {
+	c.readOrLease(ctx, loads, room)
+	c.deferExcess(loads)
+	c.revalidate(at(stepRevalidate, loads))
+	c.loadMissing(at(stepLoad, loads))
+}
+
+// readOrLease is step 3. Afterwards each key is finished or ready to load.
+func (c *Cache) readOrLease(ctx context.Context, loads []*load, room budget) {
 	for _, l := range loads {
 		var item Item
 		switch {
@@ -218,8 +227,6 @@ func (c *Cache) run(ctx context.Context, loads []*load, room budget) {
 		c.readL1(ctx, unread, room)
 		c.reclaimObsolete(ctx, at(stepReclaim, unread))
 	}
-	c.revalidate(at(stepRevalidate, loads))
-	c.loadMissing(at(stepLoad, loads))
 }
 
 // loadMissing groups keys into loader calls.
@@ -229,7 +236,9 @@ func (c *Cache) loadMissing(missing []*load) {
 	case len(missing) == 1 || missing[0].usesLoadAll():
 		c.loadAndFill(missing)
 	default:
-		c.loadEach(missing)
+		for i := range missing {
+			c.tasks.Go(func() { c.loadAndFill(missing[i : i+1]) })
+		}
 	}
 }
 
@@ -313,11 +322,18 @@ func (l *load) route(reading l1.Reading, err error) {
 // loadAndFill is step 4 for the keys of one loader call.
 func (c *Cache) loadAndFill(loads []*load) {
 	defer c.fill(loads) // also runs if the loader calls runtime.Goexit
-	if loads = c.protectOrigin(loads); len(loads) == 0 {
+	slots, needsSlot := loads[0].slots, loads[0].needsSlot()
+	if needsSlot && slots != nil { // first, because the breaker may open during a batch's wait
+		if !c.awaitTurn(loads) {
+			return
+		}
+		defer slots.Release()
+	}
+	if loads = c.protectOrigin(at(stepLoad, loads)); len(loads) == 0 {
 		return
 	}
 	ctx := sharedContext(loads)
-	if !loads[0].coalesces() { // a coalesced batch shares one slot
+	if needsSlot && slots == nil {
 		if !c.acquireSlot(ctx, loads) {
 			return
 		}

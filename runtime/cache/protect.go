@@ -10,7 +10,7 @@ import (
 // protectOrigin finishes the loads that a backoff or the circuit breaker suppresses, and
 // returns the others.
 func (c *Cache) protectOrigin(loads []*load) []*load {
-	if !loads[0].protected() {
+	if len(loads) == 0 || !loads[0].protected() {
 		return loads
 	}
 	var suppressed []*load

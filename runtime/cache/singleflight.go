@@ -64,6 +64,9 @@ func (r *read) wait(ctx context.Context) (res result) {
 
 // accepts reports whether a waiter may use the result of another caller's flight.
 func (r *read) accepts(res result) bool {
+	if res.Err == errDeferred {
+		return r.batch // a single read does not wait for the turn of another caller's batch
+	}
 	if invalid, ok := errors.AsType[*InvalidError](res.Err); ok && invalid.What == "batch" {
 		return false // the value did not fit in the leader's batch
 	}
@@ -102,6 +105,7 @@ type loaderCall struct {
 	keys    []string
 	started flight.Serial
 	parent  *loaderCall
+	ofBatch bool            // the call loads for a GetAll
 	inputs  *witness.Inputs // nil unless the namespace has tags
 }
 

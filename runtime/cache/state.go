@@ -7,6 +7,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
@@ -29,6 +30,8 @@ type read struct {
 	*Cache
 	key   string
 	index int // of the key's item in the caller's results
+
+	slots *limiter.Batch // shared by the keys of a GetAll, even those that leave it; otherwise nil
 
 	callerLoader loader.Loader // overrides the namespace's loader; may be nil
 	maxStale     time.Duration // as in Want
@@ -94,6 +97,7 @@ type load struct {
 	toExpire  l1.Revision // the entry to expire instead
 	reclaims  int         // attempts so far
 	grace     grace
+	resumed   bool // the key is read again after waiting for the slot that it holds
 
 	// Set by the loader call and the fill.
 	bookmark  l1.Bookmark
@@ -136,8 +140,13 @@ func (l *load) finish(found Lookup, err error) {
 	}
 }
 
-// leaveBatch restarts the key as a single read, which may take several round trips.
+// leaveBatch restarts the key as a single read, which may take several round trips. A key
+// that holds a slot cannot leave, and bypasses L1.
 func (l *load) leaveBatch() {
+	if l.resumed {
+		l.bypass(LeaseWait)
+		return
+	}
 	single := *l
 	single.batch, single.fastSent = false, false
 	l.advance(stepDone)

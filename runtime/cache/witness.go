@@ -115,7 +115,7 @@ var errOtherGroup = errors.New("its loader read a namespace of another client")
 // recordInput makes the result of the read a dependency of the loader call that made it (I23).
 // Sets have no write ID and are not tracked.
 func (r *read) recordInput(call *loaderCall, item *Item) {
-	if call == nil || call.inputs == nil || r.policy.Type == policy.SetStore || r.checkRead(call, r.key) != nil {
+	if call == nil || call.inputs == nil || item.Err == errDeferred || r.policy.Type == policy.SetStore || r.checkRead(call, r.key) != nil {
 		return
 	}
 	if !call.cache.tiers.Registry.Has(r.tiers.Self) {

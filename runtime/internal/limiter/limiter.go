@@ -1,5 +1,6 @@
 // Package limiter provides a concurrency limiter with a bounded FIFO queue. Unlike
-// a semaphore, it can be resized while it is in use.
+// a semaphore, it can be resized while it is in use, and it shares its slots fairly
+// between single callers and batches.
 package limiter
 
 import (
@@ -14,16 +15,24 @@ type Limits struct {
 	MaxActive    int
 	MaxQueued    int
 	MaxWait      time.Duration
-	ErrBusy      error // returned when no slot becomes free in time
-	ErrQueueFull error // returned when MaxQueued callers are already waiting
+	MaxHold      time.Duration // if no slot is released for this long plus MaxWait, the limiter has stalled
+	ErrBusy      error         // returned when no slot becomes free in time
+	ErrQueueFull error         // returned when MaxQueued callers are already waiting
 }
 
 // Limiter hands out slots. Call SetLimits first. It is safe for concurrent use.
 type Limiter struct {
-	mu     sync.Mutex
-	limits Limits
-	active int
-	queue  []chan struct{} // empty while a slot is free; closing a channel grants a slot
+	mu       sync.Mutex
+	limits   Limits
+	active   int
+	batched  int // how many of the active slots batches hold
+	releases uint64
+	queue    []*waiter // empty while a slot is free
+}
+
+type waiter struct {
+	batch   *Batch // nil for a single caller
+	granted chan struct{}
 }
 
 // SetLimits replaces the limits without affecting callers that hold a slot.
@@ -38,43 +47,66 @@ func (l *Limiter) SetLimits(limits Limits) {
 func (l *Limiter) TryAcquire() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.active >= l.limits.MaxActive {
+	if !l.takeLocked(nil) {
 		return l.limits.ErrBusy
 	}
-	l.active++
 	return nil
 }
 
-// Acquire takes a slot, waiting for at most MaxWait or until ctx ends.
+// Acquire takes a slot, waiting for at most MaxWait or until ctx ends. A caller that would
+// have had a slot but for batches goes ahead of them, and is exempt from MaxWait and MaxQueued.
 func (l *Limiter) Acquire(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.active < l.limits.MaxActive {
-		l.active++
+	if l.takeLocked(nil) {
 		return nil
 	}
-	if len(l.queue) >= l.limits.MaxQueued {
+	singles, firstBatch := 0, len(l.queue)
+	for i, w := range l.queue {
+		if w.batch == nil {
+			singles++
+		} else {
+			firstBatch = min(firstBatch, i)
+		}
+	}
+	switch {
+	case singles < l.batched:
+		return l.waitLocked(ctx, nil, firstBatch, true)
+	case len(l.queue) >= l.limits.MaxQueued:
 		return l.limits.ErrQueueFull
 	}
-	granted, timeout, err := make(chan struct{}), time.After(l.limits.MaxWait), l.limits.ErrBusy
-	l.queue = append(l.queue, granted)
+	return l.waitLocked(ctx, nil, len(l.queue), false)
+}
 
-	l.mu.Unlock()
-	select {
-	case <-granted:
-	case <-timeout:
-	case <-ctx.Done():
-		err = context.Cause(ctx)
+// waitLocked queues the caller at the given position, and unlocks mu while it waits. A patient
+// caller waits for as long as slots keep being released.
+func (l *Limiter) waitLocked(ctx context.Context, batch *Batch, position int, patient bool) error {
+	w, limit, err := &waiter{batch: batch, granted: make(chan struct{})}, l.limits.MaxWait, l.limits.ErrBusy
+	if patient {
+		limit += l.limits.MaxHold
 	}
-	l.mu.Lock()
+	l.queue = slices.Insert(l.queue, position, w)
+	for {
+		releases := l.releases
+		l.mu.Unlock()
+		select {
+		case <-w.granted:
+		case <-time.After(limit):
+		case <-ctx.Done():
+			err, patient = context.Cause(ctx), false
+		}
+		l.mu.Lock()
 
-	select {
-	case <-granted: // possibly just after the wait failed
-		return nil
-	default:
-		i := slices.Index(l.queue, granted)
-		l.queue = slices.Delete(l.queue, i, i+1)
-		return err
+		select {
+		case <-w.granted: // possibly just after the wait failed
+			return nil
+		default:
+		}
+		if !patient || l.releases == releases {
+			i := slices.Index(l.queue, w)
+			l.queue = slices.Delete(l.queue, i, i+1)
+			return err
+		}
 	}
 }
 
@@ -82,8 +114,7 @@ func (l *Limiter) Acquire(ctx context.Context) error {
 func (l *Limiter) Release() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.active--
-	l.grantLocked()
+	l.releaseLocked()
 }
 
 // Usage returns the number of slots in use and of callers waiting for one.
@@ -93,10 +124,28 @@ func (l *Limiter) Usage() (active, queued int) {
 	return l.active, len(l.queue)
 }
 
+// takeLocked takes a slot if one is free. batch is nil for a single caller.
+func (l *Limiter) takeLocked(batch *Batch) bool {
+	if l.active >= l.limits.MaxActive {
+		return false
+	}
+	l.active++
+	if batch != nil {
+		l.batched++
+		batch.admitted, batch.refusal = true, nil
+	}
+	return true
+}
+
+func (l *Limiter) releaseLocked() {
+	l.active--
+	l.releases++
+	l.grantLocked()
+}
+
 func (l *Limiter) grantLocked() {
-	for len(l.queue) > 0 && l.active < l.limits.MaxActive {
-		l.active++
-		close(l.queue[0])
+	for len(l.queue) > 0 && l.takeLocked(l.queue[0].batch) {
+		close(l.queue[0].granted)
 		l.queue = l.queue[1:]
 	}
 }

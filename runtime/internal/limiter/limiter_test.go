@@ -3,6 +3,7 @@ package limiter_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -45,5 +46,47 @@ func TestQueue(t *testing.T) {
 		if active, queued := l.Usage(); active != 2 || queued != 0 {
 			t.Errorf("%d active and %d queued, want 2 and 0", active, queued)
 		}
+	})
+}
+
+func TestBatchesAndSingleCallers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limits := limiter.Limits{MaxActive: 1, MaxQueued: 2, MaxWait: time.Second, MaxHold: 9 * time.Second,
+			ErrBusy: errors.New("busy"), ErrQueueFull: errors.New("full")}
+		var l limiter.Limiter
+		l.SetLimits(limits)
+		results := make(chan string, 10)
+		start := func(name string, acquire func(context.Context) error) {
+			go func() { results <- fmt.Sprint(name, " ", acquire(t.Context())) }()
+			synctest.Wait()
+		}
+		want := func(result string) {
+			t.Helper()
+			if got := <-results; got != result {
+				t.Errorf("got %q, want %q", got, result)
+			}
+		}
+		a, b := l.NewBatch(), l.NewBatch()
+		start("a", a.Acquire)
+		want("a <nil>")
+		start("a", a.Acquire)
+		start("a", a.Acquire)
+		start("b", b.Acquire)
+		start("c", l.NewBatch().Acquire)
+		want("c full")
+		start("displaced", l.Acquire)
+		start("excess", l.Acquire)
+		want("excess full")
+
+		for _, next := range []struct {
+			release func()
+			result  string
+		}{{a.Release, "displaced <nil>"}, {l.Release, "a <nil>"}, {a.Release, "b <nil>"}} {
+			time.Sleep(8 * time.Second)
+			next.release()
+			want(next.result)
+			synctest.Wait()
+		}
+		want("a busy") // b never releases its slot
 	})
 }
