@@ -42,12 +42,21 @@ groups:
           summary: "{{ $labels.instance }} cannot deliver invalidations for {{ $labels.cocache_namespace }}"
           description: Other instances may serve old values. Fix Redis before you restart this instance, because the retry queue is in memory.
 
+      # An instance cannot be scraped after it has lost its queue in a crash or a shutdown. So this also
+      # fires if the last scrape had pending invalidations, and the instance is now gone or was restarted.
       - alert: CocacheInvalidationsDropped
-        expr: increase(cocache_invalidations_dropped_total[10m]) > 0
+        expr: |
+          increase(cocache_invalidations_dropped_total[10m]) > 0
+            or (last_over_time(cocache_invalidations_pending[10m]) > 0 unless cocache_invalidations_pending)
+            or max_over_time((
+              last_over_time(cocache_invalidations_pending[10m] offset 10s) > 0
+                and on (job, instance)
+              process_start_time_seconds != last_over_time(process_start_time_seconds[10m] offset 10s)
+            )[10m:10s])
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} dropped invalidations for {{ $labels.cocache_namespace }}"
-          description: Other instances may serve old values. Check the log, and run cocache-run invalidate-all on the namespace once Redis is available.
+          summary: "{{ $labels.instance }} may have lost invalidations for {{ $labels.cocache_namespace }}"
+          description: Other instances may serve old values. Unless the log shows a shutdown without "invalidations dropped", run cocache-run invalidate-all on the namespace once Redis is available.
 
       - alert: CocacheLoaderFailing
         expr: |

@@ -1,7 +1,7 @@
-# Every series is healthy for 20 minutes and unhealthy for the next 20.
 rule_files: [../../../examples/deploy/alerts.yaml]
 tests:
-  - interval: 1m
+  - name: every series is healthy for 20 minutes and unhealthy for the next 20
+    interval: 1m
     input_series:
       - { series: 'up{job="cocache"}', values: 1x20 0x20 }
       - { series: 'cocache_ready', values: 1x20 0x20 }
@@ -32,3 +32,55 @@ tests:
           - { labels: '{alertname="CocacheReloadFailed"}', value: 1 }
           - { labels: '{alertname="CocacheReplicationDown"}', value: 1 }
           - { labels: '{alertname="CocacheReplicationLagging"}', value: 1 }
+
+  - name: gone with a queue
+    interval: 15s
+    input_series:
+      - { series: 'cocache_invalidations_pending{job="cocache",instance="a",cocache_namespace="n"}', values: 0x3 2 stale }
+      - { series: 'process_start_time_seconds{job="cocache",instance="a"}', values: 1x4 stale }
+    promql_expr_test:
+      - { expr: &dropped 'count by (instance, cocache_namespace) (ALERTS{alertname="CocacheInvalidationsDropped"})', eval_time: 1m, exp_samples: [] }
+      - { expr: *dropped, eval_time: 3m, exp_samples: &firing [{ labels: '{instance="a",cocache_namespace="n"}', value: 1 }] }
+      - { expr: *dropped, eval_time: 10m, exp_samples: *firing }
+      - { expr: *dropped, eval_time: 14m, exp_samples: [] }
+  - name: restarted with a queue between two scrapes
+    interval: 15s
+    input_series:
+      - { series: 'cocache_invalidations_pending{job="cocache",instance="a",cocache_namespace="n"}', values: 0x3 2 0x60 }
+      - { series: 'process_start_time_seconds{job="cocache",instance="a"}', values: 1x4 70x60 }
+    promql_expr_test:
+      - { expr: *dropped, eval_time: 1m, exp_samples: [] }
+      - { expr: *dropped, eval_time: 3m, exp_samples: *firing }
+      - { expr: *dropped, eval_time: 10m, exp_samples: *firing }
+      - { expr: *dropped, eval_time: 14m, exp_samples: [] }
+  - name: restarted with a queue after failed scrapes
+    interval: 15s
+    input_series:
+      - { series: 'cocache_invalidations_pending{job="cocache",instance="a",cocache_namespace="n"}', values: 0x3 2 stale _x2 0x60 }
+      - { series: 'process_start_time_seconds{job="cocache",instance="a"}', values: 1x4 stale _x2 100x60 }
+    promql_expr_test:
+      - { expr: *dropped, eval_time: 1m, exp_samples: [] }
+      - { expr: *dropped, eval_time: 3m, exp_samples: *firing }
+      - { expr: *dropped, eval_time: 10m, exp_samples: *firing }
+      - { expr: *dropped, eval_time: 14m, exp_samples: [] }
+  - name: gone after the queue was delivered
+    interval: 15s
+    input_series:
+      - { series: 'cocache_invalidations_pending{job="cocache",instance="a",cocache_namespace="n"}', values: 0x2 2 0 stale }
+      - { series: 'process_start_time_seconds{job="cocache",instance="a"}', values: 1x4 stale }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertname="CocacheInvalidationsDropped"}[15m])', eval_time: 14m, exp_samples: [] }
+  - name: restarted after the queue was delivered
+    interval: 15s
+    input_series:
+      - { series: 'cocache_invalidations_pending{job="cocache",instance="a",cocache_namespace="n"}', values: 0x2 2 0 0x60 }
+      - { series: 'process_start_time_seconds{job="cocache",instance="a"}', values: 1x4 70x60 }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertname="CocacheInvalidationsDropped"}[15m])', eval_time: 14m, exp_samples: [] }
+  - name: queue only after a restart
+    interval: 15s
+    input_series:
+      - { series: 'cocache_invalidations_pending{job="cocache",instance="a",cocache_namespace="n"}', values: 0x4 2 0x60 }
+      - { series: 'process_start_time_seconds{job="cocache",instance="a"}', values: 1x4 70x61 }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertname="CocacheInvalidationsDropped"}[15m])', eval_time: 14m, exp_samples: [] }
