@@ -187,7 +187,8 @@ export class Cocache {
     const ttl = response.headers.get("Cocache-TTL")
     const reply = { status: response.status, body: await response.text(), expires: ttl === "forever" ? Infinity : sent + Number(ttl) * 1000 }
     if (response.ok) return reply
-    const problem = response.headers.get("Content-Type") === "application/problem+json" ? JSON.parse(reply.body) : {}
+    const mediaType = response.headers.get("Content-Type")?.split(";")[0]?.trim().toLowerCase()
+    const problem = mediaType === "application/problem+json" ? JSON.parse(reply.body) : {}
     return { ...reply, error: new CocacheError(response.status, problem.code, problem.detail ?? response.statusText) }
   }
 

@@ -127,3 +127,15 @@ test("without cocache, the value is loaded and not cached", async (t) => {
   }
   assert.deepEqual([...tokens], ["Bearer secret"])
 })
+
+test("a problem is recognized when a proxy adds parameters to its media type", async (t) => {
+  const server = createServer((_, response) => {
+    response.writeHead(404, { "Content-Type": "Application/Problem+JSON ; charset=utf-8", "Cocache-TTL": "0" })
+    response.end(JSON.stringify({ code: "key-not-found" }))
+  }).listen(0, "127.0.0.1")
+  t.after(() => server.close().closeAllConnections())
+  await once(server, "listening")
+
+  const client = new Cocache({ ...options, url: `http://127.0.0.1:${server.address().port}` })
+  assert.equal(await client.getOrLoad("missing", noLoad), undefined)
+})
