@@ -35,6 +35,7 @@ func TestFleet(t *testing.T) {
 		"RESP and the CLI": f.testOtherInterfaces,
 		"cluster":          func(t *testing.T) { testCluster(t, binary) },
 		"eviction":         func(t *testing.T) { testEviction(t, binary) },
+		"rolling restarts": func(t *testing.T) { testRollingRestarts(t, binary) },
 		"queued":           func(t *testing.T) { testQueuedInvalidation(t, binary) },
 	} {
 		t.Run(name, func(t *testing.T) {
