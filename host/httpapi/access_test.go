@@ -155,13 +155,13 @@ func TestScopes(t *testing.T) {
 	}
 }
 
-// To load what is cached changes what others read.
+// To load what is cached changes what others read, so for a reader no-cache is max-age=0.
 func TestNoCacheIsAWrite(t *testing.T) {
-	for token, call := range map[string]string{"both": "load", "read": ""} {
+	for token, call := range map[string]string{"both": "load", "read": "read -1ns -1ns"} {
 		f := &fake{}
 		h, _, _ := tenants(f)
 		resp := ask(h, below("mine", "GET /keys/k", "Authorization: Bearer "+token, "Cache-Control: no-cache"))
-		if got := strings.Join(f.calls, " "); got != call || (call == "") != (resp.StatusCode == 403) {
+		if got := strings.Join(f.calls, " "); got != call || resp.StatusCode == 403 {
 			t.Errorf("%s: %d, calls %q", token, resp.StatusCode, got)
 		}
 		ask(h, below("mine", "GET /keys/k", "Authorization: Bearer "+token, "Cache-Control: max-age=0"))

@@ -47,6 +47,9 @@ func (c *call) getOrLease() *problem.Problem {
 		return refused
 	}
 	want := caching.Wanted(c.r.Header)
+	if want.Anew && c.r.Header.Get("Pragma") == "no-cache" { // fetch adds both; nobody asked for a reload
+		want = withoutReload(want)
+	}
 	if want.Held || want.Anew {
 		return problem.InvalidRequest("a lease request does not support Cache-Control: no-cache or only-if-cached; use max-age=0 to skip L2")
 	}

@@ -19,7 +19,7 @@ func missing(found cache.Lookup, want cache.Want) *problem.Problem {
 	case found.Kind == cache.Absent:
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	case want.Held && want.Anew:
-		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "Cache-Control: no-cache requires a load, but HEAD and only-if-cached never load"}
+		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "Cache-Control: no-cache requires a load, but only-if-cached never loads"}
 	case want.Held:
 		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the key is not cached, and this request does not allow loading it"}
 	default:

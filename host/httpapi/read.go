@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // openapi describes the API itself.
@@ -58,14 +59,10 @@ func (c *call) stats() *problem.Problem {
 
 // get answers GET, and HEAD, which is a GET that loads nothing and has no body.
 func (c *call) get() *problem.Problem {
-	want := caching.Wanted(c.r.Header)
-	if want.Anew {
-		if refused := c.permit(tenant.Write); refused != nil {
-			refused.Detail += ", which Cache-Control: no-cache needs; max-age=0 does not"
-			return refused
-		}
+	want, head := caching.Wanted(c.r.Header), c.r.Method == http.MethodHead
+	if want.Anew && (head || c.space.Type().Sole() || !c.token.May(tenant.Write)) {
+		want = withoutReload(want)
 	}
-	head := c.r.Method == http.MethodHead
 	want.Held = want.Held || head
 	found, err := c.read(want)
 	c.sight = sight{read: true, failed: err != nil, source: found.Source, kind: found.Kind}
@@ -89,6 +86,13 @@ func (c *call) get() *problem.Problem {
 	}
 	c.writeValue(found, caching.Control(c.space.CacheControl, found.TTL))
 	return nil
+}
+
+// withoutReload turns no-cache into max-age=0, for a request that cannot cause a reload. It is
+// not an error, because fetch adds no-cache by itself to conditional and no-store requests.
+func withoutReload(want cache.Want) cache.Want {
+	want.Anew, want.MaxAge = false, policy.Off
+	return want
 }
 
 // read tries L2 first, because only a read that may load needs a request ID.
@@ -125,7 +129,7 @@ func (c *call) judge(found cache.Lookup, want cache.Want) (unchanged bool, refus
 	}
 	etag := etag(c.space, found)
 	if etag == "" {
-		return false, nil
+		return c.wantsNone(), nil
 	}
 	if wanted, ok := c.r.Header["If-Match"]; ok {
 		if matched, refused := condition.Includes(wanted, etag, false); refused != nil || !matched {
@@ -137,6 +141,10 @@ func (c *call) judge(found cache.Lookup, want cache.Want) (unchanged bool, refus
 	}
 	return false, nil
 }
+
+// wantsNone reports whether the request has If-None-Match: *, which matches anything that exists,
+// with or without an entity tag.
+func (c *call) wantsNone() bool { return slices.Equal(c.r.Header["If-None-Match"], []string{"*"}) }
 
 // tell describes what was found: where, for how long, and which value it is.
 func (c *call) tell(found cache.Lookup) {

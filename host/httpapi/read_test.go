@@ -35,7 +35,7 @@ func TestGet(t *testing.T) {
 		c.item.Kind, c.item.Source, c.item.TTL, c.item.LocalTTL = cache.Value, cache.FromL2, 42500*time.Millisecond, 7*time.Second
 		f := &fake{found: map[string]cache.Item{"secretkey": {Lookup: c.item}}}
 		for _, method := range []string{"GET", "HEAD"} {
-			resp := ask(handler(f, c.codec), request(method, key, "", "If-None-Match: *", "Cache-Control: no-transform", "Range: bytes=0-1"))
+			resp := ask(handler(f, c.codec), request(method, key, "", `If-None-Match: "other"`, "Cache-Control: no-transform", "Range: bytes=0-1"))
 			want := map[string]string{"Content-Type": c.ctype, "Content-Length": fmt.Sprint(len(c.item.Value)), "Cache-Control": "no-store",
 				"Cocache-Ttl": "42", "Cache-Status": "cocache-l2; hit; ttl=7", "X-Content-Type-Options": "nosniff"}
 			for name, text := range want {

@@ -45,6 +45,9 @@ func (c *call) getSet() *problem.Problem {
 	if err != nil {
 		return problem.Of(c.r.Context(), err)
 	}
+	if c.wantsNone() {
+		return c.noContent(http.StatusNotModified)
+	}
 	answer := struct {
 		Members []jsonform.Name `json:"members"`
 		Cursor  *string         `json:"cursor"` // null after the last page
@@ -108,9 +111,16 @@ func (c *call) getMember() *problem.Problem {
 		return problem.Of(c.r.Context(), err)
 	case !held:
 		return &problem.Problem{Status: http.StatusNotFound, Code: "member-not-found", Detail: "the member is not in the set"}
+	case c.wantsNone():
+		return c.noContent(http.StatusNotModified)
 	}
+	return c.noContent(http.StatusNoContent)
+}
+
+// noContent answers a read of a set by its status alone.
+func (c *call) noContent(status int) *problem.Problem {
 	c.setHeader("Cache-Control", "no-store")
-	c.head(http.StatusNoContent)
+	c.head(status)
 	return nil
 }
 

@@ -45,7 +45,7 @@ var tokens = []attack{
 var scopes = []attack{
 	{"a reader writes", "shop.reader", "PUT /v1/namespaces/shop.store/keys/a\nContent-Type: application/json\n\n1", forbidden},
 	{"a reader deletes", "shop.reader", "DELETE /v1/namespaces/shop.store/keys/a", forbidden},
-	{"a reader loads anew", "shop.reader", "GET /v1/namespaces/shop/keys/a\nCache-Control: no-cache", forbidden},
+	{"a reader asks for a reload, and only reads", "shop.reader", "GET /v1/namespaces/shop/keys/never-loaded\nCache-Control: no-cache, only-if-cached", "the key is not cached"},
 	{"a reader writes to the bank", "shop.reader", "PUT /v1/namespaces/{bank}/keys/door\n\n1", forbidden},
 	{"a reader reads the bank", "shop.reader", "GET /v1/namespaces/{bank}/keys/door", unseen},
 	{"a reader reads what only another token of the shop has", "shop.reader", "GET /v1/namespaces/shop.sets/sets/a", unseen},
