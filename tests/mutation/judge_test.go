@@ -2,6 +2,7 @@ package mutation
 
 import (
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -28,5 +29,13 @@ func TestJudge(t *testing.T) {
 		if err := (catcher{"./runtime/cache", "TestPut/a_subtest"}).judge(c.out, c.err); (err == nil) != c.caught {
 			t.Errorf("%s: %v, want caught %v", name, err, c.caught)
 		}
+	}
+}
+
+func TestSummaryCountsOnlyPatchesWithATest(t *testing.T) {
+	tested := []catcher{{"./runtime/cache", "TestPut"}}
+	got := summary([]*fence{{catchers: tested}, {catchers: tested, redundant: "why"}, {redundant: "why"}})
+	if !strings.Contains(got, "\n2 mutations were caught") || !strings.Contains(got, "Another 1 ") {
+		t.Errorf("summary of two patches with a test and one without:\n%s", got)
 	}
 }

@@ -12,15 +12,21 @@ func summary(fences []*fence) string {
 	if *only != "" {
 		command += " -only " + *only
 	}
+	untested := 0
+	for _, f := range fences {
+		if len(f.catchers) == 0 {
+			untested++
+		}
+	}
 	return fmt.Sprintf(`# Results
 
 %s; %d cores, shared with other work; %s, %s/%s. The command:
 
     %s
 
-All %d mutations were caught. Each patch in [fences/](fences) removes one fence and names the tests that must then fail.
-Those tests pass without the patch.
-`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, command, len(fences))
+%d mutations were caught. Each patch in [fences/](fences) removes one fence and names the tests that must then fail.
+Those tests pass without the patch. Another %d patches name no test and were not run; each says why its fence is redundant.
+`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, command, len(fences)-untested, untested)
 }
 
 func table(fences []*fence) string {
