@@ -91,6 +91,12 @@ func TestScript(t *testing.T) {
 		RequireUniqueNames: true,
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("PATH", binaries+string(os.PathListSeparator)+e.Getenv("PATH"))
+			// Only root can create the default home, /no-home. The service warns unless its cache is private.
+			home := e.T().(testing.TB).TempDir()
+			if err := os.Chmod(home, 0o700); err != nil {
+				return err
+			}
+			e.Setenv("HOME", home)
 			e.Setenv("EXAMPLES", filepath.Join(sources, "examples"))
 			e.Setenv("NS", "/v1/namespaces")
 			e.Values[stateKey{}] = &state{
