@@ -26,7 +26,7 @@ func FuzzLoad(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "/dev") || strings.Contains(text, "/proc") {
-			t.Skip("reading some of these files never ends")
+			return // reading some of these files never ends
 		}
 		c, err := Load("testdata/good/fuzz.yaml", strings.NewReader(text), testEnv)
 		if err == nil {

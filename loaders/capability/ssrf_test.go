@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/prereq"
 	"golang.org/x/net/dns/dnsmessage"
 )
 
@@ -132,7 +133,8 @@ func listen(t *testing.T, address string, h http.HandlerFunc) *httptest.Server {
 	t.Helper()
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		t.Skipf("this system has no address %s: %v", address, err)
+		t.Log(err)
+		prereq.Missing(t, "the loopback address "+reachable, "add it to the loopback interface")
 	}
 	s := &httptest.Server{Listener: l, Config: &http.Server{Handler: h}}
 	s.Start()

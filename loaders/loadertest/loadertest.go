@@ -78,6 +78,14 @@ type Opener = func(t *testing.T, o Options) Loader
 
 // Run runs the suite.
 func Run(t *testing.T, open Opener) {
+	RunWithoutHostCalls(t, open)
+	t.Run("fetch", func(t *testing.T) { testFetch(t, open) })
+	t.Run("get", func(t *testing.T) { testGet(t, open) })
+}
+
+// RunWithoutHostCalls runs the suite for an engine whose loaders cannot ask the host to
+// fetch a URL or to read another namespace.
+func RunWithoutHostCalls(t *testing.T, open Opener) {
 	t.Run("answers", func(t *testing.T) { testAnswers(t, open) })
 	t.Run("bytes", func(t *testing.T) { testBytes(t, open) })
 	t.Run("failures", func(t *testing.T) { testFailures(t, open) })
@@ -87,8 +95,6 @@ func Run(t *testing.T, open Opener) {
 	t.Run("timeout", func(t *testing.T) { testTimeout(t, open) })
 	t.Run("cancel", func(t *testing.T) { testCancel(t, open) })
 	t.Run("concurrent", func(t *testing.T) { testConcurrent(t, open) })
-	t.Run("fetch", func(t *testing.T) { testFetch(t, open) })
-	t.Run("get", func(t *testing.T) { testGet(t, open) })
 	t.Run("batch", func(t *testing.T) { testBatch(t, open) })
 	t.Run("figures", func(t *testing.T) { testFigures(t, open) })
 }

@@ -47,15 +47,12 @@ func run(m *testing.M) (code int, err error) {
 }
 
 func TestSuite(t *testing.T) {
-	t.Run("plain", func(t *testing.T) { loadertest.Run(t, opener(false)) })
-	t.Run("auto-mtls", func(t *testing.T) { loadertest.Run(t, opener(true)) })
+	t.Run("plain", func(t *testing.T) { loadertest.RunWithoutHostCalls(t, opener(false)) })
+	t.Run("auto-mtls", func(t *testing.T) { loadertest.RunWithoutHostCalls(t, opener(true)) })
 }
 
 func opener(mtls bool) loadertest.Opener {
 	return func(t *testing.T, o loadertest.Options) loadertest.Loader {
-		if strings.HasSuffix(t.Name(), "/fetch") || strings.HasSuffix(t.Name(), "/get") {
-			t.Skip("a process has a network of its own, and asks its host for nothing")
-		}
 		heard := make(chan struct{}, 100)
 		return listening{heard: heard, batch: mustOpen(t, Spec{
 			Name: t.Name(), Path: filepath.Join(programs, "plugin-go"), AutoMTLS: mtls,

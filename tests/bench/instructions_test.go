@@ -17,8 +17,11 @@ import (
 
 // TestInstructionsOfAHit holds a hit in L2 to a count that no other work on the machine moves.
 func TestInstructionsOfAHit(t *testing.T) {
-	if raceEnabled || runtime.GOARCH != "amd64" {
-		t.Skip("needs amd64 and no race detector")
+	if raceEnabled {
+		t.Skip("the race detector adds instructions")
+	}
+	if runtime.GOARCH != "amd64" {
+		prereq.Missing(t, "amd64", "run the tests on an amd64 machine")
 	}
 	prereq.Program(t, "valgrind", "install the package valgrind")
 	const hits, most = 500_000, 860 // a tenth above what Go 1.26 makes of it, the loop around it included

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -44,9 +45,7 @@ var questions = []struct {
 // time, ours and theirs in turn, so that what else the machine does hits both.
 // The figures come last.
 func TestRatios(t *testing.T) {
-	if *rounds < 1 {
-		t.Skip("takes minutes; run with -rounds 7")
-	}
+	prereq.OptIn(t, *rounds > 0, "-rounds 7")
 	var table bytes.Buffer
 	for _, r := range rows {
 		if !strings.Contains(r.name, *only) {

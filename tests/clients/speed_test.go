@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/everytype"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -18,9 +19,7 @@ var rounds = flag.Int("rounds", 0, "of the comparison with redis-server; 0: none
 
 // TestSpeed compares hits with redis-server's own, both asked by redis-benchmark in turns.
 func TestSpeed(t *testing.T) {
-	if *rounds == 0 {
-		t.Skip("only with -rounds, on a machine that does nothing else")
-	}
+	prereq.OptIn(t, *rounds > 0, "-rounds 7 on an idle machine")
 	s := serve(t)
 	s.view.Namespaces = everytype.Directory{"key": s.view.Namespaces.(everytype.Directory)["cache"]}
 	peer := redistest.Start(t)

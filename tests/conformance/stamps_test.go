@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -360,7 +361,8 @@ func (i *node) between(verb string, write func(context.Context, string) error, p
 			return key, r, writing
 		}
 	}
-	i.w.Skip("the client has one connection: nothing overtakes")
+	// With one processor, the client has one connection, and nothing overtakes.
+	prereq.Missing(i.w.T, "two processors", "set GOMAXPROCS=2")
 	return "", nil, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -166,8 +167,8 @@ func sameReply(command string, got, want any) bool {
 
 // TestDifferential sends the same random commands to redis-server and to cocache.
 func TestDifferential(t *testing.T) {
-	if version := redistest.Version(t); !strings.Contains(version, " 7.") {
-		t.Skipf("the replies are those of Redis 7, not of %s", version)
+	if !strings.Contains(redistest.Version(t), " 7.") {
+		prereq.Missing(t, "Redis 7, whose replies are the reference", "set REDIS_SERVER to its redis-server")
 	}
 	onEach(t, func(t *testing.T, redisSection string) {
 		reference, s := redistest.Start(t), serve(t, redisSection)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 var (
@@ -69,9 +71,7 @@ func noises(t *testing.T, o *origin) (all []noise, namespaces string) {
 // TestP99 has rounds of three parts: the others alone; while the noisy tenant's client asks
 // a process that does nothing but refuse; while it asks the service.
 func TestP99(t *testing.T) {
-	if *rounds < 1 {
-		t.Skip("takes a quarter of an hour on a machine that does nothing else; run with -rounds 7")
-	}
+	prereq.OptIn(t, *rounds > 0, "-rounds 7 on an idle machine")
 	o := newOrigin(t)
 	all, namespaces := noises(t, o)
 	s := serve(t, namespaces)

@@ -29,20 +29,35 @@ type Server struct {
 	Addr string // host:port
 	URL  string // of the superuser postgres and the database postgres
 
-	dir    string
-	owner  *syscall.Credential // nil unless the tests run as root, which PostgreSQL refuses
-	args   []string
-	cmd    *exec.Cmd     // nil while the server is stopped
-	exited chan struct{} // closed when cmd has ended
-	log    capture.Buffer
+	postgres string // the path of the server program
+	dir      string
+	owner    *syscall.Credential // nil unless the tests run as root, which PostgreSQL refuses
+	args     []string
+	cmd      *exec.Cmd     // nil while the server is stopped
+	exited   chan struct{} // closed when cmd has ended
+	log      capture.Buffer
 }
 
 // Start runs a server with settings such as "wal_level=logical". It skips the test if PostgreSQL
 // is not installed.
 func Start(t testing.TB, settings ...string) *Server {
 	t.Helper()
-	initdb := Program(t, "initdb")
-	s := &Server{}
+	return start(t, Program(t, "initdb"), Program(t, "postgres"), settings)
+}
+
+// Start18 is [Start] for cases that need PostgreSQL 18, whose bin directory is in POSTGRES_18_BIN.
+func Start18(t testing.TB, settings ...string) *Server {
+	t.Helper()
+	dir := os.Getenv("POSTGRES_18_BIN")
+	if dir == "" {
+		prereq.Missing(t, "PostgreSQL 18", "set POSTGRES_18_BIN to its bin directory (conda-forge: postgresql)")
+	}
+	return start(t, filepath.Join(dir, "initdb"), filepath.Join(dir, "postgres"), settings)
+}
+
+func start(t testing.TB, initdb, postgres string, settings []string) *Server {
+	t.Helper()
+	s := &Server{postgres: postgres}
 	s.createDir(t)
 	t.Cleanup(func() { s.stop(syscall.SIGQUIT) })
 	if out, err := s.command(initdb, "--pgdata", s.dir, "--username", "postgres", "--auth", "trust",
@@ -58,7 +73,7 @@ func Start(t testing.TB, settings ...string) *Server {
 		for _, setting := range settings {
 			s.args = append(s.args, "-c", setting)
 		}
-		err := s.launch(t)
+		err := s.launch()
 		if err == nil {
 			return s
 		}
@@ -115,7 +130,7 @@ func (s *Server) Stop() { s.stop(syscall.SIGINT) }
 func (s *Server) Restart(t testing.TB) {
 	t.Helper()
 	s.Stop()
-	if err := s.launch(t); err != nil {
+	if err := s.launch(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -155,8 +170,8 @@ func (s *Server) command(path string, args ...string) *exec.Cmd {
 }
 
 // launch starts the process and waits until it accepts connections.
-func (s *Server) launch(t testing.TB) error {
-	cmd, exited := s.command(Program(t, "postgres"), s.args...), make(chan struct{})
+func (s *Server) launch() error {
+	cmd, exited := s.command(s.postgres, s.args...), make(chan struct{})
 	cmd.Stdout, cmd.Stderr = &s.log, &s.log
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start postgres: %w", err)

@@ -1,6 +1,8 @@
-// Package prereq skips tests whose external prerequisites are not installed.
+// Package prereq skips tests whose external prerequisites are not installed, and
+// opt-in full runs. Other code may skip a test only under -short or the race detector,
+// which TestSkipsUsePrereq checks.
 //
-// Two environment variables control what happens when one is missing:
+// Two environment variables control what happens when a prerequisite is missing:
 //
 //	COCACHE_TEST_STRICT   if not empty, the test fails instead; .ci/run sets it
 //	COCACHE_TEST_SKIPLOG  a file that gets one line per skipped test; tests/run prints a summary of it
@@ -70,6 +72,15 @@ func Missing(t testing.TB, what, howToGet string) {
 		}
 	}
 	t.Skipf("requires %s: %s", what, howToGet)
+}
+
+// OptIn skips the test unless it was requested. It is for full runs that are too slow or
+// too sensitive to load for CI, so the skip is never a failure. flags says how to request it.
+func OptIn(t testing.TB, requested bool, flags string) {
+	t.Helper()
+	if !requested {
+		t.Skipf("opt-in: run with %s", flags)
+	}
 }
 
 // appendLine uses a single write, so that concurrent test binaries can share the file.

@@ -186,7 +186,7 @@ func Version(t testing.TB) string {
 func NeedShardedChannels(t testing.TB) {
 	t.Helper()
 	if older(t, 7, 0) {
-		t.Skip(Version(t), "has no sharded channels")
+		prereq.Missing(t, "sharded channels", "use Redis 7 or later, or Valkey")
 	}
 }
 

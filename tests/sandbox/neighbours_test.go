@@ -20,6 +20,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 const neighboursHeading = `## Neighbours
@@ -214,9 +215,7 @@ func medians(rounds []lateness) (m lateness) {
 }
 
 func tryNeighbours(t *testing.T, b *table) {
-	if !*all {
-		t.Skip("other tests that run now would decide")
-	}
+	prereq.OptIn(t, *all, "-all on an idle machine")
 	for _, name := range []string{"loop", "memory.fill", "recursion", "handles without end", "js loop", "js repeat", "program that crashes"} {
 		b.try(t, name, func(t *testing.T) string {
 			all := inHost[turns](t, "neighbours", name, time.Minute)

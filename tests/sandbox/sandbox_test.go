@@ -16,11 +16,12 @@ import (
 	"flag"
 	"log"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 var (
@@ -39,9 +40,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestSandbox(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("what loaders get away with is read from /proc")
-	}
+	prereq.Linux(t) // the checks read /proc
 	began := time.Now()
 	buildProgram(t)
 	tables := []struct {

@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -34,9 +35,7 @@ var updateScreenshot = flag.Bool("update-screenshot", false, "write docs/admin-p
 //
 //	go test ./host/admin/web -run Screenshot -update-screenshot
 func TestScreenshot(t *testing.T) {
-	if !*updateScreenshot {
-		t.Skip("only with -update-screenshot")
-	}
+	prereq.OptIn(t, *updateScreenshot, "-update-screenshot")
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(15 * time.Millisecond)
 		switch {

@@ -19,7 +19,7 @@ func FuzzYAML(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "/dev") || strings.Contains(text, "/proc") || strings.Contains(text, "include") {
-			t.Skip("reading some of these files never ends, and paths start at the file that names them")
+			return // reading some of these files never ends, and paths start at the file that names them
 		}
 		const name = "../testdata/good/fuzz.yaml"
 		before, err := config.Load(name, strings.NewReader(text), env)

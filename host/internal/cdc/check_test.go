@@ -18,6 +18,8 @@ func (f *fixture) problems() []Problem {
 	return problems
 }
 
+const publish = "create publication pub for table marks"
+
 // TestCheck runs the suggested SQL and expects it to solve every problem.
 func TestCheck(t *testing.T) {
 	t.Parallel()
@@ -45,10 +47,7 @@ func TestCheck(t *testing.T) {
 		}
 	})
 
-	const (
-		publish     = "create publication pub for table marks"
-		partitioned = "create table users (id int) partition by range (id); create table rest partition of users default;"
-	)
+	const partitioned = "create table users (id int) partition by range (id); create table rest partition of users default;"
 	for _, c := range []struct {
 		name, schema, rule, want string
 		fixable                  bool
@@ -86,7 +85,22 @@ func TestCheck(t *testing.T) {
 		})
 	}
 
-	// PostgreSQL accepts statements that make every later update fail.
+	t.Run("writes survive", func(t *testing.T) { testWritesSurvive(t, server) })
+	t.Run("writes survive on 18", func(t *testing.T) {
+		testWritesSurvive(t, pgtest.Start18(t, "wal_level=logical", "max_slot_wal_keep_size=1GB"))
+	})
+
+	t.Run("reserved words", func(t *testing.T) {
+		for _, row := range server.Exec(t, "select word from pg_get_keywords() where catcode in ('R', 'T')") {
+			if !slices.Contains(reservedWords, row[0]) {
+				t.Errorf("%s is not quoted", row[0])
+			}
+		}
+	})
+}
+
+// PostgreSQL accepts statements that make every later update fail.
+func testWritesSurvive(t *testing.T, server *pgtest.Server) {
 	const (
 		stored      = "create table users (id int primary key, org int, g int generated always as (id) stored);"
 		virtual     = "create table users (id int primary key, org int, g int generated always as (id) virtual);"
@@ -111,10 +125,10 @@ func TestCheck(t *testing.T) {
 		{"virtual column", virtual + publish, "virtual column g", 18},
 		{"virtual column and FULL", virtual + full + unpublished, "virtual column g", 18},
 	} {
-		t.Run("writes survive/"+c.name, func(t *testing.T) {
-			if server.Version(t) < c.version {
-				t.Skipf("needs PostgreSQL %d: set POSTGRES_BIN", c.version)
-			}
+		if server.Version(t) < c.version {
+			continue // the run on PostgreSQL 18 has every case
+		}
+		t.Run(c.name, func(t *testing.T) {
 			f := newFixture(t, server, c.schema, "u users tag {org}")
 			f.exec("insert into users (id) values (1)")
 			for _, p := range f.problems() {
@@ -128,12 +142,4 @@ func TestCheck(t *testing.T) {
 			}
 		})
 	}
-
-	t.Run("reserved words", func(t *testing.T) {
-		for _, row := range server.Exec(t, "select word from pg_get_keywords() where catcode in ('R', 'T')") {
-			if !slices.Contains(reservedWords, row[0]) {
-				t.Errorf("%s is not quoted", row[0])
-			}
-		}
-	})
 }

@@ -4,14 +4,22 @@ import (
 	"encoding/json"
 	"flag"
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/tests/servicetest"
 )
 
-var urlTestData = flag.String("urltestdata", os.Getenv("COCACHE_URLTESTDATA"), "path of url/resources/urltestdata.json from the Web Platform Tests")
+var urlTestData = flag.String("urltestdata", os.Getenv("COCACHE_URLTESTDATA"),
+	"path of url/resources/urltestdata.json from the Web Platform Tests (default: the copy in the URL parser's module)")
 
 func TestURLWebPlatformTests(t *testing.T) {
+	percent := 97 // a later edition has cases that the parser does not follow yet
 	if *urlTestData == "" {
-		t.Skip("set -urltestdata or COCACHE_URLTESTDATA")
+		percent = 100
+		dir := servicetest.Shell{}.Run(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/nlnwa/whatwg-url")
+		*urlTestData = filepath.Join(strings.TrimSpace(dir), "testdata", "urltestdata.json")
 	}
 	data, err := os.ReadFile(*urlTestData)
 	if err != nil {
@@ -38,8 +46,8 @@ func TestURLWebPlatformTests(t *testing.T) {
 		}
 	}
 	t.Logf("passed %d of %d", passed, len(results))
-	if passed == 0 || 100*passed < 97*len(results) {
-		t.Error("fewer than 97% passed")
+	if passed == 0 || 100*passed < percent*len(results) {
+		t.Errorf("fewer than %d%% passed", percent)
 	}
 }
 

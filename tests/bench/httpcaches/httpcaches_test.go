@@ -19,6 +19,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 var (
@@ -39,9 +40,7 @@ type suite struct {
 }
 
 func TestHTTPCaches(t *testing.T) {
-	if *results == "" {
-		t.Skip("pass -results FILE to run these benchmarks")
-	}
+	prereq.OptIn(t, *results != "", "-results FILE")
 	if *rounds < 1 {
 		t.Fatalf("-rounds is %d; it must be at least 1", *rounds)
 	}

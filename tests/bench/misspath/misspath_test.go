@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/released"
 )
@@ -46,9 +47,7 @@ type suite struct {
 }
 
 func TestMissPath(t *testing.T) {
-	if *results == "" {
-		t.Skip("pass -results FILE to run these benchmarks")
-	}
+	prereq.OptIn(t, *results != "", "-results FILE")
 	s := &suite{binary: harness.Build(t)}
 	t.Run("slow-origin", s.slowOrigin)
 	t.Run("instant-origin", s.instantOrigin)

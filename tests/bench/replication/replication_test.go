@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 	"github.com/jackc/pgx/v5"
@@ -69,9 +70,7 @@ type bench struct {
 }
 
 func TestReplication(t *testing.T) {
-	if *results == "" {
-		t.Skip("pass -results FILE to run these benchmarks")
-	}
+	prereq.OptIn(t, *results != "", "-results FILE")
 	binary := filepath.Join(t.TempDir(), "cocache-run")
 	servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false", "-o", binary, "./cmd/cocache-run")
 	b := &bench{pg: pgtest.Start(t, "wal_level=logical"), client: http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}}}
