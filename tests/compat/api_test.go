@@ -13,10 +13,16 @@ const module = "github.com/cocache/cocache"
 
 // TestGoAPI runs apidiff on every importable package outside tests/.
 func TestGoAPI(t *testing.T) {
-	source := released.First().Source(t)
+	t.Parallel()
 	apidiff := filepath.Join(t.TempDir(), "apidiff")
 	servicetest.Shell{Dir: "../tools"}.Run(t, "go", "build", "-o", apidiff, "golang.org/x/exp/cmd/apidiff")
+	for _, release := range released.All() {
+		t.Run(release.String(), func(t *testing.T) { compareAPI(t, apidiff, release) })
+	}
+}
 
+func compareAPI(t *testing.T, apidiff string, release released.Release) {
+	source := release.Source(t)
 	for prefix, env := range map[string][]string{
 		module:               nil,
 		module + "/sdk/wasm": {"GOOS=wasip1", "GOARCH=wasm"}, // empty on other platforms

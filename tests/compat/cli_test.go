@@ -13,8 +13,8 @@ import (
 
 // testReleasedExamples validates the released configs and runs their loaders,
 // including a Wasm module that was compiled against the released ABI.
-func testReleasedExamples(t *testing.T, binary string) {
-	shell := servicetest.Shell{Dir: filepath.Join(released.First().Source(t), "examples")}
+func testReleasedExamples(t *testing.T, release released.Release, binary string) {
+	shell := servicetest.Shell{Dir: filepath.Join(release.Source(t), "examples")}
 	for _, name := range []string{"quickstart", "reference", "shop"} {
 		shell.Run(t, binary, "validate", "--offline", name+"/config.yaml")
 	}

@@ -1,10 +1,12 @@
-// Package compat_test compares the working tree with the last release: its Go
-// API, its command line and network interfaces, and the data it leaves in Redis.
+// Package compat_test compares the working tree with every release: its Go
+// API, its command line and network interfaces, and the data it stores.
 // Expectations come from the released build itself, or are checked against it.
 package compat_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -17,21 +19,52 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
+// pairTests get a build that writes and one that reads. Each runs in both directions.
+type pairTests map[string]func(t *testing.T, writerBinary, readerBinary string)
+
 func TestBinary(t *testing.T) {
-	old, current := released.First().Binary(t), servicetest.Build(t)
-	t.Run("examples", func(t *testing.T) { testReleasedExamples(t, current) })
-	t.Run("command line", func(t *testing.T) { wantSuperset(t, commandLine(t, old), commandLine(t, current)) })
-	t.Run("exit codes", func(t *testing.T) { testExitCodes(t, old); testExitCodes(t, current) })
-	t.Run("config fields", func(t *testing.T) { wantSuperset(t, configFields(t, old), configFields(t, current)) })
-	t.Run("network", func(t *testing.T) { wantSuperset(t, networkSurface(t, old), networkSurface(t, current)) })
-	t.Run("dump upgrade", func(t *testing.T) { testDump(t, old, current) })
-	t.Run("dump rollback", func(t *testing.T) { testDump(t, current, old) })
-	t.Run("fleet old writer", func(t *testing.T) { testFleet(t, old, current) })
-	t.Run("fleet new writer", func(t *testing.T) { testFleet(t, current, old) })
-	t.Run("loss from an old writer", func(t *testing.T) { testLossDetection(t, old, current) })
-	t.Run("loss from a new writer", func(t *testing.T) { testLossDetection(t, current, old) })
-	t.Run("fleet with tags", func(t *testing.T) { testFleetWithTags(t, old, current) })
-	t.Run("format 3", func(t *testing.T) { testFormat3(t, current) })
+	t.Parallel()
+	current := servicetest.Build(t)
+	parallel(t, "exit codes", func(t *testing.T) { testExitCodes(t, current) })
+	parallel(t, "format 3", func(t *testing.T) { testFormat3(t, current) })
+	for _, release := range released.All() {
+		parallel(t, release.String(), func(t *testing.T) { testRelease(t, release, current) })
+	}
+}
+
+func testRelease(t *testing.T, release released.Release, current string) {
+	old := release.Binary(t)
+	parallel(t, "examples", func(t *testing.T) { testReleasedExamples(t, release, current) })
+	parallel(t, "exit codes", func(t *testing.T) { testExitCodes(t, old) })
+
+	surfaces := map[string]func(*testing.T, string) surface{
+		"command line": commandLine, "config fields": configFields, "network": networkSurface,
+	}
+	pairs := pairTests{"dump": testDump, "fleet": testFleet, "lost frame": testLossDetection}
+	if release == released.First() {
+		parallel(t, "fleet without tags", func(t *testing.T) { testFleetWithTags(t, old, current) })
+	} else { // the first release lacks these features
+		surfaces["tenant network"] = tenantSurface
+		maps.Copy(pairs, pairTests{
+			"tagged dump": testTaggedDump, "tagged fleet": testTaggedFleet,
+			"deployments": testDeployments, "quota": testQuota, "logs": testLogs,
+		})
+		parallel(t, "replication", func(t *testing.T) { testReplication(t, old, current) })
+	}
+	for name, list := range surfaces {
+		parallel(t, name, func(t *testing.T) { wantSuperset(t, list(t, old), list(t, current)) })
+	}
+	for name, test := range pairs {
+		parallel(t, name+" old writer", func(t *testing.T) { test(t, old, current) })
+		parallel(t, name+" new writer", func(t *testing.T) { test(t, current, old) })
+	}
+}
+
+func parallel(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		test(t)
+	})
 }
 
 // origin returns "KEY@REVISION" for every key but "absent". Requests for keys
@@ -66,7 +99,7 @@ func startOrigin(t *testing.T) *origin {
 
 const operator = "Authorization: Bearer operator"
 
-// instance serves testdata/config.yaml.
+// instance is a running build. start serves testdata/config.yaml with it.
 type instance struct {
 	servicetest.Service
 	t      *testing.T
@@ -81,6 +114,7 @@ func start(t *testing.T, binary string, redis *redistest.Server, o *origin) inst
 }
 
 // exchange is a request below /v1/namespaces/ and the response that it must get.
+// header has one header per line.
 type exchange struct {
 	request, body, header string
 	status                int
@@ -104,7 +138,7 @@ func write(request, body, header string) exchange {
 
 // try sends the request, and returns an error unless it gets the expected response.
 func (i instance) try(e exchange) (servicetest.Response, error) {
-	r, err := servicetest.Try(i.HTTP, strings.Replace(e.request, " ", " /v1/namespaces/", 1), e.body, operator, e.header)
+	r, err := servicetest.Try(i.HTTP, strings.Replace(e.request, " ", " /v1/namespaces/", 1), e.body, strings.Split(operator+"\n"+e.header, "\n")...)
 	if err == nil && (r.Status != e.status || !strings.Contains(r.Body, e.contains)) {
 		err = fmt.Errorf("%s: %s = %d %.300q, want %d with %.80q", i.binary, e.request, r.Status, r.Body, e.status, e.contains)
 	}
@@ -159,7 +193,26 @@ func (i instance) admin(request string) string {
 	return r.Body
 }
 
+func decode[T any](t *testing.T, r servicetest.Response) (value T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(r.Body), &value); err != nil {
+		t.Fatalf("decode %.300q: %v", r.Body, err)
+	}
+	return value
+}
+
 func (i instance) explain(path string) string {
 	i.t.Helper()
 	return i.admin("GET /admin/v1/namespaces/" + path + "/explain")
+}
+
+// metric returns the value of a series, or -1 if there is none.
+func (i instance) metric(series string) float64 {
+	i.t.Helper()
+	_, rest, _ := strings.Cut(i.admin("GET /metrics"), "\n"+series+" ")
+	var value float64
+	if _, err := fmt.Sscan(rest, &value); err != nil {
+		return -1
+	}
+	return value
 }

@@ -65,19 +65,28 @@ for i, key in ipairs(redis.call('KEYS', '*')) do
 end
 return found`
 
+// startRestorable starts a Redis. restore saves its RDB file and starts a second server from it.
+func startRestorable(t *testing.T) (server *redistest.Server, restore func() *redistest.Server) {
+	dir := t.TempDir()
+	server = redistest.Start(t, "--dir", dir)
+	return server, func() *redistest.Server {
+		server.Do(t, "SAVE")
+		restored := redistest.Start(t, "--dir", dir)
+		restored.Await(t, "PONG", "PING")
+		return restored
+	}
+}
+
 // testDump saves an RDB file of what one build wrote, loads it into a second
 // Redis, and reads it there with the other build.
 func testDump(t *testing.T, writerBinary, readerBinary string) {
-	dir := t.TempDir()
-	redis := redistest.Start(t, "--dir", dir)
+	redis, restore := startRestorable(t)
 	writer := start(t, writerBinary, redis, startOrigin(t))
 	writer.expect(writes...)
 	writer.takeLease(get("cache/keys/held", `"held@0"`))
 	writer.takeLease(get("stale/keys/held-1", `"held-1@0"`))
-	redis.Do(t, "SAVE")
 
-	restored := redistest.Start(t, "--dir", dir)
-	restored.Await(t, "PONG", "PING")
+	restored := restore()
 	states := restored.Do(t, "EVAL", listStates, "0")
 	for _, state := range []string{"1V", "2V", "1M", "1S", "1T", "1L", "set"} {
 		if !strings.Contains(states, "\n"+state+"\r") {

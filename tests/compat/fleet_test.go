@@ -43,11 +43,12 @@ func checkSharedLeases(t *testing.T, writer, reader instance) {
 
 var resetSeries = regexp.MustCompile(`(?m)^cocache_resets_total.*`)
 
+// step is a write and a read of the key "k". Each leaves an entry in the reader's L2 that the next
+// write to that key must remove.
+type step struct{ write, read exchange }
+
 func checkInvalidations(t *testing.T, writer, reader instance) {
-	resets := func() []string { return resetSeries.FindAllString(reader.admin("GET /metrics"), -1) }
-	before := resets()
-	// Each step leaves a local entry in the reader that the next write to that key must remove.
-	for _, step := range []struct{ write, read exchange }{
+	checkSteps(t, writer, reader, []step{
 		{write("PUT cache/keys/k", `"one"`, ""), get("cache/keys/k", `"one"`)},
 		{write("DELETE cache/keys/k", "", ""), get("cache/keys/k", `"k@1"`)},
 		{write("PUT cache/keys/k", compressible, ""), get("cache/keys/k", compressible)},
@@ -60,7 +61,17 @@ func checkInvalidations(t *testing.T, writer, reader instance) {
 		{write("PUT versioned-store/keys/k", `"two"`, "Cocache-Version: 2"), get("versioned-store/keys/k", `"two"`)},
 		{write("PUT set-store/sets/k/members/one", "", ""), get("set-store/sets/k", `"one"`)},
 		{write("PUT set-store/sets/k/members/two", "", ""), get("set-store/sets/k", `"two"`)},
-	} {
+	})
+
+	writer.origin.revision.Store(2)
+	writer.admin("POST /admin/v1/namespaces/cache/invalidate-all")
+	reader.await(get("cache/keys/k", `"k@2"`))
+}
+
+func checkSteps(t *testing.T, writer, reader instance, steps []step) {
+	resets := func() []string { return resetSeries.FindAllString(reader.admin("GET /metrics"), -1) }
+	before := resets()
+	for _, step := range steps {
 		writer.expect(step.write)
 		namespace, _, _ := strings.Cut(strings.TrimPrefix(step.read.request, "GET "), "/")
 		servicetest.Eventually(t, "the reader's L2 has the result of "+step.write.request, func() bool {
@@ -72,8 +83,4 @@ func checkInvalidations(t *testing.T, writer, reader instance) {
 	if after := resets(); len(before) == 0 || !slices.Equal(before, after) {
 		t.Errorf("the reader cleared its L2 instead of applying the messages:\nbefore %q\nafter %q", before, after)
 	}
-
-	writer.origin.revision.Store(2)
-	writer.admin("POST /admin/v1/namespaces/cache/invalidate-all")
-	reader.await(get("cache/keys/k", `"k@2"`))
 }

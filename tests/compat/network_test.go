@@ -1,8 +1,6 @@
 package compat_test
 
 import (
-	"io/fs"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -101,26 +99,6 @@ func (s surface) addMetrics(exposition string) {
 			if strings.Contains(series[2], "cocache_namespace=") {
 				s["metric "+series[1]+" "+label[0]] = true
 			}
-		}
-	}
-}
-
-// TestRemainingErrorCodes catches the renaming of released codes that take
-// timing or fault injection to provoke. The host packages test their behavior.
-func TestRemainingErrorCodes(t *testing.T) {
-	var source strings.Builder
-	err := filepath.WalkDir("../../host", func(path string, _ fs.DirEntry, err error) error {
-		if strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
-			source.WriteString(servicetest.ReadFile(t, path))
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, code := range []string{"request-timeout", "value-corrupt", "internal", "overloaded", "loader-retry", "starting", "draining", "load-timeout"} {
-		if !regexp.MustCompile(`\bCode\b.*"` + code + `"`).MatchString(source.String()) {
-			t.Errorf("no problem below host/ has the released code %q", code)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func startWithTags(t *testing.T, binary string, server *redistest.Server, o *ori
 	return instance{shell.Serve(t, binary, "testdata/tags.yaml"), t, binary, o}
 }
 
-// testFleetWithTags runs the release beside a build that has tags and stale-if-error enabled.
+// testFleetWithTags runs the first release beside a build that has tags and stale-if-error enabled.
 func testFleetWithTags(t *testing.T, oldBinary, currentBinary string) {
 	server, origin := redistest.Start(t), startOrigin(t)
 	old, current := start(t, oldBinary, server, origin), startWithTags(t, currentBinary, server, origin)
@@ -65,6 +65,46 @@ func testFleetWithTags(t *testing.T, oldBinary, currentBinary string) {
 	current.expect(failure)
 }
 
+// testTaggedDump restores the tagged entries, the tags and the journal that another build wrote.
+func testTaggedDump(t *testing.T, writerBinary, readerBinary string) {
+	server, restore := startRestorable(t)
+	writer := startWithTags(t, writerBinary, server, startOrigin(t))
+	writer.expect(format3Writes...)
+	overtaken, unaffected := writer.ticket("cache/keys/overtaken"), writer.ticket("cache/keys/unaffected")
+	writer.expect(write("DELETE cache/tags/during", "", ""))
+
+	// An unreadable journal would refuse both fills, and an ignored one neither.
+	readFormat3(t, readerBinary, restore()).expect(
+		exchange{"POST cache/keys/overtaken/fill", "1", overtaken + "\nCocache-Tags: during", http.StatusConflict, `"fill-refused"`},
+		write("POST cache/keys/unaffected/fill", `"filled"`, unaffected+"\nCocache-Tags: other"),
+		get("cache/keys/unaffected", `"filled"`),
+	)
+}
+
+// ticket takes a remote lease and returns the header for its fill.
+func (i instance) ticket(path string) string {
+	i.t.Helper()
+	granted := i.expect(exchange{request: "POST " + path + "/lease", status: http.StatusCreated})
+	return "Cocache-Ticket: " + decode[struct{ Ticket string }](i.t, granted).Ticket
+}
+
+// testTaggedFleet checks that one build's tag invalidations reach the L2 and the loads of another.
+func testTaggedFleet(t *testing.T, writerBinary, readerBinary string) {
+	server, origin := redistest.Start(t), startOrigin(t)
+	writer, reader := startWithTags(t, writerBinary, server, origin), startWithTags(t, readerBinary, server, origin)
+	checkSteps(t, writer, reader, []step{
+		{write("PUT cache/keys/k", `"one"`, "Cocache-Tags: a, b"), get("cache/keys/k", `"one"`)},
+		{write("DELETE cache/tags/b", "", ""), get("cache/keys/k", `"k@0"`)},
+		{write("PUT store/keys/k", "1", ""), get("derived/keys/k", `["k@0",1]`)},
+		{write("PUT cache/keys/k", `"two"`, "Cocache-Tags: a"), get("derived/keys/k", `["two",1]`)},
+		{write("DELETE cache/tags/a", "", ""), get("derived/keys/k", `["k@0",1]`)},
+	})
+
+	ticket := reader.ticket("cache/keys/overtaken")
+	writer.expect(write("DELETE cache/tags/during", "", ""))
+	reader.expect(exchange{"POST cache/keys/overtaken/fill", "1", ticket + "\nCocache-Tags: during", http.StatusConflict, `"fill-refused"`})
+}
+
 var newFixture = flag.String("new-fixture", "", "save the Redis data of this build in this file, for testFormat3")
 
 // format3Writes produced testdata/format3.json, which maps Redis keys to their content. That file
@@ -89,10 +129,16 @@ func testFormat3(t *testing.T, binary string) {
 	if err := json.Unmarshal([]byte(servicetest.ReadFile(t, "testdata/format3.json")), &data); err != nil {
 		t.Fatal(err)
 	}
-	server, origin := redistest.Start(t), startOrigin(t)
+	server := redistest.Start(t)
 	for key, content := range data {
 		server.Do(t, "SET", key, string(content))
 	}
+	readFormat3(t, binary, server)
+}
+
+// readFormat3 starts an instance and checks that it finds what format3Writes stored.
+func readFormat3(t *testing.T, binary string, server *redistest.Server) instance {
+	origin := startOrigin(t)
 	origin.revision.Store(1)
 	reader := startWithTags(t, binary, server, origin)
 	reader.expect(
@@ -105,7 +151,7 @@ func testFormat3(t *testing.T, binary string) {
 		get("derived/keys/loaded", `["loaded@0",null]`),
 	)
 	if calls := origin.calls.Load(); calls != 0 {
-		t.Errorf("the reader loaded %d keys that are in the fixture", calls)
+		t.Errorf("the reader loaded %d keys that are stored", calls)
 	}
 	reader.expect(
 		get("cache/keys/obsolete", `"obsolete@1"`),
@@ -115,6 +161,7 @@ func testFormat3(t *testing.T, binary string) {
 		write("PUT store/keys/loaded", "2", ""),
 		get("derived/keys/loaded", `["loaded@0",2]`),
 	)
+	return reader
 }
 
 func saveFixture(t *testing.T, binary string) {

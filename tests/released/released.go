@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/cocache/cocache/tests/prereq"
@@ -72,6 +73,9 @@ func (r Release) Binary(t testing.TB) string {
 	})
 }
 
+// locks has a mutex for each cache entry, so that parallel tests create it only once.
+var locks sync.Map
+
 // cached returns the path of a cache entry. A missing entry is created at a
 // temporary path and then renamed, so concurrent test binaries never see part of one.
 func (r Release) cached(t testing.TB, name string, create func(path string)) string {
@@ -82,6 +86,9 @@ func (r Release) cached(t testing.TB, name string, create func(path string)) str
 		dir = t.TempDir()
 	}
 	path := filepath.Join(dir, name)
+	lock, _ := locks.LoadOrStore(path, new(sync.Mutex))
+	lock.(*sync.Mutex).Lock()
+	defer lock.(*sync.Mutex).Unlock()
 	if exists(path) {
 		return path
 	}

@@ -84,6 +84,9 @@ func (p *Process) Signal(t testing.TB, signal os.Signal) {
 	}
 }
 
+// Wait blocks until the instance has exited.
+func (p *Process) Wait() { <-p.exited }
+
 // Kill crashes the instance and waits until it has exited.
 func (p *Process) Kill() {
 	p.killed.Store(true)
@@ -93,6 +96,22 @@ func (p *Process) Kill() {
 
 // Start is [Shell.Serve] for tests that need the process.
 func (s Shell) Start(t testing.TB, binary, config string) *Process {
+	t.Helper()
+	p := s.Launch(t, binary, config)
+	Eventually(t, "the service is ready", func() bool {
+		select {
+		case <-p.exited:
+			t.Fatal("the service exited during startup")
+		default:
+		}
+		response, err := Try(p.HTTP, "GET /readyz", "")
+		return err == nil && response.Status == http.StatusOK && strings.Contains(response.Body, `"ready"`)
+	})
+	return p
+}
+
+// Launch is [Shell.Start] without waiting until the instance listens or is ready.
+func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 	t.Helper()
 	service := freeAddresses(t)
 	var log capture.Buffer
@@ -117,15 +136,6 @@ func (s Shell) Start(t testing.TB, binary, config string) *Process {
 		if t.Failed() {
 			t.Logf("log of %s:\n%s", cmd, &log)
 		}
-	})
-	Eventually(t, "the service is ready", func() bool {
-		select {
-		case <-exited:
-			t.Fatal("the service exited during startup")
-		default:
-		}
-		response, err := Try(service.HTTP, "GET /readyz", "")
-		return err == nil && response.Status == http.StatusOK && strings.Contains(response.Body, `"ready"`)
 	})
 	return p
 }

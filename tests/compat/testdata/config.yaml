@@ -1,4 +1,4 @@
-# Both builds read this file, so it uses only released fields.
+# Every build reads this file, so it uses only fields of the first release.
 version: 1
 listen:
   http: { address: "${HTTP}" }

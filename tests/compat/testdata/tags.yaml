@@ -1,4 +1,4 @@
-# The namespaces of config.yaml with the settings that the release does not have.
+# The namespaces of config.yaml with the settings that the first release does not have.
 version: 1
 listen:
   http: { address: "${HTTP}" }
