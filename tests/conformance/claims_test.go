@@ -16,22 +16,23 @@ import (
 )
 
 // promises are counted by group.
-var promises = map[string]int{"A": 47, "B": 19, "C": 18, "D": 34, "E": 21, "F": 27, "G": 20, "H": 29, "I": 18, "J": 42, "K": 40}
+var promises = map[string]int{"A": 47, "B": 19, "C": 18, "D": 34, "E": 21, "F": 27, "G": 20, "H": 29, "I": 18, "J": 42, "K": 40,
+	"L": 12, "M": 10, "N": 7, "O": 7, "P": 4}
 
 // row is one promise of CLAIMS.md.
 type row struct{ id, says, checked string }
 
 var (
-	rowLine  = regexp.MustCompile(`^\| ([A-K]\d+) \| (.+) \| (.+) \|$`)
+	rowLine  = regexp.MustCompile(`^\| ([A-Z]\d+) \| (.+) \| (.+) \|$`)
 	testName = regexp.MustCompile("`(Test\\w+)`")
 	script   = regexp.MustCompile("`([\\w-]+\\.txtar)`")
 	sentence = regexp.MustCompile(`(\w+\.md): "([^"]+)"`)
-	scenario = regexp.MustCompile(`^\| (BC-\d+(?: \([a-c]\))?) \| .+ \| (.+) \|$`)
+	scenario = regexp.MustCompile(`^\| (.+\.) \| (.+) \|$`)
 )
 
 // TestEveryPromiseIsChecked: CLAIMS.md has every id once, and what it names
-// exists: a claim of this package's tables, a test, a script of tests/script, or a
-// sentence of the documentation.
+// exists: a claim of this package's tables, a test, or a script of tests/script. A row
+// that only quotes the documentation must say that it is not checked.
 func TestEveryPromiseIsChecked(t *testing.T) {
 	rows, tests, claimed := readRows(t), testNames(t), claimedIDs()
 	how := map[string]map[string]int{} // by group and way
@@ -58,8 +59,8 @@ func TestEveryPromiseIsChecked(t *testing.T) {
 				t.Errorf("CLAIMS.md has no row for %s%d", group, n)
 			}
 		}
-		t.Logf("%s: %d promises: %d by claims here, %d by other tests, %d by documentation", group, promises[group],
-			how[group]["claim"], how[group]["test"], how[group]["document"])
+		t.Logf("%s: %d promises are checked (%d by claims here, %d by other tests) and %d are not", group,
+			promises[group]-how[group]["unchecked"], how[group]["claim"], how[group]["test"], how[group]["unchecked"])
 	}
 }
 
@@ -70,7 +71,8 @@ func TestEveryScenarioIsStaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	tests, staged := testNames(t), 0
-	for line := range strings.Lines(string(text)) {
+	_, scenarios, _ := strings.Cut(string(text), "\n# Scenarios\n")
+	for line := range strings.Lines(scenarios) {
 		m := scenario.FindStringSubmatch(strings.TrimSpace(line))
 		if m == nil {
 			continue
@@ -109,16 +111,36 @@ func judge(r row, tests, claimed map[string]bool) (ways map[string]bool, fault s
 			return ways, "there is no script " + m[1]
 		}
 	}
-	for _, m := range sentence.FindAllStringSubmatch(r.checked, -1) {
-		ways["document"] = true
+	quotations := sentence.FindAllStringSubmatch(r.checked, -1)
+	for _, m := range quotations {
 		if !contains(m[1], m[2]) {
 			return ways, fmt.Sprintf("%s does not say %q", m[1], m[2])
 		}
 	}
-	if len(ways) == 0 {
-		return ways, fmt.Sprintf("%q names nothing that checks it", r.checked)
+	switch unchecked := strings.HasPrefix(r.checked, "not checked; "); {
+	case unchecked && (len(ways) > 0 || len(quotations) == 0):
+		return ways, "a row that is not checked must only quote the documentation"
+	case unchecked:
+		ways["unchecked"] = true
+	case len(ways) == 0:
+		return ways, fmt.Sprintf("%q names no claim, test or script", r.checked)
 	}
 	return ways, ""
+}
+
+func TestQuotationIsNoCheck(t *testing.T) {
+	const quotation = `README.md: "cocache"`
+	for checked, valid := range map[string]bool{
+		quotation:                            false,
+		"not checked; " + quotation:          true,
+		"`TestX`; " + quotation:              true,
+		"not checked; `TestX`; " + quotation: false,
+		"not checked; no reason":             false,
+	} {
+		if _, fault := judge(row{checked: checked}, map[string]bool{"TestX": true}, nil); (fault == "") != valid {
+			t.Errorf("%s: fault %q, want valid = %t", checked, fault, valid)
+		}
+	}
 }
 
 // readRows reads CLAIMS.md; every id may be there once.

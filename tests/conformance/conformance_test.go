@@ -1,7 +1,7 @@
 // Package conformance holds the cache against its promises from outside: the Go
 // API on one side, Redis and a bad wire on the other, nothing of the inside.
 //
-// CLAIMS.md lists every promise with how it is checked. A promise that is
+// CLAIMS.md lists the promises and how each is checked. A promise that is
 // checked here is a claim in one of the tables below, one file per group of
 // promises; each runs over the embedded server in virtual time and over a real
 // Redis of its own in real time, so a claim waits for events, not for moments,
