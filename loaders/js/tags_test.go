@@ -37,7 +37,8 @@ func TestTagsOption(t *testing.T) {
 		`["a", 7]`:          "tags[1]: expected a string, got a number",
 		`["a", , "b"]`:      "tags[1]: expected a string, got undefined",
 		`["\ud800"]`:        "unpaired surrogate",
-		`Array(4294967295)`: "4294967295 tags exceed the limit of 64",
+		`Array(4294967295)`: "tags[0]: expected a string, got undefined",
+		`["a", ""]`:         "tags[1]: a tag must not be empty",
 	} {
 		if _, err := l.Load(t.Context(), loader.Request{Key: tags}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("tags: %s: error %v, want %q", tags, err, want)

@@ -18,27 +18,30 @@ import (
 //	absent-tags/<list>  absent, with those tags
 func RunTags(t *testing.T, open Opener) {
 	l := open(t, options(t))
-	largest := make([]string, loader.MaxTags)
-	for i := range largest {
-		largest[i] = fmt.Sprintf("%0*d", loader.MaxTagBytes, i)
+	numbered := func(n, bytes int) (tags []string) {
+		for i := range n {
+			tags = append(tags, fmt.Sprintf("%0*d", bytes, i))
+		}
+		return tags
 	}
 	for verb, status := range map[string]loader.Status{"tags/": loader.Value, "absent-tags/": loader.Absent} {
-		for _, want := range [][]string{{"org:7"}, {"a b", "日本/é", "{x}"}, largest} {
+		for _, want := range [][]string{{"org:7"}, {"a b", "日本/é", "{x}"}, numbered(loader.MaxTags, loader.MaxTagBytes), numbered(loader.MaxEntryTags, 4)} {
 			got := must(t, l, loader.Request{Key: verb + strings.Join(want, ",")})
 			if got.Status != status || !slices.Equal(got.Tags, want) {
 				t.Errorf("%s: status %d with tags %.20q, want %d with %.20q", verb, got.Status, got.Tags, status, want)
 			}
 		}
-		for list, message := range map[string]string{
-			strings.Repeat("a,", loader.MaxTags) + "a":  "limit of 64",
-			strings.Repeat("a,", 5000) + "a":            "limit of 64",
-			strings.Repeat("a", loader.MaxTagBytes+1):   "257 bytes exceeds the limit of 256",
-			strings.Repeat("é", loader.MaxTagBytes/2+1): "258 bytes exceeds the limit of 256",
-			"a,,b": "must not be empty",
-		} {
-			if e := mustFail(t, l, loader.Request{Key: verb + list}); e.Kind != loader.Failed || !strings.Contains(e.Message, message) {
-				t.Errorf("%s%.20s: error %q, want a failure with %q", verb, list, e, message)
+		if got := must(t, l, loader.Request{Key: verb + strings.Repeat("a,", 5000) + "b"}); !slices.Equal(slices.Compact(got.Tags), []string{"a", "b"}) {
+			t.Errorf("%s: repeated tags became %.20q, want a and b", verb, got.Tags)
+		}
+		// Beyond a limit the load succeeds, and the cache must be able to see the excess.
+		for _, tags := range [][]string{numbered(5000, 4), numbered(1, loader.MaxTagBytes+1), {"a", strings.Repeat("é", loader.MaxTagBytes)}} {
+			if got := must(t, l, loader.Request{Key: verb + strings.Join(tags, ",")}); got.Status != status || loader.CheckTags(got.Tags...) == nil {
+				t.Errorf("%s%.20s: status %d with %d tags within the limits", verb, tags[0], got.Status, len(got.Tags))
 			}
+		}
+		if e := mustFail(t, l, loader.Request{Key: verb + "a,,b"}); e.Kind != loader.Failed || !strings.Contains(e.Message, "must not be empty") {
+			t.Errorf("%s with an empty tag: error %q", verb, e)
 		}
 	}
 

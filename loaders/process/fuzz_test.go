@@ -3,6 +3,7 @@ package process
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,7 +52,7 @@ func FuzzResult(f *testing.F) {
 		}
 		validTTL := r.TTL == 0 || r.TTL == loader.Forever || r.TTL >= time.Millisecond
 		if !bytes.Equal(r.Value, reply.GetValue().GetData()) || int64(len(r.Value)) > spec.MaxOutput || !validTTL ||
-			len(r.ContentType) > maxContentType || !printable(r.ContentType) || loader.CheckTags(r.Tags...) != nil {
+			len(r.ContentType) > maxContentType || !printable(r.ContentType) || slices.Contains(r.Tags, "") {
 			t.Fatalf("result = %+v", r)
 		}
 	})

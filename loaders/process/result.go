@@ -1,11 +1,13 @@
 package process
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/process/loaderv1"
 )
@@ -27,8 +29,8 @@ func result(spec *Spec, r *loaderv1.Result) (loader.Result, error) {
 		if err != nil {
 			return loader.Result{}, err
 		}
-		tags := outcome.Absent.GetTags()
-		if err := loader.CheckTags(tags...); err != nil {
+		tags, err := taglist.Of(slices.Values(outcome.Absent.GetTags()))
+		if err != nil {
 			return loader.Result{}, loader.Failf("%v", err)
 		}
 		return loader.Result{Status: loader.Absent, TTL: keep, Version: outcome.Absent.GetVersion(), Tags: tags}, nil
@@ -48,14 +50,14 @@ func value(spec *Spec, v *loaderv1.Value) (loader.Result, error) {
 	if err := checkContentType(v.GetContentType()); err != nil {
 		return loader.Result{}, err
 	}
-	if err := loader.CheckTags(v.GetTags()...); err != nil {
+	tags, err := taglist.Of(slices.Values(v.GetTags()))
+	if err != nil {
 		return loader.Result{}, loader.Failf("%v", err)
 	}
-	r := loader.Result{Value: v.GetData(), Version: v.GetVersion(), ContentType: v.GetContentType(), NoStore: v.GetNoStore(), Tags: v.GetTags()}
+	r := loader.Result{Value: v.GetData(), Version: v.GetVersion(), ContentType: v.GetContentType(), NoStore: v.GetNoStore(), Tags: tags}
 	if r.NoStore {
 		return r, nil
 	}
-	var err error
 	r.TTL, err = ttl(v.GetTtl())
 	return r, err
 }

@@ -2,10 +2,12 @@ package wasm
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/budget"
+	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
 	"github.com/cocache/cocache/runtime/loader"
@@ -163,8 +165,8 @@ func result(spec *Spec, a *abi.Answer) (loader.Result, error) {
 		return loader.Result{}, err
 	}
 	r := loader.Result{Status: loader.Absent, Version: a.Version}
-	if r.Tags, err = tagsOf(a); err != nil {
-		return loader.Result{}, err
+	if r.Tags, err = taglist.Of(slices.Values(a.Tags)); err != nil {
+		return loader.Result{}, loader.Failf("%v", err)
 	}
 	if a.Status != abi.StatusAbsent {
 		r.Status, r.ContentType = loader.Value, contentType

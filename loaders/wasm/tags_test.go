@@ -17,8 +17,8 @@ func TestSDKTagsAndGetContext(t *testing.T) {
 }
 
 func TestABITagLimitsMatchTheCache(t *testing.T) {
-	if abi.MaxTags != loader.MaxTags || abi.MaxTagBytes != loader.MaxTagBytes {
-		t.Errorf("the ABI allows %d tags of %d bytes, the cache %d of %d", abi.MaxTags, abi.MaxTagBytes, loader.MaxTags, loader.MaxTagBytes)
+	if abi.MaxEntryTags != loader.MaxEntryTags || abi.MaxTagBytes != loader.MaxTagBytes {
+		t.Errorf("the ABI allows %d tags of %d bytes, the cache %d of %d", abi.MaxEntryTags, abi.MaxTagBytes, loader.MaxEntryTags, loader.MaxTagBytes)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -26,6 +27,11 @@ type tagStage struct {
 func (s tagStage) Bookmark(ctx context.Context) (l1.Bookmark, error) {
 	defer s.enter("bookmark")()
 	return s.TagL1.Bookmark(ctx)
+}
+
+func (s tagStage) CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error {
+	defer s.enter("witness")()
+	return s.TagL1.CheckWitnesses(ctx, witnesses)
 }
 
 func (s tagStage) TagIDs(ctx context.Context, tags []string, keep time.Duration) ([]string, error) {
@@ -375,17 +381,18 @@ func TestEntryWithUnknownTagsIsAMiss(t *testing.T) {
 
 func TestInvalidTags(t *testing.T) {
 	invalid := map[string][]string{
-		"65 tags exceed the limit of 64":              slices.Repeat([]string{"t"}, 65),
+		"4097 tags exceed the limit of 4096":          numberedTags(loader.MaxEntryTags + 1),
 		"a tag of 257 bytes exceeds the limit of 256": {strings.Repeat("t", 257)},
 		"a tag must not be empty":                     {"t", ""},
 	}
 	for want, tags := range invalid {
 		bubble(t, func(w *world) {
 			a := w.instance(tagged, returning(loader.Result{Value: []byte("v"), Tags: tags}))
-			if _, err := a.Get(ctx, "k"); !errors.As(err, new(*loader.Error)) || !strings.Contains(err.Error(), want) {
-				t.Errorf("get: %v, want %q", err, want)
+			_, err := a.Get(ctx, "k")
+			if failed := errors.As(err, new(*loader.Error)) && strings.Contains(err.Error(), want); failed != slices.Contains(tags, "") {
+				t.Errorf("get with %q: %v, want an error only for an empty tag", want, err)
 			}
-			err := a.Put(ctx, "k", []byte("v"), cache.PutOptions{Tags: cache.NewTags(tags...)})
+			err = a.Put(ctx, "k", []byte("v"), cache.PutOptions{Tags: cache.NewTags(tags...)})
 			if !errors.As(err, new(*cache.InvalidError)) || !strings.Contains(err.Error(), want) {
 				t.Errorf("put: %v, want %q", err, want)
 			}

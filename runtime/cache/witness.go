@@ -148,7 +148,8 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 		}
 		return
 	}
-	l.basis.witnesses = append(witness.OfTags(l.tiers.Self.Name, tags), deps.Witnesses...)
+	deps = deps.With(l.tiers.Self.Name, tags)
+	l.basis.witnesses = deps.Witnesses
 	l.basis.guard = l.tiers.Registry.Guard(l.since, l.basis.witnesses)
 	if deps.Untracked != nil {
 		l.logUntracked(deps.Untracked)

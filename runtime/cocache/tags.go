@@ -14,8 +14,8 @@ import (
 // that is a value or [ErrNotFound]. ctx must derive from the loader's context, and the
 // cache must set CacheOptions.Tags. Outside a loader, AddTags does nothing.
 //
-// The load fails if it was not asked for key, if the key gets more than 64 tags, or if a
-// tag is empty or longer than 256 bytes.
+// The load fails if it was not asked for key, or if a tag is empty. A result with more than
+// 4,096 distinct tags, or with one longer than 256 bytes, is returned but not cached.
 func AddTags(ctx context.Context, key string, tags []string) {
 	added, ok := ctx.Value(addedTagsKey{}).(*addedTags)
 	if !ok {

@@ -1,6 +1,7 @@
 package l1
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -115,4 +116,103 @@ var tagBehaviours = []behaviour{
 		w.put("k", value("v"))
 		w.expectWitness(present, ErrWitnessChanged)
 	}},
+	{"a retained entry keeps its lineage through leases and renewals", func(w *world) {
+		first := w.retained("k", 7)
+		w.expectWitness(first, nil)
+		token := w.leaseOf("k")
+		w.expectWitness(first, nil)
+		if err := w.a.Release(ctx, "k", token); err != nil {
+			w.Fatal(err)
+		}
+		w.expectWitness(first, nil)
+		for range 2 {
+			renewed := w.renew("k", 7)
+			w.expectWitness(first, ErrWitnessRenewed)
+			w.expectWitness(entry.Witness{Name: "k", ID: string(renewed.RenewalID[:])}, nil)
+		}
+		if left, _ := w.do("PTTL", w.a.prefix+"k").AsInt64(); left < time.Hour.Milliseconds()/2 {
+			w.Errorf("the key stays for %d ms, want about an hour", left)
+		}
+	}},
+	{"a new version ends the lineage", func(w *world) {
+		first := w.retained("k", 7)
+		w.renew("k", 8)
+		w.expectWitness(first, ErrWitnessChanged)
+	}},
+	{"a stale copy is neither retained nor renewed", func(w *world) {
+		w.put("k", value("v"))
+		id := w.entry("k").WriteID
+		first := entry.Witness{Namespace: w.a.name, Name: "k", ID: string(id[:])}
+		w.a.Invalidate(ctx, []string{"k"}, Remains{StaleTTL: time.Minute})
+		token := w.leaseOf("k")
+		w.do("SETRANGE", w.a.prefix+"k", "108", "999999999999998") // as if the clock had been set back
+		w.expectWitness(first, ErrWitnessChanged)
+		if filled, err := w.a.Fill(ctx, "k", token, Fill{State: entry.Value, TTL: time.Minute, Renews: true}); err != nil || !filled.Stored {
+			w.Fatal(filled, err)
+		}
+		w.expectWitness(first, ErrWitnessChanged)
+	}},
+	{"only the revision that was read is expired or discarded", func(w *world) {
+		w.put("k", value("old"))
+		outlines, err := w.a.Outlines(ctx, []string{"missing", "k"})
+		if err != nil || len(outlines) != 1 {
+			w.Fatal(outlines, err)
+		}
+		w.put("k", value("new"))
+		remainders := []entry.Entry{{State: entry.Tombstone}}
+		discarded, err := w.a.DiscardAll(ctx, outlines, remainders)
+		err = cmp.Or(err, w.a.ExpireAll(ctx, []string{"k"}, []Revision{RevisionOf(&outlines[0].Entry)}, time.Minute)[0])
+		if reading, _ := w.a.Read(ctx, "k", Ask{}); discarded != 0 || err != nil || reading.Entry.Payload != "new" {
+			w.Errorf("discarded %d with error %v, and left %+v", discarded, err, reading)
+		}
+		outlines, _ = w.a.Outlines(ctx, []string{"k"})
+		if discarded, err := w.a.DiscardAll(ctx, outlines, remainders); discarded != 1 || err != nil {
+			w.Errorf("discarded %d with error %v, want 1", discarded, err)
+		}
+	}},
+}
+
+// retained stores a value, retains it for an hour, and expires it. It returns the value's witness.
+func (w *world) retained(key string, version uint64) entry.Witness {
+	w.Helper()
+	f := value("v")
+	f.Version = version
+	w.put(key, f)
+	e := w.entry(key)
+	witness := entry.Witness{Namespace: w.a.name, Name: key, ID: string(e.WriteID[:])}
+	if err := w.b.RetainWitnesses(ctx, []entry.Witness{witness}, time.Hour); err != nil {
+		w.Fatal(err)
+	}
+	w.expire(key)
+	return witness
+}
+
+func (w *world) expire(key string) {
+	w.Helper()
+	e := w.entry(key)
+	if err := w.a.ExpireAll(ctx, []string{key}, []Revision{RevisionOf(&e)}, 0)[0]; err != nil {
+		w.Fatal(err)
+	}
+}
+
+func (w *world) leaseOf(key string) entry.Token {
+	w.Helper()
+	reading, err := w.a.Read(ctx, key, Ask{Lease: true, LeaseTTL: time.Minute})
+	if err != nil || reading.Kind != Leased {
+		w.Fatalf("read %q: %+v, %v; want the lease", key, reading, err)
+	}
+	return reading.Token
+}
+
+// renew loads an expired key again, and expires the result.
+func (w *world) renew(key string, version uint64) Filled {
+	w.Helper()
+	filled, err := w.a.Fill(ctx, key, w.leaseOf(key), Fill{State: entry.Value, TTL: time.Minute, Version: version, Versions: true, Renews: true})
+	if err != nil || !filled.Stored {
+		w.Fatalf("fill %q: %+v, %v", key, filled, err)
+	}
+	if filled.RenewalID != (entry.Token{}) {
+		w.expire(key)
+	}
+	return filled
 }

@@ -164,7 +164,7 @@ func (t *Tier) Resize(o Options) {
 func size(key string, c *Copy) int64 {
 	bytes := len(key) + len(c.Value)
 	if c.Marks != nil {
-		bytes += len(c.Marks.ContentType)
+		bytes += len(c.Marks.ContentType) + c.Marks.Guard.Size()
 	}
 	return int64(bytes)
 }

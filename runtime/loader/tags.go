@@ -3,18 +3,25 @@ package loader
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
-// Limits on the tags of one result.
+// Limits on the tags of one entry. A loaded result that exceeds them is served but not cached.
 const (
-	MaxTags     = 64
-	MaxTagBytes = 256
+	// MaxEntryTags counts distinct tags, including those inherited from dependencies.
+	MaxEntryTags = 4096
+	MaxTagBytes  = 256
 )
 
-// CheckTags returns an error if there are too many tags, or if one is empty or too long.
+// MaxTags is the number of tags that every release accepts. The current limit is MaxEntryTags.
+const MaxTags = 64
+
+// CheckTags returns an error if there are too many distinct tags, or if one is empty or too long.
 func CheckTags(tags ...string) error {
-	if len(tags) > MaxTags {
-		return fmt.Errorf("%d tags exceed the limit of %d", len(tags), MaxTags)
+	if len(tags) > MaxEntryTags {
+		if n := len(slices.Compact(slices.Sorted(slices.Values(tags)))); n > MaxEntryTags {
+			return fmt.Errorf("%d tags exceed the limit of %d", n, MaxEntryTags)
+		}
 	}
 	for _, tag := range tags {
 		if tag == "" {

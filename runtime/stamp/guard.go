@@ -29,6 +29,14 @@ func (g *Guard) Watch(t *Table, key string) {
 	g.stripes = append(g.stripes, &t.stripes()[t.Note(key).stripe].count)
 }
 
+// Size returns the bytes of memory that grow with the number of watched keys.
+func (g *Guard) Size() int {
+	if g == nil {
+		return 0
+	}
+	return len(g.stripes) * 8
+}
+
 // Break records that the value depends on something that cannot be watched, so the Guard
 // never holds. It must not be called once the Guard is shared.
 func (g *Guard) Break() { g.incomplete = true }

@@ -94,10 +94,13 @@ const (
 	TLVTag uint16 = 3
 )
 
-// Limits on the tags of one result. A result that exceeds them is an error.
+// Limits on the tags of one result. A result that exceeds them is served but not cached.
 const (
-	MaxTags     = 64
-	MaxTagBytes = 256
+	// MaxEntryTags counts distinct tags.
+	MaxEntryTags = 4096
+	MaxTagBytes  = 256
+	// MaxTags is the number of tags that every release accepts.
+	MaxTags = 64
 )
 
 // Kinds of SQL values. A value is its kind (1 byte), the size of its data (4 bytes) and the data.

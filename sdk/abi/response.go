@@ -14,8 +14,8 @@ type Answer struct {
 	// ContentType and Code are the TLVs of those types, nil when not given.
 	// After DecodeResponse they point into the frame.
 	ContentType, Code []byte
-	// Tags point into the frame after DecodeResponse, which keeps at most
-	// MaxTags+1 of them: enough for the host to see that there are too many.
+	// Tags point into the frame after DecodeResponse, which drops repeated ones and keeps
+	// at most MaxEntryTags+1: enough for the host to see that there are too many.
 	Tags [][]byte
 }
 
@@ -133,6 +133,7 @@ func (a *Answer) checkStatus() error {
 }
 
 func (a *Answer) decodeTLVs(b []byte) error {
+	tags := map[string]bool{}
 	for len(b) > 0 {
 		if len(b) < TLVHeader {
 			return frameError("an answer ends inside a TLV")
@@ -146,7 +147,7 @@ func (a *Answer) decodeTLVs(b []byte) error {
 		if size > uint64(len(b)) {
 			return frameError("a TLV's size is out of range")
 		}
-		if err := a.takeTLV(kind, b[:size:size]); err != nil {
+		if err := a.takeTLV(kind, b[:size:size], tags); err != nil {
 			return err
 		}
 		b = b[size:]
@@ -154,7 +155,7 @@ func (a *Answer) decodeTLVs(b []byte) error {
 	return nil
 }
 
-func (a *Answer) takeTLV(kind uint16, value []byte) error {
+func (a *Answer) takeTLV(kind uint16, value []byte, tags map[string]bool) error {
 	var field *[]byte
 	switch kind {
 	case TLVContentType:
@@ -162,8 +163,8 @@ func (a *Answer) takeTLV(kind uint16, value []byte) error {
 	case TLVErrorCode:
 		field = &a.Code
 	case TLVTag:
-		if len(a.Tags) <= MaxTags {
-			a.Tags = append(a.Tags, value)
+		if len(a.Tags) <= MaxEntryTags && !tags[string(value)] {
+			a.Tags, tags[string(value)] = append(a.Tags, value), true
 		}
 		return nil
 	default:

@@ -33,9 +33,10 @@ export const TLV_CONTENT_TYPE: u32 = 1;
 export const TLV_ERROR_CODE: u32 = 2;
 export const TLV_TAG: u32 = 3;
 
-// Limits on the tags of one result. A result that exceeds them is an error.
-export const MAX_TAGS: u32 = 64;
+// Limits on the tags of one result. A result that exceeds them is served but not cached.
+export const MAX_ENTRY_TAGS: u32 = 4096;
 export const MAX_TAG_BYTES: u32 = 256;
+export const MAX_TAGS: u32 = 64;
 
 // Kinds of SQL values. A value is its kind (1 byte), the size of its data (4 bytes) and the data. The data is text, except for null, bytes and arrays, whose data is a sequence of values.
 export const VALUE_NULL: u32 = 0;

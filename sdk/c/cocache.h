@@ -55,9 +55,10 @@
 #define COCACHE_TLV_ERROR_CODE 2u
 #define COCACHE_TLV_TAG 3u
 
-/* Limits on the tags of one result. A result that exceeds them is an error. */
-#define COCACHE_MAX_TAGS 64u
+/* Limits on the tags of one result. A result that exceeds them is served but not cached. */
+#define COCACHE_MAX_ENTRY_TAGS 4096u
 #define COCACHE_MAX_TAG_BYTES 256u
+#define COCACHE_MAX_TAGS 64u
 
 /* Kinds of SQL values. A value is its kind (1 byte), the size of its data (4 bytes) and the data. The data is text, except for null, bytes and arrays, whose data is a sequence of values. */
 #define COCACHE_VALUE_NULL 0u

@@ -15,7 +15,7 @@ export interface Stored {
   ttl?: string
   /** Orders the values of a key: 1 to 18446744073709551615. */
   version?: bigint | string | number
-  /** Tags by which it can be invalidated, in a namespace with tags: true. At most 64, of 1 to 256 bytes each. */
+  /** Tags by which it can be invalidated, in a namespace with tags: true. With more than 4,096, or one over 256 bytes, the result is not cached. */
   tags?: readonly string[]
   /** The media type of a value with the raw codec. */
   contentType?: string

@@ -48,6 +48,13 @@ func (f *fleet) testTags(t *testing.T) {
 	expect(t, f.a, "GET derived/keys/org.1", "", "200 3")
 }
 
+func rowTags(n int) (tags []string) {
+	for i := range n {
+		tags = append(tags, fmt.Sprint("row:", i))
+	}
+	return tags
+}
+
 func (f *fleet) testTaggedPuts(t *testing.T) {
 	for _, invalidation := range []struct{ header, path string }{
 		{"first,  second\t,,", "tags/second"},
@@ -56,6 +63,7 @@ func (f *fleet) testTaggedPuts(t *testing.T) {
 		{"größe", "tags/gr%C3%B6%C3%9Fe"},
 		{"..", "tags-b64/Li4"},
 		{strings.Repeat("t,", 63) + strings.Repeat("t", 256), "tags/" + strings.Repeat("t", 256)},
+		{strings.Join(rowTags(1000), ","), "tags/row:999"},
 	} {
 		expect(t, f.a, "PUT tagged/keys/put", "1", "204", "Cocache-Tags: "+invalidation.header)
 		expect(t, f.b, "GET tagged/keys/put", "", "200 1", latest)
@@ -83,7 +91,7 @@ func (f *fleet) testTagErrors(t *testing.T) {
 	long, tags := strings.Repeat("t", 257), func(n int) string { return `{"tags":["t"` + strings.Repeat(`,"t"`, n-1) + `]}` }
 	for _, test := range []struct{ request, body, header, code, detail string }{
 		{"PUT tagged/keys/refused", "1", "Cocache-Tags: " + long, "invalid-tag", "limit of 256"},
-		{"PUT tagged/keys/refused", "1", "Cocache-Tags: " + strings.Repeat("t,", 65), "invalid-tag", "limit of 64"},
+		{"PUT tagged/keys/refused", "1", "Cocache-Tags: " + strings.Join(rowTags(4097), ","), "invalid-tag", "limit of 4096"},
 		{"PUT tagged/keys/refused", "1", "Cocache-Tags: 100%", "invalid-tag", "%25"},
 		{"PUT plain/keys/refused", "1", "Cocache-Tags: t", "invalid-tag", "tags: true"},
 		{"PUT store/keys/refused", "1", "Cocache-Tags: t", "invalid-tag", "type cache"},

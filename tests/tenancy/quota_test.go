@@ -218,3 +218,20 @@ func (f *fleet) testLoads(t *testing.T) { f.checkLoads(t, "loaded") }
 
 // The values are tiny; their tags take the space.
 func (f *fleet) testTags(t *testing.T) { f.checkLoads(t, "tagged") }
+
+func (f *fleet) testSweep(t *testing.T) {
+	f.do(t, 0, http.StatusNoContent, "PUT seasons/keys/kept", "valid", "Cocache-Tags: winter")
+	for i := range 2 * quota / valueSize {
+		f.do(t, 0, http.StatusOK, "GET seasons/keys/spring-"+strconv.Itoa(i), "")
+	}
+	large := strings.Repeat("v", quota*3/4)
+	f.do(t, 0, full, "PUT seasons/keys/large", large)
+	f.do(t, 1, http.StatusNoContent, "DELETE seasons/tags/spring", "")
+	servicetest.Eventually(t, "obsolete entries make room", func() bool {
+		response, _ := f.try(0, "PUT seasons/keys/large", large)
+		return response.Status == http.StatusNoContent
+	})
+	if got := f.do(t, 2, http.StatusOK, "GET seasons/keys/kept", "").Body; got != "valid" {
+		t.Errorf("a valid entry became %.20q", got)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker/wire"
 	"github.com/cocache/cocache/runtime/loader"
@@ -19,9 +20,9 @@ const (
 	// wait in the worker.
 	maxQuestions = 64
 	// maxList is how many items a list may have that is no list of results.
-	maxList = 1 << 10
+	maxList = taglist.MaxLen
 	// aside is what may come with each value: a message, a content type, tags.
-	aside = 4<<10 + loader.MaxTags*(2+loader.MaxTagBytes)
+	aside = 4<<10 + taglist.MaxBytes
 )
 
 // Inspect reports what the script exports.

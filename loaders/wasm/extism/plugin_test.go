@@ -59,7 +59,7 @@ func TestResults(t *testing.T) {
 		{key: "set/cocache.content-type/a\nb", err: failed(`var cocache.content-type is "a\nb"; expected at most 127 printable ASCII characters`)},
 		{key: "set/cocache.tags/org:7\na, b\n", want: loader.Result{Value: set, Tags: []string{"org:7", "a, b"}}},
 		{key: "set/cocache.tags/a\n\nb", err: failed("var cocache.tags: a tag must not be empty")},
-		{key: "set/cocache.tags/" + strings.Repeat("a\n", 65), err: failed("var cocache.tags: 65 tags exceed the limit of 64")},
+		{key: "set/cocache.tags/" + strings.Repeat("a\n", 65), want: loader.Result{Value: set, Tags: []string{"a"}}},
 		{key: "config/greeting", want: loader.Result{Value: []byte("hello")}},
 		{key: "config/empty", want: loader.Result{}},
 		{key: "config/key", want: loader.Result{}}, // that of a secret

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -97,12 +98,8 @@ func parseTags(text string) ([]string, error) {
 	if text == "" {
 		return nil, nil
 	}
-	text = strings.TrimSuffix(text, "\n")
-	if n := strings.Count(text, "\n") + 1; n > loader.MaxTags {
-		return nil, loader.Failf("var %s: %d tags exceed the limit of %d", Tags, n, loader.MaxTags)
-	}
-	tags := strings.Split(text, "\n")
-	if err := loader.CheckTags(tags...); err != nil {
+	tags, err := taglist.Of(strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n"))
+	if err != nil {
 		return nil, loader.Failf("var %s: %v", Tags, err)
 	}
 	return tags, nil

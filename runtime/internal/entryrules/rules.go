@@ -4,6 +4,7 @@ package entryrules
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/runtime/codec"
@@ -28,8 +29,8 @@ func (r *Rules) Loaded(res loader.Result) (l1.Fill, error) {
 	if res.Status != loader.Value && res.Status != loader.Absent {
 		return l1.Fill{}, loader.Failf("unknown status %d", res.Status)
 	}
-	if err := loader.CheckTags(res.Tags...); err != nil {
-		return l1.Fill{}, loader.Failf("tags: %v", err)
+	if slices.Contains(res.Tags, "") { // tags beyond the limits only keep the result out of the cache
+		return l1.Fill{}, loader.Failf("tags: %v", loader.CheckTags(""))
 	}
 	if res.Status == loader.Absent {
 		return l1.Fill{State: entry.Negative, TTL: ttl, Version: res.Version, Versions: r.Policy.Type.Versioned(),

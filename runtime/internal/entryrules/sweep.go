@@ -17,7 +17,9 @@ func (r *Rules) Swept(o *l1.Outline, obsolete bool) (remainder entry.Entry, ok b
 		remainder.Floor, remainder.FloorUntil = e.Floor, e.FloorUntil
 	}
 	switch {
-	case e.State == entry.Value && o.Now-e.Until >= r.Policy.Grace().Milliseconds() && !obsolete:
+	case e.State == entry.Negative && e.Until <= o.Now: // it has no value, and may be a remainder
+		return entry.Entry{}, false
+	case e.State == entry.Value && o.Now-e.Until >= r.Policy.Grace().Milliseconds():
 		if e.RetainedUntil > o.Now { // dependents need only its identity (I26)
 			remainder.State, remainder.RetainedUntil = entry.Negative, e.RetainedUntil
 			remainder.Version, remainder.WriteID = e.Version, e.WriteID

@@ -8,26 +8,30 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
-// Limits on the dependencies of one loader call, including those that it inherits.
+// Limits on the keys that one loader call depends on, including those that it inherits. Inherited
+// tags count toward loader.MaxEntryTags instead.
 const (
 	MaxInputs     = 256
-	MaxInputBytes = 64 << 10 // of their keys and tags
+	MaxInputBytes = 64 << 10 // of those keys
 )
 
 // Inputs collects the dependencies of one loader call. It is safe for concurrent use.
 type Inputs struct {
 	mu      sync.Mutex
 	deps    Dependencies
-	bytes   int
-	expires time.Time // of the first input to expire; zero: never
+	seen    map[entry.Witness]bool // the elements of deps.Witnesses
+	bytes   int                    // of keys
+	expires time.Time              // of the first input to expire; zero: never
 }
 
 // Dependencies are the inputs of a finished loader call.
 type Dependencies struct {
 	Witnesses []entry.Witness
+	tags      int           // among Witnesses
 	TTL       time.Duration // the result must not outlive this
 	// NotInL1 reports that an input is not in L1, so no other instance could verify it.
 	NotInL1 bool
@@ -43,20 +47,56 @@ func (in *Inputs) Add(ttl time.Duration, inL1 bool, witnesses ...entry.Witness) 
 	if expires := time.Now().Add(ttl); ttl != policy.Forever && (in.expires.IsZero() || expires.Before(in.expires)) {
 		in.expires = expires
 	}
+	if in.seen == nil {
+		in.seen = map[entry.Witness]bool{}
+	}
 	for _, w := range witnesses {
-		if slices.Contains(in.deps.Witnesses, w) {
+		if in.seen[w] {
 			continue
 		}
-		if in.bytes += len(w.Name); len(in.deps.Witnesses) == MaxInputs || in.bytes > MaxInputBytes {
-			in.deps.Untracked = errTooManyInputs
+		if err := in.count(w); err != nil {
+			in.deps.Untracked = err
 			return
 		}
 		w.Namespace, w.Name, w.ID = strings.Clone(w.Namespace), strings.Clone(w.Name), strings.Clone(w.ID) // do not retain the input's value
-		in.deps.Witnesses = append(in.deps.Witnesses, w)
+		in.deps.Witnesses, in.seen[w] = append(in.deps.Witnesses, w), true
 	}
 }
 
-var errTooManyInputs = fmt.Errorf("its dependencies exceed the limit of %d keys and tags, or %d bytes", MaxInputs, MaxInputBytes)
+// count adds a new witness to the totals, unless it exceeds a limit.
+func (in *Inputs) count(w entry.Witness) error {
+	switch {
+	case w.Tag && in.deps.tags == loader.MaxEntryTags:
+		return errTooManyTags
+	case w.Tag:
+		in.deps.tags++
+	case len(in.deps.Witnesses)-in.deps.tags == MaxInputs, in.bytes+len(w.Name) > MaxInputBytes:
+		return errTooManyInputs
+	default:
+		in.bytes += len(w.Name)
+	}
+	return nil
+}
+
+var (
+	errTooManyInputs = fmt.Errorf("its dependencies exceed the limit of %d keys, or %d bytes", MaxInputs, MaxInputBytes)
+	errTooManyTags   = fmt.Errorf("its tags, including inherited ones, exceed the limit of %d", loader.MaxEntryTags)
+	errTagTooLong    = fmt.Errorf("one of its tags exceeds the limit of %d bytes", loader.MaxTagBytes)
+)
+
+// With returns the dependencies of one result of the call, which start with its own tags. Those
+// have no IDs yet. If they exceed a limit, they are omitted and the result is Untracked.
+func (d Dependencies) With(namespace string, tags []string) Dependencies {
+	switch own := OfTags(namespace, tags); {
+	case len(own)+d.tags > loader.MaxEntryTags:
+		d.Untracked = errTooManyTags
+	case slices.ContainsFunc(tags, func(tag string) bool { return len(tag) > loader.MaxTagBytes }):
+		d.Untracked = errTagTooLong
+	default:
+		d.Witnesses, d.tags = append(own, d.Witnesses...), d.tags+len(own)
+	}
+	return d
+}
 
 // Fail records an input that cannot be tracked.
 func (in *Inputs) Fail(reason error) {

@@ -536,7 +536,7 @@ type Value struct {
 	ContentType string `protobuf:"bytes,4,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
 	// Hand the value to its readers and keep it nowhere.
 	NoStore bool `protobuf:"varint,5,opt,name=no_store,json=noStore,proto3" json:"no_store,omitempty"`
-	// Tags by which the value can be invalidated: at most 64, of 1 to 256 bytes each.
+	// Tags by which the value can be invalidated. With more than 4,096, or one over 256 bytes, it is not cached.
 	Tags          []string `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -30,6 +30,14 @@ namespaces:
       js:
         inline: |
           export const load = (key, ctx) => ctx.value("v", { tags: Array.from({ length: 16 }, (_, i) => `${key}-${i}`.padEnd(64)) })
+  seasons:
+    codec: string
+    tags: true
+    storage: *quota
+    loader:
+      js:
+        inline: |
+          export const load = (key, ctx) => ctx.value(key.padEnd(4096, "x"), { tags: [key.split("-")[0]] })
   logs:
     loader:
       js: { file: chatty.js }

@@ -3,9 +3,11 @@ package wire
 import (
 	"log/slog"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -187,10 +189,12 @@ func (c *coder) outcome(o *loader.Outcome) {
 	c.uint(&o.Result.Version)
 	c.text(&o.Result.ContentType)
 	c.flag(&o.Result.NoStore)
-	if list(c, &o.Result.Tags, c.text); len(o.Result.Tags) == 0 {
-		o.Result.Tags = nil
+	list(c, &o.Result.Tags, c.text)
+	var err error
+	if c.reading { // the worker is not trusted to have bounded them
+		o.Result.Tags, err = taglist.Of(slices.Values(o.Result.Tags))
 	}
-	if o.Result.Status > loader.Absent || o.Result.TTL < 0 || loader.CheckTags(o.Result.Tags...) != nil {
+	if o.Result.Status > loader.Absent || o.Result.TTL < 0 || err != nil {
 		c.fail()
 	}
 }
