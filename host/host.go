@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
@@ -62,8 +63,9 @@ type Host struct {
 	now     atomic.Pointer[generation]
 	reloads *reloads
 
-	replicas  atomic.Pointer[[]replica]
-	verifying sync.Map // names of the namespaces that are being verified
+	replicas   atomic.Pointer[[]replica]
+	watermarks cdc.Watermarks
+	verifying  sync.Map // names of the namespaces that are being verified
 }
 
 // Options of a Host.

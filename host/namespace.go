@@ -39,7 +39,7 @@ type namespace struct {
 func (h *Host) openNamespace(ctx context.Context, ns config.Namespace, s *loading.Source, instead *namespace, lazy bool) (*namespace, error) {
 	n := &namespace{cfg: ns}
 	o := cache.Options{Name: ns.Name, Policy: ns.Policy, Logger: h.log, Feed: h.feed, Group: &h.group, Lazy: lazy,
-		Loader: h.o.Tracer.Loader(ns.Name, s.Loader()), Caused: h.o.Tracer.Caused, LoadFailed: s.LogFailure}
+		Loader: h.o.Tracer.Loader(ns.Name, s.Loader()), Caused: h.o.Tracer.Caused, LoadFailed: s.LogFailure, LagLimits: h.lagLimits(ns)}
 	if instead != nil {
 		n.in, n.node, n.failed, n.times, o.Instead = instead.in, instead.node, instead.failed, instead.times, instead.space
 	} else {

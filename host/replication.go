@@ -21,19 +21,21 @@ const (
 	// replicationStartWait is how long a starting instance waits for its consumers, so that the first
 	// sweep normally precedes the first read.
 	replicationStartWait = 2 * time.Second
-	// maxReplicationLag is the lag beyond which an instance reports that it is degraded.
+	// maxReplicationLag is the lag beyond which an instance reports that it is degraded, unless
+	// max-lag is lower.
 	maxReplicationLag = 30 * time.Second
 )
 
 // replica consumes the changes of one database.
 type replica struct {
 	source cdc.Source
+	maxLag time.Duration // the lag beyond which the instance is degraded
 	*cdc.Consumer
 }
 
 // replicationSource returns a database's stream with the rules that name it, and each rule's position.
 func replicationSource(cfg *config.Config, d config.Database) (s cdc.Source, positions []config.Fault) {
-	s = cdc.Source{Name: d.Name, URL: cmp.Or(d.Replication.URL, d.URL), Publication: d.Replication.Publication, Slot: d.Replication.Slot}
+	s = cdc.Source{Name: d.Name, URL: cmp.Or(d.Replication.URL, d.URL), LoaderURL: d.URL, Publication: d.Replication.Publication, Slot: d.Replication.Slot}
 	for _, ns := range cfg.Namespaces {
 		for _, rule := range cmp.Or(ns.InvalidateOn, new(config.InvalidateOn)).Rules {
 			if rule.Database != d.Name {
@@ -49,6 +51,16 @@ func replicationSource(cfg *config.Config, d config.Database) (s cdc.Source, pos
 	return s, positions
 }
 
+// lagLimits returns the max-lag of each database that a namespace depends on.
+func (h *Host) lagLimits(ns config.Namespace) (limits []cache.LagLimit) {
+	for _, l := range cmp.Or(ns.LagLimits, new(config.LagLimits)).Limits {
+		d := l.Database
+		limits = append(limits, cache.LagLimit{Source: "database " + d.Name, Watermark: h.watermarks.Of(d.Name, l.Namespace),
+			Max: d.Replication.MaxLag, Fail: d.Replication.FailOnMaxLag})
+	}
+	return limits
+}
+
 func (h *Host) currentReplicas() []replica {
 	if all := h.replicas.Load(); all != nil {
 		return *all
@@ -60,10 +72,12 @@ func (h *Host) currentReplicas() []replica {
 // those whose settings and rules are unchanged. The caller holds the reload lock.
 func (h *Host) replicate(cfg *config.Config) {
 	var sources []cdc.Source
+	maxLags := map[string]time.Duration{}
 	for _, d := range cfg.Databases {
 		if d.Replication.Slot != "" {
 			source, _ := replicationSource(cfg, d)
 			sources = append(sources, source)
+			maxLags[d.Name] = min(cmp.Or(d.Replication.MaxLag, maxReplicationLag), maxReplicationLag)
 		}
 	}
 	next := make([]replica, len(sources))
@@ -80,8 +94,9 @@ func (h *Host) replicate(cfg *config.Config) {
 	}
 	for i, source := range sources {
 		if next[i].Consumer == nil {
-			next[i] = replica{source, cdc.Start(source, h.withCache, cdc.RedisStore(h.redis, source), h.log)}
+			next[i] = replica{source: source, Consumer: cdc.Start(source, h.withCache, cdc.RedisStore(h.redis, source), &h.watermarks, h.log)}
 		}
+		next[i].maxLag = maxLags[source.Name]
 	}
 	h.replicas.Store(&next)
 }
@@ -126,7 +141,7 @@ func (h *Host) addReplication(status admin.Status) admin.Status {
 	for _, r := range h.currentReplicas() {
 		s := r.Status()
 		d := admin.ReplicatedDatabase{Database: r.source.Name, Slot: r.source.Slot, State: string(s.State), Up: s.Up(),
-			LagSeconds: s.Lag.Round(time.Millisecond).Seconds(), LagBytes: s.LagBytes}
+			LagSeconds: s.Lag.Round(time.Millisecond).Seconds(), LagUnknown: s.LagUnknown, LagBytes: s.LagBytes}
 		if s.Err != nil {
 			d.Error = s.Err.Error()
 		}
@@ -136,9 +151,9 @@ func (h *Host) addReplication(status admin.Status) admin.Status {
 		case status.Status != admin.Ready:
 		case s.Err != nil:
 			status.Readiness = admin.Readiness{Status: admin.Degraded, Reason: "replication from database " + d.Database + " is failing"}
-		case !d.Up:
+		case !d.Up, s.LagUnknown:
 			status.Readiness = admin.Readiness{Status: admin.Degraded, Reason: "replication from database " + d.Database + " is starting"}
-		case s.Lag > maxReplicationLag:
+		case s.Lag > r.maxLag:
 			status.Readiness = admin.Readiness{Status: admin.Degraded,
 				Reason: fmt.Sprintf("replication from database %s is %s behind", d.Database, s.Lag.Round(time.Second))}
 		}
@@ -150,7 +165,7 @@ func (h *Host) replicationMetrics() (all []metrics.Replication) {
 	for _, r := range h.currentReplicas() {
 		s := r.Status()
 		all = append(all, metrics.Replication{Database: r.source.Name, Up: s.Up(), Consumer: s.State == cdc.Streaming,
-			Lag: s.Lag, LagBytes: s.LagBytes, Keys: s.Keys, Tags: s.Tags, Sweeps: s.Sweeps})
+			Lag: s.Lag, LagUnknown: s.LagUnknown, LagBytes: s.LagBytes, Keys: s.Keys, Tags: s.Tags, Sweeps: s.Sweeps})
 	}
 	return all
 }

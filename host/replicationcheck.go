@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,24 +12,22 @@ import (
 	"github.com/cocache/cocache/host/internal/cdc"
 )
 
-// ErrReplication means that a database with a replication section cannot be queried.
-var ErrReplication = errors.New("cannot check replication")
+// ErrReplication means that a database cannot be queried.
+var ErrReplication = errors.New("cannot query database")
 
-// CheckReplication checks that each database with a replication section can stream the changes
-// that the invalidate-on rules need. It changes nothing. What must be fixed is returned as a
-// *config.Error whose messages include the SQL.
+// CheckReplication checks that loaders can use each database, and that each one with a replication
+// section can stream the changes that the invalidate-on rules need. It changes nothing. What must
+// be fixed is returned as a *config.Error whose messages include the SQL.
 func CheckReplication(ctx context.Context, cfg *config.Config) (warnings []config.Fault, err error) {
 	var faults []config.Fault
+	var unavailable []error
 	for _, d := range cfg.Databases {
-		if d.Replication.Slot == "" {
-			continue
-		}
 		source, positions := replicationSource(cfg, d)
-		problems, err := replicationProblems(ctx, cfg, d, source)
+		problems, err := databaseProblems(ctx, cfg, source)
 		if err != nil {
-			return nil, fmt.Errorf("%w from database %s: %w", ErrReplication, d.Name, err)
+			unavailable = append(unavailable, fmt.Errorf("%w %s: %w", ErrReplication, d.Name, err))
 		}
-		section := cfg.Written().Get("databases", d.Name, "replication")
+		section := cmp.Or(cfg.Written().Get("databases", d.Name, "replication"), cfg.Written().Get("databases", d.Name))
 		for _, p := range problems {
 			f := document.Place(section.Key, section.Path)
 			for i := range source.Rules {
@@ -43,28 +42,23 @@ func CheckReplication(ctx context.Context, cfg *config.Config) (warnings []confi
 			}
 		}
 	}
-	if len(faults) > 0 {
+	if len(unavailable) == 0 && len(faults) > 0 {
 		return warnings, &config.Error{Files: cfg.Files, Faults: faults}
 	}
-	return warnings, nil
+	return warnings, errors.Join(unavailable...)
 }
 
-func replicationProblems(ctx context.Context, cfg *config.Config, d config.Database, source cdc.Source) ([]cdc.Problem, error) {
-	problems, err := cdc.Check(ctx, source)
-	if err != nil {
-		return nil, err
-	}
+func databaseProblems(ctx context.Context, cfg *config.Config, source cdc.Source) ([]cdc.Problem, error) {
 	var querying []string
 	for _, ns := range cfg.Namespaces {
-		if ns.Loader != nil && slices.Contains(ns.Loader.AllowDatabases, d.Name) {
+		if code := ns.Code(); code != nil && slices.Contains(code.AllowDatabases, source.Name) {
 			querying = append(querying, ns.Name)
 		}
 	}
-	if len(querying) == 0 {
-		return problems, nil
+	ofLoaders, err := cdc.CheckLoaders(ctx, source, querying)
+	if err != nil || source.Slot == "" {
+		return ofLoaders, err
 	}
-	source.URL = d.URL
-	unreadable, err := cdc.CheckReadable(ctx, source)
-	unreadable = slices.DeleteFunc(unreadable, func(p cdc.Problem) bool { return !slices.Contains(querying, p.Rule.Namespace) })
-	return append(problems, unreadable...), err
+	problems, err := cdc.Check(ctx, source)
+	return append(problems, ofLoaders...), err
 }

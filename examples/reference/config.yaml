@@ -93,6 +93,10 @@ redis:
       # slot: cocache                        # name of the replication slot, which is created if it is missing
       ## connection URL of a role with the REPLICATION attribute (default: the database's url)
       # url: "postgres://replicator@db.internal/shop"
+      ## lag beyond which the namespaces that depend on this database stop serving cached values (default: no limit)
+      # max-lag: 30s
+      ## bypass | error: whether reads beyond max-lag call the loader (bypass) or fail (error)
+      # on-max-lag: bypass
 
 ## authentication (default: none, which allows only loopback and Unix socket listeners)
 auth:

@@ -15,10 +15,13 @@ type ReplicatedDatabase struct {
 	State string `json:"state"`
 	// Up is whether some instance consumes the slot and nothing keeps it from applying every rule.
 	Up bool `json:"up"`
-	// LagSeconds is the age of the oldest WAL that is not confirmed, and LagBytes the amount of it.
+	// LagSeconds bounds the age of the changes that are not invalidated yet. LagUnknown means that
+	// this instance has never seen the stream catch up, so LagSeconds only counts from its start.
 	LagSeconds float64 `json:"lagSeconds"`
-	LagBytes   uint64  `json:"lagBytes"`
-	Error      string  `json:"error,omitempty"`
+	LagUnknown bool    `json:"lagUnknown,omitempty"`
+	// LagBytes is the amount of WAL that is not confirmed.
+	LagBytes uint64 `json:"lagBytes"`
+	Error    string `json:"error,omitempty"`
 }
 
 // withoutErrors removes the texts that can name other tenants' namespaces and tables.

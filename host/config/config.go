@@ -176,6 +176,7 @@ type Namespace struct {
 	Loader       *Loader       // nil: the source is outside, or there is none
 	Join         *Join         // nil unless it is one
 	InvalidateOn *InvalidateOn // nil without rules
+	LagLimits    *LagLimits    // nil unless a max-lag applies
 }
 
 // RateLimit bounds the keys that clients ask this process for; a zero one does not.

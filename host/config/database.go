@@ -1,16 +1,14 @@
 package config
 
 import (
-	"errors"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/internal/pgconnect"
 )
 
 // Database is a PostgreSQL database that loaders can query.
@@ -32,7 +30,9 @@ type DatabaseLimits struct {
 // Replication names the logical replication stream of a database.
 type Replication struct {
 	Publication, Slot string
-	URL               string // a secret; empty means the URL of the database
+	URL               string        // a secret; empty means the URL of the database
+	MaxLag            time.Duration // 0 means no limit
+	FailOnMaxLag      bool          // reads beyond MaxLag fail instead of bypassing the cache
 }
 
 func newDatabase(name string) Database {
@@ -59,14 +59,14 @@ func (d *Database) fields() field.Section {
 			{Name: "max-rows", Doc: "maximum rows per query", Value: field.Count(&limits.MaxRows, 1)},
 			{Name: "max-bytes", Doc: "maximum total size of the queries and results of one loader call", Value: field.Bytes(&limits.MaxBytes)},
 		})},
-		{Name: "replication", Doc: "logical replication stream for invalidate-on", Value: field.Nested(field.Section{
+		{Name: "replication", Doc: "logical replication stream for invalidate-on", Value: field.Nested(append(field.Section{
 			{Name: "publication", Required: true, Doc: "name of an existing publication", Example: "cocache",
 				Value: field.Checked(&stream.Publication, publicationName, publicationName.Check("use 1 to 63 letters, digits, underscores or hyphens"))},
 			{Name: "slot", Required: true, Doc: "name of the replication slot, which is created if it is missing", Example: "cocache",
 				Value: field.Checked(&stream.Slot, slotName, slotName.Check("use 1 to 63 lowercase letters, digits or underscores"))},
 			{Name: "url", Doc: "connection URL of a role with the REPLICATION attribute (default: the database's url)",
 				Example: "postgres://replicator@db.internal/shop", Value: field.Unless(&stream.URL, databaseURL(&stream.URL))},
-		}).When(stream.Slot != "")},
+		}, stream.maxLagFields()...)).Then(checkMaxLag).When(stream.Slot != "")},
 	}
 }
 
@@ -80,36 +80,16 @@ func databaseURL(dst *string) field.Value {
 			r.Fail(n, "is empty; use a URL such as postgres://user@host/database")
 			return
 		}
-		parsed, err := pgconn.ParseConfig(*dst)
+		parsed, err := pgconnect.New(*dst, pgconnect.Options{})
 		switch {
 		case err != nil:
-			r.Fail(n, "invalid PostgreSQL connection URL: %s", connStringProblem(err))
-		case parsed.Password != "" && strings.Contains(n.Text, parsed.Password) && len(field.References(n.Text)) == 0:
+			r.Fail(n, "invalid PostgreSQL connection URL: %s", err)
+		case parsed.Password() != "" && strings.Contains(n.Text, parsed.Password()) && len(field.References(n.Text)) == 0:
 			r.Warn(n, "the URL contains a password; use ${file:/path} or ${VAR} to keep it out of this file")
 		}
 	})
 	v.Secret = true
 	return v
-}
-
-// connStringProblem returns the part of a pgx parse error that cannot contain the input.
-func connStringProblem(err error) string {
-	const syntax = "expected the form postgres://user@host/database, with special characters percent-encoded"
-	var parse *pgconn.ParseConfigError
-	if !errors.As(err, &parse) {
-		return syntax
-	}
-	parse.ConnString = ""
-	problem := strings.TrimPrefix(parse.Error(), "cannot parse ``: ")
-	if strings.HasPrefix(problem, "failed to parse") {
-		return syntax
-	}
-	if strings.HasPrefix(problem, "failed to configure TLS") {
-		return problem // names the sslmode or the file
-	}
-	problem, _, _ = strings.Cut(problem, " (")
-	problem, _, _ = strings.Cut(problem, ":")
-	return problem
 }
 
 // databasesValue describes the databases section.
@@ -175,8 +155,8 @@ func (d Database) secrets() []string {
 			continue
 		}
 		all = append(all, url)
-		if parsed, err := pgconn.ParseConfig(url); err == nil && parsed.Password != "" {
-			all = append(all, parsed.Password)
+		if parsed, err := pgconnect.New(url, pgconnect.Options{}); err == nil && parsed.Password() != "" {
+			all = append(all, parsed.Password())
 		}
 	}
 	return all

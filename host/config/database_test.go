@@ -50,6 +50,9 @@ func TestDatabaseErrorsHideTheURL(t *testing.T) {
 		{`main: { url: "postgres://app:hunter2@db.internal/shop", limits: { max-rows: 0 } }`, queryingLoader, "must be at least 1"},
 		{`main: postgres://app:hunter2@db.internal/shop`, queryingLoader, "must be a mapping"},
 		{`main: { uri: "postgresql://app:hunter2@db.internal/shop" }`, queryingLoader, `did you mean "url"?`},
+		{`main: { url: "postgres://app:hunter2@db.internal/shop?sslcrl=/hunter2" }`, queryingLoader, "the parameter sslcrl is not supported"},
+		{`main: { url: "${a}", replication: { publication: p, slot: s, max-lag: 1s } }`, queryingLoader, "must be at least 2s"},
+		{`main: { url: "${a}", replication: { publication: p, slot: s, max-lag: 9s, on-max-lag: fail } }`, queryingLoader, "bypass or error"},
 		{`main: { url: "" }`, queryingLoader, "is empty"},
 		{`main: { url: "${a}", replication: { publication: p, slot: Bad-Name } }`, queryingLoader, "lowercase letters"},
 		{`mian: { url: "${a}" }`, queryingLoader, `unknown database "main"; did you mean "mian"?`},
@@ -61,5 +64,38 @@ func TestDatabaseErrorsHideTheURL(t *testing.T) {
 		} else if strings.Contains(c.databases, "postgres") && strings.Contains(err.Error(), "db.internal") {
 			t.Errorf("%s: the error shows the URL: %v", c.databases, err)
 		}
+	}
+}
+
+func TestMaxLagReachesReaders(t *testing.T) {
+	cfg, err := config.Load("test.yaml", strings.NewReader(`version: 1
+databases:
+  main: { url: "postgres://db/a", replication: { publication: p, slot: a, max-lag: 10s, on-max-lag: error } }
+  free: { url: "postgres://db/b", replication: { publication: p, slot: b, on-max-lag: error } }
+namespaces:
+  users: { invalidate-on: [{ database: main, table: users, key: "{id}" }], loader: { js: { inline: x }, allow: { namespaces: [pages] } } }
+  orgs: { invalidate-on: [{ database: free, table: orgs, key: "{id}" }] }
+  members: { type: join, left: orgs, right: users, on: { pointer: /owner } }
+  pages: { loader: { js: { inline: x }, allow: { namespaces: [members] } } }
+  other: { loader: { js: { inline: x }, allow: { namespaces: [orgs], databases: [main] } } }
+`), func(string) (string, bool) { return "", false })
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []config.LagLimit{{Database: cfg.Databases[1], Namespace: "users"}}
+	var limited []string
+	for _, ns := range cfg.Namespaces {
+		if ns.LagLimits == nil {
+			continue
+		}
+		if limited = append(limited, ns.Name); !slices.Equal(ns.LagLimits.Limits, want) {
+			t.Errorf("%s has the limits %+v", ns.Name, ns.LagLimits.Limits)
+		}
+	}
+	if !slices.Equal(limited, []string{"members", "pages", "users"}) || !want[0].Database.Replication.FailOnMaxLag {
+		t.Errorf("%+v applies to %v", want, limited)
+	}
+	if len(cfg.Warnings) != 1 || cfg.Warnings[0].Message != "has no effect: max-lag is not set" {
+		t.Errorf("warnings: %v", cfg.Warnings)
 	}
 }

@@ -63,7 +63,7 @@ func fault(ctx context.Context, err error) *Problem {
 	if gone(ctx, err) {
 		return &Problem{Status: StatusGone, Code: "client-gone", Cause: err, Level: slog.LevelDebug}
 	}
-	if p := cmp.Or(loadFault(err), redisFault(err), keyFault(err), fillFault(err)); p != nil {
+	if p := cmp.Or(loadFault(err), lagFault(err), redisFault(err), keyFault(err), fillFault(err)); p != nil {
 		return p
 	}
 	if errors.Is(err, cache.ErrClosed) {
@@ -93,6 +93,16 @@ func loadFault(err error) *Problem {
 		return &Problem{Status: http.StatusBadGateway, Code: "loader-failed", Detail: cache.ErrRecursion.Error()}
 	}
 	return nil
+}
+
+// lagFault is the problem of a read that max-lag refused.
+func lagFault(err error) *Problem {
+	lag, ok := errors.AsType[*cache.LagError](err)
+	if !ok {
+		return nil
+	}
+	return &Problem{Status: http.StatusServiceUnavailable, Code: "max-lag-exceeded", Detail: lag.Error(), RetryAfter: time.Second,
+		Members: Members{Limit: "max-lag", Value: policy.Text(lag.Max)}}
 }
 
 // redisFault is the problem of what Redis did not do.

@@ -133,7 +133,7 @@ func textOfProblem(p *problem.Problem) string {
 		return "LIMITED " + p.Code + " " + p.Detail
 	case "storage-quota-exceeded":
 		return "OOM " + p.Code + " " + p.Detail
-	case "l1-unavailable":
+	case "l1-unavailable", "max-lag-exceeded":
 		return "UNAVAILABLE " + p.Detail
 	case "write-failed":
 		if p.OutcomeUnknown != nil && *p.OutcomeUnknown {

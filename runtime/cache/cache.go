@@ -19,6 +19,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -118,6 +119,8 @@ type Options struct {
 	// Lazy puts off the subscription until the first read, which waits for it for up to one
 	// command timeout. It has no effect with Instead, or if Feed is not a *channel.Subscriber.
 	Lazy bool
+	// LagLimits stop reads from using cached values while invalidations are overdue.
+	LagLimits []LagLimit
 }
 
 // notices are the kinds of log lines that callers can cause.
@@ -172,6 +175,7 @@ type Cache struct {
 	backoff     *origin.Backoff
 	breaker     *origin.Breaker
 
+	lag   lagLimits
 	epoch uint64 // core.latestEpoch when this Cache was opened
 }
 
@@ -246,6 +250,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	}
 	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation, Grace: p.Grace(),
 		RequireTracked: p.Tags && o.Loader != nil, Disabled: p.Type.Sole()}
+	c.lag = newLagLimits(slices.Clone(o.LagLimits), c.l2.Now())
 	return c, nil
 }
 

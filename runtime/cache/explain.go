@@ -34,7 +34,7 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	seen.L1, seen.Unread = held, err
 	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, r.stamp), CircuitOpen: c.breaker.Left(key)}
 	c.verifier.Explain(ctx, &seen)
-	return explain.Of(seen), nil
+	return c.explainLag(explain.Of(seen)), nil
 }
 
 // inGrace reports whether a read would find an expired value that it may serve.

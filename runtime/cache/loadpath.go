@@ -14,8 +14,8 @@ package cache
 // on are the invariants in docs/protocol.md.
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
-// (expired values), protect.go (backoff and circuit breaker) and turns.go (batches that
-// wait for slots).
+// (expired values), protect.go (backoff and circuit breaker), turns.go (batches that
+// wait for slots) and lag.go (max-lag).
 
 import (
 	"cmp"
@@ -38,7 +38,7 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 		return false
 	}
 	local, now, ok := c.l2.Get(key)
-	if !ok || local.Kind == Unpopulated && (own != nil || c.loader != nil) {
+	if !ok || local.Kind == Unpopulated && (own != nil || c.loader != nil) || c.lag.exceeded(now) != nil {
 		return false
 	}
 	if c.loader != nil && local.RefreshDue(now) { // a config reload may have removed the loader
@@ -150,7 +150,7 @@ func (r *read) markSent(now l2.Instant) {
 // sendFastReads starts script-free reads of the keys that the caller leads, if the
 // namespace's hit rate makes them worthwhile (I18).
 func (c *Cache) sendFastReads(ctx context.Context, reads []read) {
-	if reads[0].mode == modeReload || c.policy.Tags || !c.l1.Glances() {
+	if reads[0].mode == modeReload || c.policy.Tags || !c.l1.Glances() || c.lagging() != nil {
 		return
 	}
 	now := c.l2.Now()
@@ -216,6 +216,7 @@ func (c *Cache) readOrLease(ctx context.Context, loads []*load, room budget) {
 		switch {
 		case l.awaitFastRead(ctx, &room, &item): // the leader may have left before the reply
 			l.finish(item.Lookup, item.Err)
+		case l.divertIfLagging():
 		case !l.takeStamp():
 			l.withoutL1(PendingInvalidation, errPending)
 		case item.Err != nil: // do not wait for an unresponsive Redis twice

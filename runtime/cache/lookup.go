@@ -49,9 +49,10 @@ const (
 	NewerFormat
 	ForeignContent
 	PendingInvalidation
+	MaxLagExceeded // see LagLimit
 )
 
-var reasonNames = [...]string{"", "redis-down", "fill-refused", "lease-wait", "newer-format", "unreadable", "pending-invalidation"}
+var reasonNames = [...]string{"", "redis-down", "fill-refused", "lease-wait", "newer-format", "unreadable", "pending-invalidation", "max-lag"}
 
 func (r Reason) String() string { return reasonNames[r] }
 

@@ -33,7 +33,7 @@ func (w Want) takesCopy(found *Lookup) bool {
 }
 
 // Get reads a key through L2 and L1 to the loader. Errors are *ReadError,
-// *OverloadedError, *LoadTimeoutError, *InvalidError, ErrRecursion, ErrClosed,
+// *OverloadedError, *LoadTimeoutError, *LagError, *InvalidError, ErrRecursion, ErrClosed,
 // the context's, and whatever the loader returned (*loader.Error from the
 // hosted engines), unwrapped.
 func (c *Cache) Get(ctx context.Context, key string) (found Lookup, err error) {
@@ -141,6 +141,9 @@ func (c *Cache) checkKey(key string) error {
 func (c *Cache) readVerified(ctx context.Context, key string, grace time.Duration) (*l1.Reading, error) {
 	if c.pending.Find(key) != nil { // I13
 		return nil, errPending
+	}
+	if limit := c.lagging(); limit != nil {
+		return nil, limit.err()
 	}
 	replies := make([]l1.Outcome, 1)
 	reply := &replies[0]

@@ -99,7 +99,9 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 	began := time.Now()
 	l := &load{read: read{Cache: c, key: key, callerLoader: clientLoader{}, maxStale: o.MaxStale}, ctx: ctx}
 	l.fresh = o.MaxAge != 0 || o.MaxStale == policy.Off
-	r.readOrLease(l, o.NoWait)
+	if !l.divertIfLagging() {
+		r.readOrLease(l, o.NoWait)
+	}
 	var grant Grant
 	if l.leased {
 		grant = r.handOver(l)

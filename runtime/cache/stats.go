@@ -65,7 +65,7 @@ var opNames = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "
 
 const (
 	kinds   = int(Unpopulated) + 1
-	reasons = int(PendingInvalidation) + 1
+	reasons = len(reasonNames)
 )
 
 // counts are a Cache's counters; each only grows but for waiters.

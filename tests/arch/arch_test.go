@@ -81,18 +81,19 @@ var layers = []layer{
 	{"runtime/transaction", []string{"runtime/cache"}, "a transaction needs only what can be invalidated"},
 	{"runtime/cocache", []string{"runtime"}, "the Go API must not link the host or a loader engine"},
 	{"runtime/join", []string{"runtime/cache", "runtime/loader"}, "a view reads namespaces and keeps nothing, so it needs no tier"},
+	{"internal/pgconnect", nil, "a connection is independent of who uses it"},
 	{"loaders", []string{"loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
-	{"loaders/internal/postgres", []string{"loaders/capability", "runtime/loader", "runtime/units", "sdk/abi"}, "queries are the same for every engine"},
+	{"loaders/internal/postgres", []string{"internal/pgconnect", "loaders/capability", "runtime/loader", "runtime/units", "sdk/abi"}, "queries are the same for every engine"},
 	{"host/author", []string{"host", "loaders", "runtime", "sdk"}, "it hands out the kits"},
 	{"host/internal/rowkey", nil, "the configuration checks templates without a database"},
-	{"host/internal/cdc", []string{"host/internal/rowkey", "host/telemetry/logging", "runtime/cache", "runtime/l1", "runtime/notice"}, "a consumer is independent of the configuration and its reloads"},
+	{"host/internal/cdc", []string{"host/internal/rowkey", "host/telemetry/logging", "internal/pgconnect", "loaders/capability", "runtime/cache", "runtime/l1", "runtime/notice"}, "a consumer is independent of the configuration and its reloads"},
 	{"host/internal/verify", []string{"host/httpapi/target", "runtime"}, "verification is independent of the loader's engine"},
 	{"host/internal/compiler", []string{"loaders", "runtime/loader", "runtime/units"}, "the compiler process gets code, never a configuration or its secrets"},
 	{"host/internal/deploy", []string{"host/config", "loaders/child", "runtime/l1", "runtime/loader", "runtime/notice"}, "it distributes code; the host runs it"},
 	{"host/internal/httpserver", []string{"host/drain"}, "the server is independent of its handler and its listener"},
 	{"host/respapi/resp", nil, "the protocol is bytes"},
 	{"host/respapi/pipeline", []string{"host/respapi/resp", "runtime/notice"}, "connections know no commands"},
-	{"host", []string{"host", "loaders", "runtime"}, "hosting is above the cache and the engines, below the command"},
+	{"host", []string{"host", "internal", "loaders", "runtime"}, "hosting is above the cache and the engines, below the command"},
 	{"sdk", []string{"sdk"}, "authors of loaders need nothing of ours but the kit"},
 	{"cmd", []string{"host"}, "the command is a thin shell around the host"},
 	{"examples", []string{"sdk"}, "an example is what a user writes"},
@@ -215,7 +216,7 @@ func TestJudge(t *testing.T) {
 
 // Every folder at the top is one that a newcomer is told about.
 func TestTop(t *testing.T) {
-	known := []string{"cmd", "docs", "examples", "host", "loaders", "lua", "runtime", "sdk", "tests"}
+	known := []string{"cmd", "docs", "examples", "host", "internal", "loaders", "lua", "runtime", "sdk", "tests"}
 	entries, err := os.ReadDir("../..")
 	if err != nil {
 		t.Fatal(err)

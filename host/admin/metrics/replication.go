@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"math"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -11,6 +12,7 @@ type Replication struct {
 	Database           string
 	Up, Consumer       bool
 	Lag                time.Duration
+	LagUnknown         bool // reported as +Inf
 	LagBytes           uint64
 	Keys, Tags, Sweeps uint64
 }
@@ -28,7 +30,7 @@ var (
 	replicationConsumer = prometheus.NewDesc("cocache_replication_consumer",
 		"1 if this instance consumes the database's changes.", []string{"database"}, nil)
 	replicationLag = prometheus.NewDesc("cocache_replication_lag_seconds",
-		"Age of the oldest WAL whose invalidations are not confirmed.", []string{"database"}, nil)
+		"Upper bound on the age of the changes that are not invalidated yet; +Inf if it is unknown.", []string{"database"}, nil)
 	replicationLagBytes = prometheus.NewDesc("cocache_replication_lag_bytes",
 		"Amount of WAL whose invalidations are not confirmed.", []string{"database"}, nil)
 	replicationInvalidations = prometheus.NewDesc("cocache_replication_invalidations_total",
@@ -45,7 +47,11 @@ func (c replicationCollector) Collect(out chan<- prometheus.Metric) {
 	for _, r := range c() {
 		out <- prometheus.MustNewConstMetric(replicationUp, prometheus.GaugeValue, number(r.Up), r.Database)
 		out <- prometheus.MustNewConstMetric(replicationConsumer, prometheus.GaugeValue, number(r.Consumer), r.Database)
-		out <- prometheus.MustNewConstMetric(replicationLag, prometheus.GaugeValue, r.Lag.Seconds(), r.Database)
+		lag := r.Lag.Seconds()
+		if r.LagUnknown {
+			lag = math.Inf(1)
+		}
+		out <- prometheus.MustNewConstMetric(replicationLag, prometheus.GaugeValue, lag, r.Database)
 		out <- prometheus.MustNewConstMetric(replicationLagBytes, prometheus.GaugeValue, float64(r.LagBytes), r.Database)
 		for kind, n := range map[string]uint64{"key": r.Keys, "tag": r.Tags, "namespace": r.Sweeps} {
 			out <- prometheus.MustNewConstMetric(replicationInvalidations, prometheus.CounterValue, float64(n), r.Database, kind)

@@ -104,6 +104,8 @@ func passedL1(found cache.Lookup) []string {
 		return []string{why} // the loader asked not to keep it
 	case cache.RedisDown:
 		return []string{"fwd=bypass", "detail=unavailable"}
+	case cache.MaxLagExceeded:
+		return []string{"fwd=bypass", "detail=max-lag"}
 	default:
 		return []string{why, "stored=?0", "detail=degraded"}
 	}

@@ -18,7 +18,8 @@ type catalog struct {
 
 type server struct {
 	Version       int
-	Standby       bool
+	Started       string // changes whenever the server may have lost or replaced data
+	Encoding      string
 	WALLevel      string
 	WALKeepSize   string
 	SyncStandbys  string
@@ -65,10 +66,12 @@ type identity struct {
 	Columns       []string
 }
 
+// The postmaster outlives the crash of another server process, but the recovery resets the statistics.
 const serverQuery = `
 select json_build_object(
   'Version', current_setting('server_version_num')::int,
-  'Standby', pg_is_in_recovery(),
+  'Started', concat_ws(' ', extract(epoch from pg_postmaster_start_time()), (select extract(epoch from stats_reset) from pg_stat_archiver)),
+  'Encoding', current_setting('server_encoding'),
   'WALLevel', current_setting('wal_level'),
   'WALKeepSize', current_setting('max_slot_wal_keep_size', true),
   'SyncStandbys', current_setting('synchronous_standby_names'),

@@ -54,6 +54,12 @@ func (c changes) add(namespace string, t target) {
 
 func (c changes) sweep(namespace, reason string) { c[namespace] = &invalidations{sweep: reason} }
 
+func (c changes) sweepAll(namespaces []string, reason string) {
+	for _, namespace := range namespaces {
+		c.sweep(namespace, reason)
+	}
+}
+
 func (c changes) merge(other changes) {
 	for namespace, in := range other {
 		if in.sweep != "" {

@@ -40,7 +40,11 @@ func (p Problem) Error() string {
 // Check reports what keeps a source from working. It changes nothing in the database. An error
 // means that the database could not be queried.
 func Check(ctx context.Context, s Source) ([]Problem, error) {
-	conn, err := s.connect(ctx)
+	db, err := s.database()
+	if err != nil {
+		return nil, err
+	}
+	conn, err := db.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -61,38 +65,12 @@ func Check(ctx context.Context, s Source) ([]Problem, error) {
 		problems = append(problems, foreignSlot(s.Slot))
 	}
 	if c.server.MayReplicate && c.server.WALLevel == "logical" {
-		replication, err := s.connectReplication(ctx)
+		replication, err := db.connectReplication(ctx, c.server)
 		if err != nil {
 			return append(problems, Problem{Severity: Fatal,
 				Message: fmt.Sprintf("the server refuses replication connections; check pg_hba.conf and max_wal_senders, and bypass any pooler: %v", err)}), nil
 		}
 		disconnect(replication)
-	}
-	return problems, nil
-}
-
-// CheckReadable warns about tables that the loaders' role cannot read. s.URL is the loaders' URL.
-func CheckReadable(ctx context.Context, s Source) ([]Problem, error) {
-	const query = `
-		select current_user, exists (
-		  select from pg_class c join pg_namespace n on n.oid = relnamespace
-		  where nspname = $1 and relname = $2 and not (has_schema_privilege(n.oid, 'usage') and has_any_column_privilege(c.oid, 'select')))`
-	conn, err := s.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer disconnect(conn)
-	var problems []Problem
-	for i, rule := range s.Rules {
-		var role string
-		var denied bool
-		if err := queryRow(ctx, conn, query, []any{rule.Table.Schema, rule.Table.Name}, &role, &denied); err != nil {
-			return nil, fmt.Errorf("read the privileges on %s: %w", rule.Table, err)
-		}
-		if denied {
-			problems = append(problems, Problem{Warning, &s.Rules[i], fmt.Sprintf("loaders cannot read %s, because role %s lacks the privilege", rule.Table, role),
-				fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s; GRANT SELECT ON %s TO %[2]s;", quote(rule.Table.Schema), quote(role), quote(rule.Table.Schema, rule.Table.Name))})
-		}
 	}
 	return problems, nil
 }
@@ -115,15 +93,12 @@ func (c *catalog) problems(s Source) []Problem {
 	return problems
 }
 
-// usable reports whether the server is a primary of a supported version.
-func (s server) usable() bool { return !s.Standby && s.Version >= minVersion }
+// usable reports whether the server has a supported version.
+func (s server) usable() bool { return s.Version >= minVersion }
 
 func (s server) problems() (problems []Problem) {
 	add := func(severity Severity, message, fix string) {
 		problems = append(problems, Problem{severity, nil, message, fix})
-	}
-	if s.Standby {
-		add(Fatal, "the server is a standby; use the URL of the primary", "")
 	}
 	if s.WALLevel != "logical" {
 		add(Fatal, fmt.Sprintf("wal_level is %s, but must be logical", s.WALLevel), "ALTER SYSTEM SET wal_level = logical; -- then restart PostgreSQL")

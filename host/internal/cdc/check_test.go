@@ -29,7 +29,8 @@ func TestCheck(t *testing.T) {
 		f := newFixture(t, server, usersTable, usersByID)
 		f.exec(`create role "app user" login`)
 		f.source.URL = server.URLFor("app%20user", f.source.Name)
-		unreadable, err := CheckReadable(t.Context(), f.source)
+		f.source.LoaderURL = f.source.URL
+		unreadable, err := CheckLoaders(t.Context(), f.source, []string{"u", "marks"})
 		f.check(err)
 		problems := append(f.problems(), unreadable...)
 		for i, want := range []string{"wal_level is replica", "lacks the REPLICATION privilege", "max_slot_wal_keep_size", "loaders cannot read public.users", "public.marks"} {
@@ -41,7 +42,7 @@ func TestCheck(t *testing.T) {
 			}
 		}
 		server.Restart(t)
-		unreadable, err = CheckReadable(t.Context(), f.source)
+		unreadable, err = CheckLoaders(t.Context(), f.source, []string{"u", "marks"})
 		if left := append(f.problems(), unreadable...); len(left) > 0 || err != nil {
 			t.Errorf("after the fixes: %v, %v", left, err)
 		}

@@ -21,6 +21,11 @@ type checkpoint struct {
 	History  string        `json:"history"` // the cluster and timeline that Position belongs to
 	Position pglogrepl.LSN `json:"position"`
 	Rules    fingerprints  `json:"rules"`
+
+	// The first release with checkpoints ignores these fields and does not write them. Without
+	// them, nothing counts as changed, so that a takeover in a mixed fleet causes no sweep.
+	Started string       `json:"started,omitempty"` // server.Started
+	Schemas fingerprints `json:"schemas,omitempty"`
 }
 
 // fingerprints has a digest for each namespace of all that decides which invalidations it gets.
@@ -76,3 +81,8 @@ func (c checkpoint) save(ctx context.Context, store Store) error {
 func (c checkpoint) continues(history string, s slot) bool {
 	return c.History == history && s.confirmed <= c.Position && c.Position <= s.walEnd
 }
+
+// restarted reports whether the server has restarted since the checkpoint. A crash undoes commits
+// that were visible but not flushed, and a copy of the data directory keeps the timeline and the
+// slot. The stream shows neither.
+func (c checkpoint) restarted(s server) bool { return c.Started != "" && c.Started != s.Started }

@@ -2,6 +2,7 @@ package cdc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/telemetry/logging"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/jackc/pgx/v5"
 )
 
@@ -43,8 +45,11 @@ type Status struct {
 	State State
 	// Err is why changes may not be applied. It can be set in every state.
 	Err error
-	// Lag is the age of the oldest WAL that is not confirmed, and LagBytes the amount of it.
-	Lag      time.Duration
+	// Lag bounds the age of the changes that are not invalidated yet. LagUnknown means that the
+	// stream has not been seen to catch up, so Lag only counts from the Consumer's start.
+	Lag        time.Duration
+	LagUnknown bool
+	// LagBytes is the amount of WAL that is not confirmed.
 	LagBytes uint64
 	// Keys, Tags and Sweeps count this Consumer's invalidations.
 	Keys, Tags, Sweeps uint64
@@ -66,17 +71,24 @@ type Consumer struct {
 	wake    chan struct{} // makes the watch loop poll now
 	settled chan struct{} // closed when the first attempt has succeeded or failed
 	settle  func()
-	meter   lagMeter // used by the watch loop
+
+	started    time.Time
+	clock      walClock                    // used by the watch loop
+	watermarks map[string]*cache.Watermark // by namespace
 
 	keys, tags, sweeps atomic.Uint64
-	status             atomic.Pointer[Status] // without the counters
+	status             atomic.Pointer[Status] // without the lag and the counters
 }
 
 // Start runs a Consumer until Close. It retries after every failure.
-func Start(source Source, caches Caches, store Store, log *slog.Logger) *Consumer {
+func Start(source Source, caches Caches, store Store, watermarks *Watermarks, log *slog.Logger) *Consumer {
 	log = log.With("database", source.Name, "slot", source.Slot)
 	c := &Consumer{source: source, caches: caches, store: store, log: log, boundedLog: logging.Bounded(log),
 		stopped: make(chan struct{}), wake: make(chan struct{}, 1), settled: make(chan struct{})}
+	c.started, c.watermarks = time.Now(), map[string]*cache.Watermark{}
+	for _, rule := range source.Rules {
+		c.watermarks[rule.Namespace] = watermarks.Of(source.Name, rule.Namespace)
+	}
 	c.settle = sync.OnceFunc(func() { close(c.settled) })
 	c.status.Store(&Status{State: Starting})
 	var ctx context.Context
@@ -91,12 +103,13 @@ func (c *Consumer) Close() {
 	<-c.stopped
 }
 
-// Settled is closed once some instance applies the rules, or an attempt to do so has failed.
+// Settled is closed once some instance applies the rules and the lag is known, or an attempt to do so has failed.
 func (c *Consumer) Settled() <-chan struct{} { return c.settled }
 
 // Status returns the result of the latest poll.
 func (c *Consumer) Status() Status {
 	s := *c.status.Load()
+	s.Lag, s.LagUnknown = c.lag()
 	s.Keys, s.Tags, s.Sweeps = c.keys.Load(), c.tags.Load(), c.sweeps.Load()
 	return s
 }
@@ -106,7 +119,7 @@ func (c *Consumer) report(s Status) {
 	if s.Err != nil && (previous.Err == nil || previous.Err.Error() != s.Err.Error()) {
 		c.boundedLog.Warn("database changes may not be invalidating the cache", "state", s.State, "error", s.Err)
 	}
-	if s.State == Failed || s.State == Streaming || s.Up() {
+	if _, unknown := c.lag(); s.State == Failed || s.State == Streaming && s.Err != nil || s.Up() && !unknown {
 		c.settle()
 	}
 }
@@ -118,7 +131,7 @@ func (c *Consumer) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		c.report(Status{State: Failed, Err: err, Lag: c.meter.unreachable(time.Now()), LagBytes: c.status.Load().LagBytes})
+		c.report(Status{State: Failed, Err: err, LagBytes: c.status.Load().LagBytes})
 		select {
 		case <-ctx.Done():
 			return
@@ -129,12 +142,21 @@ func (c *Consumer) run(ctx context.Context) {
 
 // watch polls the database on one connection, until that fails.
 func (c *Consumer) watch(ctx context.Context) error {
-	conn, err := c.source.connect(ctx)
+	db, err := c.source.database()
+	if err != nil {
+		return err
+	}
+	conn, err := db.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer disconnect(conn)
-	w := &watcher{Consumer: c, conn: conn}
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	following.Go(func() { followPrimary(ctx, db) })
+	w := &watcher{Consumer: c, db: db, conn: conn}
 	defer w.endSession()
 	for {
 		if err := w.poll(ctx); err != nil {
@@ -149,9 +171,22 @@ func (c *Consumer) watch(ctx context.Context) error {
 	}
 }
 
+// followPrimary notices a promotion while the replaced primary still answers.
+func followPrimary(ctx context.Context, db database) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(2 * catalogInterval):
+			_ = db.Refresh(ctx) // the open connections may work although a new one does not
+		}
+	}
+}
+
 // watcher starts and ends sessions as the slot and the catalog require.
 type watcher struct {
 	*Consumer
+	db   database
 	conn *pgx.Conn
 
 	catalog *catalog
@@ -166,23 +201,33 @@ type watcher struct {
 }
 
 func (w *watcher) poll(ctx context.Context) error {
+	if w.db.Superseded(w.conn) {
+		return errors.New("another server has become the primary")
+	}
 	if time.Since(w.checked) >= catalogInterval {
 		if err := w.checkCatalog(ctx); err != nil {
 			return err
 		}
 	}
 	if !w.catalog.server.usable() {
-		return w.worst // the slot cannot be read, and the next connection may reach a primary
+		return w.worst // the slot cannot be read
 	}
 	current, err := readSlot(ctx, w.conn, w.source.Slot)
 	if err != nil {
 		return err
 	}
-	status := Status{Lag: w.meter.observe(time.Now(), current.confirmed, current.walEnd)}
+	var last checkpoint
+	var unread error
+	if w.session == nil {
+		last, unread = loadCheckpoint(ctx, w.store)
+	}
+	w.clock.record(walSample{current.flushed, current.walEnd})
+	w.advanceWatermarks(last)
+	var status Status
 	if current.confirmed != 0 {
 		status.LagBytes = uint64(max(current.walEnd, current.confirmed) - current.confirmed)
 	}
-	if status.State, status.Err = w.advance(ctx, current); status.Err == nil && w.worst.Severity > Warning {
+	if status.State, status.Err = w.advance(ctx, current, last, unread); status.Err == nil && w.worst.Severity > Warning {
 		status.Err = w.worst
 	}
 	if ctx.Err() == nil {
@@ -201,6 +246,7 @@ func (w *watcher) checkCatalog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	restarted := !first && latest.server.Started != w.catalog.server.Started
 	w.catalog, w.worst = latest, Problem{}
 	for _, p := range w.catalog.problems(w.source) {
 		if p.Severity > w.worst.Severity {
@@ -210,15 +256,16 @@ func (w *watcher) checkCatalog(ctx context.Context) error {
 		}
 	}
 	rules := w.catalog.fingerprints(w.source)
-	if w.worst.Severity == Fatal || !maps.Equal(rules, w.rules) {
+	if w.worst.Severity == Fatal || restarted || !maps.Equal(rules, w.rules) {
 		w.endSession()
 	}
 	w.rules = rules
 	return nil
 }
 
-// advance starts a session if the slot is free, and returns the resulting state.
-func (w *watcher) advance(ctx context.Context, current slot) (State, error) {
+// advance starts a session if the slot is free, and returns the resulting state. Without a
+// session, last is the checkpoint, and unread is why it could not be read.
+func (w *watcher) advance(ctx context.Context, current slot, last checkpoint, unread error) (State, error) {
 	select {
 	case err := <-w.ended:
 		w.cancel()
@@ -241,24 +288,23 @@ func (w *watcher) advance(ctx context.Context, current slot) (State, error) {
 	case w.session != nil:
 		return Starting, w.failure
 	}
-	last, err := loadCheckpoint(ctx, w.store) // an instance without Redis must leave the slot to others
 	if !current.active {
-		if err != nil {
-			return Failed, err
+		if unread != nil { // an instance without Redis must leave the slot to others
+			return Failed, unread
 		}
 		w.startSession(ctx, current)
 		return Starting, w.failure
 	}
 	w.failure = nil
-	if missing := w.rules.uncovered(last.Rules); err == nil && len(missing) > 0 {
-		err = fmt.Errorf("the slot's consumer does not apply the invalidate-on rules of %s; "+
+	if missing := w.rules.uncovered(last.Rules); unread == nil && len(missing) > 0 {
+		return Standby, fmt.Errorf("the slot's consumer does not apply the invalidate-on rules of %s; "+
 			"it is still starting, or has another configuration or another Redis", strings.Join(missing, ", "))
 	}
-	return Standby, err
+	return Standby, unread
 }
 
 func (w *watcher) startSession(ctx context.Context, current slot) {
-	s, ended := &session{Consumer: w.Consumer, catalog: w.catalog}, make(chan error, 1)
+	s, ended := &session{Consumer: w.Consumer, database: w.db, catalog: w.catalog}, make(chan error, 1)
 	ctx, w.cancel = context.WithCancel(ctx)
 	w.session, w.ended = s, ended
 	go func() {

@@ -55,6 +55,7 @@ func newFixture(t *testing.T, server *pgtest.Server, schema string, rules ...str
 	name := fmt.Sprint("db", databases.Add(1))
 	server.Exec(t, "create database "+name)
 	f := &fixture{t: t, server: server, source: Source{Name: name, URL: server.URLFor("postgres", name), Publication: "pub", Slot: name}}
+	f.source.LoaderURL = f.source.URL
 	f.conn = f.connect()
 	f.exec("create table marks (id int primary key);" + schema)
 	if !strings.Contains(schema, "create publication") {
@@ -120,7 +121,7 @@ func (f *fixture) locked(do func()) {
 
 func (f *fixture) launch() *Consumer {
 	caches := func(namespace string, use func(Cache) error) error { return use(recorder{f, namespace}) }
-	c := Start(f.source, caches, f, slog.New(slog.NewTextHandler(&f.log, nil)))
+	c := Start(f.source, caches, f, new(Watermarks), slog.New(slog.NewTextHandler(&f.log, nil)))
 	f.t.Cleanup(c.Close)
 	return c
 }

@@ -1,51 +1,91 @@
 package cdc
 
 import (
-	"math"
-	"slices"
+	"sync"
 	"time"
 
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/jackc/pglogrepl"
 )
 
-// lagMeter measures for how long the oldest unconfirmed WAL has existed. It needs only the slot's
-// state and the local clock, so it works on every instance, and while no instance consumes.
-type lagMeter struct {
-	unconfirmed []walSample // oldest first
+// Watermarks holds a watermark for each namespace with rules for a database. They outlive the
+// Consumers that advance them, so a reload does not make the lag unknown. The zero value is ready.
+type Watermarks struct{ all sync.Map }
+
+// Of returns the time before which the database's changes are invalidated in the namespace.
+func (w *Watermarks) Of(database, namespace string) *cache.Watermark {
+	mark, _ := w.all.LoadOrStore([2]string{database, namespace}, new(cache.Watermark))
+	return mark.(*cache.Watermark)
 }
 
-// walSample is where the WAL ended at some time.
+// walClock converts WAL positions to local times. It needs only the end of the WAL and the local
+// clock, so it works on every instance, whichever consumes the slot.
+type walClock struct {
+	samples []walSample // oldest first
+}
+
+// walSample states that every commit that was visible at some time is before a position.
 type walSample struct {
 	at  time.Time
 	end pglogrepl.LSN
 }
 
-const (
-	maxSamples = 600
-	unknownEnd = pglogrepl.LSN(math.MaxUint64)
-)
+const maxSamples = 600
 
-// observe records the server's positions and returns the lag.
-func (m *lagMeter) observe(now time.Time, confirmed, end pglogrepl.LSN) time.Duration {
-	for i := range m.unconfirmed { // resolves unknownEnd, and positions from before a restore
-		m.unconfirmed[i].end = min(m.unconfirmed[i].end, end)
+func (c *walClock) record(s walSample) {
+	for i := range c.samples { // the WAL is shorter after a restore
+		c.samples[i].end = min(c.samples[i].end, s.end)
 	}
-	if n := len(m.unconfirmed); n == maxSamples {
-		m.unconfirmed[n-1].end = end // overestimates the lag, which is the safe direction
-	} else if n == 0 || m.unconfirmed[n-1].end < end {
-		m.unconfirmed = append(m.unconfirmed, walSample{now, end})
+	if n := len(c.samples); n == maxSamples || n > 0 && c.samples[n-1].end == s.end {
+		c.samples = c.samples[:n-1] // fewer samples overestimate the lag, which is the safe direction
 	}
-	m.unconfirmed = slices.DeleteFunc(m.unconfirmed, func(s walSample) bool { return s.end <= confirmed })
-	if len(m.unconfirmed) == 0 {
-		return 0
-	}
-	return now.Sub(m.unconfirmed[0].at)
+	c.samples = append(c.samples, s)
 }
 
-// unreachable returns the lag while the server cannot be asked, when any row may have changed.
-func (m *lagMeter) unreachable(now time.Time) time.Duration {
-	if n := len(m.unconfirmed); n == 0 || n < maxSamples && m.unconfirmed[n-1].end != unknownEnd {
-		m.unconfirmed = append(m.unconfirmed, walSample{now, unknownEnd})
+// reach returns the latest time whose commits are all before a position. It reports false if no
+// sample has been reached since the last call.
+func (c *walClock) reach(position pglogrepl.LSN) (at time.Time, ok bool) {
+	for len(c.samples) > 0 && c.samples[0].end <= position {
+		at, ok, c.samples = c.samples[0].at, true, c.samples[1:]
 	}
-	return now.Sub(m.unconfirmed[0].at)
+	return at, ok
+}
+
+// advanceWatermarks uses what this instance has applied, or else the checkpoint of the one that
+// consumes. The slot's own position would not do: a new slot is at the end of the WAL before its
+// sweep has begun.
+func (w *watcher) advanceWatermarks(last checkpoint) {
+	if w.session != nil && w.session.established.Load() {
+		last = checkpoint{Position: pglogrepl.LSN(w.session.confirmable.Load()), Rules: w.rules}
+	}
+	if last.restarted(w.catalog.server) {
+		return
+	}
+	at, ok := w.clock.reach(last.Position)
+	if !ok {
+		return
+	}
+	missed := map[string]bool{}
+	for _, rule := range w.source.Rules {
+		if !w.catalog.publication.AllActions || !w.catalog.tables[rule.Table].Published {
+			missed[rule.Namespace] = true
+		}
+	}
+	for namespace, mark := range w.watermarks {
+		if last.Rules[namespace] == w.rules[namespace] && !missed[namespace] {
+			mark.Advance(at)
+		}
+	}
+}
+
+// lag returns the highest lag of the namespaces. An unknown one counts from the Consumer's start.
+func (c *Consumer) lag() (highest time.Duration, unknown bool) {
+	for _, mark := range c.watermarks {
+		lag, known := mark.Lag()
+		if !known {
+			lag, unknown = time.Since(c.started), true
+		}
+		highest = max(highest, lag)
+	}
+	return highest, unknown
 }

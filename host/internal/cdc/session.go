@@ -26,6 +26,7 @@ const (
 // an instance that can reach Redis take over. Whatever was not confirmed is then sent again.
 type session struct {
 	*Consumer
+	database
 	catalog      *catalog
 	replication  *pgconn.PgConn // used by receive
 	sql          *pgx.Conn      // used by apply
@@ -33,6 +34,7 @@ type session struct {
 	initialSweep *transaction  // nil if none is needed
 	next         checkpoint    // the one to save, except for its position
 	saved        pglogrepl.LSN // the position of the last one saved; 0 before the first
+	unsaved      bool          // next has changed in more than its position
 	confirmable  atomic.Uint64 // the position that may be confirmed
 	saveFailed   notice.Notice
 	// established is set once the initial sweeps are done.
@@ -41,11 +43,11 @@ type session struct {
 
 // run streams until something fails or ctx ends.
 func (s *session) run(ctx context.Context, current slot) (err error) {
-	if s.sql, err = s.source.connect(ctx); err != nil {
+	if s.sql, err = s.connect(ctx); err != nil {
 		return err
 	}
 	defer disconnect(s.sql)
-	if s.replication, err = s.source.connectReplication(ctx); err != nil {
+	if s.replication, err = s.connectReplication(ctx, s.catalog.server); err != nil {
 		return err
 	}
 	defer disconnect(s.replication)
@@ -57,16 +59,20 @@ func (s *session) run(ctx context.Context, current slot) (err error) {
 	}
 
 	streaming, stop := context.WithCancel(ctx)
-	ended := make(chan error)
-	go func() { ended <- s.receive(streaming) }()
-	go func() { ended <- s.apply(streaming) }()
-	err = <-ended
-	stop()
-	<-ended
-	if sqlState(err) == undefinedObject {
-		// The server looks up the publication as of each change, so the slot can never
-		// pass a change that was made while the publication did not exist.
-		return errors.Join(err, s.dropSlot(ctx))
+	received, applied := make(chan error), make(chan error)
+	go func() { received <- s.receive(streaming) }()
+	go func() { applied <- s.apply(streaming) }()
+	select {
+	case err = <-applied:
+		stop()
+		<-received
+	case err = <-received:
+		stop()
+		<-applied
+		if undecodable(err) { // the next session creates a slot after that change, and sweeps
+			s.log.Warn("the server cannot send a change; replacing the replication slot", "error", err)
+			return errors.Join(err, s.dropSlot(ctx))
+		}
 	}
 	return err
 }
@@ -95,26 +101,36 @@ func (s *session) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	schemas, err := s.readSchemas(ctx)
+	if err != nil {
+		return err
+	}
 	s.queue = newQueue(held.confirmed)
 	s.confirmable.Store(uint64(held.confirmed))
-	s.next = checkpoint{Version: checkpointVersion, Rules: s.catalog.fingerprints(s.source),
+	s.next = checkpoint{Version: checkpointVersion, Rules: s.catalog.fingerprints(s.source), Started: s.catalog.server.Started, Schemas: schemas,
 		History: fmt.Sprintf("%s/%d/%s", system.SystemID, system.Timeline, system.DBName)}
-	if !last.continues(s.next.History, held) {
-		return s.queueSweep(ctx, s.next.Rules.uncovered(nil), "the replication slot is new, or changes may have been missed")
+
+	sweeps, all := changes{}, s.next.Rules.uncovered(nil)
+	if last.Schemas != nil {
+		sweeps.sweepAll(schemas.uncovered(last.Schemas), migrated)
 	}
-	return s.queueSweep(ctx, s.next.Rules.uncovered(last.Rules), "its rules, tables or publication changed")
+	sweeps.sweepAll(s.next.Rules.uncovered(last.Rules), "its rules, tables or publication changed")
+	if last.restarted(s.catalog.server) {
+		sweeps.sweepAll(all, "the database has restarted, so it may have lost commits or been restored")
+	}
+	if !last.continues(s.next.History, held) {
+		sweeps.sweepAll(all, "the replication slot is new, or changes may have been missed")
+	}
+	return s.queueSweep(ctx, sweeps)
 }
 
 // queueSweep queues a sweep that waits for the current writers of the namespaces' tables. One of
 // them may have committed before the slot's position without being visible yet.
-func (s *session) queueSweep(ctx context.Context, namespaces []string, reason string) error {
-	if len(namespaces) == 0 {
+func (s *session) queueSweep(ctx context.Context, sweeps changes) error {
+	if len(sweeps) == 0 {
 		return nil
 	}
-	sweep := &transaction{changes: changes{}}
-	for _, namespace := range namespaces {
-		sweep.changes.sweep(namespace, reason)
-	}
+	sweep := &transaction{changes: sweeps}
 	var tables []uint32
 	for _, rule := range s.source.Rules {
 		if sweep.changes[rule.Namespace] != nil {
@@ -217,9 +233,16 @@ func (s *session) handle(data []byte, d *decoder) error {
 // apply invalidates the queued transactions as they become visible, and saves checkpoints.
 func (s *session) apply(ctx context.Context) error {
 	var checkpointed time.Time
+	schemasRead := time.Now()
 	for recheck := minRecheck; ; {
 		if err := s.applyVisible(ctx); err != nil {
 			return err
+		}
+		if time.Since(schemasRead) >= catalogInterval {
+			if err := s.sweepMigrated(ctx); err != nil {
+				return err
+			}
+			schemasRead = time.Now()
 		}
 		if !s.queue.holds(s.initialSweep) && time.Since(checkpointed) >= confirmInterval {
 			if err := s.checkpoint(ctx); err != nil {
@@ -262,10 +285,10 @@ func (s *session) checkpoint(ctx context.Context) error {
 	if stored.Position < s.saved {
 		return errors.New("the checkpoint in Redis is missing or outdated, so Redis may have lost invalidations")
 	}
-	if s.next.Position = s.queue.position(); s.next.Position > s.saved {
+	if s.next.Position = s.queue.position(); s.next.Position > s.saved || s.unsaved {
 		// A full Redis refuses this write but still invalidates. Going on costs the next session a sweep.
 		if err := s.next.save(ctx, s.store); err == nil {
-			s.saved = s.next.Position
+			s.saved, s.unsaved = s.next.Position, false
 		} else if ctx.Err() == nil && s.saveFailed.Due() {
 			s.log.Warn("failed to save the replication checkpoint", "error", err)
 		}

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
@@ -18,19 +21,25 @@ type slot struct {
 	foreign   bool          // it belongs to another database or output plug-in
 	confirmed pglogrepl.LSN // where the stream resumes; 0 while the slot is missing or being created
 	walEnd    pglogrepl.LSN // of the server
+	flushed   time.Time     // every commit that was visible at this time is before walEnd
 }
 
+// An asynchronous commit is visible before it is flushed, by up to three times wal_writer_delay.
 const slotQuery = `
 select slot_name is not null, active is true, (wal_status = 'lost') is true,
        slot_name is not null and (plugin, database) is distinct from ('pgoutput', current_database()),
-       coalesce(confirmed_flush_lsn, '0/0')::text, pg_current_wal_flush_lsn()::text
-from (select) one left join pg_replication_slots on slot_name = $1`
+       coalesce(confirmed_flush_lsn, '0/0')::text, flushed::text,
+       case when inserted > flushed then 3 * extract(epoch from current_setting('wal_writer_delay')::interval) else 0 end::float8
+from (select pg_current_wal_insert_lsn() inserted, pg_current_wal_flush_lsn() flushed offset 0) wal left join pg_replication_slots on slot_name = $1`
 
 func readSlot(ctx context.Context, conn *pgx.Conn, name string) (slot, error) {
 	var s slot
-	if err := queryRow(ctx, conn, slotQuery, []any{name}, &s.exists, &s.active, &s.lost, &s.foreign, &s.confirmed, &s.walEnd); err != nil {
+	var unflushedSeconds float64
+	sent := time.Now()
+	if err := queryRow(ctx, conn, slotQuery, []any{name}, &s.exists, &s.active, &s.lost, &s.foreign, &s.confirmed, &s.walEnd, &unflushedSeconds); err != nil {
 		return slot{}, fmt.Errorf("read replication slot %s: %w", name, err)
 	}
+	s.flushed = sent.Add(-time.Duration(unflushedSeconds * float64(time.Second)))
 	return s, nil
 }
 
@@ -61,7 +70,7 @@ func (s *session) prepareSlot(ctx context.Context, current slot) error {
 
 // dropSlot uses a new connection, because a failed stream leaves the session's own unusable.
 func (s *session) dropSlot(ctx context.Context) error {
-	conn, err := s.source.connectReplication(ctx)
+	conn, err := s.connectReplication(ctx, s.catalog.server)
 	if err != nil {
 		return err
 	}
@@ -78,11 +87,18 @@ func (s *session) slotIdentifier() string { return pgx.Identifier{s.source.Slot}
 
 // SQLSTATE codes.
 const (
-	undefinedObject  = "42704"
 	duplicateObject  = "42710"
 	objectInUse      = "55006"
 	lockNotAvailable = "55P03"
 )
+
+// undecodable reports whether an error of the stream would recur each time that the server decodes
+// the same change. Examples are a value that it cannot convert to UTF-8, a row filter that fails, a row
+// too large to send, a change made while the publication did not exist, and a missing WAL segment.
+func undecodable(err error) bool {
+	code := sqlState(err)
+	return slices.ContainsFunc([]string{"0A", "22", "42", "54", "58P01", "XX"}, func(class string) bool { return strings.HasPrefix(code, class) })
+}
 
 func sqlState(err error) string {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {

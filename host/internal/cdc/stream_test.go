@@ -94,8 +94,9 @@ func TestRows(t *testing.T) {
 		f := newFixture(t, server, usersTable, usersByID)
 		c := f.start()
 		server.Exec(t, "create table busy as select generate_series(1, 10000)") // in another database
+		written := time.Now()
 		f.awaitConfirmed()
-		f.await("there is no lag", func() bool { s := c.Status(); return s.Lag == 0 && s.LagBytes == 0 })
+		f.await("there is no lag", func() bool { s := c.Status(); return s.Lag < time.Since(written) && !s.LagUnknown && s.LagBytes == 0 })
 		f.expect("")
 	})
 }

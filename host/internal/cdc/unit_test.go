@@ -58,31 +58,29 @@ func TestCheckpointContinues(t *testing.T) {
 	}
 }
 
-func TestLagMeter(t *testing.T) {
-	var m lagMeter
-	at := func(second int) time.Time { return time.Unix(int64(second), 0) }
+func TestWALClock(t *testing.T) {
+	var c walClock
 	for i, step := range []struct {
-		got  time.Duration
-		want int
+		end, applied pglogrepl.LSN
+		want         int64 // the step whose sample is reached; -1 for none
 	}{
-		{m.observe(at(0), 10, 10), 0},
-		{m.observe(at(1), 10, 20), 0},
-		{m.observe(at(2), 10, 30), 1},
-		{m.observe(at(5), 20, 30), 3},
-		{m.observe(at(6), 30, 30), 0},
-		{m.unreachable(at(7)), 0},
-		{m.unreachable(at(9)), 2},
-		{m.observe(at(10), 30, 40), 3},
-		{m.observe(at(11), 40, 50), 0},
+		{10, 10, 0}, {20, 10, -1}, {30, 10, -1}, {30, 20, 1}, {40, 39, 3}, {40, 40, 5},
+		{50, 40, -1}, {15, 14, -1}, {16, 15, 7}, // a restore
 	} {
-		if step.got != time.Duration(step.want)*time.Second {
-			t.Errorf("step %d: lag %s, want %ds", i, step.got, step.want)
+		c.record(walSample{time.Unix(int64(i), 0), step.end})
+		if at, ok := c.reach(step.applied); ok != (step.want >= 0) || ok && at.Unix() != step.want {
+			t.Errorf("step %d: reached %d, %v; want %d", i, at.Unix(), ok, step.want)
 		}
 	}
-	for i := range 2 * maxSamples {
-		if lag := m.observe(at(12+i), 40, pglogrepl.LSN(60+i)); lag != time.Duration(i+1)*time.Second || len(m.unconfirmed) > maxSamples {
-			t.Fatalf("after %d samples: lag %s, %d kept", i, lag, len(m.unconfirmed))
-		}
+	for i := range int64(2 * maxSamples) {
+		c.record(walSample{time.Unix(100+i, 0), pglogrepl.LSN(100 + i)})
+	}
+	if len(c.samples) > maxSamples {
+		t.Errorf("%d samples are kept", len(c.samples))
+	}
+	const position = 100 + maxSamples + 50
+	if at, _ := c.reach(position); at.Unix() > position {
+		t.Errorf("position %d is taken for the later time %d", position, at.Unix())
 	}
 }
 

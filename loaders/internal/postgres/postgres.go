@@ -6,27 +6,21 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"net/netip"
 	"strconv"
 	"sync/atomic"
-	"syscall"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/cocache/cocache/internal/pgconnect"
 	"github.com/cocache/cocache/loaders/capability"
 )
 
 const (
-	connectTimeout = 5 * time.Second
-	maxIdleTime    = 30 * time.Second
+	maxIdleTime = 30 * time.Second
 	// maxLifetime makes the pool follow DNS changes and new role settings.
 	maxLifetime = 10 * time.Minute
 	// messageOverhead leaves room for a row description with the most columns that PostgreSQL allows.
@@ -59,37 +53,18 @@ func Open(namespace string, databases []capability.Database, log *slog.Logger) (
 }
 
 func newPool(namespace string, d capability.Database) (*pgxpool.Pool, error) {
-	config, err := pgxpool.ParseConfig(d.URL)
+	connector, err := pgconnect.New(d.URL, pgconnect.Options{Application: "cocache:" + namespace, CheckAddress: capability.CheckDatabaseAddress})
 	if err != nil {
-		return nil, errors.New("invalid connection URL") // pgx's error quotes the URL
+		return nil, fmt.Errorf("invalid connection URL: %w", err)
 	}
+	config := connector.PoolConfig()
 	config.MaxConns, config.MinConns, config.MinIdleConns = int32(min(d.MaxConnections, 1<<20)), 0, 0
 	config.MaxConnIdleTime, config.HealthCheckPeriod = maxIdleTime, maxIdleTime/2
 	config.MaxConnLifetime, config.MaxConnLifetimeJitter = maxLifetime, maxLifetime/10
 	// A query is repeated if its connection was lost, which is cheaper than a ping before each.
 	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
-
-	conn := config.ConnConfig
-	conn.ConnectTimeout = cmp.Or(conn.ConnectTimeout, connectTimeout)
-	conn.DialFunc = (&net.Dialer{Timeout: conn.ConnectTimeout, Control: checkAddress}).DialContext
-	// A standby can return a row from before an invalidation, which would then be cached.
-	conn.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsPrimary
-	conn.MaxProtocolMessageBodyLen = int(min(d.MaxBytes, 1<<30)) + messageOverhead
-	conn.RuntimeParams["client_encoding"] = "UTF8"
-	conn.RuntimeParams["application_name"] = cmp.Or(conn.RuntimeParams["application_name"], "cocache:"+namespace)
+	config.ConnConfig.MaxProtocolMessageBodyLen = int(min(d.MaxBytes, 1<<30)) + messageOverhead
 	return pgxpool.NewWithConfig(context.Background(), config)
-}
-
-// checkAddress runs after name resolution, so a name cannot change its address after the check.
-func checkAddress(network, address string, _ syscall.RawConn) error {
-	if network == "unix" {
-		return nil
-	}
-	resolved, err := netip.ParseAddrPort(address)
-	if err != nil {
-		return fmt.Errorf("parse address: %w", err)
-	}
-	return capability.CheckDatabaseAddress(resolved.Addr())
 }
 
 // setupStatement bounds the transaction's next statement on the server, and selects the lossless

@@ -113,7 +113,7 @@ func TestAddressCheck(t *testing.T) {
 		"127.0.0.1": true, "10.1.2.3": true, "::1": true, "fd00::1": true,
 		"169.254.1.1": false, "fe80::1": false, "::ffff:169.254.1.1": false,
 	} {
-		if err := checkAddress("tcp", netip.AddrPortFrom(netip.MustParseAddr(address), 5432).String(), nil); (err == nil) != allowed {
+		if err := capability.CheckDatabaseAddress(netip.MustParseAddr(address)); (err == nil) != allowed {
 			t.Errorf("%s: %v, want allowed = %v", address, err, allowed)
 		}
 	}

@@ -171,7 +171,7 @@ const degraded = {
     { label: "Redis down", tone: "red", of: ["degraded.redis-down"], alarming: true },
     { label: "fill rejected", tone: "amber", of: ["degraded.fill-refused"] },
     { label: "lease wait", tone: "blue", of: ["degraded.lease-wait"] },
-    { label: "invalidating", tone: "violet", of: ["degraded.pending-invalidation"] },
+    { label: "invalidating", tone: "violet", of: ["degraded.pending-invalidation", "degraded.max-lag"] },
     { label: "unreadable", tone: "grey", of: ["degraded.unreadable", "degraded.newer-format"] },
   ],
 }

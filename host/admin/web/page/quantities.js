@@ -20,7 +20,7 @@ const counted = [
   ...["l2", "l1", "loader", "stale"].map((source) => ({ name: `reads.${source}`, read: (f) => sum(f.reads?.[source]) })),
   { name: "reads.error", read: (f) => f.reads?.none?.error ?? 0 },
   { name: "reads.none", read: (f) => sum(f.reads?.none) - (f.reads?.none?.error ?? 0) },
-  ...family("degraded", ["redis-down", "fill-refused", "lease-wait", "newer-format", "unreadable", "pending-invalidation"],
+  ...family("degraded", ["redis-down", "fill-refused", "lease-wait", "newer-format", "unreadable", "pending-invalidation", "max-lag"],
     (f) => f.degradedReads),
   ...family("loads", ["value", "absent", "retry", "error", "limit", "timeout", "rejected", "canceled"], (f) => f.loads?.outcomes),
   ...family("leases", ["granted", "waited", "taken-over", "timed-out", "released", "reclaimed"], (f) => f.leases),

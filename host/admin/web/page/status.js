@@ -67,11 +67,11 @@ export class Status {
     if (list.children.length !== databases.length) {
       list.replaceChildren(...databases.map(() => element("li", {}, element("code"), element("span"), element("span"))))
     }
-    databases.forEach(({ database, state, up, lagSeconds, lagBytes, error = "" }, i) => {
+    databases.forEach(({ database, state, up, lagSeconds, lagUnknown, lagBytes, error = "" }, i) => {
       const [name, progress, problem] = list.children[i].children
       write(name, database)
-      write(progress, `${state}, lag ${duration(lagSeconds * 1000)} (${bytes(lagBytes)})`)
-      mark(progress, "data-is", (!up || lagSeconds > MAX_LAG_SECONDS) && "alarm")
+      write(progress, `${state}, lag ${lagUnknown ? "unknown" : duration(lagSeconds * 1000)} (${bytes(lagBytes)})`)
+      mark(progress, "data-is", (!up || lagUnknown || lagSeconds > MAX_LAG_SECONDS) && "alarm")
       write(problem, error)
     })
   }

@@ -1,0 +1,96 @@
+package cdc
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	"github.com/cocache/cocache/host/internal/rowkey"
+)
+
+// migrated is why a namespace is swept after a statement that changes query results without
+// changing rows, which the stream does not carry.
+const migrated = "a migration changed one of its tables, or their types, partitions, policies or views"
+
+// schemaQuery lists the catalog facts that decide what role $2 reads from table $1. It takes no
+// lock on the table, so a running migration cannot block it.
+//
+// Most facts are the xmin of a catalog row, which every change replaces. That also reveals a change
+// that was undone, and a conversion to the same type. VACUUM FULL rewrites the row of a column that
+// was added with a default, so such a column is identified by its default, which a conversion recreates.
+//
+// The stream omits TRUNCATE of a single partition. Only the partition's file shows it, and VACUUM FULL
+// of the partition looks the same.
+const schemaQuery = `
+with recursive
+family(oid) as (
+  select $1::oid union select inhrelid from family join pg_inherits on inhparent = family.oid),
+views(oid) as (
+  select oid from family
+  union select ev_class from views
+    join pg_depend on (refclassid, refobjid, classid) = ('pg_class'::regclass, views.oid, 'pg_rewrite'::regclass)
+    join pg_rewrite r on r.oid = objid and ev_type = '1'
+    join pg_class v on v.oid = ev_class and v.relkind = 'v'),
+relations as (
+  select c.* from views join pg_class c using (oid) where c.oid = $1 or not relispartition),
+columns as (
+  select a.xmin, attrelid, attnum, attname, atttypid from relations join pg_attribute a on attrelid = relations.oid
+  where attnum > 0 and not attisdropped),
+types(oid) as (
+  select atttypid from columns
+  union select part from types join pg_type t using (oid), lateral (
+    select typelem union all select typbasetype
+    union all select atttypid from pg_attribute where attrelid = typrelid and attnum > 0
+    union all select rngsubtype from pg_range where rngtypid = t.oid) parts(part)),
+definitions(class, oid, xmin) as (
+  select p.tableoid, p.oid, p.xmin from views join pg_policy p on polrelid = views.oid and polcmd in ('r', '*')
+  union all select r.tableoid, r.oid, r.xmin from views join pg_rewrite r on ev_class = views.oid and ev_type = '1'),
+facts(fact) as (
+  select concat_ws(' ', 'column', attrelid, attnum, attname, coalesce('default ' || d.oid, columns.xmin::text))
+  from columns left join pg_attrdef d on (adrelid, adnum) = (attrelid, attnum)
+  union all select concat_ws(' ', 'child', inhrelid, i.xmin, case when relispartition then relfilenode end)
+  from family join pg_inherits i on inhparent = family.oid join pg_class c on c.oid = inhrelid
+  union all select concat_ws(' ', 'label', e.oid, e.xmin) from types join pg_enum e on enumtypid = types.oid
+  union all select concat_ws(' ', 'field', attrelid, attnum, attname, atttypid)
+  from types join pg_type using (oid) join pg_attribute on attrelid = typrelid and attnum > 0
+  union all select concat_ws(' ', 'definition', class, oid, xmin) from definitions
+  union all select concat_ws(' ', 'function', f.oid, f.xmin)
+  from definitions d join pg_depend on (classid, objid, refclassid) = (d.class, d.oid, 'pg_proc'::regclass) join pg_proc f on f.oid = refobjid
+  union all select concat_ws(' ', 'view', oid, relowner, reloptions) from relations where relkind = 'v'
+  union all select concat_ws(' ', 'security', c.oid, relforcerowsecurity, rolsuper or rolbypassrls, pg_has_role(r.oid, relowner, 'usage'), array(
+    select p.oid from pg_policy p where polrelid = c.oid
+      and exists (select from unnest(polroles) member where member <> 0 and pg_has_role(r.oid, member, 'usage')) order by 1))
+  from family join pg_class c using (oid) left join pg_roles r on rolname = $2 where relrowsecurity)
+select encode(sha256(textsend(coalesce(string_agg(fact, ',' order by fact collate "C"), ''))), 'hex') from facts`
+
+// readSchemas returns a digest of the schemas of each namespace's tables.
+func (s *session) readSchemas(ctx context.Context) (fingerprints, error) {
+	all, tables := fingerprints{}, map[rowkey.Table]string{}
+	for _, rule := range s.source.Rules {
+		digest, known := tables[rule.Table]
+		if !known {
+			if err := queryRow(ctx, s.sql, schemaQuery, []any{s.catalog.tables[rule.Table].OID, s.loaderRole}, &digest); err != nil {
+				return nil, fmt.Errorf("read the schema of %s: %w", rule.Table, err)
+			}
+			tables[rule.Table] = digest
+		}
+		all[rule.Namespace] = fmt.Sprintf("%.16x", sha256.Sum256([]byte(all[rule.Namespace]+digest)))
+	}
+	return all, nil
+}
+
+// sweepMigrated sweeps the namespaces whose schemas have changed during the session. The catalog
+// shows a migration only when loaders see it too, so the sweep has nothing to wait for.
+func (s *session) sweepMigrated(ctx context.Context) error {
+	schemas, err := s.readSchemas(ctx)
+	if err != nil {
+		return err
+	}
+	sweeps := changes{}
+	sweeps.sweepAll(schemas.uncovered(s.next.Schemas), migrated)
+	if err := s.invalidate(ctx, sweeps); err != nil {
+		return err
+	}
+	s.next.Schemas, s.unsaved = schemas, s.unsaved || len(sweeps) > 0
+	return nil
+}
