@@ -2,6 +2,7 @@ package js
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,6 +41,23 @@ func admitAll(t *testing.T, p *pool, isolated bool, admitted func(*attempt)) (at
 		attempts = append(attempts, a)
 	}
 	return attempts
+}
+
+func TestQueuedCallGivesUpAfterMaxWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := openTrusted(t, Spec{})
+		computing := admitAll(t, l.pool, false, func(a *attempt) { a.Observe(guest.Computing) })
+		req := loader.Request{Key: "k", MaxWait: time.Second}
+		if _, err := l.Load(t.Context(), req); !errors.Is(err, loader.ErrNotStarted) {
+			t.Errorf("in a full pool: %v", err)
+		}
+		for _, a := range computing {
+			l.pool.release(a, nil)
+		}
+		if _, err := l.Load(t.Context(), req); err != nil {
+			t.Errorf("in an idle pool: %v", err)
+		}
+	})
 }
 
 func TestMaxInstancesAdmitsThatManyHeavyCalls(t *testing.T) {

@@ -71,8 +71,16 @@ func (p *pool) acquire(ctx context.Context, a *attempt) error {
 	p.queue = append(p.queue, a)
 	p.dispatch()
 	p.mu.Unlock()
+	var waited <-chan time.Time
+	if len(a.requests) == 1 && a.requests[0].MaxWait > 0 {
+		waited = time.After(a.requests[0].MaxWait)
+	}
 	select {
 	case <-a.admitted:
+	case <-waited:
+		if p.dequeue(a) {
+			return loader.ErrNotStarted
+		}
 	case <-ctx.Done():
 		if p.dequeue(a) {
 			return ctx.Err()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/internal/budget"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 var errClosed = errors.New("the wasm loader is closed")
@@ -98,6 +99,20 @@ func (p *pool) acquire(ctx context.Context) (*slot, error) {
 		}
 	}
 	return nil, errClosed
+}
+
+// acquireWithin is acquire, but gives up with loader.ErrNotStarted after a positive maxWait.
+func (p *pool) acquireWithin(ctx context.Context, maxWait time.Duration) (*slot, error) {
+	if maxWait <= 0 {
+		return p.acquire(ctx)
+	}
+	limited, cancel := context.WithTimeout(ctx, maxWait)
+	defer cancel()
+	s, err := p.acquire(limited)
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		err = loader.ErrNotStarted
+	}
+	return s, err
 }
 
 // admit returns an idle or a new slot, or nil if the caller has to wait. A new slot

@@ -52,6 +52,21 @@ func burst(t *testing.T, l Loader, origin *heldNamespace, n int, want string) (f
 	}
 }
 
+func TestQueuedCallGivesUpAfterMaxWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, origin := openHeld(t, Spec{Module: guestC(t), MaxInstances: 1})
+		finish := burst(t, l, origin, 1, "value")
+		req := loader.Request{Key: "get/k", MaxWait: time.Millisecond}
+		if _, err := l.Load(t.Context(), req); !errors.Is(err, loader.ErrNotStarted) {
+			t.Errorf("in a full pool: %v", err)
+		}
+		finish()
+		if _, err := l.Load(t.Context(), req); err != nil {
+			t.Errorf("in an idle pool: %v", err)
+		}
+	})
+}
+
 func TestPoolGrowsAndShrinks(t *testing.T) {
 	for maxInstances, want := range map[int]int{0: 256, 3: 3, 280: 280} {
 		synctest.Test(t, func(t *testing.T) {

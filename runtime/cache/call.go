@@ -108,6 +108,10 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 			overdue = true // the context's deadline fired before the timer
 			expire()
 		}
+		if !overdue && errors.Is(err, loader.ErrNotStarted) && loads[0].maxLoaderWait() > 0 {
+			loads[0].Err = errDeferred
+			return
+		}
 		for i, l := range loads {
 			l.overdue = overdue && err != errExited
 			l.setResult(outcomes[i].Result, outcomes[i].inputs, cmp.Or(err, outcomes[i].Err))
@@ -141,7 +145,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 		})
 		return err
 	}
-	req := loader.Request{Key: l.key}
+	req := loader.Request{Key: l.key, MaxWait: l.maxLoaderWait()}
 	if l.mode == modeRefresh || l.grace.background {
 		req.Background, req.PreviousVersion = true, l.floor
 	}

@@ -6,11 +6,14 @@ package cache
 //   - A batch that needs more than loads.max-concurrent loader calls defers them. The keys
 //     give up their leases and flights, and start the load path again, that many at a time.
 //   - A call that then finds all slots taken gives up its leases until it has a slot.
+//   - An engine runs fewer calls at once if they compute or need much memory. A key that it
+//     keeps waiting is deferred again.
 
 import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -101,6 +104,15 @@ func (c *Cache) awaitTurn(loads []*load) bool {
 		l.step = stepLoad
 	}
 	return true
+}
+
+// maxLoaderWait is the load's Request.MaxWait. It leaves most of the lease and of loads.timeout
+// for the call. It is 0 unless a batch can read the key again.
+func (l *load) maxLoaderWait() time.Duration {
+	if !l.batch || l.flight == nil || l.usesLoadAll() {
+		return 0
+	}
+	return min(l.policy.LeaseTTL, l.policy.Loads.Timeout) / 4
 }
 
 // giveUpTokens releases tokens without the pause that follows a failed revalidation.

@@ -104,6 +104,25 @@ func TestBatchStoresAllAtFullConcurrency(t *testing.T) {
 	}
 }
 
+func TestBatchStoresAllThroughALoaderThatQueues(t *testing.T) {
+	bubble(t, func(w *world) {
+		source, instance := &slowSource{delay: 7 * time.Second}, make(chan struct{}, 1)
+		a := w.instance(breakerAfter(1), func(o *cache.Options) {
+			o.Loader = loader.Func(func(ctx context.Context, req loader.Request) (loader.Result, error) {
+				select {
+				case instance <- struct{}{}:
+					defer func() { <-instance }()
+					return source.Load(ctx, req)
+				case <-time.After(req.MaxWait):
+					return loader.Result{}, loader.ErrNotStarted
+				}
+			})
+		})
+		a.getAllStored(t, numbered("k", 6))
+		source.want(t, 6, 1)
+	})
+}
+
 func TestConcurrentBatchesStoreAll(t *testing.T) {
 	for name, c := range map[string]struct {
 		prefixes string

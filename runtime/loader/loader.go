@@ -26,6 +26,9 @@ type Request struct {
 	PreviousVersion uint64
 	// Background is true for a refresh that no reader waits for.
 	Background bool
+	// MaxWait, if positive, is how long a loader that queues its calls should keep this
+	// one waiting. After that it returns ErrNotStarted, and is called again.
+	MaxWait time.Duration
 }
 
 // Status is what a loader found.

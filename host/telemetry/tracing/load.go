@@ -111,7 +111,7 @@ func outcomeOf(ctx context.Context, result loader.Result, err error) string {
 		return outcomeOfKind(failure.Kind)
 	case limited && !time.Now().Before(deadline): // a loader can notice this before the timer of ctx fires
 		return "timeout"
-	case errors.Is(err, context.Canceled):
+	case errors.Is(err, context.Canceled), errors.Is(err, loader.ErrNotStarted):
 		return "canceled"
 	case err != nil:
 		return failed
