@@ -1,7 +1,7 @@
 // Package cache is the story of a namespace: a read goes through the process's
 // own copies (L2) and Redis (L1) to the loader, one instance of the cluster loads
-// a missing key, and nothing that was read before an invalidation is kept after
-// it, in either tier.
+// a missing key (only GetAll does not wait for it), and nothing that was read before
+// an invalidation is kept after it, in either tier.
 //
 // It has the types whose values are copies, Cache and Versioned. Those whose only
 // copy is in Redis are package store's; they read through a Cache without a loader

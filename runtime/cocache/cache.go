@@ -115,6 +115,9 @@ func (c *Cache[V]) Get(ctx context.Context, key string) (V, error) { return c.ge
 // GetMany is like Get for several keys, which it reads and loads in batches. Missing
 // keys are omitted. If some keys fail, it returns the other values together with
 // an error that wraps the first failure.
+//
+// Unlike Get, it does not wait for a key that another process is loading. It loads that
+// key too, without storing it in Redis.
 func (c *Cache[V]) GetMany(ctx context.Context, keys []string) (map[string]V, error) {
 	return c.getMany(ctx, keys)
 }

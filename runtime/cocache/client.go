@@ -2,7 +2,8 @@
 //
 // A read tries process memory (L2), then Redis (L1), then the loader. Processes on
 // the same Redis, including cocache-run services, share entries and invalidations,
-// and a lease lets one of them load a missing key while the others wait.
+// and a lease lets one of them load a missing key while the others wait. Only
+// [Cache.GetMany] does not wait, and loads such a key too.
 //
 // Call [Open] once, then create namespaces with [NewCache], [NewStore] and
 // [NewSets]. Processes that use the same namespace name must agree on its type and
