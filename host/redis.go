@@ -59,7 +59,7 @@ func redisOptions(r config.Redis, e *evictions, log *slog.Logger) (l1.Options, e
 		Password: r.Password, Sentinels: l1.Sentinels(r.Sentinels), CommandTimeout: r.CommandTimeout, KeyPrefix: r.KeyPrefix,
 		Heartbeat: r.Heartbeat, Sharded: r.Broadcast == config.Sharded, Logger: log}
 	if !r.Embedded() { // which drops nothing
-		o.Accept = e.accept
+		o.Accept, o.AfterFailover = e.accept, r.AfterFailover
 	}
 	if !r.TLS.Enabled {
 		return o, nil

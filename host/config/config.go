@@ -109,6 +109,7 @@ type Redis struct {
 	Broadcast        Broadcast
 	EmbeddedMaxBytes int64 // 0: DefaultEmbeddedMaxBytes
 	EvictionPolicy   Eviction
+	AfterFailover    string // see l1.Options
 
 	parsed []l1.URL     // the items of Addresses, with the settings of their URLs
 	source *redisSource // nil: Refresh has nothing to read

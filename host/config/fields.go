@@ -17,7 +17,7 @@ func defaults() *Config {
 		Listen: Listen{HTTP: Listener{Address: "127.0.0.1:8080"}},
 		Redis: Redis{
 			Mode: Auto, KeyPrefix: "cocache:",
-			CommandTimeout: time.Second, Heartbeat: 5 * time.Second, Broadcast: PubSub, EvictionPolicy: Refuse,
+			CommandTimeout: time.Second, Heartbeat: 5 * time.Second, Broadcast: PubSub, EvictionPolicy: Refuse, AfterFailover: "auto",
 		},
 		Limits:   Limits{Limits: policy.Default().Limits, MaxInflightBytes: 256 << 20},
 		Shutdown: Shutdown{Timeout: 30 * time.Second},

@@ -15,7 +15,7 @@ import (
 const DefaultEmbeddedMaxBytes = 128 << 20
 
 // ofServer are fields that a Redis inside this process does not have.
-var ofServer = []string{"addresses", "db", "username", "password", "sentinel", "tls", "broadcast", "eviction-policy"}
+var ofServer = []string{"addresses", "db", "username", "password", "sentinel", "tls", "broadcast", "eviction-policy", "after-failover"}
 
 func (c *Redis) value() field.Value {
 	fields := c.fields()
@@ -56,6 +56,8 @@ func (c *Redis) fields() field.Section {
 			Value: field.OneOf(&c.Broadcast, string(PubSub), string(Sharded))},
 		{Name: "eviction-policy", Restart: true, Doc: "what to do if there are stores or deployable namespaces and maxmemory-policy is neither noeviction nor volatile-*",
 			Value: field.OneOf(&c.EvictionPolicy, string(Refuse), string(Warn))},
+		{Name: "after-failover", Restart: true, Doc: "when Redis may have lost writes: repeat the recent invalidations, sweep all caches, or auto, which sweeps only if more may be lost",
+			Value: field.OneOf(&c.AfterFailover, "auto", "repeat", "sweep")},
 		{Name: "embedded-max-bytes", Restart: true, Doc: "size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is",
 			Example: "128MiB", Value: field.Unless(&c.EmbeddedMaxBytes, field.Memory(&c.EmbeddedMaxBytes))},
 	}

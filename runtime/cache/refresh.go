@@ -125,6 +125,7 @@ func (c *Cache) nextLook(now l2.Instant, left time.Duration) l2.Instant {
 // publishReload invalidates the value that a forced reload replaced, both for local
 // readers that have already read it from L1 (I3) and on other instances.
 func (l *load) publishReload(ctx context.Context) {
+	l.tiers.Reloaded(l.key, l.token, l.sent)
 	l.l2.Invalidate(l.key)
 	l.Lookup.LocalTTL = 0
 	l.publish(ctx, "could not publish the invalidation after a forced reload")

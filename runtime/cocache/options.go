@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/runtime/l1"
@@ -43,6 +44,10 @@ type Options struct {
 	// AllowStoreEviction permits stores and sets on a Redis whose maxmemory-policy
 	// can evict any key, and therefore lose their data.
 	AllowStoreEviction bool
+	// AfterFailover says what caches do when a failover or restart of Redis may have lost
+	// invalidations. "repeat" sends those of the last minute again, and "sweep" invalidates
+	// every cache. The default, "auto", repeats them and sweeps only if more may be lost.
+	AfterFailover string
 	// EmbeddedMaxBytes limits the embedded store, which evicts cache entries but never
 	// store values or sets. A write that cannot fit fails. The default is 128 MiB.
 	EmbeddedMaxBytes int64
@@ -66,6 +71,8 @@ func (o Options) validate() error {
 		return fmt.Errorf("CommandTimeout must not be negative, got %s", o.CommandTimeout)
 	case o.CloseTimeout < 0:
 		return fmt.Errorf("CloseTimeout must not be negative, got %s", o.CloseTimeout)
+	case !slices.Contains([]string{"", "auto", "repeat", "sweep"}, o.AfterFailover):
+		return fmt.Errorf(`invalid AfterFailover %q: use "auto", "repeat" or "sweep"`, o.AfterFailover)
 	case o.URL == "" && (o.TLS != nil || o.ShardedPubSub):
 		return errors.New("TLS and ShardedPubSub require a URL")
 	}
@@ -91,6 +98,7 @@ func (o Options) redisOptions() (l1.Options, error) {
 		return r, err
 	}
 	r.Addresses, r.DB, r.Username, r.Password = []string{u.Address}, u.DB, u.Username, u.Password
+	r.AfterFailover = o.AfterFailover
 	if u.TLS && r.TLS == nil {
 		r.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/broadcast"
+	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
 )
@@ -55,11 +56,15 @@ func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
 	for i, p := range puts {
 		later[p.Key] = i
 	}
+	ids := make([]entry.Token, len(puts))
 	send := func(t transport.Batch[broadcast.Write]) {
+		sent := time.Now()
 		_, failures := n.publisher.Write(ctx, t.Items...)
 		for j, err := range failures {
+			i := t.Indexes[j]
+			n.remember(sent, err, failover.Write{Kind: failover.Put, Key: puts[i].Key, ID: ids[i]})
 			outlast(err)
-			errs[t.Indexes[j]] = err
+			errs[i] = err
 		}
 	}
 	var t transport.Batch[broadcast.Write]
@@ -67,7 +72,8 @@ func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
 		if later[p.Key] != i {
 			continue
 		}
-		e, err := n.encode(p.Fill, n.tokens.Next(), false)
+		ids[i] = n.tokens.Next()
+		e, err := n.encode(p.Fill, ids[i], false)
 		if err != nil {
 			errs[i] = err
 			continue

@@ -24,8 +24,12 @@ func (n *Namespace) Leave(ctx context.Context) { n.publisher.Leave(ctx) }
 // a fill publishes nothing.
 func (n *Namespace) Tell(ctx context.Context, key string) error { return n.publisher.Publish(ctx, key) }
 
-// TellReset makes every instance, including this one, drop all its local entries.
-func (n *Namespace) TellReset(ctx context.Context) error { return n.publisher.Reset(ctx) }
+// TellReset makes every instance, including this one, drop all its local entries. It is the last
+// step of a sweep, and a cache that loses it in a failover is swept again.
+func (n *Namespace) TellReset(ctx context.Context) error {
+	n.recent.AddSweep()
+	return n.publisher.Reset(ctx)
+}
 
 // Pulse returns the latest pulse that this client published through a server, or nil before the
 // first. The server is "" unless channels are sharded.

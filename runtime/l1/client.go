@@ -19,6 +19,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/internal/broadcast"
+	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/orphan"
 	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/redis/rueidis"
@@ -64,6 +65,10 @@ type Options struct {
 	// cluster only its own, and cannot be done by the scripts. It needs Mode Cluster.
 	Sharded bool
 	Glances Glances // GlanceWherePaying
+	// AfterFailover says what caches do when Redis may have lost writes: "repeat" their recent
+	// invalidations, "sweep" all their entries, or "auto", which sweeps only if more may be lost
+	// than they remember. The default is "auto", except with Dial, where nothing is done.
+	AfterFailover string
 	// Accept is told what a server may drop when its memory is full (maxmemory-policy),
 	// at each connection, and may refuse it. May be nil.
 	Accept   func(evictionPolicy string) error
@@ -81,6 +86,7 @@ type Client struct {
 	redis       *transport.Client
 	broadcaster *broadcast.Broadcaster
 	orphans     *orphan.Releaser
+	recent      *failover.Memory // nil if the server cannot fail over
 	compressor  codec.Compressor
 }
 
@@ -125,6 +131,7 @@ func Open(opts Options) *Client {
 	c.redis = transport.Open(o)
 	c.broadcaster = broadcast.Start(c.redis, c.broadcastOptions())
 	c.orphans = &orphan.Releaser{Client: c.redis, Timeout: opts.CommandTimeout}
+	c.monitorFailovers()
 	return c
 }
 

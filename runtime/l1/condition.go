@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
 )
 
@@ -87,17 +88,30 @@ func (n *Namespace) writeOne(ctx context.Context, s *script.Script, key string, 
 	return replies[0], errs[0]
 }
 
+// writeVersion is writeOne for a write that outdates the versions below the given one. It is
+// remembered even if it changes nothing, because Redis may lose the later version that it found.
+func (n *Namespace) writeVersion(ctx context.Context, s *script.Script, key string, version uint64, args ...string) (script.Reply, error) {
+	sent := time.Now()
+	r, err := n.writeOne(ctx, s, key, args...)
+	n.remember(sent, err, failover.Write{Kind: failover.Floor, Key: key, Version: version})
+	return r, err
+}
+
 // Delete removes whatever is under the key and what is remembered of it, and tells
 // every instance; existed is whether there was a value or a set.
 func (n *Namespace) Delete(ctx context.Context, key string) (existed bool, err error) {
+	sent := time.Now()
 	r, err := n.writeOne(ctx, script.Delete, key)
+	n.remember(sent, err, failover.Write{Kind: failover.Purge, Key: key})
 	return yes(r, err)
 }
 
 // Evict removes the value, remembers its version for a tombstoneTTL, and tells every
 // instance.
 func (n *Namespace) Evict(ctx context.Context, key string, tombstoneTTL time.Duration) error {
+	sent := time.Now()
 	_, err := n.writeOne(ctx, script.Invalidate, key, "0", milliseconds(tombstoneTTL))
+	n.remember(sent, err, failover.Write{Kind: failover.Invalidate, Key: key})
 	return err
 }
 
@@ -121,7 +135,7 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 	if equal {
 		equalToo = "1"
 	}
-	r, err := n.writeOne(ctx, script.PutIfNewer, key, ttl(f.TTL), e.tail, equalToo, e.state[:1], ttl(f.Keep()))
+	r, err := n.writeVersion(ctx, script.PutIfNewer, key, f.Version, ttl(f.TTL), e.tail, equalToo, e.state[:1], ttl(f.Keep()))
 	if err == nil && r.Tag == script.TagAlike {
 		return n.alike(r, f)
 	}
@@ -153,7 +167,7 @@ func older(r script.Reply, err error) (current uint64, failure error) {
 // DropIfNewer removes what is older than a version, which then is the least that may
 // be stored; if the key is at that version or a later one, current is the key's.
 func (n *Namespace) DropIfNewer(ctx context.Context, key string, version uint64, remains Remains) (existed bool, current uint64, err error) {
-	r, err := n.writeOne(ctx, script.DropIfNewer, key, fmt.Sprintf("%020d", version),
+	r, err := n.writeVersion(ctx, script.DropIfNewer, key, version, fmt.Sprintf("%020d", version),
 		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL))
 	if err == nil && r.Tag == script.TagDropped {
 		existed, err = yes(r, nil)

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/broadcast"
 	"github.com/cocache/cocache/runtime/internal/coalesce"
+	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/readbatch"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/script"
@@ -27,6 +28,7 @@ type Namespace struct {
 	tokens    *entry.Tokens
 	prefix    string // of every key
 	publisher *broadcast.Publisher
+	recent    *failover.Log
 	bulk      transport.BulkLimiter
 	hitRate   readbatch.HitRate
 	reader    *readbatch.Reader
@@ -41,6 +43,7 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 		name:   name,
 		tokens: entry.NewTokens(node),
 		prefix: c.entryPrefix(name),
+		recent: c.recent.NewLog(),
 		bulk:   c.redis.NewBulkLimiter(),
 	}
 	n.publisher = c.broadcaster.NewPublisher(name, node, n.bulk)
@@ -214,9 +217,11 @@ func (n *Namespace) invalidate(ctx context.Context, keys []string, size int, r R
 	for chunk := range slices.Chunk(keys, size) {
 		writes = append(writes, n.newWrite(script.Invalidate, chunk, milliseconds(r.StaleTTL), milliseconds(r.TombstoneTTL)))
 	}
+	sent := time.Now()
 	_, failures := n.publisher.Write(ctx, writes...)
 	for i, err := range failures {
-		for range writes[i].FrameKeys {
+		for _, key := range writes[i].FrameKeys {
+			n.remember(sent, err, failover.Write{Kind: failover.Invalidate, Key: key})
 			errs = append(errs, err)
 		}
 	}

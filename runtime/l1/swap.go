@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
 )
 
@@ -36,13 +37,18 @@ type Swap struct {
 // nothing and returns that revision.
 func (n *Namespace) Swap(ctx context.Context, key string, s Swap, sealed bool) (applied bool, actual Revision, err error) {
 	var e written
+	sent, write := time.Now(), failover.Write{Kind: failover.Invalidate, Key: key}
 	if s.Value != nil {
-		if e, err = n.encode(*s.Value, n.tokens.Next(), sealed); err != nil {
+		write.Kind, write.ID = failover.Put, n.tokens.Next()
+		if e, err = n.encode(*s.Value, write.ID, sealed); err != nil {
 			return false, "", err
 		}
 	}
 	r, err := n.writeOne(ctx, script.Swap, key, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail, milliseconds(s.Grace))
 	if err != nil || r.Tag == script.TagDone {
+		if s.Value != nil || s.ExpiresAt != 0 && s.ExpiresAt <= r.Now { // a new expiry alone invalidates nothing
+			n.remember(sent, err, write)
+		}
 		return err == nil, "", err
 	}
 	return false, Revision(r.Text(0)), r.Err()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/internal/broadcast"
+	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -46,11 +47,15 @@ func (n *Namespace) InvalidateTags(ctx context.Context, tags []string) (errs []e
 	for tags := range slices.Chunk(tags, keysPerTrip) {
 		// The journal comes first: a load that misses the record has already read the ID
 		// that is deleted next (I21).
+		sent := time.Now()
 		if err := n.appendJournal(ctx, tags); err != nil {
 			errs = append(errs, slices.Repeat([]error{err}, len(tags))...)
 			continue
 		}
-		errs = append(errs, n.deleteTags(ctx, tags)...)
+		for i, err := range n.deleteTags(ctx, tags) {
+			n.remember(sent, err, failover.Write{Kind: failover.Tag, Key: tags[i]})
+			errs = append(errs, err)
+		}
 	}
 	return errs
 }

@@ -24,15 +24,16 @@ import (
 // Metrics are the process's series. They are safe for concurrent use, and outlive every
 // reload.
 type Metrics struct {
-	registry *prometheus.Registry
-	shared   *prometheus.Registry // of it what does not count all namespaces together
-	spaces   *spaces
-	requests *prometheus.CounterVec
-	took     *prometheus.HistogramVec
-	commands *prometheus.CounterVec
-	refused  *prometheus.CounterVec
-	scripts  *prometheus.HistogramVec
-	faults   *prometheus.CounterVec
+	registry  *prometheus.Registry
+	shared    *prometheus.Registry // of it what does not count all namespaces together
+	spaces    *spaces
+	requests  *prometheus.CounterVec
+	took      *prometheus.HistogramVec
+	commands  *prometheus.CounterVec
+	refused   *prometheus.CounterVec
+	scripts   *prometheus.HistogramVec
+	faults    *prometheus.CounterVec
+	failovers *prometheus.CounterVec
 
 	answers  known[answer, answerSeries]
 	outcomes known[[2]string, prometheus.Counter] // of commands
@@ -49,16 +50,19 @@ func New(version string) *Metrics {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: seconds(buckets)}, []string{label})
 	}
 	m := &Metrics{
-		registry: prometheus.NewRegistry(),
-		shared:   prometheus.NewRegistry(),
-		spaces:   &spaces{most: usuallyNamed, standings: map[string]*standing{}},
-		requests: counter("cocache_http_requests_total", "HTTP requests by operation and status.", "operation", "status"),
-		took:     timer("cocache_http_request_duration_seconds", "HTTP request duration by operation.", figures.ReadBounds, "operation"),
-		commands: counter("cocache_resp_commands_total", "Commands received on the RESP listener, by command and outcome.", "command", "outcome"),
-		refused:  counter("cocache_auth_failures_total", "Requests rejected because the token was missing, invalid or lacked permission.", "listener"),
-		scripts:  timer("cocache_redis_script_duration_seconds", "Round-trip time of Redis scripts.", scriptBounds, "script"),
-		faults:   counter("cocache_redis_errors_total", "Failed Redis commands by cause.", "kind"),
+		registry:  prometheus.NewRegistry(),
+		shared:    prometheus.NewRegistry(),
+		spaces:    &spaces{most: usuallyNamed, standings: map[string]*standing{}},
+		requests:  counter("cocache_http_requests_total", "HTTP requests by operation and status.", "operation", "status"),
+		took:      timer("cocache_http_request_duration_seconds", "HTTP request duration by operation.", figures.ReadBounds, "operation"),
+		commands:  counter("cocache_resp_commands_total", "Commands received on the RESP listener, by command and outcome.", "command", "outcome"),
+		refused:   counter("cocache_auth_failures_total", "Requests rejected because the token was missing, invalid or lacked permission.", "listener"),
+		scripts:   timer("cocache_redis_script_duration_seconds", "Round-trip time of Redis scripts.", scriptBounds, "script"),
+		faults:    counter("cocache_redis_errors_total", "Failed Redis commands by cause.", "kind"),
+		failovers: counter("cocache_redis_failovers_total", "Times that Redis may have lost writes, by what was done: repeat or sweep.", "action"),
 	}
+	m.failovers.WithLabelValues("repeat")
+	m.failovers.WithLabelValues("sweep")
 	m.successfulGets = sync.OnceValue(func() prometheus.Counter { return m.commands.WithLabelValues("get", "ok") })
 	for _, listener := range []string{"http", "resp", "admin"} {
 		m.refused.WithLabelValues(listener)
@@ -69,7 +73,7 @@ func New(version string) *Metrics {
 	build := prometheus.NewGauge(prometheus.GaugeOpts{Name: "cocache_build_info", Help: "Always 1. The labels identify the build.",
 		ConstLabels: prometheus.Labels{"version": version, "goversion": runtime.Version()}})
 	build.Set(1)
-	m.registry.MustRegister(m.spaces, m.requests, m.took, m.commands, m.refused, m.scripts, m.faults, build,
+	m.registry.MustRegister(m.spaces, m.requests, m.took, m.commands, m.refused, m.scripts, m.faults, m.failovers, build,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	m.shared.MustRegister(m.spaces, build)
 	return m
@@ -137,6 +141,15 @@ func (m *Metrics) Script(verb string, took time.Duration) {
 
 // Failed implements l1.Observer.
 func (m *Metrics) Failed(fault l1.Fault) { m.faults.WithLabelValues(string(fault)).Inc() }
+
+// Failover counts a possible loss of writes in Redis. Package l1 calls it on its Observer.
+func (m *Metrics) Failover(swept bool) {
+	action := "repeat"
+	if swept {
+		action = "sweep"
+	}
+	m.failovers.WithLabelValues(action).Inc()
+}
 
 // LogLines tells how many lines of the log were lost, which the log itself may not get to say.
 func (m *Metrics) LogLines(dropped func() uint64) {

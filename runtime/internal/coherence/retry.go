@@ -37,7 +37,7 @@ func (n *Namespace) retry(ctx context.Context, failures []*pending.Failure) []er
 		}
 	}
 	if len(keys) > 0 {
-		settle(keys, keysAt, n.resend(ctx, keys))
+		settle(keys, keysAt, n.resend(ctx, keys, n.rules.Load().Remains()))
 	}
 	if len(tags) > 0 {
 		settle(tagKeys, tagsAt, n.resent(true, tagKeys, n.TagL1.InvalidateTags(ctx, tags)))
@@ -50,7 +50,7 @@ func (n *Namespace) retry(ctx context.Context, failures []*pending.Failure) []er
 func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure) error {
 	err := n.L1.EachKey(ctx, func(keys []string) error {
 		for batch := range slices.Chunk(keys, frame.MaxKeys) {
-			if err := cmp.Or(n.resend(ctx, batch)...); err != nil {
+			if err := cmp.Or(n.resend(ctx, batch, n.floorsOnly())...); err != nil {
 				return err
 			}
 		}
@@ -64,13 +64,18 @@ func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure)
 	}
 	n.Pending.ClearDirty(marker)
 	n.Reset(channel.Manual)
-	n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed", "limit", pending.MaxKeys)
+	n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed or Redis had lost writes", "queue-limit", pending.MaxKeys)
 	return nil
 }
 
 // resend invalidates keys in L1 and returns one error per key.
-func (n *Namespace) resend(ctx context.Context, keys []string) []error {
-	return n.resent(false, keys, n.L1.Invalidate(ctx, keys, n.rules.Load().Remains()))
+func (n *Namespace) resend(ctx context.Context, keys []string, remains l1.Remains) []error {
+	return n.resent(false, keys, n.L1.Invalidate(ctx, keys, remains))
+}
+
+// floorsOnly is for values that may have been invalidated long ago, and so must leave no stale copy.
+func (n *Namespace) floorsOnly() l1.Remains {
+	return l1.Remains{TombstoneTTL: n.rules.Load().Remains().TombstoneTTL}
 }
 
 // resent records the outcome of a retry of keys or tags, and returns errs.

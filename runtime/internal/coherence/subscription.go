@@ -31,6 +31,7 @@ func (n *Namespace) Join(ctx context.Context, lazy bool) error {
 	if err := n.addToFeed(ctx, lazy); errors.Is(err, channel.ErrTaken) {
 		return err
 	}
+	n.recentWrites().Start(n.repeat)
 	if n.Self != nil {
 		n.Registry.Add(n.Self) // only now, because a dependent may call Subscribe at once
 	}
@@ -53,6 +54,7 @@ func (n *Namespace) addToFeed(ctx context.Context, lazy bool) error {
 
 // Leave undoes Join, even one that failed, and closes L2. The Retrier keeps running.
 func (n *Namespace) Leave(ctx context.Context) {
+	n.recentWrites().Stop()
 	n.L1.Leave(ctx)
 	if n.Self != nil {
 		n.Registry.Remove(n.Self)

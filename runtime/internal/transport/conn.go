@@ -38,6 +38,7 @@ type Conn struct {
 	addresses   []string
 	bulk        *Conn    // for large transfers
 	subscribers sync.Map // its keys are the rueidis.DedicatedClients in use
+	disconnects atomic.Uint64
 }
 
 // Close closes the session and the connections for commands.
@@ -57,7 +58,7 @@ func (c *Client) newConn(ctx context.Context) (*Conn, error) {
 		return nil, err
 	}
 	conn := &Conn{owner: c, addresses: addresses}
-	conn.Client, err = conn.NewClient(rueidis.ClientOption{ClientName: "cocache", ConnWriteTimeout: 2 * c.opts.Timeout, DisableCache: true})
+	conn.Client, err = conn.NewClient(rueidis.ClientOption{ClientName: "cocache", ConnWriteTimeout: 2 * c.opts.Timeout, DisableCache: true, DialCtxFn: conn.dialCounted})
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +108,9 @@ func (conn *Conn) NewClient(o rueidis.ClientOption) (rueidis.Client, error) {
 	o.InitAddress = conn.addresses
 	o.SelectDB = c.opts.DB
 	o.AuthCredentialsFn = c.serverAuth(o.DisableAutoPipelining)
-	o.DialCtxFn = c.dial
+	if o.DialCtxFn == nil {
+		o.DialCtxFn = c.dial
+	}
 	o.TLSConfig = c.opts.Credentials.TLS // makes rueidis choose the TLS port of a cluster node
 	o.ForceSingleClient = c.opts.Mode == Standalone || c.opts.Mode == Sentinel || c.opts.Dial != nil ||
 		conn.Client != nil && !conn.Cluster // the first client decides for all

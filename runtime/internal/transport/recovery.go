@@ -61,6 +61,7 @@ func (c *Client) reconnect(ctx context.Context) {
 	for retry.Wait(ctx) {
 		if c.connect(ctx) == nil {
 			c.breaker.HalfOpen()
+			c.signalChange()
 			c.recheckEviction()
 			c.opts.Logger.Info("Redis is available again", "after", time.Since(start).Round(time.Millisecond))
 			return
@@ -80,13 +81,17 @@ func (c *Client) connect(ctx context.Context) error {
 		return err
 	}
 	c.outage.Store(nil)
+	c.install(conn)
+	return nil
+}
+
+func (c *Client) install(conn *Conn) {
 	if old := c.conn.Swap(conn); old != nil {
 		c.GoOrRun(func(context.Context) { // Closing takes a second if the server is unresponsive.
 			old.closeSubscribers()
 			old.Close()
 		})
 	}
-	return nil
 }
 
 // followPrimary polls the sentinels, because a replaced primary may keep accepting writes that
@@ -131,6 +136,7 @@ func (c *Client) monitorSlots(cause error) {
 			}
 			c.updateSlots(ctx)
 		}
+		c.signalChange()
 		c.opts.Logger.Info("all Redis Cluster slots are available again", "after", time.Since(start).Round(time.Millisecond))
 	})
 }

@@ -1,0 +1,130 @@
+// Package failover restores the invalidations that Redis loses. Replication and persistence are
+// asynchronous, so a promoted replica or a restarted server can lack acknowledged writes, and the
+// values that they removed come back. Three rules repair that (I27 in docs/protocol.md):
+//
+//  1. Each cache remembers its writes of the last minute (log.go).
+//  2. The replication offset of each primary is sampled every second. A new primary reports the
+//     offset at which it left the old one's history, and so dates the loss (detector.go).
+//  3. The writes since that time are repeated. If the loss cannot be dated, or is older than what
+//     a cache remembers, that cache is swept.
+package failover
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/runtime/internal/transport"
+)
+
+const (
+	// Window is how long writes and offsets are remembered. Time in which a primary does not
+	// answer is not counted, because a long outage would otherwise end in a sweep.
+	Window = time.Minute
+
+	checkInterval    = time.Second
+	minCheckInterval = 100 * time.Millisecond // when connections open or close
+)
+
+// Mode says what follows a possible loss.
+type Mode string
+
+// The modes.
+const (
+	Auto   Mode = "auto"   // repeat the remembered writes, and sweep if more may be lost
+	Repeat Mode = "repeat" // only repeat the remembered writes
+	Sweep  Mode = "sweep"  // always sweep
+)
+
+// Monitor watches the primaries of one client and has the caches repeat what was lost.
+type Monitor struct {
+	Redis  *transport.Client
+	Memory *Memory
+	Mode   Mode
+	Logger *slog.Logger
+	OnLoss func(sweep bool) // may be nil
+
+	// The rest belongs to the goroutine of Run.
+	detector    detector
+	conn        *transport.Conn // of the last check
+	disconnects uint64          // of conn, at that time
+}
+
+// Run checks the primaries until ctx ends.
+func (m *Monitor) Run(ctx context.Context) {
+	select {
+	case <-m.Redis.Ready():
+	case <-ctx.Done():
+		return
+	}
+	m.conn = m.Redis.Conn()
+	for {
+		m.check(ctx)
+		m.Memory.repeatDue(ctx)
+		if !backoff.Sleep(ctx, minCheckInterval) {
+			return
+		}
+		select {
+		case <-m.Redis.Changes():
+		case <-time.After(checkInterval - minCheckInterval):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (m *Monitor) check(ctx context.Context) {
+	conn, err := m.Redis.Usable(ctx)
+	if err != nil {
+		return
+	}
+	disconnects, sameConn := conn.Disconnects(), conn == m.conn
+	r := m.query(ctx, conn, "replication")
+	if slices.ContainsFunc(r.servers, m.detector.isNew) {
+		r = m.query(ctx, conn, "default")
+	}
+	r.disconnected = !sameConn || disconnects != m.disconnects
+	m.conn, m.disconnects = conn, disconnects
+
+	if l, lost := m.detector.observe(r); lost {
+		// Other connections to the same address may still lead to the old server.
+		if l.replaced && sameConn && !conn.Cluster && m.Redis.Reconnect(ctx) == nil {
+			m.conn, m.disconnects = m.Redis.Conn(), 0
+		}
+		m.report(l)
+	}
+	m.Memory.forget(m.detector.verified.Add(-Window))
+}
+
+// query reads one section of INFO from every primary.
+func (m *Monitor) query(ctx context.Context, conn *transport.Conn, section string) round {
+	r := round{sent: time.Now()}
+	var replies []transport.Info
+	r.slots, replies = m.Redis.Info(ctx, conn, section)
+	for _, reply := range replies {
+		s := parseServer(reply)
+		if s.replica && !conn.Cluster {
+			m.Redis.CheckPrimary(ctx) // an idle client would not notice the demotion otherwise
+		}
+		r.servers = append(r.servers, s)
+	}
+	return r
+}
+
+func (m *Monitor) report(l loss) {
+	sweep := m.Mode == Sweep || m.Mode == Auto && l.unbounded
+	writes, swept := m.Memory.markLost(l.since, sweep)
+	if m.OnLoss != nil {
+		m.OnLoss(swept > 0)
+	}
+	switch {
+	case swept > 0:
+		m.Logger.Warn("Redis may have lost invalidations; sweeping caches", "cause", l.cause, "caches", swept)
+	case l.unbounded && m.Mode == Repeat:
+		m.Logger.Warn("Redis may have lost invalidations that are no longer remembered; repeating only the recent ones", "cause", l.cause, "writes", writes)
+	case l.replaced || writes > 0:
+		m.Logger.Info("Redis may have lost recent invalidations; repeating them", "cause", l.cause, "writes", writes)
+	}
+}

@@ -1,0 +1,38 @@
+package l1
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/cocache/cocache/runtime/internal/failover"
+)
+
+// failoverObserver is what an Observer may also implement.
+type failoverObserver interface {
+	// Failover reports that Redis may have lost writes, and whether that caused a sweep.
+	Failover(swept bool)
+}
+
+// monitorFailovers starts to watch for lost writes, unless the server is in this process.
+func (c *Client) monitorFailovers() {
+	if c.opts.Dial != nil && c.opts.AfterFailover == "" {
+		return
+	}
+	c.recent = new(failover.Memory)
+	m := &failover.Monitor{Redis: c.redis, Memory: c.recent, Mode: cmp.Or(failover.Mode(c.opts.AfterFailover), failover.Auto), Logger: c.opts.Logger}
+	if observer, ok := c.opts.Observer.(failoverObserver); ok {
+		m.OnLoss = observer.Failover
+	}
+	c.redis.Go(m.Run)
+}
+
+// RecentWrites returns the log of the writes that a failover could lose. Package cache calls it;
+// applications need not.
+func (n *Namespace) RecentWrites() *failover.Log { return n.recent }
+
+// remember logs a write that was sent at the given time, if Redis acknowledged it.
+func (n *Namespace) remember(sent time.Time, err error, w failover.Write) {
+	if err == nil {
+		n.recent.Add(sent, w)
+	}
+}

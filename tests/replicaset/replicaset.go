@@ -1,0 +1,124 @@
+// Package replicaset imitates a Redis primary with an asynchronous replica, for tests in a synctest
+// bubble. It copies only strings, and its INFO has only the fields that describe replication.
+package replicaset
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"sync"
+	"testing/synctest"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+	"github.com/alicebob/miniredis/v2/server"
+)
+
+// Set is one address whose server can be replaced. It is safe for concurrent use.
+type Set struct {
+	hideInfo bool
+
+	mu      sync.Mutex
+	servers []*miniredis.Miniredis // guarded by mu; the last is the primary
+	offset  int64                  // guarded by mu; grows with every command
+}
+
+// Snapshot is the data of a primary at one moment.
+type Snapshot struct {
+	history int // the primary's position in Set.servers, plus one
+	offset  int64
+	values  map[string]string
+	expiry  map[string]time.Time
+}
+
+// New starts an empty primary. With hideInfo, the servers refuse INFO.
+func New(hideInfo bool) *Set {
+	s := &Set{hideInfo: hideInfo}
+	s.Restart(Snapshot{})
+	return s
+}
+
+// Close stops all servers.
+func (s *Set) Close() {
+	s.mu.Lock()
+	servers := s.servers
+	s.mu.Unlock()
+	for _, redis := range servers {
+		redis.Close()
+	}
+}
+
+// Primary returns the current server.
+func (s *Set) Primary() *miniredis.Miniredis {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.servers[len(s.servers)-1]
+}
+
+// Dial connects to the current server. Earlier servers keep serving their connections.
+func (s *Set) Dial(context.Context) (net.Conn, error) { return s.Primary().Dial() }
+
+// Snapshot returns what a replica holds if its replication stalls now. It calls synctest.Wait, so
+// that no script is half done.
+func (s *Set) Snapshot() Snapshot {
+	synctest.Wait()
+	redis := s.Primary()
+	s.mu.Lock()
+	snapshot := Snapshot{history: len(s.servers), offset: s.offset, values: map[string]string{}, expiry: map[string]time.Time{}}
+	s.mu.Unlock()
+	for _, key := range redis.Keys() {
+		snapshot.values[key], _ = redis.Get(key)
+		if ttl := redis.TTL(key); ttl > 0 {
+			snapshot.expiry[key] = time.Now().Add(ttl)
+		}
+	}
+	return snapshot
+}
+
+// Promote makes a replica with the given data the primary. It reports where its history forked.
+func (s *Set) Promote(data Snapshot) { s.replace(data, data.history, data.offset+1) }
+
+// Restart starts a primary that has the given data and does not know where that came from.
+func (s *Set) Restart(data Snapshot) { s.replace(data, 0, -1) }
+
+func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
+	redis := miniredis.NewMiniRedis()
+	redis.ClockTTL(true)
+	for key, value := range data.values {
+		if expiry, expires := data.expiry[key]; !expires || time.Until(expiry) > 0 {
+			_ = redis.Set(key, value) // fails only on a key of another type
+			if expires {
+				redis.SetTTL(key, time.Until(expiry))
+			}
+		}
+	}
+	conn, err := redis.Dial() // starts the server
+	if err != nil {
+		panic(err)
+	}
+	_ = conn.Close()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.servers = append(s.servers, redis)
+	id := len(s.servers)
+	identity := fmt.Sprintf("run_id:%d\r\naof_enabled:0\r\nrdb_last_load_keys_loaded:%d\r\nrole:master\r\n"+
+		"master_replid:%[1]d\r\nmaster_replid2:%[3]d\r\nsecond_repl_offset:%d\r\n", id, len(data.values), parent, nextOffset)
+	redis.Server().SetPreHook(func(peer *server.Peer, command string, _ ...string) (answered bool) {
+		s.mu.Lock()
+		s.offset++
+		offset := s.offset
+		s.mu.Unlock()
+		switch {
+		case !strings.EqualFold(command, "INFO"):
+			return false
+		case s.hideInfo:
+			peer.WriteError("NOPERM this user has no permissions to run the 'info' command")
+		default:
+			peer.WriteBulk(identity + "master_repl_offset:" + strconv.FormatInt(offset, 10) + "\r\n")
+		}
+		return true
+	})
+}
