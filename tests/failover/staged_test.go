@@ -209,6 +209,19 @@ func TestRepeatedWritesSurviveASecondFailover(t *testing.T) {
 	})
 }
 
+// The address leads to a new server, but the old one still serves the connections that it has.
+func TestNoConnectionStaysOnTheOldServer(t *testing.T) {
+	staged(t, setup{}, func(t *testing.T, s *stage) {
+		old := s.redis.Primary()
+		s.redis.Promote(s.redis.Snapshot())
+		s.wire.Cut(wire.Commands)
+		time.Sleep(5 * time.Second)
+		if n := old.CurrentConnectionCount(); n > 0 {
+			t.Errorf("%d connections still lead to the old server", n)
+		}
+	})
+}
+
 type slowLoader struct {
 	source  loader.Loader
 	proceed chan struct{}
