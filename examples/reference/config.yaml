@@ -76,6 +76,8 @@ redis:
   broadcast: pubsub
   ## refuse | warn: what to do if there are stores or deployable namespaces and maxmemory-policy is neither noeviction nor volatile-*
   eviction-policy: refuse
+  ## auto | repeat | sweep: when Redis may have lost writes: repeat the recent invalidations, sweep all caches, or auto, which sweeps only if more may be lost
+  after-failover: auto
   ## size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is
   # embedded-max-bytes: 128MiB
 

@@ -55,10 +55,10 @@ func TestInvariantsAreTested(t *testing.T) {
 	}
 }
 
-// runtimeTests are the names of the tests below runtime/.
+// runtimeTests are the names of the tests below runtime/, and of those that need a replicated Redis.
 func runtimeTests(t *testing.T) map[string]bool {
 	names := map[string]bool{}
-	err := filepath.WalkDir("../../runtime", func(name string, d fs.DirEntry, err error) error {
+	collect := func(name string, d fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(name, "_test.go") {
 			return err
 		}
@@ -72,9 +72,11 @@ func runtimeTests(t *testing.T) map[string]bool {
 			}
 		}
 		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
+	}
+	for _, root := range []string{"../../runtime", "../failover"} {
+		if err := filepath.WalkDir(root, collect); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return names
 }

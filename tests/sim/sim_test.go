@@ -11,6 +11,8 @@
 //	go test ./tests/sim -seeds 10000           the first ten thousand, or
 //	go test ./tests/sim -seed 17 -seeds 1 -v   one, with all that happens
 //
+// TestTagSeeds and TestFailoverSeeds play histories of their own.
+//
 // The seed also decides of what type its namespaces are, unless -type does.
 //
 // A seed that fails is shrunk: the report has the fewest steps and bad fates found that
