@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	_ "net/http/pprof" // served only by the admin listener
 	"os"
 	"os/signal"
 	"slices"

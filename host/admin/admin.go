@@ -118,10 +118,10 @@ type Options struct {
 	Logger *slog.Logger // slog.Default()
 }
 
-// New serves the whole admin plane.
+// New serves the whole admin plane. If the program imports net/http/pprof, that includes /debug/pprof/.
 func New(o Options) http.Handler {
 	p := newPlane(o, routes(), "admin")
-	p.page, p.level, p.logs, p.deployments = o.Page, o.Level, o.Logs, o.Deployments
+	p.page, p.level, p.logs, p.deployments, p.profiles = o.Page, o.Level, o.Logs, o.Deployments, true
 	return p
 }
 
@@ -151,6 +151,7 @@ type plane struct {
 	routes   map[place]methods
 	page     http.Handler // nil: none
 	level    Level        // nil: it stays
+	profiles bool         // whether it serves them
 
 	logs        *tenantlog.Store
 	deployments func(context.Context, string) (deploy.Status, error) // may be nil
@@ -159,6 +160,8 @@ type plane struct {
 // ServeHTTP implements http.Handler.
 func (p *plane) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c := &call{plane: p, w: w, r: r}
+	c.client.Operator = true
+	defer c.client.Release()
 	defer c.count(time.Now()) // of who has gone too
 	if refused := c.serve(); refused != nil {
 		c.refuse(refused)

@@ -21,10 +21,10 @@ func (c *call) state() *problem.Problem { return c.answer(c.visible(c.service.St
 
 // visible leaves out what may name other tenants.
 func (c *call) visible(s Status) Status {
-	if last := s.Configuration.LastReload; last != nil && !c.seesAll() {
+	if last := s.Configuration.LastReload; last != nil && !c.client.SeesAll() {
 		s.Configuration.LastReload = &Reload{At: last.At, OK: last.OK}
 	}
-	if s.Replication != nil && !c.seesAll() {
+	if s.Replication != nil && !c.client.SeesAll() {
 		s.Replication = s.Replication.withoutErrors()
 	}
 	return s
@@ -33,10 +33,7 @@ func (c *call) visible(s Status) Status {
 func (c *call) list() *problem.Problem {
 	all := Listing{Namespaces: []NamespaceState{}}
 	for _, name := range c.service.Names() {
-		if !c.sees(name) {
-			continue
-		}
-		if space, open := c.service.Namespace(name); open {
+		if space, refused := c.acquire(name); refused == nil {
 			all.Namespaces = append(all.Namespaces, c.stateOf(space))
 		}
 	}

@@ -12,8 +12,7 @@ func (c *call) livez() *problem.Problem { return c.answer(Readiness{Status: Aliv
 // readyz says nothing but the truth to everybody, and all of it to observers.
 func (c *call) readyz() *problem.Problem {
 	if c.flag("verbose") {
-		if refused := c.permit(tenant.Observe); refused != nil {
-			c.metrics.AuthFailed(c.listener)
+		if refused := c.authorize(tenant.Observe, false); refused != nil {
 			return refused
 		}
 	}
@@ -30,8 +29,8 @@ func (c *call) readyz() *problem.Problem {
 
 func (c *call) scrape() *problem.Problem {
 	var sees func(string) bool
-	if !c.seesAll() {
-		sees = c.sees
+	if !c.client.SeesAll() {
+		sees = c.client.Sees
 	}
 	c.metrics.Handler(sees).ServeHTTP(c.w, c.r)
 	return nil

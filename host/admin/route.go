@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/host/tenant"
 )
 
 // call is one request under way.
@@ -20,13 +20,16 @@ type call struct {
 	target.Target
 	op     operation
 	query  url.Values
-	token  *tenant.Token // who asks
-	space  *Namespace    // nil above the namespaces
-	status int           // answered
+	client access.Request[*Namespace]
+	space  *Namespace // nil above the namespaces
+	status int        // answered
 }
 
 // serve answers, or says why not.
 func (c *call) serve() (refused *problem.Problem) {
+	if c.profiles && strings.HasPrefix(c.r.URL.Path, profilesPath) {
+		return c.serveProfile()
+	}
 	at, t, refused := locate(c.r.URL)
 	if refused != nil {
 		return refused
@@ -51,8 +54,11 @@ func (c *call) serve() (refused *problem.Problem) {
 	if refused = c.parseQuery(); refused != nil {
 		return refused
 	}
-	if refused = c.identify(); refused == nil && c.Namespace != "" {
-		refused = c.find()
+	if op.scope != "" {
+		refused = c.authorize(op.scope, op.whole)
+	}
+	if refused == nil && c.Namespace != "" {
+		c.space, refused = c.acquire(c.Namespace)
 	}
 	if refused != nil {
 		return refused
@@ -94,15 +100,4 @@ func (c *call) parseQuery() *problem.Problem {
 // flag is a parameter that is there or not, or says which.
 func (c *call) flag(name string) bool {
 	return c.query.Has(name) && !slices.Contains([]string{"false", "0"}, c.query.Get(name))
-}
-
-// find finds the namespace; one that the token does not see is not even looked for.
-func (c *call) find() *problem.Problem {
-	if c.sees(c.Namespace) {
-		if space, known := c.service.Namespace(c.Namespace); known {
-			c.space = space
-			return nil
-		}
-	}
-	return problem.NoNamespace()
 }

@@ -26,7 +26,7 @@ func (c *call) addValidity(out *Explanation, v *explain.Validity) {
 		if w.Tag {
 			name, list = &shown.Tag, &tags
 		}
-		if c.sees(w.Namespace) {
+		if c.client.Sees(w.Namespace) {
 			shown.Namespace, *name = w.Namespace, jsonform.NameOf(w.Name)
 		}
 		*list = append(*list, shown)

@@ -1,70 +1,44 @@
 package httpapi
 
 import (
-	"errors"
-	"time"
-
-	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
 
-// identify finds who asks. What the API looks like is no secret; all else is told to
-// nobody without a token.
-func (c *call) identify() *problem.Problem {
-	if c.Resource == target.OpenAPI {
-		return nil
-	}
-	return c.identifyBy(c.access)
-}
-
-func (c *call) identifyBy(a *tenant.Access) *problem.Problem {
-	if c.token = a.Identify(tenant.Bearer(c.r.Header["Authorization"])); c.token == nil {
+// authenticate finds the request's bearer token among tokens, and counts a failure.
+func (c *call) authenticate(tokens *tenant.Access) *problem.Problem {
+	refused := c.client.Authenticate(tokens, tenant.Bearer(c.r.Header["Authorization"]))
+	if refused != nil {
 		c.stranger()
-		return problem.Unauthorized()
-	}
-	return nil
-}
-
-// stillMay asks again once a body has arrived, which can take an hour: the token may be
-// over by then, or a reload have taken it.
-func (c *call) stillMay() *problem.Problem {
-	refused := c.identifyBy(c.latest())
-	if refused == nil {
-		refused = c.permit(c.scope)
-	}
-	if refused == nil && !c.token.Sees(c.Namespace) {
-		refused = problem.NoNamespace()
 	}
 	return refused
 }
 
-// permit checks the token's scope.
-func (c *call) permit(s tenant.Scope) *problem.Problem {
-	if !c.token.May(s) {
-		return problem.Forbidden(string(s))
+// authorize checks the operation's scope, and acquires the namespace if the path names one.
+func (c *call) authorize() *problem.Problem {
+	if refused := c.client.Authorize(c.scope); refused != nil || c.Resource == target.Listing {
+		return refused
 	}
-	return nil
+	space, refused := c.client.Acquire(c.r.Context(), c.namespaces, c.Namespace)
+	if refused == nil {
+		c.space = space
+	}
+	return refused
 }
 
-// find finds the namespace. One that the token does not see is not even looked for, so
-// that neither the answer nor its time tells whether it exists.
-func (c *call) find() (*directory.Namespace, *problem.Problem) {
-	if c.token.Sees(c.Namespace) {
-		if space, known := c.namespaces.Namespace(c.Namespace); known {
-			return space, nil
-		}
+// stillMay repeats both steps once a body has arrived, which can take an hour: the token may have
+// expired by then, or a reload may have revoked it.
+func (c *call) stillMay() *problem.Problem {
+	if refused := c.authenticate(c.latest()); refused != nil {
+		return refused
 	}
-	return nil, problem.NoNamespace()
+	return c.authorize()
 }
 
-// take takes keys from the namespace's quota. Who is refused waits for his turn.
+// take counts keys against the namespace's rate limit.
 func (c *call) take(keys int) *problem.Problem {
-	if err := c.space.Quota.Take(keys); err != nil {
-		if limited, ok := errors.AsType[*tenant.LimitedError](err); ok {
-			time.Sleep(limited.Turn)
-		}
+	if err := c.client.TakeKeys(c.space.Quota, keys); err != nil {
 		return problem.Of(c.r.Context(), err)
 	}
 	return nil

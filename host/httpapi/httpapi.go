@@ -134,6 +134,7 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.r = followed
 	defer func() {
 		c.held.Release()
+		c.client.Release()
 		a.observe(operation, c.status, time.Since(began))
 		ended(c.answer(refused))
 	}()

@@ -43,7 +43,7 @@ func (c *call) getOrLease() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	if refused := c.permit(tenant.Read); refused != nil {
+	if refused := c.client.Authorize(tenant.Read); refused != nil {
 		return refused
 	}
 	want := caching.Wanted(c.r.Header)

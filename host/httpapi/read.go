@@ -26,7 +26,7 @@ func (c *call) openapi() *problem.Problem {
 func (c *call) list() *problem.Problem {
 	names := []string{}
 	for _, name := range c.namespaces.Names() {
-		if c.token.Sees(name) {
+		if c.client.Sees(name) {
 			names = append(names, name)
 		}
 	}
@@ -60,7 +60,7 @@ func (c *call) stats() *problem.Problem {
 // get answers GET, and HEAD, which is a GET that loads nothing and has no body.
 func (c *call) get() *problem.Problem {
 	want, head := caching.Wanted(c.r.Header), c.r.Method == http.MethodHead
-	if want.Anew && (head || c.space.Type().Sole() || !c.token.May(tenant.Write)) {
+	if want.Anew && (head || c.space.Type().Sole() || !c.client.Token().May(tenant.Write)) {
 		want = withoutReload(want)
 	}
 	want.Held = want.Held || head

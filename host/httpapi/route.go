@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -21,7 +22,7 @@ type call struct {
 	r *http.Request
 	target.Target
 	query  url.Values
-	token  *tenant.Token        // who asks
+	client access.Request[*directory.Namespace]
 	scope  tenant.Scope         // that the operation needs
 	space  *directory.Namespace // nil above the namespaces
 	status int                  // answered
@@ -110,8 +111,10 @@ func (c *call) route() (op operation, refused *problem.Problem) {
 	if !known {
 		return op, &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no such route" + target.SlashHint(c.r.URL.Path)}
 	}
-	if refused = c.identify(); refused != nil {
-		return op, refused
+	if c.Resource != target.OpenAPI { // the only resource that needs no token
+		if refused = c.authenticate(c.access); refused != nil {
+			return op, refused
+		}
 	}
 	op, allowed := methods[c.r.Method]
 	if !allowed {
@@ -122,9 +125,6 @@ func (c *call) route() (op operation, refused *problem.Problem) {
 	if c.Resource == target.OpenAPI {
 		return op, nil
 	}
-	c.scope = op.scope(c.token)
-	if refused = c.permit(c.scope); refused == nil && c.Resource != target.Listing {
-		c.space, refused = c.find()
-	}
-	return op, refused
+	c.scope = op.scope(c.client.Token())
+	return op, c.authorize()
 }

@@ -11,17 +11,8 @@ import (
 
 // identity is who a client has shown to be, and what it calls itself.
 type identity struct {
-	digest tenant.Digest
-	shown  bool // there is a digest
+	digest tenant.Digest // zero before AUTH
 	name   string
-}
-
-// in finds the client's token; nil for nobody.
-func (i identity) in(a *tenant.Access) *tenant.Token {
-	if !i.shown && !a.Open() {
-		return nil
-	}
-	return a.Identify(i.digest)
 }
 
 // defaultUser is who shows a token without a name.
@@ -35,8 +26,8 @@ func (s *session) show(user, token string) error {
 		}
 		return errWrongPass
 	}
-	who := identity{digest: tenant.DigestOf(token), shown: true, name: s.who.name}
-	found := who.in(s.view.Access)
+	who := identity{digest: tenant.DigestOf(token), name: s.who.name}
+	found := s.view.Access.Identify(who.digest)
 	if found == nil || user != defaultUser && user != found.Name {
 		s.server.options.AuthFailed()
 		return errWrongPass
@@ -87,7 +78,7 @@ func (k *call) hello() (reply, error) {
 			return nil, refusal("ERR Syntax error in HELLO option")
 		}
 	}
-	if s.token == nil {
+	if s.client.Token() == nil {
 		return nil, refusal("NOAUTH HELLO must be called with the client already authenticated, " +
 			"otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time")
 	}

@@ -31,13 +31,13 @@ func isCompat(space *directory.Namespace) bool { return space.RedisCompat && spa
 
 // compatSpaces returns the token's namespaces with redis-compat, sorted by name.
 func (s *session) compatSpaces() []*directory.Namespace {
-	names := s.token.Namespaces
+	names := s.client.Token().Namespaces
 	if slices.Contains(names, tenant.All) {
 		names = s.view.Namespaces.Names()
 	}
 	var spaces []*directory.Namespace
 	for _, name := range names {
-		if space, ok := s.view.Namespaces.Namespace(name); ok && isCompat(space) {
+		if space, refused := s.acquire(name); refused == nil && isCompat(space) {
 			spaces = append(spaces, space)
 		}
 	}
@@ -79,7 +79,7 @@ func (k *call) listings(pattern string) ([]listing, error) {
 	var listings []listing
 	for _, space := range spaces {
 		l := listing{space: space}
-		if space.Name != s.token.DefaultNamespace {
+		if space.Name != s.client.Token().DefaultNamespace {
 			l.prefix = space.Name + ":"
 		}
 		l.match = func(key string) bool {
@@ -271,10 +271,10 @@ func (k *call) flush() (reply, error) {
 	if len(s.compatSpaces()) == 0 {
 		return nil, needsCompat(k.cmd.name)
 	}
-	names := slices.Compact(slices.Clone(s.token.Namespaces))
-	space, ok := s.view.Namespaces.Namespace(names[0])
+	names := slices.Compact(slices.Clone(s.client.Token().Namespaces))
+	space, refused := s.acquire(names[0])
 	switch {
-	case len(names) > 1 || !ok:
+	case len(names) > 1 || refused != nil:
 		return nil, errFlushScope
 	case space.Kind == directory.KindVersionedStore:
 		return nil, errVersion

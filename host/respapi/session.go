@@ -2,10 +2,8 @@ package respapi
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/problem"
@@ -31,8 +29,9 @@ type session struct {
 	// Until the next wait:
 	view   *View
 	limits directory.Limits
-	token  *tenant.Token // nil: nobody
-	waited time.Duration // for refusals
+	client *burst
+
+	spare *burst // released, for reuse; may be nil
 
 	now call // the command that is being begun
 
@@ -42,15 +41,16 @@ type session struct {
 
 // Renew asks what is served now, and what the client may do there.
 func (s *session) Renew() (release func()) {
-	s.view, release = s.server.options.Serving()
+	s.client = s.newBurst()
+	s.view, s.client.releaseView = s.server.options.Serving()
 	s.limits = s.view.Limits.WithDefaults()
 	s.identify()
-	return release
+	return s.client.release
 }
 
 // Rest forgets it, or an idle connection would keep a configuration that is gone.
 func (s *session) Rest() {
-	s.view, s.token, s.waited, s.now = nil, nil, 0, call{}
+	s.view, s.client, s.now = nil, nil, call{}
 	if s.refused == begun {
 		s.refused = none
 	}
@@ -67,7 +67,7 @@ var strangers = resp.Limits{Args: 10, ArgBytes: 16 << 10, Bytes: 32 << 10}
 
 // identify looks up the client's token.
 func (s *session) identify() {
-	if s.token = s.who.in(s.view.Access); s.token == nil {
+	if s.client.Authenticate(s.view.Access, s.who.digest) != nil {
 		s.conn.Limit(strangers, false)
 		return
 	}
@@ -149,7 +149,8 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 func (s *session) initCall(k *call, cmd *command, words [][]byte) {
 	*k = call{}
 	k.server, k.cmd, k.args, k.ctx, k.limits = s.server, cmd, words[1:], s.conn.Life(), s.limits
-	k.mayRead = s.token != nil && s.token.May(tenant.Read)
+	token := s.client.Token()
+	k.mayRead = token != nil && token.May(tenant.Read)
 }
 
 // atHand answers a read of what this process has, without a moment's wait.
@@ -203,12 +204,12 @@ func (s *session) prepare(k *call, name []byte) error {
 		return unknownCommand(name)
 	case !cmd.takes(len(k.args)):
 		return wrongArity(cmd)
-	case s.token == nil && !cmd.early:
+	case s.client.Token() == nil && !cmd.early:
 		return errNoAuth
 	case cmd.scope == "":
 		k.session = s
 		return nil
-	case !s.token.May(cmd.scope):
+	case s.client.Authorize(cmd.scope) != nil:
 		return noPermission(cmd)
 	case cmd.reveals && !k.mayRead:
 		return errNoReadScope
@@ -243,21 +244,15 @@ func (s *session) take(space *directory.Namespace, keys int) error {
 	if s.batch != nil { // a queued command counts when it runs
 		return nil
 	}
-	err := space.Quota.Take(keys)
-	if limited, ok := errors.AsType[*tenant.LimitedError](err); ok {
-		wait := min(limited.Turn, tenant.LongestTurn-s.waited)
-		s.waited += wait
-		time.Sleep(wait)
-	}
-	return err
+	return s.client.TakeKeys(space.Quota, keys)
 }
 
 // split divides a key at its first colon. If the token has a default namespace, the whole key
 // belongs to that one, unless its prefix is another namespace that the token lists by name.
 func (s *session) split(name string) (namespace, key string, ok bool) {
 	namespace, key, ok = strings.Cut(name, ":")
-	fallback := s.token.DefaultNamespace
-	if fallback == "" || ok && namespace != fallback && namespace != tenant.All && slices.Contains(s.token.Namespaces, namespace) {
+	fallback := s.client.Token().DefaultNamespace
+	if fallback == "" || ok && namespace != fallback && namespace != tenant.All && slices.Contains(s.client.Token().Namespaces, namespace) {
 		return namespace, key, ok
 	}
 	return fallback, name, true
@@ -269,9 +264,9 @@ func (s *session) find(name []byte) (*directory.Namespace, string, error) {
 	if !ok {
 		return nil, "", errNoNamespace
 	}
-	space, ok := s.view.Namespaces.Namespace(namespace)
-	if !ok || !s.token.Sees(namespace) {
-		return nil, "", problem.NoNamespace()
+	space, refused := s.acquire(namespace)
+	if refused != nil {
+		return nil, "", refused
 	}
 	return space, key, nil
 }

@@ -1,0 +1,36 @@
+package admin
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+)
+
+const profilesPath = "/debug/pprof/"
+
+// serveProfile passes a request to the handlers that net/http/pprof has registered, if the program
+// imports that package. This package does not import it, because that would also publish the
+// profiles, without authentication, in every program that serves http.DefaultServeMux.
+//
+// Profiles describe the whole process, so they need a token with admin over all namespaces.
+func (c *call) serveProfile() *problem.Problem {
+	if refused := c.guard.Check(c.r); refused != nil {
+		return refused
+	}
+	if refused := c.parseQuery(); refused != nil {
+		return refused
+	}
+	if refused := c.authorize(tenant.Admin, true); refused != nil {
+		return refused
+	}
+	handler, pattern := http.DefaultServeMux.Handler(c.r)
+	if !strings.Contains(pattern, profilesPath) {
+		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found",
+			Detail: "no such profile route; use GET, in a program that imports net/http/pprof"}
+	}
+	c.w.Header().Set("Cache-Control", "no-store")
+	handler.ServeHTTP(c.w, c.r)
+	return nil
+}

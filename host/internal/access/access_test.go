@@ -1,0 +1,119 @@
+package access_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+)
+
+// directory has every namespace but "missing". A namespace is the number of its lookup.
+type directory struct{ lookups, held int }
+
+func (d *directory) Namespace(string) (int, bool) { panic("an Acquirer must be asked to acquire") }
+func (d *directory) Release()                     { d.held-- }
+
+func (d *directory) Acquire(_ context.Context, name string) (int, access.Handle, bool) {
+	if d.lookups++; name == "missing" {
+		return 0, nil, false
+	}
+	d.held++
+	return d.lookups, d, true
+}
+
+func token(name string, namespaces ...string) tenant.Token {
+	return tenant.Token{Digests: []tenant.Digest{tenant.DigestOf(name)}, Namespaces: namespaces, Scopes: []tenant.Scope{tenant.Read}}
+}
+
+var tokens = tenant.NewAccess([]tenant.Token{token("shop", "carts", "missing"), token("all", tenant.All), token("unlisted"),
+	{Digests: []tenant.Digest{{}}, Namespaces: []string{tenant.All}}})
+
+func code(p *problem.Problem) string {
+	if p == nil {
+		return "ok"
+	}
+	return p.Code
+}
+
+func TestOnlyVisibleNamespacesAreLookedUp(t *testing.T) {
+	const notFound = "namespace-not-found"
+	for _, c := range []struct {
+		token     string
+		operator  bool
+		namespace string
+		want      []string // of Authenticate, Authorize and Acquire
+		lookups   int
+	}{
+		{"shop", false, "carts", []string{"ok", "ok", "ok"}, 1},
+		{"shop", false, "missing", []string{"ok", "ok", notFound}, 1},
+		{"shop", false, "users", []string{"ok", "ok", notFound}, 0},
+		{"shop", true, "users", []string{"ok", "ok", notFound}, 0},
+		{"all", false, "", []string{"ok", "ok", notFound}, 0},
+		{"unlisted", false, "users", []string{"ok", "ok", notFound}, 0},
+		{"unlisted", true, "users", []string{"ok", "ok", "ok"}, 1},
+		{"unknown", true, "users", []string{"unauthorized", "unauthorized", notFound}, 0},
+	} {
+		d, r := &directory{}, access.Request[int]{Operator: c.operator}
+		got := []string{code(r.Authenticate(tokens, tenant.DigestOf(c.token))), code(r.Authorize(tenant.Read))}
+		_, refused := r.Acquire(t.Context(), d, c.namespace)
+		if got = append(got, code(refused)); !slices.Equal(got, c.want) || d.lookups != c.lookups {
+			t.Errorf("%+v: got %v after %d lookups", c, got, d.lookups)
+		}
+	}
+}
+
+func TestRightsEndWithTheToken(t *testing.T) {
+	d, r := &directory{}, access.Request[int]{}
+	if refused := r.Authenticate(tokens, tenant.Digest{}); refused == nil {
+		t.Error("a client without a token is authenticated")
+	}
+	_ = r.Authenticate(tokens, tenant.DigestOf("all"))
+	if got := code(r.Authorize(tenant.Write)); got != "forbidden" {
+		t.Errorf("a missing scope: %s", got)
+	}
+	if _, refused := r.Acquire(t.Context(), d, "users"); refused != nil {
+		t.Fatal(refused)
+	}
+	_ = r.Authenticate(tokens, tenant.DigestOf("shop"))
+	if _, refused := r.Acquire(t.Context(), d, "users"); refused == nil {
+		t.Error("a token gets a namespace that the previous token acquired")
+	}
+}
+
+func TestNamespacesAreAcquiredOnceAndAllReleased(t *testing.T) {
+	d, r := &directory{}, access.Request[int]{}
+	for _, namespaces := range []int{1, 3, 20, 2} {
+		d.lookups = 0
+		_ = r.Authenticate(nil, tenant.Digest{})
+		for i := range 2 * namespaces {
+			if got, _ := r.Acquire(t.Context(), d, fmt.Sprint(i%namespaces)); got != i%namespaces+1 {
+				t.Fatalf("acquisition %d of %d namespaces returned lookup %d", i, namespaces, got)
+			}
+		}
+		held := d.held
+		if r.Release(); held != namespaces || d.held != 0 || r.Token() != nil {
+			t.Errorf("%d namespaces: %d held, then %d with token %v", namespaces, held, d.held, r.Token())
+		}
+	}
+}
+
+func TestRefusalsDelayARequestOnlyBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limit, r, began := tenant.NewQuota(1, 1, func() {}), access.Request[int]{}, time.Now()
+		refused := 0
+		for range 1000 {
+			if r.TakeKeys(limit, 1) != nil {
+				refused++
+			}
+		}
+		if took := time.Since(began); refused != 999 || took != tenant.LongestTurn {
+			t.Errorf("%d refusals took %v", refused, took)
+		}
+	})
+}

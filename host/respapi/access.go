@@ -1,0 +1,36 @@
+package respapi
+
+import (
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// burst is the commands that a session begins between two waits. It keeps their view and their
+// namespaces until the last of them is answered, which can be after the next burst has begun.
+// Only the connection's goroutine uses it.
+type burst struct {
+	access.Request[*directory.Namespace]
+	releaseView func()
+	release     func() // releases both
+}
+
+// newBurst reuses a released burst if there is one, so that a hit does not allocate it.
+func (s *session) newBurst() *burst {
+	if b := s.spare; b != nil {
+		s.spare = nil
+		return b
+	}
+	b := &burst{}
+	b.release = func() {
+		b.Release()
+		b.releaseView()
+		b.releaseView, s.spare = nil, b
+	}
+	return b
+}
+
+// acquire returns a namespace that the client's token may see.
+func (s *session) acquire(name string) (*directory.Namespace, *problem.Problem) {
+	return s.client.Acquire(s.conn.Life(), s.view.Namespaces, name)
+}
