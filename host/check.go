@@ -6,13 +6,12 @@ import (
 	"fmt"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 )
-
-// ErrRedis: Redis cannot be reached.
-var ErrRedis = errors.New("Redis is unavailable")
 
 // Check does what Open does before it listens: every loader is compiled and
 // tried under its limits and, unless offline, Redis runs a script. It reports
@@ -25,15 +24,14 @@ func Check(ctx context.Context, cfg *config.Config, o Options, offline bool) err
 	if err != nil || offline || cfg.Redis.Embedded() {
 		return err
 	}
-	options, err := redisOptions(cfg.Redis, newEvictions(cfg, o.Logger), o.Logger)
+	client, err := backend.Connect(cfg, o.Logger)
 	if err != nil {
 		return err
 	}
-	client := l1.Open(options)
 	defer client.Close()
 	err = client.Probe(ctx)
-	if refused := new(EvictionError); errors.As(err, &refused) {
-		return refused
+	if errors.As(err, new(*backend.EvictionError)) {
+		return exportError(err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %v: %w", ErrRedis, cfg.Redis.Addresses, err)
@@ -56,4 +54,11 @@ func mayPublish(ctx context.Context, cfg *config.Config, client *l1.Client) erro
 		in.Leave(ctx)
 	}
 	return errors.Join(errs...)
+}
+
+// CheckReplication checks that loaders can use each database, and that each one with a replication
+// section can stream the changes that the invalidate-on rules need. It changes nothing. What must
+// be fixed is returned as a *config.Error whose messages include the SQL.
+func CheckReplication(ctx context.Context, cfg *config.Config) (warnings []config.Fault, err error) {
+	return replication.Check(ctx, cfg)
 }

@@ -1,71 +1,62 @@
-// Package host runs a service of many namespaces from one configuration: it
-// opens what the configuration names, serves it, puts another configuration in its place
-// while it serves, and ends it in good order.
+// Package host runs a service of many namespaces from one configuration.
 //
-// Open does everything that can fail before a namespace is served, so that a service that
-// started is sound; whoever asks meanwhile is told that it starts. A Redis that is away is
-// not a failure, only not ready. Run serves until its context ends and then drains, and
-// Close ends the rest. It owns no protocol: the cache is package runtime/cache's, loaders
-// are opened by loading, the data plane is httpapi's and respapi's, health and metrics are
-// admin's.
+// Open does everything that can fail before a namespace is served. An unreachable Redis is not a
+// failure; it only makes the service not ready. Run serves until its context ends and then drains,
+// and Close releases the rest.
+//
+// This package only creates the parts of a service, connects them, and stops them in order. No part
+// calls back into it. The namespaces belong to host/internal/registry; docs/architecture.md
+// describes the others.
 package host
 
 import (
 	"context"
 	"errors"
 	"log/slog"
+	"net/http"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/backend"
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/frontend"
+	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/operator"
+	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/reload"
+	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
-	"github.com/cocache/cocache/runtime/cache"
-	"github.com/cocache/cocache/runtime/embedded"
-	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/loaders/child"
 )
 
 // Host is an open service.
 type Host struct {
-	o           Options
-	log         *slog.Logger
-	embedded    *embedded.Server // nil with a real Redis
-	redis       *l1.Client
-	feed        feed
-	group       cache.Group
-	evictions   *evictions
-	credentials *redisCredentials
-	opener      *loading.Opener
+	log      *slog.Logger
+	reloadOn <-chan os.Signal
+
+	// In the order of their creation. Each uses only those above it.
+	lifecycle   *lifecycle.Lifecycle
+	systemd     *notify.Manager
+	listeners   *frontend.Listeners
+	backend     *backend.Backend
 	deployments *deploy.Manager
-	logs        tenantLogs
-	metrics     *metrics.Metrics
-	started     time.Time
-	fronts      []*front
-	served      chan error     // has one for each front that serves no more
-	servers     sync.WaitGroup // of the fronts
-	manager     *notify.Manager
-	life        atomic.Int32  // a lifeStage
-	stood       atomic.Bool   // Redis and every subscription were there once
-	opened      chan struct{} // closed when everything is open
-
-	stays  context.Context // ends when the service is to end: what it only prepares is given up
-	leave  context.CancelCauseFunc
-	lasts  context.Context // ends when the service has no time left: what is under way is cut off
-	cutOff context.CancelFunc
-
-	now     atomic.Pointer[generation]
-	reloads *reloads
-
-	replicas   atomic.Pointer[[]replica]
-	watermarks cdc.Watermarks
-	verifying  sync.Map // names of the namespaces that are being verified
+	logs        *tenantlog.Store
+	loaders     *loading.Opener
+	registry    *registry.Registry
+	replication *replication.Consumers
+	reloader    *reload.Reloader
+	operator    *operator.Operator
+	handlers    *frontend.Handlers
 }
 
 // Options of a Host.
@@ -86,73 +77,149 @@ type Options struct {
 	ReloadOn <-chan os.Signal
 }
 
-// Open takes the addresses of a service and prepares it. If ctx ends, or Drain is called,
-// before that is done, the error is ErrEnding.
+// Open listens on the configured addresses and opens the namespaces. If ctx ends before that is
+// done, the error is ErrEnding. The caller must close the Host.
 func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
-	h := &Host{o: o, log: o.Logger, metrics: metrics.New(o.Version), started: time.Now(), opened: make(chan struct{}),
-		opener: loading.NewSupervisedOpener(o.Logger, o.Worker), manager: notify.New(o.Logger)}
-	h.stays, h.leave = context.WithCancelCause(context.Background())
-	h.lasts, h.cutOff = context.WithCancel(context.Background())
-	h.reloads = newReloads(h.lasts, h.log)
-	h.now.Store(h.starting(cfg))
-	defer context.AfterFunc(ctx, h.Drain)()
-	if err := h.open(cfg); err != nil {
-		return nil, errors.Join(err, h.Close())
+	h, err := assemble(cfg, o)
+	if err != nil {
+		return nil, exportError(err)
+	}
+	defer context.AfterFunc(ctx, h.lifecycle.Stop)()
+	h.listeners.Serve(h.handlers) // probes are answered while the loaders are compiled
+	if err := h.reloader.Start(cfg); err != nil {
+		return nil, errors.Join(exportError(err), h.Close())
+	}
+	h.replication.AwaitStart(h.lifecycle.Stopping())
+	h.lifecycle.Started()
+	return h, nil
+}
+
+// assemble creates and connects the parts of a service that has no namespaces yet.
+func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
+	log, started, m := o.Logger, time.Now(), metrics.New(o.Version)
+	h := &Host{log: log, reloadOn: o.ReloadOn, lifecycle: lifecycle.New(), systemd: notify.New(log)}
+	if h.listeners, err = frontend.Listen(cfg.Listen, log); err != nil {
+		return nil, err
+	}
+	if h.backend, err = backend.Open(cfg, m, log); err != nil {
+		return nil, errors.Join(err, h.listeners.Shutdown(context.Background()))
+	}
+	h.deployments = deploy.NewManager(h.backend.Redis, log)
+	h.logs = tenantlog.NewStore(h.backend.Logs, h.deployments.InstanceName())
+	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
+	h.loaders.SetTenantLogs(h.logs)
+	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
+	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
+		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
+	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
+	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
+		Loaders: h.loaders, Deployments: h.deployments, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
+		Systemd: h.systemd, Log: log})
+	h.operator = &operator.Operator{Version: o.Version, Started: started, Lifecycle: h.lifecycle, Backend: h.backend,
+		Registry: h.registry, Reloader: h.reloader, Replication: h.replication}
+	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Deployments: h.deployments,
+		Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
+
+	m.Register(h.deployments)
+	m.State(h.operator.Metrics)
+	m.Replication(h.replication.Metrics)
+	if o.LogDropped != nil {
+		m.LogLines(o.LogDropped)
 	}
 	return h, nil
 }
 
-func (h *Host) open(cfg *config.Config) error {
-	h.reloads.one.Lock() // whoever asks for another configuration has to wait for this one
-	defer h.reloads.one.Unlock()
-	read := marksOf(cfg.Files) // before loaders are compiled, which may take long
-	h.reloads.read.Store(&read)
-	if err := h.openFronts(cfg.Listen); err != nil { // an address in use is known before anything else is done
+// Run serves until ctx ends or Drain is called. The service then reports that it is not ready,
+// keeps serving for shutdown.delay while it sends connected clients away, and finishes running
+// requests for up to shutdown.timeout. Cutting off slower requests is not an error.
+func (h *Host) Run(ctx context.Context) error {
+	defer context.AfterFunc(ctx, h.lifecycle.Stop)()
+	defer h.startBackgroundTasks()()
+	h.log.Info("serving", append(h.listeners.LogAttrs(), "namespaces", len(h.registry.View().Config.Namespaces))...)
+	h.reloader.ReportReady()
+	select {
+	case err := <-h.listeners.Stopped():
+		return err
+	case <-h.lifecycle.Stopping().Done():
+	}
+	shutdown := h.registry.View().Config.Shutdown
+	h.log.Info("draining", "delay", shutdown.Delay, "timeout", shutdown.Timeout)
+	h.systemd.Stopping("draining")
+	h.listeners.Dismiss(shutdown.Delay)
+	h.lifecycle.Leave()
+	time.Sleep(shutdown.Delay)
+	return h.stopListening()
+}
+
+func (h *Host) startBackgroundTasks() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	storage := quota.Monitor{Redis: h.backend.Redis, Quotas: h.registry.StorageQuotas, Log: h.log}
+	var tasks sync.WaitGroup
+	tasks.Go(func() { h.operator.Status(ctx) }) // readiness remembers that Redis was up, even if nobody asks
+	tasks.Go(func() { h.reloader.OnSignal(ctx, h.reloadOn) })
+	tasks.Go(func() { h.reloader.WatchFiles(ctx) })
+	tasks.Go(func() { h.logs.Run(ctx) })
+	tasks.Go(func() { storage.Run(ctx) })
+	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })
+	tasks.Go(func() { child.BuryOrphans(ctx) })
+	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })
+	return func() { cancel(); tasks.Wait() }
+}
+
+// Drain makes Run shut down gracefully, and cancels a running reload. It returns at once.
+func (h *Host) Drain() { h.lifecycle.Stop() }
+
+// Close stops the parts in the reverse order of their dependencies, so that the namespaces release
+// their leases while Redis is connected. Running work and queued invalidations get what Run has
+// left of shutdown.timeout.
+func (h *Host) Close() error {
+	h.lifecycle.Stop()
+	err := h.stopListening()
+	h.reloader.Wait() // it could start consumers and followers
+	h.replication.Close()
+	h.deployments.Close()
+	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()))
+	h.loaders.Close()
+	h.backend.Close()
+	return err
+}
+
+// stopListening starts shutdown.timeout and waits for running requests. A second call does nothing.
+func (h *Host) stopListening() error {
+	if !h.lifecycle.Drain(h.registry.View().Config.Shutdown.Timeout) {
+		return nil
+	}
+	return h.ignoreTimeout(h.listeners.Shutdown(h.lifecycle.Deadline()))
+}
+
+// ignoreTimeout only logs an error that follows shutdown.timeout, which the operator has chosen.
+func (h *Host) ignoreTimeout(err error) error {
+	if err == nil || h.lifecycle.Deadline().Err() == nil {
 		return err
 	}
-	if err := h.openRedis(cfg); err != nil {
-		return err
-	}
-	h.openDeployments()
-	h.openTenantLogs()
-	h.metrics.State(func() metrics.State { return h.status(context.Background()).Metrics() }) // bounded by command-timeout
-	h.metrics.Replication(h.replicationMetrics)
-	if h.o.LogDropped != nil {
-		h.metrics.LogLines(h.o.LogDropped)
-	}
-	h.serve()
-	first, err := h.prepare(h.stays, cfg)
-	if err != nil {
-		return err
-	}
-	h.adopt(first)
-	h.awaitReplication()
-	h.life.Store(serving)
-	close(h.opened)
+	h.log.Warn("shutdown.timeout expired; canceled the remaining work", "error", err)
 	return nil
 }
 
-// Close ends everything that Open opened, the namespaces first so that their
-// leases are given back while Redis is there. What is under way has what Run has left of
-// shutdown.timeout, and so have pending invalidations.
-func (h *Host) Close() error {
-	h.Drain() // no reload begins any more
-	err := h.shut()
-	h.stopReplication()
-	h.closeDeployments()
-	h.reloads.wait()
-	err = errors.Join(err, h.late(h.now.Load().close(h.lasts, &generation{}, h.reloads.backlogs)))
-	h.opener.Close()
-	h.reloads.backlogs.flushing.Wait()
-	if h.feed != nil {
-		h.feed.Close()
-	}
-	h.logs.close()
-	if h.redis != nil {
-		h.redis.Close()
-	}
-	if h.embedded != nil {
-		h.embedded.Close()
-	}
-	return err
+// Addr returns the address of the listener http, resp or admin, or "" if there is none.
+func (h *Host) Addr(name string) string { return h.listeners.Addr(name) }
+
+// ServeHTTP serves a request like the HTTP listener.
+func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.handlers.ServeHTTP(w, r) }
+
+// Admin returns the handler of the admin listener.
+func (h *Host) Admin() http.Handler { return h.handlers.Admin() }
+
+// Reloaded is the result of a reload.
+type Reloaded struct {
+	Generation int      // of the active configuration; it grows by one with each
+	Changed    []string // the paths of the changed fields; empty if there was nothing to do
+}
+
+// Reload reads the configuration again and applies it, or changes nothing and says why. New
+// loaders are opened beside the running ones, and running requests finish on the version of the
+// namespace that they began with. A dry run stops after it has tried the new loaders.
+func (h *Host) Reload(ctx context.Context, dryRun bool) (Reloaded, error) {
+	done, err := h.reloader.Reload(ctx, dryRun)
+	return Reloaded(done), exportError(err)
 }

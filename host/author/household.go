@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -74,7 +74,7 @@ func (h *household) load(ctx context.Context, ns config.Namespace, key string) (
 	}
 	r, err := l.Load(ctx, loader.Request{Key: key})
 	if err == nil {
-		err = fits(ns, r)
+		err = cache.CheckResult(ns.Policy, r)
 	}
 	return r, err
 }
@@ -103,25 +103,11 @@ func (h *household) batch(ns config.Namespace, keys []string) (func(context.Cont
 		}
 		for i, o := range out {
 			if o.Err == nil {
-				out[i].Err = fits(ns, o.Result)
+				out[i].Err = cache.CheckResult(ns.Policy, o.Result)
 			}
 		}
 		return out
 	}, nil
-}
-
-// fits says why a cache would not take a result.
-func fits(ns config.Namespace, r loader.Result) error {
-	if r.Status != loader.Value {
-		return nil
-	}
-	if err := codec.Check(ns.Policy.Codec, r.Value); err != nil {
-		return loader.Failf("the value is not valid for codec %s: %v", ns.Policy.Codec, err)
-	}
-	if err := codec.CheckContentType(ns.Policy.Codec, r.ContentType); err != nil {
-		return loader.Failf("content type: %v", err)
-	}
-	return nil
 }
 
 // neighbours are the namespaces that one loader may read.

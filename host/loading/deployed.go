@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/host/internal/compiler"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/wasm"
-	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -66,13 +66,10 @@ func (s *Source) try(ctx context.Context, key string) error {
 	ctx, cancel := context.WithTimeout(ctx, p.Loads.Timeout)
 	defer cancel()
 	result, err := s.load(ctx, loader.Request{Key: key})
-	switch {
-	case err != nil || result.Status == loader.Absent:
+	if err != nil {
 		return err
-	case int64(len(result.Value)) > p.Limits.MaxValueBytes:
-		return fmt.Errorf("the value has %d bytes, more than limits.max-value-bytes = %d", len(result.Value), p.Limits.MaxValueBytes)
 	}
-	return codec.Check(p.Codec, result.Value)
+	return cache.CheckResult(p, result)
 }
 
 // compileAndOpen lets a child process compile the code before this process looks at it.

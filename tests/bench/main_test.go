@@ -28,6 +28,7 @@ var roles = map[string]func(args []string) error{
 	"program":   func([]string) error { process.Serve(process.Loader{Load: answerKey}); return nil },
 	"grpc":      func([]string) error { return serveBare(os.NewFile(3, "socket")) },
 	"service":   func(args []string) error { return startService(args[0], os.Stdout) },
+	"reloading": func(args []string) error { return reloadingService(args[0], os.Stdin, os.Stdout) },
 }
 
 // self is this binary as a command, in a role.

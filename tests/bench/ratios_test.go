@@ -32,6 +32,8 @@ var questions = []struct {
 	{respName, reportRESP},
 	{propagationName, reportPropagation},
 	{deploymentName, reportDeployment},
+	{deploymentAmongName, reportDeploymentAmong},
+	{additionName, reportAddition},
 	{memoryName, reportMemory},
 	{gateName, reportGate},
 	{startName, reportStart},

@@ -82,6 +82,7 @@ type instance struct {
 	*Manager
 	fleet
 	cfg *config.Config
+	own *Follower
 
 	mu      sync.Mutex
 	release Release // guarded by mu
@@ -105,14 +106,15 @@ func (f fleet) prepare(changes ...func(*config.Config)) *instance {
 	for _, change := range changes {
 		change(i.cfg)
 	}
-	i.Manager = NewManager(i, i, discard)
+	i.Manager = NewManager(i, discard)
+	i.own = i.NewFollower(i.cfg, i.cfg.Namespaces[0], i)
 	f.Cleanup(i.Close)
 	return i
 }
 
 func (i *instance) run() {
-	i.release = i.Resolve(i.Context(), i.cfg, i.cfg.Namespaces[0])
-	i.Configure(i.cfg)
+	i.release = i.own.Resolve(i.Context())
+	i.own.Start()
 }
 
 func diskOf(i *instance) func(*config.Config) {
@@ -137,14 +139,14 @@ func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, arg
 	return i.fleet.redis.Eval(ctx, s, key, args...)
 }
 
-func (i *instance) Check(_ context.Context, _ string, r Release, _ []string) error {
+func (i *instance) Check(_ context.Context, r Release, _ []string) error {
 	if string(r.Code) == "invalid" {
 		return errors.New("syntax error")
 	}
 	return nil
 }
 
-func (i *instance) Activate(_ context.Context, _ string, r Release) error {
+func (i *instance) Activate(_ context.Context, r Release) error {
 	if i.broken.Load() {
 		return errors.New("out of memory")
 	}
@@ -154,13 +156,13 @@ func (i *instance) Activate(_ context.Context, _ string, r Release) error {
 	return nil
 }
 
-func (i *instance) Running(string) Release {
+func (i *instance) Running() Release {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.release
 }
 
-func (i *instance) running() Release { return i.Running(namespace) }
+func (i *instance) running() Release { return i.Running() }
 
 func (i *instance) deploy(code string, invalidate bool) Deployment {
 	i.Helper()

@@ -24,17 +24,23 @@ const (
 	withdrawTimeout = time.Second
 )
 
-// follower keeps one namespace at its live version. One goroutine syncs with Redis and another
+// Follower keeps one namespace at its live version. One goroutine syncs with Redis and another
 // activates code, so that a slow compilation does not interrupt the instance's reports.
-type follower struct {
-	m     *Manager
-	name  string
-	log   *slog.Logger
-	store store
-	stop  context.CancelFunc
+//
+// Its owner calls Resolve, serves the result, and then calls Start. Calls of Start, Configure and
+// Stop must not overlap.
+type Follower struct {
+	m       *Manager
+	runtime Runtime
+	name    string
+	log     *slog.Logger
+	store   store
+
+	// Set by Start.
+	startedAt time.Duration // as in pauseDetector; 0 if Redis was unreachable
+	cancel    context.CancelFunc
 
 	settings      atomic.Pointer[settings]
-	hasConfigured atomic.Bool // the configuration has an initial loader
 	syncDue       signal
 	activationDue signal
 	uploadSlot    chan struct{}
@@ -49,9 +55,10 @@ type follower struct {
 // settings are the parts of a follower that a reload can change.
 type settings struct {
 	config.Deploy
-	heartbeat    time.Duration
-	historyBytes int64
-	disk         disk
+	heartbeat     time.Duration
+	historyBytes  int64
+	disk          disk
+	hasConfigured bool // the configuration has an initial loader
 }
 
 type state struct {
@@ -66,10 +73,12 @@ type state struct {
 // failed reports whether the last attempt to activate the current record failed.
 func (s state) failed() bool { return s.activationErr != nil && s.failedRevision == s.record.Revision }
 
-func (m *Manager) newFollower(cfg *config.Config, ns config.Namespace) *follower {
-	f := &follower{m: m, name: ns.Name, log: m.log.With("namespace", ns.Name), store: store{m.redis, ns.Name},
+// NewFollower returns a follower for a deployable namespace of cfg. One that is never started
+// needs no Stop.
+func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime Runtime) *Follower {
+	f := &Follower{m: m, runtime: runtime, name: ns.Name, log: m.log.With("namespace", ns.Name), store: store{m.redis, ns.Name},
 		syncDue: make(signal, 1), activationDue: make(signal, 1), uploadSlot: make(chan struct{}, 1), changed: make(chan struct{})}
-	f.configure(cfg, ns)
+	f.Configure(cfg, ns)
 	var err error
 	if f.state.record, err = f.settings.Load().disk.record(); err != nil {
 		f.log.Warn("ignoring the disk copy of the deployment record", "error", err)
@@ -77,8 +86,22 @@ func (m *Manager) newFollower(cfg *config.Config, ns config.Namespace) *follower
 	return f
 }
 
-func (f *follower) configure(cfg *config.Config, ns config.Namespace) {
-	f.settings.Store(&settings{cfg.Deploy, cfg.Redis.Heartbeat, historyBytes(cfg, ns), newDisk(f.name, cfg.Deploy)})
+// Configure applies reloaded settings, and makes the follower check what its Runtime runs.
+func (f *Follower) Configure(cfg *config.Config, ns config.Namespace) {
+	f.settings.Store(&settings{Deploy: cfg.Deploy, heartbeat: cfg.Redis.Heartbeat, historyBytes: historyBytes(cfg, ns),
+		disk: newDisk(f.name, cfg.Deploy), hasConfigured: ns.Loader.Engine != ""})
+	f.syncDue.notify()
+}
+
+// Resolve returns the release that the namespace must start with, from Redis or the disk.
+func (f *Follower) Resolve(ctx context.Context) Release {
+	_, err := f.read(ctx)
+	f.m.pauses.offline.Store(errors.As(err, new(*l1.Error)))
+	r := f.known()
+	if err != nil && len(r.History) == 0 {
+		return Release{Err: unknownVersion(err)}
+	}
+	return f.release(ctx, r)
 }
 
 // historyBytes limits a namespace's stored code. Artifacts are never evicted and a tenant cannot
@@ -94,14 +117,25 @@ func historyBytes(cfg *config.Config, ns config.Namespace) int64 {
 	return limit
 }
 
-func (f *follower) start() {
+// Start begins to follow the record. The namespace's previous follower must have been stopped.
+func (f *Follower) Start() {
+	if !f.m.pauses.offline.Load() {
+		f.startedAt = f.m.pauses.now()
+	}
 	var ctx context.Context
-	ctx, f.stop = context.WithCancel(f.m.ctx)
+	ctx, f.cancel = context.WithCancel(f.m.ctx)
+	f.m.add(f)
 	f.m.tasks.Go(func() { f.syncLoop(ctx) })
 	f.m.tasks.Go(func() { f.activationLoop(ctx) })
 }
 
-func (f *follower) update(change func(*state)) {
+// Stop ends following and withdraws this instance's report. It does not wait; Manager.Close does.
+func (f *Follower) Stop() {
+	f.m.remove(f)
+	f.cancel()
+}
+
+func (f *Follower) update(change func(*state)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	change(&f.state)
@@ -109,19 +143,19 @@ func (f *follower) update(change func(*state)) {
 	f.changed = make(chan struct{})
 }
 
-func (f *follower) snapshot() (state, <-chan struct{}) {
+func (f *Follower) snapshot() (state, <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.state, f.changed
 }
 
-func (f *follower) known() record {
+func (f *Follower) known() record {
 	s, _ := f.snapshot()
 	return s.record
 }
 
 // await returns when the condition holds or ctx ends.
-func (f *follower) await(ctx context.Context, condition func(state) bool) {
+func (f *Follower) await(ctx context.Context, condition func(state) bool) {
 	for {
 		s, changed := f.snapshot()
 		if condition(s) {
@@ -143,7 +177,7 @@ type storedRecord struct {
 }
 
 // read merges the record in Redis into the known one.
-func (f *follower) read(ctx context.Context) (stored storedRecord, err error) {
+func (f *Follower) read(ctx context.Context) (stored storedRecord, err error) {
 	began := f.m.pauses.now()
 	if stored.text, err = get(ctx, f.m.redis, f.store.recordKey()); err != nil {
 		return stored, err
@@ -157,7 +191,7 @@ func (f *follower) read(ctx context.Context) (stored storedRecord, err error) {
 	return stored, err
 }
 
-func (f *follower) syncLoop(ctx context.Context) {
+func (f *Follower) syncLoop(ctx context.Context) {
 	for {
 		heartbeat := f.settings.Load().heartbeat
 		select {
@@ -179,7 +213,7 @@ func (f *follower) syncLoop(ctx context.Context) {
 
 // sync reads the record and restores what Redis has lost. It leaves alone a record that another
 // key or a newer release may be able to read.
-func (f *follower) sync(ctx context.Context) error {
+func (f *Follower) sync(ctx context.Context) error {
 	stored, err := f.read(ctx)
 	f.activationDue.notify()
 	r := f.known()
@@ -203,7 +237,7 @@ func (f *follower) sync(ctx context.Context) error {
 }
 
 // restoreArtifact uploads the artifact of d if Redis lacks it and this instance has it.
-func (f *follower) restoreArtifact(ctx context.Context, d Deployment) error {
+func (f *Follower) restoreArtifact(ctx context.Context, d Deployment) error {
 	if d.SHA256 == "" {
 		return nil
 	}
@@ -221,22 +255,22 @@ func (f *follower) restoreArtifact(ctx context.Context, d Deployment) error {
 	return err
 }
 
-func (f *follower) localArtifact(d Deployment) []byte {
-	if running := f.m.runtime.Running(f.name); running.SHA256 == d.SHA256 && running.Code != nil {
+func (f *Follower) localArtifact(d Deployment) []byte {
+	if running := f.runtime.Running(); running.SHA256 == d.SHA256 && running.Code != nil {
 		return running.Code
 	}
 	return f.settings.Load().disk.artifact(d.SHA256)
 }
 
 // release returns the live version of r with its code.
-func (f *follower) release(ctx context.Context, r record) Release {
+func (f *Follower) release(ctx context.Context, r record) Release {
 	release := Release{Deployment: r.live(), Generation: r.Generation}
 	release.Code, release.Err = f.artifact(ctx, release.Deployment)
 	return release
 }
 
 // artifact returns nil for the configured loader.
-func (f *follower) artifact(ctx context.Context, d Deployment) ([]byte, error) {
+func (f *Follower) artifact(ctx context.Context, d Deployment) ([]byte, error) {
 	if d.SHA256 == "" {
 		return nil, nil
 	}
@@ -251,8 +285,8 @@ func (f *follower) artifact(ctx context.Context, d Deployment) ([]byte, error) {
 }
 
 // behind reports whether the instance should run something else than it does.
-func (f *follower) behind(s state) bool {
-	running := f.m.runtime.Running(f.name)
+func (f *Follower) behind(s state) bool {
+	running := f.runtime.Running()
 	live := s.record.live()
 	if live.Version == 0 {
 		// Only an instance that could not tell at its start falls back to the configured loader.
@@ -261,7 +295,7 @@ func (f *follower) behind(s state) bool {
 	return running.Err != nil || running.Version != live.Version || running.SHA256 != live.SHA256 || running.Generation < s.record.Generation
 }
 
-func (f *follower) activationLoop(ctx context.Context) {
+func (f *Follower) activationLoop(ctx context.Context) {
 	var (
 		backoff child.Backoff
 		retry   <-chan time.Time // non-nil while waiting to retry a failed activation
@@ -301,11 +335,11 @@ type savedCopy struct {
 	complete bool // with the artifact
 }
 
-func (f *follower) copyOf(r record, complete bool) savedCopy {
+func (f *Follower) copyOf(r record, complete bool) savedCopy {
 	return savedCopy{r.Revision, f.settings.Load(), complete}
 }
 
-func (f *follower) save(r record, code []byte) {
+func (f *Follower) save(r record, code []byte) {
 	if len(r.History) == 0 {
 		return
 	}
@@ -315,10 +349,10 @@ func (f *follower) save(r record, code []byte) {
 }
 
 // activate switches to release if the instance is behind, and publishes the outcome.
-func (f *follower) activate(ctx context.Context, before state, release Release, behind bool) (err error) {
+func (f *Follower) activate(ctx context.Context, before state, release Release, behind bool) (err error) {
 	if behind {
 		if err = release.Err; err == nil {
-			err = f.m.runtime.Activate(ctx, f.name, release)
+			err = f.runtime.Activate(ctx, release)
 		}
 		switch {
 		case err == nil:
@@ -333,9 +367,9 @@ func (f *follower) activate(ctx context.Context, before state, release Release, 
 }
 
 // instance is this instance's report.
-func (f *follower) instance() Instance {
+func (f *Follower) instance() Instance {
 	s, _ := f.snapshot()
-	running := f.m.runtime.Running(f.name)
+	running := f.runtime.Running()
 	i := Instance{ID: f.m.id, Host: f.m.host, Version: running.Version, SHA256: running.SHA256, Seen: time.Now().UTC().Truncate(time.Second)}
 	err := cmp.Or(s.recordErr, running.Err)
 	if s.failed() {

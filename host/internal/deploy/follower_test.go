@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,12 +35,9 @@ func TestCloseWaitsBrieflyForTheWithdrawal(t *testing.T) {
 	for _, delay := range []time.Duration{withdrawTimeout - time.Millisecond, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			redis := &slowWithdrawals{delay: delay}
-			m := NewManager(redis, &instance{}, discard)
-			m.Configure(&config.Config{
-				Redis:      config.Redis{Heartbeat: time.Minute},
-				Deploy:     config.Deploy{Key: fleetKey, Dir: t.TempDir()},
-				Namespaces: []config.Namespace{{Name: namespace, Loader: &config.Loader{Deployable: true}}},
-			})
+			m := NewManager(redis, discard)
+			cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Minute}, Deploy: config.Deploy{Key: fleetKey, Dir: t.TempDir()}}
+			m.NewFollower(cfg, config.Namespace{Name: namespace, Loader: &config.Loader{Deployable: true}}, &instance{}).Start()
 			synctest.Wait()
 			began := time.Now()
 			m.Close()
@@ -51,4 +49,48 @@ func TestCloseWaitsBrieflyForTheWithdrawal(t *testing.T) {
 			}
 		})
 	}
+}
+
+// countedReads counts the reads of one namespace's record.
+type countedReads struct {
+	Redis
+	key   string
+	reads atomic.Int64
+}
+
+func (r *countedReads) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
+	if key == r.key {
+		r.reads.Add(1)
+	}
+	return r.Redis.Eval(ctx, s, key, args...)
+}
+
+func TestChangesOfOneNamespaceDoNotSyncAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		redis := &countedReads{Redis: newFleet(t).redis, key: store{namespace: "bystander"}.recordKey()}
+		m := NewManager(redis, discard)
+		defer m.Close()
+		cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Hour}, Deploy: config.Deploy{Key: fleetKey, Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 100}}
+		follow := func(name string) {
+			m.NewFollower(cfg, config.Namespace{Name: name, Loader: &config.Loader{Deployable: true}}, &instance{}).Start()
+		}
+		deploy := func() {
+			if _, err := m.Deploy(t.Context(), Request{Namespace: namespace}, config.JS, []byte("code")); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+		}
+		follow("bystander")
+		follow(namespace)
+		deploy() // the first change in an empty Redis could follow a loss of data
+		time.Sleep(time.Second)
+		before := redis.reads.Load()
+		deploy()
+		deploy() // within the same poll interval
+		follow("added")
+		time.Sleep(time.Second)
+		if n := redis.reads.Load() - before; n != 0 {
+			t.Errorf("the record of an unchanged namespace was read %d times", n)
+		}
+	})
 }

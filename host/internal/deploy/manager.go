@@ -9,16 +9,14 @@ package deploy
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/runtime/l1"
 )
 
 // pollInterval is how often an instance looks for changes. It bounds the delay of a rollout.
@@ -34,40 +32,43 @@ type Release struct {
 	Err error
 }
 
-// Runtime runs the code of namespaces.
+// Runtime runs the code of one namespace.
 type Runtime interface {
 	// Check opens r without serving it and loads the given keys.
-	Check(ctx context.Context, namespace string, r Release, keys []string) error
+	Check(ctx context.Context, r Release, keys []string) error
 	// Activate makes r the namespace's loader. After an error the previous one stays.
-	Activate(ctx context.Context, namespace string, r Release) error
+	Activate(ctx context.Context, r Release) error
 	// Running returns the namespace's current release.
-	Running(namespace string) Release
+	Running() Release
 }
 
-// Manager follows the deployments of an instance's namespaces. It is safe for concurrent use.
+// Manager is what an instance's followers share: it wakes them when their records change, and
+// routes API requests to them. It is safe for concurrent use.
 type Manager struct {
 	redis    Redis
-	runtime  Runtime
 	log      *slog.Logger
 	id, host string
 
-	config    atomic.Pointer[config.Config]
-	followers atomic.Pointer[map[string]*follower] // replaced, never modified
+	mu        sync.Mutex
+	followers map[string]*Follower // guarded by mu; those that are started and not stopped
+
+	maxSeries atomic.Int64
 	pauses    pauseDetector
 	counters  counters
 
 	ctx     context.Context
 	cancel  context.CancelFunc
 	polling sync.Once
+	pollDue signal
 	tasks   sync.WaitGroup
 }
 
-// NewManager returns a manager that follows nothing until Configure is called.
-func NewManager(redis Redis, runtime Runtime, log *slog.Logger) *Manager {
+// NewManager returns a manager that sends no commands until a follower is used.
+func NewManager(redis Redis, log *slog.Logger) *Manager {
 	host, _ := os.Hostname() // only a label
-	m := &Manager{redis: throttle(redis), runtime: runtime, log: log, id: strings.ToLower(rand.Text()[:10]), host: host, counters: newCounters()}
+	m := &Manager{redis: throttle(redis), log: log, id: strings.ToLower(rand.Text()[:10]), host: host,
+		followers: map[string]*Follower{}, counters: newCounters(), pollDue: make(signal, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.followers.Store(&map[string]*follower{})
 	m.pauses.start = time.Now()
 	return m
 }
@@ -75,60 +76,32 @@ func NewManager(redis Redis, runtime Runtime, log *slog.Logger) *Manager {
 // InstanceName returns "host/ID", by which the list of deployments identifies this instance.
 func (m *Manager) InstanceName() string { return m.host + "/" + m.id }
 
-// Resolve returns the release that a namespace must start with under cfg, from Redis or the disk.
-func (m *Manager) Resolve(ctx context.Context, cfg *config.Config, ns config.Namespace) Release {
-	f := m.newFollower(cfg, ns)
-	_, err := f.read(ctx)
-	m.pauses.offline.Store(errors.As(err, new(*l1.Error)))
-	r := f.known()
-	if err != nil && len(r.History) == 0 {
-		return Release{Err: unknownVersion(err)}
-	}
-	return f.release(ctx, r)
+func (m *Manager) add(f *Follower) {
+	m.mu.Lock()
+	m.followers[f.name] = f
+	m.mu.Unlock()
+	m.polling.Do(func() {
+		m.pauses.reset()
+		m.tasks.Go(func() { m.every(pollInterval, m.pollDue, m.poller()) })
+		m.tasks.Go(func() { m.every(pauseTick, nil, func() { m.detectPause() }) })
+	})
 }
 
-// Configure follows the deployable namespaces of cfg, which the Runtime must already serve.
-// Calls of Configure and Close must not overlap.
-func (m *Manager) Configure(cfg *config.Config) {
-	m.config.Store(cfg)
-	old, next := *m.followers.Load(), map[string]*follower{}
-	for _, ns := range cfg.Namespaces {
-		if !ns.Deployable() {
-			continue
-		}
-		f := old[ns.Name]
-		if f == nil {
-			f = m.newFollower(cfg, ns)
-			f.start()
-			m.pauses.resume() // a rollout may have completed while the loaders were being opened
-		}
-		f.configure(cfg, ns)
-		f.hasConfigured.Store(ns.Loader.Engine != "")
-		next[ns.Name] = f
-	}
-	m.followers.Store(&next)
-	m.syncAll()
-	for name, f := range old {
-		if next[name] == nil {
-			f.stop()
-		}
-	}
-	if len(next) > 0 {
-		m.polling.Do(func() {
-			m.pauses.reset()
-			m.tasks.Go(func() { m.every(pollInterval, m.poller()) })
-			m.tasks.Go(func() { m.every(pauseTick, func() { m.detectPause() }) })
-		})
-	}
+func (m *Manager) remove(f *Follower) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.followers, f.name)
 }
 
-// Close stops following and withdraws this instance's reports.
+// Close stops all followers and waits until they have withdrawn their reports. No follower may be
+// started afterwards.
 func (m *Manager) Close() {
 	m.cancel()
 	m.tasks.Wait()
 }
 
-func (m *Manager) every(interval time.Duration, task func()) {
+// every runs task periodically, and also when due is notified.
+func (m *Manager) every(interval time.Duration, due signal, task func()) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
@@ -136,8 +109,9 @@ func (m *Manager) every(interval time.Duration, task func()) {
 		case <-m.ctx.Done():
 			return
 		case <-ticker.C:
-			task()
+		case <-due:
 		}
+		task()
 	}
 }
 
@@ -163,13 +137,21 @@ func (m *Manager) poller() func() {
 }
 
 func (m *Manager) syncAll() {
-	for _, f := range *m.followers.Load() {
+	for _, f := range m.allFollowers() {
 		f.syncDue.notify()
 	}
 }
 
-func (m *Manager) follower(namespace string) (*follower, error) {
-	if f := (*m.followers.Load())[namespace]; f != nil {
+func (m *Manager) allFollowers() []*Follower {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Collect(maps.Values(m.followers))
+}
+
+func (m *Manager) follower(namespace string) (*Follower, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if f := m.followers[namespace]; f != nil {
 		return f, nil
 	}
 	return nil, ErrNotDeployable

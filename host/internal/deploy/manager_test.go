@@ -303,7 +303,7 @@ func TestCatchUpAfterPause(t *testing.T) {
 		return resumed >= now
 	})
 	time.AfterFunc(20*time.Millisecond, func() { close(resume) })
-	if !b.CatchUp(namespace) || string(b.running().Code) != "two" {
+	if !b.own.CatchUp(t.Context()) || string(b.running().Code) != "two" {
 		t.Errorf("a request after the pause gets %q", b.running().Code)
 	}
 }
@@ -312,10 +312,10 @@ func TestCatchUpAfterSlowStart(t *testing.T) {
 	f := newFleet(t)
 	a, b := f.start(), f.prepare()
 	a.deploy("one", false)
-	b.release = b.Resolve(t.Context(), b.cfg, b.cfg.Namespaces[0])
+	b.release = b.own.Resolve(t.Context())
 	a.deploy("two", true)
-	b.Configure(b.cfg)
-	if !b.CatchUp(namespace) || string(b.running().Code) != "two" {
+	b.own.Start()
+	if !b.own.CatchUp(t.Context()) || string(b.running().Code) != "two" {
 		t.Errorf("the first request gets %q", b.running().Code)
 	}
 }

@@ -1,8 +1,8 @@
 package deploy
 
 import (
-	"maps"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -43,26 +43,29 @@ func newCounters() counters {
 
 func (c counters) attempt(outcome string) { c.attempts.WithLabelValues(outcome).Inc() }
 
+// SetMaxSeries sets how many namespaces report their version as a metric.
+func (m *Manager) SetMaxSeries(n int) { m.maxSeries.Store(int64(n)) }
+
 // Describe implements prometheus.Collector. The series depend on the configuration.
 func (m *Manager) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector. A service without deployable namespaces has no series.
 func (m *Manager) Collect(out chan<- prometheus.Metric) {
-	followers := *m.followers.Load()
+	followers := m.allFollowers()
 	if len(followers) == 0 {
 		return
 	}
 	m.counters.attempts.Collect(out)
 	m.counters.restores.Collect(out)
 	behind := 0
-	for i, name := range slices.Sorted(maps.Keys(followers)) {
-		f := followers[name]
-		running := m.runtime.Running(name)
+	slices.SortFunc(followers, func(a, b *Follower) int { return strings.Compare(a.name, b.name) })
+	for i, f := range followers {
+		running := f.runtime.Running()
 		if s, _ := f.snapshot(); f.behind(s) || s.recordErr != nil || running.Err != nil {
 			behind++
 		}
-		if i < m.config.Load().Metrics.MaxNamespaces {
-			out <- prometheus.MustNewConstMetric(versionDesc, prometheus.GaugeValue, float64(running.Version), name)
+		if int64(i) < m.maxSeries.Load() {
+			out <- prometheus.MustNewConstMetric(versionDesc, prometheus.GaugeValue, float64(running.Version), f.name)
 		}
 	}
 	out <- prometheus.MustNewConstMetric(behindDesc, prometheus.GaugeValue, float64(behind))

@@ -49,22 +49,24 @@ func (m *Manager) detectPause() (now, resumed time.Duration) {
 	return now, time.Duration(p.resumed.Load())
 }
 
-// CatchUp must be called before a deployable namespace is read. Just after a pause it waits until
-// the namespace no longer runs code whose values were invalidated. It returns true if the
-// namespace may have been replaced since the request arrived.
-func (m *Manager) CatchUp(namespace string) bool {
-	now, resumed := m.detectPause()
+// CatchUp must be called before the namespace is read. Just after a pause it waits until the
+// namespace no longer runs code whose values were invalidated. The follower's start counts as a
+// pause, because a rollout may have completed while the loader was being opened. CatchUp returns
+// true if the namespace may have been replaced since the request arrived.
+func (f *Follower) CatchUp(ctx context.Context) bool {
+	now, resumed := f.m.detectPause()
+	resumed = max(resumed, f.startedAt)
 	if resumed == 0 || now >= resumed+maxCatchUp {
 		return false
 	}
-	f, err := m.follower(namespace)
-	if err != nil {
-		return false
+	caughtUp := func(s state) bool {
+		return s.readAt >= resumed && (f.runtime.Running().Generation >= s.record.Generation || s.failed())
 	}
-	ctx, cancel := context.WithTimeout(m.ctx, resumed+maxCatchUp-now)
-	defer cancel()
-	f.await(ctx, func(s state) bool {
-		return s.readAt >= resumed && (m.runtime.Running(namespace).Generation >= s.record.Generation || s.failed())
-	})
+	if s, _ := f.snapshot(); !caughtUp(s) { // a timer costs more than a hit
+		ctx, cancel := context.WithTimeout(ctx, resumed+maxCatchUp-now)
+		defer cancel()
+		defer context.AfterFunc(f.m.ctx, cancel)()
+		f.await(ctx, caughtUp)
+	}
 	return true
 }

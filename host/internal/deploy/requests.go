@@ -47,18 +47,18 @@ func (m *Manager) MaxBytes(namespace string) (int64, error) {
 // Deploy checks an artifact and makes it the live version. When it returns, this instance has
 // normally switched to it. The result of a dry run has version 0.
 func (m *Manager) Deploy(ctx context.Context, req Request, engine config.Engine, code []byte) (Deployment, error) {
-	return m.submit(ctx, req, func(*follower) (Release, error) {
+	return m.submit(ctx, req, func(*Follower) (Release, error) {
 		return Release{Deployment: Deployment{Engine: engine, SHA256: files.Sum(code), Bytes: len(code)}, Code: code}, nil
 	})
 }
 
 // Rollback deploys the code of an earlier version again. A nil version selects the previous code.
 func (m *Manager) Rollback(ctx context.Context, req Request, version *uint64) (Deployment, error) {
-	return m.submit(ctx, req, func(f *follower) (Release, error) {
+	return m.submit(ctx, req, func(f *Follower) (Release, error) {
 		if _, err := f.readForUpdate(ctx); err != nil {
 			return Release{}, err
 		}
-		old, err := f.known().rollbackTarget(version, f.hasConfigured.Load())
+		old, err := f.known().rollbackTarget(version, f.settings.Load().hasConfigured)
 		if err != nil {
 			return Release{}, err
 		}
@@ -92,7 +92,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 }
 
 // submit counts and logs an attempt to deploy what candidate returns.
-func (m *Manager) submit(ctx context.Context, req Request, candidate func(*follower) (Release, error)) (Deployment, error) {
+func (m *Manager) submit(ctx context.Context, req Request, candidate func(*Follower) (Release, error)) (Deployment, error) {
 	f, err := m.follower(req.Namespace)
 	if err != nil {
 		return Deployment{}, err
@@ -122,7 +122,7 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(*follo
 	return d, err
 }
 
-func (f *follower) submit(ctx context.Context, req Request, candidate func(*follower) (Release, error)) (Deployment, error) {
+func (f *Follower) submit(ctx context.Context, req Request, candidate func(*Follower) (Release, error)) (Deployment, error) {
 	select { // one at a time, so that a tenant cannot fill the queue of the compiler
 	case f.uploadSlot <- struct{}{}:
 		defer func() { <-f.uploadSlot }()
@@ -133,7 +133,7 @@ func (f *follower) submit(ctx context.Context, req Request, candidate func(*foll
 	if err != nil {
 		return Deployment{}, err
 	}
-	switch err := f.m.runtime.Check(ctx, f.name, release, req.Try); {
+	switch err := f.runtime.Check(ctx, release, req.Try); {
 	case ctx.Err() != nil:
 		return Deployment{}, context.Cause(ctx)
 	case errors.Is(err, loader.ErrHostResources):
@@ -152,6 +152,7 @@ func (f *follower) submit(ctx context.Context, req Request, candidate func(*foll
 		return Deployment{}, err
 	}
 	f.activationDue.notify()
+	f.m.pollDue.notify() // a poll that finds two changes has to sync every namespace
 	ctx, cancel := context.WithTimeout(ctx, maxActivationWait)
 	defer cancel()
 	f.await(ctx, func(s state) bool { return !f.behind(s) || s.failed() })
@@ -159,7 +160,7 @@ func (f *follower) submit(ctx context.Context, req Request, candidate func(*foll
 }
 
 // commit stores the artifact and then appends its deployment to the record.
-func (f *follower) commit(ctx context.Context, release Release) (record, error) {
+func (f *Follower) commit(ctx context.Context, release Release) (record, error) {
 	if release.Code != nil {
 		if err := f.store.upload(ctx, release.SHA256, release.Code); err != nil {
 			return record{}, &UnavailableError{err}
@@ -189,7 +190,7 @@ func (f *follower) commit(ctx context.Context, release Release) (record, error) 
 }
 
 // readForUpdate accepts a record that is not authentic, so that a deployment can replace it.
-func (f *follower) readForUpdate(ctx context.Context) (storedRecord, error) {
+func (f *Follower) readForUpdate(ctx context.Context) (storedRecord, error) {
 	switch stored, err := f.read(ctx); {
 	case err == nil, errors.Is(err, errCorrupt), errors.Is(err, errUnknownKey):
 		return stored, nil
@@ -202,7 +203,7 @@ func (f *follower) readForUpdate(ctx context.Context) (storedRecord, error) {
 
 // settleArtifacts keeps the new artifact and deletes those that left the history. If a concurrent
 // deployment has just reused one of those, the next sync restores it.
-func (f *follower) settleArtifacts(ctx context.Context, old, next record) {
+func (f *Follower) settleArtifacts(ctx context.Context, old, next record) {
 	err := f.restoreArtifact(ctx, next.live())
 	for _, d := range old.History {
 		if d.SHA256 != "" && !next.uses(d.SHA256) {

@@ -25,7 +25,7 @@ func TestCommandsInFlightAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const commands = 3 * maxCommands
 		stalled := &stalledRedis{release: make(chan struct{})}
-		m := NewManager(stalled, nil, nil)
+		m := NewManager(stalled, nil)
 		defer m.Close()
 		for range commands {
 			go func() { _, _ = m.redis.Eval(t.Context(), nil, "key") }()

@@ -1,0 +1,62 @@
+package backend
+
+import (
+	"cmp"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// embeddedStore stands in for Redis. The tenants' logs have a server of their own, so that they do
+// not take redis.embedded-max-bytes away from data.
+type embeddedStore struct {
+	data, logs    *embedded.Server
+	tombstoneTTLs atomic.Pointer[map[string]time.Duration] // of versioned namespaces; replaced, never modified
+}
+
+func openEmbedded(cfg *config.Config) (_ *embeddedStore, err error) {
+	s := &embeddedStore{}
+	s.setTombstoneTTLs(cfg)
+	s.data, err = embedded.NewLimited(embedded.Limit{
+		MaxBytes:     cmp.Or(cfg.Redis.EmbeddedMaxBytes, config.DefaultEmbeddedMaxBytes),
+		TombstoneTTL: s.tombstoneTTL,
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.logs = embedded.New()
+	return s, nil
+}
+
+// dialing returns o with the address of an embedded server.
+func dialing(server *embedded.Server, o l1.Options) l1.Options {
+	o.Mode, o.Addresses, o.Dial = l1.Standalone, []string{"embedded"}, server.Dial
+	return o
+}
+
+func (s *embeddedStore) setTombstoneTTLs(cfg *config.Config) {
+	ttls := map[string]time.Duration{}
+	for _, ns := range cfg.Namespaces {
+		if ns.Policy.Type.Versioned() {
+			ttls[ns.Name] = ns.Policy.WithDefaults().TombstoneTTL
+		}
+	}
+	s.tombstoneTTLs.Store(&ttls)
+}
+
+// tombstoneTTL returns the tombstone-ttl of the namespace that owns a Redis key,
+// or 0 if that namespace is not versioned.
+func (s *embeddedStore) tombstoneTTL(redisKey string) time.Duration {
+	_, rest, _ := strings.Cut(redisKey, "{}")
+	name, _, _ := strings.Cut(rest, ":")
+	return (*s.tombstoneTTLs.Load())[name]
+}
+
+func (s *embeddedStore) close() {
+	s.logs.Close()
+	s.data.Close()
+}

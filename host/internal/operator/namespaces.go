@@ -1,0 +1,75 @@
+package operator
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/config/effective"
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// service implements admin.Service with the namespaces of one view.
+type service struct {
+	*Operator
+	view *registry.View
+}
+
+var _ access.Acquirer[*admin.Namespace] = service{}
+
+func (s service) Names() []string { return s.view.Names() }
+
+// Namespace cannot keep a namespace open. The admin API uses Acquire.
+func (s service) Namespace(name string) (*admin.Namespace, bool) {
+	namespace, handle, ok := s.Acquire(context.Background(), name)
+	if ok {
+		handle.Release()
+	}
+	return namespace, ok
+}
+
+func (s service) Acquire(_ context.Context, name string) (*admin.Namespace, access.Handle, bool) {
+	v, ok := s.view.AcquireVersion(name)
+	if !ok {
+		return nil, nil, false
+	}
+	ns := v.Config()
+	out := &admin.Namespace{Name: name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.Space}
+	if !ns.Policy.Type.Sole() {
+		out.Derived, _ = v.Space.(admin.Derived)
+	}
+	if code := ns.Code(); code != nil {
+		out.Loader = &admin.Loader{Engine: string(code.Engine), Digest: code.SHA256, Times: v.Counters()}
+	}
+	if v.Verifiable() {
+		out.Verifier = verifier{v, s.Lifecycle}
+	}
+	return out, v, true
+}
+
+// settings describes a namespace only when it is encoded, which a listing of all of them never does.
+type settings struct{ version *registry.Version }
+
+func (s settings) MarshalJSON() ([]byte, error) {
+	return json.Marshal(effective.Namespace(s.version.Config()))
+}
+
+// verifier implements admin.Verifier. A verification does not delay a shutdown.
+type verifier struct {
+	version   *registry.Version
+	lifecycle *lifecycle.Lifecycle
+}
+
+func (v verifier) Verify(ctx context.Context, o admin.VerifyOptions) (admin.Verification, error) {
+	ctx, cancel := v.lifecycle.UntilStop(ctx)
+	defer cancel()
+	report, err := v.version.Verify(ctx, o)
+	if errors.Is(err, registry.ErrVerifying) {
+		err = admin.ErrVerifying
+	}
+	return report, err
+}

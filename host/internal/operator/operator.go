@@ -1,0 +1,71 @@
+// Package operator implements admin.Service: it reports the health of a service's parts, and
+// passes an operator's commands on to them.
+package operator
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/reload"
+	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// Operator is safe for concurrent use once its exported fields, all required, are set.
+type Operator struct {
+	Version     string
+	Started     time.Time
+	Lifecycle   *lifecycle.Lifecycle
+	Backend     *backend.Backend
+	Registry    *registry.Registry
+	Reloader    *reload.Reloader
+	Replication *replication.Consumers
+
+	wasReady atomic.Bool // Redis and all subscriptions have been up at some time
+}
+
+// Service returns the admin service for the namespaces of a view.
+func (o *Operator) Service(view *registry.View) admin.Service { return service{o, view} }
+
+// Drain implements admin.Service.
+func (o *Operator) Drain() { o.Lifecycle.Stop() }
+
+// Reload implements admin.Service.
+func (o *Operator) Reload(ctx context.Context, dryRun bool) (admin.Reloaded, error) {
+	done, err := o.Reloader.Reload(ctx, dryRun)
+	if faults := faultsOf(err); len(faults) > 0 {
+		return admin.Reloaded{}, &admin.RefusedError{Restart: errors.As(err, new(*reload.RestartError)), Faults: faults}
+	}
+	return done, err
+}
+
+// faultsOf returns what an operator must correct for a reload to succeed. Other errors appear only in the log.
+func faultsOf(err error) (faults []problem.Fault) {
+	var (
+		invalid  *config.Error
+		restart  *reload.RestartError
+		eviction *backend.EvictionError
+	)
+	switch {
+	case errors.As(err, &invalid):
+		for _, f := range invalid.Faults {
+			faults = append(faults, problem.Fault{File: f.File, Line: f.Line, Column: f.Column, Path: f.Path, Message: f.Message})
+		}
+	case errors.As(err, &restart):
+		for _, field := range restart.Fields {
+			faults = append(faults, problem.Fault{Path: field, Message: "changing this field requires a restart"})
+		}
+	case errors.As(err, &eviction):
+		faults = append(faults, problem.Fault{Path: "redis.eviction-policy", Message: eviction.Error()})
+	case errors.Is(err, reload.ErrNoFile), errors.As(err, new(*reload.ReadError)):
+		faults = append(faults, problem.Fault{Message: err.Error()})
+	}
+	return faults
+}

@@ -1,0 +1,77 @@
+package operator
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/admin/metrics"
+	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// Status implements admin.Service. It probes Redis, which takes at most one command timeout.
+func (o *Operator) Status(ctx context.Context) admin.Status {
+	view := o.Registry.View()
+	redisErr, subscribed := o.Backend.Redis.Probe(ctx), o.Backend.Feed.Up()
+	status := admin.Status{
+		Version: o.Version, Started: o.Started, Readiness: o.readiness(redisErr, subscribed), Life: o.Lifecycle.Stage().String(),
+		Redis:         admin.Redis{Up: redisErr == nil, Embedded: view.Config.Redis.Embedded()},
+		Subscription:  admin.Subscription{Up: subscribed},
+		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since},
+	}
+	if last := o.Reloader.Last(); last != nil {
+		status.Configuration.LastReload = &admin.Reload{At: last.At, OK: last.Err == nil, Errors: faultsOf(last.Err)}
+	}
+	return o.Replication.AddStatus(status)
+}
+
+// Metrics returns the part of the status that is exported as metrics.
+func (o *Operator) Metrics() metrics.State { return o.Status(context.Background()).Metrics() }
+
+// readiness asks for traffic once Redis has run a script and all subscriptions are confirmed.
+// Losing Redis later, or a part of a cluster at any time, only degrades the service, unless
+// readiness.require-redis is set.
+func (o *Operator) readiness(redisErr error, subscribed bool) admin.Readiness {
+	switch stage := o.Lifecycle.Stage(); {
+	case stage == lifecycle.Starting:
+		return admin.Readiness{Status: admin.NotReady, Reason: "starting, " + o.Reloader.Progress()}
+	case stage != lifecycle.Serving:
+		return admin.Readiness{Status: admin.NotReady, Reason: "shutting down"}
+	}
+	reason := "the invalidation subscription is down"
+	backlogErr := o.Registry.BacklogError()
+	switch rejected := o.Backend.Feed.Err(); {
+	case redisErr != nil:
+		reason = l1.Trouble(redisErr)
+	case rejected != nil:
+		reason += ": " + l1.Trouble(rejected)
+	case backlogErr != nil:
+		reason = "invalidations are pending: " + l1.Trouble(backlogErr)
+	}
+	switch {
+	case redisErr == nil && subscribed:
+		if o.wasReady.Store(true); backlogErr == nil {
+			return admin.Readiness{Status: admin.Ready}
+		}
+	case !o.wasReady.Load() && !l1.InPart(redisErr), o.Registry.View().Config.Readiness.RequireRedis:
+		return admin.Readiness{Status: admin.NotReady, Reason: reason}
+	}
+	return admin.Readiness{Status: admin.Degraded, Reason: reason}
+}
+
+// CheckAlive is the check for systemd's watchdog. It fails if a namespace is deadlocked, and does
+// not depend on Redis.
+func (o *Operator) CheckAlive(ctx context.Context) error {
+	answered := make(chan struct{})
+	go func() { // it cannot be waited for if the check fails
+		defer close(answered)
+		o.Registry.Ping()
+	}()
+	select {
+	case <-answered:
+		return nil
+	case <-ctx.Done():
+		return errors.New("a namespace is not responding")
+	}
+}

@@ -1,0 +1,73 @@
+package registry
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/deploy"
+)
+
+// deployTarget implements deploy.Runtime for the follower of one entry.
+type deployTarget struct{ entry *entry }
+
+func (t deployTarget) Running() deploy.Release {
+	if v := t.entry.latest(); v != nil {
+		return v.definition.release
+	}
+	return deploy.Release{} // the entry is being opened
+}
+
+func (t deployTarget) Check(ctx context.Context, release deploy.Release, keys []string) error {
+	v, ok := t.entry.acquire() // keeps its inputs open
+	if !ok {
+		return deploy.ErrNotDeployable
+	}
+	defer v.Release()
+	d := v.definition
+	if d.release = release; !d.namespace.Deployable() {
+		return deploy.ErrNotDeployable
+	}
+	return t.entry.registry.opts.Loaders.Check(ctx, d.effective(), d.settings, v.inputs, keys)
+}
+
+// Activate starts again if a reload replaces the namespace while the loader is being opened,
+// because the operator may have withdrawn the grants that it was opened with.
+func (t deployTarget) Activate(ctx context.Context, release deploy.Release) error {
+	for {
+		c, err := t.entry.prepareDeployment(ctx, release)
+		if err == nil {
+			err = c.commitDeployment(ctx)
+		}
+		if !errors.Is(err, errConflict) {
+			return err
+		}
+	}
+}
+
+// resolveRelease decides which code a deployable namespace of cfg runs. A reload keeps the running
+// code. A namespace that has no follower yet gets one, which reads the release from Redis or the disk.
+func (u *update) resolveRelease(ctx context.Context, cfg *config.Config) {
+	if u.follower = u.entry.follower.Load(); u.follower != nil {
+		u.definition.release = u.base.definition.release
+		return
+	}
+	u.follower = u.entry.registry.opts.Deployments.NewFollower(cfg, u.definition.namespace, deployTarget{u.entry})
+	// A namespace that has just become deployable keeps its loader until Redis says otherwise.
+	if release := u.follower.Resolve(ctx); release.Err == nil || u.base == nil {
+		u.definition.release = release
+	}
+}
+
+// setFollower starts, reconfigures or stops the entry's follower. f is nil if it needs none.
+func (e *entry) setFollower(f *deploy.Follower, cfg *config.Config) {
+	switch running := e.follower.Load(); {
+	case f == nil && running != nil:
+		running.Stop()
+	case f != nil && running == nil:
+		f.Start()
+	case f != nil:
+		f.Configure(cfg, e.latest().definition.namespace)
+	}
+	e.follower.Store(f)
+}

@@ -1,0 +1,169 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/host/admin/metrics"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/runtime/cache"
+	wire "github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/notice"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// entry is a namespace from the change that adds it until it is closed. A name that is removed
+// and added again gets a new entry.
+type entry struct {
+	registry *Registry
+	name     string
+	kind     policy.Type // empty for a join
+	codec    policy.Codec
+	node     wire.NodeID   // identifies its writes to other instances
+	l1       *l1.Namespace // nil for a join
+	counters figures.Recorder
+	inflight *tenant.Inflight
+	log      *slog.Logger
+	closed   chan struct{}
+
+	// The entry is part of the generations from addedIn up to, but without, removedIn.
+	addedIn   int
+	removedIn atomic.Int64 // written under changeLock; 0 until it is removed
+
+	// All written under changeLock.
+	current  atomic.Pointer[Version]
+	staged   atomic.Pointer[Version]         // the successor of current, while its change is published
+	follower atomic.Pointer[deploy.Follower] // nil unless the namespace is deployable
+
+	// Guarded by changeLock. Versions share these, so that a change does not reset them.
+	rateLimit config.RateLimit
+	rate      *tenant.Quota // nil without rate-limit
+	storage   *quota.Quota  // nil without storage.max-bytes
+	leases    *cache.Remote // nil unless it is a cache
+
+	account *metrics.Account // set before the entry is visible
+
+	failureNotice    notice.Notice
+	unloggedFailures atomic.Uint64
+	verifying        atomic.Bool
+}
+
+func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
+	e := &entry{registry: r, name: ns.Name, kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
+		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
+	e.inflight = tenant.NewInflight(e.counters.InflightLimited)
+	if ns.Join == nil {
+		e.node = wire.NewNodeID()
+		e.l1 = r.opts.Redis.Namespace(ns.Name, e.node)
+	}
+	return e
+}
+
+// active returns the version that requests get, or the last one of a removed entry.
+func (e *entry) active() *Version {
+	if v := e.staged.Load(); v != nil && v.generation <= e.registry.View().Generation {
+		return v
+	}
+	return e.current.Load()
+}
+
+// latest is like active, but includes a version that is about to be published.
+func (e *entry) latest() *Version {
+	if v := e.staged.Load(); v != nil {
+		return v
+	}
+	return e.current.Load()
+}
+
+func (e *entry) isRemoved() bool {
+	generation := int(e.removedIn.Load())
+	return generation != 0 && generation <= e.registry.View().Generation
+}
+
+// acquire returns the active version, which the caller must release. It fails if the entry is removed.
+func (e *entry) acquire() (*Version, bool) { return e.acquireFrom(e.active()) }
+
+// acquireFrom starts with v, which may have been retired since it was read. A version refuses
+// requests only after its successor or its removal is visible, so the loop does not spin.
+func (e *entry) acquireFrom(v *Version) (*Version, bool) {
+	for ; !e.isRemoved(); v = e.active() {
+		if v.requests.Enter() {
+			return v, true
+		}
+	}
+	return nil, false
+}
+
+// catchUp waits for the deployments that a paused process may have missed.
+func (e *entry) catchUp(ctx context.Context) {
+	if f := e.follower.Load(); f != nil {
+		f.CatchUp(ctx)
+	}
+}
+
+// setQuotas applies the limits of ns. What has been used stays counted, unless the rate changes.
+func (e *entry) setQuotas(ns config.Namespace) {
+	if ns.RateLimit != e.rateLimit {
+		e.rateLimit, e.rate = ns.RateLimit, nil
+		if ns.RateLimit.PerSecond > 0 {
+			e.rate = tenant.NewQuota(ns.RateLimit.PerSecond, ns.RateLimit.Burst, e.counters.Limited)
+		}
+	}
+	if ns.Storage.MaxBytes == 0 {
+		e.storage = nil
+		return
+	}
+	e.storage = quota.New(e.registry.opts.Redis, e.name, ns.Storage.MaxBytes, e.storage)
+}
+
+// figures returns the namespace's statistics. Its loaders have accounts of their own.
+func (e *entry) figures() figures.Figures {
+	v := e.active()
+	if v.Space == nil {
+		return e.counters.Figures()
+	}
+	ofCache := figures.Of(v.Space.Stats())
+	if v.api.Leases != nil {
+		ofCache.RemoteLeases = v.api.Leases.Stats()
+	}
+	all := e.counters.Figures().Plus(ofCache)
+	all.Storage = v.storage.Figures()
+	return all
+}
+
+// loadFailed records a failed load, and logs it at a limited rate.
+func (e *entry) loadFailed(err error) {
+	if failure, ok := errors.AsType[*loader.Error](err); ok && failure.Kind == loader.BadKey {
+		return // the client's mistake, and the message may quote the key
+	}
+	e.counters.Failed(err)
+	if !e.failureNotice.Due() {
+		e.unloggedFailures.Add(1)
+		return
+	}
+	e.log.Warn("load failed", "error", loader.Clean(err.Error()), "leftOut", e.unloggedFailures.Swap(0))
+}
+
+// backlog returns the queued invalidations, which all versions share. A join has none.
+func (e *entry) backlog() (cache.Backlog, bool) {
+	space := e.active().Space
+	if space == nil {
+		return cache.Backlog{}, false
+	}
+	return cache.BacklogOf(space), true
+}
+
+func (e *entry) backlogError() error {
+	if backlog, ok := e.backlog(); ok {
+		return backlog.Err()
+	}
+	return nil
+}

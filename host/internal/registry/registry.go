@@ -1,0 +1,129 @@
+// Package registry owns the namespaces of a service.
+//
+// An entry owns everything of a namespace that outlives a change. Its [Version] is immutable, and
+// holds the definition, the loader and the cache. Requests acquire a version from a [View] and
+// release it. Namespaces are opened, replaced and closed only in change.go.
+//
+// The registry keeps five rules:
+//
+//  1. A change is atomic. If it fails, nothing has changed. If it succeeds, one store makes all of
+//     its versions visible, together with its configuration.
+//  2. A change touches only the namespaces whose definitions differ.
+//  3. A version stays open until its requests have released it, or for shutdown.timeout.
+//  4. A removed namespace stays open while a replaced loader or join can still read it.
+//  5. A removed namespace's queued invalidations are still delivered (I13 in docs/protocol.md), and
+//     a new namespace of the same name inherits them.
+//
+// Acquiring and releasing take no lock and do not allocate.
+package registry
+
+import (
+	"context"
+	"iter"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/host/admin/metrics"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/cdc"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/host/telemetry/tracing"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// Options are what all namespaces share. The caller closes them after the Registry.
+type Options struct {
+	Redis       *l1.Client
+	Feed        cache.Feed
+	Loaders     *loading.Opener
+	Deployments *deploy.Manager
+	Watermarks  *cdc.Watermarks
+	Metrics     *metrics.Metrics
+	Tracer      *tracing.Tracer // may be nil
+	Log         *slog.Logger
+}
+
+// Registry holds the open namespaces. It is safe for concurrent use.
+type Registry struct {
+	opts     Options
+	deadline context.Context // when it ends, closing stops waiting for requests, loads and Redis
+	group    cache.Group
+
+	// changeLock is a mutex whose wait can be canceled. It orders changes, and no request takes it.
+	changeLock  chan struct{}
+	view        atomic.Pointer[View] // written under changeLock
+	entries     sync.Map             // *entry by name; written under changeLock
+	readersIdle <-chan struct{}      // guarded by changeLock; that of the latest change
+	closed      bool                 // guarded by changeLock
+
+	removed    removedEntries
+	background sync.WaitGroup // closes what changes have replaced or removed
+}
+
+// New returns a registry without namespaces, whose view has generation 0 and the other settings
+// of cfg. When deadline ends, the work that closing a namespace waits for is canceled.
+func New(deadline context.Context, cfg *config.Config, o Options) *Registry {
+	idle := make(chan struct{})
+	close(idle)
+	r := &Registry{opts: o, deadline: deadline, changeLock: make(chan struct{}, 1), readersIdle: idle}
+	r.view.Store(&View{Config: withoutNamespaces(cfg), Since: time.Now(), registry: r})
+	return r
+}
+
+func withoutNamespaces(cfg *config.Config) *config.Config {
+	bare := *cfg
+	bare.Namespaces = nil
+	return &bare
+}
+
+// View returns the active configuration with its namespaces.
+func (r *Registry) View() *View { return r.view.Load() }
+
+// StorageQuotas returns the quotas of the namespaces that have one.
+func (r *Registry) StorageQuotas() []*quota.Quota {
+	var quotas []*quota.Quota
+	for e := range r.all() {
+		if q := e.active().storage; q != nil {
+			quotas = append(quotas, q)
+		}
+	}
+	return quotas
+}
+
+// BacklogError returns the error of a queued invalidation that keeps failing, in an open or a
+// removed namespace.
+func (r *Registry) BacklogError() error {
+	for e := range r.all() {
+		if err := e.backlogError(); err != nil {
+			return err
+		}
+	}
+	return r.removed.backlogError()
+}
+
+// Ping takes and releases the locks of every cache. It returns only if none is deadlocked.
+func (r *Registry) Ping() {
+	for e := range r.all() {
+		if space := e.active().Space; space != nil {
+			space.Stats()
+		}
+	}
+}
+
+// find returns nil if there is no such entry.
+func (r *Registry) find(name string) *entry {
+	found, _ := r.entries.Load(name)
+	e, _ := found.(*entry)
+	return e
+}
+
+func (r *Registry) all() iter.Seq[*entry] {
+	return func(yield func(*entry) bool) {
+		r.entries.Range(func(_, e any) bool { return yield(e.(*entry)) })
+	}
+}

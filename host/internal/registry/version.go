@@ -1,0 +1,165 @@
+package registry
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/drain"
+	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/verify"
+	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/join"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/store"
+)
+
+// Version is a namespace under one definition. It is immutable once it is published.
+type Version struct {
+	// Space is the cache or store, or nil for a join. All versions of an entry share its L2, its
+	// subscription and its queued invalidations.
+	Space cache.Space
+
+	entry      *entry
+	generation int // of the first view that has it
+	definition definition
+	config     config.Namespace // definition.effective()
+	source     *loading.Source  // nil without code; shared with a predecessor that runs the same
+	inputs     inputs
+	storage    *quota.Quota // nil without storage.max-bytes
+	api        directory.Namespace
+
+	requests *drain.Group
+	// idle is closed when the requests of this version and of all earlier ones have ended, and the
+	// loaders that their successors replaced are closed.
+	idle            chan struct{}
+	predecessorIdle <-chan struct{} // nil in the first version
+}
+
+// Release ends the use of an acquired version.
+func (v *Version) Release() { v.requests.Leave() }
+
+// Config returns the namespace's settings, with the deployed code if there is any.
+func (v *Version) Config() config.Namespace { return v.config }
+
+// Counters returns the namespace's latencies and its last failure.
+func (v *Version) Counters() *figures.Recorder { return &v.entry.counters }
+
+// ErrVerifying is returned by Verify while the namespace is already being verified.
+var ErrVerifying = errors.New("a verification is running")
+
+// Verifiable reports whether the namespace is a cache with a loader.
+func (v *Version) Verifiable() bool {
+	_, ok := v.Space.(verify.Cache)
+	return ok && v.config.Loader != nil
+}
+
+// Verify compares a sample of a Verifiable namespace with its source. Only one call per namespace
+// runs at a time, so that repeated requests cannot multiply the rate.
+func (v *Version) Verify(ctx context.Context, o verify.Options) (verify.Report, error) {
+	if !v.entry.verifying.CompareAndSwap(false, true) {
+		return verify.Report{}, ErrVerifying
+	}
+	defer v.entry.verifying.Store(false)
+	return verify.Run(ctx, v.Space.(verify.Cache), v.entry.l1, o)
+}
+
+// buildSpace sets Space and the operations of the namespace's type. With a predecessor, it does no
+// I/O, and the new policy applies to the shared L2 at once. Without one, it subscribes to
+// invalidations, or leaves that to the first read if lazy is set.
+func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy bool) error {
+	e, r := v.entry, v.entry.registry
+	o := cache.Options{Name: e.name, Policy: v.config.Policy, Node: e.node, Feed: r.opts.Feed, Group: &r.group, Lazy: lazy,
+		Loader: r.opts.Tracer.Loader(e.name, v.source.Loader()), LagLimits: r.lagLimits(v.config),
+		Logger: r.opts.Log, Observer: &e.counters, Failed: e.loadFailed, LoadFailed: v.source.LogFailure, Caused: r.opts.Tracer.Caused}
+	if v.config.Loader != nil {
+		o.Generation = v.config.Loader.Generation
+	}
+	if predecessor != nil {
+		o.Instead = predecessor.Space
+	}
+	if v.storage != nil {
+		o.Reserve = v.storage.Reserve
+	}
+	space, offer, err := r.newSpace(ctx, e.l1, o)
+	if err != nil {
+		return err
+	}
+	if !e.kind.Sole() {
+		e.leases = cache.NewRemote(space, e.l1, e.leases)
+	}
+	v.Space = space
+	v.api.Offer, v.api.Leases, v.api.Figures = offer, e.leases, e.figures
+	v.api.Keyspace, v.api.RedisCompat = cache.NewKeyspace(space, e.l1), v.config.RedisCompat
+	if v.storage != nil {
+		v.storage.Sweep = v.api.Keyspace.Sweep
+	}
+	return nil
+}
+
+// lagLimits returns the max-lag of each database that a namespace depends on.
+func (r *Registry) lagLimits(ns config.Namespace) (limits []cache.LagLimit) {
+	for _, l := range cmp.Or(ns.LagLimits, new(config.LagLimits)).Limits {
+		d := l.Database
+		limits = append(limits, cache.LagLimit{Source: "database " + d.Name, Watermark: r.opts.Watermarks.Of(d.Name, l.Namespace),
+			Max: d.Replication.MaxLag, Fail: d.Replication.FailOnMaxLag})
+	}
+	return limits
+}
+
+func (r *Registry) newSpace(ctx context.Context, in *l1.Namespace, o cache.Options) (cache.Space, directory.Offer, error) {
+	switch o.Policy.Type {
+	case policy.VersionedCache:
+		c, err := cache.NewVersioned(ctx, in, o)
+		return c, directory.OfVersionedCache(c), err
+	case policy.Store:
+		s, err := store.New(ctx, in, o)
+		return s, directory.OfStore(s), err
+	case policy.VersionedStore:
+		s, err := store.NewVersioned(ctx, in, o)
+		return s, directory.OfVersionedStore(s), err
+	case policy.SetStore:
+		sets := l1.Sets{Namespace: in}
+		if r.View().Config.Redis.Embedded() {
+			sets.Whole = math.MaxInt32 // a reload may allow larger sets
+		}
+		s, err := store.NewSets(ctx, sets, o)
+		return s, directory.OfSets(s), err
+	default:
+		o.L1 = in
+		c, err := cache.New(ctx, o) //nolint:staticcheck // the service assembles the runtime itself
+		return c, directory.OfCache(c), err
+	}
+}
+
+// buildJoin sets the operations of a join.
+func (v *Version) buildJoin() error {
+	e, sides := v.entry, v.config.Join
+	rightKey, err := join.Pointer(sides.Pointer)
+	if err != nil {
+		return fmt.Errorf("open namespace %s: %w", e.name, err)
+	}
+	if v.source != nil {
+		rightKey = join.Loaded(v.source.Loader())
+	}
+	v.api.Offer = directory.OfJoin(join.New(join.Options{Left: v.inputs[sides.Left].Reader, Right: v.inputs[sides.Right].Reader,
+		On: func(ctx context.Context, left string) (string, bool, error) {
+			began := time.Now()
+			key, ok, err := rightKey(ctx, left)
+			e.counters.Load(time.Since(began))
+			if err != nil {
+				e.loadFailed(err)
+				v.source.LogFailure(ctx, "", err)
+			}
+			return key, ok, err
+		}}))
+	return nil
+}

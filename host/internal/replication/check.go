@@ -1,0 +1,64 @@
+package replication
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/internal/cdc"
+)
+
+// ErrUnavailable means that a database cannot be queried.
+var ErrUnavailable = errors.New("cannot query database")
+
+// Check checks that loaders can use each database, and that each one with a replication
+// section can stream the changes that the invalidate-on rules need. It changes nothing. What must
+// be fixed is returned as a *config.Error whose messages include the SQL.
+func Check(ctx context.Context, cfg *config.Config) (warnings []config.Fault, err error) {
+	var faults []config.Fault
+	var unavailable []error
+	for _, d := range cfg.Databases {
+		source, positions := sourceOf(cfg, d)
+		problems, err := databaseProblems(ctx, cfg, source)
+		if err != nil {
+			unavailable = append(unavailable, fmt.Errorf("%w %s: %w", ErrUnavailable, d.Name, err))
+		}
+		section := cmp.Or(cfg.Written().Get("databases", d.Name, "replication"), cfg.Written().Get("databases", d.Name))
+		for _, p := range problems {
+			f := document.Place(section.Key, section.Path)
+			for i := range source.Rules {
+				if p.Rule == &source.Rules[i] {
+					f = positions[i]
+				}
+			}
+			if f.Message = p.Error(); p.Severity == cdc.Warning {
+				warnings = append(warnings, f)
+			} else {
+				faults = append(faults, f)
+			}
+		}
+	}
+	if len(unavailable) == 0 && len(faults) > 0 {
+		return warnings, &config.Error{Files: cfg.Files, Faults: faults}
+	}
+	return warnings, errors.Join(unavailable...)
+}
+
+func databaseProblems(ctx context.Context, cfg *config.Config, source cdc.Source) ([]cdc.Problem, error) {
+	var querying []string
+	for _, ns := range cfg.Namespaces {
+		if code := ns.Code(); code != nil && slices.Contains(code.AllowDatabases, source.Name) {
+			querying = append(querying, ns.Name)
+		}
+	}
+	ofLoaders, err := cdc.CheckLoaders(ctx, source, querying)
+	if err != nil || source.Slot == "" {
+		return ofLoaders, err
+	}
+	problems, err := cdc.Check(ctx, source)
+	return append(problems, ofLoaders...), err
+}

@@ -1,0 +1,181 @@
+// Package replication runs a cdc.Consumer for each replicated database of the active
+// configuration, and reports on them.
+package replication
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/admin/metrics"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/cdc"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+const (
+	// maxStartWait is how long a starting instance waits for its consumers, so that the first
+	// sweep normally precedes the first read.
+	maxStartWait = 2 * time.Second
+	// maxHealthyLag is the lag beyond which an instance reports that it is degraded, unless
+	// max-lag is lower.
+	maxHealthyLag = 30 * time.Second
+)
+
+// Consumers are safe for concurrent use, except that calls of Apply and Close must not overlap.
+type Consumers struct {
+	registry   *registry.Registry
+	redis      *l1.Client
+	watermarks *cdc.Watermarks
+	log        *slog.Logger
+
+	replicas atomic.Pointer[[]replica] // replaced by Apply, never modified
+}
+
+// New returns a set without consumers.
+func New(namespaces *registry.Registry, redis *l1.Client, watermarks *cdc.Watermarks, log *slog.Logger) *Consumers {
+	return &Consumers{registry: namespaces, redis: redis, watermarks: watermarks, log: log}
+}
+
+// replica consumes the changes of one database.
+type replica struct {
+	source cdc.Source
+	maxLag time.Duration // the lag beyond which the instance is degraded
+	*cdc.Consumer
+}
+
+// sourceOf returns a database's stream with the rules that name it, and each rule's position.
+func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []config.Fault) {
+	s = cdc.Source{Name: d.Name, URL: cmp.Or(d.Replication.URL, d.URL), LoaderURL: d.URL, Publication: d.Replication.Publication, Slot: d.Replication.Slot}
+	for _, ns := range cfg.Namespaces {
+		for _, rule := range cmp.Or(ns.InvalidateOn, new(config.InvalidateOn)).Rules {
+			if rule.Database != d.Name {
+				continue
+			}
+			// Package config has checked the syntax of both.
+			table, _ := rowkey.ParseTable(rule.Table)
+			template, _ := rowkey.Parse(cmp.Or(rule.Key, rule.Tag))
+			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Tag: rule.Tag != ""})
+			positions = append(positions, rule.At)
+		}
+	}
+	return s, positions
+}
+
+func (c *Consumers) running() []replica {
+	if all := c.replicas.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// Apply runs a consumer for each replicated database of the active configuration. It keeps
+// those whose settings and rules are unchanged. The registry must already serve cfg.
+func (c *Consumers) Apply(cfg *config.Config) {
+	var sources []cdc.Source
+	maxLags := map[string]time.Duration{}
+	for _, d := range cfg.Databases {
+		if d.Replication.Slot != "" {
+			source, _ := sourceOf(cfg, d)
+			sources = append(sources, source)
+			maxLags[d.Name] = min(cmp.Or(d.Replication.MaxLag, maxHealthyLag), maxHealthyLag)
+		}
+	}
+	next := make([]replica, len(sources))
+	for _, old := range c.running() {
+		if i := slices.IndexFunc(sources, func(s cdc.Source) bool { return reflect.DeepEqual(s, old.source) }); i >= 0 {
+			next[i] = old
+			continue
+		}
+		old.Close()
+		if !slices.ContainsFunc(sources, func(s cdc.Source) bool { return s.Slot == old.source.Slot }) {
+			c.log.Warn("a replication slot is no longer configured; it retains WAL until you drop it", "database", old.source.Name,
+				"sql", fmt.Sprintf("SELECT pg_drop_replication_slot('%s');", old.source.Slot))
+		}
+	}
+	for i, source := range sources {
+		if next[i].Consumer == nil {
+			next[i] = replica{source: source, Consumer: cdc.Start(source, c.withCache, cdc.RedisStore(c.redis, source), c.watermarks, c.log)}
+		}
+		next[i].maxLag = maxLags[source.Name]
+	}
+	c.replicas.Store(&next)
+}
+
+var _, _ cdc.Cache = (*cache.Cache)(nil), (*cache.Versioned)(nil)
+
+// withCache implements cdc.Caches.
+func (c *Consumers) withCache(name string, use func(cdc.Cache) error) error {
+	if v, ok := c.registry.View().AcquireVersion(name); ok {
+		defer v.Release()
+		if target, ok := v.Space.(cdc.Cache); ok {
+			return use(target)
+		}
+	}
+	return errors.New("a reload has removed the namespace")
+}
+
+// AwaitStart waits briefly until every consumer has begun to stream, stands by or has failed.
+func (c *Consumers) AwaitStart(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, maxStartWait)
+	defer cancel()
+	for _, r := range c.running() {
+		select {
+		case <-r.Settled():
+		case <-ctx.Done():
+		}
+	}
+}
+
+// Close stops the consumers and waits for them.
+func (c *Consumers) Close() {
+	for _, r := range c.running() {
+		r.Close()
+	}
+}
+
+// AddStatus adds the slots to a status. A problem degrades the instance but leaves it ready,
+// because it affects all instances alike.
+func (c *Consumers) AddStatus(status admin.Status) admin.Status {
+	for _, r := range c.running() {
+		s := r.Status()
+		d := admin.ReplicatedDatabase{Database: r.source.Name, Slot: r.source.Slot, State: string(s.State), Up: s.Up(),
+			LagSeconds: s.Lag.Round(time.Millisecond).Seconds(), LagUnknown: s.LagUnknown, LagBytes: s.LagBytes}
+		if s.Err != nil {
+			d.Error = s.Err.Error()
+		}
+		status.Replication = cmp.Or(status.Replication, new(admin.Replication))
+		status.Replication.Databases = append(status.Replication.Databases, d)
+		switch {
+		case status.Status != admin.Ready:
+		case s.Err != nil:
+			status.Readiness = admin.Readiness{Status: admin.Degraded, Reason: "replication from database " + d.Database + " is failing"}
+		case !d.Up, s.LagUnknown:
+			status.Readiness = admin.Readiness{Status: admin.Degraded, Reason: "replication from database " + d.Database + " is starting"}
+		case s.Lag > r.maxLag:
+			status.Readiness = admin.Readiness{Status: admin.Degraded,
+				Reason: fmt.Sprintf("replication from database %s is %s behind", d.Database, s.Lag.Round(time.Second))}
+		}
+	}
+	return status
+}
+
+// Metrics returns the state of each consumer.
+func (c *Consumers) Metrics() (all []metrics.Replication) {
+	for _, r := range c.running() {
+		s := r.Status()
+		all = append(all, metrics.Replication{Database: r.source.Name, Up: s.Up(), Consumer: s.State == cdc.Streaming,
+			Lag: s.Lag, LagUnknown: s.LagUnknown, LagBytes: s.LagBytes, Keys: s.Keys, Tags: s.Tags, Sweeps: s.Sweeps})
+	}
+	return all
+}
