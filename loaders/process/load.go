@@ -59,6 +59,12 @@ func (b *batch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Ou
 	for len(reqs) > 0 {
 		r, n := batchRequest(reqs)
 		out, err := b.loadAll(ctx, r)
+		if err == errNoBatches {
+			if reqs[0].MaxWait > 0 { // the cache makes the calls, each with its own slot and lease
+				return nil, loader.ErrNotStarted
+			}
+			out, err = b.each(ctx, r.Loads), nil
+		}
 		if err != nil {
 			b.keeper.tally.Load(err)
 			return nil, err
@@ -97,8 +103,6 @@ func (b *batch) loadAll(ctx context.Context, r *loaderv1.LoadAllRequest) ([]load
 	})
 	var limit *loader.Error
 	switch {
-	case err == errNoBatches:
-		return b.each(ctx, r.Loads), nil
 	case errors.As(err, &limit) && limit.Limit == loader.LimitOutput && len(r.Loads) > 1:
 		return b.halves(ctx, r.Loads)
 	case errors.As(err, &limit) && limit.Limit == loader.LimitOutput:

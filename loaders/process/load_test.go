@@ -150,6 +150,9 @@ func TestLateProgram(t *testing.T) {
 			t.Fatalf("it can run, but: %v, %v", out, err)
 		}
 	}
+	if _, err := l.LoadAll(t.Context(), []loader.Request{{Key: "a", MaxWait: time.Second}}); !errors.Is(err, loader.ErrNotStarted) {
+		t.Errorf("a batch that the caller can split: %v", err)
+	}
 
 	late = nil
 	for want, broken := range map[string]func(*Spec){

@@ -77,7 +77,7 @@ func (l *single) Close() error {
 
 // run makes one call of the guest: reqs go in, as many outcomes come out.
 func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) ([]loader.Outcome, error) {
-	slot, err := l.pool.acquireWithin(ctx, reqs[0].MaxWait)
+	slot, err := l.pool.acquireFor(ctx, reqs)
 	if err != nil {
 		return nil, err
 	}

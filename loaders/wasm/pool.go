@@ -101,12 +101,12 @@ func (p *pool) acquire(ctx context.Context) (*slot, error) {
 	return nil, errClosed
 }
 
-// acquireWithin is acquire, but gives up with loader.ErrNotStarted after a positive maxWait.
-func (p *pool) acquireWithin(ctx context.Context, maxWait time.Duration) (*slot, error) {
-	if maxWait <= 0 {
+// acquireFor is acquire, but a call for one key gives up after its MaxWait.
+func (p *pool) acquireFor(ctx context.Context, reqs []loader.Request) (*slot, error) {
+	if len(reqs) != 1 || reqs[0].MaxWait <= 0 {
 		return p.acquire(ctx)
 	}
-	limited, cancel := context.WithTimeout(ctx, maxWait)
+	limited, cancel := context.WithTimeout(ctx, reqs[0].MaxWait)
 	defer cancel()
 	s, err := p.acquire(limited)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {

@@ -66,7 +66,7 @@ func (l *load) needsSlot() bool {
 }
 
 // usesLoadAll reports whether the key is loaded in one call with the rest of its batch.
-func (l *load) usesLoadAll() bool { return l.batch && l.batchLoader != nil }
+func (l *load) usesLoadAll() bool { return l.batch && !l.deferred && l.batchLoader != nil }
 
 // coalesces reports whether the key waits for others during loads.batch-window. Reads
 // made by a loader do not, because detecting recursion requires their own context.
@@ -109,7 +109,9 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 			expire()
 		}
 		if !overdue && errors.Is(err, loader.ErrNotStarted) && loads[0].maxLoaderWait() > 0 {
-			loads[0].Err = errDeferred
+			for _, l := range loads {
+				l.Err = errDeferred
+			}
 			return
 		}
 		for i, l := range loads {
@@ -129,7 +131,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	case l.usesLoadAll():
 		return c.guard(ctx, keys, func(ctx context.Context) error {
 			loaderCallOf(ctx).ofBatch = true
-			return c.loadAll(ctx, keys, outcomes)
+			return c.loadAll(ctx, keys, l.maxLoaderWait(), outcomes)
 		})
 	case l.coalesces():
 		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loaded, error) {
@@ -140,7 +142,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 					return err
 				}
 				defer c.limiter.Release()
-				return c.loadAll(ctx, keys, all)
+				return c.loadAll(ctx, keys, 0, all)
 			})
 		})
 		return err
@@ -157,10 +159,10 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	})
 }
 
-func (c *Cache) loadAll(ctx context.Context, keys []string, outcomes []loaded) error {
+func (c *Cache) loadAll(ctx context.Context, keys []string, maxWait time.Duration, outcomes []loaded) error {
 	reqs := make([]loader.Request, len(keys))
 	for i, key := range keys {
-		reqs[i].Key = key
+		reqs[i] = loader.Request{Key: key, MaxWait: maxWait}
 	}
 	returned, err := c.batchLoader.LoadAll(ctx, reqs)
 	if err == nil && len(returned) != len(keys) {

@@ -31,7 +31,8 @@ type read struct {
 	key   string
 	index int // of the key's item in the caller's results
 
-	slots *limiter.Batch // shared by the keys of a GetAll, even those that leave it; otherwise nil
+	slots    *limiter.Batch // shared by the keys of a GetAll, even those that leave it; otherwise nil
+	deferred bool           // the key has waited for its turn in that batch, and is loaded alone
 
 	callerLoader loader.Loader // overrides the namespace's loader; may be nil
 	maxStale     time.Duration // as in Want

@@ -7,7 +7,7 @@ package cache
 //     give up their leases and flights, and start the load path again, that many at a time.
 //   - A call that then finds all slots taken gives up its leases until it has a slot.
 //   - An engine runs fewer calls at once if they compute or need much memory. A key that it
-//     keeps waiting is deferred again.
+//     keeps waiting is deferred again. So are the keys of a LoadAll call that it declines.
 
 import (
 	"context"
@@ -70,7 +70,9 @@ func (c *Cache) fetchAgain(ctx context.Context, r *read, items []Item) {
 	for item := &items[r.index]; item.Err == errDeferred; {
 		*item = Item{Err: context.Cause(ctx)}
 		if item.Err == nil {
-			c.fetch(ctx, []read{{Cache: c, key: r.key, index: r.index, batch: true, maxStale: r.maxStale, fresh: r.fresh, slots: r.slots}}, items)
+			again := read{Cache: c, key: r.key, index: r.index, batch: true, maxStale: r.maxStale, fresh: r.fresh,
+				slots: r.slots, deferred: true}
+			c.fetch(ctx, []read{again}, items)
 		}
 	}
 }
@@ -109,7 +111,7 @@ func (c *Cache) awaitTurn(loads []*load) bool {
 // maxLoaderWait is the load's Request.MaxWait. It leaves most of the lease and of loads.timeout
 // for the call. It is 0 unless a batch can read the key again.
 func (l *load) maxLoaderWait() time.Duration {
-	if !l.batch || l.flight == nil || l.usesLoadAll() {
+	if !l.batch || l.flight == nil {
 		return 0
 	}
 	return min(l.policy.LeaseTTL, l.policy.Loads.Timeout) / 4

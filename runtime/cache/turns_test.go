@@ -80,6 +80,13 @@ func wantTook(t *testing.T, began time.Time, want time.Duration) {
 	}
 }
 
+// declinesBatches is a plug-in that turned out to have no loadAll after it was opened.
+type declinesBatches struct{ loader.Loader }
+
+func (declinesBatches) LoadAll(context.Context, []loader.Request) ([]loader.Outcome, error) {
+	return nil, loader.ErrNotStarted
+}
+
 func TestBatchStoresAllAtFullConcurrency(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys, concurrent int
@@ -89,6 +96,7 @@ func TestBatchStoresAllAtFullConcurrency(t *testing.T) {
 		"low concurrency":  {20, 2, func(*cache.Options) {}},
 		"without a queue":  {20, 2, func(o *cache.Options) { o.Policy.Loads.MaxQueued = policy.NoQueue }},
 		"with tags":        {20, 2, tagged},
+		"declined loadAll": {20, 2, func(o *cache.Options) { o.Loader = declinesBatches{o.Loader} }},
 		"exactly one wave": {4, 4, func(*cache.Options) {}},
 	} {
 		t.Run(name, func(t *testing.T) {

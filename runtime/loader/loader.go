@@ -27,7 +27,8 @@ type Request struct {
 	// Background is true for a refresh that no reader waits for.
 	Background bool
 	// MaxWait, if positive, is how long a loader that queues its calls should keep this
-	// one waiting. After that it returns ErrNotStarted, and is called again.
+	// one waiting. After that it returns ErrNotStarted, and Load is called again. LoadAll
+	// may return that error at once, to have Load called for each key instead.
 	MaxWait time.Duration
 }
 
