@@ -32,6 +32,7 @@ type Server struct {
 	postgres string // the path of the server program
 	dir      string
 	owner    *syscall.Credential // nil unless the tests run as root, which PostgreSQL refuses
+	settings []string
 	args     []string
 	cmd      *exec.Cmd     // nil while the server is stopped
 	exited   chan struct{} // closed when cmd has ended
@@ -64,6 +65,14 @@ func start(t testing.TB, initdb, postgres string, settings []string) *Server {
 		"--encoding", "UTF8", "--no-locale", "--no-sync").CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
+	s.listen(t, settings)
+	return s
+}
+
+// listen starts the server on a free port.
+func (s *Server) listen(t testing.TB, settings []string) {
+	t.Helper()
+	s.settings = settings
 	// Another process can take the free port before the server binds it.
 	for attempt := 1; ; attempt++ {
 		port := strconv.Itoa(redistest.FreePort(t))
@@ -75,7 +84,7 @@ func start(t testing.TB, initdb, postgres string, settings []string) *Server {
 		}
 		err := s.launch()
 		if err == nil {
-			return s
+			return
 		}
 		if attempt == 3 {
 			t.Fatal(err)

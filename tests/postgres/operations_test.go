@@ -51,7 +51,7 @@ func testSynchronousStandby(t *testing.T, binary string) {
 	awaitValue(t, p.HTTP, "users/keys/2", `"Barbara"`) // so the stream has delivered the earlier commit
 	awaitValue(t, p.HTTP, "users/keys/1", `"Ada"`)
 	servicetest.Eventually(t, "the lag is reported", func() bool {
-		return f.replication(p).LagSeconds > 0 && f.metric(p, `cocache_replication_lag_seconds{database="main"}`) > 0
+		return f.replication(p).LagSeconds > 2 && f.metric(p, `cocache_replication_lag_seconds{database="main"}`) > 2
 	})
 
 	f.pg.Exec(t, "select pg_cancel_backend(pid)"+waiting)

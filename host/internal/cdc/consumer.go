@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
 )
 
@@ -193,6 +194,7 @@ type watcher struct {
 	rules   fingerprints
 	worst   Problem // the most severe one in the catalog
 	checked time.Time
+	flushed pglogrepl.LSN // the end of the WAL at the last poll
 
 	session *session // nil unless one is running
 	cancel  context.CancelFunc
@@ -212,6 +214,7 @@ func (w *watcher) poll(ctx context.Context) error {
 	if !w.catalog.server.usable() {
 		return w.worst // the slot cannot be read
 	}
+	sent := time.Now()
 	current, err := readSlot(ctx, w.conn, w.source.Slot)
 	if err != nil {
 		return err
@@ -221,8 +224,11 @@ func (w *watcher) poll(ctx context.Context) error {
 	if w.session == nil {
 		last, unread = loadCheckpoint(ctx, w.store)
 	}
-	w.clock.record(walSample{current.flushed, current.walEnd})
+	w.clock.record(walSample{sent, current.inserted}) // an asynchronous commit is visible before it is flushed
 	w.advanceWatermarks(last)
+	if err := w.flushIdleWAL(ctx, current); err != nil {
+		return err
+	}
 	var status Status
 	if current.confirmed != 0 {
 		status.LagBytes = uint64(max(current.walEnd, current.confirmed) - current.confirmed)

@@ -25,10 +25,10 @@ var replicationSettings = map[string]string{
 	"DateStyle": "ISO", "IntervalStyle": "postgres", "TimeZone": "UTC", "bytea_output": "hex", "extra_float_digits": "1",
 }
 
-// overrideDefaults turns off what a role's defaults could use to end these long-lived sessions, and
-// the JIT compiler, which only slows down catalog queries. Older servers lack some of the settings.
+// overrideDefaults turns off what a role's defaults could use to end these long-lived sessions.
+// Older servers lack some of the settings.
 const overrideDefaults = `select set_config(name, '0', false) from pg_settings
-where name in ('statement_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout', 'transaction_timeout', 'jit')`
+where name in ('statement_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout', 'transaction_timeout')`
 
 // database opens the connections of a Source.
 type database struct {

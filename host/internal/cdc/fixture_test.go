@@ -52,8 +52,13 @@ var databases atomic.Int32
 
 // newFixture creates the schema and publishes its tables. A rule is "namespace table key|tag template".
 func newFixture(t *testing.T, server *pgtest.Server, schema string, rules ...string) *fixture {
+	return newFixtureWith(t, server, "", schema, rules...)
+}
+
+// newFixtureWith passes options to CREATE DATABASE.
+func newFixtureWith(t *testing.T, server *pgtest.Server, options, schema string, rules ...string) *fixture {
 	name := fmt.Sprint("db", databases.Add(1))
-	server.Exec(t, "create database "+name)
+	server.Exec(t, "create database "+name+" "+options)
 	f := &fixture{t: t, server: server, source: Source{Name: name, URL: server.URLFor("postgres", name), Publication: "pub", Slot: name}}
 	f.source.LoaderURL = f.source.URL
 	f.conn = f.connect()

@@ -1,6 +1,8 @@
 package cdc
 
 import (
+	"context"
+	"fmt"
 	"sync"
 	"time"
 
@@ -76,6 +78,20 @@ func (w *watcher) advanceWatermarks(last checkpoint) {
 			mark.Advance(at)
 		}
 	}
+}
+
+// flushIdleWAL commits an empty transaction if the WAL has ended in unflushed records for a whole
+// poll. An open transaction or a query that prunes a page leaves such records. A quiet server
+// streams them only after about 15 s, which would count as lag.
+func (w *watcher) flushIdleWAL(ctx context.Context, current slot) error {
+	idle := current.inserted > current.walEnd && current.walEnd == w.flushed
+	if w.flushed = current.walEnd; !idle || w.session == nil {
+		return nil
+	}
+	if err := queryRow(ctx, w.conn, "select pg_current_xact_id()::text", nil, new(string)); err != nil {
+		return fmt.Errorf("flush the WAL: %w", err)
+	}
+	return nil
 }
 
 // lag returns the highest lag of the namespaces. An unknown one counts from the Consumer's start.

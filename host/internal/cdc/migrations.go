@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/jackc/pgx/v5"
 )
 
 // migrated is why a namespace is swept after a statement that changes query results without
@@ -63,18 +64,27 @@ facts(fact) as (
   from family join pg_class c using (oid) left join pg_roles r on rolname = $2 where relrowsecurity)
 select encode(sha256(textsend(coalesce(string_agg(fact, ',' order by fact collate "C"), ''))), 'hex') from facts`
 
+// useIndexes lasts for one batch. The planner overestimates recursive queries, so it would
+// compile them, and scan whole catalogs, which grow with the number of tables in the database.
+const useIndexes = `select set_config(name, 'off', true) from unnest(array['enable_seqscan', 'enable_hashjoin', 'enable_mergejoin', 'jit']) name`
+
 // readSchemas returns a digest of the schemas of each namespace's tables.
 func (s *session) readSchemas(ctx context.Context) (fingerprints, error) {
-	all, tables := fingerprints{}, map[rowkey.Table]string{}
+	var batch pgx.Batch
+	batch.Queue(useIndexes)
+	digests := map[rowkey.Table]*string{}
+	for name, t := range s.catalog.tables {
+		digests[name] = new(string)
+		batch.Queue(schemaQuery, t.OID, s.loaderRole).QueryRow(func(row pgx.Row) error { return row.Scan(digests[name]) })
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	if err := s.sql.SendBatch(ctx, &batch).Close(); err != nil {
+		return nil, fmt.Errorf("read the tables' schemas: %w", err)
+	}
+	all := fingerprints{}
 	for _, rule := range s.source.Rules {
-		digest, known := tables[rule.Table]
-		if !known {
-			if err := queryRow(ctx, s.sql, schemaQuery, []any{s.catalog.tables[rule.Table].OID, s.loaderRole}, &digest); err != nil {
-				return nil, fmt.Errorf("read the schema of %s: %w", rule.Table, err)
-			}
-			tables[rule.Table] = digest
-		}
-		all[rule.Namespace] = fmt.Sprintf("%.16x", sha256.Sum256([]byte(all[rule.Namespace]+digest)))
+		all[rule.Namespace] = fmt.Sprintf("%.16x", sha256.Sum256([]byte(all[rule.Namespace]+*digests[rule.Table])))
 	}
 	return all, nil
 }

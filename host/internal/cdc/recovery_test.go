@@ -17,17 +17,10 @@ func TestRecovery(t *testing.T) {
 	t.Parallel()
 	server := startServer(t)
 	users := func(t *testing.T) *fixture { return newFixture(t, server, usersTable, usersByID) }
-	resume := func(f *fixture, want ...string) *Consumer {
-		f.t.Helper()
-		c := f.launch()
-		f.awaitState(c, Streaming)
-		f.expect("", want...)
-		return c
-	}
 
 	t.Run("takeover", func(t *testing.T) {
 		f := users(t)
-		first, second := resume(f, "u all"), f.launch()
+		first, second := f.resume("u all"), f.launch()
 		f.await("the second consumer is a standby", func() bool { s := second.Status(); return s.State == Standby && s.Up() })
 		first.Close()
 		f.expect("insert into users values (1)", "u key 1")
@@ -41,7 +34,7 @@ func TestRecovery(t *testing.T) {
 			f.awaitConfirmed()
 			f.locked(func() { f.outcome = outcome })
 			f.exec("insert into users values (1)")
-			end := f.walEnd()
+			end, written := f.walEnd(), time.Now()
 			f.await("the change is sent again or confirmed", func() (again bool) {
 				f.locked(func() { again = f.refused >= 2 })
 				return again || f.confirmed(end)
@@ -49,7 +42,10 @@ func TestRecovery(t *testing.T) {
 			if f.confirmed(end) {
 				t.Fatal("the change was confirmed without its invalidation")
 			}
-			f.await("the failure and the lag are reported", func() bool { s := c.Status(); return !s.Up() && s.Lag > 0 && s.LagBytes > 0 })
+			f.await("the failure and the lag are reported", func() bool {
+				age, s := time.Since(written), c.Status()
+				return !s.Up() && (s.Lag >= age || s.LagUnknown) && s.LagBytes > 0
+			})
 			f.locked(func() { f.outcome = cache.Invalidation{} })
 			f.expect("", "u key 1")
 		})
@@ -73,7 +69,7 @@ func TestRecovery(t *testing.T) {
 		f.awaitError(c, "no Redis")
 		c.Close()
 		f.locked(func() { f.outcome.Err = nil })
-		resume(f, "u all")
+		f.resume("u all")
 	})
 
 	t.Run("advanced slot", func(t *testing.T) {
@@ -81,7 +77,7 @@ func TestRecovery(t *testing.T) {
 		f.stop(f.start())
 		f.exec("insert into users values (1)")
 		f.exec(fmt.Sprintf("select pg_replication_slot_advance('%s', pg_current_wal_flush_lsn())", f.source.Slot))
-		resume(f, "u all")
+		f.resume("u all")
 	})
 
 	t.Run("changed rules", func(t *testing.T) {
@@ -188,6 +184,6 @@ func TestRecovery(t *testing.T) {
 			f.exec("checkpoint")
 			return f.holds("select wal_status = 'lost' from pg_replication_slots where slot_name = $1", f.source.Slot)
 		})
-		resume(f, "u all")
+		f.resume("u all")
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
@@ -20,26 +19,21 @@ type slot struct {
 	lost      bool          // the server has invalidated it
 	foreign   bool          // it belongs to another database or output plug-in
 	confirmed pglogrepl.LSN // where the stream resumes; 0 while the slot is missing or being created
-	walEnd    pglogrepl.LSN // of the server
-	flushed   time.Time     // every commit that was visible at this time is before walEnd
+	walEnd    pglogrepl.LSN // of the server, as far as it is flushed
+	inserted  pglogrepl.LSN // includes what is not flushed yet
 }
 
-// An asynchronous commit is visible before it is flushed, by up to three times wal_writer_delay.
 const slotQuery = `
 select slot_name is not null, active is true, (wal_status = 'lost') is true,
        slot_name is not null and (plugin, database) is distinct from ('pgoutput', current_database()),
-       coalesce(confirmed_flush_lsn, '0/0')::text, flushed::text,
-       case when inserted > flushed then 3 * extract(epoch from current_setting('wal_writer_delay')::interval) else 0 end::float8
-from (select pg_current_wal_insert_lsn() inserted, pg_current_wal_flush_lsn() flushed offset 0) wal left join pg_replication_slots on slot_name = $1`
+       coalesce(confirmed_flush_lsn, '0/0')::text, pg_current_wal_flush_lsn()::text, pg_current_wal_insert_lsn()::text
+from (select) one left join pg_replication_slots on slot_name = $1`
 
 func readSlot(ctx context.Context, conn *pgx.Conn, name string) (slot, error) {
 	var s slot
-	var unflushedSeconds float64
-	sent := time.Now()
-	if err := queryRow(ctx, conn, slotQuery, []any{name}, &s.exists, &s.active, &s.lost, &s.foreign, &s.confirmed, &s.walEnd, &unflushedSeconds); err != nil {
+	if err := queryRow(ctx, conn, slotQuery, []any{name}, &s.exists, &s.active, &s.lost, &s.foreign, &s.confirmed, &s.walEnd, &s.inserted); err != nil {
 		return slot{}, fmt.Errorf("read replication slot %s: %w", name, err)
 	}
-	s.flushed = sent.Add(-time.Duration(unflushedSeconds * float64(time.Second)))
 	return s, nil
 }
 

@@ -37,6 +37,8 @@ func TestServer(t *testing.T) {
 	t.Run("result limits", func(t *testing.T) { testResultLimits(t, s) })
 	t.Run("timeouts", func(t *testing.T) { testTimeouts(t, s) })
 	t.Run("connections", func(t *testing.T) { testConnections(t, s) })
+	t.Run("policy settings", func(t *testing.T) { testPolicySettings(t, s) })
+	t.Run("PgBouncer", func(t *testing.T) { testPgBouncer(t, s) })
 	t.Run("outages", func(t *testing.T) { testOutages(t, s) })
 }
 
