@@ -18,6 +18,7 @@ const revalidationPause = time.Second
 
 // grace is the state of a key whose value in L1 has expired.
 type grace struct {
+	found    bool        // a read found that value
 	replaces bool        // the load's token is the refresh token of that value
 	refused  bool        // the read does not accept that value
 	reading  *l1.Reading // at stepRevalidate
@@ -31,6 +32,7 @@ type grace struct {
 func (l *load) routeExpired(expired *l1.Reading) {
 	holder, soft := expired.Holder, l.policy.Loads.SoftTimeout
 	loadingFor := l.policy.LeaseTTL - expired.Left
+	l.grace.found = true
 	l.grace.refused = !l.acceptsExpired(Lookup{StaleFor: expired.ExpiredFor})
 	switch {
 	case expired.Granted():

@@ -99,6 +99,8 @@ type Lookup struct {
 	Age time.Duration
 	// PassedL2, PassedL1: that tier held an answer, but the reader's Want did not take it.
 	PassedL2, PassedL1 bool
+	// ExpiredL1: L1 held an expired value, and the answer comes from the load that followed.
+	ExpiredL1 bool
 	// Joined: another reader of this process led the load.
 	Joined bool
 	// Waited: another instance held the lease for a while.

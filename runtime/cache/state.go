@@ -129,7 +129,8 @@ func (l *load) bypass(reason Reason) {
 
 // finish ends the load and delivers its result.
 func (l *load) finish(found Lookup, err error) {
-	found.Waited = l.leaseWait.started && (found.Source == FromL1 || found.Source == FromLoader)
+	current := found.Source == FromL1 || found.Source == FromLoader
+	found.Waited, found.ExpiredL1 = current && l.leaseWait.started, current && l.grace.found
 	l.Item = Item{found, err}
 	l.advance(stepDone)
 	if l.flight != nil {

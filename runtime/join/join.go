@@ -196,6 +196,8 @@ func joined(left, right cache.Lookup, err error, took time.Duration) (cache.Look
 		Joined:   left.Joined || right.Joined,
 		Waited:   left.Waited || right.Waited,
 		StoredL1: left.StoredL1 || right.StoredL1,
+
+		ExpiredL1: left.ExpiredL1 || right.ExpiredL1,
 	}, nil
 }
 

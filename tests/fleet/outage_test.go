@@ -100,6 +100,12 @@ func (f *fleet) testExpiredAnswers(t *testing.T) {
 	expect(t, f.a, "GET if-error/keys/marked", "", `"loader-failed"`, latest)
 	wantContains(t, "explain", f.cli(t, "explain", "revalidate", "marked"), "next read  stale", "l1         expired", "may be served for")
 	wantCounted(t, f.a, `cocache_expired_reads_total{cocache_namespace="slow",reason="soft-timeout"}`)
+
+	f.origin.answer("if-error/reloaded", http.StatusOK, `"new"`)
+	expect(t, f.a, "PUT if-error/keys/reloaded?ttl=1ms", `"old"`, "204")
+	time.Sleep(5 * time.Millisecond)
+	reloaded := expect(t, f.a, "GET if-error/keys/reloaded", "", `"new"`)
+	wantContains(t, "Cache-Status of a reload", reloaded.Header.Get("Cache-Status"), "cocache-l1; fwd=stale; stored")
 }
 
 func (f *fleet) testRetryDelay(t *testing.T) {

@@ -54,6 +54,8 @@ func TestCacheStatus(t *testing.T) {
 			"cocache-l1; fwd=request; stored, cocache-l2; fwd=request", "600"},
 		{"asked for a load, in vain", cache.Lookup{Kind: cache.Value, Source: cache.FromLoader, PassedL1: true, PassedL2: true, Degraded: cache.LeaseWait},
 			"cocache-l1; fwd=request; stored=?0; detail=degraded, cocache-l2; fwd=request", "0"},
+		{"waited for the reload of an expired value", cache.Lookup{Kind: cache.Value, Source: cache.FromL1, Waited: true, ExpiredL1: true},
+			"cocache-l1; fwd=stale; collapsed, cocache-l2; fwd=uri-miss", "0"},
 		{"not to be kept", cache.Lookup{Kind: cache.Value, Source: cache.FromLoader}, "cocache-l1; fwd=uri-miss, cocache-l2; fwd=uri-miss", "0"},
 	} {
 		if got := Status(c.found); got != c.want {

@@ -25,7 +25,7 @@ func Status(found cache.Lookup) string {
 		return hit("cocache-l2", found.LocalTTL, localDetail(found))
 	case cache.FromL1:
 		if found.Waited {
-			return member("cocache-l1", "fwd=uri-miss", "collapsed") + ", " + missedL2(found)
+			return member("cocache-l1", forwardedByL1(found), "collapsed") + ", " + missedL2(found)
 		}
 		return hit("cocache-l1", found.TTL, absentDetail(found)) + ", " + missedL2(found)
 	case cache.FromLoader:
@@ -95,7 +95,7 @@ func absentDetail(found cache.Lookup) string {
 
 // passedL1 is L1's part in an answer that was loaded.
 func passedL1(found cache.Lookup) []string {
-	why := forwarded(found.PassedL1)
+	why := forwardedByL1(found)
 	switch found.Degraded {
 	case cache.NotDegraded:
 		if found.StoredL1 {
@@ -120,6 +120,13 @@ func missedL2(found cache.Lookup) string {
 		stored = "stored"
 	}
 	return member("cocache-l2", forwarded(found.PassedL2), collapsed, stored)
+}
+
+func forwardedByL1(found cache.Lookup) string {
+	if found.ExpiredL1 && !found.PassedL1 {
+		return "fwd=stale"
+	}
+	return forwarded(found.PassedL1)
 }
 
 // forwarded is why a tier did not answer: it held nothing, or nothing that the request

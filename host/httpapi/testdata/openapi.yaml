@@ -74,7 +74,7 @@ operations:
 
       - `only-if-cached`: never call the loader; returns 504 if the key is not cached
       - `max-age=N`: skip a local entry that is N seconds old or older. With 0, the response reflects every completed write on any instance
-      - `no-cache`: reload the key and replace the cached value; requires the write scope
+      - `no-cache`: reload the key and replace the cached value. Without the write scope, with HEAD and in a store, it means `max-age=0`. `fetch` adds it to conditional and `no-store` requests that have no `Cache-Control`
       - `max-stale=N`: accept a stale value that was invalidated or expired at most N seconds ago, or any stale value if N is omitted. Otherwise `max-age` and `no-cache` exclude stale values
     headers: [If-None-Match, Cache-Control]
     responses:
@@ -131,7 +131,7 @@ operations:
     summary: Read a value, or take the lease to load it
     description: |
       Requires the read and write scopes, and never calls the namespace's loader. While another load holds the lease, the request waits for up to `lease-wait`.
-      Read the source only after the response arrives. `Cache-Control` supports `max-age` and `max-stale`.
+      Read the source only after the response arrives. `Cache-Control` supports `max-age` and `max-stale`. `no-cache` is rejected, unless it comes with `Pragma: no-cache` as from `fetch`; then it means `max-age=0`.
     headers: [Cache-Control]
     responses:
       "200": { description: The cached value, headers: *found, content: { "*/*": {} } }
@@ -243,8 +243,9 @@ operations:
   set-get:
     summary: Read a page of a set
     description: A missing set is empty. Members are unordered, and the set may change between pages.
-    headers: [Cache-Control]
+    headers: [If-None-Match, Cache-Control]
     responses:
+      "304": { description: "If-None-Match is *" }
       "200":
         description: The members and the cursor of the next page
         content:
@@ -275,8 +276,9 @@ operations:
     responses: *changed
   member-get:
     summary: Check membership
-    headers: [Cache-Control]
+    headers: [If-None-Match, Cache-Control]
     responses:
+      "304": { description: "The member is in the set, and If-None-Match is *" }
       "204": { description: The member is in the set }
       "404": { description: The member is not in the set, content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } } }
   member-put:
@@ -305,7 +307,7 @@ parameters:
   try: { in: query, description: Keys that the code must load without an error, schema: { type: array, maxItems: 16, items: { type: string } } }
   version: { in: query, description: The version to restore; 0 is the loader in the configuration, schema: { type: integer, minimum: 0 } }
   If-Match: { in: header, description: Entity tags that the current value may have; * matches any value, schema: { type: string } }
-  If-None-Match: { in: header, description: "On a read, entity tags that the client has cached. On a write, * requires that the key does not exist", schema: { type: string } }
+  If-None-Match: { in: header, description: "On a read, entity tags that the client has cached, or * for any value. On a write, * requires that the key does not exist", schema: { type: string } }
   Cocache-Version: { in: header, description: The version of the value in the source system, schema: { $ref: "#/components/schemas/Version" } }
   Cocache-Write-Id: { in: header, description: The writeId from the error response when retrying a write, schema: { type: string, pattern: "^[0-9a-f]{48}$" } }
   Cache-Control: { in: header, description: Freshness requirements for the response, schema: { type: string } }
@@ -339,7 +341,7 @@ components:
     token: { type: http, scheme: bearer, description: "Required if tokens are configured. Reads need the read scope and writes need the write scope." }
   headers:
     Cache-Status: { description: "Source of the response (RFC 9211), with one entry per tier consulted, cocache-l1 (Redis) and cocache-l2 (this instance). An expired value has a negative ttl and the detail stale-while-revalidate, stale-if-error or stale-soft-timeout", schema: { type: string } }
-    Cocache-TTL: { description: "Remaining TTL in whole seconds, or forever. It caps max-age and s-maxage in Cache-Control; 0 implies no-store", schema: { type: string, pattern: "^([0-9]+|forever)$" } }
+    Cocache-TTL: { description: "Remaining TTL in whole seconds, or forever. It caps max-age and s-maxage in Cache-Control, including the time that stale-while-revalidate and stale-if-error add; 0 implies no-store", schema: { type: string, pattern: "^([0-9]+|forever)$" } }
     Cocache-Version: { description: "The value's version, in versioned namespaces", schema: { $ref: "#/components/schemas/Version" } }
     ETag: { description: "Identifies one write to a store; writing the same bytes again changes it", schema: { type: string } }
   schemas:
