@@ -13,7 +13,7 @@
 --   late now      began after not-after; nothing was done
 --   done now
 --   changed now   the key holds something else; nothing was done
--- Keeps: I4 I8 I15 I27
+-- Keeps: I4 I8 I15 I28
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)

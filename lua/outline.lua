@@ -11,7 +11,7 @@
 --   value now outline
 --   long now length     the outline is longer than most
 --   miss now            the key holds nothing that has an outline
--- Keeps: I8 I27
+-- Keeps: I8 I28
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)

@@ -17,7 +17,7 @@ const ticketHeader = "Cocache-Ticket"
 
 var (
 	leaseOperation = operation{name: "lease", does: rows{condition.None: inCaches((*call).getOrLease)}}
-	fillOperation  = operation{name: "fill", params: []string{"ttl", "absent"}, does: rows{
+	fillOperation  = operation{name: "fill", params: []string{"ttl", "absent", "tags"}, does: rows{
 		condition.None:    inCaches((*call).fill),
 		condition.IfNewer: {directory.KindVersionedCache: withLeases((*call).fill)},
 	}}
@@ -111,21 +111,19 @@ func (c *call) loadResult() (result loader.Result, refused *problem.Problem) {
 			return result, refused
 		}
 	}
-	if result.Tags, refused = c.tags(); refused != nil {
-		return result, refused
-	}
 	switch absent := c.query.Get("absent"); {
 	case absent == "true":
 		if result.TTL, refused = c.ttl(); refused != nil {
 			return result, refused
 		}
 		result.Status = loader.Absent
-		return result, c.noBody()
+		_, result.Tags, refused = c.taggedBody(0, problem.InvalidRequest("with absent=true, the body must not have a value"))
+		return result, refused
 	case absent != "false" && c.query.Has("absent"):
 		return result, problem.InvalidRequest("the absent parameter must be true or false")
 	}
-	value, options, refused := c.value()
-	result.Value, result.TTL, result.ContentType = value, options.TTL, options.ContentType
+	value, options, tags, refused := c.valueAndTags()
+	result.Value, result.TTL, result.ContentType, result.Tags = value, options.TTL, options.ContentType, tags
 	return result, refused
 }
 

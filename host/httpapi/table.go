@@ -72,7 +72,7 @@ func table() map[target.Resource]map[string]operation {
 				condition.None:    {get, get, get, get, no, no},
 				condition.IfMatch: {no, no, get, no, no, no},
 			}},
-			http.MethodPut: {name: "put", params: ttl, does: rows{
+			http.MethodPut: {name: "put", params: []string{"ttl", "tags"}, does: rows{
 				condition.None:        {(*call).put, no, (*call).putSole, no, no, no},
 				condition.IfNewer:     {no, (*call).putIfNewer, no, (*call).putIfNewer, no, no},
 				condition.IfMatch:     {no, no, (*call).putIfMatch, no, no, no},

@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/directory"
@@ -31,9 +33,10 @@ func withTags(h handler) rows {
 	return rows{condition.None: {directory.KindCache: checked, directory.KindVersionedCache: checked}}
 }
 
-// tags parses the Cocache-Tags header, a comma-separated list of percent-encoded tags.
-func (c *call) tags() (tags []string, refused *problem.Problem) {
-	for _, line := range c.r.Header[tagsHeader] {
+// tags parses the Cocache-Tags header and any further lines. Each is a comma-separated list of
+// percent-encoded tags.
+func (c *call) tags(more ...string) (tags []string, refused *problem.Problem) {
+	for _, line := range slices.Concat(c.r.Header[tagsHeader], more) {
 		for element := range strings.SplitSeq(line, ",") {
 			tag, err := url.PathUnescape(strings.Trim(element, " \t"))
 			if err != nil {
@@ -51,6 +54,38 @@ func (c *call) tags() (tags []string, refused *problem.Problem) {
 		return nil, problem.InvalidTag(tagsHeader + ": " + err.Error())
 	}
 	return tags, nil
+}
+
+// maxTagLine is the length of a list of the most and longest tags, if every byte is percent-encoded.
+const maxTagLine = loader.MaxEntryTags * (3*loader.MaxTagBytes + 1)
+
+// taggedBody reads a value of at most limit bytes and its tags. With the parameter tags=body, the
+// body starts with a line of tags, because a long list does not fit in a header.
+func (c *call) taggedBody(limit int64, over *problem.Problem) (value []byte, tags []string, refused *problem.Problem) {
+	if tags, refused = c.tags(); refused != nil {
+		return nil, nil, refused
+	}
+	switch {
+	case !c.query.Has("tags") && limit == 0:
+		return nil, tags, c.noBody()
+	case !c.query.Has("tags"):
+		value, refused = c.body(limit, over)
+		return value, tags, refused
+	case c.query.Get("tags") != "body":
+		return nil, nil, problem.InvalidRequest("the tags parameter must be body; send the tags in " + tagsHeader + " or in the first line of the body")
+	}
+	if value, refused = c.body(limit+maxTagLine, over); refused != nil {
+		return nil, nil, refused
+	}
+	line, value, found := bytes.Cut(value, []byte("\n"))
+	switch {
+	case !found || len(line) >= maxTagLine:
+		return nil, nil, problem.InvalidTag(fmt.Sprintf("with tags=body, the body must start with a line of tags that ends within %d bytes", maxTagLine))
+	case int64(len(value)) > limit:
+		return nil, nil, over
+	}
+	tags, refused = c.tags(strings.TrimSuffix(string(line), "\r"))
+	return value, tags, refused
 }
 
 // readTags reads the tags of a batch item. Their limits are checked with the item.

@@ -63,31 +63,33 @@ func (c *call) putIfMatch() *problem.Problem {
 // value reads what a PUT brings. What stands before the body is judged first, so that
 // a value which cannot be taken is not sent.
 func (c *call) value() ([]byte, cache.PutOptions, *problem.Problem) {
+	value, options, tags, refused := c.valueAndTags()
+	options.Tags = cache.NewTags(tags...)
+	return value, options, refused
+}
+
+func (c *call) valueAndTags() ([]byte, cache.PutOptions, []string, *problem.Problem) {
 	given, refused := body.Type(c.r)
 	if refused != nil {
-		return nil, cache.PutOptions{}, refused
+		return nil, cache.PutOptions{}, nil, refused
 	}
 	if err := codec.CheckContentType(c.space.CodecOf(), given); err != nil {
 		detail := "invalid Content-Type: " + err.Error()
 		if kind := c.space.CodecOf(); kind != policy.Raw {
 			detail = fmt.Sprintf("%.100q does not match the namespace's %s codec; send Content-Type: %s", given, kind, codec.ContentType(kind))
 		}
-		return nil, cache.PutOptions{}, problem.UnsupportedMedia(detail)
+		return nil, cache.PutOptions{}, nil, problem.UnsupportedMedia(detail)
 	}
 	ttl, refused := c.ttl()
 	if refused != nil {
-		return nil, cache.PutOptions{}, refused
-	}
-	tags, refused := c.tags()
-	if refused != nil {
-		return nil, cache.PutOptions{}, refused
+		return nil, cache.PutOptions{}, nil, refused
 	}
 	limit := c.limits.MaxValueBytes
-	value, refused := c.body(limit, problem.TooLarge("value-too-large", "limits.max-value-bytes", limit))
+	value, tags, refused := c.taggedBody(limit, problem.TooLarge("value-too-large", "limits.max-value-bytes", limit))
 	if c.space.CodecOf() == policy.JSON {
 		value = strictjson.TrimBOM(value)
 	}
-	return value, cache.PutOptions{TTL: ttl, ContentType: given, Tags: cache.NewTags(tags...)}, refused
+	return value, cache.PutOptions{TTL: ttl, ContentType: given}, tags, refused
 }
 
 // ttl is the query's; 0, which is the namespace's, without one.

@@ -74,7 +74,7 @@ func (s *session) identify() {
 	key := int64(s.limits.MaxKeyBytes) + maxNamespace
 	keys := min(key*int64(s.limits.MaxBatchKeys), s.limits.MaxBatchBytes)
 	s.conn.Limit(resp.Limits{
-		Args:     10 * (s.limits.MaxBatchKeys + 1), // so that a few too many get an ordinary error
+		Args:     max(10*(s.limits.MaxBatchKeys+1), maxFillArgs), // so that a few too many get an ordinary error
 		ArgBytes: max(s.limits.MaxValueBytes, key),
 		Bytes:    max(s.limits.MaxValueBytes, keys) + key + maxWords,
 		// Only MSET brings several values.

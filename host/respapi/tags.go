@@ -4,7 +4,11 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/runtime/loader"
 )
+
+// maxFillArgs leaves room for the TAG options of LEASE.FILL, whatever limits.max-batch-keys is.
+const maxFillArgs = 2*loader.MaxEntryTags + 64
 
 // tagCommands returns the commands whose arguments are tags, written like keys: namespace:tag.
 func tagCommands() []*command {

@@ -98,7 +98,7 @@ func TestRenewedInputKeepsTheGracePeriod(t *testing.T) {
 						func() { w.source.set("k", "new") },          // with other bytes
 						func() { w.source.fail("k", errPageOrigin) }, // the renewal fails
 						func() { w.source.fail("k", nil) },           // and succeeds again
-						func() { c.sweepRate(t) },                    // the expired input loses its value
+						func() { c.cleanUpRate(t) },                  // the expired input loses its value
 					} {
 						time.Sleep(9 * time.Minute)
 						step()
@@ -118,8 +118,8 @@ func TestRenewedInputKeepsTheGracePeriod(t *testing.T) {
 	}
 }
 
-func (c *chain) sweepRate(t *testing.T) {
-	_, err := cache.NewKeyspace(c.rate.Cache, c.rates).Sweep(ctx, []string{"k"})
+func (c *chain) cleanUpRate(t *testing.T) {
+	_, err := cache.NewKeyspace(c.rate.Cache, c.rates).CleanUp(ctx, []string{"k"})
 	succeed(t, err)
 }
 

@@ -68,7 +68,7 @@ var layers = []layer{
 	{"runtime/internal/batcher", nil, "batching is independent of the request type"},
 	{"runtime/internal/limiter", nil, "the limiter is independent of the work it limits"},
 	{"runtime/internal/origin", []string{"runtime/loader", "runtime/stamp"}, "backoff and circuit breaker are local to the process"},
-	{"runtime/internal/witness", []string{"runtime/entry", "runtime/explain", "runtime/l1", "runtime/pending", "runtime/policy", "runtime/stamp"}, "it checks witnesses; the cache decides when"},
+	{"runtime/internal/witness", []string{"runtime/entry", "runtime/explain", "runtime/l1", "runtime/loader", "runtime/pending", "runtime/policy", "runtime/stamp"}, "it checks witnesses; the cache decides when"},
 	{"runtime/internal/stats", []string{"runtime/channel"}, "counters are plain data"},
 	{"runtime/internal/keylock", nil, "a lock is independent of what it protects"},
 	{"runtime/internal/entryrules", []string{"runtime/codec", "runtime/entry", "runtime/l1", "runtime/loader", "runtime/policy"}, "validation holds no state"},

@@ -44,6 +44,7 @@ func testRelease(t *testing.T, release released.Release, current string) {
 	if release == released.First() {
 		parallel(t, "fleet without tags", func(t *testing.T) { testFleetWithTags(t, old, current) })
 	} else { // the first release lacks these features
+		parallel(t, "many tags", func(t *testing.T) { testManyTags(t, old, current) })
 		surfaces["tenant network"] = tenantSurface
 		maps.Copy(pairs, pairTests{
 			"tagged dump": testTaggedDump, "tagged fleet": testTaggedFleet,

@@ -3,6 +3,7 @@ package compat_test
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -103,6 +104,26 @@ func testTaggedFleet(t *testing.T, writerBinary, readerBinary string) {
 	ticket := reader.ticket("cache/keys/overtaken")
 	writer.expect(write("DELETE cache/tags/during", "", ""))
 	reader.expect(exchange{"POST cache/keys/overtaken/fill", "1", ticket + "\nCocache-Tags: during", http.StatusConflict, `"fill-refused"`})
+}
+
+// testManyTags checks that a release with a limit of 64 tags honors all tags of a later entry.
+func testManyTags(t *testing.T, oldBinary, currentBinary string) {
+	server, origin := redistest.Start(t), startOrigin(t)
+	old, current := startWithTags(t, oldBinary, server, origin), startWithTags(t, currentBinary, server, origin)
+	header := "Cocache-Tags: first"
+	for i := range 1000 {
+		header += fmt.Sprint(",row:", i)
+	}
+	for i, invalidator := range []instance{old, current} {
+		key := fmt.Sprint("k", i)
+		current.expect(write("PUT cache/keys/"+key, `"tagged"`, header), get("derived/keys/"+key, `["tagged",null]`))
+		old.expect(get("cache/keys/"+key, `"tagged"`), get("derived/keys/"+key, `["tagged",null]`))
+		invalidator.expect(write("DELETE cache/tags/row:999", "", ""))
+		for _, reader := range []instance{old, current} {
+			reader.await(get("derived/keys/"+key, `["`+key+`@0",null]`))
+			reader.await(get("cache/keys/"+key, `"`+key+`@0"`))
+		}
+	}
 }
 
 var newFixture = flag.String("new-fixture", "", "save the Redis data of this build in this file, for testFormat3")

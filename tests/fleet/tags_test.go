@@ -56,6 +56,12 @@ func rowTags(n int) (tags []string) {
 }
 
 func (f *fleet) testTaggedPuts(t *testing.T) {
+	for _, tag := range []string{"header", "line"} {
+		expect(t, f.a, "PUT tagged/keys/put?tags=body", "a, line\r\n[\n1]", "204", "Cocache-Tags: header")
+		expect(t, f.a, "GET tagged/keys/put", "", "200 [\n1]")
+		expect(t, f.a, "DELETE tagged/tags/"+tag, "", "204")
+		expect(t, f.a, "GET tagged/keys/put", "", `"key-not-found"`)
+	}
 	for _, invalidation := range []struct{ header, path string }{
 		{"first,  second\t,,", "tags/second"},
 		{"a/b c", "tags/a%2Fb%20c"},
@@ -93,6 +99,9 @@ func (f *fleet) testTagErrors(t *testing.T) {
 		{"PUT tagged/keys/refused", "1", "Cocache-Tags: " + long, "invalid-tag", "limit of 256"},
 		{"PUT tagged/keys/refused", "1", "Cocache-Tags: " + strings.Join(rowTags(4097), ","), "invalid-tag", "limit of 4096"},
 		{"PUT tagged/keys/refused", "1", "Cocache-Tags: 100%", "invalid-tag", "%25"},
+		{"PUT tagged/keys/refused?tags=body", "1", "", "invalid-tag", "line of tags"},
+		{"PUT tagged/keys/refused?tags=t", "1", "", "invalid-request", "must be body"},
+		{"PUT store/keys/refused?tags=body", "t\n1", "", "invalid-tag", "type cache"},
 		{"PUT plain/keys/refused", "1", "Cocache-Tags: t", "invalid-tag", "tags: true"},
 		{"PUT store/keys/refused", "1", "Cocache-Tags: t", "invalid-tag", "type cache"},
 		{"DELETE tagged/tags/" + long, "", "", "invalid-tag", "limit of 256"},

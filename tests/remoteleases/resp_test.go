@@ -71,6 +71,14 @@ func (f *fleet) testRESP(t *testing.T) {
 	command(t, a, "TAG.INVALIDATE tagged:y", "1")
 	command(t, b, "LEASE.FILL tagged:r "+ticket+" 1 TAG y", "0")
 
+	var tags strings.Builder
+	for i := range 1000 {
+		fmt.Fprintf(&tags, " TAG row:%d", i)
+	}
+	command(t, b, "LEASE.FILL tagged:rows "+command(t, a, "LEASE.GET tagged:rows", granted)+" 1"+tags.String(), `[1-9]\d+`)
+	command(t, a, "TAG.INVALIDATE tagged:row:999", "1")
+	command(t, a, "LEASE.GET tagged:rows", granted)
+
 	// A ticket is valid in both protocols.
 	ticket = strings.TrimPrefix(lease(t, f.a, "orders/keys/r"), "Cocache-Ticket: ")
 	command(t, b, "LEASE.FILL orders:r "+ticket+" 1 VERSION 0", "ERR invalid-version .*")

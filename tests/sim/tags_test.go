@@ -5,16 +5,9 @@ package sim
 // it, and no read may return a version whose invalidation it must have seen.
 
 import (
-	"fmt"
-	"maps"
-	"os"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
@@ -28,58 +21,18 @@ var requiredTagEvents = []string{
 	"route: get", "route: get all", "route: peek", "route: latest", "route: forced reload", "load: background", "load: batch",
 	"answer: l2", "answer: l1", "answer: loader", "answer: joined", "answer: absent", "answer: derived from l2", "answer: derived from l1",
 	"answer: stale-while-revalidate", "answer: stale-if-error", "answer: soft-timeout", "fill refused",
+	"answer: derived in its grace period", "dead entry freed",
 }
 
 func TestTagSeeds(t *testing.T) {
-	began, seen := time.Now(), tally{}
-	var mu sync.Mutex
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	count := *seeds
-	if count == usualSeeds {
-		count /= 2
-	}
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for i := next.Add(1); i <= int64(count) && !t.Failed(); i = next.Add(1) {
-				seed := uint64(*first) + uint64(i) - 1
-				var h *tagHistory
-				synctest.Test(t, func(*testing.T) { h = playTags(seed) })
-				if h.violation != "" {
-					t.Errorf("seed %d: %s\n%s", seed, h.violation, strings.Join(h.events, "\n"))
-				}
-				mu.Lock()
-				for event, n := range h.tally {
-					seen[event] += n
-				}
-				mu.Unlock()
-			}
-		})
-	}
-	workers.Wait()
-	for _, event := range requiredTagEvents {
-		if seen[event] == 0 && count >= 250 && !t.Failed() {
-			t.Errorf("%q never occurred in %d histories", event, count)
+	suite := historySuite{title: "Tags, dependencies and expired values", share: 2, required: requiredTagEvents}
+	suite.run(t, func(seed uint64) (tally, string) {
+		h := playTags(seed)
+		if h.violation != "" {
+			return h.tally, h.violation + "\n" + strings.Join(h.events, "\n")
 		}
-	}
-	report := fmt.Sprintf("\n## Tags, dependencies and expired values\n\nNo violation in %d further histories (%.0f s):\n\n| times | event |\n|---|---|\n",
-		count, time.Since(began).Seconds())
-	for _, event := range slices.Sorted(maps.Keys(seen)) {
-		report += fmt.Sprintf("| %d | %s |\n", seen[event], event)
-	}
-	if t.Failed() {
-		return
-	}
-	t.Log(report)
-	if *write != "" {
-		previous, err := os.ReadFile(*write) // written by TestSeeds
-		if err == nil {
-			err = os.WriteFile(*write, append(previous, report...), 0o644)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+		return h.tally, ""
+	})
 }
 
 // facts are versions of source data, by the name under which a writer invalidates them:
@@ -184,6 +137,9 @@ func (h *tagHistory) countAnswer(a answer, staleCopy bool) {
 		h.count("answer: derived from " + a.Source.String())
 	default:
 		h.count("answer: " + a.Source.String())
+	}
+	if a.namespace == derivedNS && a.Grace != cache.NoGrace {
+		h.count("answer: derived in its grace period")
 	}
 	if a.Joined {
 		h.count("answer: joined")

@@ -48,8 +48,13 @@ func (i *tagInstance) step(r *rand.Rand, keys []string) {
 		i.change("key", baseNS+"/"+key, func() cache.Invalidation { return i.put(r, key) })
 	case n < 34:
 		i.setFlag()
-	case n < 37:
+	case n < 36:
 		i.evict(r)
+	case n < 37:
+		if freed, _ := i.keyspaces[namespace].CleanUp(ctx, tagKeys); freed > 0 { // it may fail like any other command
+			i.note("instance %d freed %d entries of %s", i.number, freed, namespace)
+			i.count("dead entry freed")
+		}
 	case n < 38:
 		i.mu.Lock()
 		i.originDown = time.Now().Add(duration(r, 10*time.Second))

@@ -64,6 +64,8 @@ type tagInstance struct {
 	feed   *channel.Subscriber
 	caches map[string]*cache.Cache
 	flags  *store.Store
+
+	keyspaces map[string]*cache.Keyspace
 }
 
 func playTags(seed uint64) *tagHistory {
@@ -139,7 +141,7 @@ func newTagPolicy(r *rand.Rand) policy.Policy {
 
 func (h *tagHistory) start(number int, batches bool) *tagInstance {
 	log := slog.New(slog.DiscardHandler)
-	i := &tagInstance{tagHistory: h, number: number, caches: map[string]*cache.Cache{}}
+	i := &tagInstance{tagHistory: h, number: number, caches: map[string]*cache.Cache{}, keyspaces: map[string]*cache.Keyspace{}}
 	i.wire = wire.New(func(context.Context) (net.Conn, error) { return h.redis.Dial() })
 	i.wire.Judged(i)
 	i.client = l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: h.timeout,
@@ -159,6 +161,9 @@ func (h *tagHistory) start(number int, batches bool) *tagInstance {
 		}
 		if err != nil {
 			panic(err)
+		}
+		if name != flagsNS {
+			i.keyspaces[name] = cache.NewKeyspace(i.caches[name], in)
 		}
 	}
 	return i

@@ -219,7 +219,7 @@ func (f *fleet) testLoads(t *testing.T) { f.checkLoads(t, "loaded") }
 // The values are tiny; their tags take the space.
 func (f *fleet) testTags(t *testing.T) { f.checkLoads(t, "tagged") }
 
-func (f *fleet) testSweep(t *testing.T) {
+func (f *fleet) testCleanup(t *testing.T) {
 	f.do(t, 0, http.StatusNoContent, "PUT seasons/keys/kept", "valid", "Cocache-Tags: winter")
 	for i := range 2 * quota / valueSize {
 		f.do(t, 0, http.StatusOK, "GET seasons/keys/spring-"+strconv.Itoa(i), "")

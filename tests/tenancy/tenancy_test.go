@@ -41,7 +41,7 @@ func TestFleet(t *testing.T) {
 			for name, test := range map[string]func(*testing.T){
 				"store": f.testStore, "versioned store": f.testVersionedStore, "sets": f.testSets,
 				"cache puts": f.testCachePuts, "versioned cache": f.testVersionedCache, "loads": f.testLoads,
-				"tags": f.testTags, "sweep": f.testSweep, "logs": f.testLogs, "trap": f.testTrap,
+				"tags": f.testTags, "cleanup": f.testCleanup, "logs": f.testLogs, "trap": f.testTrap,
 			} {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()

@@ -296,8 +296,9 @@ parameters:
   member-b64: { in: path, description: "base64url without padding; = for the empty member", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
   tag: { in: path, description: "At most 256 bytes; percent-encoded, including slashes", schema: { type: string, minLength: 1 } }
   tag-b64: { in: path, description: base64url without padding, schema: { type: string, pattern: "^[A-Za-z0-9_-]+$" } }
-  Cocache-Tags: { in: header, description: "Up to 64 tags of at most 256 bytes, separated by commas. Write a comma in a tag as %2C and a percent sign as %25. Requires tags: true", schema: { type: string } }
+  Cocache-Tags: { in: header, description: "Up to 4,096 tags of at most 256 bytes, separated by commas. Write a comma in a tag as %2C and a percent sign as %25. Requires tags: true", schema: { type: string } }
   ttl: { in: query, description: "Time to live; defaults to the namespace's ttl", schema: { $ref: "#/components/schemas/TTL" } }
+  tags: { in: query, description: "The body starts with a line of tags in the syntax of Cocache-Tags, and the value follows its line feed. For lists that are too long for a header", schema: { type: string, enum: [body] } }
   absent: { in: query, description: "Cache that the key does not exist; the body must be empty", schema: { type: boolean } }
   Cocache-Ticket: { in: header, required: true, description: The ticket of the lease, schema: { type: string } }
   limit: { in: query, description: Page size, schema: { type: integer, minimum: 1, maximum: 10000, default: 1000 } }

@@ -124,10 +124,10 @@ func (m *Monitor) measure(ctx context.Context, id string, quotas []*Quota) error
 		}
 	}
 	sleep(ctx, settleTime)
-	sweeps := beginSweeps(quotas)
-	defer m.endSweeps(ctx, sweeps)
+	cleanups := beginCleanups(quotas)
+	defer m.endCleanups(ctx, cleanups)
 	pageBegan := time.Now()
-	stored, err := m.Redis.ScanStorage(ctx, names, func(namespace string, keys []string) { sweeps[namespace].page(ctx, keys) }, func() error {
+	stored, err := m.Redis.ScanStorage(ctx, names, func(namespace string, keys []string) { cleanups[namespace].page(ctx, keys) }, func() error {
 		sleep(ctx, pauseFactor*time.Since(pageBegan))
 		pageBegan = time.Now()
 		return ctx.Err()

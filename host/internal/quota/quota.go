@@ -49,9 +49,9 @@ func (e *ExceededError) Error() string {
 
 // Quota is the limit of one namespace in one configuration. It is safe for concurrent use.
 type Quota struct {
-	// Sweep frees the space of those keys that can never be served again, and returns their number.
-	// It must be set before a Monitor sees the Quota. If it is nil, nothing is swept.
-	Sweep func(ctx context.Context, keys []string) (int, error)
+	// CleanUp frees the space of those keys that can never be served again, and returns their number.
+	// It must be set before a Monitor sees the Quota. If it is nil, nothing is freed.
+	CleanUp func(ctx context.Context, keys []string) (int, error)
 
 	maxBytes int64
 	*meter
@@ -62,16 +62,16 @@ type meter struct {
 	redis     Redis
 	namespace string
 
-	mu         sync.Mutex // guards the fields below
-	shared     estimate
-	unreported int64         // admitted here and not yet part of shared
-	exchanging chan struct{} // closed when the running exchange ends; nil if there is none
-	syncedAt   time.Time
-	failedAt   time.Time
-	refusedAt  time.Time
-	refused    uint64
-	sweptAt    time.Time // when the last sweep began
-	nextSweep  time.Time // none begins earlier
+	mu          sync.Mutex // guards the fields below
+	shared      estimate
+	unreported  int64         // admitted here and not yet part of shared
+	exchanging  chan struct{} // closed when the running exchange ends; nil if there is none
+	syncedAt    time.Time
+	failedAt    time.Time
+	refusedAt   time.Time
+	refused     uint64
+	cleanedAt   time.Time // when the last cleanup began
+	nextCleanup time.Time // none begins earlier
 }
 
 // estimate is the record in Redis; see usage.lua.

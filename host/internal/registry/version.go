@@ -100,7 +100,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	v.api.Offer, v.api.Leases, v.api.Figures = offer, e.leases, e.figures
 	v.api.Keyspace, v.api.RedisCompat = cache.NewKeyspace(space, e.l1), v.config.RedisCompat
 	if v.storage != nil {
-		v.storage.Sweep = v.api.Keyspace.Sweep
+		v.storage.CleanUp = v.api.Keyspace.CleanUp
 	}
 	return nil
 }

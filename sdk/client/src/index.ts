@@ -158,8 +158,16 @@ export class Cocache {
     const headers: Record<string, string> = { "Cocache-Ticket": ticket, "Content-Type": "application/json" }
     if (load.version !== undefined) headers["Cocache-Version"] = String(load.version)
     try {
-      if (load.tags) headers["Cocache-Tags"] = load.tags.map(encodeTag).join(",")
-      const { error, expires } = await this.#send("POST", `${url}/fill?${query}`, headers, json)
+      const tags = [...new Set(load.tags?.map(encodeTag))]
+      const list = tags.join(",")
+      let body = json
+      if (tags.length > MAX_HEADER_TAGS) {
+        query.set("tags", "body")
+        body = `${list}\n${json ?? ""}`
+      } else if (list) {
+        headers["Cocache-Tags"] = list
+      }
+      const { error, expires } = await this.#send("POST", `${url}/fill?${query}`, headers, body)
       if (error && error.code !== "fill-refused") throw error
       return expires
     } catch (error) {
@@ -203,6 +211,9 @@ export class Cocache {
 function grantOf(reply: Reply | undefined): { ticket?: string; staleIfError?: boolean } {
   return reply?.status === 201 ? JSON.parse(reply.body) : {}
 }
+
+/** Every release accepts this many tags in a header. More go in the body, because servers and proxies limit headers. */
+const MAX_HEADER_TAGS = 64
 
 /** The server would ignore an empty list element, and so store a value that lacks the tag. */
 function encodeTag(tag: string): string {

@@ -61,6 +61,22 @@ test("tags invalidate cached values and running loads", async () => {
   assert.deepEqual(overtaken, { value: "second", ttlMs: 0 })
 })
 
+test("a result with a thousand long tags is cached, and one beyond the limit is only returned", async () => {
+  const errors = []
+  const tagged = new Cocache({ ...options, namespace: "tagged", onError: (error) => errors.push(error) })
+  const rows = (length) => Array.from({ length }, (_, i) => `row:${i}`.padEnd(100, "é"))
+  const loadTagged = (value, tags) => (load) => Object.assign(load, { tags }) && value
+  for (const [key, value] of [["many", "first"], ["many-absent", undefined]]) {
+    await tagged.getOrLoad(key, loadTagged(value, rows(1000)))
+    assert.equal(await tagged.getOrLoad(key, noLoad), value)
+    await tagged.invalidateTag(rows(1000)[999])
+    assert.equal(await tagged.getOrLoad(key, () => "second"), "second")
+  }
+  assert.deepEqual(errors, [])
+  assert.deepEqual(await tagged.getOrLoadEntry("too-many", loadTagged("served", rows(4097))), { value: "served", ttlMs: 0 })
+  assert.match(String(errors), /4097 tags exceed the limit of 4096/)
+})
+
 test("stale-if-error replaces a failure, unless the key was invalidated", async () => {
   const errors = []
   const graceful = new Cocache({ ...options, namespace: "graceful", onError: (error) => errors.push(error) })

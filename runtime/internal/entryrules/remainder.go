@@ -5,9 +5,9 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 )
 
-// Swept returns what must stay of an entry that can never be served again. It reports false for any
-// other entry, and for one that is being loaded (I27).
-func (r *Rules) Swept(o *l1.Outline, obsolete bool) (remainder entry.Entry, ok bool) {
+// Remainder returns what must stay of an entry that can never be served again. It reports false for any
+// other entry, and for one that is being loaded (I28).
+func (r *Rules) Remainder(o *l1.Outline, obsolete bool) (remainder entry.Entry, ok bool) {
 	e := &o.Entry
 	if e.Token != (entry.Token{}) && !e.Token.IsPause() && o.Now-e.IssuedAt < r.Policy.LeaseTTL.Milliseconds() {
 		return entry.Entry{}, false

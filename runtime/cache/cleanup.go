@@ -8,18 +8,18 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 )
 
-// sweepBatch is the number of entries whose witnesses are in memory at once.
-const sweepBatch = 64
+// cleanupBatch is the number of entries whose witnesses are in memory at once.
+const cleanupBatch = 64
 
-// Sweep frees the space of those keys whose entries can never be served again (I27): obsolete
+// CleanUp frees the space of those keys whose entries can never be served again (I28): obsolete
 // ones, and those past their grace period. It returns how many it freed, and does nothing in a
 // store. Errors are those of Redis.
-func (k *Keyspace) Sweep(ctx context.Context, keys []string) (freed int, err error) {
+func (k *Keyspace) CleanUp(ctx context.Context, keys []string) (freed int, err error) {
 	c := k.cache
 	if c.policy.Type.Sole() {
 		return 0, nil
 	}
-	for keys := range slices.Chunk(keys, sweepBatch) {
+	for keys := range slices.Chunk(keys, cleanupBatch) {
 		outlines, err := k.l1.Outlines(ctx, keys)
 		if err != nil {
 			return freed, err
@@ -33,7 +33,7 @@ func (k *Keyspace) Sweep(ctx context.Context, keys []string) (freed int, err err
 		var dead []l1.Outline
 		var remainders []entry.Entry
 		for i, o := range outlines {
-			if remainder, ok := c.rules.Swept(&o, checks[i].Reading.Kind == l1.Obsolete); ok {
+			if remainder, ok := c.rules.Remainder(&o, checks[i].Reading.Kind == l1.Obsolete); ok {
 				dead, remainders = append(dead, o), append(remainders, remainder)
 			}
 		}

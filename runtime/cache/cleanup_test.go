@@ -20,21 +20,21 @@ func (w *world) namespace(name string) *l1.Namespace {
 	return client.Namespace(name, entry.NewNodeID())
 }
 
-func (w *world) expectSwept(space cache.Space, name string, want int, keys ...string) {
+func (w *world) expectFreed(space cache.Space, name string, want int, keys ...string) {
 	w.t.Helper()
-	if freed, err := cache.NewKeyspace(space, w.namespace(name)).Sweep(ctx, keys); freed != want || err != nil {
-		w.t.Errorf("sweep of %q freed %d entries with error %v, want %d", keys, freed, err, want)
+	if freed, err := cache.NewKeyspace(space, w.namespace(name)).CleanUp(ctx, keys); freed != want || err != nil {
+		w.t.Errorf("cleanup of %q freed %d entries with error %v, want %d", keys, freed, err, want)
 	}
 }
 
-func TestSweepFreesObsoleteEntries(t *testing.T) {
+func TestCleanupFreesObsoleteEntries(t *testing.T) {
 	t.Parallel()
 	compressed := func(o *cache.Options) { o.Policy.Compress = policy.Compress{Kind: policy.Zstd, MinBytes: 1} }
 	byTag := func(options ...func(*cache.Options)) func(*world) *instance {
 		return func(w *world) *instance {
 			a := w.instance(append([]func(*cache.Options){tagged}, options...)...)
 			a.get(w.t, "k")
-			w.expectSwept(a.Cache, "n", 0, "k")
+			w.expectFreed(a.Cache, "n", 0, "k")
 			a.invalidateTag(w.t, "t")
 			return a
 		}
@@ -56,7 +56,7 @@ func TestSweepFreesObsoleteEntries(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				w.source.set("k", strings.Repeat("v", 10_000))
-				w.expectSwept(outdate(w).Cache, "n", 1, "missing", "k")
+				w.expectFreed(outdate(w).Cache, "n", 1, "missing", "k")
 				if state := w.state("k"); state != "" {
 					t.Errorf("L1 holds state %q", state)
 				}
@@ -65,7 +65,7 @@ func TestSweepFreesObsoleteEntries(t *testing.T) {
 	}
 }
 
-func TestSweepKeepsWhatCanBeServed(t *testing.T) {
+func TestCleanupKeepsWhatCanBeServed(t *testing.T) {
 	t.Parallel()
 	bubble(t, func(w *world) {
 		c := w.chain(policy.Policy{}, anHourOfGrace)
@@ -73,18 +73,18 @@ func TestSweepKeepsWhatCanBeServed(t *testing.T) {
 		c.page.get(t, "k")
 		w.source.fail("page", errPageOrigin)
 		time.Sleep(time.Minute)
-		w.expectSwept(c.rate.Cache, "n", 1, "k") // only its identity is still needed
-		w.expectSwept(c.rate.Cache, "n", 0, "k")
+		w.expectFreed(c.rate.Cache, "n", 1, "k") // only its identity is still needed
+		w.expectFreed(c.rate.Cache, "n", 0, "k")
 		c.expectGrace(t, "old", cache.GraceError)
-		w.expectSwept(c.page.Cache, "page", 0, "k")
+		w.expectFreed(c.page.Cache, "page", 0, "k")
 		c.expectGrace(t, "old", cache.GraceError)
 
 		succeed(t, c.rate.Invalidate(ctx, "k"))
-		w.expectSwept(c.page.Cache, "page", 1, "k")
+		w.expectFreed(c.page.Cache, "page", 1, "k")
 	})
 }
 
-func TestSweepLeavesForeignDataAndRunningLoads(t *testing.T) {
+func TestCleanupLeavesForeignDataAndRunningLoads(t *testing.T) {
 	t.Parallel()
 	bubble(t, func(w *world) {
 		a := w.instance(tagged, func(o *cache.Options) { o.Policy.TTL, o.Policy.StaleWhileRevalidate = time.Second, time.Hour })
@@ -100,11 +100,11 @@ func TestSweepLeavesForeignDataAndRunningLoads(t *testing.T) {
 		a.get(t, "k")
 		synctest.Wait()
 		a.invalidateTag(t, "t")
-		w.expectSwept(a.Cache, "n", 0, "stored", "foreign", "set", "k")
+		w.expectFreed(a.Cache, "n", 0, "stored", "foreign", "set", "k")
 	})
 }
 
-func TestSweepDoesNotRemoveANewerValue(t *testing.T) {
+func TestCleanupDoesNotRemoveANewerValue(t *testing.T) {
 	t.Parallel()
 	bubble(t, func(w *world) {
 		a := w.instance(tagged)
@@ -113,12 +113,12 @@ func TestSweepDoesNotRemoveANewerValue(t *testing.T) {
 		a.invalidateTag(t, "t")
 		w.source.set("k", "new")
 		a.stage.stageAfter("witness", func() { w.instance(tagged).get(t, "k") })
-		w.expectSwept(a.Cache, "n", 0, "k")
+		w.expectFreed(a.Cache, "n", 0, "k")
 		a.expectFrom(t, "k", "new", cache.FromL1)
 	})
 }
 
-func TestSweepLeavesTheVersionAsAFloor(t *testing.T) {
+func TestCleanupLeavesTheVersionAsAFloor(t *testing.T) {
 	t.Parallel()
 	bubble(t, func(w *world) {
 		in := w.namespace("n")
@@ -128,7 +128,7 @@ func TestSweepLeavesTheVersionAsAFloor(t *testing.T) {
 		value := l1.Fill{State: entry.Value, TTL: time.Hour, Version: 7} // written without tags, so it is obsolete
 		_, err = in.PutIfNewer(ctx, "k", value, true, false)
 		succeed(t, err)
-		w.expectSwept(v, "n", 1, "k")
+		w.expectFreed(v, "n", 1, "k")
 		value.Version = 6
 		if current, err := in.PutIfNewer(ctx, "k", value, true, false); current != 7 || err != nil || w.state("k") != "T" {
 			t.Errorf("put of an older version: at %d, error %v, state %q", current, err, w.state("k"))

@@ -1,0 +1,64 @@
+package quota
+
+import (
+	"context"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// cleanupRest is the pause after a cleanup that freed nothing, as a multiple of the time that it took.
+// A namespace that is full of valid entries would otherwise lengthen every scan.
+const cleanupRest = 10
+
+// cleanup is the part of a scan that frees the dead entries of one namespace before they are measured.
+type cleanup struct {
+	quota *Quota
+	began time.Time
+	spent time.Duration
+	freed int
+	err   error
+}
+
+// beginCleanups returns the cleanups that are due, by namespace.
+func beginCleanups(quotas []*Quota) map[string]*cleanup {
+	cleanups := map[string]*cleanup{}
+	for _, q := range quotas {
+		if q.cleanupDue() {
+			cleanups[q.namespace] = &cleanup{quota: q, began: time.Now()}
+		}
+	}
+	return cleanups
+}
+
+// cleanupDue reports whether the namespace has used seven eighths of its quota, or was refused a write.
+func (q *Quota) cleanupDue() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	full := q.shared.used >= q.maxBytes-q.maxBytes/8 || q.refusedAt.After(q.cleanedAt)
+	return q.CleanUp != nil && full && time.Now().After(q.nextCleanup)
+}
+
+// page cleans up some keys. It does nothing if s is nil or has failed, and the scan goes on.
+func (s *cleanup) page(ctx context.Context, keys []string) {
+	if s == nil || s.err != nil {
+		return
+	}
+	began := time.Now()
+	freed, err := s.quota.CleanUp(ctx, keys)
+	s.spent, s.freed, s.err = s.spent+time.Since(began), s.freed+freed, err
+}
+
+func (m *Monitor) endCleanups(ctx context.Context, cleanups map[string]*cleanup) {
+	for namespace, s := range cleanups {
+		q := s.quota
+		q.mu.Lock()
+		if q.cleanedAt = s.began; s.freed == 0 {
+			q.nextCleanup = time.Now().Add(cleanupRest * s.spent)
+		}
+		q.mu.Unlock()
+		if s.err != nil && ctx.Err() == nil && !l1.Away(s.err) && m.failures.Due() {
+			m.Log.Warn("failed to free obsolete entries; they still count toward the quota", "namespace", namespace, "error", s.err)
+		}
+	}
+}
