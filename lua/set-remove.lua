@@ -8,12 +8,22 @@
 --   1 not-after   latest server time at which to begin, ms
 --   2 channel     to publish on; empty: the caller does
 --   3 frame       the invalidation message
---   4 ttl         ms; -1: never expires
---   * member
+--   4 ttl         ms; -1: never expires; a "p" before it: the members are packed
+--   * member      or, packed, one argument with length:member for each
 -- Replies
 --   late now           began after not-after; nothing was done
 --   changed now count  how many were there
 -- Keeps: I2 I4 I7 I8
+if string.sub(ARGV[4], 1, 1) == 'p' then
+  local packed, at = table.remove(ARGV), 1
+  ARGV[4] = string.sub(ARGV[4], 2)
+  while at <= #packed do
+    local colon = string.find(packed, ':', at, true)
+    at = colon + 1 + tonumber(string.sub(packed, at, colon - 1))
+    ARGV[#ARGV + 1] = string.sub(packed, colon + 1, at - 1)
+  end
+end
+
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
@@ -78,7 +80,7 @@ func (s Sets) ReadAll(ctx context.Context, keys []string, ask Ask) []Outcome {
 // Add adds members and sets the set's life anew; full is true, and nothing done, when
 // it would have more than most.
 func (s Sets) Add(ctx context.Context, key string, list []string, life time.Duration, most int) (changed int, full bool, err error) {
-	r, err := s.writeOne(ctx, script.SetAdd, key, append([]string{ttl(life), strconv.Itoa(most)}, list...)...)
+	r, err := s.writeOne(ctx, script.SetAdd, key, setArgs(list, life, strconv.Itoa(most))...)
 	if err != nil || r.Tag == script.TagFull {
 		return 0, err == nil, err
 	}
@@ -87,7 +89,7 @@ func (s Sets) Add(ctx context.Context, key string, list []string, life time.Dura
 
 // Remove removes members and sets the life of what is left anew.
 func (s Sets) Remove(ctx context.Context, key string, list []string, life time.Duration) (changed int, err error) {
-	r, err := s.writeOne(ctx, script.SetRemove, key, append([]string{ttl(life)}, list...)...)
+	r, err := s.writeOne(ctx, script.SetRemove, key, setArgs(list, life)...)
 	if err != nil {
 		return 0, err
 	}
@@ -96,8 +98,25 @@ func (s Sets) Remove(ctx context.Context, key string, list []string, life time.D
 
 // Replace makes a set of exactly these members, of which there is one at least.
 func (s Sets) Replace(ctx context.Context, key string, list []string, life time.Duration) error {
-	_, err := s.writeOne(ctx, script.SetReplace, key, append([]string{ttl(life)}, list...)...)
+	_, err := s.writeOne(ctx, script.SetReplace, key, setArgs(list, life)...)
 	return err
+}
+
+// maxMemberArgs is the most members that are sent as separate arguments. Some services limit the
+// arguments of a command, ElastiCache Serverless to 3,999.
+const maxMemberArgs = 1000
+
+// setArgs returns the arguments of a script that changes a set: the TTL, options and members.
+func setArgs(list []string, life time.Duration, options ...string) []string {
+	if len(list) <= maxMemberArgs {
+		return slices.Concat([]string{ttl(life)}, options, list)
+	}
+	var packed strings.Builder
+	for _, member := range list {
+		packed.WriteString(strconv.Itoa(len(member)) + ":")
+		packed.WriteString(member)
+	}
+	return slices.Concat([]string{"p" + ttl(life)}, options, []string{packed.String()})
 }
 
 // Contains asks Redis for one member of a set that is too big to copy.
