@@ -80,7 +80,8 @@ func TestRejectedPrivateChannelFallsBackToTheSharedPulse(t *testing.T) {
 	}
 	private, _ := client.PulseChannel()
 	awaitPulse(private)
-	server.Do(t, "ACL", "SETUSER", "default", "resetchannels", "&"+own.Channel()) // which closes the subscriber's connection
+	server.Do(t, "ACL", "SETUSER", "default", "resetchannels", "&"+own.Channel())
+	server.Do(t, "CLIENT", "KILL", "TYPE", "pubsub") // Redis 6.2 leaves the subscriber connected
 	awaitPulse(own.Channel())
 	(&world{T: t}).want(r, confirmed...)
 }

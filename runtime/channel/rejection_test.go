@@ -50,6 +50,7 @@ func TestErrReportsARejectedSubscription(t *testing.T) {
 		}
 	}
 	server.Do(t, "ACL", "SETUSER", "default", "resetchannels")
+	server.Do(t, "CLIENT", "KILL", "TYPE", "pubsub") // Redis 6.2 leaves the subscriber connected
 	await("NOPERM", func(err error) bool { return err != nil && strings.Contains(err.Error(), "NOPERM") })
 	server.Do(t, "ACL", "SETUSER", "default", "allchannels")
 	await("nil", func(err error) bool { return err == nil })

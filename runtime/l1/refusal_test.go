@@ -1,6 +1,7 @@
 package l1
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -41,8 +42,9 @@ func TestNewConnectionsReadWhileWritesAreRefused(t *testing.T) {
 
 func TestReplicaThatCannotPersistIsNotAPrimary(t *testing.T) {
 	t.Parallel()
-	replica := redistest.StartReplica(t, redistest.Start(t))
+	replica := redistest.Start(t)
 	replica.FailSnapshots(t)
+	replica.Do(t, "REPLICAOF", "127.0.0.1", strconv.Itoa(redistest.FreePort(t)))
 	c, _ := openAt(t, Options{}, replica.Addr)
 	if got := Trouble(c.Probe(ctx)); c.redis.Conn() != nil || !strings.Contains(got, "READONLY") {
 		t.Errorf("connected: %t, reason %q; want no connection and READONLY", c.redis.Conn() != nil, got)

@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/redistest"
@@ -257,6 +258,9 @@ func (r *reading) want(value string) cache.Lookup {
 func (i *node) sent() []string {
 	var verbs []string
 	for _, c := range i.wire.Sent() {
+		if isHeartbeat(c) {
+			continue
+		}
 		switch name := strings.ToUpper(c.Words[0]); name {
 		case "HELLO", "CLIENT", "PING", "SUBSCRIBE", "UNSUBSCRIBE", "SCRIPT":
 		case "EVALSHA", "EVAL":
@@ -266,6 +270,17 @@ func (i *node) sent() []string {
 		}
 	}
 	return verbs
+}
+
+// isHeartbeat reports whether the heartbeat timer sends c: an announcement, or the test of the
+// permission to publish. On a real server, it can fire at any point of a test.
+func isHeartbeat(c wire.Command) bool {
+	if c.Is("PUBLISH") {
+		f, err := frame.Decode(c.Words[2])
+		return err == nil && f.Announcement != nil
+	}
+	s, ours := c.Script()
+	return ours && s.Verb == "probe"
 }
 
 // sends checks what an instance sends while do runs, in order, joined by
