@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/runtime/audit"
@@ -17,6 +18,10 @@ const (
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
 )
+
+// channelsPerRequest keeps commands within the argument limits of managed services. That of
+// ElastiCache Serverless is 3,999.
+const channelsPerRequest = 1000
 
 // run keeps a connection until ctx ends.
 func (s *Subscriber) run(ctx context.Context) {
@@ -136,19 +141,21 @@ func (l *link) follow(ctx context.Context, wanted map[string]*subscription) erro
 		}
 	}
 	l.asked = wanted
-	if len(come) > 0 {
-		if err := l.subscribe(ctx, come); err != nil {
+	for channels := range slices.Chunk(come, channelsPerRequest) {
+		if err := l.subscribe(ctx, channels); err != nil {
 			return err
 		}
 	}
-	if len(gone) > 0 {
-		return l.unsubscribe(ctx, gone)
+	for channels := range slices.Chunk(gone, channelsPerRequest) {
+		if err := l.unsubscribe(ctx, channels); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // unsubscribe leaves channels, or postpones that to the next heartbeat while the server rejects
-// PING. rueidis follows each UNSUBSCRIBE with a PING and panics if it is answered with MISCONF.
+// PING, which would cost the connection (see unsubscribeGuard).
 func (l *link) unsubscribe(ctx context.Context, channels []string) error {
 	err := l.ping(ctx)
 	if said(err) {
@@ -160,7 +167,9 @@ func (l *link) unsubscribe(ctx context.Context, channels []string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(l.do(ctx, l.verbs.unsubscribe(l.conn.B(), channels)...)...)
+	commands := l.verbs.unsubscribe(l.conn.B(), channels)
+	errs := l.do(ctx, append(commands, unsubscribeGuard(l.conn.B()))...)
+	return errors.Join(errs[:len(commands)]...)
 }
 
 func (l *link) ping(ctx context.Context) error { return l.do(ctx, l.conn.B().Ping().Build())[0] }

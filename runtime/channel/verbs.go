@@ -39,3 +39,17 @@ func each(channels []string, command func(string) rueidis.Completed) []rueidis.C
 	}
 	return commands
 }
+
+// unsubscribeGuard returns the command that must follow UNSUBSCRIBE in its pipeline. Its result is
+// meaningless.
+//
+// rueidis follows each UNSUBSCRIBE with a PING. If that gets an unexpected error, such as MISCONF,
+// rueidis keeps waiting for the PONG and panics at the next reply, even the one to its own PING in
+// Close. It accepts an error that quotes 'ping' instead, so the guard is an unknown command of that
+// name. Its reply is then swallowed, the pipeline times out, and the connection can be closed
+// safely. It is built as a SUBSCRIBE, because with RESP2 only those share the connection.
+func unsubscribeGuard(b rueidis.Builder) rueidis.Completed {
+	guard := b.Subscribe().Channel("").Build()
+	guard.Commands()[0] = "'ping'"
+	return guard
+}

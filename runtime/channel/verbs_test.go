@@ -1,0 +1,84 @@
+package channel
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+// worldBehindProxy is a world whose subscriber reaches the server through redistest.Server.Proxy.
+func worldBehindProxy(t *testing.T, o Options, server *redistest.Server, reject func(command []string) string) *world {
+	dial := func(ctx context.Context, _ string, d *net.Dialer) (net.Conn, error) {
+		return d.DialContext(ctx, "tcp", server.Addr)
+	}
+	return newWorld(t, o, nil, l1.Options{Addresses: []string{server.Proxy(t, reject)}, CommandTimeout: 20 * time.Second}, dial)
+}
+
+func TestPingIsRejectedFromTheMomentOfAnUnsubscribe(t *testing.T) {
+	t.Parallel()
+	for _, protocol := range []string{"2", "3"} {
+		t.Run("RESP"+protocol, func(t *testing.T) {
+			t.Parallel()
+			server := redistest.Start(t)
+			var seen atomic.Bool
+			held, release := make(chan struct{}), make(chan struct{})
+			w := worldBehindProxy(t, Options{Heartbeat: time.Hour, Timeout: 3 * time.Second}, server, func(command []string) string {
+				if command[0] == "HELLO" && command[1] > protocol {
+					return "NOPROTO unsupported protocol version"
+				}
+				if command[0] == "UNSUBSCRIBE" && !seen.Swap(true) {
+					close(held)
+					<-release
+				}
+				return ""
+			})
+			kept := w.add("kept")
+			w.add("removed")
+			w.want(kept, confirmed...)
+
+			w.feed.Remove("removed", node)
+			<-held
+			server.FailSnapshots(t)
+			close(release)
+
+			w.want(kept, slices.Concat(lost, confirmed)...)
+			w.publish("kept", keys("k"))
+			w.want(kept, "changed k")
+		})
+	}
+}
+
+func TestManyChannelsStayWithinAnArgumentLimit(t *testing.T) {
+	t.Parallel()
+	const channels, limit = 4100, 3999
+	server := redistest.Start(t)
+	w := worldBehindProxy(t, Options{Heartbeat: time.Hour, Timeout: 20 * time.Second}, server, func(command []string) string {
+		if len(command) > limit {
+			t.Errorf("%s has %d arguments", command[0], len(command))
+		}
+		return ""
+	})
+	kept := w.add("kept")
+	w.want(kept, confirmed...)
+	change := func(apply func(channel string)) { // all in one step, as after a reconnect
+		w.feed.mu.Lock()
+		defer w.feed.mu.Unlock()
+		for i := range channels {
+			apply("c" + strconv.Itoa(i))
+		}
+		signal(w.feed.changed)
+	}
+	change(func(channel string) { w.feed.placeLocked(channel, newSubscription(node, ignore{})) })
+	server.Await(t, "*"+strconv.Itoa(channels)+"\r\n", "PUBSUB", "CHANNELS", "c[0-9]*")
+	change(func(channel string) { delete(w.feed.channels, channel) })
+	server.Await(t, "*0\r\n", "PUBSUB", "CHANNELS", "c[0-9]*")
+	w.publish("kept", keys("k"))
+	w.want(kept, "changed k")
+}
