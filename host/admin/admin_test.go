@@ -23,6 +23,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/explain"
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -274,6 +275,7 @@ func TestFailures(t *testing.T) {
 		{"reload", &admin.RefusedError{Faults: []problem.Fault{fault}}, "422 config-invalid", `"errors":[{"file":"c.yaml","line":3,"column":5,"path":"ttl","message":"no unit"}]`},
 		{"reload", &admin.RefusedError{Restart: true, Faults: []problem.Fault{fault}}, "422 restart-required", `"errors":[{`},
 		{"reload", errors.New("password=hunter2"), "500 internal", ""},
+		{"namespaces/users/invalidate-all", &cache.ReadError{Err: l1.ErrDown}, "503 l1-unavailable", "reading from Redis failed: Redis is not responding; 5 entries"},
 		{"namespaces/users/invalidate-all", &cache.WriteError{Op: "invalidate", Err: errors.New("dial 10.0.0.1")}, "503 write-failed", "5 entries were invalidated before the failure"},
 	} {
 		f := newFake()

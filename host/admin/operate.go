@@ -14,6 +14,8 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/units"
 )
 
@@ -125,6 +127,9 @@ func (c *call) invalidateAll() *problem.Problem {
 	n, err := c.space.Derived.InvalidateEverything(c.r.Context())
 	if err != nil {
 		p := problem.Of(c.r.Context(), err)
+		if _, scanFailed := errors.AsType[*cache.ReadError](err); scanFailed {
+			p.Detail += ": " + l1.Trouble(err)
+		}
 		p.Detail = fmt.Sprintf("%s; %d entries were invalidated before the failure", p.Detail, n)
 		return p
 	}

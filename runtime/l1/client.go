@@ -84,6 +84,7 @@ const DefaultKeyPrefix = "cocache:"
 type Client struct {
 	opts        Options
 	redis       *transport.Client
+	scanner     *transport.Scanner
 	broadcaster *broadcast.Broadcaster
 	orphans     *orphan.Releaser
 	recent      *failover.Memory // nil if the server cannot fail over
@@ -129,6 +130,7 @@ func Open(opts Options) *Client {
 		o.OnFailure = func(kind string) { opts.Observer.Failed(Fault(kind)) }
 	}
 	c.redis = transport.Open(o)
+	c.scanner = transport.NewScanner(c.redis)
 	c.broadcaster = broadcast.Start(c.redis, c.broadcastOptions())
 	c.orphans = &orphan.Releaser{Client: c.redis, Timeout: opts.CommandTimeout}
 	c.monitorFailovers()

@@ -2,10 +2,11 @@ package l1
 
 import "context"
 
-// EachKey hands out the keys that the namespace has in Redis, some at a time, until
-// visit fails or ctx ends. Those that are there all the time come at least once; visit may
-// remove them. In a cluster one whose slot moves meanwhile may be missed, and a master that
-// does not answer is an error once the others are done.
+// EachKey calls visit with pages of the keys that the namespace has in Redis, until visit fails or
+// ctx ends. visit may remove them. If EachKey returns nil, every key that existed throughout came
+// at least once, also during a slot migration or a failover. A primary that does not respond is an
+// error once the others are done. Concurrent calls on one Client share scans, so a slow visit
+// delays the other callers.
 func (n *Namespace) EachKey(ctx context.Context, visit func(keys []string) error) error {
-	return n.client.redis.Scan(ctx, n.prefix, visit)
+	return n.client.scanner.Scan(ctx, n.prefix, visit)
 }

@@ -275,31 +275,66 @@ const keysPerMove = 100
 // Move gives a slot with its keys to another master, while both serve it.
 func (c *Cluster) Move(t testing.TB, slot int, to *Server) {
 	t.Helper()
-	from, name := c.Owner(t, slot), strconv.Itoa(slot)
-	if from == to {
-		return
+	if c.Owner(t, slot) != to {
+		m := c.OpenMigration(t, slot, to)
+		m.MoveKeys(t)
+		m.Finish(t)
 	}
-	done := func(s *Server, args ...string) {
-		t.Helper()
-		if reply := s.Do(t, args...); !strings.HasPrefix(reply, "+") {
-			t.Fatalf("%.100q: %s", args, reply)
-		}
-	}
-	done(to, "CLUSTER", "SETSLOT", name, "IMPORTING", c.id(from))
-	done(from, "CLUSTER", "SETSLOT", name, "MIGRATING", c.id(to))
+}
+
+// Migration is a slot on its way to another primary.
+type Migration struct {
+	cluster  *Cluster
+	slot     string
+	from, to *Server
+}
+
+// OpenMigration starts to migrate a slot. It moves no keys.
+func (c *Cluster) OpenMigration(t testing.TB, slot int, to *Server) Migration {
+	t.Helper()
+	m := Migration{c, strconv.Itoa(slot), c.Owner(t, slot), to}
+	to.must(t, "CLUSTER", "SETSLOT", m.slot, "IMPORTING", c.id(m.from))
+	m.from.must(t, "CLUSTER", "SETSLOT", m.slot, "MIGRATING", c.id(to))
+	return m
+}
+
+// MoveKeys moves all keys of the slot and leaves the migration open.
+func (m Migration) MoveKeys(t testing.TB) {
+	t.Helper()
 	for deadline := time.Now().Add(soon); ; {
-		keys := items(from.Do(t, "CLUSTER", "GETKEYSINSLOT", name, strconv.Itoa(keysPerMove)))
+		keys := items(m.from.Do(t, "CLUSTER", "GETKEYSINSLOT", m.slot, strconv.Itoa(keysPerMove)))
 		if len(keys) == 0 {
-			break
+			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("slot %d does not get empty: %.200q", slot, keys)
+			t.Fatalf("slot %s does not get empty: %.200q", m.slot, keys)
 		}
-		done(from, append([]string{"MIGRATE", "127.0.0.1", strconv.Itoa(to.port()), "", "0", "5000", "KEYS"}, keys...)...)
+		m.from.must(t, append([]string{"MIGRATE", "127.0.0.1", strconv.Itoa(m.to.port()), "", "0", "5000", "KEYS"}, keys...)...)
 	}
-	done(to, "CLUSTER", "SETSLOT", name, "NODE", c.id(to)) // first, or there is a moment without an owner
-	done(from, "CLUSTER", "SETSLOT", name, "NODE", c.id(to))
-	c.Await(t) // who takes the next slot before he has heard of this one may lose it, with its keys
+}
+
+// Finish gives the slot to its new primary.
+func (m Migration) Finish(t testing.TB) {
+	t.Helper()
+	id := m.cluster.id(m.to)
+	m.to.must(t, "CLUSTER", "SETSLOT", m.slot, "NODE", id) // first, or there is a moment without an owner
+	m.from.must(t, "CLUSTER", "SETSLOT", m.slot, "NODE", id)
+	m.cluster.Await(t) // who takes the next slot before he has heard of this one may lose it, with its keys
+}
+
+// Abort closes a migration that has moved no keys.
+func (m Migration) Abort(t testing.TB) {
+	t.Helper()
+	m.from.must(t, "CLUSTER", "SETSLOT", m.slot, "STABLE")
+	m.to.must(t, "CLUSTER", "SETSLOT", m.slot, "STABLE")
+}
+
+// must runs a command that has a status reply.
+func (s *Server) must(t testing.TB, args ...string) {
+	t.Helper()
+	if reply := s.Do(t, args...); !strings.HasPrefix(reply, "+") {
+		t.Fatalf("%.100q: %s", args, reply)
+	}
 }
 
 func (c *Cluster) id(s *Server) string { return c.ids[slices.Index(c.Servers, s)] }

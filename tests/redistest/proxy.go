@@ -2,6 +2,7 @@ package redistest
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -16,6 +17,20 @@ import (
 // "" to let it through. Arguments that contain line breaks are not split correctly.
 func (s *Server) Proxy(t testing.TB, reject func(command []string) string) string {
 	t.Helper()
+	return s.RewritingProxy(t, func(command []string) []string {
+		if reject == nil {
+			return nil
+		}
+		if reply := reject(command); reply != "" { // the server echoes it, which keeps replies in order
+			return []string{"EVAL", "return {err=ARGV[1]}", "0", reply}
+		}
+		return nil
+	})
+}
+
+// RewritingProxy is Proxy with a function that returns a replacement for each command, or nil.
+func (s *Server) RewritingProxy(t testing.TB, rewrite func(command []string) []string) string {
+	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -27,7 +42,7 @@ func (s *Server) Proxy(t testing.TB, reject func(command []string) string) strin
 			if err != nil {
 				return
 			}
-			running.Go(func() { s.forward(client, reject) })
+			running.Go(func() { s.forward(client, rewrite) })
 		}
 	})
 	t.Cleanup(func() {
@@ -38,7 +53,7 @@ func (s *Server) Proxy(t testing.TB, reject func(command []string) string) strin
 }
 
 // forward relays one connection until either side closes it.
-func (s *Server) forward(client net.Conn, reject func([]string) string) {
+func (s *Server) forward(client net.Conn, rewrite func([]string) []string) {
 	server, err := net.Dial("tcp", s.Addr)
 	if err != nil {
 		_ = client.Close()
@@ -56,13 +71,14 @@ func (s *Server) forward(client net.Conn, reject func([]string) string) {
 		if err != nil {
 			return
 		}
-		if reject != nil {
-			var command []string
-			for i, lines := 2, strings.Split(raw, "\r\n"); i < len(lines); i += 2 {
-				command = append(command, lines[i])
-			}
-			if reply := reject(command); reply != "" { // the server echoes it, which keeps replies in order
-				raw = `EVAL "return {err=ARGV[1]}" 0 "` + reply + "\"\r\n"
+		var command []string
+		for i, lines := 2, strings.Split(raw, "\r\n"); i < len(lines); i += 2 {
+			command = append(command, lines[i])
+		}
+		if replacement := rewrite(command); replacement != nil {
+			raw = fmt.Sprintf("*%d\r\n", len(replacement))
+			for _, arg := range replacement {
+				raw += fmt.Sprintf("$%d\r\n%s\r\n", len(arg), arg)
 			}
 		}
 		if _, err := io.WriteString(server, raw); err != nil {

@@ -139,7 +139,7 @@ func Describe(err error) string {
 	if errors.As(err, new(EvictionError)) {
 		return "the Redis maxmemory-policy can evict store data"
 	}
-	for _, known := range []error{ErrNoPrimary, ErrSlotsDown, ErrNotCluster, ErrClusterNode} {
+	for _, known := range []error{ErrNoPrimary, ErrSlotsDown, ErrNotCluster, ErrClusterNode, ErrScanInterrupted, ErrSlotsMoving} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}

@@ -22,6 +22,9 @@ var (
 	ErrClusterNode = errors.New("the Redis server is a cluster node, but the connection is not in cluster mode: " +
 		"use mode: cluster or auto, and allow CLUSTER SLOTS and CLUSTER SHARDS in the ACL")
 
+	ErrScanInterrupted = errors.New("the connection to Redis was replaced during the scan; repeat the request")
+	ErrSlotsMoving     = errors.New("some Redis Cluster slots kept moving during the scan; repeat the request when the migration has ended")
+
 	errAbandoned = errors.New("not sent")
 )
 

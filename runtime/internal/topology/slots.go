@@ -34,13 +34,19 @@ func Slot(name string) int {
 }
 
 // KeyIn returns a key in the given slot. It starts with prefix, which must not contain braces.
-func KeyIn(slot int, prefix string) string {
-	for n := 0; ; n++ {
-		if tag := "{" + strconv.Itoa(n) + "}"; Slot(tag) == slot {
-			return prefix + tag
+func KeyIn(slot int, prefix string) string { return prefix + "{" + slotTags()[slot] + "}" }
+
+// slotTags returns a hash tag for each slot.
+var slotTags = sync.OnceValue(func() *[SlotCount]string {
+	tags := new([SlotCount]string)
+	for n, missing := 0, SlotCount; missing > 0; n++ {
+		if tag := strconv.Itoa(n); tags[Slot(tag)] == "" {
+			tags[Slot(tag)] = tag
+			missing--
 		}
 	}
-}
+	return tags
+})
 
 // SlotRange is an inclusive range of slots and the host:port of their primary.
 type SlotRange struct {

@@ -2,10 +2,9 @@ package transport
 
 import (
 	"context"
-	"errors"
+	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/redis/rueidis"
 )
 
@@ -55,57 +54,55 @@ func (c *Client) ScanSet(ctx context.Context, key string, cursor uint64, count i
 	return page.Elements, page.Cursor, nil
 }
 
-// Scan calls visit with pages of the keys that start with prefix, with the prefix removed. In a
-// cluster, an unreachable primary is reported after the others have been scanned.
+// Scan calls visit with pages of the keys that start with prefix, with the prefix removed. It walks
+// each primary once, so a migration or a failover can make it miss or repeat keys. Use a Scanner if
+// no key may be missed.
 func (c *Client) Scan(ctx context.Context, prefix string, visit func(keys []string) error) error {
-	conn, err := c.Usable(ctx)
+	nodes, err := c.primaries(ctx)
 	if err != nil {
 		return c.wrap("scan", err)
 	}
-	if !conn.Cluster {
-		return c.scanNode(ctx, conn, prefix, visit)
-	}
-	// rueidis lists a new primary only after a command has been routed to it.
-	_, probes, err := c.probePrimaries(ctx, conn, primaryScript)
-	if err != nil {
-		return c.wrap("scan", err)
-	}
-	var incomplete error
-	for primary, p := range probes {
-		if node := conn.Nodes()[primary]; node == nil || isOutage(p.err) {
-			incomplete = c.wrap("scan", errors.Join(rediserr.ErrSlotsDown, p.err))
-		} else if err := c.scanNode(ctx, node, prefix, visit); err != nil {
+	for _, node := range nodes {
+		if err := c.scanNode(ctx, node, prefix, func(names []string) error { return visit(trimPrefix(names, prefix)) }); err != nil {
 			return err
-		}
-	}
-	return incomplete
-}
-
-func (c *Client) scanNode(ctx context.Context, node rueidis.Client, prefix string, visit func(keys []string) error) error {
-	pattern := globEscaper.Replace(prefix) + "*"
-	for cursor, more := uint64(0), true; more; more = cursor != 0 {
-		reply, err := c.query(ctx, "scan", func(ctx context.Context, _ *Conn) rueidis.RedisResult {
-			return node.Do(ctx, node.B().Scan().Cursor(cursor).Match(pattern).Count(scanCount).Build())
-		})
-		if err != nil {
-			return err
-		}
-		page, err := reply.AsScanEntry()
-		if err != nil {
-			return c.wrap("scan", err)
-		}
-		cursor = page.Cursor
-		var keys []string
-		for _, name := range page.Elements {
-			if key, ok := strings.CutPrefix(name, prefix); ok {
-				keys = append(keys, key)
-			}
-		}
-		if len(keys) > 0 {
-			if err := visit(keys); err != nil {
-				return err
-			}
 		}
 	}
 	return nil
+}
+
+// scanNode calls visit with pages of the whole names of one server's keys that start with prefix.
+func (c *Client) scanNode(ctx context.Context, node rueidis.Client, prefix string, visit func(names []string) error) error {
+	for cursor, more := uint64(0), true; more; more = cursor != 0 {
+		names, next, err := c.scanOnce(ctx, node, prefix, cursor, scanCount)
+		if err == nil && len(names) > 0 {
+			err = visit(names)
+		}
+		if err != nil {
+			return err
+		}
+		cursor = next
+	}
+	return nil
+}
+
+// scanOnce sends one SCAN and returns whole key names.
+func (c *Client) scanOnce(ctx context.Context, node rueidis.Client, prefix string, cursor uint64, count int) (names []string, next uint64, err error) {
+	reply, err := c.query(ctx, "scan", func(ctx context.Context, _ *Conn) rueidis.RedisResult {
+		return node.Do(ctx, node.B().Scan().Cursor(cursor).Match(globEscaper.Replace(prefix)+"*").Count(int64(count)).Build())
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	page, err := reply.AsScanEntry()
+	if err != nil {
+		return nil, 0, c.wrap("scan", err)
+	}
+	return slices.DeleteFunc(page.Elements, func(name string) bool { return !strings.HasPrefix(name, prefix) }), page.Cursor, nil
+}
+
+func trimPrefix(names []string, prefix string) []string {
+	for i, name := range names {
+		names[i] = name[len(prefix):]
+	}
+	return names
 }

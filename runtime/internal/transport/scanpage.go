@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"slices"
-	"strings"
 
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/topology"
@@ -22,8 +20,8 @@ const (
 	positionBits = 44
 
 	// byHash marks the cursors of a server that ignores COUNT and returns all keys at once, as the
-	// embedded store does. The position is then the lowest key hash that is still to be returned,
-	// which unlike an offset stays valid when keys are deleted.
+	// embedded store does, or whose own cursors exceed positionBits. The position is then the lowest
+	// key hash that is still to be returned, which unlike an offset stays valid when keys are deleted.
 	byHash = 1<<nodeBits - 1
 )
 
@@ -40,15 +38,7 @@ type PageRequest struct {
 func (c *Client) ScanPage(ctx context.Context, r PageRequest) (keys []string, next uint64, err error) {
 	index, position := r.Cursor&byHash, r.Cursor>>nodeBits
 	if index == byHash {
-		err := c.Scan(ctx, r.Prefix, func(page []string) error {
-			keys = append(keys, page...)
-			return nil
-		})
-		if err != nil {
-			return nil, 0, err
-		}
-		keys, next = pageByHash(keys, position, r.Limit)
-		return keys, next, nil
+		return c.scanByHash(ctx, r, position)
 	}
 	nodes, err := c.primaries(ctx)
 	if err != nil {
@@ -59,11 +49,12 @@ func (c *Client) ScanPage(ctx context.Context, r PageRequest) (keys []string, ne
 	}
 	count := max(min(r.Count, r.Limit/2), 1) // Redis completes its last bucket, so it can exceed COUNT
 	keys, position, err = c.scanOnce(ctx, nodes[index], r.Prefix, position, count)
+	keys = trimPrefix(keys, r.Prefix)
 	switch {
 	case err != nil:
 		return nil, 0, err
 	case position>>positionBits != 0:
-		return nil, 0, c.wrap("scan", fmt.Errorf("the server's cursor %d exceeds %d bits", position, positionBits))
+		return c.scanByHash(ctx, r, 0)
 	case position != 0:
 		return keys, position<<nodeBits | index, nil
 	case index+1 < uint64(len(nodes)):
@@ -74,23 +65,19 @@ func (c *Client) ScanPage(ctx context.Context, r PageRequest) (keys []string, ne
 	return keys, next, nil
 }
 
-func (c *Client) scanOnce(ctx context.Context, node rueidis.Client, prefix string, cursor uint64, count int) (keys []string, next uint64, err error) {
-	reply, err := c.query(ctx, "scan", func(ctx context.Context, _ *Conn) rueidis.RedisResult {
-		return node.Do(ctx, node.B().Scan().Cursor(cursor).Match(globEscaper.Replace(prefix)+"*").Count(int64(count)).Build())
+// scanByHash scans all keys to return the page that starts at a hash.
+func (c *Client) scanByHash(ctx context.Context, r PageRequest, from uint64) (keys []string, next uint64, err error) {
+	err = c.Scan(ctx, r.Prefix, func(page []string) error {
+		var rest uint64
+		if keys, rest = pageByHash(append(keys, page...), from, r.Limit); rest != 0 && (next == 0 || rest < next) {
+			next = rest
+		}
+		return nil
 	})
 	if err != nil {
 		return nil, 0, err
 	}
-	page, err := reply.AsScanEntry()
-	if err != nil {
-		return nil, 0, c.wrap("scan", err)
-	}
-	for _, name := range page.Elements {
-		if key, ok := strings.CutPrefix(name, prefix); ok {
-			keys = append(keys, key)
-		}
-	}
-	return keys, page.Cursor, nil
+	return keys, next, nil
 }
 
 // primaries returns a client for each primary, in the order of their first slots.
@@ -106,20 +93,16 @@ func (c *Client) primaries(ctx context.Context) ([]rueidis.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	slices.SortFunc(slots, func(a, b topology.SlotRange) int { return cmp.Compare(a.First, b.First) })
 	var nodes []rueidis.Client
-	known, seen := conn.Nodes(), map[string]bool{}
-	for _, r := range slots {
-		if seen[r.Primary] {
-			continue
-		}
-		if known[r.Primary] == nil { // rueidis lists a new primary only after a command has been routed to it
+	known := conn.Nodes()
+	for _, primary := range slots.Primaries() {
+		if known[primary] == nil { // rueidis lists a new primary only after a command has been routed to it
 			_, _, err := c.probePrimaries(ctx, conn, primaryScript)
-			if known = conn.Nodes(); known[r.Primary] == nil {
+			if known = conn.Nodes(); known[primary] == nil {
 				return nil, errors.Join(rediserr.ErrSlotsDown, err)
 			}
 		}
-		nodes, seen[r.Primary] = append(nodes, known[r.Primary]), true
+		nodes = append(nodes, known[primary])
 	}
 	return nodes, nil
 }
