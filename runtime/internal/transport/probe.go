@@ -14,10 +14,13 @@ import (
 
 const (
 	// primaryScript returns the time. It fails on a replica, but not on a primary that is full or
-	// refuses writes. In a script, READONLY takes precedence over NOREPLICAS and MISCONF.
+	// refuses writes. Only a primary answers NOREPLICAS, but a Valkey replica can answer MISCONF.
 	primaryScript = `local t, r = redis.call('TIME'), redis.pcall('DEL', KEYS[1]) ` +
-		`if type(r) == 'table' and not r.err:find('NOREPLICAS') and not r.err:find('MISCONF') then return r end ` +
-		`return {t[1], t[2]}`
+		`if type(r) == 'table' and not r.err:find('NOREPLICAS') then ` +
+		`local info = r.err:find('MISCONF') and redis.pcall('INFO', 'replication') ` +
+		`if type(info) ~= 'string' then return r end ` +
+		`if not info:find('role:master') then return redis.error_reply('READONLY the server is a replica') end ` +
+		`end return {t[1], t[2]}`
 	// writeScript returns the time. It also fails on a full server.
 	writeScript = `local t = redis.call('TIME') redis.call('SET', KEYS[1], '', 'PX', 1000) return {t[1], t[2]}`
 	// refreshScript makes rueidis reload its slot map, which it does not do after a timeout.
