@@ -1,11 +1,13 @@
 package cdc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -80,15 +82,26 @@ func (c changes) size() (bytes int) {
 	return bytes
 }
 
-// invalidate returns nil only if Redis has applied all changes.
+// invalidate returns nil only if Redis has applied all changes. Sweeps run concurrently, so that
+// they share their scans of Redis.
 func (c *Consumer) invalidate(ctx context.Context, all changes) error {
-	for _, namespace := range slices.Sorted(maps.Keys(all)) {
-		err := c.caches(namespace, func(to Cache) error { return c.invalidateIn(ctx, to, namespace, all[namespace]) })
-		if err != nil {
-			return fmt.Errorf("invalidate in namespace %s: %w", namespace, err)
+	namespaces := slices.Sorted(maps.Keys(all))
+	errs := make([]error, len(namespaces))
+	var sweeps sync.WaitGroup
+	for i, namespace := range namespaces {
+		apply := func() {
+			if err := c.caches(namespace, func(to Cache) error { return c.invalidateIn(ctx, to, namespace, all[namespace]) }); err != nil {
+				errs[i] = fmt.Errorf("invalidate in namespace %s: %w", namespace, err)
+			}
+		}
+		if all[namespace].sweep != "" {
+			sweeps.Go(apply)
+		} else if apply(); errs[i] != nil {
+			break
 		}
 	}
-	return nil
+	sweeps.Wait()
+	return cmp.Or(errs...)
 }
 
 func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string, in *invalidations) error {
