@@ -59,19 +59,15 @@ func TestMaxLagBypassesBothTiers(t *testing.T) {
 	})
 }
 
-// After many hits in Redis, reads take the path without a script.
 func TestMaxLagFailsReads(t *testing.T) {
 	bubble(t, func(w *world) {
 		lenient, strict := new(cache.Watermark), new(cache.Watermark)
 		lenient.Advance(time.Now())
 		strict.Advance(time.Now())
-		a := w.instance(limitedBy(cache.LagLimit{Source: "first", Watermark: lenient, Max: time.Second},
+		a := w.instance(glancing, limitedBy(cache.LagLimit{Source: "first", Watermark: lenient, Max: time.Second},
 			cache.LagLimit{Source: "second", Watermark: strict, Max: maxLag, Fail: true}))
 		w.source.set("k", "v1")
-		for range 100 {
-			a.get(t, "k")
-			a.ClearLocal()
-		}
+		a.get(t, "k")
 		time.Sleep(maxLag + time.Millisecond)
 		_, err := a.Get(ctx, "k")
 		_, peekErr := a.Peek(ctx, "k")

@@ -81,9 +81,6 @@ func TestUnusualDatabases(t *testing.T) {
 	})
 
 	t.Run("failing row filter", func(t *testing.T) {
-		if server.Version(t) < 15 {
-			t.Skip("row filters need PostgreSQL 15")
-		}
 		f := newFixture(t, server, usersTable+"create publication pub for table marks, users where (1 / id >= 0)", usersByID)
 		f.start()
 		f.exec("insert into users values (0)")
