@@ -148,6 +148,23 @@ func TestGracePeriodSurvivesASlowRenewal(t *testing.T) {
 	}
 }
 
+func TestLoadThatOutlastsItsInputKeepsAGracePeriod(t *testing.T) {
+	t.Parallel()
+	bubble(t, func(w *world) {
+		c := w.chain(policy.Policy{}, policy.Policy{StaleWhileRevalidate: time.Hour})
+		w.source.set("k", "old")
+		c.page.get(t, "k")
+		w.source.set("k", "new")
+		for _, value := range []string{"old", "new"} {
+			time.Sleep(time.Minute)
+			release := w.source.hold("page")
+			c.expectGrace(t, value, cache.GraceRevalidating)
+			time.Sleep(2 * rateTTL)
+			release()
+		}
+	})
+}
+
 func TestRefreshedInputExpiresItsDependents(t *testing.T) {
 	t.Parallel()
 	bubble(t, func(w *world) {

@@ -39,26 +39,26 @@ func (q *Quota) cleanupDue() bool {
 	return q.CleanUp != nil && full && time.Now().After(q.nextCleanup)
 }
 
-// page cleans up some keys. It does nothing if s is nil or has failed, and the scan goes on.
-func (s *cleanup) page(ctx context.Context, keys []string) {
-	if s == nil || s.err != nil {
+// page cleans up some keys. It does nothing if c is nil or has failed, and the scan goes on.
+func (c *cleanup) page(ctx context.Context, keys []string) {
+	if c == nil || c.err != nil {
 		return
 	}
 	began := time.Now()
-	freed, err := s.quota.CleanUp(ctx, keys)
-	s.spent, s.freed, s.err = s.spent+time.Since(began), s.freed+freed, err
+	freed, err := c.quota.CleanUp(ctx, keys)
+	c.spent, c.freed, c.err = c.spent+time.Since(began), c.freed+freed, err
 }
 
 func (m *Monitor) endCleanups(ctx context.Context, cleanups map[string]*cleanup) {
-	for namespace, s := range cleanups {
-		q := s.quota
+	for namespace, c := range cleanups {
+		q := c.quota
 		q.mu.Lock()
-		if q.cleanedAt = s.began; s.freed == 0 {
-			q.nextCleanup = time.Now().Add(cleanupRest * s.spent)
+		if q.cleanedAt = c.began; c.freed == 0 {
+			q.nextCleanup = time.Now().Add(cleanupRest * c.spent)
 		}
 		q.mu.Unlock()
-		if s.err != nil && ctx.Err() == nil && !l1.Away(s.err) && m.failures.Due() {
-			m.Log.Warn("failed to free obsolete entries; they still count toward the quota", "namespace", namespace, "error", s.err)
+		if c.err != nil && ctx.Err() == nil && !l1.Away(c.err) && m.failures.Due() {
+			m.Log.Warn("failed to free obsolete entries; they still count toward the quota", "namespace", namespace, "error", c.err)
 		}
 	}
 }
