@@ -126,7 +126,7 @@ func (f *Follower) Start() {
 	ctx, f.cancel = context.WithCancel(f.m.ctx)
 	f.m.add(f)
 	f.m.tasks.Go(func() { f.syncLoop(ctx) })
-	f.m.tasks.Go(func() { f.activationLoop(ctx) })
+	f.m.tasks.Go(func() { f.activationLoop(urgently(ctx)) })
 }
 
 // Stop ends following and withdraws this instance's report. It does not wait; Manager.Close does.

@@ -120,7 +120,7 @@ func (m *Manager) every(interval time.Duration, due signal, task func()) {
 func (m *Manager) poller() func() {
 	var last change
 	return func() {
-		current, err := lastChange(m.ctx, m.redis)
+		current, err := lastChange(urgently(m.ctx), m.redis)
 		m.detectPause() // first, because a pause can be the cause of err
 		switch wasOffline := m.pauses.offline.Swap(err != nil); {
 		case err != nil:

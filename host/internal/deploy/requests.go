@@ -47,14 +47,14 @@ func (m *Manager) MaxBytes(namespace string) (int64, error) {
 // Deploy checks an artifact and makes it the live version. When it returns, this instance has
 // normally switched to it. The result of a dry run has version 0.
 func (m *Manager) Deploy(ctx context.Context, req Request, engine config.Engine, code []byte) (Deployment, error) {
-	return m.submit(ctx, req, func(*Follower) (Release, error) {
+	return m.submit(ctx, req, func(context.Context, *Follower) (Release, error) {
 		return Release{Deployment: Deployment{Engine: engine, SHA256: files.Sum(code), Bytes: len(code)}, Code: code}, nil
 	})
 }
 
 // Rollback deploys the code of an earlier version again. A nil version selects the previous code.
 func (m *Manager) Rollback(ctx context.Context, req Request, version *uint64) (Deployment, error) {
-	return m.submit(ctx, req, func(f *Follower) (Release, error) {
+	return m.submit(ctx, req, func(ctx context.Context, f *Follower) (Release, error) {
 		if _, err := f.readForUpdate(ctx); err != nil {
 			return Release{}, err
 		}
@@ -76,6 +76,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 	if err != nil {
 		return Status{}, err
 	}
+	ctx = urgently(ctx)
 	if _, err := f.read(ctx); errors.As(err, new(*l1.Error)) { // other errors appear in this instance's report
 		return Status{}, &UnavailableError{err}
 	}
@@ -92,7 +93,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 }
 
 // submit counts and logs an attempt to deploy what candidate returns.
-func (m *Manager) submit(ctx context.Context, req Request, candidate func(*Follower) (Release, error)) (Deployment, error) {
+func (m *Manager) submit(ctx context.Context, req Request, candidate func(context.Context, *Follower) (Release, error)) (Deployment, error) {
 	f, err := m.follower(req.Namespace)
 	if err != nil {
 		return Deployment{}, err
@@ -101,7 +102,7 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(*Follo
 		m.counters.attempt(outcomeLimited)
 		return Deployment{}, err
 	}
-	d, err := f.submit(ctx, req, candidate)
+	d, err := f.submit(urgently(ctx), req, candidate)
 	log := f.log.With("token", req.Token)
 	switch {
 	case errors.As(err, new(*RejectedError)), errors.Is(err, ErrNoVersion):
@@ -122,14 +123,14 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(*Follo
 	return d, err
 }
 
-func (f *Follower) submit(ctx context.Context, req Request, candidate func(*Follower) (Release, error)) (Deployment, error) {
+func (f *Follower) submit(ctx context.Context, req Request, candidate func(context.Context, *Follower) (Release, error)) (Deployment, error) {
 	select { // one at a time, so that a tenant cannot fill the queue of the compiler
 	case f.uploadSlot <- struct{}{}:
 		defer func() { <-f.uploadSlot }()
 	case <-ctx.Done():
 		return Deployment{}, context.Cause(ctx)
 	}
-	release, err := candidate(f)
+	release, err := candidate(ctx, f)
 	if err != nil {
 		return Deployment{}, err
 	}

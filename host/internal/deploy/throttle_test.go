@@ -5,7 +5,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -38,6 +40,38 @@ func TestCommandsInFlightAreBounded(t *testing.T) {
 		synctest.Wait()
 		if got := stalled.calls.Load(); got != commands {
 			t.Errorf("%d commands ran, want %d", got, commands)
+		}
+	})
+}
+
+// stalledKey passes on all commands but those for one key, which wait until their context ends.
+type stalledKey struct {
+	Redis
+	key string
+}
+
+func (r stalledKey) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
+	if key == r.key {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return r.Redis.Eval(ctx, s, key, args...)
+}
+
+func TestDeploymentDoesNotQueueBehindSyncs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, running := NewManager(stalledKey{newFleet(t).redis, "stalled"}, discard), &instance{}
+		defer m.Close()
+		for range 2 * maxCommands {
+			go func() { _, _ = m.redis.Eval(m.ctx, getScript, "stalled") }()
+		}
+		synctest.Wait()
+		cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Hour}, Deploy: config.Deploy{Key: fleetKey, Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 1}}
+		m.NewFollower(cfg, config.Namespace{Name: namespace, Loader: &config.Loader{Deployable: true}}, running).Start()
+		go func() { _, _ = m.Deploy(t.Context(), Request{Namespace: namespace}, config.JS, []byte("code")) }()
+		time.Sleep(time.Second)
+		if got := string(running.Running().Code); got != "code" {
+			t.Errorf("the instance runs %q", got)
 		}
 	})
 }
