@@ -15,6 +15,7 @@ const profilesPath = "/debug/pprof/"
 // profiles, without authentication, in every program that serves http.DefaultServeMux.
 //
 // Profiles describe the whole process, so they need a token with admin over all namespaces.
+// For other tokens they do not exist.
 func (c *call) serveProfile() *problem.Problem {
 	if refused := c.guard.Check(c.r); refused != nil {
 		return refused
@@ -23,6 +24,9 @@ func (c *call) serveProfile() *problem.Problem {
 		return refused
 	}
 	if refused := c.authorize(tenant.Admin, true); refused != nil {
+		if refused.Status == http.StatusForbidden {
+			refused.Status, refused.Code = http.StatusNotFound, "not-found"
+		}
 		return refused
 	}
 	handler, pattern := http.DefaultServeMux.Handler(c.r)

@@ -21,9 +21,9 @@ func TestProfilesNeedAdminOverAllNamespaces(t *testing.T) {
 		{"GET", goroutines, "root", http.StatusOK, "goroutine profile"},
 		{"GET", "/debug/pprof/", "root", http.StatusOK, "heap"},
 		{"GET", goroutines, "unknown", http.StatusUnauthorized, "valid token"},
-		{"GET", goroutines, "prometheus", http.StatusForbidden, "scope admin"},
-		{"GET", goroutines, "shop", http.StatusForbidden, "scope admin"},
-		{"GET", goroutines, "crm", http.StatusForbidden, "all namespaces"},
+		{"GET", goroutines, "prometheus", http.StatusNotFound, "scope admin"},
+		{"GET", goroutines, "shop", http.StatusNotFound, "scope admin"},
+		{"GET", goroutines, "crm", http.StatusNotFound, "all namespaces"},
 		{"GET", goroutines + "&token=root", "root", http.StatusBadRequest, "not in the URL"},
 		{"DELETE", goroutines, "root", http.StatusNotFound, "use GET"},
 	} {
