@@ -56,6 +56,12 @@ func (s *stage) promote(data replicaset.Snapshot) {
 func (s *stage) reconnect() {
 	s.wire.Cut(wire.All)
 	time.Sleep(time.Second)
+	// Unlike a socket, a pipe shows that it was closed only when a command fails on it. Commands
+	// choose among four at random. Inspecting a key changes nothing and is not counted as a read.
+	for range 64 {
+		_, _ = s.rowsL1.Inspect(ctx, "none", 0)
+		time.Sleep(5 * time.Millisecond)
+	}
 }
 
 // want checks that Redis has no old value of a key in "rows", and whether it has the current one.
