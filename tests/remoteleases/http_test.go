@@ -90,7 +90,7 @@ func (f *fleet) testHTTPErrors(t *testing.T) {
 	expect(t, f.a, 400, "no body", fill+"?absent=true", "1", ticket)
 	expect(t, f.a, 400, "precondition-unsupported", fill, "1", ticket, "Cocache-Version: 1")
 	expect(t, f.a, 400, "invalid-tag", fill, "1", ticket, "Cocache-Tags: x")
-	expect(t, f.a, 204, "", fill, "1", ticket) // none of these errors used the ticket
+	expect(t, f.a, 204, "", fill, "1", ticket)                                                              // none of these errors used the ticket
 	expect(t, f.a, 200, "1", "POST narrow/keys/1/lease", "", "Cache-Control: no-cache", "Pragma: no-cache") // as fetch adds them
 	lease(t, f.a, "narrow/keys/2")
 }

@@ -52,6 +52,13 @@ func redisOf(ts *testscript.TestScript, name string) *redisServer {
 	return r
 }
 
+func redisRestart(ts *testscript.TestScript, _ bool, args []string) {
+	want(ts, len(args) == 1, "usage: redis-restart NAME")
+	server := redisOf(ts, args[0]).server
+	server.Kill(stateOf(ts).t)
+	server.Restart(stateOf(ts).t)
+}
+
 func redisDo(ts *testscript.TestScript, _ bool, args []string) {
 	want(ts, len(args) >= 2, "usage: redis-do NAME WORD…")
 	words := make([]string, len(args)-1)

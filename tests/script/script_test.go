@@ -20,6 +20,7 @@
 //	metric ADDR PATTERN                       waits for a line of /metrics
 //	redis [-cluster] [-at ADDR] NAME [ARG…]   a server; its port alone is in $NAME_PORT
 //	redis -follow|-sentinel MASTER NAME       its replica; a sentinel that watches it as mymaster
+//	redis-restart NAME                        kills it, and starts it from what it has saved
 //	redis-do NAME WORD…                       a command; the raw reply is on stdout
 //	redis-until NAME PATTERN WORD…            repeats a command until its raw reply matches; logs how long it took
 //	l1 NAME NAMESPACE KEY none|lease|absent|value|stale [TEXT]   what Redis itself holds
@@ -111,7 +112,7 @@ func TestScript(t *testing.T) {
 			"http": httpOnce, "begin": begin, "repeat": repeat, "end": end, "until": until,
 			"header": header, "body": body, "code": code, "slow": slow,
 			"series": series, "told": told, "metric": metric, "calm": calm,
-			"redis": startRedis, "redis-do": redisDo, "redis-until": redisUntil, "l1": l1Holds, "relay": relay,
+			"redis": startRedis, "redis-do": redisDo, "redis-until": redisUntil, "redis-restart": redisRestart, "l1": l1Holds, "relay": relay,
 			"origin": originCommand, "unhex": unhex, "wait-for": waitFor, "remember": remember,
 			"linux-only": func(ts *testscript.TestScript, _ bool, _ []string) { prereq.Linux(stateOf(ts).t) },
 		},
