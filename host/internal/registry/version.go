@@ -115,6 +115,9 @@ func (r *Registry) lagLimits(ns config.Namespace) (limits []cache.LagLimit) {
 	return limits
 }
 
+// newSpace opens a cache or a store of the type in o.
+//
+//nolint:staticcheck // the constructors are deprecated only for applications
 func (r *Registry) newSpace(ctx context.Context, in *l1.Namespace, o cache.Options) (cache.Space, directory.Offer, error) {
 	switch o.Policy.Type {
 	case policy.VersionedCache:
@@ -135,7 +138,7 @@ func (r *Registry) newSpace(ctx context.Context, in *l1.Namespace, o cache.Optio
 		return s, directory.OfSets(s), err
 	default:
 		o.L1 = in
-		c, err := cache.New(ctx, o) //nolint:staticcheck // the service assembles the runtime itself
+		c, err := cache.New(ctx, o)
 		return c, directory.OfCache(c), err
 	}
 }
