@@ -55,6 +55,13 @@ func CheckLoaders(ctx context.Context, s Source, querying []string) (problems []
 		if at < 0 {
 			continue
 		}
+		for _, input := range secured[at].policyInputs() {
+			if !slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.Namespace == rule.Namespace && r.Table == input }) {
+				problems = append(problems, Problem{Severity: Warning, Rule: &s.Rules[i], Message: fmt.Sprintf(
+					"a row-level security policy of %s reads %s, so a change there can hide or reveal rows without invalidating them; add a rule for %[2]s",
+					rule.Table, input)})
+			}
+		}
 		cause, visible := secured[at].hiddenBecause(), true
 		// The policies' conditions can be anything, so try them. If that fails, so do loaders, and visibly.
 		if cause == "" && secured[at].HasData && queryRow(ctx, conn, "select exists (select from "+name+")", unnamed(), &visible) == nil && !visible {
@@ -91,7 +98,8 @@ type securedTable struct {
 
 type rowPolicy struct {
 	Permissive bool
-	Unset      []string // the settings without a value that it reads, itself or in a function that it calls
+	Unset      []string       // the settings without a value that it reads, itself or in a function that it calls
+	Reads      []rowkey.Table // the other tables that its condition names
 }
 
 const securedQuery = `
@@ -101,13 +109,28 @@ select coalesce(json_agg(json_build_object('Schema', nspname, 'Name', relname, '
     from regexp_matches(concat(pg_get_expr(polqual, polrelid), (
       select string_agg(prosrc, ' ') from pg_depend join pg_proc f on f.oid = refobjid
       where (classid, objid, refclassid) = (p.tableoid, p.oid, f.tableoid))), 'current_setting\s*\(\s*''([^''.]+\.[^'']+)''', 'gi') setting
-    where coalesce(current_setting(setting[1], true), '') = '' order by 1))
+    where coalesce(current_setting(setting[1], true), '') = '' order by 1), 'Reads', array(
+    select json_build_object('Schema', input_schema.nspname, 'Name', input.relname)
+    from pg_depend join pg_class input on input.oid = refobjid join pg_namespace input_schema on input_schema.oid = input.relnamespace
+    where (classid, objid, refclassid) = (p.tableoid, p.oid, input.tableoid) and input.oid <> c.oid and input.relkind in ('r', 'p')))
   from pg_policy p
   where polrelid = c.oid and polcmd in ('r', '*') and polqual is not null
     and exists (select from unnest(polroles) member where case when member = 0 then true else pg_has_role(member, 'usage') end)))
   order by nspname, relname), '[]')
 from pg_class c join pg_namespace n on n.oid = relnamespace
 where relrowsecurity and row_security_active(c.oid) and has_schema_privilege(n.oid, 'usage') and has_any_column_privilege(c.oid, 'select')`
+
+// policyInputs returns the other tables whose rows decide which rows of t are visible.
+func (t securedTable) policyInputs() (inputs []rowkey.Table) {
+	for _, p := range t.Policies {
+		for _, input := range p.Reads {
+			if !slices.Contains(inputs, input) {
+				inputs = append(inputs, input)
+			}
+		}
+	}
+	return inputs
+}
 
 // hiddenBecause returns why the policies hide the table's rows, or "". A row must pass one
 // permissive policy and all restrictive ones.

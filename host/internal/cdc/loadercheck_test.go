@@ -43,3 +43,21 @@ func TestHiddenRows(t *testing.T) {
 		}
 	}
 }
+
+func TestPolicyInputsNeedRules(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, pgtest.Start(t), usersTable+`create table acl (id int primary key, active bool);
+		insert into users values (1, 7); insert into acl values (1, true); create role app login;
+		grant select on users, acl to app; alter table users enable row level security;
+		create policy listed on users using (id in (select id from acl where active));`, usersByID, "u acl key {id}")
+	f.source.LoaderURL = f.server.URLFor("app", f.source.Name)
+	problems, err := CheckLoaders(t.Context(), f.source, []string{"u"})
+	if f.check(err); len(problems) > 0 {
+		t.Errorf("with a rule for acl: %v", problems)
+	}
+	f.source.Rules = f.source.Rules[:1]
+	problems, err = CheckLoaders(t.Context(), f.source, []string{"u"})
+	if f.check(err); len(problems) != 1 || !strings.Contains(problems[0].Message, "add a rule for public.acl") {
+		t.Errorf("without a rule for acl: %v", problems)
+	}
+}

@@ -20,6 +20,9 @@ const migrated = "a migration changed one of its tables, or their types, partiti
 // that was undone, and a conversion to the same type. VACUUM FULL rewrites the row of a column that
 // was added with a default, so such a column is identified by its default, which a conversion recreates.
 //
+// The catalog does not record the calls in a function whose body is a string. Every user-defined
+// function (from OID 16384) whose name occurs in such a body therefore counts as called.
+//
 // The stream omits TRUNCATE of a single partition. Only the partition's file shows it, and VACUUM FULL
 // of the partition looks the same.
 const schemaQuery = `
@@ -46,6 +49,12 @@ types(oid) as (
 definitions(class, oid, xmin) as (
   select p.tableoid, p.oid, p.xmin from views join pg_policy p on polrelid = views.oid and polcmd in ('r', '*')
   union all select r.tableoid, r.oid, r.xmin from views join pg_rewrite r on ev_class = views.oid and ev_type = '1'),
+functions(oid) as (
+  select refobjid from definitions d join pg_depend on (classid, objid, refclassid) = (d.class, d.oid, 'pg_proc'::regclass)
+  union select callee from functions join pg_proc caller using (oid), lateral (
+    select refobjid from pg_depend where (classid, objid, refclassid) = (caller.tableoid, caller.oid, caller.tableoid)
+    union all select f.oid from pg_proc f
+    where f.oid >= 16384 and strpos(lower(caller.prosrc), lower(f.proname)) > 0) calls(callee)),
 facts(fact) as (
   select concat_ws(' ', 'column', attrelid, attnum, attname, coalesce('default ' || d.oid, columns.xmin::text))
   from columns left join pg_attrdef d on (adrelid, adnum) = (attrelid, attnum)
@@ -55,8 +64,7 @@ facts(fact) as (
   union all select concat_ws(' ', 'field', attrelid, attnum, attname, atttypid)
   from types join pg_type using (oid) join pg_attribute on attrelid = typrelid and attnum > 0
   union all select concat_ws(' ', 'definition', class, oid, xmin) from definitions
-  union all select concat_ws(' ', 'function', f.oid, f.xmin)
-  from definitions d join pg_depend on (classid, objid, refclassid) = (d.class, d.oid, 'pg_proc'::regclass) join pg_proc f on f.oid = refobjid
+  union all select concat_ws(' ', 'function', f.oid, f.xmin) from functions join pg_proc f using (oid)
   union all select concat_ws(' ', 'view', oid, relowner, reloptions) from relations where relkind = 'v'
   union all select concat_ws(' ', 'security', c.oid, relforcerowsecurity, rolsuper or rolbypassrls, pg_has_role(r.oid, relowner, 'usage'), array(
     select p.oid from pg_policy p where polrelid = c.oid
