@@ -65,7 +65,7 @@ func TestFull(t *testing.T) {
 			Mode: Cluster, Addresses: []string{"10.0.0.1:6379", "redis.internal:6379"},
 			Username: "cocache", Password: "hunter2",
 			TLS:       TLS{CAFile: "ca.pem", ServerName: "redis.internal"},
-			KeyPrefix: "shop:", CommandTimeout: 500 * time.Millisecond, Heartbeat: 2 * time.Second, Broadcast: Sharded, EvictionPolicy: Warn,
+			KeyPrefix: "shop:", CommandTimeout: 500 * time.Millisecond, Heartbeat: 2 * time.Second, Broadcast: Sharded, EvictionPolicy: Warn, AfterFailover: "auto",
 		},
 		Limits:    Limits{Limits: limits, MaxInflightBytes: 1 << 30},
 		Shutdown:  Shutdown{Delay: 5 * time.Second, Timeout: time.Minute},

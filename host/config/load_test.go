@@ -24,7 +24,7 @@ func TestMinimal(t *testing.T) {
 	equal(t, c, &Config{
 		Listen: Listen{HTTP: Listener{Address: "127.0.0.1:8080"}},
 		Redis: Redis{
-			Mode: Embedded, KeyPrefix: "cocache:", CommandTimeout: time.Second, Heartbeat: 5 * time.Second, Broadcast: PubSub, EvictionPolicy: Refuse,
+			Mode: Embedded, KeyPrefix: "cocache:", CommandTimeout: time.Second, Heartbeat: 5 * time.Second, Broadcast: PubSub, EvictionPolicy: Refuse, AfterFailover: "auto",
 		},
 		Limits: Limits{
 			Limits:           policy.Limits{MaxKeyBytes: 4 << 10, MaxValueBytes: 8 << 20, MaxBatchKeys: 1000, MaxBatchBytes: 64 << 20},

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -98,6 +99,29 @@ func TestRestartFromAnOldSnapshot(t *testing.T) {
 			server.Restart(t)
 			s.wantRepair(swept)
 		})
+	}
+}
+
+func TestStartingOnAClusterIsNoFailover(t *testing.T) {
+	t.Parallel()
+	cluster := redistest.StartMasters(t, 3, 0)
+	var checks atomic.Int64
+	proxy := cluster.Servers[0].Proxy(t, func(command []string) string {
+		if strings.EqualFold(strings.Join(command, " "), "INFO replication") {
+			checks.Add(1)
+		}
+		return ""
+	})
+	_, port, _ := net.SplitHostPort(proxy)
+	announced, err := strconv.Atoi(port)
+	check(t, err)
+	cluster.Servers[0].Announce(t, announced)
+	cluster.Await(t)
+	seeds := []string{proxy, cluster.Servers[1].Addr, cluster.Servers[2].Addr}
+	i := start(t, l1.Options{Mode: l1.Cluster, Addresses: seeds, CommandTimeout: 10 * time.Second, AfterFailover: "sweep"}, new(source))
+	servicetest.Eventually(t, "the primaries were checked several times", func() bool { return checks.Load() >= 3 })
+	if n := i.repeats.Load() + i.sweeps.Load(); n > 0 {
+		t.Errorf("%d failovers were reported", n)
 	}
 }
 

@@ -63,6 +63,7 @@ type Namespace struct {
 
 	rules       atomic.Pointer[entryrules.Rules] // the latest
 	dormant     atomic.Bool                      // joined lazily and not read yet
+	lostWrites  atomic.Bool                      // the reason for the queued sweep, if there is one
 	unconfirmed unconfirmedWrites
 	lastWrites  atomic.Pointer[[stamp.Stripes]atomic.Int64] // 32 KiB, allocated by the first write
 }

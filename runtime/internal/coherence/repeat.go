@@ -40,6 +40,7 @@ func (n *Namespace) Reloaded(key string, writeID entry.Token, sent l2.Instant) {
 // (I13). The queue has no versions, so floors are also returned for another attempt.
 func (n *Namespace) repeat(ctx context.Context, writes []failover.Write, sweep bool) (again []failover.Write) {
 	if sweep {
+		n.lostWrites.Store(true)
 		n.Retrier.AddNamespace()
 		n.Reset(channel.Manual) // after queueing, like the second bump of a write
 	}

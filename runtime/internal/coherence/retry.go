@@ -64,7 +64,11 @@ func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure)
 	}
 	n.Pending.ClearDirty(marker)
 	n.Reset(channel.Manual)
-	n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed or Redis had lost writes", "queue-limit", pending.MaxKeys)
+	if n.lostWrites.Swap(false) {
+		n.Log.Info("invalidated the whole namespace because Redis may have lost invalidations")
+	} else {
+		n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed", "limit", pending.MaxKeys)
+	}
 	return nil
 }
 

@@ -20,6 +20,9 @@ type loss struct {
 	since     time.Time // earlier ones are safe; zero if that is unknown
 	unbounded bool      // it may reach beyond the Window
 	replaced  bool      // a server is known to have changed
+	// unsampled means only that a connection was lost before a primary's first sample. That is
+	// routine when connecting to a cluster, so it is no reason for a sweep or a report.
+	unsampled bool
 	cause     string
 }
 
@@ -90,7 +93,7 @@ func (d *detector) observe(r round) (total loss, lost bool) {
 			delete(d.histories, s.id)
 			add(loss{unbounded: true, replaced: true, cause: "the replication offset went backwards"})
 		case h == nil && !continued[s.id] && (r.disconnected || returned && s.id == ""):
-			add(loss{cause: "a connection was lost, and the server may have changed"})
+			add(loss{unsampled: s.id != "", cause: "a connection was lost, and the server may have changed"})
 		}
 		if s.id != "" {
 			d.sample(s, r.sent)
@@ -151,6 +154,6 @@ func (l loss) merge(other loss) loss {
 	if other.unbounded {
 		l.unbounded, l.cause = true, other.cause
 	}
-	l.replaced = l.replaced || other.replaced
+	l.replaced, l.unsampled = l.replaced || other.replaced, l.unsampled && other.unsampled
 	return l
 }

@@ -88,6 +88,17 @@ func TestWithoutInfoEveryInterruptionCounts(t *testing.T) {
 	}
 }
 
+func TestDisconnectBeforeTheFirstSample(t *testing.T) {
+	var d detector
+	r := round{servers: []server{primary("A", "a", 1)}, disconnected: true}
+	if l, lost := d.observe(r); !lost || !l.unsampled {
+		t.Errorf("first round: loss %t %+v, want the earlier writes repeated as a precaution", lost, l)
+	}
+	if l, lost := d.observe(r); lost {
+		t.Errorf("second round: %+v, want no loss", l)
+	}
+}
+
 func TestWindowWaitsForEveryPrimary(t *testing.T) {
 	var d detector
 	d.observe(round{sent: second(0), servers: []server{primary("A", "a", 1), primary("B", "b", 1)}})

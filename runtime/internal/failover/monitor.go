@@ -114,8 +114,11 @@ func (m *Monitor) query(ctx context.Context, conn *transport.Conn, section strin
 }
 
 func (m *Monitor) report(l loss) {
-	sweep := m.Mode == Sweep || m.Mode == Auto && l.unbounded
+	sweep := m.Mode == Sweep && !l.unsampled || m.Mode == Auto && l.unbounded
 	writes, swept := m.Memory.markLost(l.since, sweep)
+	if l.unsampled && writes+swept == 0 {
+		return
+	}
 	if m.OnLoss != nil {
 		m.OnLoss(swept > 0)
 	}
@@ -124,7 +127,7 @@ func (m *Monitor) report(l loss) {
 		m.Logger.Warn("Redis may have lost invalidations; sweeping caches", "cause", l.cause, "caches", swept)
 	case l.unbounded && m.Mode == Repeat:
 		m.Logger.Warn("Redis may have lost invalidations that are no longer remembered; repeating only the recent ones", "cause", l.cause, "writes", writes)
-	case l.replaced || writes > 0:
-		m.Logger.Info("Redis may have lost recent invalidations; repeating them", "cause", l.cause, "writes", writes)
+	default:
+		m.Logger.Info("Redis may have lost recent invalidations; repeating those of this instance", "cause", l.cause, "writes", writes)
 	}
 }
