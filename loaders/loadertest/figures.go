@@ -22,7 +22,6 @@ func testFigures(t *testing.T, open Opener) {
 	t.Run("words", func(t *testing.T) { testFigureWords(t, open) })
 	t.Run("limits", func(t *testing.T) { testLimitHits(t, open) })
 	t.Run("instances", func(t *testing.T) { testInstances(t, open) })
-	t.Run("fetch", func(t *testing.T) { testFetches(t, open) })
 }
 
 // testFigureWords: whatever a loader says, it adds no word; and all are there before

@@ -80,6 +80,7 @@ type Opener = func(t *testing.T, o Options) Loader
 func Run(t *testing.T, open Opener) {
 	RunWithoutHostCalls(t, open)
 	t.Run("fetch", func(t *testing.T) { testFetch(t, open) })
+	t.Run("figures/fetch", func(t *testing.T) { testFetches(t, open) })
 	t.Run("get", func(t *testing.T) { testGet(t, open) })
 }
 

@@ -37,11 +37,13 @@ func TestTagsOfLoadManyAndPut(t *testing.T) {
 func TestTagErrors(t *testing.T) {
 	client := open(t, cocache.Options{})
 	long := strings.Repeat("t", 257)
+	var loads atomic.Int32
 	c := must(cocache.NewCache(ctx, client, "users", func(ctx context.Context, key string) (int, error) {
 		cocache.AddTags(ctx, "long", []string{long})
-		return 1, nil
+		return int(loads.Add(1)), nil
 	}, &cocache.CacheOptions[int]{Tags: true}))
-	wantMessage(t, errOf(c.Get(ctx, "long")), "exceeds the limit of 256")
+	wantEqual(t, must(c.Get(ctx, "long")), 1)
+	wantEqual(t, must(c.Get(ctx, "long")), 2) // served, but not cached
 	wantMessage(t, errOf(c.Get(ctx, "other")), `key "long", which is not being loaded`)
 	wantMessage(t, c.PutTagged(ctx, "k", 1, []string{long}), "exceeds the limit of 256")
 	wantMessage(t, c.InvalidateTags(ctx, "a", "", long), "(2 tags failed)")

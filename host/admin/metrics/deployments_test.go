@@ -14,7 +14,7 @@ import (
 // undeployed is an empty Redis and a runtime without deployments.
 type undeployed struct{ deploy.Runtime }
 
-func (undeployed) Running(string) deploy.Release { return deploy.Release{} }
+func (undeployed) Running() deploy.Release { return deploy.Release{} }
 
 func (undeployed) Eval(context.Context, *l1.RecordScript, string, ...string) ([]string, error) {
 	return nil, nil
@@ -22,11 +22,10 @@ func (undeployed) Eval(context.Context, *l1.RecordScript, string, ...string) ([]
 
 // deployments returns the collector of a service with one deployable namespace.
 func deployments(t *testing.T) *deploy.Manager {
-	m := deploy.NewManager(undeployed{}, undeployed{}, slog.New(slog.DiscardHandler))
+	m := deploy.NewManager(undeployed{}, slog.New(slog.DiscardHandler))
 	t.Cleanup(m.Close)
-	m.Configure(&config.Config{
-		Redis: config.Redis{Heartbeat: time.Hour}, Metrics: config.Metrics{MaxNamespaces: 1}, Deploy: config.Deploy{Dir: t.TempDir()},
-		Namespaces: []config.Namespace{{Name: "n", Loader: &config.Loader{Deployable: true}}},
-	})
+	m.SetMaxSeries(1)
+	cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Hour}, Deploy: config.Deploy{Dir: t.TempDir()}}
+	m.NewFollower(cfg, config.Namespace{Name: "n", Loader: &config.Loader{Deployable: true}}, undeployed{}).Start()
 	return m
 }

@@ -172,7 +172,7 @@ operations:
 
   batch-get:
     summary: Read many keys
-    description: Each item has the status and code of a single read. Once the values exceed limits.max-batch-bytes, the remaining items have status 413.
+    description: "Each item has the status and code of a single read. Once the values exceed limits.max-batch-bytes, the remaining items have status 413. A batch does not wait for a key that another instance is loading: it loads that key too, without storing it in Redis."
     body:
       application/json:
         schema:
