@@ -137,7 +137,7 @@ func TestCommandsWithTags(t *testing.T) {
 		format             string
 		miss, l1Hit, l2Hit cost
 	}{
-		"tags":                                   {withTags, "3", cost{5, 5, 22}, cost{2, 2, 6}, cost{}},
+		"tags":                                   {withTags, "3", cost{5, 5, 22}, cost{2, 1, 4}, cost{}},
 		"no tags, though the loader returns one": {noJitter, "1", cost{2, 2, 9}, cost{1, 0, 2}, cost{}},
 		"stale-if-error":                         {func(o *cache.Options, _ *l1.Options) { o.Policy.StaleIfError = time.Hour }, "1", cost{2, 2, 9}, cost{1, 0, 2}, cost{}},
 	} {

@@ -47,6 +47,7 @@ func serve(t *testing.T, namespaces string) *service {
 		t.Fatal(err)
 	}
 	s.start(file)
+	s.redis.Do(t, "CONFIG", "RESETSTAT") // connecting sends EXISTS too, which lookedUp counts
 	return s
 }
 
