@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -105,21 +104,17 @@ func TestRestartFromAnOldSnapshot(t *testing.T) {
 func TestStartingOnAClusterIsNoFailover(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.StartMasters(t, 3, 0)
-	var checks atomic.Int64
-	proxy := cluster.Servers[0].Proxy(t, func(command []string) string {
-		if strings.EqualFold(strings.Join(command, " "), "INFO replication") {
-			checks.Add(1)
-		}
-		return ""
-	})
-	_, port, _ := net.SplitHostPort(proxy)
-	announced, err := strconv.Atoi(port)
-	check(t, err)
-	cluster.Servers[0].Announce(t, announced)
-	cluster.Await(t)
-	seeds := []string{proxy, cluster.Servers[1].Addr, cluster.Servers[2].Addr}
+	seeds := []string{cluster.Servers[0].Addr, cluster.Servers[1].Addr, cluster.Servers[2].Addr}
+	cluster.Servers[0].Do(t, "CONFIG", "RESETSTAT")
 	i := start(t, l1.Options{Mode: l1.Cluster, Addresses: seeds, CommandTimeout: 10 * time.Second, AfterFailover: "sweep"}, new(source))
-	servicetest.Eventually(t, "the primaries were checked several times", func() bool { return checks.Load() >= 3 })
+	polls := 0 // they count as INFO too
+	servicetest.Eventually(t, "the primaries were checked several times", func() bool {
+		_, stats, _ := strings.Cut(cluster.Servers[0].Do(t, "INFO", "commandstats"), "cmdstat_info:calls=")
+		text, _, _ := strings.Cut(stats, ",")
+		calls, _ := strconv.Atoi(text) // 0 before the first
+		polls++
+		return calls-polls >= 3
+	})
 	if n := i.repeats.Load() + i.sweeps.Load(); n > 0 {
 		t.Errorf("%d failovers were reported", n)
 	}
