@@ -121,7 +121,8 @@ func (c *Cache) release(ctx context.Context, loads []*load) {
 		switch {
 		case !l.leased:
 		case l.mode == modeRefresh:
-			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, l.refreshBackoff()))
+			l.postponed = l.refreshBackoff().Truncate(time.Millisecond) // the precision of Redis
+			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, l.postponed))
 		case l.grace.replaces:
 			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, max(l.backedOff, revalidationPause)))
 		default:

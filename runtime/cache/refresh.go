@@ -33,7 +33,7 @@ func (c *Cache) refresh(ctx context.Context, key string, copy *l2.Copy) {
 	defer func() { // also runs if the loader calls runtime.Goexit
 		l.reportRefreshFailure()
 		now := c.l2.Now()
-		copy.SetRefresh(c.nextLook(now, copy.L1Until.Sub(now)))
+		copy.SetRefresh(l.nextLook(now, copy.L1Until.Sub(now)))
 	}()
 	c.run(c.life, []*load{l}, unlimited)
 }
@@ -117,9 +117,14 @@ func (l *load) refreshBackoff() time.Duration {
 }
 
 // nextLook is when to look again at a value with so much of its life left: when
-// whoever refreshes it had time to, and before it ends.
-func (c *Cache) nextLook(now l2.Instant, left time.Duration) l2.Instant {
-	return now.Add(min(c.refreshPause(), left/2))
+// whoever refreshes it had time to, and before it ends. After its own failure, an instance
+// waits until the backoff has ended.
+func (l *load) nextLook(now l2.Instant, left time.Duration) l2.Instant {
+	wait := l.refreshPause()
+	if l.postponed > 0 {
+		wait = min(l.postponed, l.policy.LeaseTTL)
+	}
+	return now.Add(min(wait, left/2))
 }
 
 // publishReload invalidates the value that a forced reload replaced, both for local

@@ -403,3 +403,34 @@ func TestRefreshKnowsItsCause(t *testing.T) {
 		}
 	})
 }
+
+// The instance whose refresh failed tries again when the backoff ends. If it only polled as
+// the others do, it could miss that moment narrowly and add a whole pause to the recovery.
+func TestRefreshResumesWhenItsBackoffEnds(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.source.set("k", "v1")
+		a := w.instance(func(o *cache.Options) {
+			o.Policy.TTL, o.Policy.RefreshWindow, o.Policy.LeaseWait = 5*time.Second, 4*time.Second, 800*time.Millisecond
+		})
+		w.trust()
+		a.get(t, "k")
+		w.source.fail("k", errors.New("boom"))
+		readFor := func(d time.Duration) (found cache.Lookup) {
+			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+				found = a.get(t, "k")
+			}
+			return found
+		}
+		// Refreshes fail at 1.1 s and 1.9 s. The second one's backoff is 0.9 s, slightly longer than the pause.
+		time.Sleep(1100 * time.Millisecond)
+		readFor(900 * time.Millisecond)
+		if n := w.source.count("k"); n != 3 {
+			t.Fatalf("%d loads before the recovery, want 3", n)
+		}
+		w.source.fail("k", nil)
+		w.source.set("k", "v2")
+		if found := readFor(900 * time.Millisecond); found.Value != "v2" {
+			t.Errorf("after the backoff: %+v", found)
+		}
+	})
+}

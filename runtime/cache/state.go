@@ -106,6 +106,7 @@ type load struct {
 	tags      []string
 	coalesced []string      // the keys of the coalesced call, if this load made it
 	backedOff time.Duration // the key's backoff after a failure
+	postponed time.Duration // how long all instances pause after this refresh failed
 	localOnly bool          // the result must not be stored in L1
 	noStore   bool
 	overdue   bool // the call exceeded loads.timeout: only the leader gets the result
