@@ -107,7 +107,7 @@ auth:
     # shop:
       ## SHA-256 digests of the token; list two while rotating it
       # sha256: ["sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"]
-      ## read | write | observe | admin | deploy: permissions of the token; admin includes observe, but not read, write or deploy
+      ## read | write | observe | admin | deploy | manage: permissions of the token; admin includes observe and manage, but not read, write or deploy
       # scopes: [read]
       # namespaces: ["*"]                    # namespaces that the token may access; "*" means all
       ## namespace of the keys that a Redis client sends without a namespace prefix

@@ -3,6 +3,7 @@ package admin
 import (
 	"net/http"
 
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -10,7 +11,7 @@ import (
 // authorize checks the request's token, and counts a failure. With allNamespaces, the token must
 // not be restricted to some of them.
 func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Problem {
-	refused := c.client.Authenticate(c.access, tenant.Bearer(c.r.Header["Authorization"]))
+	refused := c.client.Authenticate(c.r.Context(), c.access, access.Bearer(c.r))
 	if refused == nil {
 		refused = c.client.Authorize(scope)
 	}

@@ -91,7 +91,7 @@ func (r *reader) checkListeners(root *document.Node, c *Config) {
 		if endpoint.Local(l.Address) {
 			continue
 		}
-		if len(c.Auth.Tokens) == 0 && !c.Auth.Anonymous && !r.partial {
+		if !c.Authenticates() && !c.Auth.Anonymous && !r.partial {
 			r.Fail(at, "the non-loopback listener %q requires authentication; add auth.tokens, listen on 127.0.0.1, "+
 				"[::1], localhost or unix:/path, or set auth.anonymous: true to give everyone full access", l.Address)
 		}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
@@ -97,7 +96,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 		c.Redis.Mode = Embedded
 	}
 	all := r.readNamespaces(c)
-	r.readTokens(&c.Auth)
+	r.readAuth(root, c)
 	r.settleDeploy(root, c)
 	r.checkListeners(root, c)
 	if root.Get("redis") == nil {
@@ -117,11 +116,4 @@ func (r *reader) atLeastOne(n *document.Node) {
 // nothing is a mapping that the file does not have yet.
 func nothing(root *document.Node, path string) *document.Node {
 	return &document.Node{Kind: document.Mapping, Path: path, At: root.At, Key: root.Key}
-}
-
-func (r *reader) readTokens(a *Auth) {
-	a.Tokens = access.Read(r.Reader, r.tokens, r.known)
-	if a.Anonymous && len(a.Tokens) > 0 {
-		r.FailKey(r.tokens, "cannot be combined with auth.anonymous: true; remove one of them")
-	}
 }

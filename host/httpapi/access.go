@@ -2,13 +2,14 @@ package httpapi
 
 import (
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
 
 // authenticate finds the request's bearer token among tokens, and counts a failure.
 func (c *call) authenticate(tokens *tenant.Access) *problem.Problem {
-	refused := c.client.Authenticate(tokens, tenant.Bearer(c.r.Header["Authorization"]))
+	refused := c.client.Authenticate(c.r.Context(), tokens, access.Bearer(c.r))
 	if refused != nil {
 		c.stranger()
 	}

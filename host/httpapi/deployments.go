@@ -115,7 +115,7 @@ func (c *call) rollback() *problem.Problem {
 }
 
 func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem) {
-	req = deploy.Request{Namespace: c.Namespace, Token: c.client.Token().Name, Try: c.query[trialParameter]}
+	req = deploy.Request{Namespace: c.Namespace, Token: c.client.Token().Principal(), Try: c.query[trialParameter]}
 	if c.deployments == nil {
 		return req, c.deploymentProblem(deploy.ErrNotDeployable)
 	}

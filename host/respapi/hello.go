@@ -5,14 +5,15 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
-	"github.com/cocache/cocache/host/tenant"
 )
 
 // identity is who a client has shown to be, and what it calls itself.
 type identity struct {
-	digest tenant.Digest // zero before AUTH
-	name   string
+	credential access.Credential // zero before AUTH
+	name       string
 }
 
 // defaultUser is who shows a token without a name.
@@ -26,15 +27,27 @@ func (s *session) show(user, token string) error {
 		}
 		return errWrongPass
 	}
-	who := identity{digest: tenant.DigestOf(token), name: s.who.name}
-	found := s.view.Access.Identify(who.digest)
-	if found == nil || user != defaultUser && user != found.Name {
+	who := identity{credential: access.NewCredential(token), name: s.who.name}
+	var trial burst
+	refused := trial.Authenticate(s.conn.Life(), s.view.Access, who.credential)
+	if refused != nil || user != defaultUser && user != trial.Token().Name {
 		s.server.options.AuthFailed()
-		return errWrongPass
+		return wrongPass(refused)
 	}
 	s.who = who
 	s.identify()
 	return nil
+}
+
+// wrongPass adds the reason why a JWT was refused to the usual error. refused may be nil.
+func wrongPass(refused *problem.Problem) error {
+	switch {
+	case refused == nil || refused.Detail == problem.Unauthorized().Detail:
+		return errWrongPass
+	case refused.Code == problem.Unauthorized().Code:
+		return refusal("WRONGPASS " + refused.Detail)
+	}
+	return refused
 }
 
 // auth is AUTH [name] token.

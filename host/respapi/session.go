@@ -67,7 +67,7 @@ var strangers = resp.Limits{Args: 10, ArgBytes: 16 << 10, Bytes: 32 << 10}
 
 // identify looks up the client's token.
 func (s *session) identify() {
-	if s.client.Authenticate(s.view.Access, s.who.digest) != nil {
+	if s.client.Authenticate(s.conn.Life(), s.view.Access, s.who.credential) != nil {
 		s.conn.Limit(strangers, false)
 		return
 	}

@@ -6,6 +6,7 @@
 package tenant
 
 import (
+	"context"
 	"crypto/sha256"
 	"slices"
 	"time"
@@ -20,6 +21,7 @@ const (
 	Observe Scope = "observe" // figures and state of the service
 	Admin   Scope = "admin"   // change the service; implies Observe
 	Deploy  Scope = "deploy"  // deploy and roll back loaders, and read their logs; no other scope implies it
+	Manage  Scope = "manage"  // change a tenant's definition, tokens and secrets; Admin implies it
 )
 
 // All is the namespace of a token that may reach every one.
@@ -30,7 +32,7 @@ type Digest = [sha256.Size]byte
 
 // DigestOf is the digest of a token.
 func DigestOf(token string) Digest {
-	return sha256.Sum256(append(make([]byte, 0, 128), token...)) // a usual token stays on the stack
+	return sha256.Sum256(append(make([]byte, 0, 2048), token...)) // a usual token or JWT stays on the stack
 }
 
 // Token is what a holder of it may do. Several digests are several tokens with the same
@@ -43,21 +45,56 @@ type Token struct {
 	Expires    time.Time // zero: never
 	// DefaultNamespace holds the keys that a Redis client sends without a namespace prefix.
 	DefaultNamespace string
+	// Tenant is the tenant that the token belongs to, or empty for a token of the operator.
+	// A tenant's token reaches only the namespaces that it lists by name.
+	Tenant string
+}
+
+// Principal returns the name of the token's holder for logs and histories: "NAME" for a token of
+// the operator, and "TENANT/NAME" for one of a tenant.
+func (t *Token) Principal() string {
+	if t.Tenant == "" {
+		return t.Name
+	}
+	return t.Tenant + "/" + t.Name
 }
 
 // May reports whether the token has a scope.
 func (t *Token) May(s Scope) bool {
-	return slices.Contains(t.Scopes, s) || s == Observe && slices.Contains(t.Scopes, Admin)
+	return slices.Contains(t.Scopes, s) || (s == Observe || s == Manage) && slices.Contains(t.Scopes, Admin)
 }
 
 // Sees reports whether a namespace exists for the token.
 func (t *Token) Sees(namespace string) bool {
-	return slices.Contains(t.Namespaces, All) || slices.Contains(t.Namespaces, namespace)
+	return t.Tenant == "" && slices.Contains(t.Namespaces, All) || slices.Contains(t.Namespaces, namespace)
 }
 
 // Access finds tokens by their digests. It is not changed once it was made; a nil *Access
 // is a service without authentication, in which everybody may do everything.
-type Access struct{ tokens map[Digest]*Token }
+type Access struct {
+	tokens map[Digest]*Token
+	others Source // may be nil
+}
+
+// Source provides tokens that change without a reload. It must be safe for concurrent use.
+type Source interface {
+	// Identify returns the token with the given digest from memory, or nil.
+	Identify(digest Digest) *Token
+	// Verify checks a signed token that Identify does not know, which may need the network.
+	// Its error is shown to the client.
+	Verify(ctx context.Context, text string) (*Token, error)
+}
+
+// With returns an Access that asks s for the tokens that a does not have. a must not be nil.
+func (a *Access) With(s Source) *Access { return &Access{tokens: a.tokens, others: s} }
+
+// Verify checks a signed token that Identify does not know. Without a Source it returns nil, nil.
+func (a *Access) Verify(ctx context.Context, text string) (*Token, error) {
+	if a == nil || a.others == nil {
+		return nil, nil
+	}
+	return a.others.Verify(ctx, text)
+}
 
 // NewAccess holds tokens; that no digest stands twice is the configuration's care.
 func NewAccess(tokens []Token) *Access {
@@ -83,6 +120,9 @@ func (a *Access) Identify(digest Digest) *Token {
 		return anybody
 	}
 	t := a.tokens[digest]
+	if t == nil && a.others != nil {
+		t = a.others.Identify(digest)
+	}
 	if t == nil || !t.Expires.IsZero() && !time.Now().Before(t.Expires) {
 		return nil
 	}

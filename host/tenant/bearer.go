@@ -5,12 +5,20 @@ import "strings"
 // Bearer is the digest of the one token in the values of an HTTP request's Authorization;
 // that of none is nobody's.
 func Bearer(authorization []string) (none Digest) {
+	if token := BearerToken(authorization); token != "" {
+		return DigestOf(token)
+	}
+	return none
+}
+
+// BearerToken returns the one token in the values of an HTTP request's Authorization, or "".
+func BearerToken(authorization []string) string {
 	if len(authorization) != 1 {
-		return none
+		return ""
 	}
 	scheme, token, _ := strings.Cut(authorization[0], " ")
-	if token = strings.TrimLeft(token, " "); token == "" || !strings.EqualFold(scheme, "Bearer") {
-		return none
+	if !strings.EqualFold(scheme, "Bearer") {
+		return ""
 	}
-	return DigestOf(token)
+	return strings.TrimLeft(token, " ")
 }

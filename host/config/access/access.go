@@ -26,7 +26,7 @@ var Names = field.Names{
 
 var (
 	timeKind = field.Kind{Name: "time", Pattern: regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt][0-9:.]+([Zz]|[+-][0-9]{2}:[0-9]{2}))?$`)}
-	scopes   = []string{string(tenant.Read), string(tenant.Write), string(tenant.Observe), string(tenant.Admin), string(tenant.Deploy)}
+	scopes   = []string{string(tenant.Read), string(tenant.Write), string(tenant.Observe), string(tenant.Admin), string(tenant.Deploy), string(tenant.Manage)}
 )
 
 // Tokens are the tokens by name. They are read with Read, when every namespace is known;
@@ -56,7 +56,7 @@ func fields(t *tenant.Token) field.Section {
 		{Name: "sha256", Required: true, Doc: "SHA-256 digests of the token; list two while rotating it",
 			Example: "sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881",
 			Value:   field.Items(&t.Digests, field.SHA256, digest, func(d tenant.Digest) string { return hex.EncodeToString(d[:]) })},
-		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe, but not read, write or deploy",
+		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe and manage, but not read, write or deploy",
 			Example: "read", Value: scope},
 		{Name: "namespaces", Doc: "namespaces that the token may access; \"*\" means all", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
 		{Name: "default-namespace", Doc: "namespace of the keys that a Redis client sends without a namespace prefix", Example: "users",

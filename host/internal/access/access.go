@@ -1,7 +1,8 @@
 // Package access is the one path from a request to a namespace. Every listener takes its four
 // steps, in this order:
 //
-//  1. [Request.Authenticate] finds the client's token.
+//  1. [Request.Authenticate] finds the client's token: in the configuration, among the tenants'
+//     tokens, or by verifying a JWT.
 //  2. [Request.Authorize] checks the scope that the operation needs.
 //  3. [Request.Acquire] finds the namespace, and keeps it open until [Request.Release].
 //  4. [Request.TakeKeys] applies the namespace's rate limit.
@@ -16,6 +17,7 @@ package access
 import (
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"time"
 
@@ -43,11 +45,14 @@ const maxReusedHolds = 8
 // Request is the progress of one HTTP request, or of pipelined commands that arrived together.
 // The zero Request is ready, and can be used again after Release. It is not safe for concurrent use.
 type Request[N any] struct {
-	// Operator applies the rule of the admin API: a token that lists no namespaces sees all of them.
+	// Operator applies the rule of the admin API: an operator's token that lists no namespaces sees
+	// all of them.
 	Operator bool
 
-	token  *tenant.Token
-	waited time.Duration // for rate limits
+	token      *tenant.Token
+	tokens     *tenant.Access // in which token was found
+	credential Credential     // by which it was found
+	waited     time.Duration  // for rate limits
 
 	// Most requests use one namespace, which then needs no allocation.
 	first  hold[N]
@@ -61,16 +66,34 @@ type hold[N any] struct {
 	handle    Handle // nil if the directory is not an Acquirer
 }
 
-// Authenticate finds the token with the given digest, which is zero if the client sent none.
-// It may be called again, to check that the token is still valid.
-func (r *Request[N]) Authenticate(tokens *tenant.Access, digest tenant.Digest) *problem.Problem {
-	if r.token = nil; tokens.Open() || digest != (tenant.Digest{}) {
-		r.token = tokens.Identify(digest)
+// Authenticate finds the token that a credential stands for. It may be called again, to check that
+// the token is still valid. Only a JWT that has not been verified recently can make it wait.
+func (r *Request[N]) Authenticate(ctx context.Context, tokens *tenant.Access, c Credential) *problem.Problem {
+	r.token, r.tokens, r.credential = nil, tokens, c
+	if tokens.Open() || c.digest != (tenant.Digest{}) {
+		r.token = tokens.Identify(c.digest)
+	}
+	if r.token == nil && c.jwt != "" {
+		token, err := tokens.Verify(ctx, c.jwt)
+		if err != nil {
+			return refusal(err)
+		}
+		r.token = token
 	}
 	if r.token == nil {
 		return problem.Unauthorized()
 	}
 	return nil
+}
+
+// refusal explains why a JWT was not accepted.
+func refusal(err error) *problem.Problem {
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return p
+	}
+	p := problem.Unauthorized()
+	p.Detail += ": " + err.Error()
+	return p
 }
 
 // Token returns the authenticated token, or nil.
@@ -87,9 +110,27 @@ func (r *Request[N]) Authorize(scope tenant.Scope) *problem.Problem {
 	return nil
 }
 
-// SeesAll reports whether the token may see every namespace.
+// AuthorizeTenant checks that the token may manage the tenant of that name. It must have the manage
+// scope, and belong either to that tenant or to an operator who sees all namespaces.
+func (r *Request[N]) AuthorizeTenant(name string) *problem.Problem {
+	if refused := r.Authorize(tenant.Manage); refused != nil {
+		return refused
+	}
+	if !r.SeesAll() && (name == "" || r.token.Tenant != name) {
+		return NoTenant()
+	}
+	return nil
+}
+
+// NoTenant is the answer for a tenant that does not exist, or that the token may not see.
+func NoTenant() *problem.Problem {
+	return &problem.Problem{Status: http.StatusNotFound, Code: "tenant-not-found", Detail: "no such tenant"}
+}
+
+// SeesAll reports whether the token may see every namespace. A tenant's token never may.
 func (r *Request[N]) SeesAll() bool {
-	return r.token != nil && (r.Operator && len(r.token.Namespaces) == 0 || slices.Contains(r.token.Namespaces, tenant.All))
+	t := r.token
+	return t != nil && t.Tenant == "" && (r.Operator && len(t.Namespaces) == 0 || slices.Contains(t.Namespaces, tenant.All))
 }
 
 // Sees reports whether the token may see a namespace of that name.
@@ -118,6 +159,10 @@ func (r *Request[N]) Acquire(ctx context.Context, from Directory[N], name string
 	if !found {
 		return none, problem.NoNamespace()
 	}
+	if !r.stillOwns(ctx, name) {
+		h.release()
+		return none, problem.NoNamespace()
+	}
 	switch h.name = name; {
 	case r.first.name == "":
 		r.first = h
@@ -127,6 +172,16 @@ func (r *Request[N]) Acquire(ctx context.Context, from Directory[N], name string
 		r.others[name] = h
 	}
 	return h.namespace, nil
+}
+
+// stillOwns repeats the check of a tenant's token after a lookup. While the namespace was being
+// opened, the tenant may have been deleted and its name given to another one.
+func (r *Request[N]) stillOwns(ctx context.Context, name string) bool {
+	if r.token.Tenant == "" {
+		return true
+	}
+	var now Request[N]
+	return now.Authenticate(ctx, r.tokens, r.credential) == nil && now.token.Sees(name)
 }
 
 // TakeKeys counts keys against a namespace's rate limit. It delays a refusal, so that a client
@@ -145,7 +200,7 @@ func (r *Request[N]) TakeKeys(limit *tenant.Quota, keys int) error {
 // Release releases every acquired namespace and forgets the token.
 func (r *Request[N]) Release() {
 	r.first.release()
-	r.token, r.waited, r.first = nil, 0, hold[N]{}
+	r.token, r.tokens, r.credential, r.waited, r.first = nil, nil, Credential{}, 0, hold[N]{}
 	if len(r.others) == 0 {
 		return
 	}

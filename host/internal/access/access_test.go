@@ -60,7 +60,7 @@ func TestOnlyVisibleNamespacesAreLookedUp(t *testing.T) {
 		{"unknown", true, "users", []string{"unauthorized", "unauthorized", notFound}, 0},
 	} {
 		d, r := &directory{}, access.Request[int]{Operator: c.operator}
-		got := []string{code(r.Authenticate(tokens, tenant.DigestOf(c.token))), code(r.Authorize(tenant.Read))}
+		got := []string{code(r.Authenticate(t.Context(), tokens, access.NewCredential(c.token))), code(r.Authorize(tenant.Read))}
 		_, refused := r.Acquire(t.Context(), d, c.namespace)
 		if got = append(got, code(refused)); !slices.Equal(got, c.want) || d.lookups != c.lookups {
 			t.Errorf("%+v: got %v after %d lookups", c, got, d.lookups)
@@ -70,17 +70,17 @@ func TestOnlyVisibleNamespacesAreLookedUp(t *testing.T) {
 
 func TestRightsEndWithTheToken(t *testing.T) {
 	d, r := &directory{}, access.Request[int]{}
-	if refused := r.Authenticate(tokens, tenant.Digest{}); refused == nil {
+	if refused := r.Authenticate(t.Context(), tokens, access.Credential{}); refused == nil {
 		t.Error("a client without a token is authenticated")
 	}
-	_ = r.Authenticate(tokens, tenant.DigestOf("all"))
+	_ = r.Authenticate(t.Context(), tokens, access.NewCredential("all"))
 	if got := code(r.Authorize(tenant.Write)); got != "forbidden" {
 		t.Errorf("a missing scope: %s", got)
 	}
 	if _, refused := r.Acquire(t.Context(), d, "users"); refused != nil {
 		t.Fatal(refused)
 	}
-	_ = r.Authenticate(tokens, tenant.DigestOf("shop"))
+	_ = r.Authenticate(t.Context(), tokens, access.NewCredential("shop"))
 	if _, refused := r.Acquire(t.Context(), d, "users"); refused == nil {
 		t.Error("a token gets a namespace that the previous token acquired")
 	}
@@ -90,7 +90,7 @@ func TestNamespacesAreAcquiredOnceAndAllReleased(t *testing.T) {
 	d, r := &directory{}, access.Request[int]{}
 	for _, namespaces := range []int{1, 3, 20, 2} {
 		d.lookups = 0
-		_ = r.Authenticate(nil, tenant.Digest{})
+		_ = r.Authenticate(t.Context(), nil, access.Credential{})
 		for i := range 2 * namespaces {
 			if got, _ := r.Acquire(t.Context(), d, fmt.Sprint(i%namespaces)); got != i%namespaces+1 {
 				t.Fatalf("acquisition %d of %d namespaces returned lookup %d", i, namespaces, got)

@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/config/endpoint"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/registry"
@@ -35,6 +36,7 @@ type Handlers struct {
 	Version     string
 	Registry    *registry.Registry
 	Operator    Operator
+	Tenants     access.Tenants // may be nil
 	Deployments *deploy.Manager
 	Logs        *tenantlog.Store
 	Lifecycle   *lifecycle.Lifecycle
@@ -95,8 +97,8 @@ func (h *Handlers) active() *protocols {
 func (h *Handlers) build(view *registry.View) *protocols {
 	cfg, starting := view.Config, view.Generation == 0
 	p := &protocols{view: view}
-	if len(cfg.Auth.Tokens) > 0 {
-		p.tokens = tenant.NewAccess(cfg.Auth.Tokens)
+	if cfg.Authenticates() {
+		p.tokens = tenant.NewAccess(cfg.Auth.Tokens).With(access.Sources{Tenants: h.Tenants})
 	}
 	limits := directory.Limits{MaxKeyBytes: cfg.Limits.MaxKeyBytes, MaxValueBytes: cfg.Limits.MaxValueBytes,
 		MaxBatchKeys: cfg.Limits.MaxBatchKeys, MaxBatchBytes: cfg.Limits.MaxBatchBytes, MaxInflightBytes: cfg.Limits.MaxInflightBytes}

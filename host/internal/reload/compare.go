@@ -28,7 +28,7 @@ func compare(active, next *config.Config) ([]string, error) {
 		return nil, &RestartError{needRestart}
 	}
 	// A file that was missing for a moment is more likely than a wish to let everybody in.
-	if len(active.Auth.Tokens) > 0 && len(next.Auth.Tokens) == 0 && !next.Auth.Anonymous {
+	if active.Authenticates() && !next.Authenticates() && !next.Auth.Anonymous {
 		return nil, &config.Error{Files: next.Files, Faults: []config.Fault{{Path: "auth.tokens",
 			Message: "removing the last token would disable authentication; set auth.anonymous: true if that is intended"}}}
 	}

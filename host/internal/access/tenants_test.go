@@ -1,0 +1,83 @@
+package access_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/tenant"
+)
+
+// tenantTokens holds tokens by their text.
+type tenantTokens map[string]*tenant.Token
+
+func (all tenantTokens) Namespaces(string) ([]string, bool) { return nil, false }
+
+func (all tenantTokens) Token(digest tenant.Digest) *tenant.Token {
+	for text, t := range all {
+		if tenant.DigestOf(text) == digest {
+			return t
+		}
+	}
+	return nil
+}
+
+func authenticated(t *testing.T, all tenantTokens, text string) *access.Request[int] {
+	t.Helper()
+	r := &access.Request[int]{Operator: true}
+	if refused := r.Authenticate(t.Context(), tokens.With(access.Sources{Tenants: all}), access.NewCredential(text)); refused != nil {
+		t.Fatal(refused)
+	}
+	return r
+}
+
+func TestTenantsReachOnlyTheirOwn(t *testing.T) {
+	const no = "tenant-not-found"
+	admin, manage := []tenant.Scope{tenant.Admin}, []tenant.Scope{tenant.Manage}
+	for _, c := range []struct {
+		token tenant.Token
+		sees  []string
+		want  []string // of AuthorizeTenant for shop and bank
+	}{
+		{tenant.Token{Tenant: "shop", Scopes: manage, Namespaces: []string{"carts"}}, []string{"carts"}, []string{"ok", no}},
+		{tenant.Token{Tenant: "shop", Scopes: admin}, nil, []string{"ok", no}},
+		{tenant.Token{Tenant: "shop", Scopes: admin, Namespaces: []string{tenant.All}}, nil, []string{"ok", no}},
+		{tenant.Token{Tenant: "shop", Scopes: []tenant.Scope{tenant.Deploy}}, nil, []string{"forbidden", "forbidden"}},
+		{tenant.Token{Scopes: admin, Namespaces: []string{"carts"}}, []string{"carts"}, []string{no, no}},
+		{tenant.Token{Scopes: admin}, []string{"carts", "accounts"}, []string{"ok", "ok"}},
+		{tenant.Token{Scopes: manage}, []string{"carts", "accounts"}, []string{"ok", "ok"}},
+	} {
+		r := authenticated(t, tenantTokens{"t": &c.token}, "t")
+		sees := slices.DeleteFunc([]string{"carts", "accounts"}, func(name string) bool { return !r.Sees(name) })
+		got := []string{code(r.AuthorizeTenant("shop")), code(r.AuthorizeTenant("bank"))}
+		if !slices.Equal(sees, c.sees) || !slices.Equal(got, c.want) || r.SeesAll() != (len(c.sees) == 2) {
+			t.Errorf("%+v: sees %v, manages %v", c, sees, got)
+		}
+	}
+}
+
+// slowDirectory runs a function while it opens a namespace.
+type slowDirectory struct {
+	directory
+	meanwhile func()
+}
+
+func (d *slowDirectory) Acquire(ctx context.Context, name string) (int, access.Handle, bool) {
+	d.meanwhile()
+	return d.directory.Acquire(ctx, name)
+}
+
+func TestANameThatChangesOwnerDuringTheLookupIsRefused(t *testing.T) {
+	for name, change := range map[string]func(tenantTokens){
+		"tenant deleted":    func(all tenantTokens) { clear(all) },
+		"namespace dropped": func(all tenantTokens) { all["t"] = &tenant.Token{Tenant: "shop"} },
+	} {
+		all := tenantTokens{"t": {Tenant: "shop", Namespaces: []string{"carts"}}}
+		d := &slowDirectory{meanwhile: func() { change(all) }}
+		_, refused := authenticated(t, all, "t").Acquire(t.Context(), d, "carts")
+		if code(refused) != "namespace-not-found" || d.held != 0 {
+			t.Errorf("%s: %s, %d namespaces held", name, code(refused), d.held)
+		}
+	}
+}
