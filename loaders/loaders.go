@@ -46,7 +46,7 @@ type Spec struct {
 	KeyFunction bool
 
 	// Isolation is what a module's calls leave to the next one ("pooled",
-	// "reset", "fresh") or where a script runs ("process", "trusted").
+	// "reset", "fresh") or where a script runs ("process", "shared", "trusted").
 	Isolation string
 	ABI       string        // of a module: "auto", "cocache" or "extism"
 	Entry     string        // of an Extism plug-in: the function that loads a key

@@ -169,7 +169,7 @@ namespaces:                                  # namespaces by name; at least one 
       js:                                    # a JavaScript or TypeScript loader
         file: users.ts                       # path, relative to this file
         # inline: "export function load(key) { return key }" # source code of the script; ${…} is not substituted
-        ## process | trusted: run in a sandboxed worker process, or inside the service (only for scripts you trust)
+        ## process | shared | trusted: run in sandboxed workers of its own, in sandboxed workers that namespaces share, or inside the service (only for scripts you trust)
         isolation: process
         ## fresh | pooled: whether the top level runs for every call, or once per instance so that calls share its variables
         state: fresh

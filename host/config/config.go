@@ -234,7 +234,7 @@ type Loader struct {
 	SHA256    string
 	ABI       string // wasm: auto, cocache or extism
 	Entry     string // wasm: what an Extism plug-in loads a key with
-	Isolation string // wasm: pooled, reset or fresh; js: process or trusted
+	Isolation string // wasm: pooled, reset or fresh; js: process, shared or trusted
 	State     string // js: pooled, or empty for fresh state
 	MaxFuel   int64  // wasm: of one call; 0: time alone bounds it
 	Args      []string

@@ -151,7 +151,7 @@ func withOptionalCode(fields field.Section) field.Section {
 func (r *reader) initialCode(n *document.Node, namespace string, l *Loader) {
 	r.without("cannot be combined with deployable: true, because only JavaScript and Wasm can be deployed", n.Get("process"))
 	if l.source.JS.Isolation == "trusted" {
-		r.Fail(n.Get("js", "isolation"), "must be process in a deployable namespace, because a trusted script can take down the service")
+		r.Fail(n.Get("js", "isolation"), "must be process or shared in a deployable namespace, because a trusted script can take down the service")
 	}
 	given := slices.DeleteFunc([]*document.Node{n.Get("wasm", "file"), n.Get("js", "file"), n.Get("js", "inline")},
 		func(code *document.Node) bool { return code == nil })

@@ -46,7 +46,7 @@ func TestInvalidDeployConfiguration(t *testing.T) {
 		{"deploy: { key: '' }\n", "{ deployable: true }", "deploy.key: is empty"},
 		{"deploy: { key: k, max-bytes: 1GiB }\n", "{ deployable: true }", "must be at most 64MiB"},
 		{deploySection, "{ deployable: false }", "requires wasm, js or process"},
-		{deploySection, "{ deployable: true, js: { isolation: trusted } }", "must be process in a deployable namespace"},
+		{deploySection, "{ deployable: true, js: { isolation: trusted } }", "must be process or shared in a deployable namespace"},
 		{deploySection, "{ deployable: true, process: { file: x } }", "only JavaScript and Wasm can be deployed"},
 		{deploySection, "{ deployable: true, js: { inline: x }, wasm: { file: x } }", "set only one of"},
 		{deploySection + "auth: { tokens: { t: { scopes: deploy, sha256: " + strings.Repeat("a", 64) + " } } }\n",

@@ -44,6 +44,8 @@ type Isolation string
 const (
 	// Process runs scripts in processes of their own; the default.
 	Process Isolation = "process"
+	// Shared runs them in processes that the loaders of one Supervisor share.
+	Shared Isolation = "shared"
 	// Trusted runs them in this one.
 	Trusted Isolation = "trusted"
 )
@@ -190,7 +192,7 @@ func (s *Spec) complete() error {
 
 func (s *Spec) completeIsolation() error {
 	switch s.Isolation {
-	case "", Process:
+	case "", Process, Shared:
 		if len(s.Worker) == 0 {
 			return errors.New("isolation process needs the command line of a worker; set Worker, or use isolation trusted if you trust the script")
 		}
@@ -200,7 +202,7 @@ func (s *Spec) completeIsolation() error {
 			return errors.New("isolation trusted cannot limit memory; remove max-memory or use isolation process")
 		}
 	default:
-		return fmt.Errorf("unknown isolation %q: use process or trusted", s.Isolation)
+		return fmt.Errorf("unknown isolation %q: use process, shared or trusted", s.Isolation)
 	}
 	return nil
 }

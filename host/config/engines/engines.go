@@ -58,8 +58,8 @@ func (s *Source) Fields(chosen string) field.Section {
 				Value: field.Unless(&s.Wasm.MaxFuel, field.Count(&s.Wasm.MaxFuel, 1))},
 		}).When(chosen == wasm)},
 		{Name: js, Doc: "a JavaScript or TypeScript loader", Value: s.Script("users.ts", "export function load(key) { return key }", field.Field{
-			Name: "isolation", Doc: "run in a sandboxed worker process, or inside the service (only for scripts you trust)",
-			Value: field.OneOf(&s.JS.Isolation, "process", "trusted"),
+			Name: "isolation", Doc: "run in sandboxed workers of its own, in sandboxed workers that namespaces share, or inside the service (only for scripts you trust)",
+			Value: field.OneOf(&s.JS.Isolation, "process", "shared", "trusted"),
 		}, field.Field{
 			Name: "state", Doc: "whether the top level runs for every call, or once per instance so that calls share its variables",
 			Value: field.OneOf(&s.JSState, "fresh", "pooled"),
