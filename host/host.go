@@ -32,6 +32,7 @@ import (
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/reload"
 	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
@@ -54,6 +55,7 @@ type Host struct {
 	loaders     *loading.Opener
 	registry    *registry.Registry
 	replication *replication.Consumers
+	roster      *roster.Roster
 	reloader    *reload.Reloader
 	operator    *operator.Operator
 	handlers    *frontend.Handlers
@@ -112,11 +114,16 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
+	hostName, id := h.deployments.Instance()
+	h.roster = roster.New(h.backend.Redis, func() roster.Instance {
+		return roster.Instance{ID: id, Host: hostName, Version: o.Version, Started: started, ConfigDigest: h.reloader.Digest()}
+	})
+	h.deployments.Roster = h.roster
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Systemd: h.systemd, Log: log})
+		Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
 	h.operator = &operator.Operator{Version: o.Version, Started: started, Lifecycle: h.lifecycle, Backend: h.backend,
-		Registry: h.registry, Reloader: h.reloader, Replication: h.replication}
+		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, Roster: h.roster}
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Deployments: h.deployments,
 		Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
@@ -158,6 +165,7 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.operator.Status(ctx) }) // readiness remembers that Redis was up, even if nobody asks
 	tasks.Go(func() { h.reloader.OnSignal(ctx, h.reloadOn) })
 	tasks.Go(func() { h.reloader.WatchFiles(ctx) })
+	tasks.Go(func() { h.roster.Run(ctx) })
 	tasks.Go(func() { h.logs.Run(ctx) })
 	tasks.Go(func() { storage.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })

@@ -142,6 +142,9 @@ func followRollout(ctx context.Context, c *tenantClient, namespace string, versi
 			total := len(status.Instances)
 			once(fmt.Sprintf("live on %d of %d %s", total-len(behind), total, word(total == 1, "instance", "instances")))
 			if len(behind) == 0 {
+				for _, name := range status.Absent {
+					once("warning: " + name + " " + absentState)
+				}
 				return nil
 			}
 			obstacle = strings.Join(behind, "; ")

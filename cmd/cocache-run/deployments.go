@@ -14,7 +14,10 @@ type deploymentStatus struct {
 	Version     uint64           `json:"version"`
 	Deployments []deployment     `json:"deployments"`
 	Instances   []instanceReport `json:"instances"`
+	Absent      []string         `json:"absent,omitempty"`
 }
+
+const absentState = "has another configuration and does not report this namespace"
 
 type deployment struct {
 	Version    uint64    `json:"version"`
@@ -104,6 +107,9 @@ func (d deploymentsCommand) Run(ctx context.Context, io *streams) error {
 	rows = append(rows, "", "INSTANCE\tVERSION\tSTATE")
 	for _, i := range status.Instances {
 		rows = append(rows, fmt.Sprintf("%s\t%d\t%s", i.name(), i.Version, i.state()))
+	}
+	for _, name := range status.Absent {
+		rows = append(rows, name+"\t-\t"+absentState)
 	}
 	table := tabwriter.NewWriter(io.out, 0, 0, 2, ' ', 0)
 	if _, err := fmt.Fprintln(table, escapeControls(strings.Join(rows, "\n"))); err != nil {

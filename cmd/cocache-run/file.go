@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/cocache/cocache/host/config"
@@ -14,11 +15,16 @@ type file struct {
 }
 
 // read reads the configuration.
-func (f file) read(io *streams) (*config.Config, error) {
+func (f file) read(io *streams) (*config.Config, error) { return f.readWith(config.Load, io) }
+
+// loadFunc is config.Load or config.LoadIncluded.
+type loadFunc func(file string, read io.Reader, env func(string) (string, bool)) (*config.Config, error)
+
+func (f file) readWith(load loadFunc, io *streams) (*config.Config, error) {
 	if f.File == "-" {
-		return config.Load("-", io.in, os.LookupEnv)
+		return load("-", io.in, os.LookupEnv)
 	}
-	return config.Load(f.File, nil, os.LookupEnv)
+	return load(f.File, nil, os.LookupEnv)
 }
 
 // load reads the configuration for who asks about it, and prints its warnings.

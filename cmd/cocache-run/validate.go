@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
@@ -12,8 +14,9 @@ import (
 
 type validate struct {
 	file
-	Offline bool `help:"Skip the checks that connect to Redis and databases."`
-	JSON    bool `name:"json" help:"Print errors and warnings as JSON."`
+	Offline  bool `help:"Skip the checks that connect to Redis and databases."`
+	Included bool `help:"Validate one included file, without the configuration that includes it. Implies --offline."`
+	JSON     bool `name:"json" help:"Print errors and warnings as JSON."`
 }
 
 // Run checks what serve would need.
@@ -38,7 +41,11 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 	if err != nil {
 		return nil, err
 	}
-	cfg, refused := v.read(io)
+	load := config.Load
+	if v.Included {
+		load, v.Offline = config.LoadIncluded, true
+	}
+	cfg, refused := v.readWith(load, io)
 	faults, broken := new(config.Error), new(config.Error)
 	if refused != nil && !errors.As(refused, &faults) {
 		return nil, refuse(refused)
@@ -51,6 +58,9 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 		if errors.As(err, &broken) {
 			faults.Faults = append(faults.Faults, broken.Faults...)
 		}
+		if slices.ContainsFunc(faults.Faults, lacksVersion) {
+			refused = fmt.Errorf("%w\nif another file includes this one, pass --included", refused)
+		}
 		return nil, refuse(refused)
 	}
 	if errors.Is(err, host.ErrRedis) {
@@ -60,6 +70,10 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 		return cfg, checkReplication(ctx, io, cfg)
 	}
 	return cfg, openFailed(ctx, err)
+}
+
+func lacksVersion(f config.Fault) bool {
+	return f.Path == "version" && strings.HasPrefix(f.Message, "is required")
 }
 
 // checkReplication prints its warnings and adds them to cfg.

@@ -151,7 +151,7 @@ metrics:                                     # Prometheus metrics
 # defaults:
   # ttl: 10m                                 # or any other field of users below, except type and the loader's code
 
-namespaces:                                  # namespaces by name; at least one is required, here or in an included file
+namespaces:                                  # namespaces by name; required unless there is include
   users:
     ## cache | versioned-cache | store | versioned-store | set-store | join: type of the namespace
     type: cache

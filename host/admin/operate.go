@@ -19,8 +19,6 @@ import (
 	"github.com/cocache/cocache/runtime/units"
 )
 
-func (c *call) state() *problem.Problem { return c.answer(c.visible(c.service.Status(c.r.Context()))) }
-
 // visible leaves out what may name other tenants.
 func (c *call) visible(s Status) Status {
 	if last := s.Configuration.LastReload; last != nil && !c.client.SeesAll() {

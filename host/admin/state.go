@@ -5,6 +5,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/problem"
 )
 
@@ -41,6 +42,8 @@ type Status struct {
 	Configuration Configuration `json:"configuration"`
 	// Replication is nil unless a database has a replication section.
 	Replication *Replication `json:"replication,omitempty"`
+	// Instances are those that share this Redis. It is nil while Redis is down, and for a token that does not see all namespaces.
+	Instances []roster.Instance `json:"instances,omitempty"`
 }
 
 // Redis is whether it runs scripts.
@@ -58,6 +61,8 @@ type Subscription struct {
 type Configuration struct {
 	Generation int       `json:"generation"`
 	Since      time.Time `json:"since"`
+	// Digest is equal on instances that have the same configuration.
+	Digest string `json:"digest,omitempty"`
 	// LastReload is nil before the first.
 	LastReload *Reload `json:"lastReload,omitempty"`
 }
@@ -72,7 +77,7 @@ type Reload struct {
 // Metrics is the part of the status that Prometheus is told.
 func (s Status) Metrics() metrics.State {
 	m := metrics.State{Ready: s.Status != NotReady, RedisUp: s.Redis.Up, SubscriptionUp: s.Subscription.Up,
-		Generation: s.Configuration.Generation, LastSuccessful: s.Configuration.Since}
+		Generation: s.Configuration.Generation, ConfigDigest: s.Configuration.Digest, LastSuccessful: s.Configuration.Since}
 	if last := s.Configuration.LastReload; last != nil {
 		if m.ReloadFailed = !last.OK; last.OK {
 			m.LastSuccessful = last.At

@@ -70,7 +70,7 @@ func routes() map[place]methods {
 		root + "openapi.json": get(operation{name: "admin-openapi", run: (*call).openAPI, gives: object{},
 			does: "This OpenAPI document."}),
 		root + "status": look(operation{name: "admin-status", run: (*call).state, gives: Status{},
-			does: "Get the instance's health, version and configuration generation."}),
+			does: "Get the instance's health, version and configuration, and the list of the fleet's instances."}),
 		root + "namespaces": look(operation{name: "admin-namespaces", run: (*call).list, gives: Listing{}, long: true,
 			does: "List all namespaces with their statistics."}),
 		aNamespace: look(operation{name: "admin-namespace", run: (*call).describe, gives: NamespaceState{},

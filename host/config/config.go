@@ -49,6 +49,7 @@ type Config struct {
 	Warnings []Fault
 
 	written *document.Node // by the files, with what namespaces take from defaults
+	digest  string
 }
 
 // Listen says where the service takes requests: at least by HTTP or RESP. One without

@@ -126,6 +126,9 @@ func (r *reader) database(at *document.Node, name string) (Database, bool) {
 		}
 		names = append(names, d.Name)
 	}
+	if r.alone {
+		return Database{}, false
+	}
 	hint := "define it under databases"
 	if meant := document.Closest(name, names); meant != "" {
 		hint = "did you mean \"" + meant + "\"?"

@@ -68,7 +68,7 @@ func (c *Config) value(r *reader) field.Value {
 		{Name: "deploy", Doc: "deployments to namespaces with loader.deployable", Value: c.Deploy.value()},
 		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control",
 			Value: commonValue(r)},
-		{Name: "namespaces", Doc: "namespaces by name; at least one is required, here or in an included file", Value: c.namespacesValue(r)},
+		{Name: "namespaces", Doc: "namespaces by name; required unless there is include", Value: c.namespacesValue(r)},
 	})
 }
 

@@ -26,6 +26,15 @@ func (r *reader) include(root *document.Node) {
 	}
 }
 
+// includedAlone reads an included file without the configuration that includes it.
+func (r *reader) includedAlone(root *document.Node, c *Config) {
+	r.namespaces, r.tokens = nothing(root, "namespaces"), nothing(root, "auth.tokens")
+	r.Section(root, r.included(map[string]document.Position{}))
+	r.readNamespaces(c)
+	r.readAuth(root, c)
+	c.written = root
+}
+
 // included has the fields of an included file. What else a configuration has is refused
 // with the reason.
 func (r *reader) included(names map[string]document.Position) field.Section {

@@ -21,6 +21,17 @@ import (
 // looks for more faults in their loaders, and for nothing else.
 func Load(file string, read io.Reader, env func(string) (string, bool)) (*Config, error) {
 	r := &reader{Reader: field.NewReader(env), code: files.Library{}}
+	return r.load(file, read, r.all)
+}
+
+// LoadIncluded is Load for a file that a configuration includes. It cannot check what the file
+// needs from others, such as databases and other files' namespaces, so the result is only for validation.
+func LoadIncluded(file string, read io.Reader, env func(string) (string, bool)) (*Config, error) {
+	r := &reader{Reader: field.NewReader(env), code: files.Library{}, partial: true, alone: true}
+	return r.load(file, read, r.includedAlone)
+}
+
+func (r *reader) load(file string, read io.Reader, sections func(*document.Node, *Config)) (*Config, error) {
 	if read == nil {
 		f, err := os.Open(file)
 		if err != nil {
@@ -41,13 +52,14 @@ func Load(file string, read io.Reader, env func(string) (string, bool)) (*Config
 	}
 	c := defaults()
 	if root := document.Parse(file, files.Text(data), r.Faults); root != nil {
-		r.all(root.WithoutExtensions(), c)
+		sections(root.WithoutExtensions(), c)
 	}
 	c.Files, c.Warnings = r.Files(), r.Warnings.List()
 	if faults := new(Error); errors.As(r.Err(), &faults) {
 		faults.Files = c.Files
 		return &Config{Files: c.Files, Namespaces: sound(c.Namespaces, faults.Faults)}, faults
 	}
+	c.digest = r.digest(c)
 	return c, nil
 }
 
@@ -72,6 +84,7 @@ type reader struct {
 
 	types   map[string]string // of namespaces, by name; empty after a fault
 	partial bool              // some files could not be read, and may have more
+	alone   bool              // an included file is read without its configuration
 	code    files.Library     // of loaders
 
 	databases []Database
@@ -86,7 +99,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 	r.leaveRoom(root.Get("limits", "max-inflight-bytes"), &c.Limits)
 	r.databases = c.Databases
 	r.include(root)
-	if len(root.Only("namespaces", "include").Entries) > 0 {
+	if root.Get("namespaces") != nil && root.Get("include") == nil { // a fleet may start before its first included file exists
 		r.atLeastOne(r.namespaces)
 	}
 	if root.Get("auth", "tokens") != nil {

@@ -13,6 +13,7 @@ type State struct {
 	SubscriptionUp bool // every invalidation channel is confirmed
 
 	Generation     int       // of the configuration that runs
+	ConfigDigest   string    // of that configuration; empty while the service starts
 	ReloadFailed   bool      // the last one
 	LastSuccessful time.Time // when a configuration was last read and found good
 }
@@ -39,18 +40,25 @@ var stateSeries = []struct {
 		func(s State) float64 { return float64(s.LastSuccessful.UnixMilli()) / 1000 }},
 }
 
+var configInfo = prometheus.NewDesc("cocache_config_info",
+	"Always 1. The digest is equal on instances that have the same configuration.", []string{"digest"}, nil)
+
 func stateDesc(name, help string) *prometheus.Desc { return prometheus.NewDesc(name, help, nil, nil) }
 
 func (c stateCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, series := range stateSeries {
 		out <- series.desc
 	}
+	out <- configInfo
 }
 
 func (c stateCollector) Collect(out chan<- prometheus.Metric) {
 	state := c()
 	for _, series := range stateSeries {
 		out <- prometheus.MustNewConstMetric(series.desc, prometheus.GaugeValue, series.of(state))
+	}
+	if state.ConfigDigest != "" {
+		out <- prometheus.MustNewConstMetric(configInfo, prometheus.GaugeValue, 1, state.ConfigDigest)
 	}
 }
 

@@ -17,7 +17,8 @@ type Reader struct {
 	Warnings *document.Faults
 	env      func(string) (string, bool)
 	failed   map[*document.Node]bool
-	read     map[string]bool // files, by their absolute paths
+	read     map[string]bool           // files, by their absolute paths
+	expanded map[*document.Node]string // values that a substitution has changed
 }
 
 // NewReader notes faults and warnings; env looks up variables, nil those of the process.
@@ -27,7 +28,7 @@ func NewReader(env func(string) (string, bool)) *Reader {
 	}
 	return &Reader{
 		Faults: new(document.Faults), Warnings: new(document.Faults), env: env,
-		failed: map[*document.Node]bool{}, read: map[string]bool{},
+		failed: map[*document.Node]bool{}, read: map[string]bool{}, expanded: map[*document.Node]string{},
 	}
 }
 
@@ -147,7 +148,16 @@ func (r *Reader) Scalar(n *document.Node) (string, bool) {
 		r.Fail(n, "%s", err)
 		return "", false
 	}
+	if text != n.Text {
+		r.expanded[n] = text
+	}
 	return text, true
+}
+
+// Expanded returns the text of a value that Scalar has read, if a substitution has changed it.
+func (r *Reader) Expanded(n *document.Node) (string, bool) {
+	text, ok := r.expanded[n]
+	return text, ok
 }
 
 // literal is the text of a single value as it was written.

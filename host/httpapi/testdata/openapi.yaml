@@ -490,6 +490,7 @@ components:
               current: { type: boolean, description: The instance runs the live version }
               error: { type: string, description: Why it cannot }
               seen: { type: string, format: date-time }
+        absent: { type: array, description: The instances that have another configuration and do not report this namespace, items: { type: string } }
     Counters: { type: object, additionalProperties: { type: integer, minimum: 0 } }
     Problem:
       type: object

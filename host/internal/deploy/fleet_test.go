@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/servicetest"
@@ -133,7 +134,7 @@ func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, arg
 			return nil, err
 		}
 	}
-	if s == reportScript { // a stall of the machine must not let withdrawTimeout cut off a withdrawal
+	if s == roster.ReportScript { // a stall of the machine must not let withdrawTimeout cut off a withdrawal
 		ctx = context.WithoutCancel(ctx)
 	}
 	return i.fleet.redis.Eval(ctx, s, key, args...)

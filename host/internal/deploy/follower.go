@@ -200,14 +200,14 @@ func (f *Follower) syncLoop(ctx context.Context) {
 		case <-ctx.Done():
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawTimeout)
 			defer cancel()
-			_ = f.store.withdraw(ctx, f.m.id) // otherwise the report expires
+			_ = f.store.reports().Withdraw(ctx, f.m.id) // otherwise the report expires
 			return
 		}
 		err := f.sync(ctx)
 		if _, ofRedis := errors.AsType[*l1.Error](err); err != nil && !ofRedis && f.recordNotice.Due() { // l1 logs its own errors
 			f.log.Error("cannot use the deployment record in Redis; keeping the current loader", "error", err)
 		}
-		_ = f.store.report(ctx, f.instance(), missedReports*heartbeat) // repeated at the next heartbeat
+		_ = f.store.reports().Publish(ctx, f.m.id, f.instance(), missedReports*heartbeat) // repeated at the next heartbeat
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -19,7 +20,7 @@ type slowWithdrawals struct {
 }
 
 func (r *slowWithdrawals) Eval(ctx context.Context, s *l1.RecordScript, _ string, args ...string) ([]string, error) {
-	if s != reportScript || args[2] != "" {
+	if s != roster.ReportScript || args[2] != "" {
 		return nil, &l1.Error{Op: "test", Err: l1.ErrAway}
 	}
 	select {

@@ -17,6 +17,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/host/internal/roster"
 )
 
 // pollInterval is how often an instance looks for changes. It bounds the delay of a rollout.
@@ -45,6 +47,9 @@ type Runtime interface {
 // Manager is what an instance's followers share: it wakes them when their records change, and
 // routes API requests to them. It is safe for concurrent use.
 type Manager struct {
+	// Roster, if set before the first request, adds Status.Absent.
+	Roster *roster.Roster
+
 	redis    Redis
 	log      *slog.Logger
 	id, host string
@@ -75,6 +80,9 @@ func NewManager(redis Redis, log *slog.Logger) *Manager {
 
 // InstanceName returns "host/ID", by which the list of deployments identifies this instance.
 func (m *Manager) InstanceName() string { return m.host + "/" + m.id }
+
+// Instance returns the two parts of InstanceName.
+func (m *Manager) Instance() (host, id string) { return m.host, m.id }
 
 func (m *Manager) add(f *Follower) {
 	m.mu.Lock()

@@ -33,6 +33,8 @@ type Status struct {
 	Version     uint64       `json:"version"`     // the live one; 0 before the first deployment
 	Deployments []Deployment `json:"deployments"` // newest first
 	Instances   []Instance   `json:"instances"`
+	// Absent names the instances that have another configuration and do not report the namespace.
+	Absent []string `json:"absent,omitempty"`
 }
 
 // MaxBytes returns the size limit of an upload to a namespace.
@@ -89,7 +91,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 	for i, instance := range instances {
 		instances[i].Current = instance.Version == live.Version && instance.SHA256 == live.SHA256 && instance.Error == ""
 	}
-	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances}, nil
+	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances, Absent: m.absent(ctx, instances)}, nil
 }
 
 // submit counts and logs an attempt to deploy what candidate returns.

@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/reload"
 	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/problem"
 )
 
@@ -27,6 +28,7 @@ type Operator struct {
 	Registry    *registry.Registry
 	Reloader    *reload.Reloader
 	Replication *replication.Consumers
+	Roster      *roster.Roster
 
 	wasReady atomic.Bool // Redis and all subscriptions have been up at some time
 }

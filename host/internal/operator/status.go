@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -18,12 +19,18 @@ func (o *Operator) Status(ctx context.Context) admin.Status {
 		Version: o.Version, Started: o.Started, Readiness: o.readiness(redisErr, subscribed), Life: o.Lifecycle.Stage().String(),
 		Redis:         admin.Redis{Up: redisErr == nil, Embedded: view.Config.Redis.Embedded()},
 		Subscription:  admin.Subscription{Up: subscribed},
-		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since},
+		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since, Digest: o.Reloader.Digest()},
 	}
 	if last := o.Reloader.Last(); last != nil {
 		status.Configuration.LastReload = &admin.Reload{At: last.At, OK: last.Err == nil, Errors: faultsOf(last.Err)}
 	}
 	return o.Replication.AddStatus(status)
+}
+
+// Instances returns the fleet, or nil if Redis does not answer.
+func (o *Operator) Instances(ctx context.Context) []roster.Instance {
+	all, _ := o.Roster.List(ctx) // the status reports the state of Redis
+	return all
 }
 
 // Metrics returns the part of the status that is exported as metrics.

@@ -49,6 +49,8 @@ type Options struct {
 	Lifecycle   *lifecycle.Lifecycle
 	Systemd     *notify.Manager
 	Log         *slog.Logger
+	// Applied is called when Digest may have changed.
+	Applied func()
 }
 
 // Reloader is safe for concurrent use.
@@ -58,6 +60,7 @@ type Reloader struct {
 	running sync.Mutex                 // held for a whole reload
 	files   atomic.Pointer[fileStates] // written under running; as they were last read
 	last    atomic.Pointer[Attempt]    // written under running
+	digest  atomic.Value               // written under running; a string
 }
 
 // Attempt is the outcome of a reload.
@@ -108,6 +111,17 @@ func (r *Reloader) OnSignal(ctx context.Context, signals <-chan os.Signal) {
 
 // Last returns the latest reload that was not a dry run, or nil.
 func (r *Reloader) Last() *Attempt { return r.last.Load() }
+
+// Digest returns the digest of the active configuration, or "" before the start has finished.
+func (r *Reloader) Digest() string {
+	digest, _ := r.digest.Load().(string)
+	return digest
+}
+
+func (r *Reloader) setDigest(cfg *config.Config) {
+	r.digest.Store(cfg.Digest())
+	r.opts.Applied()
+}
 
 // Wait returns when no reload is running. After Lifecycle.Stop, no other one begins.
 func (r *Reloader) Wait() {
@@ -173,6 +187,7 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) ([]string, error) {
 	if len(changed) == 0 {
 		if !dryRun {
 			r.opts.Backend.UseCredentials(cfg.Redis) // the same values may now come from other files
+			r.setDigest(cfg)                         // or be written differently
 		}
 		return nil, nil
 	}
@@ -207,5 +222,6 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 		r.opts.Log.Warn("configuration warning", logAttrs(w)...)
 	}
 	r.opts.Replication.Apply(cfg)
+	r.setDigest(cfg)
 	return nil
 }

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/cocache/cocache/host/admin"
+)
+
+type statusCommand struct{ plane }
+
+// Run prints the health of one instance and lists its fleet.
+func (s statusCommand) Run(ctx context.Context, io *streams) error {
+	var status admin.Status
+	if err := s.ask(ctx, http.MethodGet, "status", &status); err != nil {
+		return err
+	}
+	if s.JSON {
+		return writeJSON(io.out, status)
+	}
+	rows := []string{strings.TrimSuffix(status.Status+": "+status.Reason, ": ")}
+	if len(status.Instances) > 0 {
+		rows = append(rows, "", "INSTANCE\tVERSION\tSTARTED\tCONFIGURATION")
+	}
+	for _, i := range status.Instances {
+		note := ""
+		if i.Self {
+			note = " (this instance)"
+		} else if i.ConfigDigest != status.Configuration.Digest {
+			note = " (differs)"
+		}
+		rows = append(rows, fmt.Sprintf("%s/%s\t%s\t%s\t%s%s", i.Host, i.ID, i.Version, i.Started.Format(time.RFC3339), i.ConfigDigest, note))
+	}
+	table := tabwriter.NewWriter(io.out, 0, 0, 2, ' ', 0)
+	if _, err := fmt.Fprintln(table, escapeControls(strings.Join(rows, "\n"))); err != nil {
+		return err
+	}
+	return table.Flush()
+}
