@@ -9,7 +9,9 @@ import (
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // batchGet reads keys together; each has the status that it would have alone.
@@ -81,6 +83,10 @@ func (c *call) answerRead(keys []jsonform.Name, found []cache.Item, want cache.W
 
 // readItem is one key's part of the answer; the value has no form when there is none.
 func (c *call) readItem(key jsonform.Name, found cache.Item, want cache.Want) (answer jsonform.Item, value jsonform.Value) {
+	isResponse := found.Lookup.ContentType == httpvalue.ContentType
+	if found.Err == nil {
+		found.Lookup, found.Err = found.Lookup.Content(policy.Raw)
+	}
 	if found.Err != nil {
 		return c.failed(key, c.readFault(found.Err, want.Held)), value
 	}
@@ -88,7 +94,11 @@ func (c *call) readItem(key jsonform.Name, found cache.Item, want cache.Want) (a
 	refused := missing(found.Lookup, want)
 	if refused == nil {
 		value = jsonform.Value{Form: jsonform.FormOf(c.space.CodecOf()), Bytes: found.Lookup.Value}
-		refused = unfit(value)
+		if !isResponse {
+			refused = unfit(value)
+		} else if !value.Fits() { // the codec does not restrict a response's body
+			value.Form = jsonform.B64
+		}
 	}
 	if refused != nil {
 		answer, value = c.failed(key, refused), jsonform.Value{}
@@ -99,7 +109,7 @@ func (c *call) readItem(key jsonform.Name, found cache.Item, want cache.Want) (a
 		answer.Version = version(c.space, found.Lookup)
 	}
 	if answer.Status == http.StatusOK {
-		answer.ContentType, answer.ETag = ownType(c.space.CodecOf(), found.Lookup), etag(c.space, found.Lookup)
+		answer.ContentType, answer.ETag = found.Lookup.ContentType, etag(c.space, found.Lookup)
 	}
 	return answer, value
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/condition"
+	"github.com/cocache/cocache/host/internal/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -55,6 +56,9 @@ func (c *call) getOrLease() *problem.Problem {
 	}
 	grant, err := c.space.Leases.GetOrLease(c.r.Context(), c.Key, cache.LeaseOptions{MaxAge: want.MaxAge, MaxStale: want.MaxStale})
 	found := grant.Lookup
+	if err == nil {
+		found, err = found.Content(c.space.CodecOf())
+	}
 	c.sight = sight{read: true, failed: err != nil, source: found.Source, kind: found.Kind}
 	switch {
 	case err != nil:
@@ -68,7 +72,9 @@ func (c *call) getOrLease() *problem.Problem {
 		if refused := missing(found, want); refused != nil {
 			return refused
 		}
-		c.writeValue(found, "no-store")
+		var plan respond.Plan
+		plan.Prepare(&http.Request{}, c.valueOf(&found)) // the conditions and ranges of a GET do not apply
+		c.writeValue(&plan, &found, "no-store")
 	}
 	return nil
 }

@@ -7,8 +7,6 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
-	"github.com/cocache/cocache/runtime/codec"
-	"github.com/cocache/cocache/runtime/policy"
 )
 
 // missing is the problem of a read that found no value; nil when it did.
@@ -27,23 +25,7 @@ func missing(found cache.Lookup, want cache.Want) *problem.Problem {
 	}
 }
 
-func contentType(n *directory.Namespace, found cache.Lookup) string {
-	if own := ownType(n.CodecOf(), found); own != "" {
-		return own
-	}
-	return codec.ContentType(n.CodecOf())
-}
-
-// ownType is the type that a raw value's writer gave it.
-func ownType(c policy.Codec, found cache.Lookup) string {
-	if c != policy.Raw {
-		return ""
-	}
-	return found.ContentType
-}
-
-// etag is the value's entity tag. Only a store has them: elsewhere a value may be loaded
-// again, and is not what a client's condition was about.
+// etag is the entity tag that a conditional write can name. Only a store has them.
 func etag(n *directory.Namespace, found cache.Lookup) string {
 	if n.Kind != directory.KindStore {
 		return ""

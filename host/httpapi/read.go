@@ -1,15 +1,11 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"slices"
-	"strconv"
-	"unsafe"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
-	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -72,20 +68,14 @@ func (c *call) get() *problem.Problem {
 	if found.Source == cache.FromLoader { // the ID leads to the loader's log entries
 		c.setHeader(requestID, c.id())
 	}
-	unchanged, refused := c.judge(found, want)
-	if refused == nil || refused.Status == http.StatusNotFound {
+	refused := missing(found, want)
+	if refused == nil {
+		return c.answerValue(&found)
+	}
+	if refused.Status == http.StatusNotFound {
 		c.tell(found)
 	}
-	switch {
-	case refused != nil:
-		return refused
-	case unchanged:
-		c.setHeader("Cache-Control", caching.Control(c.space.CacheControl, found.TTL))
-		c.head(http.StatusNotModified)
-		return nil
-	}
-	c.writeValue(found, caching.Control(c.space.CacheControl, found.TTL))
-	return nil
+	return refused
 }
 
 // withoutReload turns no-cache into max-age=0, for a request that cannot cause a reload. It is
@@ -108,49 +98,10 @@ func (c *call) read(want cache.Want) (cache.Lookup, error) {
 	return c.space.Reader.Read(c.loading(), c.Key, want)
 }
 
-// writeValue sends a value that was found.
-func (c *call) writeValue(found cache.Lookup, cacheControl string) {
-	if ownType(c.space.CodecOf(), found) != "" { // a page's scripts would be of the API's own site
-		c.setHeader("Content-Security-Policy", "sandbox")
-	}
-	c.setHeader("Content-Length", strconv.Itoa(len(found.Value)))
-	c.start(contentType(c.space, found), cacheControl)
-	if c.r.Method != http.MethodHead {
-		// Write only reads its argument. WriteString would make net/http copy the value and
-		// send it in pieces of 4 KiB. After a failure the server closes the connection.
-		_, _ = c.w.Write(unsafe.Slice(unsafe.StringData(found.Value), len(found.Value)))
-	}
-}
-
-// judge says why the client gets no value, or that it has this one already.
-func (c *call) judge(found cache.Lookup, want cache.Want) (unchanged bool, refused *problem.Problem) {
-	if refused := missing(found, want); refused != nil {
-		return false, refused
-	}
-	etag := etag(c.space, found)
-	if etag == "" {
-		return c.wantsNone(), nil
-	}
-	if wanted, ok := c.r.Header["If-Match"]; ok {
-		if matched, refused := condition.Includes(wanted, etag, false); refused != nil || !matched {
-			return false, cmp.Or(refused, problem.Unmatched(etag))
-		}
-	}
-	if held, ok := c.r.Header["If-None-Match"]; ok {
-		return condition.Includes(held, etag, true)
-	}
-	return false, nil
-}
-
-// wantsNone reports whether the request has If-None-Match: *, which matches anything that exists,
-// with or without an entity tag.
-func (c *call) wantsNone() bool { return slices.Equal(c.r.Header["If-None-Match"], []string{"*"}) }
-
-// tell describes what was found: where, for how long, and which value it is.
+// tell describes what was found: where, for how long, and in which version.
 func (c *call) tell(found cache.Lookup) {
 	c.setHeader("Cache-Status", caching.Status(found))
 	c.setHeader("Cocache-Ttl", caching.TTL(found.TTL))
-	c.setHeader("Etag", etag(c.space, found))
 	c.setHeader("Cocache-Version", version(c.space, found))
 	if !c.access.Open() && c.space.CacheControl != "" && c.space.CacheControl != "no-store" { // or a cache on the way could answer others with it
 		c.setHeader("Vary", "Authorization")

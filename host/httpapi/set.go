@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
@@ -138,3 +139,7 @@ func (c *call) changeMember(do change) *problem.Problem {
 	_, err := do(c.writing(), c.Key, []string{c.Member}, ttl)
 	return c.wrote(err)
 }
+
+// wantsNone reports whether the request has If-None-Match: *, which matches anything that exists,
+// with or without an entity tag.
+func (c *call) wantsNone() bool { return slices.Equal(c.r.Header["If-None-Match"], []string{"*"}) }

@@ -31,6 +31,9 @@ func (n *neighbours) Read(ctx context.Context, namespace, key string) (capabilit
 		return capability.Read{}, false, err
 	}
 	found, err := space.Reader.Get(ctx, key)
+	if err == nil {
+		found, err = found.Content(space.CodecOf())
+	}
 	if err != nil {
 		return capability.Read{}, false, neighbourFault(ctx, namespace, err)
 	}

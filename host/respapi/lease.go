@@ -55,10 +55,10 @@ func (k *call) getOrLease() (reply, error) {
 		}
 	}
 	grant, err := k.space.Leases.GetOrLease(k.ctx, k.key, o)
+	found, err := content(grant.Lookup, err)
 	if err != nil {
 		return nil, k.fault(k.space, err)
 	}
-	found := grant.Lookup
 	k.sight = sight{found.Source, found.Kind}
 	switch {
 	case grant.Ticket != "":

@@ -7,16 +7,25 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // read reads one value.
 func (k *call) read() (reply, error) {
-	found, err := k.space.Reader.Get(k.ctx, k.key)
+	found, err := content(k.space.Reader.Get(k.ctx, k.key))
 	if err != nil {
 		return nil, k.readFault(k.space, err)
 	}
 	k.sight = sight{found.Source, found.Kind}
 	return func(w *resp.Writer) { k.cmd.shows(w, found.Kind, found.Value) }, nil
+}
+
+// content reduces an HTTP response to its body, which this protocol passes on as bytes.
+func content(found cache.Lookup, err error) (cache.Lookup, error) {
+	if err != nil {
+		return found, err
+	}
+	return found.Content(policy.Raw)
 }
 
 // value is what GET shows.
@@ -35,7 +44,7 @@ func length(w *resp.Writer, _ cache.Kind, text string) { w.Int(len(text)) }
 func (k *call) values(p part) []outcome {
 	all := make([]outcome, len(p.keys))
 	for i, item := range p.space.Reader.GetAll(k.ctx, p.keys) {
-		if item.Err != nil {
+		if item.Lookup, item.Err = content(item.Lookup, item.Err); item.Err != nil {
 			item.Err = k.readFault(p.space, item.Err)
 		}
 		all[i].Item = item
@@ -77,7 +86,8 @@ func (k *call) peek(space *directory.Namespace, key string) (held bool, left tim
 	if err != nil {
 		return false, 0, k.fault(space, err)
 	}
-	return found.Kind == cache.Value, found.TTL, nil
+	found, unusable := found.Content(policy.Raw)
+	return unusable == nil && found.Kind == cache.Value, found.TTL, nil
 }
 
 func (k *call) exists(p part) []outcome {

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/respapi/pipeline"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -165,7 +166,7 @@ func (s *session) atHand(k *call) bool {
 		return false
 	}
 	found, ok := at.AtHand(k.ctx, k.key)
-	if ok {
+	if ok = ok && found.ContentType != httpvalue.ContentType; ok { // read converts a response, which can fail
 		k.sight = sight{found.Source, found.Kind}
 		k.cmd.shows(s.conn.Out, found.Kind, found.Value)
 		k.end("ok", nil)

@@ -201,7 +201,7 @@ func (k *call) getRange() (reply, error) {
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	found, err := k.space.Reader.Get(k.ctx, k.key)
+	found, err := content(k.space.Reader.Get(k.ctx, k.key))
 	if err != nil {
 		return nil, k.readFault(k.space, err)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/keylock"
@@ -85,7 +84,7 @@ func (k *Keyspace) existing(ctx context.Context, keys []string, match func(key s
 			if s.Kind == l1.ForeignType {
 				found = append(found, keys[i])
 			}
-		case s.Kind != l1.Hit || s.Codec != codec.ID(c.policy.Codec):
+		case s.Kind != l1.Hit || !c.rules.Reads(s.Codec):
 		case s.Format >= entry.Extended:
 			unverified = append(unverified, keys[i])
 		case !olderFormatsInvalid:

@@ -12,7 +12,7 @@ func (found *Lookup) fromCopy(copy *l2.Copy, now l2.Instant) {
 	found.Kind, found.Source, found.Value = copy.Kind, FromL2, copy.Value
 	found.LocalTTL, found.Age = copy.Until.Sub(now), now.Sub(copy.Asked)
 	if m := copy.Marks; m != nil {
-		found.ContentType, found.Version, found.Digest = m.ContentType, m.Version, m.Digest
+		found.ContentType, found.Version, found.Digest, found.Derived = m.ContentType, m.Version, m.Digest, m.Derived
 	}
 	if copy.Degraded {
 		found.Degraded = FillRefused

@@ -3,6 +3,7 @@ package cache
 import (
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -77,11 +78,13 @@ type Lookup struct {
 	// Value is the encoded value; it shares memory with the cache, which a
 	// string lets nobody write to.
 	Value       string
-	ContentType string // of a raw value, when its writer gave one
+	ContentType string // of a raw value, when its writer gave one; for an HTTP response, see Content
 	Version     uint64
 	// Digest, 32 bytes, names this value as it was written, for writes that compare it
 	// first; stores only.
 	Digest string
+	// Derived is what Keyspace.Attach has added to this copy in L2, or nil.
+	Derived *httpvalue.Derived
 	// TTL is how long L1 still holds the answer, Forever without end, 0 when
 	// it does not hold it: a cache in front must not keep it longer.
 	TTL time.Duration

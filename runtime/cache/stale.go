@@ -1,7 +1,6 @@
 package cache
 
 import (
-	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -11,7 +10,7 @@ import (
 // live on in L1. An own write counts from the moment of the question: the answer may have
 // been so long on its way that the copy has ended.
 func (r *read) stale(copy *l1.Copy) (found Lookup, ok bool) {
-	if copy == nil || copy.Age >= r.rules.StaleTTL() || copy.Entry.Codec != codec.ID(r.policy.Codec) {
+	if copy == nil || copy.Age >= r.rules.StaleTTL() || !r.rules.Reads(copy.Entry.Codec) {
 		return Lookup{}, false
 	}
 	wrote := r.tiers.LastWrite(r.stamp)

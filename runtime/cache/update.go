@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // updateTimeout bounds how long an update waits for other writers of its key.
@@ -154,7 +155,14 @@ func (k *Keyspace) read(ctx context.Context, key string) (Current, *entry.Entry,
 	case kind != l1.Hit || e.State != entry.Value:
 		return Current{}, nil, nil
 	}
-	return Current{Exists: true, Value: e.Payload, Expiry: Expiry{TTL: reading.Left, At: e.Until}}, e, nil
+	found, err := lookupOf(reading).Content(policy.Raw)
+	if err != nil || found.Kind != Value { // an HTTP response without a usable body is like a negative entry
+		return Current{}, nil, nil //nolint:nilerr // the update may replace it
+	}
+	if e.ContentType != found.ContentType { // a modified body is an ordinary value
+		e.ContentType = ""
+	}
+	return Current{Exists: true, Value: found.Value, Expiry: Expiry{TTL: reading.Left, At: e.Until}}, e, nil
 }
 
 // swapFor checks a change against the namespace's policy and converts it.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // reader implements the typed reads of caches and stores.
@@ -20,6 +21,9 @@ func (r *reader[V]) get(ctx context.Context, key string) (value V, err error) {
 		return value, ErrClosed
 	}
 	found, err := r.source.Get(ctx, key)
+	if err == nil {
+		found, err = found.Content(policy.Raw) // the service may have loaded an HTTP response
+	}
 	if err != nil {
 		return value, err
 	}
@@ -40,6 +44,9 @@ func (r *reader[V]) getMany(ctx context.Context, keys []string) (map[string]V, e
 			key, found, err := batch[i], item.Lookup, item.Err
 			if exceedsBatchBytes(err) {
 				found, err = r.source.Get(ctx, key)
+			}
+			if err == nil {
+				found, err = found.Content(policy.Raw)
 			}
 			if err == nil && found.Kind == cache.Value {
 				values[key], err = r.codec.decode(found.Value)

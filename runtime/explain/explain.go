@@ -9,6 +9,7 @@ package explain
 import (
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
@@ -194,6 +195,9 @@ func stateOf(h l1.Holding) State {
 }
 
 func codecOf(id byte) policy.Codec {
+	if id == httpvalue.Codec {
+		return "http-response"
+	}
 	for _, name := range []policy.Codec{policy.JSON, policy.String, policy.Msgpack} {
 		if codec.ID(name) == id {
 			return name

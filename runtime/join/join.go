@@ -20,6 +20,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // Reader is a side: a namespace of JSON values.
@@ -90,7 +91,7 @@ func (j *Join) Read(ctx context.Context, key string, w cache.Want) (cache.Lookup
 }
 
 func (j *Join) read(ctx context.Context, key string, w cache.Want) (cache.Lookup, error) {
-	left, err := j.left.Read(ctx, key, w)
+	left, err := content(j.left.Read(ctx, key, w))
 	if err != nil || left.Kind != cache.Value {
 		return unversioned(left), err
 	}
@@ -102,7 +103,7 @@ func (j *Join) read(ctx context.Context, key string, w cache.Want) (cache.Lookup
 	if !ok {
 		return alone(left), nil
 	}
-	right, err := j.right.Read(ctx, rightKey, w)
+	right, err := content(j.right.Read(ctx, rightKey, w))
 	return joined(left, right, err, time.Since(since))
 }
 
@@ -119,6 +120,7 @@ func (j *Join) GetAll(ctx context.Context, keys []string) []cache.Item {
 	rights := j.right.GetAll(ctx, rightKeys)
 	took := time.Since(since)
 	for n, right := range rights {
+		right.Lookup, right.Err = content(right.Lookup, right.Err)
 		for _, i := range wanted[rightKeys[n]] {
 			items[i].Lookup, items[i].Err = joined(items[i].Lookup, right.Lookup, right.Err, took)
 		}
@@ -131,15 +133,16 @@ func (j *Join) GetAll(ctx context.Context, keys []string) []cache.Item {
 func (j *Join) derive(ctx context.Context, items []cache.Item) map[string][]int {
 	wanted := map[string][]int{}
 	for i, left := range items {
+		left.Lookup, left.Err = content(left.Lookup, left.Err)
 		if left.Err != nil || left.Lookup.Kind != cache.Value {
-			items[i].Lookup = unversioned(left.Lookup)
+			items[i] = cache.Item{Lookup: unversioned(left.Lookup), Err: left.Err}
 			continue
 		}
 		switch key, ok, err := j.on(ctx, left.Lookup.Value); {
 		case err != nil:
 			items[i] = cache.Item{Err: err}
 		case ok:
-			wanted[key] = append(wanted[key], i)
+			items[i], wanted[key] = left, append(wanted[key], i)
 		default:
 			items[i].Lookup = alone(left.Lookup)
 		}
@@ -156,9 +159,17 @@ func (j *Join) InvalidateAll(ctx context.Context, keys []string) []cache.Invalid
 	return slices.Repeat([]cache.Invalidation{{Err: ErrOnlyCopy}}, len(keys))
 }
 
+// content reduces an HTTP response to its body, which must be JSON.
+func content(found cache.Lookup, err error) (cache.Lookup, error) {
+	if err != nil {
+		return found, err
+	}
+	return found.Content(policy.JSON)
+}
+
 // unversioned is an answer without what names one side's value: a view has no versions.
 func unversioned(found cache.Lookup) cache.Lookup {
-	found.Version, found.Digest = 0, ""
+	found.Version, found.Digest, found.ContentType, found.Derived = 0, "", "", nil
 	return found
 }
 

@@ -11,9 +11,11 @@ package l2
 import (
 	"math"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/stamp"
 	"github.com/maypok86/otter/v2"
 )
@@ -50,8 +52,9 @@ type Copy struct {
 type Marks struct {
 	ContentType string
 	Version     uint64
-	Digest      string       // of a store's value
-	Guard       *stamp.Guard // of a value with tags or dependencies
+	Digest      string             // of a store's value
+	Guard       *stamp.Guard       // of a value with tags or dependencies
+	Derived     *httpvalue.Derived // see Tier.Attach
 }
 
 // NewMarks is nil where there are none. They share no memory with what they were cut from.
@@ -122,6 +125,9 @@ type Tier struct {
 	share   atomic.Int64  // least weight of a copy
 	bytes   atomic.Int64  // of keys, values and content types
 	evicted atomic.Uint64 // copies that gave way for room
+
+	// resetting excludes Attach during Reset, because InvalidateAll misses a copy that is replaced meanwhile.
+	resetting sync.RWMutex
 }
 
 // New makes an empty tier fenced by stamps.
@@ -164,7 +170,7 @@ func (t *Tier) Resize(o Options) {
 func size(key string, c *Copy) int64 {
 	bytes := len(key) + len(c.Value)
 	if c.Marks != nil {
-		bytes += len(c.Marks.ContentType) + c.Marks.Guard.Size()
+		bytes += len(c.Marks.ContentType) + c.Marks.Guard.Size() + c.Marks.Derived.Size()
 	}
 	return int64(bytes)
 }
@@ -234,6 +240,8 @@ func (t *Tier) Drop(key string, noted stamp.Stamp) {
 // Reset drops every copy and outdates every stamp.
 func (t *Tier) Reset() {
 	t.stamps.BumpAll()
+	t.resetting.Lock()
+	defer t.resetting.Unlock()
 	t.copies.InvalidateAll()
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/vmihailenco/msgpack/v5"
@@ -13,16 +14,26 @@ import (
 
 // digest stands for a result, so that a sample of large values needs little memory.
 type digest struct {
-	kind cache.Kind
-	sum  [sha256.Size]byte
+	kind   cache.Kind
+	status int // of an HTTP response
+	sum    [sha256.Size]byte
 }
 
+// digestOf covers only the status and the body of an HTTP response, because headers such as Date
+// change with every load.
 func digestOf(codec policy.Codec, found cache.Lookup) digest {
+	var response httpvalue.Response
+	if found.ContentType == httpvalue.ContentType {
+		response, _ = httpvalue.Parse(found.Value) // the cache has checked it
+		if found.Value = response.Body; !json.Valid([]byte(found.Value)) {
+			codec = policy.Raw
+		}
+	}
 	content, err := canonical(codec, found.Value)
 	if err != nil { // no value, or one with an extension that we cannot decode
 		content = []byte(found.Value)
 	}
-	return digest{found.Kind, sha256.Sum256(content)}
+	return digest{found.Kind, response.Status, sha256.Sum256(content)}
 }
 
 // canonical sorts the members of objects, whose order is random in some loaders' languages.

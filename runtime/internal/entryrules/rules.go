@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -39,15 +40,30 @@ func (r *Rules) Loaded(res loader.Result) (l1.Fill, error) {
 	if limit := r.Policy.Limits.MaxValueBytes; int64(len(res.Value)) > limit {
 		return l1.Fill{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))
 	}
-	if err := codec.Check(r.Policy.Codec, res.Value); err != nil {
-		return l1.Fill{}, loader.Failf("value is invalid for codec %s: %v", r.Policy.Codec, err)
-	}
-	if err := codec.CheckContentType(r.Policy.Codec, res.ContentType); err != nil {
-		return l1.Fill{}, loader.Failf("content type: %v", err)
-	}
 	f := r.Value(res.Value, res.ContentType, ttl)
+	if err := r.checkLoaded(res, f.Body.Payload); err != nil {
+		return l1.Fill{}, err
+	}
 	f.Version, f.Versions = res.Version, r.Policy.Type.Versioned()
 	return f, nil
+}
+
+// checkLoaded validates a value by the namespace's codec, unless it is an HTTP response, which has
+// a content type of its own. payload is res.Value as a string.
+func (r *Rules) checkLoaded(res loader.Result, payload string) error {
+	if res.ContentType == httpvalue.ContentType {
+		if err := httpvalue.Check(payload); err != nil {
+			return loader.Failf("response: %v", err)
+		}
+		return nil
+	}
+	if err := codec.Check(r.Policy.Codec, res.Value); err != nil {
+		return loader.Failf("value is invalid for codec %s: %v", r.Policy.Codec, err)
+	}
+	if err := codec.CheckContentType(r.Policy.Codec, res.ContentType); err != nil {
+		return loader.Failf("content type: %v", err)
+	}
+	return nil
 }
 
 // Value returns the fill for a value that has been validated.
@@ -57,7 +73,9 @@ func (r *Rules) Value(value []byte, contentType string, ttl time.Duration) l1.Fi
 	if !r.Policy.Type.Sole() {
 		f.Grace = r.Policy.Grace()
 	}
-	if r.Policy.Codec == policy.Raw {
+	if contentType == httpvalue.ContentType {
+		f.Body.Codec, f.Body.ContentType = httpvalue.Codec, contentType
+	} else if r.Policy.Codec == policy.Raw {
 		f.Body.ContentType = contentType
 	}
 	if r.Policy.Compress.Kind == policy.Zstd {
@@ -78,8 +96,13 @@ func (r *Rules) Classify(reading *l1.Reading) l1.Kind {
 		return reading.Kind
 	}
 	sealed := r.Policy.Type == policy.Store || r.Policy.Type == policy.VersionedStore
-	if reading.Entry.Codec != codec.ID(r.Policy.Codec) || sealed && reading.Entry.Digest == "" {
+	if !r.Reads(reading.Entry.Codec) || sealed && reading.Entry.Digest == "" {
 		return l1.Unreadable
 	}
 	return reading.Kind
+}
+
+// Reads reports whether the namespace can read an entry with the given codec number.
+func (r *Rules) Reads(id byte) bool {
+	return id == codec.ID(r.Policy.Codec) || id == httpvalue.Codec && !r.Policy.Type.Sole()
 }

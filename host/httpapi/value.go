@@ -1,0 +1,87 @@
+package httpapi
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/httpapi/condition"
+	"github.com/cocache/cocache/host/internal/respond"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+// answerValue answers a GET or HEAD that found a value.
+func (c *call) answerValue(found *cache.Lookup) *problem.Problem {
+	if c.space.Kind == directory.KindStore {
+		if refused := checkTags(c.r.Header); refused != nil {
+			return refused
+		}
+	}
+	var plan respond.Plan
+	plan.Prepare(c.r, c.valueOf(found))
+	switch {
+	case plan.Stored.Kind != httpvalue.Complete:
+		_, err := found.Content(c.space.CodecOf())
+		return c.readFault(err, false)
+	case plan.Refused() && plan.Status == http.StatusPreconditionFailed:
+		return problem.Unmatched(plan.ETag)
+	case plan.Refused():
+		c.setHeader("Content-Range", plan.ContentRange)
+		return &problem.Problem{Status: plan.Status, Code: "range-not-satisfiable", Detail: "the range starts after the end of the value"}
+	}
+	c.tell(*found)
+	c.writeValue(&plan, found, caching.Control(c.space.CacheControl, found.TTL))
+	return nil
+}
+
+// checkTags refuses malformed conditions. Only a store does, because other values may have the
+// malformed tag of an origin.
+func checkTags(header http.Header) *problem.Problem {
+	for _, name := range [...]string{"If-Match", "If-None-Match"} {
+		if given, ok := header[name]; ok {
+			if _, refused := condition.Includes(given, "", true); refused != nil {
+				return refused
+			}
+		}
+	}
+	return nil
+}
+
+func (c *call) valueOf(found *cache.Lookup) respond.Value {
+	return respond.Value{Namespace: c.space, Key: c.Key, Found: found, Allow: isHarmless}
+}
+
+// writeValue sends a value with the headers that keep a tenant's content from acting as a page of
+// the API's own origin.
+func (c *call) writeValue(plan *respond.Plan, found *cache.Lookup, cacheControl string) {
+	if found.ContentType != "" {
+		c.setHeader("Content-Security-Policy", "sandbox")
+	}
+	if found.ContentType == httpvalue.ContentType {
+		c.setHeader("Cocache-Loader-Status", strconv.Itoa(plan.Stored.Status))
+		c.setHeader("Cocache-Location", plan.Stored.Get("Location")) // a client would follow Location with its token
+	}
+	c.setHeader("Cache-Control", cacheControl)
+	c.setHeader("X-Content-Type-Options", "nosniff")
+	c.status = plan.Status
+	plan.Write(c.w)
+}
+
+// isHarmless reports whether a header of a loader's response is sent on the key API. All tenants
+// share that origin, and browsers keep adding headers that act on a whole origin, so this lists
+// what is allowed. Applications' own X- headers are, except those that browsers and proxies obey.
+func isHarmless(name string) bool {
+	switch name {
+	case "Content-Type", "Content-Encoding", "Content-Language", "Content-Disposition", "Last-Modified", "Link", "Retry-After":
+		return true
+	}
+	own, ok := strings.CutPrefix(name, "X-")
+	for _, obeyed := range [...]string{"Accel-", "Content-", "Dns-", "Envoy-", "Frame-", "Lighttpd-", "Permitted-", "Reproxy-", "Request-Id", "Sendfile", "Webkit-", "Xss-"} {
+		ok = ok && !strings.HasPrefix(own, obeyed)
+	}
+	return ok
+}

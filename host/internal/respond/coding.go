@@ -1,0 +1,133 @@
+package respond
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"unsafe"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/klauspost/compress/gzip"
+	"golang.org/x/sync/singleflight"
+)
+
+const (
+	// A body up to this size fits into one packet with its headers, so it is not compressed.
+	maxUncompressed = 1 << 10
+	// A compressed form is kept only if it saves this fraction of the body.
+	minSaving = 8
+)
+
+// selectRepresentation sets the entity tag and the coding. What it has to compute for them is
+// attached to the value's copy in memory, where later hits find it.
+func (p *Plan) selectRepresentation(r *http.Request) {
+	v := p.value
+	var derived httpvalue.Derived
+	if v.Found.Derived != nil {
+		derived = *v.Found.Derived
+	}
+	hasCopy, attach := v.Found.LocalTTL > 0 && v.Namespace.Keyspace != nil, false
+	if p.Status < http.StatusMultipleChoices {
+		if p.ETag = cmp.Or(p.ownETag(), derived.ETag); p.ETag == "" {
+			p.ETag = p.contentETag()
+			// Many values are read only once, so the tag is kept from the first hit.
+			derived.ETag, attach = p.ETag, len(p.body) >= keepETagFrom && v.Found.Source == cache.FromL2
+		}
+	}
+	p.negotiated = len(p.body) > maxUncompressed && !p.fields.fixedCoding && v.Namespace.Keyspace != nil &&
+		(p.isResponse || !httpvalue.ForbidsTransform(v.Namespace.CacheControl))
+	wantsGzip := p.negotiated && acceptsGzip(r.Header) && !p.wantsRange(r)
+	switch {
+	case !hasCopy: // the work would be repeated for every request
+	case wantsGzip && !derived.Compressed:
+		derived.Gzip = compressOnce(v, p.body, derived)
+	case attach:
+		v.Namespace.Keyspace.Attach(v.Key, v.Found, new(derived))
+	}
+	if wantsGzip && derived.Gzip != "" {
+		p.body, p.gzipped, p.ETag = derived.Gzip, true, p.gzipETag()
+	}
+}
+
+// acceptsGzip reports whether the request accepts gzip, and allows a cache to apply it.
+func acceptsGzip(h http.Header) bool {
+	accepted := false
+	for _, line := range h["Accept-Encoding"] {
+		for item := range strings.SplitSeq(line, ",") {
+			coding, parameter, _ := strings.Cut(item, ";")
+			switch coding = strings.TrimSpace(coding); {
+			case strings.EqualFold(coding, "gzip") || strings.EqualFold(coding, "x-gzip"):
+				return hasWeight(parameter) && !slices.ContainsFunc(h["Cache-Control"], httpvalue.ForbidsTransform)
+			case coding == "*":
+				accepted = hasWeight(parameter)
+			}
+		}
+	}
+	return accepted && !slices.ContainsFunc(h["Cache-Control"], httpvalue.ForbidsTransform)
+}
+
+// hasWeight reports whether a parameter such as "q=0.5" is absent or positive.
+func hasWeight(parameter string) bool {
+	_, number, given := strings.Cut(parameter, "=")
+	if !given {
+		return true
+	}
+	weight, err := strconv.ParseFloat(strings.TrimSpace(number), 32)
+	return err == nil && weight > 0
+}
+
+func variesByCoding(vary []string) bool {
+	for _, line := range vary {
+		for name := range strings.SplitSeq(line, ",") {
+			if strings.EqualFold(strings.TrimSpace(name), "Accept-Encoding") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+var (
+	compressions singleflight.Group
+	// compressorSlots bounds the memory of the compressors, which take about 1 MiB each.
+	compressorSlots = make(chan struct{}, runtime.GOMAXPROCS(0))
+	compressors     = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
+)
+
+// compressOnce compresses a body and attaches the result. Concurrent readers of one value share
+// the work. It returns "" if the body is to be sent as it is.
+func compressOnce(v Value, body string, derived httpvalue.Derived) string {
+	type result struct{ body, gzip string }
+	shared, _, _ := compressions.Do(v.Namespace.Name+"\x00"+v.Key, func() (any, error) {
+		derived.Compressed, derived.Gzip = true, compress(body)
+		v.Namespace.Keyspace.Attach(v.Key, v.Found, new(derived))
+		return result{body, derived.Gzip}, nil
+	})
+	if r, _ := shared.(result); r.body == body { // the key may have changed in between
+		return r.gzip
+	}
+	return ""
+}
+
+func compress(body string) string {
+	compressorSlots <- struct{}{}
+	defer func() { <-compressorSlots }()
+	var out bytes.Buffer
+	w, _ := compressors.Get().(*gzip.Writer)
+	w.Reset(&out)
+	_, _ = w.Write(unsafe.Slice(unsafe.StringData(body), len(body))) // a bytes.Buffer never fails
+	_ = w.Close()
+	compressed := ""
+	if out.Len() <= len(body)-len(body)/minSaving {
+		compressed = out.String()
+	}
+	out = bytes.Buffer{} // the pooled writer still refers to it
+	compressors.Put(w)
+	return compressed
+}

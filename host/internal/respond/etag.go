@@ -1,0 +1,105 @@
+package respond
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"net/http"
+	"strings"
+	"unsafe"
+
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// gzipSuffix ends the strong entity tag of a compressed body. It differs from the "-gzip" that
+// some origins add, so that RestoreETags leaves theirs alone.
+const gzipSuffix = `+gzip"`
+
+// keepETagFrom is the size from which a hash is kept with the value. Hashing less on each hit is
+// cheaper than the memory.
+const keepETagFrom = 256
+
+// ownETag returns the entity tag that the value has without hashing it, or "".
+func (p *Plan) ownETag() string {
+	if p.value.Namespace.Kind == directory.KindStore {
+		return problem.ETag(p.value.Found.Digest)
+	}
+	return p.fields.etag
+}
+
+// contentETag hashes what identifies a representation. It leaves out the other fields and the
+// time of the load, so that a reload of unchanged content keeps the tag, on every instance.
+func (p *Plan) contentETag() string {
+	contentType := p.value.Found.ContentType
+	if p.isResponse {
+		contentType = p.Stored.Get("Content-Type")
+	}
+	const bytesKept = 18
+	sum := sha256.Sum256(unsafe.Slice(unsafe.StringData(p.Stored.Body), len(p.Stored.Body)))
+	if contentType != "" {
+		sum = sha256.Sum256(append(append(make([]byte, 0, 128), sum[:]...), contentType...))
+	}
+	tag := append(make([]byte, 0, 32), '"')
+	return string(append(base64.RawURLEncoding.AppendEncode(tag, sum[:bytesKept]), '"'))
+}
+
+// gzipETag returns the tag of the compressed form. A weak tag covers every coding. A store's tag
+// names a write, and clients send it back in If-Match, so it stays the same too.
+func (p *Plan) gzipETag() string {
+	if p.value.Namespace.Kind == directory.KindStore || !isStrong(p.ETag) {
+		return p.ETag
+	}
+	return p.ETag[:len(p.ETag)-1] + gzipSuffix
+}
+
+func isStrong(tag string) bool { return len(tag) >= 2 && tag[0] == '"' && tag[len(tag)-1] == '"' }
+
+// RestoreETags changes the tags of compressed responses in a request's conditions back to the
+// origin's, for a request that is forwarded. If-Range is left alone, because a range of the
+// origin's body does not continue a compressed one.
+func RestoreETags(h http.Header) {
+	for _, name := range [...]string{"If-Match", "If-None-Match"} {
+		for i, list := range h[name] {
+			h[name][i] = strings.ReplaceAll(list, gzipSuffix, `"`)
+		}
+	}
+}
+
+// listsTag reports whether an If-Match or If-None-Match header names tag, in any coding.
+func listsTag(lines []string, tag string, weak bool) bool {
+	tag, tagIsWeak := opaque(tag)
+	for _, rest := range lines {
+		if rest == "*" {
+			return true
+		}
+		for rest != "" {
+			var listed string
+			listed, rest = cutTag(rest)
+			if listed, isWeak := opaque(listed); listed == tag && (weak || !isWeak && !tagIsWeak) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// cutTag splits a list at the first comma outside quotes. It accepts tags without quotes, because
+// some origins send them.
+func cutTag(list string) (tag, rest string) {
+	quoted := false
+	for i := range len(list) {
+		if quoted = quoted != (list[i] == '"'); list[i] == ',' && !quoted {
+			return strings.TrimSpace(list[:i]), list[i+1:]
+		}
+	}
+	return strings.TrimSpace(list), ""
+}
+
+// opaque returns the part of a tag that is compared.
+func opaque(tag string) (_ string, weak bool) {
+	tag, weak = strings.CutPrefix(tag, "W/")
+	if base, ok := strings.CutSuffix(tag, gzipSuffix); ok {
+		return base, weak
+	}
+	return strings.TrimSuffix(tag, `"`), weak
+}
