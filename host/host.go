@@ -28,6 +28,7 @@ import (
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/memory"
 	"github.com/cocache/cocache/host/internal/operator"
+	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/reload"
@@ -54,6 +55,7 @@ type Host struct {
 	logs        *tenantlog.Store
 	loaders     *loading.Opener
 	registry    *registry.Registry
+	purger      *purge.Purger
 	replication *replication.Consumers
 	roster      *roster.Roster
 	reloader    *reload.Reloader
@@ -113,6 +115,10 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
+	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs,
+		Dirs: func() []string {
+			return []string{deploy.Dir(h.registry.View().Config.Deploy), h.loaders.UploadCacheDir()}
+		}}
 	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
 	hostName, id := h.deployments.Instance()
 	h.roster = roster.New(h.backend.Redis, func() roster.Instance {

@@ -29,6 +29,10 @@ func newUploadCache(modulesDir string) uploadCache {
 	return uploadCache{filepath.Join(modulesDir, "deployed")}
 }
 
+// UploadCacheDir returns the directory with the compiled code of uploaded modules, which has a
+// subdirectory per namespace. It is "" if there is none.
+func (o *Opener) UploadCacheDir() string { return o.uploadCache.dir }
+
 // acquire returns the directory for a module's machine code, or "" if none can be created.
 // The caller must call release when it has opened the module, or failed to.
 func (c uploadCache) acquire(namespace, sum string) (dir string, release func()) {

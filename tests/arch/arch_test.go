@@ -94,6 +94,7 @@ var layers = []layer{
 	{"host/internal/compiler", []string{"loaders", "runtime/loader", "runtime/units"}, "the compiler process gets code, never a configuration or its secrets"},
 	{"host/internal/roster", []string{"runtime/l1"}, "a report is independent of what it describes"},
 	{"host/internal/deploy", []string{"host/config", "host/internal/roster", "loaders/child", "runtime/l1", "runtime/loader", "runtime/notice"}, "it distributes code; the registry runs it"},
+	{"host/internal/purge", []string{"host/config", "host/internal/deploy", "host/internal/tenantlog", "runtime/entry", "runtime/l1"}, "a purge needs no open namespace"},
 	{"host/internal/concurrent", nil, "it only starts goroutines"},
 	{"host/internal/access", []string{"host/problem", "host/tenant"}, "the checks are the same for every protocol and every directory"},
 	{"host/internal/registry", []string{"host/admin/metrics", "host/config", "host/directory", "host/drain", "host/figures", "host/loading", "host/telemetry", "host/tenant",

@@ -29,12 +29,21 @@ type disk struct {
 
 func newDisk(namespace string, settings config.Deploy) disk {
 	d := disk{signer: newSigner(namespace, settings)}
-	if settings.Dir != "" {
-		d.dir = filepath.Join(settings.Dir, namespace)
-	} else if state := stateDir(); state != "" {
-		d.dir = filepath.Join(state, "deployments", files.Sum([]byte(settings.ConfigFile))[:16], namespace)
+	if dir := Dir(settings); dir != "" {
+		d.dir = filepath.Join(dir, namespace)
 	}
 	return d
+}
+
+// Dir returns the directory with a subdirectory for each namespace's disk copy, or "" if there is none.
+func Dir(settings config.Deploy) string {
+	if settings.Dir != "" {
+		return settings.Dir
+	}
+	if state := stateDir(); state != "" {
+		return filepath.Join(state, "deployments", files.Sum([]byte(settings.ConfigFile))[:16])
+	}
+	return ""
 }
 
 // stateDir prefers the directories that systemd provides, of which it may list several.

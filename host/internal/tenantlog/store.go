@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 	"strings"
 	"sync"
@@ -67,6 +68,8 @@ type Redis interface {
 type Store struct {
 	redis    Redis
 	instance string
+
+	flushing sync.Mutex // held while entries that have left buffers are being written
 
 	mu      sync.Mutex
 	buffers map[string]*buffer // by namespace; guarded by mu
@@ -128,7 +131,19 @@ func (s *Store) Run(ctx context.Context) {
 	}
 }
 
+// Discard drops the unwritten entries of the namespaces that match. When it returns, none of their
+// earlier entries will reach Redis any more.
+func (s *Store) Discard(match func(namespace string) bool) {
+	s.flushing.Lock()
+	defer s.flushing.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.buffers, func(namespace string, _ *buffer) bool { return match(namespace) })
+}
+
 func (s *Store) flush(ctx context.Context) {
+	s.flushing.Lock()
+	defer s.flushing.Unlock()
 	s.mu.Lock()
 	buffers := s.buffers
 	s.buffers = map[string]*buffer{}

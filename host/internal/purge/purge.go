@@ -1,0 +1,131 @@
+// Package purge deletes what namespaces have stored, and keeps a namespace that reuses a name from
+// inheriting its predecessor's code and log.
+//
+// A purge works on storage names, so a namespace need not be open or configured. It keeps no
+// progress of its own: after an error or a crash, the same call deletes the rest.
+package purge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// Report counts what a purge has deleted.
+type Report struct {
+	Entries     int `json:"entries"`     // values and sets, with leases and tombstones
+	Tags        int `json:"tags"`        // with their journal
+	Deployments int `json:"deployments"` // versions of deployed code
+	Logs        int `json:"logs"`        // one per namespace
+	Other       int `json:"other"`       // deployment histories, rollout reports and counters
+	Directories int `json:"directories"` // on this instance's disk
+}
+
+func (r *Report) count(key string) {
+	_, rest := splitKey(key)
+	switch {
+	case strings.HasPrefix(key, "!logs:"):
+		r.Logs++
+	case strings.HasPrefix(rest, ":"):
+		r.Entries++
+	case strings.HasPrefix(rest, "!tags:"):
+		r.Tags++
+	case strings.HasPrefix(rest, "!artifact:"):
+		r.Deployments++
+	default:
+		r.Other++
+	}
+}
+
+// splitKey returns the storage name that a Redis key belongs to, or "" for a key of the service.
+// A namespace has the keys "NAME:KEY" and "NAME!…", which count toward its quota and of which rest
+// is the part after the name, and three keys of the form "!KIND:NAME".
+func splitKey(key string) (name, rest string) {
+	if at := strings.IndexAny(key, ":!"); at > 0 {
+		return key[:at], key[at:]
+	}
+	switch kind, name, _ := strings.Cut(key, ":"); kind {
+	case "!logs", "!storage", "!deploy-reports":
+		return name, ""
+	}
+	return "", ""
+}
+
+// Purger is safe for concurrent use once its fields, all required, are set.
+type Purger struct {
+	Redis *l1.Client
+	// LogRedis holds the logs. It differs from Redis with the embedded store.
+	LogRedis *l1.Client
+	Logs     *tenantlog.Store
+	// Dirs returns the directories that have a subdirectory per storage name. "" is ignored.
+	Dirs func() []string
+}
+
+// Selection is a set of storage names.
+type Selection struct {
+	prefix string
+	exact  bool
+}
+
+// Name selects one storage name.
+func Name(name string) Selection { return Selection{name, true} }
+
+// Prefix selects every storage name with a prefix, such as all namespaces that a tenant ever had.
+// The empty prefix selects nothing.
+func Prefix(prefix string) Selection { return Selection{prefix, false} }
+
+func (s Selection) has(name string) bool {
+	return s.prefix != "" && (name == s.prefix || !s.exact && strings.HasPrefix(name, s.prefix))
+}
+
+// Purge deletes the entries, tags, quota counters, deployments and logs of the selected namespaces
+// from Redis, and their files from this instance's disk. With an error, it reports what it has
+// deleted until then.
+//
+// An instance that still has such a namespace open may write new keys. [Names.Purge] allows for that.
+func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
+	if r.Directories, err = p.PurgeLocal(s); err != nil {
+		return r, err
+	}
+	owned := func(key string) bool {
+		name, _ := splitKey(key)
+		return s.has(name)
+	}
+	err = p.Redis.DeleteKeys(ctx, s.prefix, owned, r.count)
+	if err == nil {
+		err = p.Redis.DeleteKeys(ctx, "!", owned, r.count)
+	}
+	if err == nil && p.LogRedis != p.Redis {
+		err = p.LogRedis.DeleteKeys(ctx, "!", owned, r.count)
+	}
+	return r, err
+}
+
+// PurgeLocal deletes only what this instance holds of the selected namespaces: their deployed and
+// compiled code on its disk, and their unwritten log entries. It returns the number of directories.
+func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
+	p.Logs.Discard(s.has)
+	for _, dir := range p.Dirs() {
+		entries, err := os.ReadDir(dir)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return directories, fmt.Errorf("list disk copies: %w", err)
+		}
+		for _, e := range entries {
+			if !e.IsDir() || !s.has(e.Name()) {
+				continue
+			}
+			if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
+				return directories, fmt.Errorf("delete disk copy: %w", err)
+			}
+			directories++
+		}
+	}
+	return directories, nil
+}
