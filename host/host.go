@@ -215,7 +215,7 @@ func (h *Host) ignoreTimeout(err error) error {
 	return nil
 }
 
-// Addr returns the address of the listener http, resp or admin, or "" if there is none.
+// Addr returns the address of the listener http, resp, proxy or admin, or "" if there is none.
 func (h *Host) Addr(name string) string { return h.listeners.Addr(name) }
 
 // ServeHTTP serves a request like the HTTP listener.

@@ -34,6 +34,23 @@ listen:                                      # network listeners (default: HTTP 
       # client-ca-file: clients.pem
     ## maximum open connections; further clients wait (default: derived from the open file limit)
     # max-connections: 10000
+  ## listener for routes, which serve namespaces under their own URLs and without a token
+  # proxy:
+    # address: "127.0.0.1:8000"              # host:port or unix:/path
+    # mode: "0660"                           # file mode of a Unix socket (default: determined by the umask)
+    # tls:                                   # TLS settings; the files are reloaded when they change
+      # cert-file: server.pem                # server certificate and its intermediate certificates (PEM)
+      # key-file: server-key.pem             # private key of the certificate (PEM)
+      ## require client certificates signed by these CAs (PEM); this does not replace tokens
+      # client-ca-file: clients.pem
+    ## maximum open connections; further clients wait (default: derived from the open file limit)
+    # max-connections: 10000
+    ## Host header values that a loopback listener accepts in addition to localhost
+    # hosts: [cache.internal]
+    # h2c: false                             # also accept HTTP/2 without TLS
+    # access-log: false                      # log a line for every request
+    ## networks (CIDR) of load balancers whose Forwarded and X-Forwarded-* headers are kept
+    # trusted-proxies: [10.0.0.0/8]
   ## listener for health, metrics and the admin API (default: only health and metrics, on the http listener)
   # admin:
     # address: "127.0.0.1:9090"              # host:port or unix:/path
@@ -146,6 +163,16 @@ metrics:                                     # Prometheus metrics
   # max-history: 10                          # versions kept per namespace, including the live one
   # compile-timeout: 30s                     # time limit for compiling an upload
   # compile-memory: 256MiB                   # memory limit for compiling an upload
+
+## hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins
+# routes:
+  # - host: api.example.com                  # host name, whose first label may be * (default: any host)
+  #   path: "/users/{id}"                    # path prefix; with a key or a {parameter}, the whole path
+  #   namespace: users                       # namespace that answers
+  ## key to read, with the path's parameters in braces (default: the path and the query)
+  #   key: "{id}"
+  ## lets pages of other origins use the route (default: cocache adds no CORS headers)
+  #   cors: ""
 
 ## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control
 # defaults:

@@ -41,6 +41,7 @@ type Config struct {
 	Deploy     Deploy
 	Watch      bool        // read the files again when they change
 	Databases  []Database  // by name
+	Routes     []Route     // of the proxy listener, in the order of the file
 	Namespaces []Namespace // by name; at least one
 	// Files are all that it was made of, as absolute paths: those that were read, and the
 	// folders in which include looks for more. Standard input is not among them.
@@ -52,9 +53,12 @@ type Config struct {
 	digest  string
 }
 
-// Listen says where the service takes requests: at least by HTTP or RESP. One without
+// Listen says where the service takes requests: at least by HTTP, RESP or routes. One without
 // an address is not there.
-type Listen struct{ HTTP, RESP, Admin Listener }
+type Listen struct {
+	HTTP, RESP, Admin Listener
+	Proxy             ProxyListener
+}
 
 // Listener is one address.
 type Listener struct {

@@ -66,6 +66,7 @@ func (c *Config) value(r *reader) field.Value {
 			{Name: "max-namespaces", Doc: "how many of the busiest namespaces get their own series; the rest are aggregated", Value: field.Count(&c.Metrics.MaxNamespaces, 1)},
 		})},
 		{Name: "deploy", Doc: "deployments to namespaces with loader.deployable", Value: c.Deploy.value()},
+		{Name: "routes", Doc: "hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins", Value: routesValue(&c.Routes)},
 		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control",
 			Value: commonValue(r)},
 		{Name: "namespaces", Doc: "namespaces by name; required unless there is include", Value: c.namespacesValue(r)},

@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/policies"
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/keytemplate"
 )
 
 // InvalidateOn lists the tables whose changes invalidate a namespace's entries.
@@ -56,7 +57,7 @@ func (rule *InvalidationRule) value(r *reader) field.Value {
 
 func rowTemplate(dst *string) field.Value {
 	v := field.Unless(dst, field.Checked(dst, field.AnyText, func(text string) (string, error) {
-		_, err := rowkey.Parse(text)
+		_, err := keytemplate.Parse(text)
 		return text, err
 	}))
 	read := v.Read

@@ -8,9 +8,10 @@ import (
 )
 
 func (l *Listen) value() field.Value {
-	v := field.AtLeast([]string{"http", "resp"}, field.Section{
+	v := field.AtLeast([]string{"http", "resp", "proxy"}, field.Section{
 		{Name: "http", Doc: "listener for the HTTP API", Value: l.HTTP.value("127.0.0.1:8080", true)},
 		{Name: "resp", Doc: "listener for the Redis protocol (RESP)", Value: l.RESP.value("127.0.0.1:6380", false)},
+		{Name: "proxy", Doc: "listener for routes, which serve namespaces under their own URLs and without a token", Value: l.Proxy.value()},
 		{Name: "admin", Doc: "listener for health, metrics and the admin API (default: only health and metrics, on the http listener)", Value: l.Admin.value("127.0.0.1:9090", true)},
 	})
 	read := v.Read
@@ -22,7 +23,7 @@ func (l *Listen) value() field.Value {
 }
 
 // value has the fields of one listener; web ones speak HTTP.
-func (l *Listener) value(example string, web bool) field.Value {
+func (l *Listener) value(example string, web bool, more ...field.Field) field.Value {
 	fields := field.Section{
 		{Name: "address", Required: true, Doc: "host:port or unix:/path", Example: example, Value: field.Checked(&l.Address, endpoint.Listener, endpoint.Listen)},
 		{Name: "mode", Doc: "file mode of a Unix socket (default: determined by the umask)", Example: "0660", Value: field.Unless(&l.Mode, endpoint.Mode(&l.Mode))},
@@ -37,7 +38,7 @@ func (l *Listener) value(example string, web bool) field.Value {
 			{Name: "h2c", Doc: "also accept HTTP/2 without TLS", Value: field.Switch(&l.H2C)},
 		}...)
 	}
-	return field.Nested(fields).When(l.Address != "").Then(l.check)
+	return field.Nested(append(fields, more...)).When(l.Address != "").Then(l.check)
 }
 
 func (l *Listener) check(r *field.Reader, n *document.Node) {
@@ -77,7 +78,7 @@ func (r *reader) checkListeners(root *document.Node, c *Config) {
 	listeners := []struct {
 		name string
 		*Listener
-	}{{"http", &c.Listen.HTTP}, {"resp", &c.Listen.RESP}, {"admin", &c.Listen.Admin}}
+	}{{"http", &c.Listen.HTTP}, {"resp", &c.Listen.RESP}, {"proxy", &c.Listen.Proxy.Listener}, {"admin", &c.Listen.Admin}}
 	for i, l := range listeners {
 		at := root.Get("listen", l.name, "address")
 		if at == nil || l.Address == "" {
@@ -91,7 +92,7 @@ func (r *reader) checkListeners(root *document.Node, c *Config) {
 		if endpoint.Local(l.Address) {
 			continue
 		}
-		if !c.Authenticates() && !c.Auth.Anonymous && !r.partial {
+		if l.name != "proxy" && !c.Authenticates() && !c.Auth.Anonymous && !r.partial {
 			r.Fail(at, "the non-loopback listener %q requires authentication; add auth.tokens, listen on 127.0.0.1, "+
 				"[::1], localhost or unix:/path, or set auth.anonymous: true to give everyone full access", l.Address)
 		}

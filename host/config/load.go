@@ -112,6 +112,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 	r.readAuth(root, c)
 	r.settleDeploy(root, c)
 	r.checkListeners(root, c)
+	r.checkRoutes(root, c)
 	if root.Get("redis") == nil {
 		r.refuseToLose(c.Namespaces)
 	}

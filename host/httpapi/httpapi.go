@@ -21,6 +21,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/browser"
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/correlate"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
@@ -128,7 +129,7 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.fallback.ServeHTTP(w, r)
 		return
 	}
-	c := &call{api: a, w: w, r: traced(r), Target: where, status: http.StatusInternalServerError}
+	c := &call{api: a, w: w, r: correlate.WithTrace(r), Target: where, status: http.StatusInternalServerError}
 	operation := c.name()
 	followed, ended := a.trace(c.r, operation)
 	c.r = followed

@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"net/http"
-	"strings"
 
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -45,14 +43,3 @@ func (c *call) answer(refused *problem.Problem) Answer {
 }
 
 func untraced(r *http.Request, _ string) (*http.Request, func(Answer)) { return r, func(Answer) {} }
-
-// traced keeps the client's place in a trace for what loaders ask of others.
-// Several are none, as the standard has it.
-func traced(r *http.Request) *http.Request {
-	header := r.Header["Traceparent"]
-	if len(header) != 1 {
-		return r
-	}
-	place := capability.Place{Parent: header[0], State: strings.Join(r.Header["Tracestate"], ",")}
-	return r.WithContext(capability.WithTrace(r.Context(), place))
-}

@@ -159,7 +159,7 @@ func (s Section) OfType(kind string) Section {
 
 // Then adds a check of the value as a whole, for when it has the shape that it should.
 func (v Value) Then(check func(*Reader, *document.Node)) Value {
-	read, kind := v.Read, [...]document.Kind{Single: document.Scalar, List: document.List, Mapping: document.Mapping, Named: document.Mapping}[v.Shape]
+	read, kind := v.Read, [...]document.Kind{Single: document.Scalar, List: document.List, Mapping: document.Mapping, Named: document.Mapping, Records: document.List}[v.Shape]
 	v.Read = func(r *Reader, n *document.Node) {
 		read(r, n)
 		if n.Kind == kind {

@@ -33,7 +33,7 @@ func New(loopback bool, hosts []string) Guard {
 
 // Check says why a request is refused; nil when it is not.
 func (g Guard) Check(r *http.Request) *problem.Problem {
-	if g.loopback && !g.local(r.Host) {
+	if !g.AllowsHost(r.Host) {
 		return &problem.Problem{Status: http.StatusMisdirectedRequest, Code: "misdirected-host",
 			Detail: "the Host header is not allowed; use localhost or add the name to the listener's hosts setting"}
 	}
@@ -43,6 +43,9 @@ func (g Guard) Check(r *http.Request) *problem.Problem {
 	}
 	return nil
 }
+
+// AllowsHost reports whether the listener accepts a Host header.
+func (g Guard) AllowsHost(host string) bool { return !g.loopback || g.local(host) }
 
 // local reports whether host may stand in Host on a loopback listener. No host
 // at all comes from old clients only, never from a browser.

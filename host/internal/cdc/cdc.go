@@ -17,6 +17,7 @@ import (
 	"context"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -34,7 +35,7 @@ type Source struct {
 type Rule struct {
 	Namespace string
 	Table     rowkey.Table
-	Template  rowkey.Template
+	Template  keytemplate.Template
 	Tag       bool // the template builds a tag instead of a key
 }
 

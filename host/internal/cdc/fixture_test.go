@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/pgtest"
@@ -81,7 +82,7 @@ func (f *fixture) setRules(rules ...string) {
 		parts := strings.Fields(text)
 		table, err := rowkey.ParseTable(parts[1])
 		f.check(err)
-		template, err := rowkey.Parse(parts[3])
+		template, err := keytemplate.Parse(parts[3])
 		f.check(err)
 		f.source.Rules = append(f.source.Rules, Rule{parts[0], table, template, parts[2] == "tag"})
 	}

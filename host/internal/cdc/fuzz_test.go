@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/keytemplate"
 )
 
 // These pgoutput messages concern the table public.users (id, name), which has the OID 1.
@@ -39,7 +40,7 @@ func FuzzDecode(f *testing.F) {
 	} {
 		f.Add(strings.Join([]string{beginMessage, relationMessage, change, commitMessage}, "|"))
 	}
-	template, err := rowkey.Parse("{id}:{name}")
+	template, err := keytemplate.Parse("{id}:{name}")
 	if err != nil {
 		f.Fatal(err)
 	}

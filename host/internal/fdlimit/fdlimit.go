@@ -19,7 +19,7 @@ func Apply(on *config.Listen, openFiles int) (fits bool) {
 		return true
 	}
 	budget := openFiles - min(openFiles/2, maxReserve)
-	weights := map[*config.Listener]int{&on.HTTP: 8, &on.RESP: 8, &on.Admin: 1}
+	weights := map[*config.Listener]int{&on.HTTP: 8, &on.RESP: 8, &on.Proxy.Listener: 8, &on.Admin: 1}
 	total := 0
 	for l, weight := range weights {
 		if l.Address != "" && l.MaxConnections == 0 {

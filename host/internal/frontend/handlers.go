@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/respapi"
 	"github.com/cocache/cocache/host/telemetry/tracing"
@@ -44,6 +45,8 @@ type Handlers struct {
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger
 	LogLevel    admin.Level // may be nil
+	// TenantRoutes change without a new view. It may be nil.
+	TenantRoutes routes.Source
 
 	building sync.Mutex
 	built    atomic.Pointer[protocols] // written under building
@@ -54,6 +57,7 @@ type protocols struct {
 	view        *registry.View
 	tokens      *tenant.Access // nil if authentication is off
 	http, admin http.Handler
+	proxy       http.Handler
 	resp        respapi.View
 }
 
@@ -107,6 +111,7 @@ func (h *Handlers) build(view *registry.View) *protocols {
 		Page: web.Handler(), Logs: h.Logs, Deployments: h.Deployments.Status, Metrics: h.Metrics, Logger: h.Log, Level: h.LogLevel,
 	}
 	p.admin = admin.New(adminOptions)
+	p.proxy = h.newGateway(view)
 	p.resp = respapi.View{Namespaces: view, Access: p.tokens, Limits: limits, Starting: starting}
 	p.http = httpapi.New(httpapi.Options{
 		Namespaces: view, Access: p.tokens, Limits: limits, Starting: starting,

@@ -69,6 +69,7 @@ func Listen(cfg config.Listen, log *slog.Logger) (*Listeners, error) {
 	}{
 		{"http", cfg.HTTP, func(l *listen.Listener, h *Handlers) server { return httpServer{httpserver.New(l.HTTP(h))} }},
 		{"resp", cfg.RESP, func(_ *listen.Listener, h *Handlers) server { return h.newRESPServer() }},
+		{"proxy", cfg.Proxy.Listener, func(l *listen.Listener, h *Handlers) server { return httpServer{httpserver.New(l.HTTP(h.Proxy()))} }},
 		{"admin", cfg.Admin, func(l *listen.Listener, h *Handlers) server { return httpServer{httpserver.New(l.HTTP(h.Admin()))} }},
 	} {
 		if kind.cfg.Address == "" {
@@ -97,7 +98,7 @@ func (ls *Listeners) Serve(h *Handlers) {
 // Stopped delivers the error of each server that stops accepting connections.
 func (ls *Listeners) Stopped() <-chan error { return ls.stopped }
 
-// Addr returns the address of the listener http, resp or admin, or "" if there is none.
+// Addr returns the address of the listener http, resp, proxy or admin, or "" if there is none.
 func (ls *Listeners) Addr(name string) string {
 	for _, l := range ls.all {
 		if l.name == name {

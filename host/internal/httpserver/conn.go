@@ -3,6 +3,7 @@ package httpserver
 import (
 	"bufio"
 	"bytes"
+	"crypto/tls"
 	"io"
 	"net"
 	"net/http"
@@ -20,6 +21,7 @@ type conn struct {
 	server     *Server
 	socket     net.Conn
 	remoteAddr string
+	tlsState   *tls.ConnectionState // nil without TLS
 	source     recorder
 	in         *bufio.Reader // reads source
 	response   response      // reused for each request
@@ -41,9 +43,18 @@ func newConn(s *Server, socket net.Conn) *conn {
 
 // serve answers requests until the connection must be closed, and returns nil, or until it
 // must be handed off, and returns what http.Server should read.
-func (c *conn) serve() *replayConn {
+func (c *conn) serve() net.Conn {
 	settings := c.server.standard
 	setReadTimeout(c.socket, settings.ReadHeaderTimeout)
+	if encrypted, ok := c.socket.(*tls.Conn); ok {
+		// http.Server gets the same error from Handshake, and reports it.
+		if encrypted.Handshake() != nil || encrypted.ConnectionState().NegotiatedProtocol == "h2" {
+			setReadTimeout(c.socket, 0)
+			return encrypted
+		}
+		c.tlsState = new(encrypted.ConnectionState())
+		setReadTimeout(c.socket, settings.ReadHeaderTimeout)
+	}
 	if _, err := c.in.Peek(1); err != nil {
 		return nil
 	}
@@ -82,12 +93,16 @@ func (c *conn) awaitRequest(afterPost bool) bool {
 }
 
 // readRequest returns either a supported request or the connection to hand off.
-func (c *conn) readRequest(timeout time.Duration) (*http.Request, *replayConn) {
+func (c *conn) readRequest(timeout time.Duration) (*http.Request, net.Conn) {
 	buffered, _ := c.in.Peek(c.in.Buffered()) // reads nothing, so it cannot fail
 	c.source.start(buffered, timeout)
 	r, err := http.ReadRequest(c.in)
 	if err != nil || c.source.err != nil || !supported(r) {
-		return nil, &replayConn{Conn: c.socket, unread: c.source.recorded, err: c.source.err}
+		replay := &replayConn{Conn: c.socket, unread: c.source.recorded, err: c.source.err}
+		if c.tlsState != nil {
+			return nil, encryptedReplayConn{replay, c.tlsState}
+		}
+		return nil, replay
 	}
 	r.Close = r.Close || len(r.TransferEncoding) > 0 && hasContentLength(c.source.recorded)
 	c.source.stop()
@@ -104,7 +119,7 @@ func (c *conn) handle(r *http.Request) (reusable bool) {
 		ctx.end()
 	}()
 	*r = *r.WithContext(ctx) // in place, which saves allocating the copy
-	r.RemoteAddr = c.remoteAddr
+	r.RemoteAddr, r.TLS = c.remoteAddr, c.tlsState
 	var body *requestBody
 	if r.Body != http.NoBody {
 		setReadTimeout(c.socket, 0) // the handler decides how long a body may take
@@ -122,7 +137,15 @@ func (c *conn) closeIfIdle() {
 	}
 }
 
-func (c *conn) close() { _ = c.socket.Close() } // fails only if it is closed already
+func (c *conn) close() { closeNow(c.socket) }
+
+// closeNow sends no TLS alert, which could wait for a client that does not read.
+func closeNow(socket net.Conn) {
+	if encrypted, ok := socket.(*tls.Conn); ok {
+		socket = encrypted.NetConn()
+	}
+	_ = socket.Close() // fails only if it is closed already
+}
 
 // setReadTimeout limits reads from now on; 0 removes the limit. It fails only on a closed
 // connection, which the next read reports.

@@ -1,6 +1,7 @@
 package httpserver
 
 import (
+	"crypto/tls"
 	"errors"
 	"net"
 	"net/http"
@@ -11,14 +12,15 @@ import (
 )
 
 // supported reports whether this package serves a parsed request. It excludes other protocol
-// versions, Expect, targets that are not paths, and whatever http.Server rejects after
-// parsing.
+// versions, Expect, clients that accept trailers, targets that are not paths, and whatever
+// http.Server rejects after parsing. It excludes upgrades too, except the offer of h2c that
+// Java's client adds to ordinary requests.
 func supported(r *http.Request) bool {
 	if r.Proto != "HTTP/1.1" || !strings.HasPrefix(r.RequestURI, "/") || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return false
 	}
 	for name, values := range r.Header {
-		if name == "Expect" || !httpguts.ValidHeaderFieldName(name) {
+		if name == "Expect" || name == "Te" || name == "Upgrade" && values[0] != "h2c" || !httpguts.ValidHeaderFieldName(name) {
 			return false
 		}
 		for _, value := range values {
@@ -51,6 +53,25 @@ func (c *replayConn) Read(p []byte) (int, error) {
 		return 0, c.err
 	}
 	return c.Conn.Read(p)
+}
+
+// encryptedReplayConn lets http.Server set Request.TLS.
+type encryptedReplayConn struct {
+	*replayConn
+	state *tls.ConnectionState
+}
+
+func (c encryptedReplayConn) ConnectionState() tls.ConnectionState { return *c.state }
+
+// accepted returns the listener's own connection for one that was handed off.
+func accepted(c net.Conn) net.Conn {
+	switch c := c.(type) {
+	case *replayConn:
+		return c.Conn
+	case encryptedReplayConn:
+		return c.Conn
+	}
+	return c
 }
 
 // CloseWrite lets http.Server half-close the connection after it refused a request.

@@ -33,7 +33,11 @@ func (s *Server) serveHandedOff(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close")
 	}
 	response := &handedOffResponse{ResponseWriter: w, server: s}
-	s.handler.ServeHTTP(response, r)
+	if len(r.Header["Upgrade"]) > 0 {
+		s.serveUpgrade(response, r)
+	} else {
+		s.handler.ServeHTTP(response, r)
+	}
 	response.begin()
 }
 
@@ -53,7 +57,9 @@ func (w *handedOffResponse) begin() {
 }
 
 func (w *handedOffResponse) WriteHeader(status int) {
-	w.begin()
+	if status >= http.StatusOK {
+		w.begin()
+	}
 	w.ResponseWriter.WriteHeader(status)
 }
 

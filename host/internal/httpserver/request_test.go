@@ -104,6 +104,8 @@ var requestCases = []struct {
 
 	{"100-continue", put + "Expect: 100-continue\r\nContent-Length: 5000\r\n\r\n" + strings.Repeat("x", 5000), "100 200 200", true},
 	{"100-continue refused", "PUT /unread" + version + "Expect: 100-continue\r\nContent-Length: 1\r\n\r\n", "200", true},
+	{"WebSocket", "GET /" + version + "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n", "200 200", true},
+	{"trailers accepted", "GET /" + version + "TE: trailers\r\n\r\n", "200 200", true},
 	{"HTTP/1.0", "GET / HTTP/1.0\r\n\r\n", "200", true},
 	{"HTTP/1.0 keep-alive", "GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", "200 200", true},
 	{"empty Host", "GET / HTTP/1.1\r\nHost:\r\n\r\n", "200 200", true},

@@ -31,6 +31,7 @@ type responseState struct {
 	sniff       bool // the handler left Content-Type to the server
 	headEnded   bool
 	chunked     bool
+	fullDuplex  bool  // the request body may still be read after the response has begun
 	closing     bool  // the connection ends after this response
 	err         error // of the first write that failed
 }
@@ -45,8 +46,10 @@ func (w *response) finish() bool {
 	err := w.send(nil, true)
 	truncated := w.sendsBody() && w.written != w.length && w.length >= 0
 	reusable := err == nil && !truncated && !w.closing
-	clear(w.header)
-	w.responseState = responseState{}
+	if reusable { // otherwise a goroutine that reads the request body may still set a deadline
+		clear(w.header)
+		w.responseState = responseState{}
+	}
 	return reusable
 }
 
@@ -57,21 +60,34 @@ func (w *response) WriteHeader(status int) {
 	if w.status != 0 {
 		return
 	}
-	if status < 200 || status > 999 {
+	if status < 100 || status == http.StatusSwitchingProtocols || status > 999 {
 		panic(fmt.Sprintf("unsupported response status %d", status))
 	}
-	w.status = status
-	w.takeFramingHeaders()
 	w.out.WriteString("HTTP/1.1 ")
 	w.writeInt(int64(status), 10)
 	w.out.WriteByte(' ')
 	w.out.WriteString(http.StatusText(status))
 	w.out.WriteString("\r\n")
+	if status < http.StatusOK {
+		w.sendInterim()
+		return
+	}
+	w.status = status
+	w.takeFramingHeaders()
 	_ = w.header.Write(&w.out) // a bytes.Buffer never fails
 	if _, set := w.header["Date"]; !set {
 		w.out.Write(w.date.line(time.Now()))
 	}
 }
+
+// sendInterim completes and sends a 1xx response, such as Early Hints.
+func (w *response) sendInterim() {
+	_ = w.header.WriteSubset(&w.out, framingHeaders) // a bytes.Buffer never fails
+	w.out.WriteString("\r\n")
+	w.flushOut(w.out.Len(), nil)
+}
+
+var framingHeaders = map[string]bool{"Content-Length": true, "Transfer-Encoding": true}
 
 // takeFramingHeaders removes the headers that endHead writes or the status forbids.
 func (w *response) takeFramingHeaders() {
@@ -133,17 +149,24 @@ func (w *response) FlushError() error {
 // SetReadDeadline serves http.ResponseController. The deadline is for the request body, so
 // it is ignored once there is none left to read.
 func (w *response) SetReadDeadline(deadline time.Time) error {
-	if w.requestBody == nil || w.requestBody.err != nil {
+	if w.requestBody == nil || w.requestBody.ended() {
 		return nil
 	}
 	return w.conn.socket.SetReadDeadline(deadline)
+}
+
+// EnableFullDuplex serves http.ResponseController. If the request body has not been read to its
+// end when the response begins, the connection is not reused.
+func (w *response) EnableFullDuplex() error {
+	w.fullDuplex = true
+	return nil
 }
 
 // endHead adds the headers that depend on the body, which begins with w.body and more.
 func (w *response) endHead(more []byte, last bool) {
 	w.headEnded = true
 	// Skip the request body first: a client may not read before it has finished writing.
-	if w.conn.server.dismissing.Load() || !w.closing && w.requestBody != nil && !w.requestBody.discard() {
+	if w.conn.server.dismissing.Load() || !w.closing && w.requestBody != nil && !w.requestBody.finish(w.fullDuplex) {
 		w.closing = true
 	}
 	if w.closing {
@@ -189,14 +212,19 @@ func (w *response) send(more []byte, last bool) error {
 	if w.chunked && last {
 		w.out.WriteString("0\r\n\r\n")
 	}
-	if out := w.out.Bytes(); w.err == nil {
-		if w.err = writeAround(w.conn.socket, out, split, more); w.err != nil {
+	w.flushOut(split, more)
+	w.body = w.body[:0]
+	return w.err
+}
+
+// flushOut writes and empties w.out, with more inserted at split.
+func (w *response) flushOut(split int, more []byte) {
+	if w.err == nil {
+		if w.err = writeAround(w.conn.socket, w.out.Bytes(), split, more); w.err != nil {
 			w.ctx.cancel()
 		}
 	}
 	w.out.Reset()
-	w.body = w.body[:0]
-	return w.err
 }
 
 func (w *response) writeInt(n int64, base int) {

@@ -1,12 +1,12 @@
-// Package httpserver serves cleartext HTTP/1.1 with less work per request than
+// Package httpserver serves HTTP/1.1 with less work per request than
 // [http.Server], which starts a goroutine for every request to detect disconnects and
 // writes a large response in pieces.
 //
 // Requests are parsed by [http.ReadRequest] and answered by an ordinary [http.Handler].
 // The package never rejects a request itself. At the first request that is malformed or
 // needs more than plain HTTP/1.1 (see supported), it hands the connection to an
-// http.Server, which reads that request again from its first byte. TLS connections go there
-// at once.
+// http.Server, which reads that request again from its first byte. A TLS connection goes there
+// if its handshake fails or selects HTTP/2.
 //
 // Clients see one difference from http.Server: a chunked request ends its connection if it also
 // has a Content-Length. After a handoff that cannot be seen, so every chunked request does.
@@ -14,13 +14,13 @@
 // Handlers see these differences from http.Server:
 //   - A request's context notices a disconnect only after its Done method was called.
 //   - The context has no [http.ServerContextKey] or [http.LocalAddrContextKey].
-//   - There is no hijacking, trailer, 1xx response or write deadline, and the server alone
-//     chooses the Transfer-Encoding.
+//   - Hijacking needs a request with Upgrade, and trailers one with TE. A hijacked connection
+//     counts as a running request until its handler returns.
+//   - There is no write deadline, and the server alone chooses the Transfer-Encoding.
 package httpserver
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"log"
 	"net"
@@ -43,8 +43,9 @@ type Server struct {
 	dismissing atomic.Bool // every response ends its connection
 
 	mu       sync.Mutex
-	listener net.Listener       // guarded by mu
-	conns    map[*conn]struct{} // guarded by mu; excludes those that were handed off
+	listener net.Listener          // guarded by mu
+	conns    map[*conn]struct{}    // guarded by mu; excludes those that were handed off
+	hijacked map[net.Conn]struct{} // guarded by mu; http.Server forgets them
 }
 
 // New returns a server that takes ownership of standard and hands connections to it. It uses
@@ -52,7 +53,7 @@ type Server struct {
 // standard, and no other setting.
 func New(standard *http.Server) *Server {
 	s := &Server{standard: standard, handler: standard.Handler, connState: standard.ConnState, handoffs: newHandoffListener(),
-		running: drain.NewGroup(), conns: map[*conn]struct{}{}}
+		running: drain.NewGroup(), conns: map[*conn]struct{}{}, hijacked: map[net.Conn]struct{}{}}
 	if s.connState == nil {
 		s.connState = func(net.Conn, http.ConnState) {}
 	}
@@ -63,12 +64,7 @@ func New(standard *http.Server) *Server {
 		standard.MaxHeaderBytes = http.DefaultMaxHeaderBytes
 	}
 	standard.Handler = http.HandlerFunc(s.serveHandedOff)
-	standard.ConnState = func(c net.Conn, state http.ConnState) {
-		if replayed, ok := c.(*replayConn); ok {
-			c = replayed.Conn
-		}
-		s.connState(c, state)
-	}
+	standard.ConnState = func(c net.Conn, state http.ConnState) { s.connState(accepted(c), state) }
 	return s
 }
 
@@ -98,11 +94,7 @@ func (s *Server) Serve(l net.Listener) error {
 			}
 			return err
 		}
-		if _, encrypted := accepted.(*tls.Conn); encrypted {
-			s.handoffs.deliver(accepted)
-		} else {
-			s.start(accepted)
-		}
+		s.start(accepted)
 	}
 }
 
@@ -159,6 +151,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 // Close closes the listener and every connection, without waiting for handlers.
 func (s *Server) Close() error {
+	defer s.closeHijacked()
 	return errors.Join(s.stop((*conn).close), s.standard.Close())
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -64,7 +65,7 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 			}
 			// Package config has checked the syntax of both.
 			table, _ := rowkey.ParseTable(rule.Table)
-			template, _ := rowkey.Parse(cmp.Or(rule.Key, rule.Tag))
+			template, _ := keytemplate.Parse(cmp.Or(rule.Key, rule.Tag))
 			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Tag: rule.Tag != ""})
 			positions = append(positions, rule.At)
 		}

@@ -1,0 +1,102 @@
+package config
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/endpoint"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/routes"
+)
+
+// Route serves a host and a path from a namespace.
+type Route = routes.Spec
+
+// ProxyListener is the listener of the routes.
+type ProxyListener struct {
+	Listener
+	AccessLog      bool
+	TrustedProxies []netip.Prefix // clients whose forwarding headers are kept
+}
+
+func (l *ProxyListener) value() field.Value {
+	return l.Listener.value("127.0.0.1:8000", true,
+		field.Field{Name: "access-log", Doc: "log a line for every request", Value: field.Switch(&l.AccessLog)},
+		field.Field{Name: "trusted-proxies", Doc: "networks (CIDR) of load balancers whose Forwarded and X-Forwarded-* headers are kept",
+			Example: "10.0.0.0/8", Value: endpoint.Networks(&l.TrustedProxies)})
+}
+
+// routesValue describes a list of routes, and checks everything that does not depend on the namespaces.
+func routesValue(dst *[]Route) field.Value {
+	return field.RecordList(dst, routeValue).Then(func(r *field.Reader, n *document.Node) {
+		for _, e := range routes.Check(*dst) {
+			item := n.Items[e.Index]
+			if at := item.Get(strings.Split(e.Field, ".")...); at != nil && !r.Failed(at) && !r.Failed(item.Get("host")) {
+				r.Fail(at, "%s", e.Message)
+			}
+		}
+	})
+}
+
+func routeValue(route *Route) field.Value {
+	cors := &route.CORS
+	return field.Nested(field.Section{
+		{Name: "host", Doc: "host name, whose first label may be * (default: any host)", Example: "api.example.com", Value: nonEmptyText(&route.Host)},
+		{Name: "path", Required: true, Doc: "path prefix; with a key or a {parameter}, the whole path", Example: "/users/{id}", Value: field.Text(&route.Path)},
+		{Name: "namespace", Required: true, Doc: "namespace that answers", Example: "users", Value: field.Text(&route.Namespace)},
+		{Name: "key", Doc: "key to read, with the path's parameters in braces (default: the path and the query)", Example: "{id}", Value: rowTemplate(&route.Key)},
+		{Name: "cors", Doc: "lets pages of other origins use the route (default: cocache adds no CORS headers)", Value: field.Nested(field.Section{
+			{Name: "origins", Required: true, Doc: "allowed origins as scheme://host[:port], or * for all", Example: "https://app.example.com",
+				Value: field.Texts(&cors.Origins, field.AnyText, nil)},
+			{Name: "credentials", Doc: "let those pages send cookies", Value: field.Switch(&cors.Credentials)},
+		}).Then(func(r *field.Reader, n *document.Node) {
+			if at := n.Get("origins"); at != nil && !r.Failed(at) && len(cors.Origins) == 0 {
+				r.Fail(at, "is empty; list at least one origin, or remove cors")
+			}
+		}).When(len(cors.Origins) > 0)},
+	})
+}
+
+// nonEmptyText is an optional text that an unset variable must not turn into its default.
+func nonEmptyText(dst *string) field.Value {
+	return field.Unless(dst, field.Text(dst)).Then(func(r *field.Reader, n *document.Node) {
+		if *dst == "" && !r.Failed(n) {
+			r.Fail(n, "is empty; set it or remove the field")
+		}
+	})
+}
+
+// checkRoutes compares the routes with the listeners and the namespaces.
+func (r *reader) checkRoutes(root *document.Node, c *Config) {
+	n := root.Get("routes")
+	if len(c.Routes) == 0 {
+		return
+	}
+	if c.Listen.Proxy.Address == "" && root.Get("listen", "proxy") == nil {
+		r.FailKey(n, `requires a listener; add listen.proxy, such as { address: "127.0.0.1:8000" }`)
+	}
+	for i, route := range c.Routes {
+		item := n.Items[i]
+		at := item.Get("namespace")
+		if at == nil || r.Failed(at) || !r.known(at, route.Namespace) {
+			continue
+		}
+		if j := slices.IndexFunc(c.Namespaces, func(ns Namespace) bool { return ns.Name == route.Namespace }); j >= 0 {
+			r.checkRouteKey(item, route, c.Namespaces[j])
+		}
+	}
+}
+
+// checkRouteKey compares a route's key with what its namespace's loader expects.
+func (r *reader) checkRouteKey(item *document.Node, route Route, ns Namespace) {
+	key, path := item.Get("key"), item.Get("path")
+	switch isURL := ns.Loader != nil && ns.Loader.Engine == "http"; {
+	case path == nil || r.Failed(path) || r.Failed(key):
+	case isURL && key != nil && !routes.IsURLTemplate(route.Key):
+		r.Fail(key, `namespace %s has an http loader, so the key is the origin's path, such as "/v2/users/{id}"; start it with / and percent-encode spaces, ? and #`, ns.Name)
+	case !isURL && key == nil && strings.Contains(route.Path, "{"):
+		r.Warn(path, `has parameters but the route has no key, so the key is the whole path and query; add a key such as "{id}"`)
+	}
+}

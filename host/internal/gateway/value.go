@@ -1,0 +1,63 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"slices"
+
+	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/httpapi/jsonform"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/codec"
+)
+
+// serveValue answers with a key's value.
+func (x *exchange) serveValue(key string) *problem.Problem {
+	found, err := x.read(key)
+	if err != nil {
+		x.answer.Source, x.answer.Outcome = cache.FromNone.String(), "error"
+		return problem.OfRead(x.r.Context(), err, !x.namespace.Type().Sole())
+	}
+	x.answer.Source, x.answer.Outcome = found.Source.String(), found.Kind.String()
+	x.setHeader("Cache-Status", caching.Status(found))
+	if found.Kind != cache.Value {
+		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
+	}
+	x.setHeader("Content-Type", codec.ContentType(x.namespace.CodecOf()))
+	_, _ = io.WriteString(x, found.Value)
+	return nil
+}
+
+// read tries memory first, because only a read that may load needs a request ID.
+func (x *exchange) read(key string) (cache.Lookup, error) {
+	type localReader interface {
+		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
+	}
+	if local, ok := x.namespace.Reader.(localReader); ok {
+		if found, hit := local.AtHand(x.r.Context(), key); hit {
+			return found, nil
+		}
+	}
+	return x.namespace.Reader.Get(x.loadContext(), key)
+}
+
+// serveSet answers with a set's members as a sorted JSON array. An absent set has none.
+func (x *exchange) serveSet(key string) *problem.Problem {
+	members, err := x.namespace.Sets.Members(x.r.Context(), key)
+	if err != nil {
+		return problem.Of(x.r.Context(), err)
+	}
+	names := make([]jsonform.Name, len(members))
+	for i, member := range slices.Sorted(slices.Values(members)) {
+		names[i] = jsonform.NameOf(member)
+	}
+	x.setHeader("Content-Type", "application/json")
+	x.setHeader("Cache-Control", "no-store")
+	if err := json.NewEncoder(x).Encode(names); err != nil {
+		return problem.Of(x.r.Context(), err)
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+package routes
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// kind is what a segment of a pattern matches. Each kind matches more than the one before it.
+type kind uint8
+
+const (
+	literal   kind = iota
+	parameter      // one segment that is not empty
+	remainder      // the rest of the path, which may be nothing
+)
+
+type segment struct {
+	kind kind
+	text string // the decoded literal, or the parameter's name; empty for the remainder of a prefix
+}
+
+// pattern is a parsed path. Only its last segment can be a remainder.
+type pattern []segment
+
+var parameterSyntax = regexp.MustCompile(`^\{([A-Za-z_][A-Za-z0-9_-]*)(\.\.\.)?\}$`)
+
+// parsePattern reads a path. Without parameters it is a prefix, unless whole is set.
+func parsePattern(path string, whole bool) (pattern, error) {
+	switch {
+	case !strings.HasPrefix(path, "/"):
+		return nil, fmt.Errorf("%q does not start with /", path)
+	case strings.ContainsAny(path, "?#"):
+		return nil, fmt.Errorf("%q has a query or a fragment, but a route matches only the path", path)
+	case strings.Contains(path, "//") || HasDotSegment(unescape(path)):
+		return nil, fmt.Errorf(`%q has an empty, "." or ".." segment; remove it`, path)
+	}
+	var p pattern
+	for text := range strings.SplitSeq(path[1:], "/") {
+		next, err := parseSegment(text)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(p) > 0 && p[len(p)-1].kind == remainder:
+			return nil, fmt.Errorf("{%s...} must be the end of the path", p[len(p)-1].text)
+		case next.kind != literal && p.parameter(next.text) >= 0:
+			return nil, fmt.Errorf("%q has the parameter {%s} twice", path, next.text)
+		}
+		p, whole = append(p, next), whole || next.kind != literal
+	}
+	if whole {
+		return p, nil
+	}
+	if p[len(p)-1].text == "" { // the prefixes /a/ and /a are the same
+		p = p[:len(p)-1]
+	}
+	return append(p, segment{kind: remainder}), nil
+}
+
+func parseSegment(text string) (segment, error) {
+	switch m := parameterSyntax.FindStringSubmatch(text); {
+	case m != nil && m[2] != "":
+		return segment{remainder, m[1]}, nil
+	case m != nil:
+		return segment{parameter, m[1]}, nil
+	case strings.ContainsAny(text, "{}*") || strings.HasPrefix(text, ":"): // other routers' syntax would silently match nothing
+		return segment{}, fmt.Errorf("invalid segment %q; write {name} for one whole segment, {name...} for the rest of the path, "+
+			"or percent-encode the character", text)
+	}
+	decoded, err := url.PathUnescape(text)
+	if err != nil {
+		return segment{}, fmt.Errorf("invalid segment %q; write a literal %% as %%25", text)
+	}
+	return segment{literal, decoded}, nil
+}
+
+// unescape decodes part of a path. The HTTP server has already rejected invalid escapes.
+func unescape(text string) string {
+	if decoded, err := url.PathUnescape(text); err == nil {
+		return decoded
+	}
+	return text
+}
+
+// HasDotSegment reports whether a decoded path has a segment that an origin may read as "." or
+// "..", which would let a request leave its route. Some servers also split at a backslash, or
+// ignore what follows a semicolon.
+func HasDotSegment(path string) bool {
+	if !strings.Contains(path, ".") {
+		return false
+	}
+	for part := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
+		if name, _, _ := strings.Cut(part, ";"); name == "." || name == ".." {
+			return true
+		}
+	}
+	return false
+}
+
+// parameter returns the index of a named segment, or -1.
+func (p pattern) parameter(name string) int {
+	return slices.IndexFunc(p, func(s segment) bool { return s.kind != literal && s.text == name })
+}
+
+// matches reports whether p matches an encoded path that starts with a slash.
+func (p pattern) matches(path string) bool {
+	rest, more := path[1:], true
+	for _, s := range p {
+		if s.kind == remainder {
+			return true
+		}
+		if !more {
+			return false
+		}
+		var text string
+		text, rest, more = strings.Cut(rest, "/")
+		if !s.accepts(unescape(text)) {
+			return false
+		}
+	}
+	return !more
+}
+
+func (s segment) accepts(text string) bool {
+	if s.kind == literal {
+		return s.text == text
+	}
+	return text != ""
+}
+
+// value returns the encoded text of segment i in a path that p matches.
+func (p pattern) value(path string, i int) string {
+	rest := path[1:]
+	for range i {
+		_, rest, _ = strings.Cut(rest, "/")
+	}
+	if p[i].kind != remainder {
+		rest, _, _ = strings.Cut(rest, "/")
+	}
+	return rest
+}
+
+// within reports whether q matches every path that p does.
+func (p pattern) within(q pattern) bool {
+	for i, s := range q {
+		if s.kind == remainder {
+			return true
+		}
+		if i == len(p) || p[i].kind > s.kind || !s.accepts(p[i].text) {
+			return false
+		}
+	}
+	return len(p) == len(q)
+}
+
+// overlap returns a path that both p and q match, if there is one. The more specific segment of each
+// pair is the only candidate, and a parameter's name stands for any text.
+func (p pattern) overlap(q pattern) (example string, ok bool) {
+	for i := range max(len(p), len(q)) {
+		s := segment{kind: remainder}
+		for _, side := range [...]pattern{p, q} {
+			if i < len(side) && side[i].kind < s.kind {
+				s = side[i]
+			}
+		}
+		if s.kind != remainder {
+			example += "/" + url.PathEscape(s.text)
+		}
+	}
+	example = cmp.Or(example, "/")
+	return example, p.matches(example) && q.matches(example)
+}
+
+// compare orders patterns so that one precedes all that it is strictly within.
+func (p pattern) compare(q pattern) int {
+	return slices.CompareFunc(p, q, func(a, b segment) int { return cmp.Compare(a.kind, b.kind) })
+}

@@ -1,0 +1,51 @@
+// Package keytemplate parses the key and tag templates of routes, invalidate-on rules and the sql loader.
+package keytemplate
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// Template builds a key or a tag from named values: the columns of a row, or the parameters of a path.
+type Template struct {
+	// Columns are the names between braces, in order.
+	Columns  []string
+	literals []string // the text before each column, and after the last
+}
+
+var token = regexp.MustCompile(`\{\{|\}\}|\{[^{}]+\}|[{}]|[^{}]+`)
+
+// Parse reads a template such as "org:{org_id}". Doubled braces stand for themselves.
+func Parse(text string) (Template, error) {
+	if text == "" {
+		return Template{}, errors.New(`is empty; use a template such as "{id}"`)
+	}
+	t := Template{literals: []string{""}}
+	for _, part := range token.FindAllString(text, -1) {
+		last := &t.literals[len(t.literals)-1]
+		switch {
+		case part == "{{" || part == "}}":
+			*last += part[:1]
+		case part == "{" || part == "}":
+			return Template{}, fmt.Errorf("%q has a %s that does not enclose a column name; write {column}, or %[2]s%[2]s for a literal brace", text, part)
+		case part[0] == '{':
+			t.Columns, t.literals = append(t.Columns, part[1:len(part)-1]), append(t.literals, "")
+		default:
+			*last += part
+		}
+	}
+	return t, nil
+}
+
+// Expand returns the template's text, given one value for each of Columns.
+func (t Template) Expand(values [][]byte) string {
+	var text strings.Builder
+	for i, value := range values {
+		text.WriteString(t.literals[i])
+		text.Write(value)
+	}
+	text.WriteString(t.literals[len(values)])
+	return text.String()
+}
