@@ -57,7 +57,7 @@ func (c *call) refuse(p *problem.Problem) {
 	rand.Read(id[:]) // never fails
 	of := problem.Request{ID: hex.EncodeToString(id[:]), Operation: c.op.name}
 	if c.space != nil {
-		of.Namespace = c.space.Name
+		of.Namespace = c.client.NameOf(c.space.Name)
 	}
 	p.Log(c.r.Context(), c.log, of)
 	if p.Status == problem.StatusGone {

@@ -83,7 +83,7 @@ func (c *call) explain() *problem.Problem {
 	if err != nil {
 		return problem.Of(c.r.Context(), err)
 	}
-	out := explained(c.space.Name, c.keyAsAsked(), e)
+	out := explained(c.client.NameOf(c.space.Name), c.keyAsAsked(), e)
 	c.addValidity(&out, e.Validity)
 	return c.answer(out)
 }

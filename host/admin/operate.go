@@ -32,7 +32,7 @@ func (c *call) visible(s Status) Status {
 
 func (c *call) list() *problem.Problem {
 	all := Listing{Namespaces: []NamespaceState{}}
-	for _, name := range c.service.Names() {
+	for _, name := range c.client.Names(c.service.Names) {
 		if space, refused := c.acquire(name); refused == nil {
 			all.Namespaces = append(all.Namespaces, c.stateOf(space))
 		}
@@ -47,7 +47,7 @@ func (c *call) describe() *problem.Problem {
 }
 
 func (c *call) stateOf(n *Namespace) NamespaceState {
-	state := NamespaceState{Name: n.Name, Type: string(n.Type), Codec: string(n.Codec)}
+	state := NamespaceState{Name: c.client.NameOf(n.Name), Type: string(n.Type), Codec: string(n.Codec)}
 	counted := c.metrics.Figures(n.Name)
 	if n.Space != nil {
 		state.Figures = &counted

@@ -26,8 +26,8 @@ func (c *call) addValidity(out *Explanation, v *explain.Validity) {
 		if w.Tag {
 			name, list = &shown.Tag, &tags
 		}
-		if c.client.Sees(w.Namespace) {
-			shown.Namespace, *name = w.Namespace, jsonform.NameOf(w.Name)
+		if namespace := c.client.NameOf(w.Namespace); c.client.Sees(namespace) {
+			shown.Namespace, *name = namespace, jsonform.NameOf(w.Name)
 		}
 		*list = append(*list, shown)
 	}

@@ -37,6 +37,9 @@ func (g *Group) Leave() {
 	}
 }
 
+// Busy reports whether anybody is inside a group that has not been drained.
+func (g *Group) Busy() bool { return g.users.Load() > 0 }
+
 // Drain lets nobody in any more, and waits for the last to leave, at most until ctx ends.
 // It is called once.
 func (g *Group) Drain(ctx context.Context) error {

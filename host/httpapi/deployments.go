@@ -48,7 +48,7 @@ func (c *call) listDeployments() *problem.Problem {
 	if c.deployments == nil {
 		return c.deploymentProblem(deploy.ErrNotDeployable)
 	}
-	status, err := c.deployments.Status(c.r.Context(), c.Namespace)
+	status, err := c.deployments.Status(c.r.Context(), c.space.Name)
 	if err != nil {
 		return c.deploymentProblem(err)
 	}
@@ -61,7 +61,7 @@ func (c *call) deploy() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	limit, err := c.deployments.MaxBytes(c.Namespace)
+	limit, err := c.deployments.MaxBytes(c.space.Name)
 	if err != nil {
 		return c.deploymentProblem(err)
 	}
@@ -115,7 +115,7 @@ func (c *call) rollback() *problem.Problem {
 }
 
 func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem) {
-	req = deploy.Request{Namespace: c.Namespace, Token: c.client.Token().Principal(), Try: c.query[trialParameter]}
+	req = deploy.Request{Namespace: c.space.Name, Token: c.client.Token().Principal(), Try: c.query[trialParameter]}
 	if c.deployments == nil {
 		return req, c.deploymentProblem(deploy.ErrNotDeployable)
 	}

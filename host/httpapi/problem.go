@@ -30,7 +30,7 @@ func (c *call) refuse(p *problem.Problem) {
 func (c *call) request() problem.Request {
 	of := problem.Request{ID: c.id(), Operation: c.name()}
 	if c.space != nil {
-		of.Namespace = c.space.Name
+		of.Namespace = c.Namespace
 	}
 	return of
 }

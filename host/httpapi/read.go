@@ -20,12 +20,7 @@ func (c *call) openapi() *problem.Problem {
 
 // list names the namespaces that the token sees.
 func (c *call) list() *problem.Problem {
-	names := []string{}
-	for _, name := range c.namespaces.Names() {
-		if c.client.Sees(name) {
-			names = append(names, name)
-		}
-	}
+	names := c.client.Names(c.namespaces.Names)
 	slices.Sort(names)
 	c.writeJSON(map[string][]string{"namespaces": names})
 	return nil
@@ -37,7 +32,7 @@ func (c *call) describe() *problem.Problem {
 		"maxKeyBytes": c.limits.MaxKeyBytes, "maxValueBytes": c.limits.MaxValueBytes,
 		"maxBatchKeys": c.limits.MaxBatchKeys, "maxBatchBytes": c.limits.MaxBatchBytes,
 	}
-	about := map[string]any{"name": c.space.Name, "type": c.space.Type(), "limits": limits}
+	about := map[string]any{"name": c.Namespace, "type": c.space.Type(), "limits": limits}
 	if c.space.Sets != nil {
 		limits["maxSetMembers"] = c.space.Sets.Policy().MaxSetMembers
 	} else {

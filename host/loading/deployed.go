@@ -29,7 +29,7 @@ func (o *Opener) OpenDeployed(ctx context.Context, ns config.Namespace, limits c
 	if current.runs(ns) && current.Late == nil {
 		return current, nil
 	}
-	if ns.Loader.Uploaded && ns.Loader.Engine == config.Wasm {
+	if code := ns.Code(); code.Uploaded && code.Engine == config.Wasm {
 		return o.compileAndOpen(ctx, ns, limits, o.rolloutSlots)
 	}
 	return o.openOne(ctx, ns, o.modules) // a script is compiled by its workers
@@ -39,7 +39,7 @@ func (o *Opener) OpenDeployed(ctx context.Context, ns config.Namespace, limits c
 // and closes it. The loader reads other namespaces from among.
 func (o *Opener) Check(ctx context.Context, ns config.Namespace, limits config.Deploy, among directory.Directory, keys []string) (err error) {
 	var s *Source
-	if ns.Loader.Uploaded {
+	if ns.Code().Uploaded {
 		s, err = o.compileAndOpen(ctx, ns, limits, o.uploadSlots)
 	} else {
 		s, err = o.openOne(ctx, ns, o.modules)
@@ -74,7 +74,7 @@ func (s *Source) try(ctx context.Context, key string) error {
 
 // compileAndOpen lets a child process compile the code before this process looks at it.
 func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits config.Deploy, slots chan struct{}) (*Source, error) {
-	l := ns.Loader
+	l := ns.Code()
 	job := compiler.Job{Name: l.Name, Code: l.Source, Wasm: l.Engine == config.Wasm, ABI: l.ABI, Entry: l.Entry}
 	if job.Wasm {
 		var release func()

@@ -83,7 +83,7 @@ func (s *Source) Loader() loader.Loader {
 	if s == nil {
 		return nil
 	}
-	if _, ok := s.loader.(loader.BatchLoader); ok {
+	if s.TakesBatches() {
 		return batch{s}
 	}
 	return loader.Func(s.load)

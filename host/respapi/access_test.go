@@ -7,6 +7,8 @@ import (
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -18,10 +20,10 @@ type counted struct {
 	acquired, held atomic.Int32
 }
 
-func (d *counted) Acquire(_ context.Context, name string) (*directory.Namespace, access.Handle, bool) {
+func (d *counted) Acquire(_ context.Context, name nsname.Name) (*directory.Namespace, access.Handle, *problem.Problem) {
 	d.acquired.Add(1)
 	d.held.Add(1)
-	return d.spaces[name], d, true
+	return d.spaces[name.Local], d, nil
 }
 
 func (d *counted) Release() { d.held.Add(-1) }

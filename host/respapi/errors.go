@@ -135,6 +135,8 @@ func textOfProblem(p *problem.Problem) string {
 		return "OOM " + p.Code + " " + p.Detail
 	case "l1-unavailable", "max-lag-exceeded":
 		return "UNAVAILABLE " + p.Detail
+	case "namespace-unavailable":
+		return "UNAVAILABLE " + harmless.Replace(p.Detail)
 	case "write-failed":
 		if p.OutcomeUnknown != nil && *p.OutcomeUnknown {
 			return "WRITEFAILED outcome-unknown the write may or may not have been applied, and other instances may not have been notified"

@@ -79,13 +79,14 @@ func (k *call) listings(pattern string) ([]listing, error) {
 	var listings []listing
 	for _, space := range spaces {
 		l := listing{space: space}
-		if space.Name != s.client.Token().DefaultNamespace {
-			l.prefix = space.Name + ":"
+		namespace := s.client.NameOf(space.Name)
+		if namespace != s.client.Token().DefaultNamespace {
+			l.prefix = namespace + ":"
 		}
 		l.match = func(key string) bool {
 			name := l.prefix + key
 			owner, _, _ := s.split(name) // a prefix can hide a key of the default namespace
-			return owner == space.Name && matcher.Match(name)
+			return owner == namespace && matcher.Match(name)
 		}
 		if strings.HasPrefix(literal, l.prefix) || strings.HasPrefix(l.prefix, literal) {
 			listings = append(listings, l)

@@ -34,6 +34,10 @@ func (c *Cache) checkL1(in L1) error {
 // depend only on keys in its own Group. The zero Group is empty and ready to use.
 type Group struct{ registry witness.Registry }
 
+// RequireOpenInputs treats an entry as a miss if it depends on a key of a namespace that is not
+// open in g. It is for programs that close idle namespaces, and must precede the first use of g.
+func (g *Group) RequireOpenInputs() { g.registry.RequireOpen = true }
+
 // Tags is an immutable list of tags. The zero Tags is empty.
 type Tags struct {
 	packed entry.Witnesses // a string, so that PutOptions stays comparable

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -92,10 +93,15 @@ func (s *spaces) Describe(chan<- *prometheus.Desc) {}
 func (s *spaces) Collect(out chan<- prometheus.Metric) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	others := s.gone
+	others, labels := s.gone, map[string]bool{}
 	for _, ns := range s.rankLocked() {
 		if ns.named {
-			collect(out, ns.name, ns.here(ns.total))
+			label := nsname.Parse(ns.name).String()
+			if labels[label] { // a deleted tenant of the same name is still closing
+				label = ns.name
+			}
+			labels[label] = true
+			collect(out, label, ns.here(ns.total))
 		}
 		others = plus(others, ns.unnamed(ns.total))
 	}

@@ -21,6 +21,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -33,7 +34,7 @@ type Directory[N any] interface {
 // Acquirer is implemented by a Directory whose namespaces can close.
 type Acquirer[N any] interface {
 	// Acquire returns a namespace that stays open until its handle is released.
-	Acquire(ctx context.Context, name string) (N, Handle, bool)
+	Acquire(ctx context.Context, name nsname.Name) (N, Handle, *problem.Problem)
 }
 
 // Handle keeps a namespace open. Release must be called once.
@@ -152,11 +153,11 @@ func (r *Request[N]) Acquire(ctx context.Context, from Directory[N], name string
 		return h.namespace, nil
 	}
 	if acquirer, ok := from.(Acquirer[N]); ok {
-		h.namespace, h.handle, found = acquirer.Acquire(ctx, name)
-	} else {
-		h.namespace, found = from.Namespace(name)
-	}
-	if !found {
+		var refused *problem.Problem
+		if h.namespace, h.handle, refused = acquirer.Acquire(ctx, r.resolve(name)); refused != nil {
+			return none, refused
+		}
+	} else if h.namespace, found = from.Namespace(r.resolve(name).String()); !found {
 		return none, problem.NoNamespace()
 	}
 	if !r.stillOwns(ctx, name) {

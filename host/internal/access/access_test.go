@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -19,12 +20,12 @@ type directory struct{ lookups, held int }
 func (d *directory) Namespace(string) (int, bool) { panic("an Acquirer must be asked to acquire") }
 func (d *directory) Release()                     { d.held-- }
 
-func (d *directory) Acquire(_ context.Context, name string) (int, access.Handle, bool) {
-	if d.lookups++; name == "missing" {
-		return 0, nil, false
+func (d *directory) Acquire(_ context.Context, name nsname.Name) (int, access.Handle, *problem.Problem) {
+	if d.lookups++; name.Local == "missing" {
+		return 0, nil, problem.NoNamespace()
 	}
 	d.held++
-	return d.lookups, d, true
+	return d.lookups, d, nil
 }
 
 func token(name string, namespaces ...string) tenant.Token {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
 
@@ -63,7 +65,7 @@ type slowDirectory struct {
 	meanwhile func()
 }
 
-func (d *slowDirectory) Acquire(ctx context.Context, name string) (int, access.Handle, bool) {
+func (d *slowDirectory) Acquire(ctx context.Context, name nsname.Name) (int, access.Handle, *problem.Problem) {
 	d.meanwhile()
 	return d.directory.Acquire(ctx, name)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -65,7 +66,7 @@ func (m *Manager) Collect(out chan<- prometheus.Metric) {
 			behind++
 		}
 		if int64(i) < m.maxSeries.Load() {
-			out <- prometheus.MustNewConstMetric(versionDesc, prometheus.GaugeValue, float64(running.Version), f.name)
+			out <- prometheus.MustNewConstMetric(versionDesc, prometheus.GaugeValue, float64(running.Version), nsname.Parse(f.name).String())
 		}
 	}
 	out <- prometheus.MustNewConstMetric(behindDesc, prometheus.GaugeValue, float64(behind))

@@ -9,7 +9,9 @@ import (
 	"github.com/cocache/cocache/host/config/effective"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -21,24 +23,27 @@ type service struct {
 
 var _ access.Acquirer[*admin.Namespace] = service{}
 
-func (s service) Names() []string { return s.view.Names() }
+// Names omits the closed namespaces of tenants, which have no statistics.
+func (s service) Names() []string {
+	return append(s.view.Names(), s.Registry.OpenTenantNamespaces()...)
+}
 
 // Namespace cannot keep a namespace open. The admin API uses Acquire.
 func (s service) Namespace(name string) (*admin.Namespace, bool) {
-	namespace, handle, ok := s.Acquire(context.Background(), name)
-	if ok {
+	namespace, handle, refused := s.Acquire(context.Background(), nsname.Parse(name))
+	if refused == nil {
 		handle.Release()
 	}
-	return namespace, ok
+	return namespace, refused == nil
 }
 
-func (s service) Acquire(_ context.Context, name string) (*admin.Namespace, access.Handle, bool) {
-	v, ok := s.view.AcquireVersion(name)
-	if !ok {
-		return nil, nil, false
+func (s service) Acquire(ctx context.Context, name nsname.Name) (*admin.Namespace, access.Handle, *problem.Problem) {
+	v, refused := s.view.AcquireVersion(ctx, name)
+	if refused != nil {
+		return nil, nil, refused
 	}
 	ns := v.Config()
-	out := &admin.Namespace{Name: name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.Space}
+	out := &admin.Namespace{Name: ns.Name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.Space}
 	if !ns.Policy.Type.Sole() {
 		out.Derived, _ = v.Space.(admin.Derived)
 	}
@@ -48,7 +53,7 @@ func (s service) Acquire(_ context.Context, name string) (*admin.Namespace, acce
 	if v.Verifiable() {
 		out.Verifier = verifier{v, s.Lifecycle}
 	}
-	return out, v, true
+	return out, v, nil
 }
 
 // settings describes a namespace only when it is encoded, which a listing of all of them never does.

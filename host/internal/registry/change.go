@@ -1,7 +1,8 @@
 package registry
 
 // This file opens, replaces and closes namespaces. A start, a reload, a deployment and the
-// shutdown are each one change, and take the same steps:
+// shutdown are each one change. So are a tenant's first use, change and idle timeout. All take the
+// same steps:
 //
 //  1. Plan: list the definitions to put and the entries to remove.
 //  2. Open the loaders.
@@ -73,7 +74,13 @@ func (r *Registry) Apply(ctx context.Context, cfg *config.Config) error {
 	if err := c.openLoaders(ctx); err != nil {
 		return err
 	}
-	return c.commit(ctx)
+	if err := c.commit(ctx); err != nil {
+		return err
+	}
+	for t := range r.tenants.all() {
+		t.outdate() // its plan may have changed
+	}
+	return nil
 }
 
 // DryRun opens the loaders that Apply would open, and closes them again.
@@ -99,9 +106,10 @@ func (r *Registry) Close() error {
 	c.publish()
 	r.closed = true
 	r.unlock()
+	waitForTenants := r.tenants.stop()
 	err := c.retire()
 	r.background.Wait()
-	return err
+	return errors.Join(err, waitForTenants())
 }
 
 // prepareDeployment takes steps 1 and 2 of a deployment, without the lock.
@@ -136,6 +144,16 @@ func (c *change) commitDeployment(ctx context.Context) error {
 	return c.commit(ctx)
 }
 
+// enableBatches replaces the active version if its loader has turned out to take batches.
+func (e *entry) enableBatches(ctx context.Context) {
+	if base := e.active(); base.Space != nil && !base.batches && base.source.TakesBatches() {
+		c := &change{registry: e.registry, updates: []*update{{entry: e, base: base, definition: base.definition, source: base.source}}}
+		if errors.Is(c.commitDeployment(ctx), errConflict) {
+			e.enableBatches(ctx)
+		}
+	}
+}
+
 // plan is step 1 for a configuration. It skips the namespaces that are unchanged (rule 2).
 func (r *Registry) plan(ctx context.Context, cfg *config.Config) *change {
 	active := r.View()
@@ -151,7 +169,7 @@ func (r *Registry) plan(ctx context.Context, cfg *config.Config) *change {
 		} else if e.active().definition.sameConfiguration(d) {
 			continue
 		}
-		u := &update{entry: e, base: e.active(), definition: d, eager: i < eagerNamespaces}
+		u := &update{entry: e, base: e.active(), definition: d, eager: i < eagerNamespaces && !r.onDemand}
 		if c.updates = append(c.updates, u); ns.Deployable() {
 			deployable = append(deployable, u)
 		}
@@ -170,6 +188,12 @@ func (r *Registry) plan(ctx context.Context, cfg *config.Config) *change {
 // because a tenant must not be able to block a start or a reload.
 func (c *change) openLoaders(ctx context.Context) (err error) {
 	opener := c.registry.opts.Loaders
+	if c.registry.onDemand {
+		for _, u := range c.updates {
+			u.deferLoader(opener)
+		}
+		return nil
+	}
 	configured, running := withoutNamespaces(c.view.Config), loading.Sources{}
 	for _, u := range c.updates {
 		if u.base != nil {
@@ -248,7 +272,8 @@ func (c *change) buildVersion(ctx context.Context, u *update) error {
 	if u.base != nil {
 		u.version.predecessorIdle = u.base.idle
 	}
-	for _, name := range u.definition.inputNames() {
+	for _, local := range u.definition.inputNames() {
+		name := e.id.Sibling(local).Storage()
 		u.version.inputs.add(cmp.Or(c.added[name], c.registry.find(name)))
 	}
 	if ns.Join != nil {

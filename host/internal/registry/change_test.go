@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/join"
@@ -159,7 +160,7 @@ func TestAcquireDoesNotAllocate(t *testing.T) {
 		synctest.Wait()
 		for _, name := range f.View().Names() {
 			if n := testing.AllocsPerRun(100, func() {
-				_, handle, _ := f.View().Acquire(f.Context(), name)
+				_, handle, _ := f.View().Acquire(f.Context(), nsname.Parse(name))
 				handle.Release()
 			}); n != 0 {
 				f.Errorf("%s: %v allocations", name, n)

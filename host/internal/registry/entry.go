@@ -5,11 +5,13 @@ import (
 	"errors"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -24,7 +26,8 @@ import (
 // and added again gets a new entry.
 type entry struct {
 	registry *Registry
-	name     string
+	name     string // the storage name
+	id       nsname.Name
 	kind     policy.Type // empty for a join
 	codec    policy.Codec
 	node     wire.NodeID   // identifies its writes to other instances
@@ -51,13 +54,16 @@ type entry struct {
 
 	account *metrics.Account // set before the entry is visible
 
+	used      atomic.Bool // since the last check for idle namespaces
+	idleSince time.Time   // belongs to the tenant's goroutine
+
 	failureNotice    notice.Notice
 	unloggedFailures atomic.Uint64
 	verifying        atomic.Bool
 }
 
 func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
-	e := &entry{registry: r, name: ns.Name, kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
+	e := &entry{registry: r, name: ns.Name, id: nsname.Parse(ns.Name), idleSince: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
 		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
 	e.inflight = tenant.NewInflight(e.counters.InflightLimited)
 	if ns.Join == nil {

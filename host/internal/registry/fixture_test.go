@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/embedded"
@@ -85,9 +86,9 @@ func (f fixture) apply(namespaces ...string) {
 
 func (f fixture) mustAcquire(name string) *Version {
 	f.Helper()
-	v, ok := f.View().AcquireVersion(name)
-	if !ok {
-		f.Fatalf("namespace %s is missing", name)
+	v, refused := f.View().AcquireVersion(f.Context(), nsname.Parse(name))
+	if refused != nil {
+		f.Fatalf("acquire %s: %v", name, refused)
 	}
 	return v
 }
@@ -105,9 +106,9 @@ const missing = "no such namespace"
 
 // read is a whole request in the active view.
 func (f fixture) read(name, key string) string {
-	n, handle, ok := f.View().Acquire(f.Context(), name)
-	if !ok {
-		return missing
+	n, handle, refused := f.View().Acquire(f.Context(), nsname.Parse(name))
+	if refused != nil {
+		return refused.Detail
 	}
 	defer handle.Release()
 	return f.get(n, key)

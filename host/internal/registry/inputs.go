@@ -9,8 +9,8 @@ import (
 	"github.com/cocache/cocache/runtime/cache"
 )
 
-// inputs are the namespaces that a join or a loader reads. Each read goes to the input's active
-// version, so a change of the input does not touch those that read it.
+// inputs are the namespaces that a join or a loader reads, by local name. Each read goes to the
+// input's active version, so a change of the input does not touch those that read it.
 type inputs map[string]*directory.Namespace
 
 func (in inputs) add(e *entry) {
@@ -18,7 +18,7 @@ func (in inputs) add(e *entry) {
 	if !e.kind.Sole() {
 		reader = invalidatingReader{inputReader{e}}
 	}
-	in[e.name] = &directory.Namespace{Name: e.name, Codec: e.codec, Offer: directory.Offer{Reader: reader}}
+	in[e.id.Local] = &directory.Namespace{Name: e.name, Codec: e.codec, Offer: directory.Offer{Reader: reader}}
 }
 
 // Namespace implements directory.Directory.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/nsname"
 )
 
 const keep = "keep: {}"
@@ -102,7 +103,7 @@ func TestCloseWaitsForRequestsAndRefusesChanges(t *testing.T) {
 		if isClosed(closed) {
 			f.Error("Close returned during a request")
 		}
-		if _, ok := view.AcquireVersion("a"); ok {
+		if _, refused := view.AcquireVersion(f.Context(), nsname.Parse("a")); refused == nil {
 			f.Error("a namespace was acquired after Close had begun")
 		}
 		if err := f.Apply(f.Context(), f.config(keep)); !errors.Is(err, errClosed) {

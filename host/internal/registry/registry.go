@@ -14,13 +14,17 @@
 //  5. A removed namespace's queued invalidations are still delivered (I13 in docs/protocol.md), and
 //     a new namespace of the same name inherits them.
 //
-// Acquiring and releasing take no lock and do not allocate.
+// The namespaces of the configuration stay open. Those of tenants come from a [Catalog]. They are
+// opened at their first use and closed when they are idle (tenant.go).
+//
+// Acquiring and releasing an open namespace take no lock and do not allocate.
 package registry
 
 import (
 	"context"
 	"iter"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,6 +47,7 @@ type Options struct {
 	Loaders     *loading.Opener
 	Deployments *deploy.Manager
 	Watermarks  *cdc.Watermarks
+	Catalog     Catalog // nil without tenants
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger
@@ -53,6 +58,8 @@ type Registry struct {
 	opts     Options
 	deadline context.Context // when it ends, closing stops waiting for requests, loads and Redis
 	group    cache.Group
+	onDemand bool // it belongs to a tenant, and so defers loaders and subscriptions
+	tenants  openTenants
 
 	// changeLock is a mutex whose wait can be canceled. It orders changes, and no request takes it.
 	changeLock  chan struct{}
@@ -71,6 +78,7 @@ func New(deadline context.Context, cfg *config.Config, o Options) *Registry {
 	idle := make(chan struct{})
 	close(idle)
 	r := &Registry{opts: o, deadline: deadline, changeLock: make(chan struct{}, 1), readersIdle: idle}
+	r.tenants.ctx, r.tenants.cancel = context.WithCancel(context.Background())
 	r.view.Store(&View{Config: withoutNamespaces(cfg), Since: time.Now(), registry: r})
 	return r
 }
@@ -87,7 +95,7 @@ func (r *Registry) View() *View { return r.view.Load() }
 // StorageQuotas returns the quotas of the namespaces that have one.
 func (r *Registry) StorageQuotas() []*quota.Quota {
 	var quotas []*quota.Quota
-	for e := range r.all() {
+	for e := range r.everyEntry() {
 		if q := e.active().storage; q != nil {
 			quotas = append(quotas, q)
 		}
@@ -98,17 +106,19 @@ func (r *Registry) StorageQuotas() []*quota.Quota {
 // BacklogError returns the error of a queued invalidation that keeps failing, in an open or a
 // removed namespace.
 func (r *Registry) BacklogError() error {
-	for e := range r.all() {
-		if err := e.backlogError(); err != nil {
-			return err
+	for owner := range r.withTenants() {
+		for _, e := range slices.AppendSeq(owner.removed.all(), owner.all()) {
+			if err := e.backlogError(); err != nil {
+				return err
+			}
 		}
 	}
-	return r.removed.backlogError()
+	return nil
 }
 
 // Ping takes and releases the locks of every cache. It returns only if none is deadlocked.
 func (r *Registry) Ping() {
-	for e := range r.all() {
+	for e := range r.everyEntry() {
 		if space := e.active().Space; space != nil {
 			space.Stats()
 		}

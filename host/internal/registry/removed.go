@@ -65,15 +65,11 @@ func (r *removedEntries) copyBacklogs(v *Version) {
 	}
 }
 
-func (r *removedEntries) backlogError() error {
+func (r *removedEntries) all() (all []*entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, entries := range r.byName {
-		for _, e := range entries {
-			if err := e.backlogError(); err != nil {
-				return err
-			}
-		}
+		all = append(all, entries...)
 	}
-	return nil
+	return all
 }

@@ -33,6 +33,7 @@ type Version struct {
 	definition definition
 	config     config.Namespace // definition.effective()
 	source     *loading.Source  // nil without code; shared with a predecessor that runs the same
+	batches    bool             // Space knows that source takes batches
 	inputs     inputs
 	storage    *quota.Quota // nil without storage.max-bytes
 	api        directory.Namespace
@@ -77,6 +78,8 @@ func (v *Version) Verify(ctx context.Context, o verify.Options) (verify.Report, 
 // invalidations, or leaves that to the first read if lazy is set.
 func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy bool) error {
 	e, r := v.entry, v.entry.registry
+	deferred := v.source.Deferred() // in this order, because the loader may be opening
+	v.batches = v.source.TakesBatches()
 	o := cache.Options{Name: e.name, Policy: v.config.Policy, Node: e.node, Feed: r.opts.Feed, Group: &r.group, Lazy: lazy,
 		Loader: r.opts.Tracer.Loader(e.name, v.source.Loader()), LagLimits: r.lagLimits(v.config),
 		Logger: r.opts.Log, Observer: &e.counters, Failed: e.loadFailed, LoadFailed: v.source.LogFailure, Caused: r.opts.Tracer.Caused}
@@ -95,6 +98,9 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	}
 	if !e.kind.Sole() {
 		e.leases = cache.NewRemote(space, e.l1, e.leases)
+	}
+	if reader, ok := offer.Reader.(cacheReader); ok && deferred {
+		offer.Reader = batchOpener{reader, v}
 	}
 	v.Space = space
 	v.api.Offer, v.api.Leases, v.api.Figures = offer, e.leases, e.figures

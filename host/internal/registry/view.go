@@ -2,11 +2,18 @@ package registry
 
 import (
 	"context"
+	"errors"
+	"log/slog"
+	"net/http"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // View is one generation of the configuration, and the directory of its namespaces. It is
@@ -24,41 +31,78 @@ type View struct {
 
 var _ access.Acquirer[*directory.Namespace] = (*View)(nil)
 
-// Acquire returns a namespace for a client's request. If the process was paused, it first waits
-// for the deployments that it may have missed (I24).
-func (v *View) Acquire(ctx context.Context, name string) (*directory.Namespace, access.Handle, bool) {
-	e := v.find(name)
-	if e == nil {
-		return nil, nil, false
+// Acquire returns a namespace for a client's request, and opens it if necessary. If the process was
+// paused, it first waits for the deployments that it may have missed (I24).
+func (v *View) Acquire(ctx context.Context, name nsname.Name) (*directory.Namespace, access.Handle, *problem.Problem) {
+	version, refused := v.acquire(ctx, name, func(e *entry) { e.markUsed(); e.catchUp(ctx) })
+	if refused != nil {
+		return nil, nil, refused
 	}
-	e.catchUp(ctx)
-	version, ok := e.acquire()
-	if !ok {
-		return nil, nil, false
-	}
-	return &version.api, version, true
+	return &version.api, version, nil
 }
 
-// AcquireVersion returns a namespace for work that serves no values, and so never waits.
-// The caller must release it.
-func (v *View) AcquireVersion(name string) (*Version, bool) {
-	e := v.find(name)
-	if e == nil {
-		return nil, false
+// AcquireVersion returns a namespace for work that serves no values, and so waits for no deployment.
+// It opens a closed namespace, but does not extend the life of an open one. The caller must release it.
+func (v *View) AcquireVersion(ctx context.Context, name nsname.Name) (*Version, *problem.Problem) {
+	return v.acquire(ctx, name, func(*entry) {})
+}
+
+// acquire calls prepare before it acquires an entry. If a tenant's namespace is closed in between,
+// it is opened again.
+func (v *View) acquire(ctx context.Context, name nsname.Name, prepare func(*entry)) (*Version, *problem.Problem) {
+	for {
+		e, err := v.entry(ctx, name)
+		if err != nil {
+			return nil, problemOf(ctx, err)
+		}
+		prepare(e)
+		if version, ok := e.acquire(); ok {
+			return version, nil
+		}
+		if name.Tenant == "" {
+			return nil, problem.NoNamespace()
+		}
 	}
-	return e.acquire()
+}
+
+func (v *View) entry(ctx context.Context, name nsname.Name) (*entry, error) {
+	if name.Tenant != "" {
+		return v.registry.tenantEntry(ctx, name)
+	}
+	if e := v.find(name.Local); e != nil {
+		return e, nil
+	}
+	return nil, errNoNamespace
+}
+
+// problemOf tells a client why a namespace could not be acquired.
+func problemOf(ctx context.Context, err error) *problem.Problem {
+	switch {
+	case errors.Is(err, errNoNamespace):
+		return problem.NoNamespace()
+	case errors.Is(err, errClosed):
+		return problem.Draining()
+	case ctx.Err() != nil:
+		return problem.Of(ctx, context.Cause(ctx))
+	}
+	reason := loader.Clean(err.Error())
+	if errors.As(err, new(*l1.Error)) {
+		reason = "Redis is unavailable or refused a command" // its own message names addresses
+	}
+	return &problem.Problem{Status: http.StatusServiceUnavailable, Code: "namespace-unavailable",
+		Detail: "the namespace cannot be opened: " + reason, RetryAfter: retryDelay, Cause: err, Level: slog.LevelDebug}
 }
 
 // Namespace implements directory.Directory, which cannot keep a namespace open. Use Acquire.
 func (v *View) Namespace(name string) (*directory.Namespace, bool) {
-	namespace, handle, ok := v.Acquire(context.Background(), name)
-	if ok {
+	namespace, handle, refused := v.Acquire(context.Background(), nsname.Parse(name))
+	if refused == nil {
 		handle.Release()
 	}
-	return namespace, ok
+	return namespace, refused == nil
 }
 
-// Names returns the names of the namespaces, in the order of the configuration.
+// Names returns the names of the configuration's namespaces, in its order.
 func (v *View) Names() []string {
 	names := make([]string, len(v.Config.Namespaces))
 	for i := range names {

@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/cdc"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/rowkey"
 	"github.com/cocache/cocache/internal/keytemplate"
@@ -117,7 +118,7 @@ var _, _ cdc.Cache = (*cache.Cache)(nil), (*cache.Versioned)(nil)
 
 // withCache implements cdc.Caches.
 func (c *Consumers) withCache(name string, use func(cdc.Cache) error) error {
-	if v, ok := c.registry.View().AcquireVersion(name); ok {
+	if v, refused := c.registry.View().AcquireVersion(context.Background(), nsname.Parse(name)); refused == nil {
 		defer v.Release()
 		if target, ok := v.Space.(cdc.Cache); ok {
 			return use(target)

@@ -101,6 +101,16 @@ func (l *Log) Add(sent time.Time, w Write) {
 	})
 }
 
+// Empty reports whether the log remembers nothing, so that Stop would lose nothing.
+func (l *Log) Empty() bool {
+	if l == nil {
+		return true
+	}
+	l.memory.mu.Lock()
+	defer l.memory.mu.Unlock()
+	return !l.memory.written[l]
+}
+
 // AddSweep remembers that the whole cache has just been invalidated.
 func (l *Log) AddSweep() {
 	l.change(func(_ *Memory, now time.Time) { l.horizon = now })

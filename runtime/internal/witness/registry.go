@@ -31,7 +31,13 @@ type Namespace struct {
 
 // Registry finds the open namespaces that witnesses name. The zero Registry is empty and
 // safe for concurrent use.
-type Registry struct{ open sync.Map }
+type Registry struct {
+	// RequireOpen makes a key of a namespace that is not open count as superseded, because its
+	// generation is unknown. It must be set before the first use.
+	RequireOpen bool
+
+	open sync.Map
+}
 
 // Add registers n. Reads that began earlier could not subscribe to it, so their guards must
 // not hold (I25).
@@ -87,6 +93,9 @@ func (r *Registry) Subscribe(ctx context.Context, witnesses []entry.Witness) {
 // namespace. Redis may still hold that entry, but it counts as a miss (I24).
 func (r *Registry) Superseded(w entry.Witness) bool {
 	n := r.find(w.Namespace)
+	if n == nil && !w.Tag && r.RequireOpen {
+		return true
+	}
 	return !w.Tag && n != nil && w.Generation < n.Generation.Load()
 }
 

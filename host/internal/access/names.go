@@ -1,0 +1,36 @@
+package access
+
+import "github.com/cocache/cocache/host/internal/nsname"
+
+// ofTenant reports whether the request's token belongs to a tenant.
+func (r *Request[N]) ofTenant() bool { return r.token != nil && r.token.Tenant != "" }
+
+// resolve returns the namespace that the client means. A tenant can name only its own.
+func (r *Request[N]) resolve(name string) nsname.Name {
+	if r.ofTenant() {
+		return nsname.Name{Tenant: r.token.Tenant, Local: name}
+	}
+	return nsname.Parse(name)
+}
+
+// NameOf returns the name by which the client knows the namespace with the given storage name.
+func (r *Request[N]) NameOf(storage string) string {
+	if r.ofTenant() {
+		return nsname.Parse(storage).Local
+	}
+	return nsname.Parse(storage).String()
+}
+
+// Names returns the namespaces that the token may see: a tenant's own, or some of those that list returns.
+func (r *Request[N]) Names(list func() []string) []string {
+	if r.ofTenant() {
+		return append([]string{}, r.token.Namespaces...)
+	}
+	names := []string{}
+	for _, name := range list() {
+		if r.Sees(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,101 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/nsname"
+)
+
+// ErrNoTenant is a Catalog's answer for a tenant that does not exist, or is being deleted.
+var ErrNoTenant = errors.New("no such tenant")
+
+// defaultIdleTimeout applies if a Tenant has no IdleTimeout.
+const defaultIdleTimeout = 10 * time.Minute
+
+// Catalog provides the definitions of tenants. Its owner calls [Registry.Refresh] after each change.
+type Catalog interface {
+	// Tenant returns the current definition under the plans of cfg. It is never called for an idle
+	// tenant. The text of an error other than ErrNoTenant is shown to the tenant's clients.
+	Tenant(ctx context.Context, cfg *config.Config, name string) (*Tenant, error)
+	// Replicated returns the names of the tenants that have invalidate-on rules.
+	Replicated() []string
+}
+
+// Tenant is a tenant's definition. The registry does not modify it.
+type Tenant struct {
+	ID          string
+	Namespaces  []config.Namespace // with local names
+	IdleTimeout time.Duration      // after which an unused namespace is closed
+}
+
+// definitions are a tenant's namespaces by local name. Their Name is the storage name.
+type definitions map[string]config.Namespace
+
+func (t *Tenant) definitions(name string) definitions {
+	owner, all := nsname.Name{Tenant: name, ID: t.ID}, definitions{}
+	for _, ns := range t.Namespaces {
+		local := ns.Name
+		ns.Name = owner.Sibling(local).Storage()
+		if ns.LagLimits != nil {
+			ns.LagLimits = &config.LagLimits{Limits: slices.Clone(ns.LagLimits.Limits)}
+			for i, limit := range ns.LagLimits.Limits {
+				ns.LagLimits.Limits[i].Namespace = owner.Sibling(limit.Namespace).Storage()
+			}
+		}
+		all[local] = ns
+	}
+	return all
+}
+
+// withInputs returns the named namespaces and all that they read, directly or not. It reports
+// false if one of them is not defined.
+func (all definitions) withInputs(names ...string) (definitions, bool) {
+	found := definitions{}
+	for queue := slices.Clone(names); len(queue) > 0; queue = queue[1:] {
+		ns, ok := all[queue[0]]
+		if !ok {
+			return nil, false
+		}
+		if _, seen := found[queue[0]]; !seen {
+			found[queue[0]] = ns
+			queue = append(queue, definition{namespace: ns}.inputNames()...)
+		}
+	}
+	return found, true
+}
+
+// CheckTenant opens the loaders of a definition and closes them again. If one cannot run, the
+// error is a *loading.Error.
+func (r *Registry) CheckTenant(ctx context.Context, name string, t *Tenant) error {
+	all, cfg := t.definitions(name), r.View().Config
+	namespaces := make([]config.Namespace, len(t.Namespaces))
+	for i, ns := range t.Namespaces {
+		namespaces[i] = all[ns.Name]
+	}
+	return r.opts.Loaders.CheckAll(ctx, namespaces, cfg.Deploy)
+}
+
+// ReplicatedNamespaces returns the tenants' namespaces that have invalidate-on rules, open or not,
+// under their storage names. It skips a broken tenant, whose namespaces serve nothing.
+func (r *Registry) ReplicatedNamespaces(ctx context.Context) (namespaces []config.Namespace) {
+	if r.opts.Catalog == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(slices.Values(r.opts.Catalog.Replicated())) {
+		t, err := r.opts.Catalog.Tenant(ctx, r.View().Config, name)
+		if err != nil {
+			continue
+		}
+		all := t.definitions(name)
+		for _, ns := range t.Namespaces {
+			if ns.InvalidateOn != nil {
+				namespaces = append(namespaces, all[ns.Name])
+			}
+		}
+	}
+	return namespaces
+}

@@ -1,0 +1,248 @@
+package registry
+
+// This file decides which namespaces of one tenant are open. The tenant has a Registry of its own,
+// whose configuration lists exactly those. Opening, changing and closing are therefore ordinary
+// changes, which keep the five rules and share no lock with another tenant or with a reload.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+)
+
+const (
+	// idleChecks is how often per idle timeout a tenant looks for unused namespaces.
+	idleChecks = 4
+	// retryDelay is how long the catalog's error is repeated before the catalog is asked again.
+	retryDelay = time.Second
+)
+
+var errTenantClosed = errors.New("the tenant has closed")
+
+// openTenant is a tenant from its first use until its last namespace is closed. One goroutine
+// makes all of its decisions.
+type openTenant struct {
+	name     string
+	service  *Registry
+	registry *Registry
+
+	tasks   chan func(context.Context)
+	changed chan struct{} // wakes the goroutine after revision has grown
+	done    chan struct{} // closed when it accepts no more tasks
+
+	revision  atomic.Uint64 // counts changes of the definition and reloads
+	published atomic.Pointer[openEntries]
+
+	// The rest belongs to the goroutine.
+	applied     uint64 // the revision that the fields below are from
+	defined     definitions
+	id          string
+	idleTimeout time.Duration
+	err         error // why there is no definition
+	failedAt    time.Time
+}
+
+// openEntries are a tenant's open namespaces by local name, as of one revision.
+type openEntries struct {
+	revision uint64
+	byName   map[string]*entry
+}
+
+func (r *Registry) newOpenTenant(name string) *openTenant {
+	name = strings.Clone(name) // it may be part of a large request
+	t := &openTenant{name: name, service: r, registry: New(r.deadline, r.View().Config, r.opts), idleTimeout: defaultIdleTimeout,
+		tasks: make(chan func(context.Context)), changed: make(chan struct{}, 1), done: make(chan struct{})}
+	t.registry.onDemand = true
+	// An entry in Redis may depend on a namespace that is no longer an input, and so is not kept open.
+	t.registry.group.RequireOpenInputs()
+	t.revision.Store(1)
+	t.published.Store(&openEntries{})
+	return t
+}
+
+// current returns a namespace if it is open under the latest definition, or else nil.
+func (t *openTenant) current(name nsname.Name) *entry {
+	open := t.published.Load()
+	if open.revision != t.revision.Load() {
+		return nil
+	}
+	if e := open.byName[name.Local]; e != nil && !e.isRemoved() && (name.ID == "" || name.ID == e.id.ID) {
+		return e
+	}
+	return nil
+}
+
+// outdate makes requests wait until the definition has been read again.
+func (t *openTenant) outdate() {
+	t.revision.Add(1)
+	select {
+	case t.changed <- struct{}{}:
+	default:
+	}
+}
+
+// do runs task on the tenant's goroutine. Unless it returns nil, the task may still be running.
+func (t *openTenant) do(ctx context.Context, task func(context.Context)) error {
+	finished := make(chan struct{})
+	select {
+	case t.tasks <- func(ctx context.Context) { defer close(finished); task(ctx) }:
+	case <-t.done:
+		return errTenantClosed
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	select {
+	case <-finished:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// run is the tenant's goroutine. It ends with ctx, or when nothing is open and no removed namespace
+// has queued invalidations, which a reopened one must inherit (rule 5).
+func (t *openTenant) run(ctx context.Context) error {
+	for checked := time.Now(); ctx.Err() == nil; {
+		select {
+		case task := <-t.tasks:
+			task(ctx)
+			if !errors.Is(t.err, ErrNoTenant) {
+				continue // also without namespaces, so that a refusal does not read the definition each time
+			}
+		case <-t.changed:
+			t.update(ctx)
+		case <-time.After(time.Until(checked.Add(t.idleTimeout / idleChecks))):
+			t.closeIdle(ctx)
+			checked = time.Now()
+		case <-ctx.Done():
+		}
+		if len(t.entries()) == 0 && len(t.registry.removed.all()) == 0 {
+			break
+		}
+	}
+	t.service.tenants.byName.Delete(t.name)
+	close(t.done)
+	return t.registry.Close()
+}
+
+func (t *openTenant) entries() map[string]*entry { return t.published.Load().byName }
+
+// open returns a namespace. If that is closed, it is opened together with its inputs.
+func (t *openTenant) open(ctx context.Context, name nsname.Name) (*entry, error) {
+	t.update(ctx)
+	if t.err != nil && !errors.Is(t.err, ErrNoTenant) {
+		return nil, t.err
+	}
+	if _, ok := t.defined[name.Local]; !ok || name.ID != "" && name.ID != t.id {
+		return nil, errNoNamespace
+	}
+	if t.entries()[name.Local] == nil {
+		if err := t.keepOpen(ctx, append(slices.Collect(maps.Keys(t.entries())), name.Local)); err != nil {
+			return nil, err
+		}
+	}
+	return t.entries()[name.Local], nil
+}
+
+// update reads the definition if it may have changed, and applies it to the open namespaces. It
+// opens nothing: a namespace that cannot be replaced in place is closed until its next use.
+func (t *openTenant) update(ctx context.Context) {
+	revision := t.revision.Load() // before the catalog is asked, so that a later change is not missed
+	if revision == t.applied && (t.err == nil || time.Since(t.failedAt) < retryDelay) {
+		return
+	}
+	t.applied = revision
+	t.readDefinition(ctx)
+	var kept []string
+	for name := range t.entries() {
+		if t.canReplace(name) {
+			kept = append(kept, name)
+		}
+	}
+	if err := t.keepOpen(ctx, kept); err != nil && ctx.Err() == nil {
+		t.service.opts.Log.Warn("failed to change a tenant's namespaces; closing them", "tenant", t.name, "error", err)
+		_ = t.keepOpen(ctx, nil) // fails only during the shutdown
+	}
+}
+
+func (t *openTenant) readDefinition(ctx context.Context) {
+	definition, err := t.service.opts.Catalog.Tenant(ctx, t.service.View().Config, t.name)
+	if err != nil {
+		if !errors.Is(err, ErrNoTenant) && (t.err == nil || t.err.Error() != err.Error()) {
+			t.service.opts.Log.Warn("cannot use a tenant's definition", "tenant", t.name, "error", err)
+		}
+		t.defined, t.err, t.failedAt = nil, err, time.Now()
+		return
+	}
+	t.defined, t.id, t.err = definition.definitions(t.name), definition.ID, nil
+	t.idleTimeout = cmp.Or(definition.IdleTimeout, defaultIdleTimeout)
+}
+
+// canReplace reports whether a namespace and all of its inputs are open, and still have the same
+// storage name, type and codec.
+func (t *openTenant) canReplace(name string) bool {
+	needed, ok := t.defined.withInputs(name)
+	for local, ns := range needed {
+		if e := t.entries()[local]; e == nil || e.name != ns.Name || e.kind != ns.Policy.Type || e.codec != ns.Policy.Codec {
+			return false
+		}
+	}
+	return ok
+}
+
+// closeIdle closes the namespaces that were not used for the idle timeout.
+func (t *openTenant) closeIdle(ctx context.Context) {
+	var kept []string
+	for name, e := range t.entries() {
+		if e.inUse() {
+			e.idleSince = time.Now()
+		}
+		if time.Since(e.idleSince) < t.idleTimeout {
+			kept = append(kept, name)
+		}
+	}
+	if len(kept) < len(t.entries()) {
+		_ = t.keepOpen(ctx, kept) // a change that only removes fails only during the shutdown
+	}
+}
+
+// keepOpen makes the named namespaces and their inputs the open ones. An input must be open for
+// its dependents to notice that a deployment has invalidated it (I24).
+func (t *openTenant) keepOpen(ctx context.Context, names []string) error {
+	wanted, ok := t.defined.withInputs(names...)
+	if !ok {
+		return fmt.Errorf("a namespace of tenant %s reads one that the tenant does not have", t.name)
+	}
+	cfg := withoutNamespaces(t.service.View().Config)
+	cfg.Namespaces = slices.Collect(maps.Values(wanted))
+	if err := t.registry.Apply(ctx, cfg); err != nil {
+		return err
+	}
+	open := &openEntries{revision: t.applied, byName: map[string]*entry{}}
+	for e := range t.registry.all() {
+		open.byName[e.id.Local] = e
+	}
+	t.published.Store(open)
+	return nil
+}
+
+// markUsed records a use. It rarely writes, so that concurrent hits do not contend.
+func (e *entry) markUsed() {
+	if !e.used.Load() {
+		e.used.Store(true)
+	}
+}
+
+// inUse reports whether the entry was used since the last call, has running requests, or remembers
+// writes that it must repeat if Redis loses them (I27).
+func (e *entry) inUse() bool {
+	return e.used.Swap(false) || e.active().requests.Busy() || e.l1 != nil && !e.l1.RecentWrites().Empty()
+}

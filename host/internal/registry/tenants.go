@@ -1,0 +1,166 @@
+package registry
+
+// This file finds the tenants that are in use. An idle tenant has no state here.
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+	"sync"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+)
+
+// errNoNamespace means that a tenant or one of its namespaces does not exist.
+var errNoNamespace = errors.New("no such namespace")
+
+// openTenants are the tenants that are in use.
+type openTenants struct {
+	byName sync.Map // *openTenant; added under mu, and removed by the tenant's goroutine
+
+	mu      sync.Mutex
+	ctx     context.Context // canceled under mu, when the registry closes
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	errs    []error // guarded by mu; of the shutdown
+}
+
+func (o *openTenants) find(name string) *openTenant {
+	found, _ := o.byName.Load(name)
+	t, _ := found.(*openTenant)
+	return t
+}
+
+func (o *openTenants) all() iter.Seq[*openTenant] {
+	return func(yield func(*openTenant) bool) {
+		o.byName.Range(func(_, t any) bool { return yield(t.(*openTenant)) })
+	}
+}
+
+// stop makes every tenant close its namespaces. The result waits for that.
+func (o *openTenants) stop() (wait func() error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.cancel()
+	return func() error {
+		o.running.Wait()
+		return errors.Join(o.errs...)
+	}
+}
+
+// useTenant returns a tenant, and starts its goroutine if it was idle. The tenant is registered
+// before it asks the catalog, so that it cannot miss a Refresh.
+func (r *Registry) useTenant(name string) (*openTenant, error) {
+	o := &r.tenants
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.ctx.Err() != nil {
+		return nil, errClosed
+	}
+	if t := o.find(name); t != nil {
+		return t, nil
+	}
+	t := r.newOpenTenant(name)
+	o.byName.Store(t.name, t)
+	o.running.Go(func() {
+		if err := t.run(o.ctx); err != nil {
+			o.mu.Lock()
+			defer o.mu.Unlock()
+			o.errs = append(o.errs, err)
+		}
+	})
+	return t, nil
+}
+
+// tenantEntry returns a tenant's namespace, and opens it if it is closed.
+func (r *Registry) tenantEntry(ctx context.Context, name nsname.Name) (*entry, error) {
+	if t := r.tenants.find(name.Tenant); t != nil {
+		if e := t.current(name); e != nil {
+			return e, nil
+		}
+	}
+	if r.opts.Catalog == nil {
+		return nil, errNoNamespace
+	}
+	return r.openEntry(ctx, name)
+}
+
+// openEntry asks the tenant's goroutine for a namespace. The opening continues if ctx ends.
+func (r *Registry) openEntry(ctx context.Context, name nsname.Name) (*entry, error) {
+	for {
+		t, err := r.useTenant(name.Tenant)
+		if err != nil {
+			return nil, err
+		}
+		var opened *entry
+		var openErr error
+		switch err := t.do(ctx, func(ctx context.Context) { opened, openErr = t.open(ctx, name) }); {
+		case err == nil:
+			return opened, openErr
+		case !errors.Is(err, errTenantClosed):
+			return nil, err
+		}
+	}
+}
+
+// Refresh reports that the catalog has changed or deleted a tenant. Requests that begin afterwards
+// get the new definition. It does not wait, and does nothing for an idle tenant.
+func (r *Registry) Refresh(tenant string) {
+	if t := r.tenants.find(tenant); t != nil {
+		t.outdate()
+	}
+}
+
+// AwaitClosed waits until the namespaces that a tenant no longer has, as of the last Refresh, have
+// finished their requests and loads.
+func (r *Registry) AwaitClosed(ctx context.Context, tenant string) error {
+	t := r.tenants.find(tenant)
+	if t == nil {
+		return nil
+	}
+	if err := t.do(ctx, t.update); err != nil && !errors.Is(err, errTenantClosed) {
+		return err
+	}
+	for _, e := range t.registry.removed.all() {
+		select {
+		case <-e.closed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// OpenTenantNamespaces returns the qualified names of the tenants' open namespaces, sorted.
+func (r *Registry) OpenTenantNamespaces() (names []string) {
+	for t := range r.tenants.all() {
+		for e := range t.registry.all() {
+			names = append(names, e.id.String())
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// withTenants yields r and the registry of every open tenant.
+func (r *Registry) withTenants() iter.Seq[*Registry] {
+	return func(yield func(*Registry) bool) {
+		if yield(r) {
+			r.tenants.all()(func(t *openTenant) bool { return yield(t.registry) })
+		}
+	}
+}
+
+// everyEntry is like all, but includes the tenants' open namespaces.
+func (r *Registry) everyEntry() iter.Seq[*entry] {
+	return func(yield func(*entry) bool) {
+		for owner := range r.withTenants() {
+			for e := range owner.all() {
+				if !yield(e) {
+					return
+				}
+			}
+		}
+	}
+}
