@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/postgres"
 	"github.com/cocache/cocache/loaders/js"
@@ -60,6 +61,8 @@ type Spec struct {
 	State   string      // of a script: "fresh" or "pooled"
 	// Supervisor manages script workers and holds the memory budget, which modules share. It may be nil.
 	Supervisor *js.Supervisor
+	// CPU is charged for the calls and schedules them. It may be nil.
+	CPU *sched.Account
 
 	Path     string // of a program, absolute
 	Args     []string
@@ -132,7 +135,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		databases.Close()
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, secrets.Error(err))
 	}
-	l := guarded{opened, fetch, databases, secrets}
+	l := guarded{opened, fetch, databases, secrets, s.CPU}
 	if batch, ok := opened.(loader.BatchLoader); ok {
 		return guardedBatch{l, batch}, nil
 	}
@@ -158,17 +161,17 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 		return wasm.Open(ctx, wasm.Spec{Name: s.Name, Module: s.Source, SHA256: s.SHA256, Timeout: s.Limits.Timeout,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
 			MaxFuel: s.MaxFuel, ABI: wasm.ABI(s.ABI), Entry: s.Entry, Isolation: wasm.Isolation(s.Isolation), Lines: s.Lines, Library: s.Modules,
-			Budget: s.Supervisor.Budget(), Capabilities: granted})
+			Budget: s.Supervisor.Budget(), CPU: s.CPU, Capabilities: granted})
 	case JS:
 		return js.Open(ctx, js.Spec{Name: s.Name, Source: s.Source, Codec: s.Codec, KeyFunction: s.KeyFunction, Timeout: s.Limits.Timeout,
 			Isolation: js.Isolation(s.Isolation), Worker: s.Worker, Library: s.Scripts, Unconfined: unconfined(s),
-			State: js.State(s.State), Supervisor: s.Supervisor,
+			State: js.State(s.State), Supervisor: s.Supervisor, CPU: s.CPU,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
 			Capabilities: granted})
 	case Process:
 		return process.Open(ctx, process.Spec{Name: s.Name, Path: s.Path, Args: s.Args, SHA256: s.SHA256, AutoMTLS: s.AutoMTLS,
 			Timeout: s.Limits.Timeout, MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances,
-			MaxOutput: s.Limits.MaxOutputBytes, Capabilities: granted, Late: s.Late, Trace: capability.Trace})
+			MaxOutput: s.Limits.MaxOutputBytes, Capabilities: granted, Late: s.Late, CPU: s.CPU, Trace: capability.Trace})
 	default:
 		return nil, fmt.Errorf("unknown engine %q", s.Engine)
 	}
@@ -188,11 +191,18 @@ type guarded struct {
 	fetch     *capability.Fetcher
 	databases *postgres.Pools
 	secrets   *redact.Redactor
+	cpu       *sched.Account
 }
 
 func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
 	r, err := g.Loader.Load(capability.WithKey(ctx, req.Key), req)
 	return r, g.secrets.Error(err)
+}
+
+func (g guarded) Figures() Figures {
+	f := g.Loader.Figures()
+	f.CPUTime = g.cpu.CPUTime()
+	return f
 }
 
 func (g guarded) Close() error {

@@ -178,6 +178,8 @@ type Namespace struct {
 	CacheControl string        // of answers 200 and 304
 	RateLimit    RateLimit
 	Storage      Storage
+	Tenant       string // empty: the namespace is a tenant of its own; see TenantName
+	CPU          CPU
 	RedisCompat  bool          // allows listing, FLUSHDB and MULTI
 	Loader       *Loader       // nil: the source is outside, or there is none
 	Join         *Join         // nil unless it is one

@@ -32,6 +32,7 @@ func (r *reader) readNamespaces(c *Config) *document.Node {
 	}
 	slices.SortFunc(c.Namespaces, func(a, b Namespace) int { return cmp.Compare(a.Name, b.Name) })
 	r.checkJoins(c.Namespaces)
+	r.checkCPUShares(c.Namespaces)
 	resolveLagLimits(c)
 	return whole
 }
@@ -107,7 +108,7 @@ func inherit(n, common *document.Node, kind string) *document.Node {
 	case policies.Store, policies.VersionedStore, policies.SetStore:
 		common = common.Only("local", "storage", "rate-limit")
 	case policies.Join:
-		common = common.Only("cache-control", "rate-limit")
+		common = common.Only("cache-control", "rate-limit", "cpu")
 	default:
 		return n
 	}

@@ -88,6 +88,9 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 		field.Of(append(slices.Clone(policies.Scalars), policies.SetStore),
 			field.Field{Name: "storage", Doc: "soft limit on what the namespace keeps in Redis, for all instances together", Value: ns.Storage.value()}),
 		field.Section{{Name: "rate-limit", Doc: "limit on the keys that clients request, per instance", Value: ns.RateLimit.value()}},
+		field.Section{{Name: "tenant", Doc: "namespaces of one tenant have one share of CPU and memory (default: the namespace's name)", Example: "acme", Value: ns.tenantValue()}},
+		field.Of(append(slices.Clone(policies.Caches), policies.Join),
+			field.Field{Name: "cpu", Doc: "the tenant's share of the CPU time of loaders", Value: ns.CPU.value()}),
 		field.Of(append(slices.Clone(policies.Scalars), policies.SetStore),
 			field.Field{Name: "redis-compat", Doc: "let Redis clients list keys (SCAN, KEYS, DBSIZE) and use FLUSHDB and MULTI", Value: field.Switch(&ns.RedisCompat)}),
 		field.Of(append(slices.Clone(policies.Scalars), policies.Join),
@@ -126,7 +129,7 @@ func namespaceDefaults(r *reader, ns *Namespace) field.Section {
 				own = append(own, field.Field{Name: engine, Value: reason, Doc: "not allowed here"})
 			}
 			fields[i].Doc, fields[i].Value = "defaults for namespaces that have a loader", field.Nested(append(own, ns.Loader.fields()...))
-		case f.Name == "type" || f.Name == "redis-compat" || f.Name == "invalidate-on" || !f.In(policies.VersionedCache):
+		case f.Name == "type" || f.Name == "tenant" || f.Name == "redis-compat" || f.Name == "invalidate-on" || !f.In(policies.VersionedCache):
 			fields[i] = field.Field{Name: f.Name, Value: reason, Doc: "not allowed here"}
 		}
 	}

@@ -6,7 +6,11 @@
 // Ledger goes on with those of a namespace that another has replaced.
 package figures
 
-import "github.com/cocache/cocache/runtime/cache"
+import (
+	"time"
+
+	"github.com/cocache/cocache/runtime/cache"
+)
 
 // Figures are one namespace's in one process.
 type Figures struct {
@@ -77,6 +81,8 @@ type Loader struct {
 
 	SentBytes     uint64 `json:"sentBytes"`     // to origins
 	ReceivedBytes uint64 `json:"receivedBytes"` // from origins
+
+	CPUTime time.Duration `json:"cpuNanoseconds"`
 }
 
 // Of writes a cache's figures.

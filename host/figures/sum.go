@@ -1,6 +1,9 @@
 package figures
 
-import "cmp"
+import (
+	"cmp"
+	"time"
+)
 
 // Plus are the figures of both together.
 func (f Figures) Plus(g Figures) Figures {
@@ -78,7 +81,8 @@ func loaderWith(f, g *Loader, c counter, now gauge) *Loader {
 	return &Loader{Instances: now.int(f.Instances, g.Instances), MemoryBytes: now(f.MemoryBytes, g.MemoryBytes),
 		Restarts: c(f.Restarts, g.Restarts), Crashes: c(f.Crashes, g.Crashes),
 		LimitHits: c.words(f.LimitHits, g.LimitHits), Fetches: c.words(f.Fetches, g.Fetches),
-		SentBytes: c(f.SentBytes, g.SentBytes), ReceivedBytes: c(f.ReceivedBytes, g.ReceivedBytes)}
+		SentBytes: c(f.SentBytes, g.SentBytes), ReceivedBytes: c(f.ReceivedBytes, g.ReceivedBytes),
+		CPUTime: time.Duration(c(uint64(f.CPUTime), uint64(g.CPUTime)))}
 }
 
 func (now gauge) int(a, b int) int { return int(now(int64(a), int64(b))) }

@@ -24,6 +24,7 @@ import (
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/wasm"
@@ -46,6 +47,7 @@ type Opener struct {
 	worker     []string
 	modules    *wasm.Library
 	supervisor *js.Supervisor   // may be nil
+	scheduler  *sched.Scheduler // may be nil
 	logs       *tenantlog.Store // may be nil
 
 	uploadCache               uploadCache
@@ -164,9 +166,12 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, modules *wasm.Li
 		s.neighbours = &neighbours{allowed: allowed}
 		spec.Namespaces = s.neighbours
 	}
+	s.cpu = cpuSettingsOf(ns).account(o.scheduler)
+	spec.CPU = s.cpu
 	var err error
 	s.loader, err = loaders.Open(ctx, spec)
 	if err != nil {
+		s.cpu.Close()
 		return nil, err
 	}
 	return s, nil

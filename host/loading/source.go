@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -26,6 +27,7 @@ type Source struct {
 	loader     loaders.Loader
 	neighbours *neighbours // nil: it may read none
 	calls      *drain.Group
+	cpu        *sched.Account // may be nil
 	log        *tenantlog.Writer
 	counted    *metrics.Account // set when it serves
 	next       *Source          // set before calls is drained; nil: there is none
@@ -37,7 +39,7 @@ func (s *Source) runs(ns config.Namespace) bool {
 	if s == nil || ns.Code().Engine == config.Process && ns.Code().SHA256 == "" {
 		return false
 	}
-	return reflect.DeepEqual(Spec(s.of), Spec(ns)) &&
+	return reflect.DeepEqual(Spec(s.of), Spec(ns)) && cpuSettingsOf(s.of) == cpuSettingsOf(ns) &&
 		slices.Equal(s.of.Code().AllowNamespaces, ns.Code().AllowNamespaces)
 }
 
@@ -49,6 +51,7 @@ func (s *Source) Serve(among directory.Directory, m *metrics.Metrics) {
 		s.neighbours.among.Store(&among)
 	}
 	if s.counted == nil {
+		s.cpu.SetShare(cpuSettingsOf(s.of).share)
 		s.counted = m.Watch(s.of.Name, func() figures.Figures {
 			l := figures.Loader(s.loader.Figures())
 			return figures.Figures{Loader: &l}
@@ -64,6 +67,7 @@ func (s *Source) GiveWay(ctx context.Context, next *Source) error {
 		return nil
 	}
 	s.next = next
+	defer s.cpu.Close()
 	if err := s.calls.Drain(ctx); err != nil {
 		return fmt.Errorf("close loader of %s: calls are still running: %w", s.of.Name, err)
 	}

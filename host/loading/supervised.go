@@ -3,16 +3,19 @@ package loading
 import (
 	"cmp"
 	"log/slog"
+	"runtime"
 
 	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js"
 )
 
-// NewSupervisedOpener is like NewOpener, but its loaders share a memory budget and spare
+// NewSupervisedOpener is like NewOpener, but its loaders share the CPUs, a memory budget and spare
 // workers. The caller must close it after the loaders.
 func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 	o := NewOpener(log, worker)
 	o.supervisor = js.NewSupervisor(worker, memory.LoaderBudget())
+	o.scheduler = sched.New(runtime.GOMAXPROCS(0))
 	return o
 }
 

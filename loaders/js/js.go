@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -92,6 +93,8 @@ type Spec struct {
 	State State
 	// Supervisor manages the workers of all scripts in this process. It may be nil.
 	Supervisor *Supervisor
+	// CPU is charged for the calls and schedules them. It may be nil.
+	CPU *sched.Account
 	// Worker is the command line of a worker, a program that calls
 	// worker.Serve. Only for Process, which needs it.
 	Worker []string

@@ -167,6 +167,13 @@ func callOnce[T any](ctx context.Context, l *single, rpc func(context.Context, *
 	if err := l.acquire(ctx); err != nil {
 		return answer, err
 	}
+	task, err := l.spec.CPU.Start(ctx, nil)
+	if err != nil {
+		l.release()
+		return answer, err
+	}
+	defer task.End()
+	task.Block() // a plug-in does its own I/O, so only its CPU time is known
 	limited, cancel := context.WithTimeout(ctx, l.spec.Timeout)
 	defer cancel()
 	p, err := l.keeper.running(limited)
@@ -174,6 +181,7 @@ func callOnce[T any](ctx context.Context, l *single, rpc func(context.Context, *
 		l.release()
 		return answer, cmp.Or(ctx.Err(), err)
 	}
+	task.RunIn(limited, p.runner.cpu)
 	answer, err = rpc(l.spec.traced(limited), p)
 	late := awaitDeadline(limited, err)
 	if err == nil || err == errNoBatches {

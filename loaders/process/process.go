@@ -20,6 +20,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/tally"
@@ -81,6 +82,8 @@ type Spec struct {
 	// Capabilities are what Configure tells the process, and its log. It has its
 	// own network, so there is no fetch and no reading of other namespaces.
 	Capabilities capability.Set
+	// CPU is charged for the calls and schedules them. It may be nil.
+	CPU *sched.Account
 	// Late is told why the program could not run when it was opened; it is then started again
 	// like one that ends later, and that is no error of Open. It is not told of what no other
 	// try mends, such as a file that is not there. Nil: Open fails.

@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	goplugin "github.com/hashicorp/go-plugin/runner"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/redact"
 	"github.com/cocache/cocache/runtime/loader"
@@ -47,6 +48,7 @@ type runner struct {
 	end     context.CancelCauseFunc // ends the process; the first reason counts
 	folder  string                  // where the socket has to be
 	cmd     *exec.Cmd
+	cpu     *sched.Process
 	spawned func() // called once cmd has started
 
 	greeting *io.PipeReader // the handshake's line
@@ -90,12 +92,14 @@ func (r *runner) Start(context.Context) error {
 	if err := child.Limit(r.cmd, r.spec.MaxMemory+startRoom); err != nil {
 		r.end(err)
 	}
+	r.cpu = r.spec.CPU.Watch(r.cmd.Process)
 	r.spawned()
 	go func() { // process.wait waits for it
 		defer close(r.ended)
 		awaitEnd(r.cmd.Process.Pid)
 		child.Kill(r.cmd) // what it started and left behind
 		_ = r.cmd.Wait()  // the state says more
+		r.cpu.Close(r.cmd.ProcessState)
 		out.flush()
 		err.flush()
 		_ = r.greeter.Close() // never fails

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
@@ -35,6 +36,8 @@ type Figures struct {
 	Fetches map[string]uint64
 	// SentBytes and ReceivedBytes are the traffic of its requests, including headers and TLS.
 	SentBytes, ReceivedBytes uint64
+	// CPUTime is how long its code has computed. It is measured only in a service.
+	CPUTime time.Duration
 }
 
 // ended are the limits that end a load; those of requests are the Fetcher's to count,

@@ -84,7 +84,10 @@ func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) 
 	defer l.pool.release(slot)
 	// The guest's time starts when it has an instance: waiting is bounded by
 	// the caller's context alone.
-	c := l.begin(ctx, slot)
+	c, err := l.begin(ctx, slot, reqs)
+	if err != nil {
+		return nil, err
+	}
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
 		return nil, err

@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/tally"
@@ -79,6 +80,8 @@ type Spec struct {
 	Library *Library
 	// Budget is the memory limit shared by all loaders of the process; nil is unlimited.
 	Budget *budget.Budget
+	// CPU is charged for the calls and schedules them. It may be nil.
+	CPU *sched.Account
 }
 
 // Loader is an open module. It is a loader.BatchLoader if, and only if, the

@@ -27,7 +27,10 @@ func (l *single) try(ctx context.Context) error {
 		return err
 	}
 	defer l.pool.release(slot)
-	c := l.begin(ctx, slot)
+	c, err := l.begin(ctx, slot, nil)
+	if err != nil {
+		return err
+	}
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
 		return err

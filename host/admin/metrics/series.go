@@ -56,6 +56,7 @@ var (
 	restartsDesc  = desc("cocache_loader_restarts_total", "Loader instances that crashed or were terminated early.")
 	fetchesDesc   = desc("cocache_loader_fetches_total", "HTTP requests made by the loader, by outcome.", "outcome")
 	secondsDesc   = desc("cocache_loader_seconds_total", "Wall-clock time spent in loader calls.")
+	cpuDesc       = desc("cocache_loader_cpu_seconds_total", "CPU time of the loader's code.")
 	egressDesc    = desc("cocache_loader_egress_bytes_total", "Bytes that the loader's HTTP requests sent to and received from origins.", "direction")
 )
 
@@ -88,6 +89,7 @@ func collect(out chan<- prometheus.Metric, namespace string, f figures.Figures) 
 		s.counters(fetchesDesc, l.Fetches)
 		s.counter(egressDesc, l.SentBytes, "sent")
 		s.counter(egressDesc, l.ReceivedBytes, "received")
+		out <- prometheus.MustNewConstMetric(cpuDesc, prometheus.CounterValue, l.CPUTime.Seconds(), namespace)
 		out <- prometheus.MustNewConstMetric(secondsDesc, prometheus.CounterValue, time.Duration(f.Times.Loads.Nanoseconds).Seconds(), namespace)
 	}
 	if q := f.Storage; q != nil {

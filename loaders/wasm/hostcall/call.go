@@ -56,18 +56,17 @@ type Call struct {
 	deadline time.Time
 	// limited also ends at the deadline. It is made when something waits: most
 	// calls never do, and a timer costs more than a small guest.
-	limited     context.Context
-	cancel      context.CancelFunc
-	fuel        fuel
-	turn        time.Time               // when the last one began
-	onProcessor bool                    // of those for long calls
-	budget      *capability.FetchBudget // of all requests, once there is one
-	queries     capability.Querier      // nil until the first query
-	handles     handles
-	log         *capability.Log
-	stdio       [2]*capability.Output // standard output and error, once used
-	streams     *Streams              // nil unless redirected
-	resources   Resources
+	limited   context.Context
+	cancel    context.CancelFunc
+	fuel      fuel
+	turn      turn
+	budget    *capability.FetchBudget // of all requests, once there is one
+	queries   capability.Querier      // nil until the first query
+	handles   handles
+	log       *capability.Log
+	stdio     [2]*capability.Output // standard output and error, once used
+	streams   *Streams              // nil unless redirected
+	resources Resources
 
 	usedCapabilities bool
 }
@@ -79,7 +78,7 @@ type callKey struct{}
 // Begin starts the time of a call.
 func (h *Host) Begin(ctx context.Context) *Call {
 	now := time.Now()
-	c := &Call{host: h, parent: ctx, resources: unshared{}, deadline: now.Add(h.Timeout), turn: now, fuel: fuel{ration: firstRation, since: now}}
+	c := &Call{host: h, parent: ctx, resources: unshared{}, deadline: now.Add(h.Timeout), turn: turn{began: now}, fuel: fuel{ration: firstRation, since: now}}
 	if d, ok := ctx.Deadline(); ok && d.Before(c.deadline) {
 		c.deadline = d
 	}
@@ -113,8 +112,12 @@ func (c *Call) Over() error {
 	return &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(c.host.Timeout)}
 }
 
-// Done implements context.Context.
-func (c *Call) Done() <-chan struct{} { return c.waiting().Done() }
+// Done implements context.Context. Its caller is about to wait, for example for memory, so the
+// call gives up its turn until the guest next calls its host or pauses.
+func (c *Call) Done() <-chan struct{} {
+	c.turn.block()
+	return c.waiting().Done()
+}
 
 // Value implements context.Context.
 func (c *Call) Value(key any) any {
@@ -124,9 +127,8 @@ func (c *Call) Value(key any) any {
 	return c.parent.Value(key)
 }
 
-// waiting is a context for what waits, while others compute.
+// waiting is a context for what waits.
 func (c *Call) waiting() context.Context {
-	c.leaveProcessor()
 	if c.limited == nil {
 		c.limited, c.cancel = context.WithDeadline(c.parent, c.deadline)
 	}
@@ -135,7 +137,7 @@ func (c *Call) waiting() context.Context {
 
 // End stops what the guest left running and waits for it.
 func (c *Call) End() {
-	c.leaveProcessor()
+	c.turn.end()
 	if c.cancel != nil {
 		c.cancel()
 	}
@@ -165,8 +167,8 @@ func (c *Call) Setting(name string) (text string, ok bool) {
 
 // Fetch performs a request within what one load may ask for.
 func (c *Call) Fetch(r capability.FetchRequest) (capability.FetchResponse, error) {
-	c.resources.SetBlocked(true)
-	defer c.resources.SetBlocked(false)
+	c.setBlocked(true)
+	defer c.setBlocked(false)
 	return c.requests().Do(c.waiting(), r)
 }
 

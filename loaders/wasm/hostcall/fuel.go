@@ -1,7 +1,6 @@
 package hostcall
 
 import (
-	"runtime"
 	"strconv"
 	"time"
 
@@ -23,16 +22,7 @@ const (
 	mostRation  = 4_000_000
 	// hostCost is what a call of the host counts.
 	hostCost = 1_000
-	// turn is how long a call computes before others have their turn. Go asks for
-	// that after ten milliseconds only, which every reader would wait; to ask more
-	// often costs short calls as much as their work.
-	turn = time.Millisecond
 )
-
-// processors are what calls compute on after their first turn: all but one, where there
-// are several. Go looks whether something has come over the network when a processor has
-// nothing to do, and else every ten milliseconds, which every request would wait.
-var processors = make(chan struct{}, max(runtime.GOMAXPROCS(0)-1, 1))
 
 // fuel is the account of one call.
 type fuel struct {
@@ -72,29 +62,6 @@ func (c *Call) comeBy() {
 		panic(loader.Limitf(loader.LimitFuel, strconv.FormatInt(most, 10), "the call ran out of fuel"))
 	}
 	c.giveWay()
-}
-
-// giveWay ends a turn that was long enough, and waits for the next one.
-func (c *Call) giveWay() {
-	if time.Since(c.turn) < turn {
-		return
-	}
-	ended := c.waiting().Done()
-	select {
-	case processors <- struct{}{}:
-		c.onProcessor = true
-	case <-ended:
-		panic(errOver)
-	}
-	runtime.Gosched()
-	c.turn = time.Now()
-}
-
-func (c *Call) leaveProcessor() {
-	if c.onProcessor {
-		<-processors
-		c.onProcessor = false
-	}
 }
 
 // pause is where a guest comes by that is busy.

@@ -156,9 +156,9 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	if c.handles.full() {
 		return abi.ErrLimit
 	}
-	c.resources.SetBlocked(true)
+	c.setBlocked(true)
 	v, found, err := c.capabilities().Namespaces.Read(c.waiting(), namespace, key)
-	c.resources.SetBlocked(false)
+	c.setBlocked(false)
 	if err != nil {
 		return c.refusal("get "+namespace, err)
 	}

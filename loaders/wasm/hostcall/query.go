@@ -29,9 +29,9 @@ func hostQuery(c *Call, mem api.Memory, a []uint32) int32 {
 	if c.queries == nil {
 		c.queries = c.capabilities().BeginQueries(c.resources)
 	}
-	c.resources.SetBlocked(true)
+	c.setBlocked(true)
 	result, err := c.queries.Query(c.waiting(), capability.Query{Database: database, SQL: sql, Params: params})
-	c.resources.SetBlocked(false)
+	c.setBlocked(false)
 	reserved := int64(len(result))
 	if err != nil {
 		failure, ok := errors.AsType[*loader.Error](err)

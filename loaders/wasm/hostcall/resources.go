@@ -42,8 +42,8 @@ func await[T any](c *Call, ready <-chan T) {
 		return
 	default:
 	}
-	c.resources.SetBlocked(true)
-	defer c.resources.SetBlocked(false)
+	c.setBlocked(true)
+	defer c.setBlocked(false)
 	select {
 	case <-ready:
 	case <-c.Done():

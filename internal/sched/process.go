@@ -1,0 +1,106 @@
+package sched
+
+import (
+	"os"
+	"time"
+)
+
+// Process is a child process that runs the calls of one account.
+type Process struct {
+	job      job
+	system   systemProcess // nil after Close
+	tasks    map[*Task]struct{}
+	runnable int // of tasks
+	charged  time.Duration
+	paused   bool
+}
+
+// systemProcess is the operating system's side of a Process.
+type systemProcess interface {
+	// cpuTime returns the CPU time of all threads since the start, or 0 if that is unknown.
+	cpuTime() time.Duration
+	setPaused(bool)
+}
+
+// Watch charges the CPU time of a child process to the account, including that of its start. The
+// caller must close the result.
+func (a *Account) Watch(child *os.Process) *Process { return a.watch(childProcess{child}) }
+
+func (a *Account) watch(system systemProcess) *Process {
+	if a == nil {
+		return nil
+	}
+	p := &Process{system: system, tasks: map[*Task]struct{}{}}
+	p.job = job{account: a, process: p}
+	a.scheduler.mu.Lock()
+	defer a.scheduler.mu.Unlock()
+	if a.processes == nil {
+		a.processes = map[*Process]struct{}{}
+	}
+	a.processes[p] = struct{}{}
+	return p
+}
+
+// Close charges the remaining CPU time of a process that has exited. The state may be nil.
+func (p *Process) Close(state *os.ProcessState) {
+	if p == nil {
+		return
+	}
+	a := p.job.account
+	a.scheduler.mu.Lock()
+	defer a.scheduler.mu.Unlock()
+	p.system = nil
+	delete(a.processes, p)
+	if state != nil {
+		p.chargeUpTo(state.UserTime() + state.SystemTime())
+	}
+}
+
+func (p *Process) measure() {
+	if p.system != nil {
+		p.chargeUpTo(p.system.cpuTime())
+	}
+}
+
+func (p *Process) chargeUpTo(total time.Duration) {
+	p.job.account.charge(total - p.charged)
+	p.charged = max(p.charged, total)
+}
+
+func (p *Process) addRunnable(change int) {
+	s := p.job.account.scheduler
+	switch p.runnable += change; {
+	case p.runnable == 0:
+		delete(s.processes, p)
+		s.move(&p.job, idle, short)
+	case p.job.state == idle:
+		s.processes[p] = struct{}{}
+		s.move(&p.job, running, short)
+	}
+}
+
+// preempt ends the turn of a process with a long computation. The process keeps running if
+// dispatch chooses it again.
+func (p *Process) preempt(now time.Time) {
+	s, long, stopping := p.job.account.scheduler, false, false
+	for t := range p.tasks {
+		long = t.checkLong(now) || long
+		stopping = stopping || t.ctx.Err() != nil
+	}
+	if long && !p.paused {
+		p.measure()
+	}
+	switch {
+	case !long || stopping:
+		s.move(&p.job, running, short)
+	case p.job.state == running:
+		s.move(&p.job, waiting, longInProcess)
+	}
+}
+
+func (p *Process) setPaused(paused bool) {
+	if p.paused != paused && p.system != nil {
+		p.paused = paused
+		p.system.setPaused(paused)
+	}
+}

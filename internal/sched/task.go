@@ -1,0 +1,219 @@
+package sched
+
+import (
+	"context"
+	"time"
+
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// Task is one call of a loader. It is safe for concurrent use, but Yield must not overlap with
+// other calls.
+type Task struct {
+	job     job             // idle once the task is in a process
+	process *Process        // nil unless RunIn was called
+	ctx     context.Context // of RunIn
+
+	blocks    int
+	computing bool
+	ended     bool
+	short     bool          // it is counted in its tenant's shortTasks
+	since     time.Time     // when it became runnable; zero while it is not
+	estimated time.Duration // charged to the tenant in advance of Charge
+}
+
+// Start waits until the tenant may run a call for the requests, and returns it as a runnable task
+// that the caller must end. The wait ends with the account's ErrBusy, with ctx's error, or with
+// loader.ErrNotStarted after the MaxWait of a single request.
+func (a *Account) Start(ctx context.Context, requests []loader.Request) (*Task, error) {
+	if a == nil {
+		return nil, nil
+	}
+	s, t := a.scheduler, &Task{}
+	t.job = job{account: a, task: t}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lastStarter != nil && s.lastStarter != a.tenant {
+		s.contended = time.Now()
+	}
+	s.lastStarter = a.tenant
+	if granted := t.request(short); granted != nil {
+		maxWait, errBusy := a.opts.MaxWait, a.opts.ErrBusy
+		if len(requests) == 1 && requests[0].MaxWait > 0 {
+			maxWait, errBusy = min(maxWait, requests[0].MaxWait), loader.ErrNotStarted
+		}
+		limited, cancel := context.WithTimeout(ctx, maxWait)
+		defer cancel()
+		if !t.await(limited, granted) {
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			return nil, errBusy
+		}
+	}
+	return t, nil
+}
+
+// request queues the task. It returns nil if the task may run at once.
+func (t *Task) request(kind jobKind) (granted <-chan struct{}) {
+	s := t.job.account.scheduler
+	s.move(&t.job, waiting, kind)
+	if s.dispatch(); t.job.state == running {
+		return nil
+	}
+	t.job.granted = make(chan struct{})
+	return t.job.granted
+}
+
+// await unlocks the scheduler until the task runs. If ctx ends first, it ends the task.
+func (t *Task) await(ctx context.Context, granted <-chan struct{}) (runs bool) {
+	s := t.job.account.scheduler
+	s.mu.Unlock()
+	select {
+	case <-granted:
+	case <-ctx.Done():
+	}
+	s.mu.Lock()
+	if t.job.state == running {
+		return true
+	}
+	t.ended = true
+	t.setRunnable(false)
+	s.move(&t.job, idle, short)
+	return false
+}
+
+// Yield ends the turn of a long computation in this process, and waits for the next one. If ctx
+// ends first, it ends the task and returns ctx's error.
+func (t *Task) Yield(ctx context.Context) error {
+	if t == nil {
+		return nil
+	}
+	s := t.job.account.scheduler
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if t.since.IsZero() {
+		return ctx.Err()
+	}
+	t.setShort(false)
+	if granted := t.request(longInService); granted != nil && !t.await(ctx, granted) {
+		return ctx.Err()
+	}
+	return nil
+}
+
+// Block reports that the task waits for I/O or a timer, until the matching Unblock. Calls nest.
+func (t *Task) Block() { t.update(func() { t.blocks++ }) }
+
+// Unblock ends one Block. It does not wait.
+func (t *Task) Unblock() { t.update(func() { t.blocks-- }) }
+
+// SetComputing makes the task runnable even if it is blocked. A script can compute while its
+// request is pending.
+func (t *Task) SetComputing(computing bool) { t.update(func() { t.computing = computing }) }
+
+// RunIn reports that the task runs in p, which is then charged and paused in its place. The
+// process is not paused between the end of ctx and End, so that it can stop the call.
+func (t *Task) RunIn(ctx context.Context, p *Process) {
+	if p == nil {
+		return
+	}
+	t.update(func() {
+		t.setRunnable(false)
+		t.process, t.ctx = p, ctx
+		p.tasks[t] = struct{}{}
+	})
+}
+
+// End ends the task. It may be called more than once.
+func (t *Task) End() {
+	t.update(func() {
+		if t.ended {
+			return
+		}
+		t.ended = true
+		if p := t.process; p != nil {
+			delete(p.tasks, t)
+			p.measure()
+		}
+		t.job.account.tenant.taskEnded()
+	})
+}
+
+// Charge adds the measured CPU time of a task that is not in a Process.
+func (t *Task) Charge(cpu time.Duration) {
+	if t == nil {
+		return
+	}
+	a := t.job.account
+	a.scheduler.mu.Lock()
+	defer a.scheduler.mu.Unlock()
+	a.charge(cpu)
+	if t.estimated > 0 {
+		a.tenant.charge(-t.estimated)
+		t.estimated = 0
+	}
+}
+
+// estimate charges a long computation that neither yields nor can be measured before its end.
+// Its tenant would otherwise seem to have the least usage. Only measured time is reported.
+func (t *Task) estimate(now time.Time) {
+	if s := t.job.account.scheduler; t.job.kind == short && t.checkLong(now) {
+		cpu := tick * time.Duration(s.cpus) / time.Duration(max(s.runningJobs(), s.cpus))
+		t.estimated += cpu
+		t.job.account.tenant.charge(cpu)
+	}
+}
+
+// checkLong reports whether the task has been runnable for long enough to be a long computation.
+func (t *Task) checkLong(now time.Time) bool {
+	long := !t.since.IsZero() && now.Sub(t.since) >= longAfter
+	if long {
+		t.setShort(false)
+	}
+	return long
+}
+
+func (t *Task) setShort(short bool) {
+	switch tenant := t.job.account.tenant; {
+	case short && !t.short:
+		tenant.shortTasks++
+	case t.short && !short:
+		tenant.shortTasks--
+	}
+	t.short = short
+}
+
+// update applies a change under the scheduler's lock, together with its consequences.
+func (t *Task) update(change func()) {
+	if t == nil {
+		return
+	}
+	s := t.job.account.scheduler
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+	t.setRunnable(!t.ended && (t.blocks == 0 || t.computing))
+	s.dispatch()
+}
+
+func (t *Task) setRunnable(runnable bool) {
+	if runnable != t.since.IsZero() {
+		return
+	}
+	s, change := t.job.account.scheduler, -1
+	if t.since = (time.Time{}); runnable {
+		t.since, change = time.Now(), 1
+	}
+	t.setShort(runnable)
+	switch {
+	case t.process != nil:
+		t.process.addRunnable(change)
+	case runnable:
+		s.tasks[t] = struct{}{}
+		s.move(&t.job, running, short)
+	default:
+		delete(s.tasks, t)
+		s.move(&t.job, idle, short)
+	}
+}

@@ -1,0 +1,88 @@
+package hostcall
+
+import (
+	"runtime"
+	"time"
+
+	"github.com/cocache/cocache/internal/sched"
+)
+
+// turnLength is how long a call computes before it yields. Go would preempt it only after 10 ms,
+// which every reader would have to wait. Yielding more often would slow down short calls.
+const turnLength = time.Millisecond
+
+// turn tracks how long a call has computed since it last yielded.
+type turn struct {
+	task      *sched.Task // nil without a scheduler
+	began     time.Time   // moved forward by the time that the call was blocked
+	blockedAt time.Time   // zero unless the call is blocked
+	stopwatch sched.Stopwatch
+}
+
+// SetTask makes the call take its turns as task, and end that. It must be called before the guest runs.
+func (c *Call) SetTask(task *sched.Task) {
+	c.turn.task = task
+	c.turn.startMeasuring()
+}
+
+func (t *turn) startMeasuring() {
+	if t.task != nil {
+		t.stopwatch = sched.StartStopwatch()
+	}
+}
+
+func (t *turn) charge() {
+	if t.task != nil {
+		t.task.Charge(t.stopwatch.Elapsed())
+	}
+}
+
+// block frees the CPU for other calls until unblock. Both may be called repeatedly.
+func (t *turn) block() {
+	if t.blockedAt.IsZero() {
+		t.charge()
+		t.task.Block()
+		t.blockedAt = time.Now()
+	}
+}
+
+func (t *turn) unblock() {
+	if !t.blockedAt.IsZero() {
+		t.began, t.blockedAt = t.began.Add(time.Since(t.blockedAt)), time.Time{}
+		t.task.Unblock()
+		t.startMeasuring()
+	}
+}
+
+func (t *turn) end() {
+	if t.blockedAt.IsZero() {
+		t.charge()
+	}
+	t.task.End()
+}
+
+// setBlocked reports that the guest starts or stops waiting for I/O or a timer.
+func (c *Call) setBlocked(blocked bool) {
+	c.resources.SetBlocked(blocked)
+	if blocked {
+		c.turn.block()
+	} else {
+		c.turn.unblock()
+	}
+}
+
+// giveWay ends a turn that was long enough, and waits for the next one.
+func (c *Call) giveWay() {
+	t := &c.turn
+	if t.unblock(); time.Since(t.began) < turnLength {
+		return
+	}
+	t.charge()
+	err := t.task.Yield(c.waiting())
+	runtime.Gosched()
+	t.began = time.Now()
+	t.startMeasuring()
+	if err != nil {
+		panic(errOver)
+	}
+}
