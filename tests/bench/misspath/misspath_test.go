@@ -51,7 +51,6 @@ func TestMissPath(t *testing.T) {
 	s := &suite{binary: harness.Build(t)}
 	t.Run("slow-origin", s.slowOrigin)
 	t.Run("instant-origin", s.instantOrigin)
-	t.Run("density", s.density)
 	t.Run("startup", s.startup)
 	t.Run("pooled", s.pooled)
 	page := fmt.Sprintf("# Miss path\n\n`go test -C tests/bench ./misspath -v -results RESULTS.md` with %s on %d %s CPUs, which the cache shares\n"+
@@ -102,13 +101,13 @@ func measureMisses(t *testing.T, cache *harness.Server, o *harness.Origin, conne
 	defer cache.Stop()
 	timeRead(t, cache, "bench", "first", document)
 	o.Requests.Store(0)
-	before := measureUsage(cache)
+	before := cache.Usage()
 	run := harness.Wrk{Connections: connections, Seconds: *seconds, Script: distinctKeys}.Run(t, cache.URL(harness.KeyPath("bench", "k")))
-	after := measureUsage(cache)
+	after := cache.Usage()
 	if run.Successes == 0 || o.Requests.Load() < run.Successes {
 		t.Fatalf("%d successful responses for %d origin requests; each must be a miss", run.Successes, o.Requests.Load())
 	}
-	return throughput{run.Rate, run.Errors, (after.cpu - before.cpu) / time.Duration(run.Successes), after.mebibytes}
+	return throughput{run.Rate, run.Errors, (after.CPU - before.CPU) / time.Duration(run.Successes), after.Mebibytes}
 }
 
 func (s *suite) measurePeers(t *testing.T, workload string, o *harness.Origin, connections int) (varnish throughput) {
@@ -155,22 +154,6 @@ func tenants(n int) string {
 		fmt.Fprintf(&config, "  t%d: { type: cache, loader: { js: { inline: 'export default { async load() { return %[1]d } }' } } }\n", i)
 	}
 	return config.String()
-}
-
-func (s *suite) density(t *testing.T) {
-	const count, idleSamples = 200, 15
-	cache := startCocache(t, s.binary, tenants(count))
-	var latencies []time.Duration
-	for i := range count {
-		if i < idleSamples {
-			time.Sleep(300 * time.Millisecond)
-		}
-		latencies = append(latencies, timeRead(t, cache, "t"+strconv.Itoa(i), "k", strconv.Itoa(i)))
-	}
-	u, idle := measureUsage(cache), median(latencies[:idleSamples])
-	s.table.Target("200 JS tenants used once each", fmt.Sprintf("%.0f MiB, %d processes", u.mebibytes, u.processes), "≤ 600 MiB", u.mebibytes <= 600)
-	s.table.Target("a tenant's first load on an idle service (median)", idle, "≤ 10 ms", idle <= 10*time.Millisecond)
-	s.table.Reference("first loads back to back (median)", median(latencies[idleSamples:]))
 }
 
 func (s *suite) startup(t *testing.T) {

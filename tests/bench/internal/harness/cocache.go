@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -32,19 +33,29 @@ func StartCocache(t *testing.T, binary, redis, sections string) *Server {
 
 // Namespace returns the configuration line of a cache with default settings, whose loader may reach the origin.
 func Namespace(name, loader string, o *Origin) string {
-	return fmt.Sprintf("  %s: { type: cache, loader: { %s, allow: { http: [%q], networks: [127.0.0.0/8] } } }\n", name, loader, o.url())
+	return fmt.Sprintf("  %s: { type: cache, loader: { %s, allow: { http: [%q], networks: [127.0.0.0/8] } } }\n", name, loader, o.URL())
 }
 
 // JSLoader returns a loader that requests the key from the origin with the named fetch function.
 func JSLoader(o *Origin, fetch string) string {
-	return fmt.Sprintf(`js: { inline: 'export async function load(key, ctx) { return (await %s("%s/" + key)).json() }' }`, fetch, o.url())
+	return fmt.Sprintf(`js: { inline: 'export async function load(key, ctx) { return (await %s("%s/" + key)).json() }' }`, fetch, o.URL())
 }
 
 // CLoader compiles a Wasm loader that requests the key from the origin.
-func CLoader(t *testing.T, o *Origin) string {
-	root, module := repository(t), filepath.Join(t.TempDir(), "fetch.wasm")
+func CLoader(t *testing.T, o *Origin) string { return WasmLoader(t, CompileC(t, "fetch.c", o.URL())) }
+
+// WasmLoader returns a loader that runs the module.
+func WasmLoader(t *testing.T, module []byte) string {
+	return fmt.Sprintf("wasm: { file: %q }", WriteFile(t, "loader.wasm", string(module)))
+}
+
+// CompileC compiles a loader in testdata, with ORIGIN defined as the given URL.
+func CompileC(t *testing.T, source, origin string) []byte {
+	root, module := repository(t), filepath.Join(t.TempDir(), "loader.wasm")
 	prereq.Program(t, "wasm-ld", "install the package lld")
 	output(t, prereq.Program(t, "clang", "install the package clang"), "--target=wasm32", "-nostdlib", "-ffreestanding", "-O2", "-mbulk-memory",
-		"-Wl,--no-entry", "-I"+root+"/sdk/c", "-DORIGIN="+strconv.Quote(o.url()), "-o", module, root+"/tests/bench/internal/harness/testdata/fetch.c")
-	return fmt.Sprintf("wasm: { file: %q }", module)
+		"-Wl,--no-entry", "-I"+root+"/sdk/c", "-DORIGIN="+strconv.Quote(origin), "-o", module, root+"/tests/bench/internal/harness/testdata/"+source)
+	code, err := os.ReadFile(module)
+	Check(t, err)
+	return code
 }

@@ -36,7 +36,8 @@ func StartOrigin(t *testing.T, delay time.Duration, value func(key string) strin
 	return o
 }
 
-func (o *Origin) url() string { return "http://" + o.address }
+// URL returns the URL of the origin, without a path.
+func (o *Origin) URL() string { return "http://" + o.address }
 
 // Document returns a JSON object of size bytes, with one string that starts with the prefix.
 func Document(prefix string, size int) string {
