@@ -311,6 +311,12 @@ namespaces:                                  # namespaces by name; required unle
     # rate-limit:
       # per-second: 2000                     # sustained rate in keys per second
       # burst: 500                           # maximum burst in keys (default: the value of per-second)
+    ## namespaces of one tenant have one share of CPU and memory (default: the namespace's name)
+    # tenant: acme
+    cpu: off                                 # the tenant's share of the CPU time of loaders; or off
+    # cpu:
+      # weight: 2                            # share of a saturated instance, relative to other tenants (default: 1)
+      # max: "0.5"                           # CPUs that the tenant's loaders may use on each instance, even an idle one
     ## let Redis clients list keys (SCAN, KEYS, DBSIZE) and use FLUSHDB and MULTI
     redis-compat: false
     cache-control: no-store                  # Cache-Control header of 200 and 304 responses

@@ -143,7 +143,7 @@ func TestAgreedNames(t *testing.T) {
 			`"errors":[{"file":"c.yaml","line":3,"column":5,"path":"namespaces.orgs.ttl","message":"no unit"}]}}}`,
 		"namespaces/view": `{"name":"view","type":"join","codec":"json","policy":{"ttl":"10m"}}`,
 		"namespaces/users/loader": `{"engine":"wasm","status":"failing","lastError":{"at":"*","message":"no luck"},"digest":"abc",` +
-			`"instances":2,"memoryBytes":3,"restarts":1,"crashes":1,"limitHits":{"loader.limits.timeout":4},"fetches":{"ok":5},"sentBytes":0,"receivedBytes":0}`,
+			`"instances":2,"memoryBytes":3,"restarts":1,"crashes":1,"limitHits":{"loader.limits.timeout":4},"fetches":{"ok":5},"sentBytes":0,"receivedBytes":0,"cpuNanoseconds":0}`,
 		"namespaces/users/keys/k/explain": `{"namespace":"users","key":"k","next":"l2","why":"because","pendingInvalidation":true,` +
 			`"l2":{"kind":"value","ttl":1.5,"degraded":false,"size":3,"version":"18446744073709551615","refreshIn":0},"flight":{"readers":2,"loading":true},` +
 			`"l1":{"state":"value","ttl":"forever","codec":"json","size":200,"version":"7","refresh":{"node":"01000000000000000000000000000000","own":false,"ttl":1}}}`,

@@ -119,7 +119,7 @@ func TestJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := `{"type":"join","left":"b","right":"b","on":{"pointer":"/x"},"rate-limit":"off","cache-control":"no-store"}`; string(text) != want {
+	if want := `{"type":"join","left":"b","right":"b","on":{"pointer":"/x"},"rate-limit":"off","cpu":"off","cache-control":"no-store"}`; string(text) != want {
 		t.Errorf("got  %s\nwant %s", text, want)
 	}
 	places := Of(c).Places()
