@@ -3,15 +3,15 @@ package gateway
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"slices"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
+	"github.com/cocache/cocache/host/internal/respond"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
-	"github.com/cocache/cocache/runtime/codec"
 )
 
 // serveValue answers with a key's value.
@@ -26,8 +26,15 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 	if found.Kind != cache.Value {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	}
-	x.setHeader("Content-Type", codec.ContentType(x.namespace.CodecOf()))
-	_, _ = io.WriteString(x, found.Value)
+	var plan respond.Plan
+	plan.Prepare(x.r, respond.Value{Namespace: x.namespace, Key: key, Found: &found})
+	if plan.Stored.Get("Cache-Control") == "" {
+		x.setHeader("Cache-Control", caching.Control(x.namespace.CacheControl, found.TTL))
+	}
+	if found.ContentType != httpvalue.ContentType { // a loader's response has the headers that it chose
+		x.setHeader("X-Content-Type-Options", "nosniff")
+	}
+	plan.Write(x)
 	return nil
 }
 
