@@ -56,9 +56,12 @@ func mayPublish(ctx context.Context, cfg *config.Config, client *l1.Client) erro
 	return errors.Join(errs...)
 }
 
-// CheckReplication checks that loaders can use each database, and that each one with a replication
+// CheckReplication checks that loaders can use each database and run their sql statements, and that each one with a replication
 // section can stream the changes that the invalidate-on rules need. It changes nothing. What must
 // be fixed is returned as a *config.Error whose messages include the SQL.
 func CheckReplication(ctx context.Context, cfg *config.Config) (warnings []config.Fault, err error) {
-	return replication.Check(ctx, cfg)
+	if warnings, err = replication.Check(ctx, cfg); err != nil {
+		return warnings, err
+	}
+	return warnings, checkStatements(ctx, cfg)
 }

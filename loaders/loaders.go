@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/sched"
+	"github.com/cocache/cocache/internal/sqlloader"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/postgres"
 	"github.com/cocache/cocache/loaders/js"
@@ -33,6 +34,7 @@ const (
 	Wasm    Engine = "wasm"
 	JS      Engine = "js"
 	Process Engine = "process"
+	SQL     Engine = "sql"
 )
 
 // Spec is a loader to open.
@@ -71,6 +73,8 @@ type Spec struct {
 	// Late is told of a program that fails when it is opened, and that is started again and
 	// again then; nil: it is not opened.
 	Late func(error)
+
+	SQL *sqlloader.Spec // of the engine SQL, whose database must be in Databases
 
 	Settings   map[string]string
 	Secrets    map[string]capability.FetchSecret // for its requests
@@ -168,6 +172,8 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 			State: js.State(s.State), Supervisor: s.Supervisor, CPU: s.CPU,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
 			Capabilities: granted})
+	case SQL:
+		return openSQL(ctx, s, granted)
 	case Process:
 		return process.Open(ctx, process.Spec{Name: s.Name, Path: s.Path, Args: s.Args, SHA256: s.SHA256, AutoMTLS: s.AutoMTLS,
 			Timeout: s.Limits.Timeout, MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances,

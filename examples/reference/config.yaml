@@ -209,6 +209,17 @@ namespaces:                                  # namespaces by name; required unle
         ## use mutual TLS to the plug-in; set to false if it is not built with the Go SDK
         # auto-mtls: true
         # dev: false                         # allow sha256 to be omitted during development
+      ## the built-in loader that answers with the result of a PostgreSQL query, as JSON
+      # sql:
+        # database: main                     # name of the database to query
+        # query: "select * from users where id = $1" # a SELECT statement in which $1 is the key
+        # result: row                        # row | list: whether the value is the only row, or an array of all rows
+        ## a row's key, with column names in braces; rows with another key than the requested one are ignored
+        # key: "{id}"
+        ## tags for each row, with column names in braces and {$1} for the key; requires tags: true
+        # tags: ["org:{org_id}"]
+        ## a SELECT statement for batch reads, in which $1 is an array of keys
+        # batch-query: "select * from users where id = any($1)"
       ## let tokens with the deploy scope replace the code, which becomes optional here
       deployable: false
       # settings:                            # string settings passed to the loader

@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/config/engines"
 	"github.com/cocache/cocache/host/config/policies"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/sqlloader"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -226,6 +227,7 @@ const (
 	Wasm    Engine = "wasm"
 	JS      Engine = "js"
 	Process Engine = "process"
+	SQL     Engine = "sql"
 )
 
 // Loader is a namespace's source.
@@ -246,6 +248,8 @@ type Loader struct {
 	MaxFuel   int64  // wasm: of one call; 0: time alone bounds it
 	Args      []string
 	AutoMTLS  bool // process: the connection to it is encrypted
+
+	SQL *sqlloader.Spec // nil for other engines
 
 	Settings        map[string]string
 	Secrets         map[string]Secret

@@ -36,6 +36,8 @@ func (r *reader) loaderSource(n *document.Node, name string, l *Loader) {
 		}
 		r.script(n.Get("js"), name, l)
 		r.scriptLimits(n, l)
+	case SQL:
+		r.sqlLoader(n, l)
 	case Process:
 		r.program(n.Get("process"), l, s)
 		r.programLimits(n, l)

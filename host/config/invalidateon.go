@@ -5,9 +5,9 @@ import (
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/config/internal/templates"
 	"github.com/cocache/cocache/host/config/policies"
 	"github.com/cocache/cocache/host/internal/rowkey"
-	"github.com/cocache/cocache/internal/keytemplate"
 )
 
 // InvalidateOn lists the tables whose changes invalidate a namespace's entries.
@@ -43,8 +43,8 @@ func (rule *InvalidationRule) value(r *reader) field.Value {
 	return field.Choice([]string{"key", "tag"}, field.Section{
 		{Name: "database", Required: true, Doc: "name of a database that has a replication section", Example: "main", Value: field.Text(&rule.Database)},
 		{Name: "table", Required: true, Doc: "table name, case-sensitive (default schema: public)", Example: "public.users", Value: field.Checked(&rule.Table, field.AnyText, table)},
-		{Name: "key", Doc: "key to invalidate for a changed row, with column names in braces", Example: "{id}", Value: rowTemplate(&rule.Key)},
-		{Name: "tag", Doc: "tag to invalidate instead of a key; requires tags: true", Example: "org:{org_id}", Value: rowTemplate(&rule.Tag)},
+		{Name: "key", Doc: "key to invalidate for a changed row, with column names in braces", Example: "{id}", Value: templates.One(&rule.Key)},
+		{Name: "tag", Doc: "tag to invalidate instead of a key; requires tags: true", Example: "org:{org_id}", Value: templates.One(&rule.Tag)},
 	}).Then(func(_ *field.Reader, n *document.Node) {
 		rule.At = document.Place(n.At, n.Path)
 		if at := n.Get("database"); at != nil && !r.Failed(at) {
@@ -53,22 +53,6 @@ func (rule *InvalidationRule) value(r *reader) field.Value {
 			}
 		}
 	})
-}
-
-func rowTemplate(dst *string) field.Value {
-	v := field.Unless(dst, field.Checked(dst, field.AnyText, func(text string) (string, error) {
-		_, err := keytemplate.Parse(text)
-		return text, err
-	}))
-	read := v.Read
-	v.Read = func(r *field.Reader, n *document.Node) {
-		if n.Kind == document.Mapping {
-			r.Fail(n, `YAML reads unquoted braces as a mapping; write the template in quotes, such as "{id}"`)
-			return
-		}
-		read(r, n)
-	}
-	return v
 }
 
 // checkTagRules runs when the namespace's policy is complete.

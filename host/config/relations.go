@@ -23,6 +23,9 @@ func (r *reader) settle(n *document.Node, ns *Namespace) {
 		r.loaderTimeout(n, l, ns.Policy)
 		r.loaderWarnings(n, l, ns.Policy)
 	}
+	if ns.Loader != nil && ns.Loader.SQL != nil {
+		r.settleSQL(n, ns)
+	}
 	r.idleFields(n, ns)
 }
 

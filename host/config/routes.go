@@ -8,6 +8,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/endpoint"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/config/internal/templates"
 	"github.com/cocache/cocache/host/internal/routes"
 )
 
@@ -46,7 +47,7 @@ func routeValue(route *Route) field.Value {
 		{Name: "host", Doc: "host name, whose first label may be * (default: any host)", Example: "api.example.com", Value: nonEmptyText(&route.Host)},
 		{Name: "path", Required: true, Doc: "path prefix; with a key or a {parameter}, the whole path", Example: "/users/{id}", Value: field.Text(&route.Path)},
 		{Name: "namespace", Required: true, Doc: "namespace that answers", Example: "users", Value: field.Text(&route.Namespace)},
-		{Name: "key", Doc: "key to read, with the path's parameters in braces (default: the path and the query)", Example: "{id}", Value: rowTemplate(&route.Key)},
+		{Name: "key", Doc: "key to read, with the path's parameters in braces (default: the path and the query)", Example: "{id}", Value: templates.One(&route.Key)},
 		{Name: "cors", Doc: "lets pages of other origins use the route (default: cocache adds no CORS headers)", Value: field.Nested(field.Section{
 			{Name: "origins", Required: true, Doc: "allowed origins as scheme://host[:port], or * for all", Example: "https://app.example.com",
 				Value: field.Texts(&cors.Origins, field.AnyText, nil)},

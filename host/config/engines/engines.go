@@ -8,15 +8,17 @@ package engines
 import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/internal/sqlloader"
 )
 
 // Names are the fields of a loader of which it has one.
-var Names = []string{wasm, js, process}
+var Names = []string{wasm, js, process, sql}
 
 const (
 	wasm    = "wasm"
 	js      = "js"
 	process = "process"
+	sql     = "sql"
 )
 
 // Source is where a loader's code is and how it runs, as the file says it.
@@ -32,6 +34,7 @@ type Source struct {
 		Args          []string
 		AutoMTLS, Dev bool
 	}
+	SQL sqlloader.Spec
 	Has string // the file's sha256, whether or not the configuration names it
 }
 
@@ -41,6 +44,7 @@ func New() *Source {
 	s.Wasm.ABI, s.Wasm.Entry, s.Wasm.Isolation = "auto", "load", "pooled"
 	s.JS.Isolation, s.JSState = "process", "fresh"
 	s.Process.AutoMTLS = true
+	s.SQL.Result = sqlloader.Row
 	return s
 }
 
@@ -71,6 +75,7 @@ func (s *Source) Fields(chosen string) field.Section {
 			{Name: "auto-mtls", Doc: "use mutual TLS to the plug-in; set to false if it is not built with the Go SDK", Value: field.Switch(&s.Process.AutoMTLS)},
 			{Name: "dev", Doc: "allow sha256 to be omitted during development", Value: field.Switch(&s.Process.Dev)},
 		}).When(chosen == process)},
+		{Name: sql, Doc: "the built-in loader that answers with the result of a PostgreSQL query, as JSON", Value: sqlFields(&s.SQL).When(chosen == sql)},
 	}
 }
 

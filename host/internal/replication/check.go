@@ -51,7 +51,7 @@ func Check(ctx context.Context, cfg *config.Config) (warnings []config.Fault, er
 func databaseProblems(ctx context.Context, cfg *config.Config, source cdc.Source) ([]cdc.Problem, error) {
 	var querying []string
 	for _, ns := range cfg.Namespaces {
-		if code := ns.Code(); code != nil && slices.Contains(code.AllowDatabases, source.Name) {
+		if code := ns.Code(); code != nil && slices.ContainsFunc(code.Databases, func(d config.Database) bool { return d.Name == source.Name }) {
 			querying = append(querying, ns.Name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/cocache/cocache/internal/sqltext"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/sdk/abi"
 )
@@ -38,7 +39,7 @@ func parseStatement(q capability.Query) (statement, error) {
 	if strings.Contains(q.SQL, "\x00") {
 		return statement{}, &queryError{codeSyntax, "the SQL text contains a NUL byte"}
 	}
-	if keyword := firstKeyword(q.SQL); !slices.Contains(readKeywords, strings.ToLower(keyword)) {
+	if keyword := sqltext.FirstKeyword(q.SQL); !slices.Contains(readKeywords, strings.ToLower(keyword)) {
 		return statement{}, &queryError{codeReadOnly,
 			fmt.Sprintf("queries are read-only and must start with SELECT, WITH, VALUES, TABLE or SHOW, got %.32q", keyword)}
 	}
@@ -112,37 +113,4 @@ func appendQuoted(b, text []byte) []byte {
 		b = append(b, c)
 	}
 	return append(b, '"')
-}
-
-// firstKeyword returns the letters that follow any whitespace, comments and opening parentheses.
-func firstKeyword(sql string) string {
-	for {
-		sql = strings.TrimLeft(sql, " \t\n\r\f(")
-		switch {
-		case strings.HasPrefix(sql, "--"):
-			sql = strings.TrimLeftFunc(sql, func(c rune) bool { return c != '\n' && c != '\r' })
-		case strings.HasPrefix(sql, "/*"):
-			sql = skipBlockComment(sql)
-		default:
-			rest := strings.TrimLeftFunc(sql, func(c rune) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' })
-			return sql[:len(sql)-len(rest)]
-		}
-	}
-}
-
-// skipBlockComment returns what follows the comment at the start of sql. Comments nest.
-func skipBlockComment(sql string) string {
-	for depth := 0; sql != ""; {
-		switch {
-		case strings.HasPrefix(sql, "/*"):
-			depth, sql = depth+1, sql[2:]
-		case strings.HasPrefix(sql, "*/"):
-			if depth, sql = depth-1, sql[2:]; depth == 0 {
-				return sql
-			}
-		default:
-			sql = sql[1:]
-		}
-	}
-	return ""
 }

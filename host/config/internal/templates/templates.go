@@ -1,0 +1,34 @@
+// Package templates has the configuration values that are key or tag templates, such as "org:{org_id}".
+package templates
+
+import (
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/internal/keytemplate"
+)
+
+// One is an optional template.
+func One(dst *string) field.Value {
+	return quoted(field.Unless(dst, field.Checked(dst, field.AnyText, check)))
+}
+
+// List is any number of templates.
+func List(dst *[]string) field.Value { return quoted(field.Texts(dst, field.AnyText, check)) }
+
+func check(text string) (string, error) {
+	_, err := keytemplate.Parse(text)
+	return text, err
+}
+
+// quoted explains the error for a template that starts with a brace and has no quotes.
+func quoted(v field.Value) field.Value {
+	read := v.Read
+	v.Read = func(r *field.Reader, n *document.Node) {
+		if n.Kind == document.Mapping {
+			r.Fail(n, `YAML reads unquoted braces as a mapping; write the template in quotes, such as "{id}"`)
+			return
+		}
+		read(r, n)
+	}
+	return v
+}

@@ -1,0 +1,172 @@
+// Package sqlloader is the built-in loader that answers a key with the result of one SQL statement.
+//
+// It keeps two rules:
+//
+//   - A row is found under one spelling of its key only. PostgreSQL reads 007 as 7, but a change of
+//     that row invalidates 7, so an entry for 007 would stay stale.
+//   - A key that PostgreSQL rejects is the client's error. It must not open the circuit breaker, or
+//     fail the other keys of a batch.
+package sqlloader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/tally"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/units"
+	"github.com/cocache/cocache/sdk/abi"
+)
+
+// The forms of a value.
+const (
+	Row  = "row"  // a JSON object; a key without a row is absent
+	List = "list" // a JSON array of all rows
+)
+
+// Spec describes a loader. Templates name the columns of the statements' results.
+type Spec struct {
+	Database   string
+	Query      string // $1 is the key
+	BatchQuery string // $1 is an array of keys; empty if there is none
+	Result     string // Row or List
+	Key        string // template of a row's key; required with BatchQuery
+	Tags       []string
+	// RuleKeys are the key templates of the namespace's invalidate-on rules. They apply without Key.
+	RuleKeys []string
+	// Trial makes Open check the statements on the server.
+	Trial bool
+}
+
+// Limits bound one call. Both must be positive.
+type Limits struct {
+	Timeout        time.Duration
+	MaxOutputBytes int64
+}
+
+// Loader runs Spec.Query. It is safe for concurrent use.
+type Loader struct {
+	spec      Spec
+	limits    Limits
+	granted   capability.Set
+	templates templates
+	statement string
+	tally     tally.Tally
+}
+
+// Open checks the templates. It connects to the database only for Spec.Trial.
+func Open(ctx context.Context, s Spec, limits Limits, granted capability.Set) (*Loader, error) {
+	l := &Loader{spec: s, limits: limits, granted: granted}
+	var err error
+	if l.templates, err = parseTemplates(s); err != nil {
+		return nil, err
+	}
+	l.statement = wrap(s.Query, canonicalKey, l.templates.columns)
+	if s.Trial {
+		err = l.try(ctx)
+	}
+	return l, err
+}
+
+// try makes PostgreSQL check the statements, their columns and the role's privileges, without reading a row.
+func (l *Loader) try(ctx context.Context) error {
+	null := abi.AppendValue(nil, abi.ValueNull, "")
+	if _, err := l.query(ctx, l.statement+withoutRows, null); err != nil {
+		return fmt.Errorf("sql.query: %w", err)
+	}
+	if l.spec.BatchQuery == "" {
+		return nil
+	}
+	if _, err := l.query(ctx, l.WithBatch().batchStatement+withoutRows, null); err != nil {
+		return fmt.Errorf("sql.batch-query: %w", err)
+	}
+	return nil
+}
+
+// Load implements loader.Loader.
+func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, l.limits.Timeout, errTimeout)
+	defer cancel()
+	result, err := l.load(ctx, req.Key)
+	l.tally.Load(err)
+	return result, err
+}
+
+func (l *Loader) load(ctx context.Context, key string) (loader.Result, error) {
+	param := abi.AppendValue(nil, abi.ValueText, key)
+	rows, err := l.query(ctx, l.statement, param)
+	if isDataError(err) {
+		// Without reading a row, only the key can cause such an error.
+		if _, again := l.query(ctx, l.statement+withoutRows, param); isDataError(again) {
+			rejected, _ := errors.AsType[*loader.Error](again)
+			rejected.Kind = loader.BadKey
+			return loader.Result{}, rejected
+		}
+	}
+	if err != nil {
+		return loader.Result{}, err
+	}
+	return l.result(key, l.templates.rowsOf(key, rows))
+}
+
+// isDataError reports whether PostgreSQL rejected a value: SQLSTATE class 22, or a domain's check.
+func isDataError(err error) bool {
+	e, ok := errors.AsType[*loader.Error](err)
+	return ok && (strings.HasPrefix(e.Code, "22") || e.Code == "23514")
+}
+
+var errTimeout = errors.New("the loader's timeout expired")
+
+func (l *Loader) query(ctx context.Context, statement string, param []byte) ([]row, error) {
+	table, err := l.granted.BeginQueries(unreserved{}).Query(ctx, capability.Query{Database: l.spec.Database, SQL: statement, Params: param})
+	switch {
+	case err == nil:
+		return parseRows(table, len(l.templates.columns))
+	case errors.Is(context.Cause(ctx), errTimeout):
+		return nil, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.limits.Timeout),
+			Message: "the query or the wait for a connection took too long"}
+	}
+	return nil, err
+}
+
+// unreserved needs no budget, because a result is converted at once. max-connections and max-bytes
+// bound how much exists at a time.
+type unreserved struct{}
+
+func (unreserved) Reserve(context.Context, int64) error { return nil }
+
+// result builds a key's value from its rows.
+func (l *Loader) result(key string, rows []row) (loader.Result, error) {
+	r := loader.Result{Tags: l.templates.tagsOf(key, rows)}
+	switch {
+	case l.spec.Result == List:
+		r.Value = []byte{'['}
+		for i, row := range rows {
+			if i > 0 {
+				r.Value = append(r.Value, ',')
+			}
+			r.Value = append(r.Value, row.json...)
+		}
+		r.Value = append(r.Value, ']')
+	case len(rows) == 0:
+		r.Status = loader.Absent
+	case len(rows) == 1:
+		r.Value = rows[0].json
+	default:
+		return loader.Result{}, loader.Failf("the query returned %d rows for one key; add a LIMIT, or set sql.result: list", len(rows))
+	}
+	if int64(len(r.Value)) > l.limits.MaxOutputBytes {
+		return loader.Result{}, loader.Limitf(loader.LimitOutput, units.SizeText(l.limits.MaxOutputBytes), "the value has %d bytes", len(r.Value))
+	}
+	return r, nil
+}
+
+// Figures returns the loader's counters.
+func (l *Loader) Figures() tally.Figures { return l.tally.Figures(l.granted.Fetch) }
+
+// Close does nothing, because the connection pools belong to the caller of Open.
+func (l *Loader) Close() error { return nil }

@@ -1,0 +1,139 @@
+package sqlloader
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cocache/cocache/internal/keytemplate"
+)
+
+// KeyName stands for the requested key in a tag, so that a result without rows can have tags too.
+const KeyName = "$1"
+
+// templates are the parsed templates of a Spec.
+type templates struct {
+	columns  []string  // that key and tags name
+	key      *template // nil if there is none
+	tags     []template
+	ruleKeys []keytemplate.Template
+}
+
+type template struct {
+	keytemplate.Template
+	indexes []int // of each name in templates.columns; -1 for KeyName
+}
+
+func parseTemplates(s Spec) (t templates, err error) {
+	if s.Key != "" {
+		key, err := t.add(s.Key)
+		if err != nil {
+			return t, fmt.Errorf("sql.key: %w", err)
+		}
+		t.key = &key
+	}
+	for _, text := range s.Tags {
+		tag, err := t.add(text)
+		if err != nil {
+			return t, fmt.Errorf("sql.tags: %w", err)
+		}
+		t.tags = append(t.tags, tag)
+	}
+	for _, text := range s.RuleKeys {
+		key, err := keytemplate.Parse(text)
+		if err != nil {
+			return t, fmt.Errorf("invalidate-on: %w", err)
+		}
+		t.ruleKeys = append(t.ruleKeys, key)
+	}
+	return t, nil
+}
+
+// add parses a template and registers its columns.
+func (t *templates) add(text string) (parsed template, err error) {
+	parsed.Template, err = keytemplate.Parse(text)
+	for _, name := range parsed.Columns {
+		if name != KeyName && !slices.Contains(t.columns, name) {
+			t.columns = append(t.columns, name)
+		}
+		parsed.indexes = append(parsed.indexes, slices.Index(t.columns, name))
+	}
+	return parsed, err
+}
+
+// render expands a template. It returns false if one of its columns is NULL, or r is the zero row.
+func (t *template) render(key string, r row) (string, bool) {
+	values := make([][]byte, len(t.indexes))
+	for i, at := range t.indexes {
+		switch {
+		case at < 0:
+			values[i] = []byte(key)
+		case at < len(r.columns) && r.columns[at] != nil:
+			values[i] = r.columns[at]
+		default:
+			return "", false
+		}
+	}
+	return t.Expand(values), true
+}
+
+// tagsOf returns the distinct tags of a key's rows, and those that need no row.
+func (t *templates) tagsOf(key string, rows []row) (tags []string) {
+	if len(rows) == 0 {
+		rows = []row{{}}
+	}
+	for _, template := range t.tags {
+		for _, r := range rows {
+			if tag, ok := template.render(key, r); ok && tag != "" {
+				tags = append(tags, tag)
+			}
+		}
+	}
+	slices.Sort(tags)
+	return slices.Compact(tags)
+}
+
+// rowsOf drops the rows whose key is spelled differently from the requested one.
+func (t *templates) rowsOf(key string, rows []row) []row {
+	return slices.DeleteFunc(rows, func(r row) bool {
+		if t.key == nil {
+			return string(r.canonicalKey) != key || t.rulesRespell(key, r)
+		}
+		own, ok := t.key.render(key, r)
+		return !ok || own != key
+	})
+}
+
+// rulesRespell reports whether invalidate-on would invalidate the row only under another spelling of
+// key. That covers what a type's output preserves but a comparison ignores: letter case, as in citext,
+// and the zeros of 1.50. An unrelated key proves nothing, because the rule may be about another table.
+func (t *templates) rulesRespell(key string, r row) (respelled bool) {
+	var columns map[string]json.RawMessage
+	if len(t.ruleKeys) == 0 || json.Unmarshal(r.json, &columns) != nil {
+		return false
+	}
+	for _, rule := range t.ruleKeys {
+		values := make([][]byte, len(rule.Columns))
+		for i, name := range rule.Columns {
+			var text string
+			if values[i] = columns[name]; bytes.HasPrefix(values[i], []byte(`"`)) && json.Unmarshal(values[i], &text) == nil {
+				values[i] = []byte(text)
+			}
+		}
+		own := rule.Expand(values)
+		if own == key {
+			return false
+		}
+		respelled = respelled || strings.EqualFold(own, key) || sameNumber(own, key)
+	}
+	return respelled
+}
+
+func sameNumber(a, b string) bool {
+	x, errA := strconv.ParseFloat(a, 64)
+	y, errB := strconv.ParseFloat(b, 64)
+	return errA == nil && errB == nil && x == y
+}
