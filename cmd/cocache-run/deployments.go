@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"text/tabwriter"
 	"time"
 )
 
@@ -111,9 +110,5 @@ func (d deploymentsCommand) Run(ctx context.Context, io *streams) error {
 	for _, name := range status.Absent {
 		rows = append(rows, name+"\t-\t"+absentState)
 	}
-	table := tabwriter.NewWriter(io.out, 0, 0, 2, ' ', 0)
-	if _, err := fmt.Fprintln(table, escapeControls(strings.Join(rows, "\n"))); err != nil {
-		return err
-	}
-	return table.Flush()
+	return writeTable(io.out, rows)
 }

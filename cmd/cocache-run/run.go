@@ -34,7 +34,10 @@ type commands struct {
 	Config   showConfig     `cmd:"" help:"Print the effective configuration and the source of each value, with secrets redacted."`
 	Schema   schemaOf       `cmd:"" help:"Print the JSON Schema of a configuration, for editors."`
 	Loader   loaderCommands `cmd:"" help:"Create, bundle, check, call and benchmark loaders."`
-	Token    tokenCommands  `cmd:"" help:"Generate or hash a token for auth.tokens."`
+	Token    tokenCommands  `cmd:"" help:"Generate or hash a token for auth.tokens, or issue and revoke a tenant's tokens."`
+
+	Tenant tenantCommands `cmd:"" help:"Create, change, list, delete and back up tenants on every instance."`
+	Secret secretCommands `cmd:"" help:"Set or delete a tenant's secrets."`
 
 	Deploy      deployCommand      `cmd:"" help:"Deploy a loader to every instance and show the progress of its rollout."`
 	Deployments deploymentsCommand `cmd:"" help:"Show a namespace's deployments and the version on each instance."`

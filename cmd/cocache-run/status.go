@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/cocache/cocache/host/admin"
@@ -35,9 +34,5 @@ func (s statusCommand) Run(ctx context.Context, io *streams) error {
 		}
 		rows = append(rows, fmt.Sprintf("%s/%s\t%s\t%s\t%s%s", i.Host, i.ID, i.Version, i.Started.Format(time.RFC3339), i.ConfigDigest, note))
 	}
-	table := tabwriter.NewWriter(io.out, 0, 0, 2, ' ', 0)
-	if _, err := fmt.Fprintln(table, escapeControls(strings.Join(rows, "\n"))); err != nil {
-		return err
-	}
-	return table.Flush()
+	return writeTable(io.out, rows)
 }

@@ -5,9 +5,11 @@ import (
 	"io"
 	"os"
 	"strings"
+	"text/tabwriter"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/host/config/files"
 	"golang.org/x/term"
 )
 
@@ -37,4 +39,29 @@ func escapeOnTerminal(w io.Writer, value string) string {
 		return escapeControls(value)
 	}
 	return value
+}
+
+// readHidden reads a credential from standard input, without its final line break. A terminal
+// does not show what is typed.
+func readHidden(s *streams, what string, limit int64) (string, error) {
+	if f, ok := s.in.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		_, _ = fmt.Fprint(s.err, what+": ")
+		text, err := term.ReadPassword(int(f.Fd()))
+		_, _ = fmt.Fprintln(s.err)
+		return string(text), err
+	}
+	text, err := io.ReadAll(io.LimitReader(s.in, limit))
+	if err == nil && int64(len(text)) == limit {
+		err = fmt.Errorf("standard input is %dKiB or longer; pass only the %s", limit>>10, what)
+	}
+	return strings.TrimSuffix(strings.TrimSuffix(files.Text(text), "\n"), "\r"), err
+}
+
+// writeTable prints rows whose columns are separated by tabs.
+func writeTable(w io.Writer, rows []string) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	if _, err := fmt.Fprintln(table, escapeControls(strings.Join(rows, "\n"))); err != nil {
+		return err
+	}
+	return table.Flush()
 }

@@ -2,15 +2,10 @@ package main
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
-	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/tenant"
-	"golang.org/x/term"
 )
 
 // tokenCommands are for who writes auth.tokens. A configuration has digests, and a token
@@ -18,6 +13,9 @@ import (
 type tokenCommands struct {
 	New  tokenNew  `cmd:"" help:"Generate a token and print it once. Its digest, for the configuration, goes to standard error."`
 	Hash tokenHash `cmd:"" help:"Print the digest of the token on standard input."`
+
+	Issue  tokenIssue  `cmd:"" help:"Create a token for a tenant of the tenant API, and print it once."`
+	Revoke tokenRevoke `cmd:"" help:"Revoke a tenant's token on every instance."`
 }
 
 type tokenNew struct {
@@ -60,19 +58,9 @@ func (t tokenHash) Run(in *streams) error {
 	return err
 }
 
-// readToken shows nothing of what is typed.
 func readToken(in *streams) (string, error) {
-	if f, ok := in.in.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		fmt.Fprint(in.err, "token: ")
-		text, err := term.ReadPassword(int(f.Fd()))
-		fmt.Fprintln(in.err)
-		return string(text), err
-	}
-	text, err := io.ReadAll(io.LimitReader(in.in, maxToken))
-	if err == nil && len(text) == maxToken {
-		err = errors.New("standard input is 4KiB or longer; pass only the token")
-	}
-	return strings.TrimRight(files.Text(text), "\r\n"), err
+	token, err := readHidden(in, "token", maxToken)
+	return strings.TrimRight(token, "\r\n"), err
 }
 
 func digestOf(token string) string {

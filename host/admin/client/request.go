@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 )
 
@@ -16,16 +17,23 @@ const maxProblemBytes = 1 << 20
 // which the caller must close. It also works with the address of the HTTP listener. An error
 // response is returned as a *Problem, and a failure to get a response as a *url.Error.
 func (c *Client) Request(ctx context.Context, method, path, contentType string, body []byte) (io.ReadCloser, error) {
-	r, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
+	header := http.Header{}
+	if contentType != "" {
+		header.Set("Content-Type", contentType)
+	}
+	return c.Send(ctx, method, path, header, bytes.NewReader(body))
+}
+
+// Send is Request with any headers and a streamed body. Both may be nil.
+func (c *Client) Send(ctx context.Context, method, path string, header http.Header, body io.Reader) (io.ReadCloser, error) {
+	r, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
 		return nil, fmt.Errorf("create request: %w", err)
 	}
 	if c.token != "" {
 		r.Header.Set("Authorization", "Bearer "+c.token)
 	}
-	if contentType != "" {
-		r.Header.Set("Content-Type", contentType)
-	}
+	maps.Copy(r.Header, header)
 	resp, err := c.http.Do(r)
 	if err != nil {
 		return nil, err

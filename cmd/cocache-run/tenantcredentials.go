@@ -1,0 +1,91 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+type tokenIssue struct {
+	oneTenant
+	Name             string   `arg:"" help:"Name of the token, which appears in logs."`
+	Scopes           []string `required:"" aliases:"scope" placeholder:"SCOPE" help:"Permissions: read, write, observe, deploy, admin or manage."`
+	Namespaces       []string `aliases:"namespace" placeholder:"NAME" help:"Namespaces that it may access (default: all of the tenant's)."`
+	DefaultNamespace string   `placeholder:"NAME" help:"Namespace of the keys that a Redis client sends without a prefix."`
+	Expires          string   `placeholder:"TIME" help:"RFC 3339 time after which it is rejected (default: never)."`
+}
+
+// Run prints the new token, which the service does not keep.
+func (t tokenIssue) Run(ctx context.Context, s *streams) error {
+	body, err := json.Marshal(struct {
+		Name             string   `json:"name"`
+		Scopes           []string `json:"scopes"`
+		Namespaces       []string `json:"namespaces,omitempty"`
+		DefaultNamespace string   `json:"default-namespace,omitempty"`
+		Expires          string   `json:"expires,omitempty"`
+	}{t.Name, t.Scopes, t.Namespaces, t.DefaultNamespace, t.Expires})
+	if err != nil {
+		return fmt.Errorf("encode request: %w", err)
+	}
+	var issued struct{ Token string }
+	text, err := t.call(ctx, adminRequest{method: http.MethodPost, path: t.path("tokens"),
+		header: http.Header{"Content-Type": {"application/json"}}, body: bytes.NewReader(body)}, &issued)
+	if err != nil {
+		return err
+	}
+	return t.show(s, text, escapeControls(issued.Token))
+}
+
+type tokenRevoke struct {
+	oneTenant
+	Name string `arg:"" help:"Name of the token."`
+}
+
+// Run revokes the token.
+func (t tokenRevoke) Run(ctx context.Context, s *streams) error {
+	return t.change(ctx, s, adminRequest{method: http.MethodDelete, path: t.path("tokens", t.Name)}, "token "+t.Name+" revoked")
+}
+
+type secretCommands struct {
+	Put    secretPut    `cmd:"" help:"Set a tenant's secret to standard input, without its final line break."`
+	Delete secretDelete `cmd:"" help:"Delete a tenant's secret."`
+}
+
+// maxSecretInput bounds what is read. The service has a lower limit, which its error names.
+const maxSecretInput = 64 << 10
+
+type secretPut struct {
+	oneTenant
+	Name string `arg:"" help:"Name of the secret."`
+}
+
+// Run takes the value from standard input, because other users can see arguments.
+func (p secretPut) Run(ctx context.Context, s *streams) error {
+	value, err := readHidden(s, "secret", maxSecretInput)
+	if err != nil {
+		return err
+	}
+	return p.change(ctx, s, adminRequest{method: http.MethodPut, path: p.path("secrets", p.Name),
+		header: http.Header{"Content-Type": {"application/octet-stream"}}, body: strings.NewReader(value)}, "secret "+p.Name+" stored")
+}
+
+type secretDelete struct {
+	oneTenant
+	Name string `arg:"" help:"Name of the secret."`
+}
+
+// Run deletes the secret.
+func (d secretDelete) Run(ctx context.Context, s *streams) error {
+	return d.change(ctx, s, adminRequest{method: http.MethodDelete, path: d.path("secrets", d.Name)}, "secret "+d.Name+" deleted")
+}
+
+// change sends a request that has no response body, and prints its outcome.
+func (t oneTenant) change(ctx context.Context, s *streams, r adminRequest, outcome string) error {
+	if _, err := t.call(ctx, r, nil); err != nil {
+		return err
+	}
+	return t.show(s, map[string]bool{"ok": true}, escapeControls("tenant "+t.Tenant+": "+outcome))
+}

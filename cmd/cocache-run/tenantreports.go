@@ -1,0 +1,91 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+type tenantList struct{ plane }
+
+// Run reads all pages of the list.
+func (l tenantList) Run(ctx context.Context, s *streams) error {
+	all := []json.RawMessage{}
+	for query := (url.Values{"limit": {"1000"}}); ; {
+		var page struct {
+			Tenants []json.RawMessage
+			Next    string
+		}
+		if _, err := l.call(ctx, adminRequest{method: http.MethodGet, path: "tenants", query: query}, &page); err != nil {
+			return err
+		}
+		if all = append(all, page.Tenants...); page.Next == "" {
+			break
+		}
+		query.Set("after", page.Next)
+	}
+	if l.JSON {
+		return writeJSON(s.out, map[string]any{"tenants": all})
+	}
+	rows := []string{"TENANT\tPLAN\tVERSION\tNAMESPACES"}
+	for _, text := range all {
+		var t struct {
+			Name, Plan string
+			Version    uint64
+			Namespaces []string
+			Deleting   bool
+		}
+		if err := json.Unmarshal(text, &t); err != nil {
+			return fmt.Errorf("read the service's response: %w", err)
+		}
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%s", t.Name, t.Plan, t.Version, word(t.Deleting, "(being deleted)", strings.Join(t.Namespaces, ", "))))
+	}
+	return writeTable(s.out, rows)
+}
+
+type tenantGet struct{ oneTenant }
+
+// Run prints the API's response.
+func (g tenantGet) Run(ctx context.Context, s *streams) error {
+	text, err := g.call(ctx, adminRequest{method: http.MethodGet, path: g.path()}, nil)
+	if err != nil {
+		return err
+	}
+	return writeJSON(s.out, text)
+}
+
+type tenantUsage struct{ oneTenant }
+
+type usageCounts struct {
+	Reads, Writes, Loads, EgressBytes, StorageBytes int64
+	CPUSeconds                                      float64
+}
+
+func (u usageCounts) row(name string) string {
+	return fmt.Sprintf("%s\t%d\t%d\t%d\t%.3f\t%d\t%d", name, u.Reads, u.Writes, u.Loads, u.CPUSeconds, u.EgressBytes, u.StorageBytes)
+}
+
+// Run prints a row per namespace, and the total.
+func (u tenantUsage) Run(ctx context.Context, s *streams) error {
+	var report struct {
+		usageCounts
+		Namespaces map[string]usageCounts
+	}
+	text, err := u.call(ctx, adminRequest{method: http.MethodGet, path: u.path("usage")}, &report)
+	if err != nil {
+		return err
+	}
+	if u.JSON {
+		return writeJSON(s.out, text)
+	}
+	rows := []string{"NAMESPACE\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES"}
+	for _, name := range slices.Sorted(maps.Keys(report.Namespaces)) {
+		rows = append(rows, report.Namespaces[name].row(name))
+	}
+	return writeTable(s.out, append(rows, report.row("(total)")))
+}

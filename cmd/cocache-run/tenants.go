@@ -1,0 +1,238 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/admin/client"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// tenantCommands use the tenant API on the admin listener.
+type tenantCommands struct {
+	Apply  tenantApply  `cmd:"" help:"Create or replace a tenant from a YAML or JSON file, and wait until every instance has it."`
+	List   tenantList   `cmd:"" help:"List the tenants."`
+	Get    tenantGet    `cmd:"" help:"Print a tenant's definition, tokens and rollout as JSON, which apply accepts."`
+	Usage  tenantUsage  `cmd:"" help:"Show a tenant's reads, loads, CPU time, egress and storage on all instances."`
+	Delete tenantDelete `cmd:"" help:"Delete a tenant with all its data, code, logs, tokens and secrets."`
+	Export tenantExport `cmd:"" help:"Write a backup of all tenants to standard output. Secrets stay encrypted under deploy.key."`
+	Import tenantImport `cmd:"" help:"Restore the tenants of a backup that do not exist."`
+}
+
+// oneTenant is the first argument of a command about a tenant.
+type oneTenant struct {
+	Tenant string `arg:"" help:"Name of the tenant."`
+	plane
+}
+
+func (t oneTenant) path(below ...string) string {
+	path := "tenants/" + url.PathEscape(t.Tenant)
+	for _, segment := range below {
+		path += "/" + url.PathEscape(segment)
+	}
+	return path
+}
+
+// tenantState has the parts of the API's responses that the commands use.
+type tenantState struct {
+	Version  uint64          `json:"version"`
+	Changed  bool            `json:"changed"`
+	Deleting bool            `json:"deleting"`
+	Dropped  []string        `json:"dropped"`
+	Warnings []problem.Fault `json:"warnings"`
+	Rollout  struct {
+		Complete  bool `json:"complete"`
+		Instances []struct {
+			ID      string `json:"id"`
+			Host    string `json:"host"`
+			Current bool   `json:"current"`
+		} `json:"instances"`
+	} `json:"rollout"`
+}
+
+// await reads the tenant until obstacle returns nil, and returns its last error after the timeout.
+func (t oneTenant) await(ctx context.Context, timeout time.Duration, obstacle func(tenantState, error) error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	last := errors.New("the service did not answer")
+	for {
+		var state tenantState
+		_, err := t.call(ctx, adminRequest{method: http.MethodGet, path: t.path()}, &state)
+		if ctx.Err() != nil {
+			return last
+		}
+		if last = obstacle(state, err); last == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(rolloutPoll):
+		}
+	}
+}
+
+func ifMatch(etag string) http.Header {
+	if etag == "" {
+		return nil
+	}
+	if etag != "*" { // a shell often removes the quotes
+		etag = `"` + strings.Trim(etag, `"`) + `"`
+	}
+	return http.Header{"If-Match": {etag}}
+}
+
+// openInput opens a file, or standard input for "-".
+func openInput(name string, s *streams) (io.ReadCloser, error) {
+	if name == "-" {
+		return io.NopCloser(s.in), nil
+	}
+	return os.Open(name)
+}
+
+type tenantApply struct {
+	oneTenant
+	File       string        `arg:"" help:"File with plan, namespaces and routes, or - for standard input."`
+	DryRun     bool          `help:"Check the definition without applying it."`
+	IfMatch    string        `placeholder:"ETAG" help:"Apply only if the tenant still has this etag, as printed by tenant get."`
+	DropStores []string      `placeholder:"NAME" help:"Confirm the deletion of these stores, which the definition no longer has."`
+	Wait       time.Duration `default:"1m" help:"How long to wait for all instances; 0 does not wait."`
+}
+
+// Run sends the definition and follows its rollout.
+func (a tenantApply) Run(ctx context.Context, s *streams) error {
+	text, state, err := a.put(ctx, s)
+	if err != nil {
+		return err
+	}
+	for _, warning := range state.Warnings {
+		warning.File = a.File
+		_, _ = fmt.Fprintln(s.err, "warning:", escapeControls(warning.String()))
+	}
+	outcome := fmt.Sprintf("applied as version %d", state.Version)
+	if !state.Changed {
+		outcome = "no changes"
+	} else if a.DryRun {
+		outcome = "valid; not applied because of --dry-run"
+	}
+	if len(state.Dropped) > 0 {
+		outcome += word(a.DryRun, "; would remove ", "; removed ") + strings.Join(state.Dropped, ", ")
+	}
+	if err := a.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome)); err != nil || a.DryRun || a.Wait == 0 {
+		return err
+	}
+	if err := a.await(ctx, a.Wait, rolloutObstacle); err != nil {
+		return fmt.Errorf("the definition is stored, but its rollout is incomplete: %w", err)
+	}
+	return nil
+}
+
+func (a tenantApply) put(ctx context.Context, s *streams) (text json.RawMessage, state tenantState, err error) {
+	body, err := openInput(a.File, s)
+	if err != nil {
+		return nil, state, err
+	}
+	defer func() { _ = body.Close() }()
+	query := url.Values{}
+	if a.DryRun {
+		query.Set("dry-run", "true")
+	}
+	if len(a.DropStores) > 0 {
+		query.Set("drop-stores", strings.Join(a.DropStores, ","))
+	}
+	text, err = a.call(ctx, adminRequest{method: http.MethodPut, path: a.path(), query: query, header: ifMatch(a.IfMatch), body: body}, &state)
+	switch p, ok := errors.AsType[*client.Problem](err); {
+	case ok && p.Code == "confirmation-required":
+		err = fmt.Errorf("%w; with this command, name them in --drop-stores", err)
+	case ok && p.Code == "invalid-definition":
+		for i := range p.Errors {
+			p.Errors[i].File = a.File
+		}
+		err = &exit{exitConfig, p}
+	}
+	return text, state, err
+}
+
+func rolloutObstacle(state tenantState, err error) error {
+	if err != nil || state.Rollout.Complete {
+		return err
+	}
+	var behind []string
+	for _, i := range state.Rollout.Instances {
+		if !i.Current {
+			behind = append(behind, i.Host+"/"+i.ID)
+		}
+	}
+	return fmt.Errorf("waiting for %s", cmp.Or(strings.Join(behind, ", "), "the list of instances"))
+}
+
+type tenantDelete struct {
+	oneTenant
+	IfMatch string        `placeholder:"ETAG" help:"Delete only if the tenant still has this etag, as printed by tenant get."`
+	Wait    time.Duration `default:"5m" help:"How long to wait until its data is removed; 0 does not wait."`
+}
+
+// Run deletes the tenant. The service finishes a deletion even if this command does not wait for it.
+func (d tenantDelete) Run(ctx context.Context, s *streams) error {
+	var state tenantState
+	if _, err := d.call(ctx, adminRequest{method: http.MethodDelete, path: d.path(), header: ifMatch(d.IfMatch)}, &state); err != nil {
+		return err
+	}
+	if state.Deleting && d.Wait > 0 {
+		if err := d.await(ctx, d.Wait, deletionObstacle); err != nil {
+			return fmt.Errorf("tenant %s is disabled, and the service continues to delete it: %w", d.Tenant, err)
+		}
+		state.Deleting = false
+	}
+	return d.show(s, map[string]bool{"deleting": state.Deleting}, "tenant "+d.Tenant+word(state.Deleting, ": being deleted", ": deleted"))
+}
+
+func deletionObstacle(state tenantState, err error) error {
+	switch {
+	case problemCode(err) == "tenant-not-found", err == nil && !state.Deleting: // or the name is in use again
+		return nil
+	case err != nil:
+		return err
+	}
+	return errors.New("some of its data is left")
+}
+
+type tenantExport struct{ plane }
+
+// Run copies the backup to standard output.
+func (e tenantExport) Run(ctx context.Context, s *streams) error {
+	return e.stream(ctx, adminRequest{method: http.MethodGet, path: "tenants:export"}, func(backup io.Reader) error {
+		if _, err := io.Copy(s.out, backup); err != nil {
+			return fmt.Errorf("the backup is incomplete: %w", err)
+		}
+		return nil
+	})
+}
+
+type tenantImport struct {
+	File string `arg:"" help:"File that tenant export wrote, or - for standard input."`
+	plane
+}
+
+// Run sends the backup.
+func (i tenantImport) Run(ctx context.Context, s *streams) error {
+	backup, err := openInput(i.File, s)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = backup.Close() }()
+	var done struct{ Imported, Skipped int }
+	text, err := i.call(ctx, adminRequest{method: http.MethodPost, path: "tenants:import", body: backup}, &done)
+	if err != nil {
+		return err
+	}
+	return i.show(s, text, fmt.Sprintf("%d imported, %d skipped", done.Imported, done.Skipped))
+}
