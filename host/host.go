@@ -35,6 +35,7 @@ import (
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
@@ -54,6 +55,8 @@ type Host struct {
 	deployments *deploy.Manager
 	logs        *tenantlog.Store
 	loaders     *loading.Opener
+	storage     *quota.Monitor
+	usage       *usage.Ledger
 	registry    *registry.Registry
 	purger      *purge.Purger
 	replication *replication.Consumers
@@ -113,8 +116,12 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
+	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
+	h.usage = usage.New(h.backend.Redis, h.storage, log)
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
+		Usage: h.usage, TenantOpened: h.backend.TenantOpened,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
+	h.storage.Quotas = h.registry.StorageQuotas
 	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs,
 		Dirs: func() []string {
 			return []string{deploy.Dir(h.registry.View().Config.Deploy), h.loaders.UploadCacheDir()}
@@ -166,14 +173,14 @@ func (h *Host) Run(ctx context.Context) error {
 
 func (h *Host) startBackgroundTasks() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
-	storage := quota.Monitor{Redis: h.backend.Redis, Quotas: h.registry.StorageQuotas, Log: h.log}
 	var tasks sync.WaitGroup
 	tasks.Go(func() { h.operator.Status(ctx) }) // readiness remembers that Redis was up, even if nobody asks
 	tasks.Go(func() { h.reloader.OnSignal(ctx, h.reloadOn) })
 	tasks.Go(func() { h.reloader.WatchFiles(ctx) })
 	tasks.Go(func() { h.roster.Run(ctx) })
 	tasks.Go(func() { h.logs.Run(ctx) })
-	tasks.Go(func() { storage.Run(ctx) })
+	tasks.Go(func() { h.storage.Run(ctx) })
+	tasks.Go(func() { h.usage.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })
 	tasks.Go(func() { child.BuryOrphans(ctx) })
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })
@@ -193,6 +200,7 @@ func (h *Host) Close() error {
 	h.replication.Close()
 	h.deployments.Close()
 	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()))
+	h.usage.Close()
 	h.loaders.Close()
 	h.backend.Close()
 	return err

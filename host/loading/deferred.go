@@ -27,10 +27,14 @@ func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Sourc
 	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns), neighbours: &neighbours{}}
 	d := &deferredLoader{opened: opened, open: func(ctx context.Context) (*Source, error) {
 		inner, err := o.OpenDeployed(ctx, ns, limits, nil)
-		if err == nil && inner.neighbours != nil {
+		if err != nil {
+			return nil, err
+		}
+		if inner.neighbours != nil {
 			inner.neighbours.among.Store(new(directory.Directory(sharedInputs{s.neighbours})))
 		}
-		return inner, err
+		inner.cpu.SetShare(cpuSettingsOf(ns).share)
+		return inner, nil
 	}}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	s.loader = d
@@ -194,8 +198,5 @@ func (d *deferredLoader) Close() error {
 	d.cancel()
 	d.mu.Unlock()
 	d.running.Wait()
-	if source := d.current(); source != nil {
-		return source.loader.Close()
-	}
-	return nil
+	return d.current().GiveWay(context.Background(), nil) // the outer source has waited for the calls
 }

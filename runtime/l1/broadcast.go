@@ -45,6 +45,13 @@ func (c *Client) PulseChannel() (channel string, node entry.NodeID) {
 // opened first. Package channel calls it; applications need not.
 func (c *Client) UsePulseChannel(use bool) { c.broadcaster.UsePulseChannel(use) }
 
+// StartFleetPulse publishes a pulse, in a cluster, on a channel that all clients can subscribe to,
+// until stop is called. Programs that use TransientNamespace need it; others do not.
+func (c *Client) StartFleetPulse(node entry.NodeID) (channel string, stop func(context.Context)) {
+	p := c.broadcaster.StartFleetPulse(node)
+	return p.Channel, p.Leave
+}
+
 func (c *Client) broadcastOptions() broadcast.Options {
 	return broadcast.Options{
 		KeyPrefix:       c.opts.KeyPrefix,

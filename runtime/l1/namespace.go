@@ -51,6 +51,14 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 	return n
 }
 
+// TransientNamespace is like Namespace, for one that each process opens only while it is used. It
+// avoids carrying the pulse, and is swept when it opens if it has missed a sweep after a failover.
+func (c *Client) TransientNamespace(name string, node entry.NodeID) *Namespace {
+	n := c.Namespace(name, node)
+	n.publisher.Transient, n.recent = true, c.recent.NewTransientLog(name)
+	return n
+}
+
 func (c *Client) entryPrefix(namespace string) string {
 	return c.opts.KeyPrefix + "{}" + namespace + ":"
 }

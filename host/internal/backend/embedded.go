@@ -3,6 +3,7 @@ package backend
 import (
 	"cmp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 type embeddedStore struct {
 	data, logs    *embedded.Server
 	tombstoneTTLs atomic.Pointer[map[string]time.Duration] // of versioned namespaces; replaced, never modified
+	// tenantTTLs has the same for tenants' namespaces. It keeps closed ones, whose entries can still be evicted.
+	tenantTTLs sync.Map
 }
 
 func openEmbedded(cfg *config.Config) (_ *embeddedStore, err error) {
@@ -53,7 +56,21 @@ func (s *embeddedStore) setTombstoneTTLs(cfg *config.Config) {
 func (s *embeddedStore) tombstoneTTL(redisKey string) time.Duration {
 	_, rest, _ := strings.Cut(redisKey, "{}")
 	name, _, _ := strings.Cut(rest, ":")
+	if ttl, ok := s.tenantTTLs.Load(name); ok {
+		return ttl.(time.Duration)
+	}
 	return (*s.tombstoneTTLs.Load())[name]
+}
+
+// TenantOpened tells the embedded store, if there is one, the settings of a tenant's namespace.
+func (b *Backend) TenantOpened(ns config.Namespace) {
+	switch {
+	case b.embedded == nil:
+	case ns.Policy.Type.Versioned():
+		b.embedded.tenantTTLs.Store(ns.Name, ns.Policy.WithDefaults().TombstoneTTL)
+	default:
+		b.embedded.tenantTTLs.Delete(ns.Name)
+	}
 }
 
 func (s *embeddedStore) close() {

@@ -37,6 +37,9 @@ type Rule struct {
 	Table     rowkey.Table
 	Template  keytemplate.Template
 	Tag       bool // the template builds a tag instead of a key
+	// OfTenant marks a rule that the operator did not write. If it cannot work, that stops its
+	// namespace's watermark, but does not count as a problem or as lag of the database.
+	OfTenant bool
 }
 
 // Cache is a namespace that rules invalidate.

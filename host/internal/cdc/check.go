@@ -133,6 +133,9 @@ func matchesConsumer(standbyNames string) bool {
 
 func (c *catalog) ruleProblems(s Source, rule *Rule) (problems []Problem) {
 	add := func(severity Severity, fix []string, format string, args ...any) {
+		if rule.OfTenant {
+			severity, format, args = Warning, "namespace %s: "+format, append([]any{rule.Namespace}, args...)
+		}
 		problems = append(problems, Problem{severity, rule, fmt.Sprintf(format, args...), strings.Join(fix, " ")})
 	}
 	t, columns := c.tables[rule.Table], rule.Template.Columns

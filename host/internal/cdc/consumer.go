@@ -74,8 +74,9 @@ type Consumer struct {
 	settle  func()
 
 	started    time.Time
-	clock      walClock                    // used by the watch loop
-	watermarks map[string]*cache.Watermark // by namespace
+	clock      walClock                        // used by the watch loop
+	watermarks map[string]*cache.Watermark     // by namespace
+	excused    atomic.Pointer[map[string]bool] // the tenants' namespaces whose tables are not published
 
 	keys, tags, sweeps atomic.Uint64
 	status             atomic.Pointer[Status] // without the lag and the counters

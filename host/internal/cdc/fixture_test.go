@@ -84,7 +84,7 @@ func (f *fixture) setRules(rules ...string) {
 		f.check(err)
 		template, err := keytemplate.Parse(parts[3])
 		f.check(err)
-		f.source.Rules = append(f.source.Rules, Rule{parts[0], table, template, parts[2] == "tag"})
+		f.source.Rules = append(f.source.Rules, Rule{Namespace: parts[0], Table: table, Template: template, Tag: parts[2] == "tag"})
 	}
 }
 

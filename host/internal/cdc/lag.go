@@ -67,12 +67,13 @@ func (w *watcher) advanceWatermarks(last checkpoint) {
 	if !ok {
 		return
 	}
-	missed := map[string]bool{}
+	missed, excused := map[string]bool{}, map[string]bool{}
 	for _, rule := range w.source.Rules {
 		if !w.catalog.publication.AllActions || !w.catalog.tables[rule.Table].Published {
-			missed[rule.Namespace] = true
+			missed[rule.Namespace], excused[rule.Namespace] = true, rule.OfTenant
 		}
 	}
+	w.excused.Store(&excused)
 	for namespace, mark := range w.watermarks {
 		if last.Rules[namespace] == w.rules[namespace] && !missed[namespace] {
 			mark.Advance(at)
@@ -96,7 +97,11 @@ func (w *watcher) flushIdleWAL(ctx context.Context, current slot) error {
 
 // lag returns the highest lag of the namespaces. An unknown one counts from the Consumer's start.
 func (c *Consumer) lag() (highest time.Duration, unknown bool) {
-	for _, mark := range c.watermarks {
+	excused := c.excused.Load()
+	for namespace, mark := range c.watermarks {
+		if excused != nil && (*excused)[namespace] {
+			continue
+		}
 		lag, known := mark.Lag()
 		if !known {
 			lag, unknown = time.Since(c.started), true

@@ -125,8 +125,8 @@ func (f *Follower) Start() {
 	var ctx context.Context
 	ctx, f.cancel = context.WithCancel(f.m.ctx)
 	f.m.add(f)
-	f.m.tasks.Go(func() { f.syncLoop(ctx) })
-	f.m.tasks.Go(func() { f.activationLoop(urgently(ctx)) })
+	f.m.start(func() { f.syncLoop(ctx) })
+	f.m.start(func() { f.activationLoop(urgently(ctx)) })
 }
 
 // Stop ends following and withdraws this instance's report. It does not wait; Manager.Close does.

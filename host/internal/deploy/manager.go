@@ -61,18 +61,19 @@ type Manager struct {
 	pauses    pauseDetector
 	counters  counters
 
-	ctx     context.Context
-	cancel  context.CancelFunc
-	polling sync.Once
-	pollDue signal
-	tasks   sync.WaitGroup
+	ctx        context.Context
+	cancel     context.CancelFunc
+	polling    sync.Once
+	pollDue    signal
+	restoreDue signal // Redis may have lost records
+	tasks      sync.WaitGroup
 }
 
 // NewManager returns a manager that sends no commands until a follower is used.
 func NewManager(redis Redis, log *slog.Logger) *Manager {
 	host, _ := os.Hostname() // only a label
 	m := &Manager{redis: throttle(redis), log: log, id: strings.ToLower(rand.Text()[:10]), host: host,
-		followers: map[string]*Follower{}, counters: newCounters(), pollDue: make(signal, 1)}
+		followers: map[string]*Follower{}, counters: newCounters(), pollDue: make(signal, 1), restoreDue: make(signal, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.pauses.start = time.Now()
 	return m
@@ -88,11 +89,24 @@ func (m *Manager) add(f *Follower) {
 	m.mu.Lock()
 	m.followers[f.name] = f
 	m.mu.Unlock()
+	m.startPolling()
+}
+
+func (m *Manager) startPolling() {
 	m.polling.Do(func() {
 		m.pauses.reset()
-		m.tasks.Go(func() { m.every(pollInterval, m.pollDue, m.poller()) })
-		m.tasks.Go(func() { m.every(pauseTick, nil, func() { m.detectPause() }) })
+		m.start(func() { m.every(pollInterval, m.pollDue, m.poller()) })
+		m.start(func() { m.every(pauseTick, nil, func() { m.detectPause() }) })
 	})
+}
+
+// start runs a task that Close waits for, unless Close has begun.
+func (m *Manager) start(task func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ctx.Err() == nil {
+		m.tasks.Go(task)
+	}
 }
 
 func (m *Manager) remove(f *Follower) {
@@ -101,10 +115,12 @@ func (m *Manager) remove(f *Follower) {
 	delete(m.followers, f.name)
 }
 
-// Close stops all followers and waits until they have withdrawn their reports. No follower may be
-// started afterwards.
+// Close stops all followers and waits until they have withdrawn their reports. A follower that is
+// started afterwards does nothing.
 func (m *Manager) Close() {
+	m.mu.Lock()
 	m.cancel()
+	m.mu.Unlock()
 	m.tasks.Wait()
 }
 
@@ -123,20 +139,26 @@ func (m *Manager) every(interval time.Duration, due signal, task func()) {
 	}
 }
 
-// poller returns a task that syncs the namespace that has changed. It syncs all of them if it may
+// poller returns a task that syncs the namespaces that have changed. It syncs all of them if it may
 // have missed a change, or if Redis has lost its data.
 func (m *Manager) poller() func() {
 	var last change
 	return func() {
 		current, err := lastChange(urgently(m.ctx), m.redis)
 		m.detectPause() // first, because a pause can be the cause of err
-		switch wasOffline := m.pauses.offline.Swap(err != nil); {
-		case err != nil:
+		wasOffline := m.pauses.offline.Swap(err != nil)
+		if err != nil {
 			return
-		case wasOffline || current != last && (current.previous != last.id || last.id == ""):
+		}
+		changed, complete := changedBetween(urgently(m.ctx), m.redis, last, current)
+		if !complete {
+			m.restoreDue.notify()
+		}
+		if wasOffline || !complete {
 			m.syncAll()
-		case current != last:
-			if f, err := m.follower(current.namespace); err == nil {
+		}
+		for _, namespace := range changed {
+			if f, err := m.follower(namespace); err == nil {
 				f.syncDue.notify()
 			}
 		}

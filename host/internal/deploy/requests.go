@@ -155,7 +155,7 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 		return Deployment{}, err
 	}
 	f.activationDue.notify()
-	f.m.pollDue.notify() // a poll that finds two changes has to sync every namespace
+	f.m.pollDue.notify() // which keeps the next poll from having to look up several changes
 	ctx, cancel := context.WithTimeout(ctx, maxActivationWait)
 	defer cancel()
 	f.await(ctx, func(s state) bool { return !f.behind(s) || s.failed() })

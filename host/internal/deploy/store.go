@@ -2,10 +2,8 @@ package deploy
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/config/files"
@@ -18,10 +16,6 @@ type Redis interface {
 }
 
 const (
-	// changedKey names the record that changed last, as "v1 ID NAMESPACE PREVIOUS-ID" with random IDs.
-	// Instances poll this one key often, and each record only once per heartbeat.
-	changedKey = "!deploy-changed"
-
 	// uploadTTL removes an artifact whose deployment was never recorded.
 	uploadTTL = 10 * time.Minute
 	// chunkBytes keeps a download from delaying other commands on the shared connection.
@@ -37,11 +31,6 @@ var (
 if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return {} end
 redis.call('SET', KEYS[1], ARGV[2])
 return {'stored'}`)
-
-	announceScript = l1.NewRecordScript("deploy-announce", `
-local previous = string.match(redis.call('GET', KEYS[1]) or '', '^v1 (%w+)') or 'none'
-redis.call('SET', KEYS[1], 'v1 ' .. ARGV[1] .. ' ' .. ARGV[2] .. ' ' .. previous)
-return {}`)
 
 	// An artifact that is already in the history must not get a TTL.
 	uploadScript = l1.NewRecordScript("deploy-upload", `
@@ -79,24 +68,13 @@ func get(ctx context.Context, redis Redis, key string) (string, error) {
 	return reply[0], nil
 }
 
-// change is the value of changedKey. It is zero if the key is missing.
-type change struct{ id, namespace, previous string }
-
-func lastChange(ctx context.Context, redis Redis) (change, error) {
-	text, err := get(ctx, redis, changedKey)
-	if fields := strings.Fields(text); len(fields) == 4 {
-		return change{fields[1], fields[2], fields[3]}, nil
-	}
-	return change{id: text}, err
-}
-
 // swapRecord replaces the record if it is still old, and then notifies the other instances.
 func (s store) swapRecord(ctx context.Context, old, next string) (bool, error) {
 	reply, err := s.redis.Eval(ctx, swapScript, s.recordKey(), old, next)
 	if err != nil || len(reply) == 0 {
 		return false, err
 	}
-	_, _ = s.redis.Eval(ctx, announceScript, changedKey, rand.Text(), s.namespace) // otherwise they notice at their next heartbeat
+	announce(ctx, s.redis, s.namespace)
 	return true, nil
 }
 

@@ -39,11 +39,12 @@ var (
 // Monitor keeps the estimates of an instance's quotas current. Without quotas it sends no commands.
 type Monitor struct {
 	Redis Redis
-	// Quotas returns those of the current configuration.
+	// Quotas returns those of the open namespaces.
 	Quotas func() []*Quota
 	Log    *slog.Logger
 
 	failures notice.Notice
+	requests scanRequests
 }
 
 // Run reports usage and takes part in scans until ctx ends.
@@ -61,7 +62,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	})
 	for sleep(ctx, tick) {
 		quotas := m.Quotas()
-		if !slices.ContainsFunc(quotas, (*Quota).scanDue) {
+		if !m.requests.pending() && !slices.ContainsFunc(quotas, (*Quota).scanDue) {
 			continue
 		}
 		if err := m.scan(ctx, quotas); err != nil && ctx.Err() == nil && !l1.Away(err) && m.failures.Due() {
@@ -93,6 +94,8 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) error {
 	if held, err := m.lease(ctx, id, leaseTTL); !held {
 		return err
 	}
+	quotas, finish := m.withRequested(quotas)
+	defer finish()
 	began := time.Now()
 	renewing, stop := context.WithCancel(ctx)
 	var renewer sync.WaitGroup

@@ -52,6 +52,9 @@ type Quota struct {
 	// CleanUp frees the space of those keys that can never be served again, and returns their number.
 	// It must be set before a Monitor sees the Quota. If it is nil, nothing is freed.
 	CleanUp func(ctx context.Context, keys []string) (int, error)
+	// ReadFirst makes the first write wait for the estimate. A namespace that is closed and opened
+	// again would otherwise get a free write each time. It must be set before the first use.
+	ReadFirst bool
 
 	maxBytes int64
 	*meter
@@ -107,11 +110,27 @@ func (q *Quota) tryReserve(bytes int64) (decided bool, err error) {
 		q.refused, q.refusedAt = q.refused+1, time.Now()
 		return true, &ExceededError{MaxBytes: q.maxBytes, UsedBytes: used, NeededBytes: bytes}
 	}
+	if q.ReadFirst && q.syncedAt.IsZero() && time.Since(q.failedAt) >= retryDelay {
+		return false, nil
+	}
 	if q.unreported > q.maxBytes/steps && time.Since(q.failedAt) >= retryDelay {
 		return false, nil
 	}
 	q.unreported += bytes
 	return true, nil
+}
+
+// Flush reports the bytes that were admitted since the last report. q may be nil.
+func (q *Quota) Flush(ctx context.Context) {
+	if q == nil {
+		return
+	}
+	q.mu.Lock()
+	due := q.unreported > 0
+	q.mu.Unlock()
+	if due {
+		q.report(ctx)
+	}
 }
 
 // Figures returns the current use of the quota, or nil if q is nil.

@@ -79,6 +79,24 @@ func (r *Registry) CheckTenant(ctx context.Context, name string, t *Tenant) erro
 	return r.opts.Loaders.CheckAll(ctx, namespaces, cfg.Deploy)
 }
 
+// tenantDefinitions implements deploy.Definitions.
+type tenantDefinitions struct{ registry *Registry }
+
+func (d tenantDefinitions) Config() *config.Config { return d.registry.View().Config }
+
+func (d tenantDefinitions) Namespace(ctx context.Context, storageName string) (config.Namespace, bool) {
+	name := nsname.Parse(storageName)
+	if name.ID == "" {
+		return config.Namespace{}, false
+	}
+	t, err := d.registry.opts.Catalog.Tenant(ctx, d.Config(), name.Tenant)
+	if err != nil || t.ID != name.ID {
+		return config.Namespace{}, false
+	}
+	ns, ok := t.definitions(name.Tenant)[name.Local]
+	return ns, ok
+}
+
 // ReplicatedNamespaces returns the tenants' namespaces that have invalidate-on rules, open or not,
 // under their storage names. It skips a broken tenant, whose namespaces serve nothing.
 func (r *Registry) ReplicatedNamespaces(ctx context.Context) (namespaces []config.Namespace) {

@@ -23,6 +23,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/drain"
+	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/loading"
@@ -79,6 +80,9 @@ func (r *Registry) Apply(ctx context.Context, cfg *config.Config) error {
 	}
 	for t := range r.tenants.all() {
 		t.outdate() // its plan may have changed
+	}
+	if c.view.Generation == 1 && r.opts.Catalog != nil {
+		r.startTenants(ctx)
 	}
 	return nil
 }
@@ -335,6 +339,7 @@ func (c *change) add(first *Version) {
 	r.removed.copyBacklogs(first)
 	e.current.Store(first)
 	e.account = r.opts.Metrics.Watch(e.name, e.figures)
+	e.meter = r.opts.Usage.Meter(e.id, func() figures.Figures { return r.opts.Metrics.Figures(e.name) })
 	r.entries.Store(e.name, e)
 }
 
@@ -414,6 +419,8 @@ func (e *entry) Close(ctx context.Context) (err error) {
 		}
 	}
 	err = errors.Join(err, last.source.GiveWay(ctx, nil))
+	last.storage.Flush(ctx)
+	e.meter.Close() // while the metrics still have the counts of the loaders
 	e.account.Close()
 	close(e.closed)
 	r.background.Go(func() {

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
 	wire "github.com/cocache/cocache/runtime/entry"
@@ -52,7 +53,9 @@ type entry struct {
 	storage   *quota.Quota  // nil without storage.max-bytes
 	leases    *cache.Remote // nil unless it is a cache
 
-	account *metrics.Account // set before the entry is visible
+	// Set before the entry is visible.
+	account *metrics.Account
+	meter   *usage.Meter // nil unless it is a tenant's
 
 	used      atomic.Bool // since the last check for idle namespaces
 	idleSince time.Time   // belongs to the tenant's goroutine
@@ -68,7 +71,11 @@ func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
 	e.inflight = tenant.NewInflight(e.counters.InflightLimited)
 	if ns.Join == nil {
 		e.node = wire.NewNodeID()
-		e.l1 = r.opts.Redis.Namespace(ns.Name, e.node)
+		if r.onDemand {
+			e.l1 = r.opts.Redis.TransientNamespace(ns.Name, e.node)
+		} else {
+			e.l1 = r.opts.Redis.Namespace(ns.Name, e.node)
+		}
 	}
 	return e
 }
@@ -128,6 +135,7 @@ func (e *entry) setQuotas(ns config.Namespace) {
 		return
 	}
 	e.storage = quota.New(e.registry.opts.Redis, e.name, ns.Storage.MaxBytes, e.storage)
+	e.storage.ReadFirst = e.registry.onDemand
 }
 
 // figures returns the namespace's statistics. Its loaders have accounts of their own.

@@ -34,6 +34,7 @@ import (
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/telemetry/tracing"
 	"github.com/cocache/cocache/runtime/cache"
@@ -47,10 +48,13 @@ type Options struct {
 	Loaders     *loading.Opener
 	Deployments *deploy.Manager
 	Watermarks  *cdc.Watermarks
-	Catalog     Catalog // nil without tenants
+	Catalog     Catalog       // nil without tenants
+	Usage       *usage.Ledger // may be nil
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger
+	// TenantOpened is told of each version of a tenant's namespace before it serves. It may be nil.
+	TenantOpened func(config.Namespace)
 }
 
 // Registry holds the open namespaces. It is safe for concurrent use.

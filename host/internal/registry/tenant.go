@@ -60,7 +60,7 @@ func (r *Registry) newOpenTenant(name string) *openTenant {
 	name = strings.Clone(name) // it may be part of a large request
 	t := &openTenant{name: name, service: r, registry: New(r.deadline, r.View().Config, r.opts), idleTimeout: defaultIdleTimeout,
 		tasks: make(chan func(context.Context)), changed: make(chan struct{}, 1), done: make(chan struct{})}
-	t.registry.onDemand = true
+	t.registry.onDemand, t.registry.opts.Catalog = true, nil
 	// An entry in Redis may depend on a namespace that is no longer an input, and so is not kept open.
 	t.registry.group.RequireOpenInputs()
 	t.revision.Store(1)
@@ -175,6 +175,10 @@ func (t *openTenant) update(ctx context.Context) {
 
 func (t *openTenant) readDefinition(ctx context.Context) {
 	definition, err := t.service.opts.Catalog.Tenant(ctx, t.service.View().Config, t.name)
+	if t.id != "" && (errors.Is(err, ErrNoTenant) || err == nil && definition.ID != t.id) {
+		t.service.opts.Usage.Forget(t.name, t.id)
+		t.id = ""
+	}
 	if err != nil {
 		if !errors.Is(err, ErrNoTenant) && (t.err == nil || t.err.Error() != err.Error()) {
 			t.service.opts.Log.Warn("cannot use a tenant's definition", "tenant", t.name, "error", err)
@@ -223,6 +227,11 @@ func (t *openTenant) keepOpen(ctx context.Context, names []string) error {
 	}
 	cfg := withoutNamespaces(t.service.View().Config)
 	cfg.Namespaces = slices.Collect(maps.Values(wanted))
+	if opened := t.service.opts.TenantOpened; opened != nil {
+		for _, ns := range cfg.Namespaces {
+			opened(ns)
+		}
+	}
 	if err := t.registry.Apply(ctx, cfg); err != nil {
 		return err
 	}

@@ -24,6 +24,8 @@ type openTenants struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	errs    []error // guarded by mu; of the shutdown
+
+	leavePulse func() // guarded by Registry.changeLock; nil without a catalog
 }
 
 func (o *openTenants) find(name string) *openTenant {
@@ -44,9 +46,17 @@ func (o *openTenants) stop() (wait func() error) {
 	defer o.mu.Unlock()
 	o.cancel()
 	return func() error {
-		o.running.Wait()
+		if o.running.Wait(); o.leavePulse != nil {
+			o.leavePulse()
+		}
 		return errors.Join(o.errs...)
 	}
+}
+
+// startTenants starts what an instance needs for all tenants together. The caller holds changeLock.
+func (r *Registry) startTenants(ctx context.Context) {
+	r.tenants.leavePulse = r.joinFleetPulse(ctx)
+	r.opts.Deployments.RestoreClosed(tenantDefinitions{r})
 }
 
 // useTenant returns a tenant, and starts its goroutine if it was idle. The tenant is registered

@@ -46,7 +46,10 @@ type Version struct {
 }
 
 // Release ends the use of an acquired version.
-func (v *Version) Release() { v.requests.Leave() }
+func (v *Version) Release() {
+	v.entry.meter.Touch()
+	v.requests.Leave()
+}
 
 // Config returns the namespace's settings, with the deployed code if there is any.
 func (v *Version) Config() config.Namespace { return v.config }

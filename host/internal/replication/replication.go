@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"reflect"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,21 +33,33 @@ const (
 	// maxHealthyLag is the lag beyond which an instance reports that it is degraded, unless
 	// max-lag is lower.
 	maxHealthyLag = 30 * time.Second
+	// refreshRest is the shortest pause between two changes of the tenants' rules. Each restarts a consumer.
+	refreshRest = time.Second
 )
 
-// Consumers are safe for concurrent use, except that calls of Apply and Close must not overlap.
+// Consumers are safe for concurrent use.
 type Consumers struct {
 	registry   *registry.Registry
 	redis      *l1.Client
 	watermarks *cdc.Watermarks
 	log        *slog.Logger
 
-	replicas atomic.Pointer[[]replica] // replaced by Apply, never modified
+	replicas atomic.Pointer[[]replica] // replaced under changing, never modified
+
+	changing   sync.Mutex
+	cfg        *config.Config // guarded by changing; nil before the first Apply
+	refreshDue chan struct{}
+	ctx        context.Context // ends with Close
+	cancel     context.CancelFunc
+	refresher  sync.WaitGroup
 }
 
 // New returns a set without consumers.
 func New(namespaces *registry.Registry, redis *l1.Client, watermarks *cdc.Watermarks, log *slog.Logger) *Consumers {
-	return &Consumers{registry: namespaces, redis: redis, watermarks: watermarks, log: log}
+	c := &Consumers{registry: namespaces, redis: redis, watermarks: watermarks, log: log, refreshDue: make(chan struct{}, 1)}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.refresher.Go(c.followTenants)
+	return c
 }
 
 // replica consumes the changes of one database.
@@ -67,7 +80,8 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 			// Package config has checked the syntax of both.
 			table, _ := rowkey.ParseTable(rule.Table)
 			template, _ := keytemplate.Parse(cmp.Or(rule.Key, rule.Tag))
-			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Tag: rule.Tag != ""})
+			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Tag: rule.Tag != "",
+				OfTenant: nsname.Parse(ns.Name).Tenant != ""})
 			positions = append(positions, rule.At)
 		}
 	}
@@ -84,6 +98,45 @@ func (c *Consumers) running() []replica {
 // Apply runs a consumer for each replicated database of the active configuration. It keeps
 // those whose settings and rules are unchanged. The registry must already serve cfg.
 func (c *Consumers) Apply(cfg *config.Config) {
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	c.cfg = cfg
+	c.applyLocked()
+}
+
+// Refresh reports that a tenant's invalidate-on rules may have changed. It does not wait.
+func (c *Consumers) Refresh() {
+	select {
+	case c.refreshDue <- struct{}{}:
+	default:
+	}
+}
+
+func (c *Consumers) followTenants() {
+	for {
+		select {
+		case <-c.ctx.Done():
+			return
+		case <-c.refreshDue:
+		}
+		c.changing.Lock()
+		c.applyLocked()
+		c.changing.Unlock()
+		select {
+		case <-c.ctx.Done():
+		case <-time.After(refreshRest):
+		}
+	}
+}
+
+func (c *Consumers) applyLocked() {
+	if c.cfg == nil || c.ctx.Err() != nil {
+		return
+	}
+	cfg := new(*c.cfg)
+	if slices.ContainsFunc(cfg.Databases, func(d config.Database) bool { return d.Replication.Slot != "" }) {
+		cfg.Namespaces = slices.Concat(cfg.Namespaces, c.registry.ReplicatedNamespaces(c.ctx))
+	}
 	var sources []cdc.Source
 	maxLags := map[string]time.Duration{}
 	for _, d := range cfg.Databases {
@@ -116,15 +169,16 @@ func (c *Consumers) Apply(cfg *config.Config) {
 
 var _, _ cdc.Cache = (*cache.Cache)(nil), (*cache.Versioned)(nil)
 
-// withCache implements cdc.Caches.
+// withCache implements cdc.Caches. It opens a closed namespace, but not its loader.
 func (c *Consumers) withCache(name string, use func(cdc.Cache) error) error {
-	if v, refused := c.registry.View().AcquireVersion(context.Background(), nsname.Parse(name)); refused == nil {
+	if v, refused := c.registry.View().AcquireVersion(c.ctx, nsname.Parse(name)); refused == nil {
 		defer v.Release()
 		if target, ok := v.Space.(cdc.Cache); ok {
 			return use(target)
 		}
 	}
-	return errors.New("a reload has removed the namespace")
+	c.Refresh() // the rules are outdated
+	return errors.New("the namespace was removed, or cannot be opened")
 }
 
 // AwaitStart waits briefly until every consumer has begun to stream, stands by or has failed.
@@ -141,6 +195,10 @@ func (c *Consumers) AwaitStart(ctx context.Context) {
 
 // Close stops the consumers and waits for them.
 func (c *Consumers) Close() {
+	c.cancel()
+	c.refresher.Wait()
+	c.changing.Lock()
+	defer c.changing.Unlock()
 	for _, r := range c.running() {
 		r.Close()
 	}

@@ -42,7 +42,7 @@ type Broadcaster struct {
 	rejected       bool // Redis rejected the last heartbeat; used only by announceAll
 
 	mu         sync.Mutex
-	joined     []*Publisher            // guarded by mu; in the order of joining
+	joined     []*Publisher            // guarded by mu; in the order of joining, transient ones last
 	pulses     map[string]*audit.Pulse // guarded by mu; by server
 	private    *Publisher              // guarded by mu; publishes only the pulse
 	usePrivate bool                    // guarded by mu

@@ -13,7 +13,11 @@ import (
 func (b *Broadcaster) add(p *Publisher) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.joined = append(b.joined, p)
+	at := len(b.joined)
+	for !p.Transient && at > 0 && b.joined[at-1].Transient {
+		at--
+	}
+	b.joined = slices.Insert(b.joined, at, p)
 }
 
 func (b *Broadcaster) remove(p *Publisher) (found bool) {
@@ -70,7 +74,12 @@ func (b *Broadcaster) announceAll(ctx context.Context) {
 		number, a, moved, fits := p.Sender.Announcement(now)
 		server := b.serverOf(p.Channel)
 		steady := !hasSteady[server]
-		hasSteady[server] = true
+		if p.fleet {
+			conn := b.client.Conn()
+			steady = conn != nil && conn.Cluster
+		} else {
+			hasSteady[server] = true
+		}
 		if !moved && !steady && !p.wasSteady {
 			p.Sender.Announced(number, now)
 			continue

@@ -17,15 +17,28 @@ type Publisher struct {
 	Channel string
 	Node    entry.NodeID
 	Sender  *audit.Sender // numbers the frames
+	// Transient means that other instances may not subscribe to the channel, so that it carries
+	// the pulse only if no other can. It must be set before Join.
+	Transient bool
 
 	owner     *Broadcaster
 	bulk      transport.BulkLimiter
+	fleet     bool // see StartFleetPulse
 	wasSteady bool // in its last announcement; used only by the heartbeat
 }
 
 // NewPublisher returns a publisher whose writes are limited by bulk.
 func (b *Broadcaster) NewPublisher(namespace string, node entry.NodeID, bulk transport.BulkLimiter) *Publisher {
 	return &Publisher{Channel: b.opts.KeyPrefix + "inv:" + namespace, Node: node, Sender: audit.NewSender(time.Now()), owner: b, bulk: bulk}
+}
+
+// StartFleetPulse returns a publisher that, in a cluster, sends an additional pulse on a channel that
+// all instances share. Earlier releases do not know that channel, so it does not replace the other pulse.
+func (b *Broadcaster) StartFleetPulse(node entry.NodeID) *Publisher {
+	p := b.NewPublisher("!pulse", node, transport.BulkLimiter{})
+	p.fleet = true
+	b.add(p)
+	return p
 }
 
 // Join publishes a frame without keys to test the permission to publish. Unless Redis rejects it,
