@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/internal/sqlloader"
 	"github.com/cocache/cocache/loaders/capability"
@@ -35,6 +36,7 @@ const (
 	JS      Engine = "js"
 	Process Engine = "process"
 	SQL     Engine = "sql"
+	HTTP    Engine = "http"
 )
 
 // Spec is a loader to open.
@@ -74,7 +76,8 @@ type Spec struct {
 	// again then; nil: it is not opened.
 	Late func(error)
 
-	SQL *sqlloader.Spec // of the engine SQL, whose database must be in Databases
+	SQL  *sqlloader.Spec    // of the engine SQL, whose database must be in Databases
+	HTTP *httploader.Config // of the built-in http loader
 
 	Settings   map[string]string
 	Secrets    map[string]capability.FetchSecret // for its requests
@@ -124,6 +127,9 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
+	}
+	if s.Engine == HTTP {
+		return openHTTP(s, fetch)
 	}
 	databases, err := postgres.Open(s.Namespace, s.Databases, s.Log.With("namespace", s.Namespace))
 	if err != nil {

@@ -173,6 +173,12 @@ metrics:                                     # Prometheus metrics
   #   key: "{id}"
   ## lets pages of other origins use the route (default: cocache adds no CORS headers)
   #   cors: ""
+  ## what the http loader does with Authorization and Cookie: pass them to the origin (default), strip them, or key the cache by them
+  #   credentials: key
+  #   credential-headers: X-Api-Key          # other request headers that identify a user
+  #   pass-host: true                        # send the client's Host header to the origin, and start the key with it
+  ## let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin
+  #   client-reload: true
 
 ## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control
 # defaults:
@@ -220,6 +226,15 @@ namespaces:                                  # namespaces by name; required unle
         # tags: ["org:{org_id}"]
         ## a SELECT statement for batch reads, in which $1 is an array of keys
         # batch-query: "select * from users where id = any($1)"
+      ## a shared HTTP cache in front of one origin; its keys are paths with their queries
+      # http:
+        # origin: "http://127.0.0.1:3000"    # the server to cache, as scheme://host[:port]
+        ## lifetime of responses that state none (default: the namespace's ttl if it sets one); or forever or off
+        # default-ttl: off
+        ## how long requests go straight to the origin after a response that cannot be shared
+        # pass-ttl: 10s
+        ## how long an expired response stays in Redis for a conditional request; or off
+        # keep: 10m
       ## let tokens with the deploy scope replace the code, which becomes optional here
       deployable: false
       # settings:                            # string settings passed to the loader

@@ -228,6 +228,7 @@ const (
 	JS      Engine = "js"
 	Process Engine = "process"
 	SQL     Engine = "sql"
+	HTTP    Engine = "http"
 )
 
 // Loader is a namespace's source.
@@ -261,6 +262,11 @@ type Loader struct {
 	FetchTLS        capability.FetchTLS // with absolute paths
 	FetchProxy      capability.FetchProxy
 	Limits          LoaderLimits
+
+	HTTP *engines.HTTP // nil unless Engine is HTTP
+	// OriginGranted lets the origin of an http loader have a private address without AllowNetworks.
+	// It is set for the operator's files only.
+	OriginGranted bool
 
 	// Deployable lets tenants replace the code. Engine is empty while there is none.
 	Deployable bool

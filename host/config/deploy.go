@@ -149,7 +149,7 @@ func withOptionalCode(fields field.Section) field.Section {
 
 // initialCode reads the code that a deployable loader runs until its first deployment, if any.
 func (r *reader) initialCode(n *document.Node, namespace string, l *Loader) {
-	r.without("cannot be combined with deployable: true, because only JavaScript and Wasm can be deployed", n.Get("process"), n.Get("sql"))
+	r.without("cannot be combined with deployable: true, because only JavaScript and Wasm can be deployed", n.Get("process"), n.Get("sql"), n.Get("http"))
 	if l.source.JS.Isolation == "trusted" {
 		r.Fail(n.Get("js", "isolation"), "must be process or shared in a deployable namespace, because a trusted script can take down the service")
 	}

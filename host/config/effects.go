@@ -26,7 +26,9 @@ var idle = []struct {
 	{"compress.min-bytes",
 		func(ns *Namespace) bool { return ns.Policy.Compress.Kind == policy.NoCompression }, "compress.kind is off"},
 	{"loader.allow.networks loader.limits.max-http-requests loader.limits.max-http-bytes",
-		func(ns *Namespace) bool { return ns.Loader != nil && len(ns.Loader.AllowHTTP) == 0 }, "loader.allow.http is empty"},
+		func(ns *Namespace) bool {
+			return ns.Loader != nil && len(ns.Loader.AllowHTTP) == 0 && ns.Loader.Engine != HTTP
+		}, "loader.allow.http is empty"},
 	{"loader.wasm.entry",
 		func(ns *Namespace) bool {
 			return ns.Loader != nil && (ns.Loader.ABI == "cocache" || ns.Loader.ABI == "wasi")

@@ -38,6 +38,8 @@ func (r *reader) loaderSource(n *document.Node, name string, l *Loader) {
 		r.scriptLimits(n, l)
 	case SQL:
 		r.sqlLoader(n, l)
+	case HTTP:
+		r.httpLoader(n, l)
 	case Process:
 		r.program(n.Get("process"), l, s)
 		r.programLimits(n, l)

@@ -15,6 +15,9 @@ func (r *reader) settle(n *document.Node, ns *Namespace) {
 	if l := ns.Loader; l != nil && ns.Policy.Loads.MaxConcurrent == 0 {
 		ns.Policy.Loads.MaxConcurrent = l.maxCalls() // more would wait for an instance, under a lease
 	}
+	if ns.Loader != nil && ns.Loader.Engine == HTTP {
+		r.settleHTTP(n, ns)
+	}
 	ns.Policy = ns.Policy.WithDefaults()
 	for _, f := range ns.Policy.Validate() {
 		r.relation(n, f.Path, f.Message)
@@ -53,7 +56,7 @@ func (r *reader) loaderWarnings(n *document.Node, l *Loader, p policy.Policy) {
 		r.relate(r.Warnings, n, "lease-ttl", policy.Text(p.LeaseTTL)+" is shorter than loader.limits.timeout ("+
 			policy.Text(l.Limits.Timeout)+"), so a load that outlasts its lease is not cached; increase lease-ttl")
 	}
-	if p.Loads.MaxConcurrent > l.maxCalls() {
+	if p.Loads.MaxConcurrent > l.maxCalls() && l.Engine != HTTP {
 		r.relate(r.Warnings, n, "loads.max-concurrent", fmt.Sprintf("%d exceeds loader.limits.max-instances (%d), so the extra "+
 			"loads wait for up to loads.timeout instead of loads.queue-wait", p.Loads.MaxConcurrent, l.maxCalls()))
 	}

@@ -43,7 +43,7 @@ func routesValue(dst *[]Route) field.Value {
 
 func routeValue(route *Route) field.Value {
 	cors := &route.CORS
-	return field.Nested(field.Section{
+	return field.Nested(append(field.Section{
 		{Name: "host", Doc: "host name, whose first label may be * (default: any host)", Example: "api.example.com", Value: nonEmptyText(&route.Host)},
 		{Name: "path", Required: true, Doc: "path prefix; with a key or a {parameter}, the whole path", Example: "/users/{id}", Value: field.Text(&route.Path)},
 		{Name: "namespace", Required: true, Doc: "namespace that answers", Example: "users", Value: field.Text(&route.Namespace)},
@@ -57,7 +57,7 @@ func routeValue(route *Route) field.Value {
 				r.Fail(at, "is empty; list at least one origin, or remove cors")
 			}
 		}).When(len(cors.Origins) > 0)},
-	})
+	}, httpRouteFields(&route.HTTP)...))
 }
 
 // nonEmptyText is an optional text that an unset variable must not turn into its default.
@@ -86,6 +86,7 @@ func (r *reader) checkRoutes(root *document.Node, c *Config) {
 		}
 		if j := slices.IndexFunc(c.Namespaces, func(ns Namespace) bool { return ns.Name == route.Namespace }); j >= 0 {
 			r.checkRouteKey(item, route, c.Namespaces[j])
+			r.checkHTTPRoute(item, c.Namespaces[j])
 		}
 	}
 }
@@ -93,7 +94,7 @@ func (r *reader) checkRoutes(root *document.Node, c *Config) {
 // checkRouteKey compares a route's key with what its namespace's loader expects.
 func (r *reader) checkRouteKey(item *document.Node, route Route, ns Namespace) {
 	key, path := item.Get("key"), item.Get("path")
-	switch isURL := ns.Loader != nil && ns.Loader.Engine == "http"; {
+	switch isURL := ns.Loader != nil && ns.Loader.Engine == HTTP; {
 	case path == nil || r.Failed(path) || r.Failed(key):
 	case isURL && key != nil && !routes.IsURLTemplate(route.Key):
 		r.Fail(key, `namespace %s has an http loader, so the key is the origin's path, such as "/v2/users/{id}"; start it with / and percent-encode spaces, ? and #`, ns.Name)

@@ -24,6 +24,11 @@ func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Sourc
 	if current.runs(ns) && current.Late == nil {
 		return current
 	}
+	if ns.Code().Engine == config.HTTP { // it costs nothing to open, and its routes need it before any load
+		if s, err := o.open(context.Background(), ns, nil, nil, false); err == nil {
+			return s
+		}
+	}
 	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns), neighbours: &neighbours{}}
 	d := &deferredLoader{opened: opened, open: func(ctx context.Context) (*Source, error) {
 		inner, err := o.OpenDeployed(ctx, ns, limits, nil)

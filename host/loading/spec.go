@@ -22,6 +22,9 @@ func Spec(ns config.Namespace) loaders.Spec {
 		FetchTLS: l.FetchTLS, FetchProxy: l.FetchProxy,
 		Origins: l.AllowHTTP, Networks: l.AllowNetworks, Limits: loaders.Limits(l.Limits),
 	}
+	if l.Engine == config.HTTP {
+		completeHTTP(&s, ns)
+	}
 	if ns.Join != nil {
 		s.KeyFunction, s.Codec = true, ""
 	}

@@ -141,20 +141,26 @@ func (h *hop) checkOwnHeader(name, value string) error {
 // request builds the request without parsing the URL again: net/url would re-encode
 // the path from its decoded form, which turns %2F into a separator.
 func (h *hop) request(header http.Header, proxied bool) *http.Request {
-	u := &url.URL{Scheme: h.origin.scheme, Host: h.url.Host(), RawPath: h.path, RawQuery: h.query}
-	u.Path, _ = url.PathUnescape(h.path) // an invalid escape fails the next comparison
-	if u.EscapedPath() != h.path {
-		u.Opaque = h.path
-		if proxied && u.Scheme == "http" || strings.HasPrefix(h.path, "//") {
-			u.Opaque = "//" + u.Host + h.path // sent in absolute form
-		}
-	}
+	u := &url.URL{Scheme: h.origin.scheme, Host: h.url.Host(), RawQuery: h.query}
+	setPath(u, h.path, proxied)
 	req := &http.Request{Method: h.method, URL: u, Header: header, ContentLength: int64(len(h.body))}
 	if len(h.body) > 0 {
 		req.Body = io.NopCloser(bytes.NewReader(h.body))
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(h.body)), nil }
 	}
 	return req
+}
+
+// setPath makes net/http send path byte for byte.
+func setPath(u *url.URL, path string, proxied bool) {
+	u.RawPath = path
+	u.Path, _ = url.PathUnescape(path) // an invalid escape fails the next comparison
+	if u.EscapedPath() != path {
+		u.Opaque = path
+		if proxied && u.Scheme == "http" || strings.HasPrefix(path, "//") {
+			u.Opaque = "//" + u.Host + path // sent in absolute form
+		}
+	}
 }
 
 // isHeaderValue refuses what would end a header's line, and what a client would

@@ -121,6 +121,9 @@ type Options struct {
 	Lazy bool
 	// LagLimits stop reads from using cached values while invalidations are overdue.
 	LagLimits []LagLimit
+	// GraceOf gives each value its own grace periods, in place of the policy's, and makes loads of
+	// single keys receive loader.Request.Previous. It must be quick. May be nil.
+	GraceOf func(value, contentType string) policy.GracePeriods
 }
 
 // notices are the kinds of log lines that callers can cause.
@@ -231,7 +234,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	if o.Failed == nil {
 		o.Failed = func(error) {}
 	}
-	rules := &entryrules.Rules{Policy: o.Policy.WithDefaults(), Generation: o.Generation}
+	rules := &entryrules.Rules{Policy: o.Policy.WithDefaults(), Generation: o.Generation, GraceOf: o.GraceOf}
 	p := &rules.Policy
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.loadFailed = o.Reserve, o.LoadFailed

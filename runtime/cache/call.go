@@ -151,6 +151,9 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	if l.mode == modeRefresh || l.grace.background {
 		req.Background, req.PreviousVersion = true, l.floor
 	}
+	if l.previous != nil {
+		req.Previous, req.PreviousContentType = l.previous.Entry.Payload, l.previous.Entry.ContentType
+	}
 	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
 		call := loaderCallOf(ctx)
 		call.ofBatch, outcomes[0].inputs = l.slots != nil, call.inputs

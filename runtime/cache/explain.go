@@ -28,6 +28,11 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	held, err := c.l1.Inspect(ctx, key, c.policy.Limits.MaxValueBytes)
 	if c.inGrace(held) {
 		held.Kind = l1.Expired
+		periods := c.rules.Grace(&held.Entry.Body)
+		seen.Policy.StaleWhileRevalidate, seen.Policy.StaleIfError = periods.StaleWhileRevalidate, periods.StaleIfError
+		if !c.mayServe(&held.Entry, time.Duration(held.Now-held.Entry.Until)*time.Millisecond) {
+			held.Kind = l1.Miss // it is only kept for the loader
+		}
 	}
 	held.Kind = c.rules.Classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
 	_, seen.Shows = r.stale(&l1.Copy{Entry: held.Entry, Age: time.Duration(held.Now-held.Entry.InvalidatedAt) * time.Millisecond})
@@ -40,5 +45,5 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 // inGrace reports whether a read would find an expired value that it may serve.
 func (c *Cache) inGrace(held l1.Holding) bool {
 	return c.loader != nil && held.Kind == l1.Miss && held.Entry.State == entry.Value &&
-		held.Now-held.Entry.Until < c.policy.Grace().Milliseconds()
+		held.Now-held.Entry.Until < c.rules.Grace(&held.Entry.Body).Keep.Milliseconds()
 }

@@ -8,6 +8,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -21,6 +22,7 @@ type grace struct {
 	found    bool        // a read found that value
 	replaces bool        // the load's token is the refresh token of that value
 	refused  bool        // the read does not accept that value
+	unusable bool        // no read does: it is only kept for the loader
 	reading  *l1.Reading // at stepRevalidate
 
 	// Of a load that runs apart from its flight.
@@ -33,7 +35,8 @@ func (l *load) routeExpired(expired *l1.Reading) {
 	holder, soft := expired.Holder, l.policy.Loads.SoftTimeout
 	loadingFor := l.policy.LeaseTTL - expired.Left
 	l.grace.found = true
-	l.grace.refused = !l.acceptsExpired(Lookup{StaleFor: expired.ExpiredFor})
+	l.grace.unusable = !l.mayServe(&expired.Entry, expired.ExpiredFor)
+	l.grace.refused = l.grace.unusable || !l.acceptsExpired(Lookup{StaleFor: expired.ExpiredFor})
 	switch {
 	case expired.Granted():
 		l.counts.leases.Granted.Add(1)
@@ -46,7 +49,7 @@ func (l *load) routeExpired(expired *l1.Reading) {
 		l.bypass(LeaseWait)
 	case l.grace.refused:
 		l.awaitLease(expired)
-	case holder.Paused && expired.ExpiredFor < l.policy.StaleIfError:
+	case holder.Paused && expired.ExpiredFor < l.rules.Grace(&expired.Entry.Body).StaleIfError:
 		l.serveExpired(expired, GraceError)
 	case l.revalidatesInBackground(expired):
 		l.serveExpired(expired, GraceRevalidating)
@@ -63,7 +66,13 @@ func (l *load) routeExpired(expired *l1.Reading) {
 }
 
 func (c *Cache) revalidatesInBackground(expired *l1.Reading) bool {
-	return expired.ExpiredFor < c.policy.StaleWhileRevalidate
+	return expired.ExpiredFor < c.rules.Grace(&expired.Entry.Body).StaleWhileRevalidate
+}
+
+// mayServe reports whether the grace periods of an expired value allow serving it.
+func (c *Cache) mayServe(e *entry.Entry, expiredFor time.Duration) bool {
+	periods := c.rules.Grace(&e.Body)
+	return expiredFor < max(periods.StaleWhileRevalidate, periods.StaleIfError)
 }
 
 func (r *read) acceptsExpired(found Lookup) bool {
@@ -75,7 +84,7 @@ func (r *read) acceptsExpired(found Lookup) bool {
 func (l *load) serveExpired(reading *l1.Reading, why Grace) bool {
 	found := lookupOf(reading)
 	found.Source, found.Grace, found.StaleFor, found.TTL = FromStale, why, reading.ExpiredFor, 0
-	if l.rules.Classify(reading) != l1.Expired || !l.acceptsExpired(found) {
+	if l.rules.Classify(reading) != l1.Expired || !l.acceptsExpired(found) || !l.mayServe(&reading.Entry, reading.ExpiredFor) {
 		return false
 	}
 	l.basis = l.basisOf(&reading.Entry)
@@ -133,7 +142,7 @@ func (l *load) awaitRevalidation(detached *load) {
 // fallBack reads L1 again, since the expired value may have been invalidated during the
 // load, and finishes with what it finds. It reports false if there is nothing to serve.
 func (l *load) fallBack(why Grace) bool {
-	reading, err := l.readVerified(l.ctx, l.key, l.policy.Grace())
+	reading, err := l.readVerified(l.ctx, l.key, l.rules.MaxGrace())
 	if err != nil {
 		return false
 	}

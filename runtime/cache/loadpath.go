@@ -15,7 +15,7 @@ package cache
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
 // (expired values), protect.go (backoff and circuit breaker), turns.go (batches that
-// wait for slots) and lag.go (max-lag).
+// wait for slots), previous.go (revalidation by the loader) and lag.go (max-lag).
 
 import (
 	"cmp"
@@ -259,7 +259,7 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 		ask.Lease = first.source() != nil
 	}
 	if ask.Lease {
-		ask.Grace = c.policy.Grace()
+		ask.Grace = c.rules.MaxGrace()
 	}
 	replies := make([]l1.Outcome, 1)
 	if first.batch {
@@ -373,6 +373,7 @@ func (c *Cache) fill(loads []*load) {
 		}
 	}
 	c.sealTags(ctx, at(stepFill, loads))
+	c.checkPrevious(ctx, at(stepFill, loads))
 	fillable, sent := at(stepFill, loads), c.l2.Now()
 	if len(fillable) == 1 { // allocates less than FillAll
 		l := fillable[0]

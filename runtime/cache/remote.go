@@ -182,7 +182,7 @@ func (r *Remote) handOver(l *load) Grant {
 		r.counts.Granted.Add(1)
 		l.finish(Lookup{Kind: Unpopulated}, nil)
 		expired := l.grace.reading
-		return Grant{Ticket: text, LeaseTTL: status.Left, StaleIfError: expired != nil && expired.ExpiredFor < l.policy.StaleIfError}
+		return Grant{Ticket: text, LeaseTTL: status.Left, StaleIfError: expired != nil && expired.ExpiredFor < l.rules.Grace(&expired.Entry.Body).StaleIfError}
 	}
 	l.limiter.Release()
 	return Grant{}

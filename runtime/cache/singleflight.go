@@ -30,7 +30,7 @@ func (r *read) group() *flight.Group[result] {
 	if r.mode == modeReload {
 		return &r.demanded
 	}
-	if (r.fresh || r.maxStale > 0) && r.policy.Grace() > 0 {
+	if (r.fresh || r.maxStale > 0) && r.rules.MaxGrace() > 0 {
 		return &r.strict
 	}
 	return &r.flights

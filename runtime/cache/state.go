@@ -98,7 +98,8 @@ type load struct {
 	toExpire  l1.Revision // the entry to expire instead
 	reclaims  int         // attempts so far
 	grace     grace
-	resumed   bool // the key is read again after waiting for the slot that it holds
+	previous  *l1.Reading // the value that the loader may revalidate; may be nil
+	resumed   bool        // the key is read again after waiting for the slot that it holds
 
 	// Set by the loader call and the fill.
 	bookmark  l1.Bookmark
@@ -118,6 +119,7 @@ func (l *load) loadUnder(grant *l1.Reading) {
 	l.token, l.leased = grant.Token, true
 	l.replaces, l.expiry = grant.Kind == l1.Hit, l.l2.Now().Add(grant.Left)
 	l.grace.replaces = grant.Kind == l1.Expired
+	l.notePrevious(grant)
 	l.advance(stepLoad)
 }
 
@@ -136,7 +138,7 @@ func (l *load) finish(found Lookup, err error) {
 	l.advance(stepDone)
 	if l.flight != nil {
 		res := l.result(&l.Item)
-		res.graceRefused = l.grace.refused
+		res.graceRefused = l.grace.refused && !l.grace.unusable
 		l.group().Finish(l.flight, res)
 	} else if l.grace.done != nil {
 		close(l.grace.done)

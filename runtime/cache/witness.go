@@ -198,7 +198,7 @@ func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 
 // retainInputs protects the grace period of results (I26). They are stored even if it fails.
 func (c *Cache) retainInputs(ctx context.Context, loads []*load) {
-	if !c.policy.Tags || c.policy.Grace() <= 0 {
+	if !c.policy.Tags || c.rules.MaxGrace() <= 0 {
 		return
 	}
 	fills := make([]*l1.Fill, len(loads))

@@ -24,6 +24,10 @@ type Request struct {
 	// PreviousVersion is the version of the value that is being replaced, 0
 	// when there is none or it is not known.
 	PreviousVersion uint64
+	// Previous and PreviousContentType are the expired or expiring value that the load replaces,
+	// so that the loader can ask its source whether it has changed. They are set only in a cache
+	// with Options.GraceOf, and never after an invalidation.
+	Previous, PreviousContentType string
 	// Background is true for a refresh that no reader waits for.
 	Background bool
 	// MaxWait, if positive, is how long a loader that queues its calls should keep this

@@ -12,13 +12,14 @@ import (
 )
 
 // Names are the fields of a loader of which it has one.
-var Names = []string{wasm, js, process, sql}
+var Names = []string{wasm, js, process, sql, http}
 
 const (
 	wasm    = "wasm"
 	js      = "js"
 	process = "process"
 	sql     = "sql"
+	http    = "http"
 )
 
 // Source is where a loader's code is and how it runs, as the file says it.
@@ -34,13 +35,14 @@ type Source struct {
 		Args          []string
 		AutoMTLS, Dev bool
 	}
-	SQL sqlloader.Spec
-	Has string // the file's sha256, whether or not the configuration names it
+	SQL  sqlloader.Spec
+	HTTP HTTP
+	Has  string // the file's sha256, whether or not the configuration names it
 }
 
 // New has the defaults.
 func New() *Source {
-	s := &Source{}
+	s := &Source{HTTP: defaultHTTP}
 	s.Wasm.ABI, s.Wasm.Entry, s.Wasm.Isolation = "auto", "load", "pooled"
 	s.JS.Isolation, s.JSState = "process", "fresh"
 	s.Process.AutoMTLS = true
@@ -76,6 +78,7 @@ func (s *Source) Fields(chosen string) field.Section {
 			{Name: "dev", Doc: "allow sha256 to be omitted during development", Value: field.Switch(&s.Process.Dev)},
 		}).When(chosen == process)},
 		{Name: sql, Doc: "the built-in loader that answers with the result of a PostgreSQL query, as JSON", Value: sqlFields(&s.SQL).When(chosen == sql)},
+		{Name: http, Doc: "a shared HTTP cache in front of one origin; its keys are paths with their queries", Value: s.HTTP.fields().When(chosen == http)},
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// fromTrustedProxy reports whether the request's forwarding headers can be believed.
-func (x *exchange) fromTrustedProxy() bool {
+// FromTrustedProxy reports whether the request's forwarding headers can be believed.
+func (x *exchange) FromTrustedProxy() bool {
 	if len(x.TrustedProxies) == 0 {
 		return false
 	}

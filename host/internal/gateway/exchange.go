@@ -47,8 +47,8 @@ func (x *exchange) id() string {
 	return x.requestID
 }
 
-// loadContext returns the context for a read that may call a loader, whose log entries get the request's ID.
-func (x *exchange) loadContext() context.Context {
+// LoadContext returns the context for a read that may call a loader, whose log entries get the request's ID.
+func (x *exchange) LoadContext() context.Context {
 	return tenantlog.WithRequestID(x.r.Context(), x.id())
 }
 

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/httpcache"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -73,7 +74,9 @@ func (x *exchange) acquire() (refused *problem.Problem) {
 
 // serveNamespace answers from the acquired namespace.
 func (x *exchange) serveNamespace() *problem.Problem {
-	// For an http loader: the origin's path and query are x.route.URLOf(x.target); see also x.fromTrustedProxy.
+	if proxy := httpcache.Of(x.namespace); proxy != nil {
+		return proxy.Serve(x, x.r, x.route.URLOf(x.target), &x.route.HTTP)
+	}
 	if x.r.Method != http.MethodGet && x.r.Method != http.MethodHead {
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: "this route is read-only; use GET or HEAD", Allow: "GET, HEAD"}
 	}

@@ -48,7 +48,7 @@ func (x *exchange) read(key string) (cache.Lookup, error) {
 			return found, nil
 		}
 	}
-	return x.namespace.Reader.Get(x.loadContext(), key)
+	return x.namespace.Reader.Get(x.LoadContext(), key)
 }
 
 // serveSet answers with a set's members as a sorted JSON array. An absent set has none.

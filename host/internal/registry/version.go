@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/httpcache"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/loading"
@@ -73,6 +74,9 @@ func (v *Version) Verify(ctx context.Context, o verify.Options) (verify.Report, 
 		return verify.Report{}, ErrVerifying
 	}
 	defer v.entry.verifying.Store(false)
+	if proxy := httpcache.Of(&v.api); proxy != nil { // which hides markers and variants
+		return verify.Run(ctx, proxy, v.entry.l1, o)
+	}
 	return verify.Run(ctx, v.Space.(verify.Cache), v.entry.l1, o)
 }
 
@@ -95,6 +99,10 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	if v.storage != nil {
 		o.Reserve = v.storage.Reserve
 	}
+	origin := v.source.HTTP()
+	if origin != nil {
+		httpcache.Configure(&o, origin)
+	}
 	space, offer, err := r.newSpace(ctx, e.l1, o)
 	if err != nil {
 		return err
@@ -108,6 +116,9 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	v.Space = space
 	v.api.Offer, v.api.Leases, v.api.Figures = offer, e.leases, e.figures
 	v.api.Keyspace, v.api.RedisCompat = cache.NewKeyspace(space, e.l1), v.config.RedisCompat
+	if origin != nil {
+		httpcache.Attach(&v.api, space.(*cache.Cache), origin, r.opts.Log)
+	}
 	if v.storage != nil {
 		v.storage.CleanUp = v.api.Keyspace.CleanUp
 	}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keytemplate"
 )
 
@@ -24,6 +25,7 @@ type Spec struct {
 	Namespace string
 	Key       string // a template of the path's parameters; empty for the path and query
 	CORS      CORS
+	HTTP      httploader.Options // for a namespace with an http loader
 }
 
 // Route is a valid Spec. It is immutable.

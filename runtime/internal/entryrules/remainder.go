@@ -19,7 +19,7 @@ func (r *Rules) Remainder(o *l1.Outline, obsolete bool) (remainder entry.Entry, 
 	switch {
 	case e.State == entry.Negative && e.Until <= o.Now: // it has no value, and may be a remainder
 		return entry.Entry{}, false
-	case e.State == entry.Value && o.Now-e.Until >= r.Policy.Grace().Milliseconds():
+	case e.State == entry.Value && o.Now-e.Until >= r.MaxGrace().Milliseconds():
 		if e.RetainedUntil > o.Now { // dependents need only its identity (I26)
 			remainder.State, remainder.RetainedUntil = entry.Negative, e.RetainedUntil
 			remainder.Version, remainder.WriteID = e.Version, e.WriteID

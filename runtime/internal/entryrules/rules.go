@@ -19,6 +19,8 @@ import (
 type Rules struct {
 	Policy     policy.Policy // with defaults filled in
 	Generation uint64        // of the loader; stored with each entry
+	// GraceOf gives each value its own grace periods. It may be nil.
+	GraceOf func(value, contentType string) policy.GracePeriods
 }
 
 // Loaded validates a loader's result. The error is a *loader.Error.
@@ -70,13 +72,13 @@ func (r *Rules) checkLoaded(res loader.Result, payload string) error {
 func (r *Rules) Value(value []byte, contentType string, ttl time.Duration) l1.Fill {
 	f := l1.Fill{State: entry.Value, TTL: ttl, Body: entry.Body{Codec: codec.ID(r.Policy.Codec), Payload: string(value)}}
 	f.Body.Validity = r.validity()
-	if !r.Policy.Type.Sole() {
-		f.Grace = r.Policy.Grace()
-	}
 	if contentType == httpvalue.ContentType {
 		f.Body.Codec, f.Body.ContentType = httpvalue.Codec, contentType
 	} else if r.Policy.Codec == policy.Raw {
 		f.Body.ContentType = contentType
+	}
+	if !r.Policy.Type.Sole() {
+		f.Grace = r.Grace(&f.Body).Keep
 	}
 	if r.Policy.Compress.Kind == policy.Zstd {
 		f.CompressFrom = r.Policy.Compress.MinBytes

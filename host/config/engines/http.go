@@ -1,0 +1,37 @@
+package engines
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// HTTP has the settings of the built-in http loader.
+type HTTP struct {
+	Origin                    string
+	DefaultTTL, PassTTL, Keep time.Duration
+}
+
+var defaultHTTP = HTTP{DefaultTTL: policy.Off, PassTTL: 10 * time.Second, Keep: 10 * time.Minute}
+
+func (h *HTTP) fields() field.Value {
+	return field.Nested(field.Section{
+		{Name: "origin", Required: true, Doc: "the server to cache, as scheme://host[:port]", Example: "http://127.0.0.1:3000",
+			Value: field.Unless(&h.Origin, field.Checked(&h.Origin, field.AnyText, checkOrigin))},
+		{Name: "default-ttl", Doc: "lifetime of responses that state none (default: the namespace's ttl if it sets one)", Value: field.LifeOrOff(&h.DefaultTTL)},
+		{Name: "pass-ttl", Doc: "how long requests go straight to the origin after a response that cannot be shared", Value: field.Time(&h.PassTTL)},
+		{Name: "keep", Doc: "how long an expired response stays in Redis for a conditional request", Value: field.TimeOrOff(&h.Keep)},
+	})
+}
+
+func checkOrigin(text string) (string, error) {
+	origin := strings.TrimSuffix(text, "/")
+	if strings.Contains(origin, "*") {
+		return "", errors.New("must name one server, without a wildcard")
+	}
+	return origin, capability.CheckOrigin(origin)
+}

@@ -1,0 +1,83 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"net/textproto"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// httpLoader takes the settings of loader.http, and refuses those that only code can use.
+func (r *reader) httpLoader(n *document.Node, l *Loader) {
+	allow, limits := n.Get("allow"), n.Get("limits")
+	r.without("does not apply to the http loader, which runs no code and reaches only its origin",
+		n.Get("settings"), n.Get("secrets"), allow.Get("http"), allow.Get("namespaces"), allow.Get("databases"), limits.Get("max-memory"),
+		limits.Get("max-instances"), limits.Get("max-output-bytes"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
+	l.Name, l.Settings, l.Secrets = l.source.HTTP.Origin, nil, nil
+	l.AllowHTTP, l.AllowNamespaces, l.AllowDatabases = nil, nil, nil
+	l.Limits.MaxMemory, l.Limits.MaxInstances, l.Limits.MaxHTTPRequests, l.Limits.MaxHTTPBytes = 0, 0, 0, 0
+	if inheritedTimeout := limits.Get("timeout"); inheritedTimeout != nil && inherited(inheritedTimeout) {
+		l.Limits.Timeout = 0 // it is meant for code
+	}
+	l.HTTP = &l.source.HTTP
+	l.OriginGranted = true
+}
+
+// settleHTTP sets the defaults of a namespace with an http loader, before those of the policy.
+func (r *reader) settleHTTP(n *document.Node, ns *Namespace) {
+	l, p := ns.Loader, &ns.Policy
+	if p.Type != policy.Cache {
+		r.Fail(n.Get("type"), "must be cache, because responses of the http loader have no version")
+	}
+	if tags := n.Get("tags"); tags != nil && !inherited(tags) && !p.Tags {
+		r.Fail(tags, "must be true with the http loader, because the variants of a response depend on its URL")
+	}
+	p.Tags = true
+	if codec := n.Get("codec"); codec == nil || inherited(codec) {
+		p.Codec = policy.Raw
+	}
+	if ttl := n.Get("ttl"); ttl != nil && !inherited(ttl) && n.Get("loader", "http", "default-ttl") == nil {
+		l.HTTP.DefaultTTL = p.TTL
+	}
+	l.Limits.Timeout = cmp.Or(l.Limits.Timeout, p.WithDefaults().Loads.Timeout)
+	p.LeaseTTL = cmp.Or(p.LeaseTTL, min(max(l.Limits.Timeout, policy.Default().LeaseTTL), time.Hour))
+}
+
+// httpRouteFields are the fields of a route that apply only to a namespace with an http loader.
+func httpRouteFields(o *httploader.Options) field.Section {
+	return field.Section{
+		{Name: "credentials", Doc: "what the http loader does with Authorization and Cookie: pass them to the origin (default), strip them, or key the cache by them",
+			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
+				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
+		{Name: "credential-headers", Doc: "other request headers that identify a user", Example: "X-Api-Key",
+			Value: field.Texts(&o.CredentialHeaders, field.AnyText, headerName).When(len(o.CredentialHeaders) > 0)},
+		{Name: "pass-host", Doc: "send the client's Host header to the origin, and start the key with it", Example: "true",
+			Value: field.Unless(&o.PassHost, field.Switch(&o.PassHost))},
+		{Name: "client-reload", Doc: "let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin", Example: "true",
+			Value: field.Unless(&o.ClientReload, field.Switch(&o.ClientReload))},
+	}
+}
+
+func headerName(text string) (string, error) {
+	if !httpguts.ValidHeaderFieldName(text) {
+		return "", fmt.Errorf("%q is not a header name", text)
+	}
+	return textproto.CanonicalMIMEHeaderKey(text), nil
+}
+
+// checkHTTPRoute refuses those fields on a route to any other namespace.
+func (r *reader) checkHTTPRoute(item *document.Node, ns Namespace) {
+	if ns.Loader != nil && ns.Loader.Engine == HTTP {
+		return
+	}
+	for _, f := range httpRouteFields(new(httploader.Options)) {
+		r.without("applies only to a namespace with an http loader, which "+ns.Name+" does not have", item.Get(f.Name))
+	}
+}

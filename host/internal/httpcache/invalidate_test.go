@@ -1,0 +1,121 @@
+package httpcache_test
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+func (i *instance) holds(key string) bool {
+	found, err := i.Peek(context.Background(), key)
+	if err != nil {
+		i.w.Error(err)
+	}
+	return found.Kind == cache.Value
+}
+
+func TestWritesInvalidate(t *testing.T) {
+	urls := []string{"/shop/p?v=1", "/shop/q", "/r", "/grouped"}
+	for name, c := range map[string]struct {
+		method      string
+		status      int // 0 for a broken connection
+		headers     []string
+		invalidated []string
+	}{
+		"url":               {"PATCH", 200, nil, urls[:1]},
+		"locations":         {"POST", 201, []string{"Location: q", "Content-Location: http://example.com/r"}, urls[:3]},
+		"origin's location": {"POST", 303, []string{"Location: http://origin.test/shop/q"}, urls[:2]},
+		"other host":        {"POST", 201, []string{"Location: http://other.test/r", "Content-Location: //other.test/shop/q"}, urls[:1]},
+		"groups":            {"DELETE", 204, []string{`Cache-Group-Invalidation: "other", "g"`}, []string{urls[0], urls[3]}},
+		"server error":      {"PUT", 500, nil, urls[:1]},
+		"broken connection": {"PUT", 0, nil, urls[:1]},
+		"refused":           {"PUT", 403, nil, nil},
+		"safe method":       {"OPTIONS", 200, []string{`Cache-Group-Invalidation: "g"`}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a, b := w.instance(), w.instance()
+				w.originIs(func(r *http.Request) *http.Response {
+					switch {
+					case r.RequestURI == "/grouped":
+						return response(200, "v1", cacheable, `Cache-Groups: "g"`)
+					case r.Method == http.MethodGet:
+						return response(200, "v1", cacheable)
+					case c.status == 0:
+						return nil
+					}
+					return response(c.status, "", c.headers...)
+				})
+				for _, url := range urls {
+					b.get(url, "v1")
+				}
+				<-a.start(c.method + " " + urls[0]).done
+				for _, url := range urls {
+					if want := !slices.Contains(c.invalidated, url); b.holds(url) != want {
+						w.Errorf("%s is cached: %t, want %t", url, !want, want)
+					}
+				}
+			})
+		})
+	}
+}
+
+// A read between the client's departure and the origin's commit caches the old response.
+func TestWriteInvalidatesAfterItsClientHasLeft(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		w.originSends(200, "v1", cacheable)
+		commit := w.hold()
+		writer := a.start("PUT /p")
+		writer.leave()
+		time.Sleep(time.Second)
+		w.hold()()
+		a.get("/p", "v1")
+		w.originSends(200, "v2", cacheable)
+		commit()
+		<-writer.done
+		a.get("/p", "v2")
+	})
+}
+
+func TestWriteInvalidatesAfterATimeout(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		w.originSends(200, "v1", cacheable)
+		a.get("/p", "v1")
+		w.hold()
+		w.expect(a.start("PUT /p"), 504, "")
+		if a.holds("/p") {
+			w.Error("the response is still cached")
+		}
+	})
+}
+
+func TestTagsAreNeverDropped(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		for _, tag := range []string{"s1", "s2", "c1", "c 2", "g1", "g2"} {
+			w.originSends(200, tag, cacheable, "Surrogate-Key: s1  s2", "Cache-Tag: c1,, c 2", `Cache-Groups: "g1", g2`)
+			a.get("/p", tag)
+			a.invalidateTag(tag)
+		}
+		var many strings.Builder
+		for i := range loader.MaxEntryTags + 1 {
+			many.WriteString(" " + strconv.Itoa(i))
+		}
+		for i, header := range []string{"Surrogate-Key:" + many.String(), "Cache-Tag: " + strings.Repeat("x", loader.MaxTagBytes+1), `Cache-Groups: "open`} {
+			url := "/" + strconv.Itoa(i)
+			w.originSends(200, "served", cacheable, header)
+			if a.get(url, "served"); a.holds(url) {
+				w.Errorf("cached with %.40s", header)
+			}
+		}
+	})
+}

@@ -1,0 +1,84 @@
+package httpcache
+
+import (
+	"context"
+
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// maxMismatches is how many entries a request tries, the URL's own included, before it goes to the
+// origin without being cached.
+const maxMismatches = 5
+
+// match is the outcome of a lookup.
+type match struct {
+	client Client // nil for a reader that has only a key
+
+	key     string
+	found   cache.Lookup
+	entry   httploader.Entry
+	verdict httploader.Verdict
+	// private is the origin's response to this very request, which no entry holds. It takes
+	// precedence over the other fields and over an error, and must be closed.
+	private *httploader.Response
+}
+
+// find reads the URL's entry and then its variants, until one applies to the request. Every result
+// is judged, because a load that the request joined was made for another client.
+func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
+	m.key = r.Key()
+	for mismatches := 0; ; {
+		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil {
+			return err
+		}
+		if m.found.Kind != cache.Value {
+			m.verdict = httploader.Pass
+			return nil
+		}
+		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+		m.verdict = r.Judge(m.entry)
+		switch invalidated := m.found.Source == cache.FromStale && m.found.Grace == cache.NoGrace; {
+		case m.verdict == httploader.Validate && m.isOwnLoad():
+			m.verdict = httploader.Usable
+			return nil
+		case invalidated && (m.verdict != httploader.Usable || m.entry.MustRevalidate()) && want.MaxStale != policy.Off:
+			want.MaxStale = policy.Off // a copy from stale-ttl will not do, so wait for the load
+			continue
+		case m.verdict != httploader.Mismatch:
+			return nil
+		}
+		mismatches, want.Anew = mismatches+1, false
+		if m.key = r.VariantKey(m.entry, mismatches); mismatches == maxMismatches || len(m.key) > p.policy.Limits.MaxKeyBytes {
+			return nil
+		}
+	}
+}
+
+// isOwnLoad reports whether the result came from the origin's response to this request.
+func (m *match) isOwnLoad() bool { return m.found.Source == cache.FromLoader && !m.found.Joined }
+
+// read reads m.key. If that takes a load which this request leads, the origin gets this request.
+func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want, isVariant bool, m *match) (err error) {
+	if m.client != nil && want == (cache.Want{}) && p.policy.RefreshWindow == policy.Off { // a refresh needs the Fill
+		var hit bool
+		if m.found, hit = p.cache.AtHand(ctx, m.key); hit {
+			return nil
+		}
+	}
+	if m.client != nil {
+		ctx = m.client.LoadContext()
+	}
+	fill, ctx := httploader.NewFill(ctx, r, m.key)
+	if url := r.Key(); isVariant {
+		// The cache records the read as a dependency, and stores nothing if it fails or finds nothing.
+		fill.Depend = func(ctx context.Context) { _, _ = p.cache.Peek(ctx, url) }
+	}
+	m.found, err = p.cache.Read(ctx, m.key, want)
+	if m.private = fill.Finish(); m.private != nil && err == nil && !m.isOwnLoad() {
+		m.private.Close() // the origin failed, and the cache has something better
+		m.private = nil
+	}
+	return err
+}

@@ -1,0 +1,70 @@
+package httpcache
+
+// This file serves readers that have only a key: the key API, Redis clients, joins, other loaders
+// and verify. They get the response to a plain GET, and never a marker or another client's variant.
+
+import (
+	"context"
+
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// Get implements directory.Reader.
+func (p *Proxy) Get(ctx context.Context, key string) (cache.Lookup, error) {
+	return p.Read(ctx, key, cache.Want{})
+}
+
+// Peek implements directory.Reader.
+func (p *Proxy) Peek(ctx context.Context, key string) (cache.Lookup, error) {
+	return p.Read(ctx, key, cache.Want{Held: true})
+}
+
+// GetAll implements directory.Reader. Keys whose entries do not suit a plain GET are read one by one.
+func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
+	items, room := p.cache.GetAll(ctx, keys), p.policy.Limits.MaxBatchBytes
+	for i, key := range keys {
+		item := &items[i]
+		entry, _ := httploader.EntryOf(item.Lookup.Value, item.Lookup.ContentType)
+		if r, ok := p.loader.PlainRequest(key); item.Err == nil && (!ok || r.Judge(entry) != httploader.Usable) {
+			item.Lookup, item.Err = p.Get(ctx, key)
+		}
+		if room -= int64(len(item.Lookup.Value)); room < 0 {
+			*item = cache.Item{Err: cache.TooMuch(p.policy.Limits.MaxBatchBytes)}
+		}
+	}
+	return items
+}
+
+// Read implements directory.Reader.
+func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
+	r, ok := p.loader.PlainRequest(key)
+	if !ok && want.Held {
+		return cache.Lookup{Kind: cache.Unpopulated}, nil
+	} else if !ok {
+		return cache.Lookup{}, &cache.InvalidError{What: "key", Text: httploader.KeySyntax}
+	}
+	var m match
+	switch err := p.find(ctx, &r, want, &m); {
+	case m.private != nil:
+	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value:
+		return m.found, err
+	case want.Held:
+		return cache.Lookup{Kind: cache.Unpopulated}, nil
+	}
+	value, err := p.loader.Uncached(ctx, &r, m.private)
+	if err != nil {
+		return cache.Lookup{}, err
+	}
+	return cache.Lookup{Kind: cache.Value, Source: cache.FromLoader, Value: string(value), ContentType: httpvalue.ContentType}, nil
+}
+
+// Policy implements verify.Cache.
+func (p *Proxy) Policy() policy.Policy { return p.policy }
+
+// LoadUncached implements verify.Cache.
+func (p *Proxy) LoadUncached(ctx context.Context, key string) (cache.Lookup, error) {
+	return p.cache.LoadUncached(ctx, key)
+}

@@ -1,0 +1,163 @@
+package httploader
+
+import (
+	"iter"
+	"net/http"
+	"net/textproto"
+	"strings"
+	"time"
+
+	"github.com/dunglas/httpsfv"
+)
+
+const (
+	absent time.Duration = -1
+	// maxSeconds replaces larger numbers (RFC 9111, section 1.2.2).
+	maxSeconds = 1 << 31
+)
+
+// directives are the response directives that concern a shared cache.
+type directives struct {
+	noStore, noCache, private, public, mustRevalidate, mustUnderstand bool
+	maxAge, sMaxAge, staleWhileRevalidate, staleIfError               time.Duration // or absent
+	// targeted reports that they come from a header for caches like this one, which replaces Expires too.
+	targeted bool
+}
+
+var noDirectives = directives{maxAge: absent, sMaxAge: absent, staleWhileRevalidate: absent, staleIfError: absent}
+
+// responseDirectives reads CDN-Cache-Control (RFC 9213), or else Surrogate-Control, or else Cache-Control.
+func responseDirectives(h http.Header) directives {
+	if d, ok := parseTargeted(h["Cdn-Cache-Control"]); ok {
+		return d
+	}
+	general := parseDirectives(h["Cache-Control"], false)
+	if d := parseDirectives(h["Surrogate-Control"], true); d.noStore || d.maxAge != absent {
+		d.private, d.public, d.targeted = d.private || general.private, d.public || general.public, true
+		return d
+	}
+	return general
+}
+
+// parseDirectives reads the syntax of Cache-Control. In Surrogate-Control, a directive with a
+// semicolon is addressed to a device by name, and this cache announces none.
+func parseDirectives(lines []string, surrogate bool) directives {
+	d := noDirectives
+	for member := range listMembers(lines) {
+		if surrogate && strings.Contains(member, ";") {
+			continue
+		}
+		name, argument, _ := strings.Cut(member, "=")
+		if n := len(argument); n >= 2 && argument[0] == '"' && argument[n-1] == '"' {
+			argument = argument[1 : n-1]
+		}
+		seconds, _ := parseSeconds(argument)
+		d.set(strings.ToLower(textproto.TrimString(name)), seconds)
+	}
+	return d
+}
+
+// parseTargeted reads a structured field. One that is empty or malformed counts as absent.
+func parseTargeted(lines []string) (directives, bool) {
+	if len(lines) == 0 {
+		return directives{}, false
+	}
+	dictionary, err := httpsfv.UnmarshalDictionary(lines)
+	if err != nil || len(dictionary.Names()) == 0 {
+		return directives{}, false
+	}
+	d := noDirectives
+	d.targeted = true
+	for _, name := range dictionary.Names() {
+		member, _ := dictionary.Get(name)
+		if item, _ := member.(httpsfv.Item); item.Value != false {
+			seconds, _ := item.Value.(int64)
+			d.set(name, time.Duration(min(max(seconds, 0), maxSeconds))*time.Second)
+		}
+	}
+	return d, true
+}
+
+// set applies one directive as strictly as it may be meant: a malformed number is 0, the smaller
+// of two numbers counts, and no-cache and private cover the whole response even if they name headers.
+func (d *directives) set(name string, seconds time.Duration) {
+	lower := func(limit *time.Duration) {
+		if *limit == absent || seconds < *limit {
+			*limit = seconds
+		}
+	}
+	switch name {
+	case "no-store":
+		d.noStore = true
+	case "no-cache":
+		d.noCache = true
+	case "private":
+		d.private = true
+	case "public":
+		d.public = true
+	case "must-revalidate", "proxy-revalidate":
+		d.mustRevalidate = true
+	case "must-understand":
+		d.mustUnderstand = true
+	case "max-age":
+		lower(&d.maxAge)
+	case "s-maxage":
+		lower(&d.sMaxAge)
+	case "stale-while-revalidate":
+		lower(&d.staleWhileRevalidate)
+	case "stale-if-error":
+		lower(&d.staleIfError)
+	}
+}
+
+// allowsDefaultStale reports whether the namespace's grace periods may apply. s-maxage implies
+// proxy-revalidate (RFC 9111, section 5.2.2.10).
+func (d directives) allowsDefaultStale() bool {
+	return !d.mustRevalidate && !d.noCache && d.sMaxAge == absent
+}
+
+// parseSeconds reads delta-seconds. It returns 0 and false for anything but digits.
+func parseSeconds(text string) (time.Duration, bool) {
+	var n int64
+	for i := range len(text) {
+		if text[i] < '0' || text[i] > '9' {
+			return 0, false
+		}
+		n = min(n*10+int64(text[i]-'0'), maxSeconds)
+	}
+	return time.Duration(n) * time.Second, text != ""
+}
+
+// listMembers yields the members of a comma-separated header, without surrounding space and
+// without empty ones. A comma in a quoted string separates nothing, unless the quote is never closed.
+func listMembers(lines []string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, line := range lines {
+			start, quotesClose := 0, true
+			for i := 0; i <= len(line); i++ {
+				if i < len(line) && line[i] == '"' && quotesClose {
+					length := quotedLength(line[i:])
+					i, quotesClose = i+max(length-1, 0), length > 0
+				} else if i == len(line) || line[i] == ',' {
+					if member := textproto.TrimString(line[start:i]); member != "" && !yield(member) {
+						return
+					}
+					start = i + 1
+				}
+			}
+		}
+	}
+}
+
+// quotedLength returns the length of the quoted string that text starts with, or 0 if it has no end.
+func quotedLength(text string) int {
+	for i := 1; i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			i++
+		case '"':
+			return i + 1
+		}
+	}
+	return 0
+}

@@ -1,0 +1,119 @@
+package httploader
+
+import (
+	"iter"
+	"maps"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// The bits of httpvalue.Meta.Flags. They are stored, so their meaning must not change.
+const (
+	flagSelector       uint16 = 1 << iota // the entry has selectorHeader
+	flagPublic                            // requests with credentials may use it
+	flagValidate                          // each use needs a conditional request
+	flagMustRevalidate                    // it must never be served stale
+	flagValidator                         // it has an ETag or Last-Modified
+	flagStaleWindows                      // it states stale-while-revalidate or stale-if-error
+	flagNoDefaultStale                    // it may be served stale only as it states
+)
+
+// Entry is a cached response or a pass marker.
+type Entry struct{ httpvalue.Response }
+
+// EntryOf parses a cached value. It reports false for one that is not a response, such as a value
+// that a client has put. The Entry then stands for a response that suits all anonymous requests.
+func EntryOf(value, contentType string) (Entry, bool) {
+	if contentType != httpvalue.ContentType {
+		return Entry{}, false
+	}
+	r, err := httpvalue.Parse(value)
+	if err != nil { // written by a later release
+		r.Kind = httpvalue.Pass
+	}
+	return Entry{r}, true
+}
+
+// MustRevalidate reports whether the origin forbids serving the response once it is stale.
+func (e Entry) MustRevalidate() bool { return e.Flags&flagMustRevalidate != 0 }
+
+func flagsOf(h http.Header, d directives) (flags uint16) {
+	set := func(flag uint16, on bool) {
+		if on {
+			flags |= flag
+		}
+	}
+	set(flagPublic, d.public || d.sMaxAge != absent)
+	set(flagMustRevalidate, d.mustRevalidate || d.noCache)
+	set(flagValidator, h["Etag"] != nil || h["Last-Modified"] != nil)
+	set(flagStaleWindows, d.staleWhileRevalidate != absent || d.staleIfError != absent)
+	set(flagNoDefaultStale, !d.allowsDefaultStale())
+	return flags
+}
+
+// GraceOf returns the grace periods of a cached value. See cache.Options.GraceOf.
+func (l *Loader) GraceOf(value, contentType string) policy.GracePeriods {
+	e, _ := EntryOf(value, contentType)
+	w := l.staleWindowsOf(e)
+	periods := policy.GracePeriods{StaleWhileRevalidate: w.whileRevalidate, StaleIfError: w.ifError}
+	if e.Flags&flagValidator != 0 {
+		periods.Keep = l.config.Keep
+	}
+	return periods
+}
+
+// staleWindowsOf returns the windows of an entry, counted from its expiry in the cache.
+func (l *Loader) staleWindowsOf(e Entry) staleWindows {
+	switch {
+	case e.Kind != httpvalue.Complete || e.Flags&flagValidate != 0:
+		return staleWindows{}
+	case e.Flags&flagStaleWindows != 0:
+		return l.staleWindows(responseDirectives(e.Header()), e.InitialAge-e.Lifetime)
+	case e.Flags&flagNoDefaultStale != 0:
+		return staleWindows{}
+	}
+	return l.staleWindows(noDirectives, e.InitialAge-e.Lifetime)
+}
+
+// mayBeStale reports whether e may still be served if its revalidation fails.
+func (l *Loader) mayBeStale(e Entry) bool {
+	w := l.staleWindowsOf(e)
+	return w.any() && e.Age(time.Now())-max(e.Lifetime, e.InitialAge) < max(w.whileRevalidate, w.ifError)
+}
+
+// addValidators makes a request conditional on e, and reports whether e has a validator.
+func addValidators(h http.Header, e Entry) bool {
+	if etag := e.Get("Etag"); etag != "" {
+		h["If-None-Match"] = []string{etag}
+	} else if modified := e.Get("Last-Modified"); modified != "" {
+		h["If-Modified-Since"] = []string{modified}
+	}
+	return e.Flags&flagValidator != 0
+}
+
+// Updates yields the headers of a 304 response that replace the stored ones (RFC 9111, section
+// 3.2). Those that describe the stored bytes or the connection do not.
+func (r *Response) Updates() iter.Seq2[string, []string] {
+	return func(yield func(string, []string) bool) {
+		for name, values := range r.Header {
+			describesBody := name == "Etag" || name == "Content-Length" || name == "Content-Encoding" || name == "Content-Range" || httpvalue.IsDigest(name)
+			if !describesBody && !isHopByHop(r.Header, name) && !yield(name, values) {
+				return
+			}
+		}
+	}
+}
+
+// restore turns a 304 into the complete response that it confirms.
+func (r *Response) restore(e Entry) {
+	header := http.Header(e.Header())
+	delete(header, "Date")
+	delete(header, selectorHeader)
+	maps.Insert(header, r.Updates())
+	r.StatusCode, r.Header, r.ContentLength = e.Status, header, int64(len(e.Body))
+	r.Body = readCloser{strings.NewReader(e.Body), r.Body}
+}

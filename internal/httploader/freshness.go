@@ -1,0 +1,125 @@
+package httploader
+
+// This file decides whether a response may be shared, and for how long (RFC 9111, sections 3 and 4.2).
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+)
+
+type freshness struct {
+	lifetime time.Duration
+	age      time.Duration // when the response arrived
+	stated   bool          // the lifetime comes from the origin
+	known    bool          // it is stated, configured or derived from Last-Modified
+}
+
+func (l *Loader) freshnessOf(resp *Response, d directives) freshness {
+	h := resp.Header
+	date, err := http.ParseTime(h.Get("Date"))
+	if err != nil {
+		date = resp.received
+	}
+	f := freshness{age: initialAge(resp, date), stated: true, known: true}
+	switch expires := h["Expires"]; {
+	case d.noCache:
+	case d.sMaxAge != absent:
+		f.lifetime = d.sMaxAge
+	case d.maxAge != absent:
+		f.lifetime = d.maxAge
+	case len(expires) > 0 && !d.targeted:
+		if at, err := http.ParseTime(expires[0]); err == nil && len(expires) == 1 { // otherwise it has expired
+			f.lifetime = clampSeconds(at.Sub(date))
+		}
+	default:
+		f.stated = false
+		if d.public || cacheableByDefault(resp.StatusCode) {
+			f.lifetime = l.assumedLifetime(h, date)
+		}
+		f.known = f.lifetime > 0
+	}
+	return f
+}
+
+// assumedLifetime is the configured default, or else a tenth of the time since the last modification.
+func (l *Loader) assumedLifetime(h http.Header, date time.Time) time.Duration {
+	if l.config.DefaultTTL > 0 {
+		return l.config.DefaultTTL
+	}
+	modified, err := http.ParseTime(h.Get("Last-Modified"))
+	if err != nil {
+		return 0
+	}
+	return clampSeconds(min(date.Sub(modified)/10, l.config.HeuristicTTL))
+}
+
+// initialAge returns the corrected initial age. A malformed Age makes the response stale.
+func initialAge(resp *Response, date time.Time) time.Duration {
+	age := clampSeconds(resp.received.Sub(date) - time.Second) // Date was rounded down by up to a second
+	lines := resp.Header["Age"]
+	if len(lines) == 0 {
+		return age
+	}
+	stated, ok := parseSeconds(lines[0])
+	if !ok || len(lines) > 1 {
+		return maxSeconds * time.Second
+	}
+	return max(age, stated+resp.received.Sub(resp.sent))
+}
+
+func clampSeconds(d time.Duration) time.Duration { return min(max(d, 0), maxSeconds*time.Second) }
+
+// cacheableByDefault lists the statuses of RFC 9110, section 15.1, except 206.
+func cacheableByDefault(status int) bool {
+	switch status {
+	case 200, 203, 204, 300, 301, 308, 404, 405, 410, 414, 501:
+		return true
+	}
+	return false
+}
+
+// isShareable reports whether a response to an anonymous request may reach other clients.
+func isShareable(resp *Response, d directives, f freshness) bool {
+	h, status := resp.Header, resp.StatusCode
+	switch {
+	case d.noStore, d.private, !f.known:
+		return false
+	case h["Set-Cookie"] != nil, h["Set-Cookie2"] != nil:
+		return false
+	case isHopByHop(h, selectorHeader): // it would not be stored
+		return false
+	case status < 200, status > 599, status == http.StatusPartialContent, status == http.StatusNotModified:
+		return false
+	case d.mustUnderstand && http.StatusText(status) == "":
+		return false
+	}
+	for name := range listMembers(h["Vary"]) {
+		if name == "*" || !httpguts.ValidHeaderFieldName(name) {
+			return false
+		}
+	}
+	contentType := strings.ToLower(h.Get("Content-Type"))
+	return !strings.HasPrefix(contentType, "text/event-stream") && !strings.HasPrefix(contentType, "multipart/x-mixed-replace")
+}
+
+// staleWindows are how long a response may be served after it has expired (RFC 5861).
+type staleWindows struct{ whileRevalidate, ifError time.Duration }
+
+func (w staleWindows) any() bool { return w.whileRevalidate > 0 || w.ifError > 0 }
+
+// staleWindows returns the windows of a response that was already stale for overdue when it arrived.
+func (l *Loader) staleWindows(d directives, overdue time.Duration) staleWindows {
+	if d.mustRevalidate || d.noCache {
+		return staleWindows{}
+	}
+	window := func(stated, configured time.Duration) time.Duration {
+		if stated == absent && d.allowsDefaultStale() && overdue < 0 { // the defaults never make a response cacheable
+			stated = configured
+		}
+		return max(stated-max(overdue, 0), 0)
+	}
+	return staleWindows{window(d.staleWhileRevalidate, l.config.StaleWhileRevalidate), window(d.staleIfError, l.config.StaleIfError)}
+}

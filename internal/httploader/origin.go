@@ -1,0 +1,116 @@
+package httploader
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/units"
+)
+
+// Response is the origin's answer, with its body unread. It must be closed.
+type Response struct {
+	*http.Response
+	sent, received time.Time
+	cancel         context.CancelCauseFunc
+	unlink         func() bool // from the context that ends the response
+}
+
+// Send forwards a request for target. The end of ctx closes the response, unless CloseWith replaces
+// it. The timeout covers the wait for the response headers, and starts again whenever the request's
+// body advances. Errors are *loader.Error, or the context's if that was canceled.
+func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*Response, error) {
+	own, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	resp := &Response{sent: time.Now(), cancel: cancel}
+	resp.CloseWith(ctx)
+	var answered atomic.Bool // an upload may continue, and restart the timer, after the response has begun
+	timeout := time.AfterFunc(l.config.Timeout, func() {
+		if !answered.Load() {
+			cancel(context.DeadlineExceeded)
+		}
+	})
+	if req.Body != nil && req.Body != http.NoBody {
+		req.Body = &upload{req.Body, func() { timeout.Reset(l.config.Timeout) }}
+	}
+	var err error
+	resp.Response, err = l.fetch.Forward(own, req, target)
+	answered.Store(true)
+	timeout.Stop()
+	if err != nil {
+		err = l.failure(own, err)
+		resp.Close()
+		return nil, err
+	}
+	resp.received = time.Now()
+	resp.relativizeLocation(l.origin)
+	return resp, nil
+}
+
+// CloseWith makes the end of ctx abort the response, in place of the context that did so before.
+func (r *Response) CloseWith(ctx context.Context) {
+	if r.unlink != nil {
+		r.unlink()
+	}
+	r.unlink = context.AfterFunc(ctx, func() { r.cancel(ctx.Err()) })
+}
+
+// Close releases the connection.
+func (r *Response) Close() {
+	r.unlink()
+	r.cancel(nil) // first, because closing waits for a pending read
+	if r.Response != nil {
+		_ = r.Body.Close()
+	}
+}
+
+// relativizeLocation keeps a redirect to the origin's own address from leading clients around the cache.
+func (r *Response) relativizeLocation(origin string) {
+	for _, name := range [...]string{"Location", "Content-Location"} {
+		if values := r.Header[name]; len(values) == 1 {
+			if path, ok := strings.CutPrefix(values[0], origin); ok && isAbsolutePath(path) {
+				values[0] = path
+			}
+		}
+	}
+}
+
+// isAbsolutePath reports whether a browser would resolve ref on the same host.
+func isAbsolutePath(ref string) bool {
+	return strings.HasPrefix(ref, "/") && (len(ref) == 1 || !strings.ContainsAny(ref[1:2], "/\\\t"))
+}
+
+// failure classifies the error of a request that was made under ctx.
+func (l *Loader) failure(ctx context.Context, err error) error {
+	cause := context.Cause(ctx)
+	network, isNetwork := errors.AsType[net.Error](err)
+	switch {
+	case errors.Is(cause, context.DeadlineExceeded):
+		err = &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.config.Timeout),
+			Message: "no response from " + l.origin}
+	case cause != nil:
+		return cause
+	case isNetwork && network.Timeout():
+		err = &loader.Error{Kind: loader.TimedOut, Message: loader.Clean(err.Error())}
+	default:
+		err = loader.Failf("%v", err)
+	}
+	l.tally.Load(err)
+	return err
+}
+
+// upload is a request body that reports its progress.
+type upload struct {
+	io.ReadCloser
+	advanced func()
+}
+
+func (u *upload) Read(p []byte) (int, error) {
+	defer u.advanced()
+	return u.ReadCloser.Read(p)
+}

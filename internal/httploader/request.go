@@ -1,0 +1,187 @@
+package httploader
+
+import (
+	"net"
+	"net/http"
+	"net/textproto"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+)
+
+// Credentials says what a route does with the credentials of a GET or HEAD request.
+type Credentials string
+
+const (
+	// PassCredentials sends the request to the origin, and shares only public responses with it.
+	// The empty string means the same.
+	PassCredentials Credentials = "pass"
+	// StripCredentials removes them.
+	StripCredentials Credentials = "strip"
+	// KeyCredentials caches separately for each set of credentials.
+	KeyCredentials Credentials = "key"
+)
+
+// Options are the settings of one route.
+type Options struct {
+	Credentials Credentials
+	// CredentialHeaders are the canonical names of credentials besides Authorization and Cookie.
+	CredentialHeaders []string
+	// PassHost forwards the client's Host header, and makes it part of the key.
+	PassHost bool
+	// ClientReload lets a request's Cache-Control header bypass or replace the cached response.
+	ClientReload bool
+}
+
+// Request is a client's request as the origin sees it. It is not safe for concurrent use.
+type Request struct {
+	loader   *Loader
+	client   *http.Request // nil once it is no longer needed
+	options  *Options
+	trusted  bool
+	host     string // to forward; empty for the origin's own
+	target   string
+	audience string
+	header   http.Header // nil until it is needed, which it is not for most hits
+}
+
+// NewRequest describes a client's request for target, a path and query. trusted reports that the
+// client is a proxy whose forwarding headers can be believed.
+func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o *Options) Request {
+	r := Request{loader: l, client: client, options: o, trusted: trusted, target: target}
+	if o.PassHost {
+		r.host = strings.ToLower(client.Host)
+	}
+	r.audience = r.audienceOf(client.Header)
+	return r
+}
+
+// KeySyntax explains why PlainRequest refuses a key.
+const KeySyntax = "it must be a path with an optional query, such as /products/1?lang=en"
+
+// PlainRequest describes a GET without credentials for a key. It reports false if the key is no URL.
+func (l *Loader) PlainRequest(key string) (Request, bool) {
+	slash := strings.IndexByte(key, '/')
+	if slash < 0 {
+		return Request{}, false
+	}
+	r := Request{loader: l, host: key[:slash], target: key[slash:], header: http.Header{
+		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
+	return r, r.Valid()
+}
+
+// Valid reports whether the request can be forwarded. The key of a valid request is never that of
+// a variant, or of another host's URL.
+func (r *Request) Valid() bool {
+	for i := range len(r.target) {
+		if c := r.target[i]; c <= ' ' || c == 0x7f {
+			return false
+		}
+	}
+	return strings.HasPrefix(r.target, "/") && httpguts.ValidHostHeader(r.host)
+}
+
+// Key returns the key of the request's URL.
+func (r *Request) Key() string { return r.KeyOf(r.target) }
+
+// KeyOf returns the key of another path and query on the same host.
+func (r *Request) KeyOf(target string) string { return r.host + target }
+
+// Host returns the Host header to forward, or "" for the origin's own.
+func (r *Request) Host() string { return r.host }
+
+// Looped reports whether the request has already passed through this loader.
+func (r *Request) Looped() bool {
+	return slices.ContainsFunc(r.client.Header["Via"], func(via string) bool { return strings.Contains(via, r.loader.via) })
+}
+
+// Header returns the end-to-end headers to forward. The caller must not change them.
+func (r *Request) Header() http.Header {
+	if r.header != nil {
+		return r.header
+	}
+	client := r.client
+	strip := r.options.Credentials == StripCredentials && (client.Method == http.MethodGet || client.Method == http.MethodHead)
+	h := make(http.Header, len(client.Header)+4)
+	for name, values := range client.Header {
+		if !isHopByHop(client.Header, name) && (r.trusted || !isForwarding(name)) && (!strip || !r.isCredential(name)) {
+			h[name] = slices.Clip(values)
+		}
+	}
+	if address, _, err := net.SplitHostPort(client.RemoteAddr); err == nil {
+		h["X-Forwarded-For"] = []string{strings.Join(append(h["X-Forwarded-For"], address), ", ")}
+	}
+	if client.TLS != nil {
+		setDefault(h, "X-Forwarded-Proto", "https")
+	} else {
+		setDefault(h, "X-Forwarded-Proto", "http")
+	}
+	if r.host != "" { // a host that is not in the key would let one client change what others get
+		setDefault(h, "X-Forwarded-Host", r.host)
+	}
+	setDefault(h, "User-Agent", "") // or net/http would send its own
+	h["Via"] = append(h["Via"], strings.TrimPrefix(client.Proto, "HTTP/")+" "+r.loader.via)
+	r.header = h
+	return h
+}
+
+func setDefault(h http.Header, name, value string) {
+	if h[name] == nil {
+		h[name] = []string{value}
+	}
+}
+
+// fillRequest returns a GET for the complete response, in a coding that the cache can store and
+// that this client can read if the response turns out to be for it alone.
+func (r *Request) fillRequest() *http.Request {
+	h := make(http.Header, len(r.Header())+2)
+	for name, values := range r.Header() {
+		switch name {
+		case "If-None-Match", "If-Modified-Since", "If-Range", "Range", "Expect", "Content-Length":
+		default:
+			h[name] = values
+		}
+	}
+	h["Accept-Encoding"] = []string{r.coding()}
+	return &http.Request{Method: http.MethodGet, Host: r.host, Header: h}
+}
+
+// coding returns "gzip" if the client names it, and otherwise "identity".
+func (r *Request) coding() string {
+	for member := range listMembers(r.Header()["Accept-Encoding"]) {
+		if name, weight, weighted := strings.Cut(member, ";"); strings.EqualFold(textproto.TrimString(name), "gzip") {
+			_, number, _ := strings.Cut(weight, "=")
+			if q, _ := strconv.ParseFloat(textproto.TrimString(number), 64); !weighted || q > 0 {
+				return "gzip"
+			}
+		}
+	}
+	return "identity"
+}
+
+func (r *Request) isCredential(name string) bool {
+	return name == "Authorization" || name == "Cookie" || slices.Contains(r.options.CredentialHeaders, name)
+}
+
+func isHopByHop(h http.Header, name string) bool {
+	switch name {
+	case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding", "Upgrade":
+		return true
+	}
+	return httpguts.HeaderValuesContainsToken(h["Connection"], name)
+}
+
+// isForwarding reports whether a header tells the origin another client, host or URL than the
+// request has. Servers in the tradition of CGI read an underscore as a hyphen.
+func isForwarding(name string) bool {
+	if strings.Contains(name, "_") {
+		name = textproto.CanonicalMIMEHeaderKey(strings.ReplaceAll(name, "_", "-"))
+	}
+	switch name {
+	case "Forwarded", "X-Real-Ip", "X-Host", "X-Rewrite-Url", "X-Url-Scheme":
+		return true
+	}
+	return strings.HasPrefix(name, "X-Forwarded-") || strings.HasPrefix(name, "X-Original-")
+}

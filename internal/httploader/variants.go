@@ -1,0 +1,159 @@
+package httploader
+
+// This file decides which entries a request may use.
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"net/http"
+	"net/textproto"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+)
+
+// MaxVariants limits the variants of one URL, for anonymous requests and for each set of keyed credentials.
+const MaxVariants = 256
+
+// selectorHeader is a stored header that is never sent. It has an entry's audience, the digest of
+// the request headers that the response varies by, and their names.
+const selectorHeader = "Cocache-Selector"
+
+// An audience is the set of clients that share entries. For keyed credentials it is their digest.
+const (
+	anonymous = ""
+	unkeyed   = "auth" // all clients with credentials that are passed
+)
+
+// Sendable reports whether a stored header is meant for clients.
+func Sendable(name string) bool { return name != selectorHeader }
+
+// Verdict is what an entry means for a request.
+type Verdict uint8
+
+const (
+	Usable   Verdict = iota // the response can be sent
+	Validate                // it can be sent once the origin has confirmed it for this request
+	Pass                    // the request must go to the origin
+	Mismatch                // the entry is for other requests; try VariantKey
+)
+
+// Judge returns what e means for the request.
+func (r *Request) Judge(e Entry) Verdict {
+	switch audience, _, _ := e.selector(); {
+	case e.Kind != httpvalue.Complete && audience == r.audience:
+		return Pass
+	case e.Kind != httpvalue.Complete:
+		return Mismatch
+	case r.audience == unkeyed && audience == anonymous && e.Flags&flagPublic == 0:
+		return Pass
+	case !r.fits(e):
+		return Mismatch
+	case e.Flags&flagValidate != 0:
+		return Validate
+	}
+	return Usable
+}
+
+// fits reports whether the origin would have given this request the response in e.
+func (r *Request) fits(e Entry) bool {
+	audience, digest, names := e.selector()
+	isPublic := r.audience == unkeyed && audience == anonymous && e.Flags&flagPublic != 0
+	return (audience == r.audience || isPublic) && digest == r.varyDigest(names)
+}
+
+// VariantKey returns the key to try after the given number of mismatches, the last of them with e.
+// Variants share a fixed number of slots, which limits them across all instances without a counter.
+func (r *Request) VariantKey(e Entry, mismatches int) string {
+	_, _, names := e.selector()
+	sum := sha256.Sum256(append([]byte(r.varyDigest(names)), byte(mismatches)))
+	slot := binary.BigEndian.Uint32(sum[:]) % MaxVariants
+	return r.Key() + " " + r.audience + "#" + strconv.Itoa(int(slot))
+}
+
+// label records in h which requests an entry is for, and returns the flag that says so.
+func (r *Request) label(h http.Header, audience string, vary []string) uint16 {
+	delete(h, selectorHeader) // the origin has no say in it
+	if audience == anonymous && len(vary) == 0 {
+		return 0
+	}
+	names := strings.Join(vary, ",")
+	h[selectorHeader] = []string{audience + ";" + r.varyDigest(names) + ";" + names}
+	return flagSelector
+}
+
+func (e Entry) selector() (audience, digest, names string) {
+	if e.Flags&flagSelector == 0 {
+		return anonymous, "", ""
+	}
+	audience, rest, _ := strings.Cut(e.Get(selectorHeader), ";")
+	digest, names, _ = strings.Cut(rest, ";")
+	return audience, digest, names
+}
+
+// varyNames returns the request headers that select a response, in canonical form and order.
+// Accept-Encoding is one of them only if the cache cannot remove the response's coding.
+func varyNames(h http.Header) (names []string) {
+	for name := range listMembers(h["Vary"]) {
+		if name = textproto.CanonicalMIMEHeaderKey(name); name != "Accept-Encoding" {
+			names = append(names, name)
+		}
+	}
+	if coding := h["Content-Encoding"]; len(coding) > 0 {
+		if len(coding) > 1 || !strings.EqualFold(coding[0], "gzip") || slices.ContainsFunc(h["Cache-Control"], httpvalue.ForbidsTransform) {
+			names = append(names, "Accept-Encoding")
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// varyDigest identifies the forwarded values of the headers in a comma-separated list.
+func (r *Request) varyDigest(names string) string {
+	if names == "" {
+		return ""
+	}
+	text := make([]byte, 0, 256)
+	for name := range strings.SplitSeq(names, ",") {
+		if name == "Accept-Encoding" {
+			text = appendField(text, name, []string{r.coding()})
+		} else {
+			text = appendField(text, name, r.Header()[name])
+		}
+	}
+	return digestOf(text)
+}
+
+// audienceOf returns the audience of a client with the given headers.
+func (r *Request) audienceOf(h http.Header) string {
+	present := h["Authorization"] != nil || h["Cookie"] != nil ||
+		slices.ContainsFunc(r.options.CredentialHeaders, func(name string) bool { return h[name] != nil })
+	switch {
+	case !present, r.options.Credentials == StripCredentials:
+		return anonymous
+	case r.options.Credentials != KeyCredentials:
+		return unkeyed
+	}
+	text := append([]byte(r.Key()), '\n') // so that Redis does not reveal which URLs one user requested
+	for _, name := range append([]string{"Authorization", "Cookie"}, r.options.CredentialHeaders...) {
+		text = appendField(text, name, h[name])
+	}
+	return digestOf(text)
+}
+
+// appendField appends one line. A header that is absent differs from an empty one.
+func appendField(text []byte, name string, values []string) []byte {
+	text, separator := append(text, name...), ":"
+	for _, value := range values {
+		text, separator = append(append(text, separator...), value...), ", "
+	}
+	return append(text, '\n')
+}
+
+func digestOf(text []byte) string {
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:])
+}

@@ -1,0 +1,47 @@
+package capability
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// Forward sends req to the Fetcher's only origin, for a reverse proxy. target is the path and query,
+// and replaces req.URL. The address rules, TLS settings and egress proxy apply as in Do. Redirects
+// are not followed, the body is neither read nor decoded, and secrets are not substituted.
+func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
+	if len(f.origins) != 1 || !strings.HasPrefix(target, "/") {
+		return nil, errors.New("forward request: it needs exactly one origin and an absolute path")
+	}
+	o := f.origins[0]
+	proxied := f.pool.proxy.handles(o)
+	path, query, hasQuery := strings.Cut(target, "?")
+	req.URL = &url.URL{Scheme: o.scheme, Host: strings.TrimSuffix(o.address(), ":"+defaultPort(o.scheme)), RawQuery: query, ForceQuery: hasQuery}
+	setPath(req.URL, path, proxied)
+	if proxied && o.scheme == "http" { // net/http would otherwise ask the proxy for req.Host, which a client chose
+		req.URL.Opaque = "//" + req.URL.Host + path
+	}
+	if parent, _ := Trace(ctx); parent != "" { // the load's span replaces the client's as the parent
+		delete(req.Header, traceHeader)
+		delete(req.Header, stateHeader)
+	}
+	ended := f.follow(ctx, &hop{origin: o, method: req.Method}, req.Header)
+	conns := f.pool.acquire()
+	defer conns.release() // a connection that is still streaming is closed later, when it is idle
+	resp, err := f.pool.roundTrip(ctx, conns, req)
+	if err == nil && proxied && resp.StatusCode == http.StatusProxyAuthRequired {
+		_ = resp.Body.Close()
+		err = f.pool.proxy.refusal(resp.StatusCode)
+	}
+	if err != nil {
+		err = fetchError(o, err)
+		f.counts.add(err)
+		ended(0, err)
+		return nil, err
+	}
+	f.counts.add(nil)
+	ended(resp.StatusCode, nil)
+	return resp, nil
+}
