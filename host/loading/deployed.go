@@ -100,9 +100,6 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 }
 
 func (o *Opener) openOne(ctx context.Context, ns config.Namespace, modules *wasm.Library) (*Source, error) {
-	if o.supervisor != nil {
-		defer o.supervisor.CloseCheckers()
-	}
 	return o.open(ctx, ns, modules, nil, false)
 }
 

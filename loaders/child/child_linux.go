@@ -41,6 +41,9 @@ func Memory(pid int) (resident, writable int64, err error) {
 // limit bounds data and not address space: runtimes reserve far more addresses
 // than they use.
 func limit(pid int, memory int64) error {
+	// If the machine or the cgroup runs out of memory, the kernel should end this process rather
+	// than the service, which is usually larger. Not every system permits the change.
+	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", pid), []byte("1000"), 0)
 	for resource, most := range map[int]uint64{unix.RLIMIT_DATA: uint64(memory), unix.RLIMIT_CORE: 0} {
 		err := unix.Prlimit(pid, resource, &unix.Rlimit{Cur: most, Max: most}, nil)
 		if err != nil && !errors.Is(err, unix.ESRCH) {

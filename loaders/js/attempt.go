@@ -12,7 +12,8 @@ import (
 )
 
 // A call that fails because of the calls it shares an instance with is run again: first among
-// fewer calls, then alone. A call that fails alone is at fault itself.
+// fewer calls, then alone. A call that fails alone is at fault itself. An attempt that is
+// displaced from a shared worker does not count, and the following ones run in dedicated workers.
 const (
 	sharedAttempts = 2
 	maxAttempts    = 4
@@ -21,13 +22,15 @@ const (
 // attempt is one execution of a call. The pool's mutex guards its fields while it is queued
 // or running.
 type attempt struct {
-	pool     *pool
-	requests []loader.Request
-	isolated bool          // it needs an instance to itself
-	admitted chan struct{} // closed when it leaves the queue
-	member   *member       // nil after admission: it must start an instance
-	activity guest.Activity
-	overload int // pool.overloads when it began
+	pool      *pool
+	requests  []loader.Request
+	isolated  bool          // it needs an instance to itself
+	dedicated bool          // it must not run in a shared worker
+	shared    bool          // it runs in one
+	admitted  chan struct{} // closed when it leaves the queue
+	member    *member       // nil after admission: it must start an instance
+	activity  guest.Activity
+	overload  int // pool.overloads when it began
 
 	soleCall   int // member.assigned when it began on an idle instance, else 0
 	wasBlocked bool
@@ -46,15 +49,20 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 	}
 	leave := l.gate.leave
 	defer func() { leave() }()
-	for n := range maxAttempts {
-		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts}
+	for n, dedicated := 0, false; n < maxAttempts; {
+		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts, dedicated: dedicated}
 		if err := l.pool.acquire(ctx, a); err != nil {
 			return err
 		}
 		limited, cancel := l.withTimeout(ctx, l.spec.Timeout)
 		c.Deadline, _ = limited.Deadline()
 		a.bodies = l.bodies.begin()
+		stopWatching := func() bool { return false }
+		if a.shared {
+			stopWatching = context.AfterFunc(a.member.evicted, cancel)
+		}
 		err := op(limited, a.member.instance, l.host(a, a.bodies), c)
+		stopWatching()
 		running, stuck := errors.AsType[*stillRunningError](err)
 		err = l.gate.verdict(ctx, limited, err)
 		cancel()
@@ -71,6 +79,10 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		if stuck || !again {
 			return a.explainTimeout(err)
 		}
+		if a.dedicated == dedicated {
+			n++
+		}
+		dedicated = a.dedicated
 	}
 	return &loader.Error{Kind: loader.Retry, Message: "the call was interrupted repeatedly because the script's instances kept failing"}
 }
@@ -107,6 +119,9 @@ func (a *attempt) Observe(activity guest.Activity) {
 	if p.computing() > p.heavy || a.member.activities[guest.Computing] > defaultHeavyCalls {
 		p.overloads++
 	}
+	if activity == guest.Computing {
+		p.evict()
+	}
 	p.dispatch()
 }
 
@@ -120,7 +135,11 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 	timedOut := limit == loader.LimitTimeout
 	exit, shared := errors.AsType[*worker.SharedExitError](err)
 	switch {
+	case a.shared && p.displaced(a, err, timedOut):
+		a.dedicated = true
+		return true
 	case shared && limit == loader.LimitMemory:
+		p.exclude(failureTerm, "it ran out of memory")
 		p.density.reduce(exit.Calls / densityDivisor)
 		return true
 	case errors.Is(err, guest.ErrDisplaced), timedOut && a.wasBlocked && !a.isolated:
@@ -131,6 +150,7 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 	case timedOut && a.bodies.congested() && !a.isolated:
 		p.density.reduce(maxDensity / densityDivisor)
 		return true
+	case a.shared: // whatever becomes of the worker, this outcome is the call's own
 	case timedOut && a.activity == guest.Computing, limit == loader.LimitMemory:
 		p.blame(a)
 	case err != nil && a.member.Crashed():
@@ -161,4 +181,5 @@ func (p *pool) blame(a *attempt) {
 		p.density = density{}
 	}
 	p.quarantine.add(a.requests)
+	p.exclude(failureTerm, "a call looped, crashed or ran out of memory")
 }

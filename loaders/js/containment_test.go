@@ -15,7 +15,7 @@ import (
 
 func TestCPUOverloadQueuesAndRepeatsCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPool(&Spec{}, defaultHeavyCalls, &tally.Tally{}, func(context.Context) (instance, error) { return &trusted{}, nil })
+		p := newPool(&Spec{}, defaultHeavyCalls, &tally.Tally{}, func(context.Context, bool) (instance, error) { return &trusted{}, nil })
 		defer p.close()
 		attempts := make([]*attempt, defaultHeavyCalls+1)
 		for i := range attempts {
@@ -70,7 +70,7 @@ func TestWhichTimeoutsAreRepeated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			worker := &stallingInstance{}
-			p := newPool(&Spec{}, defaultHeavyCalls, &tally.Tally{}, func(context.Context) (instance, error) { return worker, nil })
+			p := newPool(&Spec{}, defaultHeavyCalls, &tally.Tally{}, func(context.Context, bool) (instance, error) { return worker, nil })
 			defer p.close()
 			acquire := func() *attempt {
 				a := &attempt{pool: p}

@@ -4,7 +4,7 @@
 // gets nothing but what its capabilities allow. By default a call runs in a
 // worker, a process that can neither open a file nor a socket, whose memory the
 // kernel bounds and which is killed when the call does not end in time (package
-// worker). Scripts that are trusted may run in this process instead: there
+// worker). A worker serves one script, or many if they are Shared. Scripts that are trusted may run in this process instead: there
 // memory is not bounded, and the engine has ways to end the process.
 package js
 
@@ -19,7 +19,6 @@ import (
 
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/loaders/tally"
@@ -45,7 +44,8 @@ type Isolation string
 const (
 	// Process runs scripts in processes of their own; the default.
 	Process Isolation = "process"
-	// Shared runs them in processes that the loaders of one Supervisor share.
+	// Shared runs them in processes that the loaders of one Supervisor share. A script
+	// that disturbs the others moves to processes of its own for a while.
 	Shared Isolation = "shared"
 	// Trusted runs them in this one.
 	Trusted Isolation = "trusted"
@@ -96,10 +96,10 @@ type Spec struct {
 	// CPU is charged for the calls and schedules them. It may be nil.
 	CPU *sched.Account
 	// Worker is the command line of a worker, a program that calls
-	// worker.Serve. Only for Process, which needs it.
+	// worker.Serve. Process and Shared need it.
 	Worker []string
 	// MaxMemory is what one worker, and so one call, may use, in bytes; 0 is
-	// 64MiB. Only for Process.
+	// 64MiB. Not for Trusted.
 	MaxMemory int64
 	// Unconfined is called once if the system cannot hold the workers back
 	// from its files and network, or cannot bound their memory. May be nil.
@@ -142,14 +142,14 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		if err != nil {
 			return nil, fmt.Errorf("open script: %w", err)
 		}
-		start = func(context.Context) (instance, error) { return newTrusted(&s, program), nil }
+		start = func(context.Context, bool) (instance, error) { return newTrusted(&s, program), nil }
 	}
 	l.pool = newPool(&l.spec, heavy, &l.tally, start)
 	exports, err := s.Library.exports(&s, func() (guest.Exports, bool, error) { return l.inspect(ctx) })
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), l.Close())
 	}
-	if s.Library != nil {
+	if s.Library != nil && s.Isolation != Shared {
 		l.pool.reset()
 	}
 	if s.Isolation != Trusted {
@@ -200,6 +200,9 @@ func (s *Spec) completeIsolation() error {
 			return errors.New("isolation process needs the command line of a worker; set Worker, or use isolation trusted if you trust the script")
 		}
 		s.MaxMemory = cmp.Or(s.MaxMemory, defaultMaxMemory)
+		if s.Supervisor == nil {
+			s.Supervisor = newSupervisor()
+		}
 	case Trusted:
 		if s.MaxMemory != 0 {
 			return errors.New("isolation trusted cannot limit memory; remove max-memory or use isolation process")
@@ -227,7 +230,6 @@ type single struct {
 	pool   *pool
 	bodies *bodyLimiter
 	tally  tally.Tally
-	scale  child.Scale
 	// withTimeout limits an attempt. Tests replace it to choose when the time is up.
 	withTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 	warn        sync.Once // calls Spec.Unconfined
@@ -268,32 +270,30 @@ func (l *single) Figures() tally.Figures {
 		f.Instances = len(l.gate.places)
 		return f
 	}
-	pids := l.pool.pids()
-	f.Instances, f.MemoryBytes = len(pids), l.scale.Weigh(pids)
+	for _, seat := range l.pool.seats() {
+		f.Instances++
+		f.MemoryBytes += seat.memoryBytes()
+	}
 	return f
 }
 
-func (l *single) startWorker(ctx context.Context) (instance, error) {
+func (l *single) startWorker(ctx context.Context, shared bool) (instance, error) {
 	s := &l.spec
-	p, err := s.Supervisor.start(ctx, &worker.Spec{Command: s.Worker, Name: s.Name, Source: s.Source, Script: s.script(), MaxMemory: s.MaxMemory})
+	spec := &worker.Spec{Name: s.Name, Source: s.Source, Script: s.script(), MaxMemory: s.MaxMemory}
+	if shared {
+		spec.Sharing = l.pool.newSharing()
+	}
+	seat, err := s.Supervisor.place(ctx, s, spec)
 	if err != nil {
 		return nil, err
 	}
-	l.warnUnconfined(p.Unconfined)
-	return p, nil
-}
-
-func (l *single) warnUnconfined(reason error) {
-	if reason != nil && l.spec.Unconfined != nil {
-		l.warn.Do(func() { l.spec.Unconfined(reason) })
+	if reason := seat.worker.Unconfined; reason != nil && s.Unconfined != nil {
+		l.warn.Do(func() { s.Unconfined(reason) })
 	}
+	return seat, nil
 }
 
 func (l *single) inspect(ctx context.Context) (exports guest.Exports, fetched bool, err error) {
-	exports, ok := l.spec.Supervisor.precheck(ctx, &l.spec, l.warnUnconfined)
-	if ok {
-		return exports, false, nil
-	}
 	err = l.execute(ctx, guest.Call{Derive: l.spec.KeyFunction}, func(ctx context.Context, i instance, h *host, c guest.Call) (err error) {
 		exports, err = i.Inspect(ctx, h, c)
 		fetched = h.fetched.Load()

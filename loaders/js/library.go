@@ -10,7 +10,7 @@ import (
 )
 
 // Library remembers what scripts export, for loaders that are opened together: of those that
-// run the same one, the first finds out. None of them keeps a worker for its first call: of
+// run the same one, the first finds out. None of them keeps a dedicated worker for its first call: of
 // many namespaces, few are read soon.
 type Library struct {
 	known sync.Map // guest.Exports by identity

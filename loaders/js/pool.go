@@ -2,13 +2,12 @@ package js
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/guest"
-	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -27,12 +26,13 @@ const (
 )
 
 // pool assigns one namespace's calls to instances. It fills the oldest instance first, so that
-// the others become idle and are closed when the demand falls.
+// the others become idle and are closed when the demand falls. An instance is a seat in a
+// shared or a dedicated worker, or the script in this process.
 type pool struct {
 	spec    *Spec
 	heavy   int // limits both the long computations and the instances for ordinary calls
 	tally   *tally.Tally
-	start   func(context.Context) (instance, error)
+	start   startFunc
 	closing sync.WaitGroup // instances that are being closed
 
 	mu         sync.Mutex // guards the following fields and those of the members
@@ -40,12 +40,14 @@ type pool struct {
 	queue      []*attempt
 	starting   bool // an attempt is starting an instance
 	closed     bool
-	lastUsed   time.Time
 	overloads  int // increases whenever more calls compute than the pool or one instance should run
 	density    density
 	quarantine quarantine
 	crashes    crashes
 }
+
+// startFunc starts an instance, in a shared worker if shared is set.
+type startFunc func(ctx context.Context, shared bool) (instance, error)
 
 // member is an instance in a pool.
 type member struct {
@@ -55,11 +57,15 @@ type member struct {
 	activities [guest.Blocked + 1]int // the number of calls with each
 	isolated   bool                   // its one call must stay alone
 	idle       *time.Timer
-	memory     *budget.Entry
-	probation  *budget.Entry // until its second call, if the namespace was not in use before
+	seat       *seat // the instance, unless it is a trusted script
+
+	shared      bool
+	interrupted bool            // the shared worker's exit cut off a call
+	evicted     context.Context // ends when its calls must leave the shared worker
+	evict       context.CancelFunc
 }
 
-func newPool(s *Spec, heavy int, counts *tally.Tally, start func(context.Context) (instance, error)) *pool {
+func newPool(s *Spec, heavy int, counts *tally.Tally, start startFunc) *pool {
 	return &pool{spec: s, heavy: heavy, tally: counts, start: start, quarantine: quarantine{}}
 }
 
@@ -105,8 +111,15 @@ func (p *pool) dequeue(a *attempt) bool {
 
 // dispatch removes dead instances and admits queued attempts, oldest first. The caller holds mu.
 func (p *pool) dispatch() {
-	p.removeIdle(func(m *member) bool { return p.closed || m.Ended() })
-	p.queue = slices.DeleteFunc(p.queue, p.admit)
+	sharing := p.sharing()
+	p.removeIdle(func(m *member) bool { return p.closed || m.Ended() || m.shared && !sharing })
+	p.queue = slices.DeleteFunc(p.queue, func(a *attempt) bool {
+		a.shared = sharing && !a.dedicated && !a.isolated
+		return p.admit(a)
+	})
+	if sharing && len(p.queue) == 0 { // a dedicated worker was needed only to repeat some calls
+		p.removeIdle(func(m *member) bool { return !m.shared })
+	}
 }
 
 // admit assigns an attempt to an instance or lets it start one. It returns false if the
@@ -114,19 +127,18 @@ func (p *pool) dispatch() {
 func (p *pool) admit(a *attempt) bool {
 	peers := 0 // instances of the kind that the attempt needs
 	for _, m := range p.members {
-		if m.isolated == a.isolated {
+		if m.isolated == a.isolated && m.shared == a.shared {
 			peers++
 		}
 	}
 	if a.isolated && peers >= maxIsolated || !a.isolated && p.computing() >= p.heavy {
 		return false
 	}
-	switch m := p.choose(a); {
+	mayGrow := peers < p.heavy && (peers == 0 || !p.spec.Supervisor.constrained())
+	switch m := p.choose(a, mayGrow); {
 	case m != nil:
-		m.probation.Remove()
-		m.probation = nil
 		p.assign(a, m)
-	case p.starting, peers >= p.heavy, peers > 0 && p.spec.Supervisor.Budget().Exceeded():
+	case p.starting, !mayGrow:
 		return false
 	default:
 		p.starting = true
@@ -137,17 +149,18 @@ func (p *pool) admit(a *attempt) bool {
 
 // choose returns the oldest instance with room, or for an isolated attempt the newest idle one.
 // An instance that was started for an isolated call takes no ordinary ones beyond the pool's limit,
-// or else each isolated call would add an instance.
-func (p *pool) choose(a *attempt) (chosen *member) {
+// or else each isolated call would add an instance. A shared worker that other namespaces have
+// filled is chosen only if the pool cannot grow, because their calls do not wake this pool's queue.
+func (p *pool) choose(a *attempt, mayGrow bool) (chosen *member) {
 	full := 0
 	for _, m := range p.members {
 		switch {
-		case m.Ended() || m.isolated:
+		case m.Ended() || m.isolated || m.shared != a.shared:
 		case a.isolated:
 			if m.calls == 0 {
 				chosen = m
 			}
-		case m.calls < p.density.limit() && !p.busy(m):
+		case m.calls < p.density.limit() && !p.busy(m) && (!mayGrow || !m.seat.crowded()):
 			return m
 		default:
 			if full++; full == p.heavy {
@@ -176,21 +189,28 @@ func (p *pool) computing() (calls int) {
 }
 
 func (p *pool) assign(a *attempt, m *member) {
-	a.member, a.overload, m.isolated, p.lastUsed = m, p.overloads, a.isolated, time.Now()
+	a.member, a.overload, m.isolated = m, p.overloads, a.isolated
 	if m.assigned++; m.calls == 0 {
 		a.soleCall = m.assigned
 	}
 	m.calls++
 	m.activities[a.activity]++
-	m.memory.Touch()
+	m.seat.countCalls(1)
 }
 
 // grow starts an instance and assigns the attempt to it.
 func (p *pool) grow(ctx context.Context, a *attempt) error {
-	m := &member{}
+	m := &member{shared: a.shared}
 	err := p.backOff(ctx)
 	if err == nil {
-		m.instance, err = p.start(ctx)
+		m.instance, err = p.start(ctx, m.shared)
+	}
+	if m.shared && errors.Is(err, guest.ErrDisplaced) { // a dedicated worker shows whose fault it was
+		p.suspect()
+		m.shared = false
+		if m.instance, err = p.start(ctx, false); err != nil && ctx.Err() == nil {
+			p.exclude(failureTerm, "it could not be compiled")
+		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -200,9 +220,11 @@ func (p *pool) grow(ctx context.Context, a *attempt) error {
 	}
 	retire := func() { p.retire(m) }
 	m.idle = time.AfterFunc(idleTime, retire)
-	if process, ok := m.instance.(*worker.Process); ok {
-		m.memory, m.probation = p.spec.Supervisor.track(process, time.Since(p.lastUsed) > idleTime, retire)
+	m.evicted, m.evict = context.WithCancel(context.Background())
+	if m.seat, _ = m.instance.(*seat); m.seat != nil {
+		m.seat.retire.Store(&retire)
 	}
+	a.shared = m.shared
 	p.members = append(p.members, m)
 	p.assign(a, m)
 	return nil
@@ -231,6 +253,7 @@ func (p *pool) release(a *attempt, err error) (again bool) {
 	m := a.member
 	a.member, m.isolated = nil, false
 	m.activities[a.activity]--
+	m.seat.countCalls(-1)
 	if m.calls--; m.calls == 0 {
 		m.idle.Reset(idleTime)
 	}
@@ -244,12 +267,13 @@ func (p *pool) removeIdle(match func(*member) bool) {
 		if m.calls > 0 || !match(m) {
 			return false
 		}
-		if m.Ended() {
+		switch {
+		case !m.shared && m.Ended():
 			p.tally.Lost(m.Crashed())
+		case m.interrupted, m.shared && p.spec.State == Pooled && m.seat.worker.Failed():
+			p.suspect()
 		}
 		m.idle.Stop()
-		m.memory.Remove()
-		m.probation.Remove()
 		p.closing.Go(m.Close)
 		return true
 	})
@@ -262,12 +286,11 @@ func (p *pool) retire(m *member) {
 	p.removeIdle(func(other *member) bool { return other == m })
 }
 
-// reset closes the idle instances, waits for them, and forgets that the pool was used.
+// reset closes the idle instances and waits for them.
 func (p *pool) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.removeIdle(func(*member) bool { return true })
-	p.lastUsed = time.Time{}
 	p.closing.Wait()
 }
 
@@ -279,14 +302,14 @@ func (p *pool) close() {
 	p.reset()
 }
 
-// pids returns the process IDs of the workers.
-func (p *pool) pids() (pids []int) {
+// seats returns the pool's places in workers.
+func (p *pool) seats() (seats []*seat) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, m := range p.members {
-		if process, ok := m.instance.(*worker.Process); ok {
-			pids = append(pids, process.PID())
+		if m.seat != nil {
+			seats = append(seats, m.seat)
 		}
 	}
-	return pids
+	return seats
 }

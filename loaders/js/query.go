@@ -18,9 +18,3 @@ func (h *host) Query(ctx context.Context, q capability.Query) ([]byte, error) {
 	}
 	return result, err
 }
-
-// Query implements capability.Querier.
-func (h *denyingHost) Query(_ context.Context, q capability.Query) ([]byte, error) {
-	h.used.Store(true)
-	return nil, capability.DatabaseDenied(q.Database)
-}

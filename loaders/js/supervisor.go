@@ -4,9 +4,9 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/worker"
 )
@@ -18,25 +18,29 @@ const (
 	refillDelay = 10 * time.Millisecond
 	// refillRetry is the pause after a spare could not be started.
 	refillRetry = 5 * time.Second
-	// maxSlotTime is how long a script that is slow to compile can delay other namespaces' starts.
-	maxSlotTime = time.Second
-	// probationMemory limits the workers that have served a single call. A scan over many rarely
-	// used namespaces therefore neither fills the budget nor evicts the workers that are in use.
-	probationMemory = 192 << 20
 	// minWorkerMemory is charged for a worker whose memory cannot be measured.
 	minWorkerMemory = 4 << 20
 )
 
-// Supervisor manages the workers of all scripts in a process. It keeps spare workers ready,
-// limits concurrent starts, and closes idle workers when the memory budget is exceeded.
+// Supervisor manages the workers of all scripts in a process. It places scripts in shared
+// workers, keeps spare workers ready, limits concurrent starts, and closes idle workers when memory
+// or threads are short.
 type Supervisor struct {
-	command           []string
-	memory, probation *budget.Budget
-	starts            chan struct{} // one element per start in progress
-	spares            chan *worker.Process
+	command []string
+	memory  *budget.Budget
+	starts  chan struct{} // one element per start in progress
+	growing chan struct{} // a lock, held while a shared worker starts
+	spares  chan *worker.Process
+	clock   atomic.Int64 // orders the uses of workers
+	conduct conduct
 
-	mu       sync.Mutex
-	checkers []*checker // guarded by mu; the idle ones
+	availableThreads func() int
+	admitting        chan struct{} // a lock, held while a start waits for threads
+	launching        atomic.Int64  // workers that are creating their threads
+	shortage         atomic.Pointer[time.Time]
+
+	mu      sync.Mutex
+	workers []*supervised // guarded by mu; oldest first
 
 	ctx       context.Context
 	cancel    context.CancelFunc
@@ -47,12 +51,18 @@ type Supervisor struct {
 // NewSupervisor returns a supervisor for workers with the given command line and a memory
 // budget in bytes. The caller must close it after the loaders that use it.
 func NewSupervisor(command []string, memory int64) *Supervisor {
-	s := &Supervisor{
-		command: command, memory: budget.New(memory), probation: budget.New(probationMemory),
-		starts: make(chan struct{}, 2*max(2, runtime.GOMAXPROCS(0))), spares: make(chan *worker.Process),
-	}
+	s := newSupervisor()
+	s.command, s.memory = command, budget.New(memory)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
+}
+
+// newSupervisor returns a supervisor without spares and a memory budget, which needs no Close.
+func newSupervisor() *Supervisor {
+	return &Supervisor{
+		starts: make(chan struct{}, 2*max(2, runtime.GOMAXPROCS(0))), growing: make(chan struct{}, 1), spares: make(chan *worker.Process),
+		availableThreads: availableThreads, admitting: make(chan struct{}, 1),
+	}
 }
 
 // Budget returns the memory budget, which other engines may share. It is nil if s is nil.
@@ -67,34 +77,31 @@ func (s *Supervisor) Budget() *budget.Budget {
 func (s *Supervisor) Close() {
 	s.cancel()
 	s.wg.Wait()
-	s.CloseCheckers()
 	s.memory.Close()
-	s.probation.Close()
 }
 
-// start returns a worker that has compiled the script. A pool starts one worker at a time, so
-// one namespace cannot take all the slots.
-func (s *Supervisor) start(ctx context.Context, spec *worker.Spec) (*worker.Process, error) {
-	if s == nil {
-		return worker.Start(ctx, spec)
+// CloseCheckers does nothing.
+//
+// Deprecated: scripts are validated in the workers that run them.
+func (s *Supervisor) CloseCheckers() {}
+
+// start returns a worker without a script. A pool starts one worker at a time, so one namespace
+// cannot take all the slots.
+func (s *Supervisor) start(ctx context.Context, command []string) (*worker.Process, error) {
+	if p := s.takeSpare(); p != nil {
+		return p, nil
 	}
+	if err := s.awaitThreads(ctx); err != nil {
+		return nil, err
+	}
+	defer s.launching.Add(-1)
 	select {
 	case s.starts <- struct{}{}:
-		release := sync.OnceFunc(func() { <-s.starts })
-		defer release()
-		defer time.AfterFunc(maxSlotTime, release).Stop()
+		defer func() { <-s.starts }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	p := s.takeSpare()
-	if p == nil {
-		return worker.Start(ctx, spec)
-	}
-	if err := p.Load(ctx, spec); err != nil {
-		p.Close()
-		return nil, err
-	}
-	return p, nil
+	return worker.StartSpare(ctx, command)
 }
 
 // takeSpare returns nil if no spare is ready.
@@ -114,7 +121,7 @@ func (s *Supervisor) takeSpare() *worker.Process {
 
 // keepSpares starts the spare workers once a script exists that could need them.
 func (s *Supervisor) keepSpares() {
-	if s == nil {
+	if s.ctx == nil {
 		return
 	}
 	s.spareOnce.Do(func() {
@@ -128,7 +135,7 @@ func (s *Supervisor) keepSpares() {
 func (s *Supervisor) offerSpares() {
 	for s.ctx.Err() == nil {
 		delay := refillRetry
-		if p, err := worker.StartSpare(s.ctx, s.command); err == nil { // a load that finds no spare reports the error
+		if p := s.startSpare(); p != nil {
 			select {
 			case s.spares <- p:
 				delay = refillDelay
@@ -143,14 +150,13 @@ func (s *Supervisor) offerSpares() {
 	}
 }
 
-// track charges a worker to the budget, and also to the probation budget if its namespace is cold.
-func (s *Supervisor) track(p *worker.Process, cold bool, retire func()) (memory, probation *budget.Entry) {
-	if s == nil {
-		return nil, nil
+// startSpare returns nil if threads are scarce or the start fails. A load that finds no spare
+// reports the error.
+func (s *Supervisor) startSpare() *worker.Process {
+	if !s.reserveThreads(spareWorkers * workerThreads) {
+		return nil
 	}
-	size := func() int64 { return max(child.PrivateMemory(p.PID()), minWorkerMemory) }
-	if cold {
-		probation = s.probation.Add(size, retire)
-	}
-	return s.memory.Add(size, retire), probation
+	defer s.launching.Add(-1)
+	p, _ := worker.StartSpare(s.ctx, s.command)
+	return p
 }

@@ -45,7 +45,7 @@ func TestWorkersAreUsedAgain(t *testing.T) {
 	if load() != first {
 		t.Error("the worker was replaced")
 	}
-	first.Close() // as one that dies with nothing to do
+	first.seat.worker.Close() // as one that dies with nothing to do
 	other := load()
 	w.retire(other)
 	if len(w.members) != 0 || other == first {
@@ -62,7 +62,7 @@ func TestFiguresOfWorkers(t *testing.T) {
 	}
 	began := make(logSignal)
 	l.(*single).spec.Capabilities.Log = slog.New(slog.NewTextHandler(began, nil))
-	pid, ended := w.pids()[0], make(chan error)
+	pid, ended := w.seats()[0].worker.PID(), make(chan error)
 	go func() {
 		_, err := l.Load(t.Context(), loader.Request{Key: "600000"})
 		ended <- err

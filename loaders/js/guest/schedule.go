@@ -43,6 +43,13 @@ type scheduler struct {
 	abandoned bool         // guarded by mu; a call ended with operations pending
 }
 
+// processor is implemented by a Host that limits how many calls execute at once. A call's
+// goroutine occupies it for each turn on the runtime.
+type processor interface {
+	Occupy(context.Context) error
+	Vacate()
+}
+
 // unwind is the panic that ends a suspended call. Such a call does not hold the lock, so it
 // must not return through code that uses the runtime.
 type unwind struct{ err error }
@@ -55,6 +62,12 @@ func (r *run) lock(c *callState) error {
 	case <-c.ctx.Done():
 		return c.ctx.Err()
 	}
+	if p, ok := c.host.(processor); ok {
+		if err := p.Occupy(c.ctx); err != nil {
+			<-r.turn
+			return err
+		}
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	err := c.ctx.Err()
@@ -62,7 +75,7 @@ func (r *run) lock(c *callState) error {
 		err = ErrDisplaced
 	}
 	if err != nil {
-		<-r.turn
+		r.endTurn(c)
 		return err
 	}
 	r.holder, r.callState, c.locked, c.awaited = c, c, true, nil
@@ -88,6 +101,13 @@ func (r *run) unlock(c *callState) {
 		}
 	}
 	r.holder, c.locked = nil, false
+	r.endTurn(c)
+}
+
+func (r *run) endTurn(c *callState) {
+	if p, ok := c.host.(processor); ok {
+		p.Vacate()
+	}
 	<-r.turn
 }
 

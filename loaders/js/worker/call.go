@@ -25,9 +25,19 @@ const (
 	aside = 4<<10 + taglist.MaxBytes
 )
 
-// Inspect reports what the script exports.
+// Inspect is that of the script of Start or Load.
 func (p *Process) Inspect(ctx context.Context, h guest.Host, c guest.Call) (guest.Exports, error) {
-	r, err := p.call(ctx, h, &wire.Call{Inspect: true, Call: c})
+	return p.script.Inspect(ctx, h, c)
+}
+
+// Run is that of the script of Start or Load.
+func (p *Process) Run(ctx context.Context, h guest.Host, c guest.Call) ([]loader.Outcome, error) {
+	return p.script.Run(ctx, h, c)
+}
+
+// Inspect reports what the script exports.
+func (s *Script) Inspect(ctx context.Context, h guest.Host, c guest.Call) (guest.Exports, error) {
+	r, err := s.process.call(ctx, s, h, &wire.Call{Inspect: true, Call: c})
 	if err != nil {
 		return guest.Exports{}, err
 	}
@@ -36,8 +46,8 @@ func (p *Process) Inspect(ctx context.Context, h guest.Host, c guest.Call) (gues
 
 // Run is that of guest.Script, but that it returns soon after ctx has ended,
 // whatever the script does.
-func (p *Process) Run(ctx context.Context, h guest.Host, c guest.Call) ([]loader.Outcome, error) {
-	r, err := p.call(ctx, h, &wire.Call{Call: c})
+func (s *Script) Run(ctx context.Context, h guest.Host, c guest.Call) ([]loader.Outcome, error) {
+	r, err := s.process.call(ctx, s, h, &wire.Call{Call: c})
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +70,7 @@ func (e *SharedExitError) Unwrap() []error { return []error{guest.ErrDisplaced, 
 // call is the host's record of a call that the worker is running.
 type call struct {
 	ctx       context.Context
+	cancel    context.CancelFunc
 	host      guest.Host
 	outcomes  int // how many the result must have
 	maxOutput int64
@@ -80,24 +91,31 @@ func (c *call) check(r *wire.Result) error {
 	return nil
 }
 
-func (p *Process) call(ctx context.Context, h guest.Host, m *wire.Call) (*wire.Result, error) {
+func (p *Process) call(ctx context.Context, s *Script, h guest.Host, m *wire.Call) (*wire.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	active, cancel := context.WithCancel(ctx)
 	c := &call{
-		ctx: active, host: h, result: make(chan *wire.Result, 1),
+		ctx: active, cancel: cancel, host: h, result: make(chan *wire.Result, 1),
 		slots: make(chan struct{}, maxQuestions), requests: map[uint64]context.CancelFunc{},
 	}
 	defer c.users.Wait()
 	defer cancel()
-	if !p.register(c, m) {
+	if !p.register(s, c, m) {
 		return nil, guest.ErrDisplaced
 	}
 	defer p.unregister(m.CallID)
+	sharing := s.spec.Sharing
 	p.send(ctx, m)
 	r := p.await(ctx, c)
-	if r == nil && ctx.Err() != nil {
+	switch {
+	case r != nil && sharing != nil:
+		sharing.Charge(r.CPU)
+	case r != nil || ctx.Err() == nil:
+	case sharing != nil:
+		p.abandon(sharing, c, m.CallID)
+	default:
 		r = p.stop(c, m.CallID)
 	}
 	switch {
@@ -105,26 +123,24 @@ func (p *Process) call(ctx context.Context, h guest.Host, m *wire.Call) (*wire.R
 		return nil, ctx.Err()
 	case r != nil:
 		return r, r.Err
-	case p.exit.Calls > 1:
-		return nil, &p.exit
 	}
-	return nil, p.exit.Cause
+	return nil, p.exitError()
 }
 
 // register assigns the call its ID. It returns false if the worker takes no more calls.
-func (p *Process) register(c *call, m *wire.Call) bool {
+func (p *Process) register(s *Script, c *call, m *wire.Call) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.Ended() {
 		return false
 	}
 	if !m.Inspect {
-		c.outcomes, c.maxOutput = len(m.Requests), p.spec.Script.MaxOutput
+		c.outcomes, c.maxOutput = len(m.Requests), s.spec.Script.MaxOutput
 	}
-	m.CallID, p.calls[p.nextID] = p.nextID, c
+	m.ScriptID, m.CallID, p.calls[p.nextID] = s.id, p.nextID, c
 	p.nextID++
 	p.limits = wire.Limits{
-		Bytes: max(p.limits.Bytes, wire.MaxQuestion, min(int64(c.outcomes)*(c.maxOutput+aside), p.spec.MaxMemory)),
+		Bytes: max(p.limits.Bytes, wire.MaxQuestion, min(int64(c.outcomes)*(c.maxOutput+aside), p.maxMemory)),
 		Items: max(p.limits.Items, c.outcomes, maxList),
 	}
 	return true
@@ -135,9 +151,7 @@ func (p *Process) unregister(id uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.calls, id)
-	if p.stuck > 0 && len(p.calls) == 0 {
-		p.kill()
-	}
+	p.killIfDrained()
 }
 
 // await returns the call's result, or nil if ctx or the worker ends first.
@@ -162,10 +176,7 @@ func (p *Process) stop(c *call, id uint64) *wire.Result {
 	p.send(ctx, &wire.Stop{CallID: id})
 	r := p.await(ctx, c)
 	if r == nil {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.stuck++
-		p.ended.Store(true)
+		p.drain()
 	}
 	return r
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"strconv"
 	"sync"
 
@@ -16,8 +15,6 @@ import (
 const (
 	// compiling is what compiling a script may take beyond what the process has.
 	compiling = 1 << 30
-	// threads is more than a worker ever needs.
-	threads = 12
 )
 
 // data is the kernel's account of this process's memory. It is opened before
@@ -57,25 +54,41 @@ func (d *data) size() (int64, error) {
 	return pages * int64(os.Getpagesize()), err
 }
 
-// limit has the collector do all it can once the process uses half of max beyond
-// what it uses now, so that garbage alone does not reach the kernel's limit. It
-// answers how much the process uses now.
-func (d *data) limit(max int64) (int64, error) {
-	reserveThreads()
+// baseline measures the process before it runs a script that may use maxMemory.
+func (d *data) baseline(maxMemory int64) (baseline, error) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	debug.SetMemoryLimit(int64(m.Sys-m.HeapReleased) + max/2)
 	size, err := d.size()
 	// Idle memory is counted and can be used again. Compiling a large script may leave more
-	// of it than max, and a limit below the current size would fail the runtime's next mapping.
-	return size - min(int64(m.HeapIdle), max), err
+	// of it than maxMemory, and a limit below the current size would fail the runtime's next mapping.
+	return baseline{
+		data:    size - min(int64(m.HeapIdle), maxMemory),
+		runtime: int64(m.Sys-m.HeapReleased) + maxMemory/2,
+	}, err
 }
 
-var reserveThreads = sync.OnceFunc(startThreads)
+// setDataLimit changes a worker's soft RLIMIT_DATA. The worker cannot change it itself.
+func setDataLimit(pid int, bytes int64) {
+	var limit unix.Rlimit
+	if unix.Prlimit(pid, unix.RLIMIT_DATA, nil, &limit) == nil {
+		limit.Cur = min(uint64(bytes), limit.Max)
+		_ = unix.Prlimit(pid, unix.RLIMIT_DATA, &limit, nil) // the hard limit still applies
+	}
+}
+
+// reserveThreads starts the threads that a worker needs: one for each processor, and two for
+// system calls. A shared worker also needs one for each executing call.
+func reserveThreads(shared bool) {
+	threads := processors + 2
+	if shared {
+		threads += maxExecuting
+	}
+	startThreads(threads)
+}
 
 // startThreads has the runtime start all threads now. It keeps them, and the
 // stack of each, of which little is used, would else count as the script's.
-func startThreads() {
+func startThreads(threads int) {
 	var started, ended sync.WaitGroup
 	started.Add(threads)
 	for range threads {

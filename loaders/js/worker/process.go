@@ -1,11 +1,12 @@
-// Package worker runs a script in a process that can be killed, and that can
+// Package worker runs scripts in a process that can be killed, and that can
 // do nothing but compute and ask its host.
 //
 // Serve is the worker's end: it gives up files, network and other processes
-// before it reads the script. Process is the host's end: it runs many calls at
-// once, answers what the script asks for, and ends the process when a call does
-// not stop, when memory runs out, or when the worker breaks the protocol. How
-// many workers there are and when they are started is up to its owner.
+// before it reads a script. Process is the host's end: it holds one script or
+// many, runs many calls at once, answers what they ask for, and ends the process
+// when a call does not stop, when memory runs out, or when the worker breaks the
+// protocol. How many workers there are and which scripts they hold is up to
+// their owner.
 package worker
 
 import (
@@ -52,25 +53,30 @@ type Spec struct {
 	Script guest.Script
 	// MaxMemory is what the script may use beyond what the process needs.
 	MaxMemory int64
+	// Sharing is nil if the process serves only this script. Otherwise all its scripts must
+	// have a Sharing, and the same MaxMemory.
+	Sharing *Sharing
 }
 
-// Process is a worker. Once its script is loaded, it is safe for concurrent use.
+// Process is a worker. It is safe for concurrent use, except for Load.
 type Process struct {
 	cmd    *exec.Cmd
 	socket net.Conn
 	conn   *wire.Conn
 	stderr *lastWords
 	outbox chan wire.Message
-	ready  chan *wire.Ready
+	script *Script // that of Load
+	reaped sync.Once
 	wg     sync.WaitGroup
 
 	exited    chan struct{}   // closed once the process has been waited for
 	failed    chan struct{}   // closed once exit is set
 	exit      SharedExitError // why the connection ended
-	limited   bool            // the memory limit is set
+	limited   sync.Once       // sets the memory limit and Unconfined
 	ended     atomic.Bool     // it takes no more calls
 	killed    atomic.Bool     // by us
 	overLimit atomic.Bool     // killed for its resident memory
+	exhausted atomic.Bool     // it ran out of memory
 	crashed   atomic.Bool
 
 	*callTable // a pointer keeps Process comparable
@@ -80,14 +86,20 @@ type Process struct {
 	Unconfined error
 }
 
-// callTable holds the calls that a worker is running.
+// callTable holds the scripts and calls that a worker is running.
 type callTable struct {
-	mu     sync.Mutex
-	spec   *Spec            // guarded by mu
-	calls  map[uint64]*call // guarded by mu
-	nextID uint64           // guarded by mu
-	stuck  int              // guarded by mu; calls that did not stop
-	limits wire.Limits      // guarded by mu; sufficient for the largest call so far
+	mu         sync.Mutex // guards the following fields
+	maxMemory  int64
+	shared     bool
+	footprint  int64 // of the scripts
+	dataLimit  int64 // the highest RLIMIT_DATA so far, for a shared worker
+	nextScript uint64
+	loading    map[uint64]chan *wire.Ready // by script
+	calls      map[uint64]*call
+	stopping   map[uint64]*stoppingCall
+	nextID     uint64
+	stuck      int         // calls and compilations that did not stop
+	limits     wire.Limits // sufficient for the largest call so far
 }
 
 // Start starts a process and has it compile the script. It fails with what is
@@ -99,7 +111,7 @@ func Start(ctx context.Context, spec *Spec) (*Process, error) {
 // StartSpare starts a process without a script and warms it up, so that Load is fast.
 func StartSpare(ctx context.Context, command []string) (*Process, error) {
 	return startAnd(command, func(p *Process) error {
-		_, err := p.prepare(ctx, &wire.Warm{}, "start worker")
+		_, err := p.prepare(ctx, 0, &wire.Warm{}, "start worker", startTime)
 		return err
 	})
 }
@@ -129,58 +141,57 @@ func launch(command []string) (*Process, error) {
 	defer theirs.Close()
 	p := &Process{
 		cmd: exec.Command(command[0], command[1:]...), socket: ours, conn: wire.NewConn(ours), stderr: &lastWords{},
-		outbox: make(chan wire.Message, maxQueued), ready: make(chan *wire.Ready, 1),
-		callTable: &callTable{spec: &Spec{}, calls: map[uint64]*call{}},
+		outbox:    make(chan wire.Message, maxQueued),
+		callTable: &callTable{loading: map[uint64]chan *wire.Ready{}, calls: map[uint64]*call{}, stopping: map[uint64]*stoppingCall{}},
 		exited:    make(chan struct{}), failed: make(chan struct{}),
 	}
 	p.cmd.ExtraFiles = append(p.cmd.ExtraFiles, theirs)
 	p.cmd.Stderr, p.cmd.WaitDelay = p.stderr, endTime
+	// The runtime creates threads and caches for each processor before Serve can limit them.
+	p.cmd.Env = []string{fmt.Sprint("GOMAXPROCS=", processors), "GODEBUG=disablethp=1"}
 	child.Confine(p.cmd)
 	if err := p.cmd.Start(); err != nil {
 		return nil, errors.Join(err, ours.Close())
 	}
-	p.wg.Go(func() {
-		_ = p.cmd.Wait() // how it ended is in cmd.ProcessState
-		close(p.exited)
-	})
 	p.wg.Go(p.write)
 	p.wg.Go(func() { p.fail(p.receive()) })
 	return p, nil
 }
 
-// Load compiles the script for later calls. It must not overlap with a call. A worker keeps
-// the memory limit of its first script. After an error the caller must close the process.
-func (p *Process) Load(ctx context.Context, spec *Spec) error {
-	p.mu.Lock()
-	p.spec = spec
-	p.mu.Unlock()
-	s := &spec.Script
-	ready, err := p.prepare(ctx, &wire.Script{
-		Name: spec.Name, Source: spec.Source, Namespace: s.Namespace, Codec: s.Codec, Settings: s.Settings, Secrets: s.Secrets,
-		MaxOutput: s.MaxOutput, MaxMemory: spec.MaxMemory, Pooled: s.Pooled != nil,
-	}, "compile "+spec.Name)
-	if err != nil || p.limited {
-		return err
-	}
-	if ready.Unconfined != "" {
-		p.Unconfined = errors.New(ready.Unconfined)
-	}
-	p.Unconfined, p.limited = errors.Join(p.Unconfined, p.limit(ready.Data, spec.MaxMemory+margin)), true
-	return nil
+// reap collects the exit status. Waiting occupies a thread of the host, so it begins only when
+// the process is about to end.
+func (p *Process) reap() {
+	p.reaped.Do(func() {
+		p.wg.Go(func() {
+			_ = p.cmd.Wait() // how it ended is in cmd.ProcessState
+			close(p.exited)
+		})
+	})
 }
 
 // prepare sends a message and waits for the Ready that answers it.
-func (p *Process) prepare(ctx context.Context, m wire.Message, action string) (*wire.Ready, error) {
+func (p *Process) prepare(ctx context.Context, id uint64, m wire.Message, action string, timeout time.Duration) (*wire.Ready, error) {
+	answer := make(chan *wire.Ready, 1)
+	p.mu.Lock()
+	p.loading[id] = answer
+	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.loading, id)
+		p.killIfDrained()
+	}()
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, loader.Failf("%s: timed out after %v", action, timeout))
+	defer cancel()
 	p.send(ctx, m)
 	select {
-	case ready := <-p.ready:
+	case ready := <-answer:
 		return ready, ready.Err
 	case <-p.failed:
-		return nil, p.exit.Cause
+		return nil, p.exitError()
 	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-time.After(startTime):
-		return nil, loader.Failf("%s: timed out after %v", action, startTime)
+		p.drain()
+		return nil, context.Cause(ctx)
 	}
 }
 
@@ -234,6 +245,34 @@ func (p *Process) kill() {
 	default:
 		child.Kill(p.cmd)
 	}
+	p.reap()
+}
+
+// drain is called for work that does not stop. The worker takes no new calls, and is killed when
+// its other calls have ended.
+func (p *Process) drain() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stuck++
+	p.ended.Store(true)
+	p.killIfDrained()
+}
+
+// killIfDrained requires mu.
+func (p *Process) killIfDrained() {
+	if p.stuck > 0 && len(p.calls) == 0 && len(p.loading) == 0 {
+		p.kill()
+	}
+}
+
+// exitError is the error of work that the worker's exit cut off.
+func (p *Process) exitError() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.shared || p.exit.Calls > 1 {
+		return &p.exit
+	}
+	return p.exit.Cause
 }
 
 // Ended is true once the process cannot take a call any more.
@@ -241,6 +280,9 @@ func (p *Process) Ended() bool { return p.ended.Load() }
 
 // PID is the process's.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
+
+// Failed is true for a process that has crashed or run out of memory.
+func (p *Process) Failed() bool { return p.Crashed() || p.exhausted.Load() }
 
 // Crashed is true for a process that ended for no limit's sake.
 func (p *Process) Crashed() bool { return p.crashed.Load() }
@@ -260,8 +302,9 @@ func (p *Process) fail(err error) {
 	p.mu.Lock()
 	p.ended.Store(true)
 	p.exit.Calls = len(p.calls) + p.stuck
-	maxMemory, starting := p.spec.MaxMemory, p.nextID == 0
+	maxMemory, starting := p.maxMemory, p.nextID == 0
 	p.mu.Unlock()
+	p.reap()
 	expected, malformed := p.killed.Load(), errors.Is(err, wire.ErrMessage)
 	if !malformed {
 		select {
@@ -278,6 +321,7 @@ func (p *Process) fail(err error) {
 	case starting && p.stderr.threads():
 		p.exit.Cause = fmt.Errorf("create a thread in a worker: %w", loader.ErrHostResources)
 	case p.overLimit.Load() || p.stderr.memory():
+		p.exhausted.Store(true)
 		p.exit.Cause = loader.Limitf(loader.LimitMemory, units.SizeText(maxMemory), "the script ran out of memory")
 	default:
 		p.crashed.Store(!expected)

@@ -31,7 +31,7 @@ func (p *Process) receive() error {
 
 func (p *Process) dispatch(m wire.Message) error {
 	if ready, ok := m.(*wire.Ready); ok {
-		return deliverOnce(p.ready, ready)
+		return p.deliverReady(ready)
 	}
 	id, ok := wire.CallOf(m)
 	if !ok {
@@ -39,7 +39,10 @@ func (p *Process) dispatch(m wire.Message) error {
 	}
 	c := p.retain(id)
 	if c == nil {
-		return nil // the call did not stop in time and has been answered already
+		if result, ok := m.(*wire.Result); ok {
+			p.stopped(id, result.CPU)
+		}
+		return nil // the call has been answered already
 	}
 	defer c.users.Done()
 	switch m := m.(type) {
@@ -64,6 +67,15 @@ func (p *Process) dispatch(m wire.Message) error {
 		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Read, r.Found, r.Err = c.host.Get(ctx, m.Namespace, m.Key) })
 	}
 	return nil
+}
+
+func (p *Process) deliverReady(m *wire.Ready) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if answer := p.loading[m.ScriptID]; answer != nil {
+		return deliverOnce(answer, m)
+	}
+	return nil // it came too late
 }
 
 // deliverOnce passes on a message of which only one is expected.

@@ -26,12 +26,6 @@ const (
 	processors = 2
 	// maxStack ends a recursion through the engine before it takes the memory.
 	maxStack = 64 << 20
-	// gcPercent lets the collector run more rarely than it does by default: what
-	// is live between two calls is little, and data.limit bounds the rest.
-	gcPercent = 400
-	// smallScript is the size up to which compiling leaves too little garbage to be worth
-	// collecting before the first call.
-	smallScript = 4 << 10
 )
 
 // Serve is the worker's end. A program that is started as a worker calls it
@@ -41,7 +35,6 @@ func Serve() error {
 	runtime.GOMAXPROCS(processors)
 	debug.SetTraceback("none")
 	debug.SetMaxStack(maxStack)
-	debug.SetGCPercent(gcPercent)
 	// A service manager may signal every process of the service. The host ends its workers
 	// when it has drained.
 	signal.Ignore(syscall.SIGTERM, os.Interrupt)
@@ -54,7 +47,8 @@ func Serve() error {
 		return fmt.Errorf("start worker: %w", err)
 	}
 	s := &server{
-		conn: wire.NewConn(socket), data: data, unconfined: confine(),
+		conn: wire.NewConn(socket), data: data, unconfined: confine(), heap: newHeapTuner(),
+		threads: make(chan struct{}, maxExecuting), scripts: map[uint64]*script{},
 		stops: map[uint64]context.CancelFunc{}, replies: map[uint64]chan *wire.Reply{},
 	}
 	if err := s.serve(); !errors.Is(err, io.EOF) {
@@ -68,12 +62,16 @@ type server struct {
 	conn       *wire.Conn
 	data       *data
 	unconfined error
-	script     *guest.Script
+	heap       *heapTuner
+	threads    chan struct{} // one element per executing call of a shared script
 
-	mu      sync.Mutex
-	stops   map[uint64]context.CancelFunc // guarded by mu; of the running calls
-	asked   uint64                        // guarded by mu; the last ID
-	replies map[uint64]chan *wire.Reply   // guarded by mu; those that are waited for
+	mu        sync.Mutex
+	scripts   map[uint64]*script            // guarded by mu
+	baseline  baseline                      // guarded by mu
+	footprint int64                         // guarded by mu; of the scripts
+	stops     map[uint64]context.CancelFunc // guarded by mu; of the running calls
+	asked     uint64                        // guarded by mu; the last ID
+	replies   map[uint64]chan *wire.Reply   // guarded by mu; those that are waited for
 }
 
 // serve handles the host's messages until the connection ends.
@@ -87,12 +85,15 @@ func (s *server) serve() error {
 		case *wire.Warm:
 			s.send(&wire.Ready{Err: warm()})
 		case *wire.Script:
-			s.send(s.load(m))
+			go func() { s.send(s.load(m)) }()
+		case *wire.Unload:
+			s.unload(m.ScriptID)
 		case *wire.Call:
-			if s.script == nil {
+			ctx, script := s.begin(m)
+			if script == nil {
 				return fmt.Errorf("%w: a call arrived before the script", wire.ErrMessage)
 			}
-			go s.run(s.begin(m.CallID), s.script, m)
+			go s.run(ctx, script, m)
 		case *wire.Stop:
 			s.end(m.CallID)
 		case *wire.Reply:
@@ -124,40 +125,18 @@ func warm() error {
 	}
 	script := guest.Script{Program: program, Codec: "json"}
 	_, err = script.Run(context.Background(), nil, guest.Call{Requests: []loader.Request{{}}})
-	reserveThreads()
+	reserveThreads(false)
 	debug.FreeOSMemory()
 	return err
 }
 
-// load compiles a script. The first one also sets the memory limit.
-func (s *server) load(m *wire.Script) *wire.Ready {
-	program, err := guest.Compile(m.Name, m.Source)
-	if err != nil {
-		return &wire.Ready{Err: err}
-	}
-	ready := &wire.Ready{}
-	if s.unconfined != nil {
-		ready.Unconfined = s.unconfined.Error()
-	}
-	if s.script == nil {
-		if len(m.Source) > smallScript {
-			debug.FreeOSMemory()
-		}
-		ready.Data, ready.Err = s.data.limit(m.MaxMemory)
-	}
-	s.script = &guest.Script{Program: program, Namespace: m.Namespace, Codec: m.Codec, Settings: m.Settings, Secrets: m.Secrets, MaxOutput: m.MaxOutput}
-	if m.Pooled {
-		s.script.Pooled = &guest.PooledState{}
-	}
-	return ready
-}
-
-func (s *server) begin(id uint64) context.Context {
+// begin returns a nil script if the call names none that is loaded.
+func (s *server) begin(m *wire.Call) (context.Context, *script) {
 	ctx, stop := context.WithCancel(context.Background())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.stops[id] = stop
-	return ctx
+	s.stops[m.CallID] = stop
+	return ctx, s.scripts[m.ScriptID]
 }
 
 func (s *server) end(id uint64) {
@@ -170,11 +149,15 @@ func (s *server) end(id uint64) {
 }
 
 // run answers a call.
-func (s *server) run(ctx context.Context, script *guest.Script, m *wire.Call) {
+func (s *server) run(ctx context.Context, script *script, m *wire.Call) {
 	defer s.end(m.CallID)
 	stack.Grow()
-	host := &remoteHost{server: s, call: m.CallID, slots: make(chan struct{}, maxQuestions)}
+	remote := &remoteHost{server: s, call: m.CallID, slots: make(chan struct{}, maxQuestions)}
 	result := &wire.Result{CallID: m.CallID}
+	var host guest.Host = remote
+	if script.footprint > 0 {
+		host = &meteredHost{remoteHost: remote, lane: script.lane, used: &result.CPU}
+	}
 	if m.Inspect {
 		result.Exports, result.Err = script.Inspect(ctx, host, m.Call)
 	} else {

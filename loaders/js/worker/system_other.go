@@ -4,19 +4,25 @@ package worker
 
 import (
 	"errors"
-	"runtime/debug"
+	"time"
 )
 
 type data struct{}
 
 func openData() (*data, error) { return &data{}, nil }
 
-// limit is kept by the collector alone.
-func (*data) limit(max int64) (int64, error) {
-	debug.SetMemoryLimit(max)
-	return 0, nil
-}
+// baseline leaves the limit to the collector alone.
+func (*data) baseline(maxMemory int64) (baseline, error) { return baseline{runtime: maxMemory}, nil }
 
-func reserveThreads() {}
+func setDataLimit(int, int64) {}
+
+func reserveThreads(bool) {}
+
+// threadClock measures elapsed time where the CPU time of a thread is unavailable.
+type threadClock struct{ start time.Time }
+
+func startThreadClock() threadClock { return threadClock{time.Now()} }
+
+func (c threadClock) elapsed() time.Duration { return time.Since(c.start) }
 
 func confine() error { return errors.New("system call filtering is supported only on Linux") }

@@ -31,6 +31,7 @@ const (
 	activityKind
 	warmKind
 	queryKind
+	unloadKind
 )
 
 func kindOf(m Message) kind {
@@ -59,6 +60,8 @@ func kindOf(m Message) kind {
 		return activityKind
 	case *Warm:
 		return warmKind
+	case *Unload:
+		return unloadKind
 	}
 	return logKind
 }
@@ -92,12 +95,15 @@ func newMessage(k kind) Message {
 		return new(Activity)
 	case warmKind:
 		return new(Warm)
+	case unloadKind:
+		return new(Unload)
 	}
 	return nil
 }
 
-// Script gives a worker the script for the calls that follow. Its answer is Ready.
+// Script adds a script to a worker. Its answer is the Ready with the same ScriptID.
 type Script struct {
+	ScriptID          uint64
 	Name              string
 	Source            []byte
 	Namespace, Codec  string
@@ -105,6 +111,9 @@ type Script struct {
 	MaxOutput         int64
 	MaxMemory         int64
 	Pooled            bool // calls share module state
+	// Footprint is the memory that a shared worker sets aside for the script. It is 0 if the
+	// worker serves only this script.
+	Footprint int64
 }
 
 func (m *Script) code(c *coder) {
@@ -117,10 +126,18 @@ func (m *Script) code(c *coder) {
 	number(c, &m.MaxOutput)
 	number(c, &m.MaxMemory)
 	c.flag(&m.Pooled)
+	c.uint(&m.ScriptID)
+	number(c, &m.Footprint)
 }
+
+// Unload removes a script from a worker. It has no answer.
+type Unload struct{ ScriptID uint64 }
+
+func (m *Unload) code(c *coder) { c.uint(&m.ScriptID) }
 
 // Ready says that a worker takes calls, or why it never will.
 type Ready struct {
+	ScriptID uint64
 	// Data is what the worker needs for itself, in bytes as the kernel counts
 	// a process's data.
 	Data int64
@@ -131,6 +148,7 @@ type Ready struct {
 }
 
 func (m *Ready) code(c *coder) {
+	c.uint(&m.ScriptID)
 	number(c, &m.Data)
 	c.text(&m.Unconfined)
 	c.failure(&m.Err)
@@ -139,7 +157,8 @@ func (m *Ready) code(c *coder) {
 // Call asks for one call of the script. Its answer is Result; before it the
 // worker may send Fetch, Get, Query, Cancel, Activity and Log with the same CallID.
 type Call struct {
-	CallID uint64
+	CallID   uint64
+	ScriptID uint64
 	// Inspect asks for the exports only.
 	Inspect bool
 	guest.Call
@@ -147,6 +166,7 @@ type Call struct {
 
 func (m *Call) code(c *coder) {
 	c.uint(&m.CallID)
+	c.uint(&m.ScriptID)
 	c.flag(&m.Inspect)
 	deadline := m.Deadline.UnixMilli()
 	number(c, &deadline)
@@ -171,6 +191,7 @@ type Result struct {
 	Err      error
 	Exports  guest.Exports // of an Inspect
 	Outcomes []loader.Outcome
+	CPU      time.Duration // what the call used; only a shared worker measures it
 }
 
 func (m *Result) code(c *coder) {
@@ -179,6 +200,7 @@ func (m *Result) code(c *coder) {
 	c.flag(&m.Exports.LoadAll)
 	c.flag(&m.Exports.Bytes)
 	list(c, &m.Outcomes, c.outcome)
+	number(c, &m.CPU)
 }
 
 func (c *coder) outcome(o *loader.Outcome) {

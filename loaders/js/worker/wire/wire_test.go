@@ -20,14 +20,15 @@ import (
 var messages = []Message{
 	&Script{
 		Name: "a.ts", Source: []byte("x\x00\xff"), Namespace: "n", Codec: "json", Settings: map[string]string{"a": "b", "": "c"},
-		Secrets: map[string]string{}, MaxOutput: 8 << 20, MaxMemory: 64 << 20,
+		Secrets: map[string]string{}, MaxOutput: 8 << 20, MaxMemory: 64 << 20, ScriptID: 2, Footprint: 1 << 16,
 	},
-	&Ready{Data: 1 << 40, Unconfined: "no filter", Err: &guest.SyntaxError{File: "a.ts", Line: 3, Column: 4, Message: "bad"}},
-	&Call{Inspect: true, Call: guest.Call{Deadline: time.UnixMilli(1234567890123), Batch: true, Derive: true, Requests: []loader.Request{
+	&Unload{ScriptID: 2},
+	&Ready{ScriptID: 2, Data: 1 << 40, Unconfined: "no filter", Err: &guest.SyntaxError{File: "a.ts", Line: 3, Column: 4, Message: "bad"}},
+	&Call{ScriptID: 2, Inspect: true, Call: guest.Call{Deadline: time.UnixMilli(1234567890123), Batch: true, Derive: true, Requests: []loader.Request{
 		{Key: "\xff\x00", PreviousVersion: math.MaxUint64, Background: true}, {},
 	}}},
 	&Stop{CallID: 3}, &Cancel{CallID: 3, ID: 4}, &Activity{CallID: 3, Activity: guest.Blocked}, &Warm{},
-	&Result{CallID: 3, Err: guest.ErrDisplaced, Outcomes: []loader.Outcome{}},
+	&Result{CallID: 3, CPU: time.Millisecond, Err: guest.ErrDisplaced, Outcomes: []loader.Outcome{}},
 	&Result{Err: context.Canceled, Outcomes: []loader.Outcome{}},
 	&Result{Exports: guest.Exports{LoadAll: true, Bytes: true}, Outcomes: []loader.Outcome{
 		{Result: loader.Result{Value: []byte("v"), TTL: loader.Forever, Version: 5, ContentType: "a/b", NoStore: true}},

@@ -1,0 +1,218 @@
+package js
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/loaders/child"
+	"github.com/cocache/cocache/loaders/internal/budget"
+	"github.com/cocache/cocache/loaders/js/worker"
+)
+
+const (
+	// maxSharedCalls is the number of calls at which further ones go to another shared worker.
+	// One namespace cannot reach it alone.
+	maxSharedCalls = 2 * maxDensity
+	// maxCompilations is how many scripts a shared worker compiles at once.
+	maxCompilations = 2
+	// maxSharedSource is the size of the largest script that shares a worker. A compilation
+	// cannot be interrupted, and takes about a hundred times the script's size in memory.
+	maxSharedSource = 256 << 10
+)
+
+// footprint estimates the memory that a script holds in a worker between calls.
+func footprint(s *Spec) int64 {
+	bytes := 48<<10 + 24*int64(len(s.Source))
+	if s.State == Pooled {
+		bytes += 256 << 10
+	}
+	return bytes
+}
+
+// class is what the scripts in a shared worker have in common. It is zero for a dedicated worker.
+type class struct {
+	maxMemory int64
+	group     int // see conduct
+}
+
+// supervised is a worker with its seats. It ends with its last seat.
+type supervised struct {
+	*worker.Process
+	class     class
+	compiling chan struct{} // one element per compilation
+	memory    *budget.Entry
+	scale     child.Scale
+	calls     atomic.Int64 // including compilations
+	lastUsed  atomic.Int64 // on Supervisor.clock
+
+	seats     []*seat // guarded by Supervisor.mu
+	footprint int64   // guarded by Supervisor.mu; of the seats
+}
+
+// seat is one namespace's script in a worker. A dedicated worker has a single seat.
+type seat struct {
+	*worker.Script // nil until it is compiled
+	supervisor     *Supervisor
+	worker         *supervised
+	owner          *Spec
+	footprint      int64
+	retire         atomic.Pointer[func()] // closes the seat if it is idle
+}
+
+func (s *seat) Ended() bool   { return s.worker.Ended() }
+func (s *seat) Crashed() bool { return s.worker.Crashed() }
+
+// Close frees the script, or ends the worker if it has no other.
+func (s *seat) Close() {
+	sup, w := s.supervisor, s.worker
+	sup.mu.Lock()
+	w.seats = slices.DeleteFunc(w.seats, func(other *seat) bool { return other == s })
+	w.footprint -= s.footprint
+	last := len(w.seats) == 0
+	if last {
+		sup.workers = slices.DeleteFunc(sup.workers, func(other *supervised) bool { return other == w })
+	}
+	sup.mu.Unlock()
+	switch {
+	case last:
+		w.memory.Remove()
+		w.Close()
+	case s.Script != nil:
+		s.Unload()
+	}
+}
+
+// countCalls records that calls have begun or ended. Like crowded, it accepts a nil seat, which
+// stands for a trusted script.
+func (s *seat) countCalls(delta int64) {
+	if s != nil {
+		s.worker.calls.Add(delta)
+		s.worker.lastUsed.Store(s.supervisor.clock.Add(1))
+		s.worker.memory.Touch()
+	}
+}
+
+func (s *seat) crowded() bool { return s != nil && s.worker.calls.Load() >= maxSharedCalls }
+
+// memoryBytes is the seat's part of the worker's resident memory.
+func (s *seat) memoryBytes() int64 {
+	s.supervisor.mu.Lock()
+	seats := max(len(s.worker.seats), 1)
+	s.supervisor.mu.Unlock()
+	return s.worker.scale.Weigh([]int{s.worker.PID()}) / int64(seats)
+}
+
+// place compiles a script in a worker: a shared one if spec.Sharing is set, otherwise a new one.
+func (s *Supervisor) place(ctx context.Context, owner *Spec, spec *worker.Spec) (*seat, error) {
+	for {
+		st := &seat{supervisor: s, owner: owner}
+		var err error
+		if spec.Sharing != nil {
+			st.footprint = spec.Sharing.Footprint
+			err = s.share(ctx, st)
+		} else {
+			err = s.seatInNewWorker(ctx, st, class{})
+		}
+		if err != nil {
+			return nil, err
+		}
+		err = st.compile(ctx, spec)
+		if st.countCalls(-1); err != nil {
+			st.Close()
+			return nil, err
+		}
+		if st.Script != nil {
+			return st, nil
+		}
+		st.Close()
+	}
+}
+
+// compile leaves s.Script nil if a shared worker ended while the script waited for its turn.
+func (s *seat) compile(ctx context.Context, spec *worker.Spec) (err error) {
+	w := s.worker
+	select {
+	case w.compiling <- struct{}{}:
+		defer func() { <-w.compiling }()
+	default:
+		select {
+		case w.compiling <- struct{}{}:
+			defer func() { <-w.compiling }()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if w.Ended() {
+			return nil
+		}
+	}
+	s.Script, err = w.Add(ctx, spec)
+	return err
+}
+
+// share finds a shared worker for a seat, and starts one if all are full.
+func (s *Supervisor) share(ctx context.Context, st *seat) error {
+	group, _ := s.conduct.placement(st.owner.Capabilities.Namespace)
+	c := class{st.owner.MaxMemory, group}
+	if s.seatInRunningWorker(st, c) {
+		return nil
+	}
+	select {
+	case s.growing <- struct{}{}:
+		defer func() { <-s.growing }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if s.seatInRunningWorker(st, c) { // which the previous holder has started
+		return nil
+	}
+	return s.seatInNewWorker(ctx, st, c)
+}
+
+// seatInRunningWorker takes the oldest worker with room, so that the others can become empty.
+func (s *Supervisor) seatInRunningWorker(st *seat, c class) bool {
+	constrained := s.constrained()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range s.workers {
+		fits := w.class == c && !w.Ended() && w.footprint+st.footprint <= worker.MaxFootprint
+		if fits && (constrained || w.calls.Load() < maxSharedCalls) &&
+			!slices.ContainsFunc(w.seats, func(other *seat) bool { return other.owner == st.owner }) {
+			w.add(st)
+			return true
+		}
+	}
+	return false
+}
+
+func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) error {
+	p, err := s.start(ctx, st.owner.Worker)
+	if err != nil {
+		return err
+	}
+	w := &supervised{Process: p, class: c, compiling: make(chan struct{}, maxCompilations)}
+	w.memory = s.memory.Add(func() int64 { return max(child.PrivateMemory(p.PID()), minWorkerMemory) }, func() { s.retireSeats(w) })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.workers = append(s.workers, w)
+	w.add(st)
+	return nil
+}
+
+// add requires Supervisor.mu. The seat's compilation counts as a call.
+func (w *supervised) add(st *seat) {
+	w.seats, w.footprint, st.worker = append(w.seats, st), w.footprint+st.footprint, w
+	st.countCalls(1)
+}
+
+// retireSeats closes a worker's idle seats.
+func (s *Supervisor) retireSeats(w *supervised) {
+	s.mu.Lock()
+	seats := slices.Clone(w.seats)
+	s.mu.Unlock()
+	for _, st := range seats {
+		if retire := st.retire.Load(); retire != nil {
+			(*retire)()
+		}
+	}
+}
