@@ -32,7 +32,7 @@ func (o *Opener) OpenDeployed(ctx context.Context, ns config.Namespace, limits c
 	if code := ns.Code(); code.Uploaded && code.Engine == config.Wasm {
 		return o.compileAndOpen(ctx, ns, limits, o.rolloutSlots)
 	}
-	return o.openOne(ctx, ns, o.modules) // a script is compiled by its workers
+	return o.open(ctx, ns, o.modules, nil, false) // a script is compiled by its workers
 }
 
 // Check opens the loader of a deployable namespace, loads the given keys without caching them,
@@ -42,7 +42,7 @@ func (o *Opener) Check(ctx context.Context, ns config.Namespace, limits config.D
 	if ns.Code().Uploaded {
 		s, err = o.compileAndOpen(ctx, ns, limits, o.uploadSlots)
 	} else {
-		s, err = o.openOne(ctx, ns, o.modules)
+		s, err = o.open(ctx, ns, o.modules, nil, false)
 	}
 	if err != nil {
 		return err
@@ -96,11 +96,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		_ = os.RemoveAll(job.CacheDir) // at worst it is evicted later
 		return nil, err
 	}
-	return o.openOne(ctx, ns, wasm.NewLibrary(job.CacheDir))
-}
-
-func (o *Opener) openOne(ctx context.Context, ns config.Namespace, modules *wasm.Library) (*Source, error) {
-	return o.open(ctx, ns, modules, nil, false)
+	return o.open(ctx, ns, wasm.NewLibrary(job.CacheDir), nil, false)
 }
 
 // Unavailable returns a source whose loads fail with a request to retry, for a deployable

@@ -41,3 +41,28 @@ func CountCalls(l Loader, activity guest.Activity) (calls int) {
 	}
 	return calls
 }
+
+// SharedPIDs returns the process IDs of the shared workers that hold a loader's script.
+func SharedPIDs(l Loader) (pids []int) {
+	for _, s := range l.(*single).pool.seats() {
+		if s.worker.class != (class{}) {
+			pids = append(pids, s.worker.PID())
+		}
+	}
+	return pids
+}
+
+// Shares reports whether a loader's next call would go to a shared worker.
+func Shares(l Loader) bool { return l.(*single).pool.sharing() }
+
+// LimitWorkers makes an unused supervisor behave as if the process limit left room for n workers.
+func LimitWorkers(s *Supervisor, n int) {
+	s.availableThreads = func() int { return n*(workerThreads+1) - CountWorkers(s)*workerThreads }
+}
+
+// CountWorkers returns how many workers hold scripts.
+func CountWorkers(s *Supervisor) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.workers)
+}

@@ -48,14 +48,16 @@ func exit(err error) {
 var fixture []byte
 
 func TestSuite(t *testing.T) {
-	inBoth(t, func(t *testing.T, in js.Spec) {
+	suite := func(t *testing.T, in js.Spec) {
 		loadertest.Run(t, func(t *testing.T, o loadertest.Options) loadertest.Loader {
 			in.Name, in.Source, in.Codec = "fixture.ts", fixture, "raw"
 			in.Timeout, in.MaxOutput, in.MaxInstances = o.Timeout, o.MaxOutput, o.MaxInstances
 			in.Capabilities = capability.Set{Namespace: loadertest.Namespace, Settings: o.Settings, Log: o.Log, Fetch: o.Fetch, Namespaces: o.Namespaces}
 			return open(t, in)
 		})
-	})
+	}
+	inBoth(t, suite)
+	t.Run("shared", func(t *testing.T) { suite(t, js.Spec{Isolation: js.Shared}) })
 }
 
 // inBoth runs a test in each isolation, with a Spec that says no more than that.

@@ -53,7 +53,9 @@ Time is the longest call, and memory is the host's peak growth. If a busy machin
 |---|---|---|---|
 `
 
-func callers() []hostile { return slices.Concat(modules(), scripts(), intlScripts(), programs()) }
+func callers() []hostile {
+	return withSharedVariants(slices.Concat(modules(), scripts(), intlScripts(), programs()))
+}
 
 func tryCalls(t *testing.T, b *table) {
 	for _, h := range chosen(callers()) {
@@ -127,11 +129,15 @@ func (h *hostile) tryCalls(ctx context.Context) (r callsReport, err error) {
 	if err != nil {
 		return r, err
 	}
+	stopNeighbor, err := startNeighbor(ctx, &spec)
+	if err != nil {
+		return r, err
+	}
 	l, err := loaders.Open(ctx, spec)
 	if err != nil {
 		return r, err
 	}
-	if err := errors.Join(h.harm(ctx, l, &r), l.Close()); err != nil {
+	if err := errors.Join(h.harm(ctx, l, &r), l.Close(), stopNeighbor()); err != nil {
 		return r, err
 	}
 	r.Lines, r.Left = log.Load(), before.left()

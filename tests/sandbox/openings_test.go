@@ -19,7 +19,9 @@ const openingsHeading = `## Openings
 |---|---|---|---|
 `
 
-func openers() []hostile { return slices.Concat(starters(), bombs(), topLevels(), broken()) }
+func openers() []hostile {
+	return withSharedVariants(slices.Concat(starters(), bombs(), topLevels(), broken()))
+}
 
 const (
 	// started bounds what runs the loader's own code: its limit, and the compiling of
@@ -97,6 +99,10 @@ func (h *hostile) tryOpening(ctx context.Context) (r openingReport, err error) {
 	if err != nil {
 		return r, err
 	}
+	stopNeighbor, err := startNeighbor(ctx, &spec)
+	if err != nil {
+		return r, err
+	}
 	m, err := watchMemory()
 	if err != nil {
 		return r, err
@@ -110,6 +116,9 @@ func (h *hostile) tryOpening(ctx context.Context) (r openingReport, err error) {
 		}
 	}
 	if r.Grown, err = m.peak(); err != nil {
+		return r, err
+	}
+	if err := stopNeighbor(); err != nil {
 		return r, err
 	}
 	r.Left = before.left()

@@ -19,6 +19,14 @@ func script(name, body string, ends ...string) hostile {
 	return hostile{name: "js " + name, make: source(exporting(body)), ends: ends}
 }
 
+// forbidden is a script whose setting origin names a server that it may not reach.
+func forbidden(name, body string, ends ...string) hostile {
+	return hostile{name: "js " + name, ends: ends, make: func(s *loaders.Spec) {
+		source(exporting(body))(s)
+		s.Settings = map[string]string{"origin": silentOrigin(&loaders.Spec{}) + "/"}
+	}}
+}
+
 func exporting(body string) string {
 	return `export async function load(key, ctx) { if (key === "") return 1; ` + body + ` }`
 }
@@ -71,8 +79,8 @@ func busyScripts() []hostile {
 func askingScripts() []hostile {
 	return []hostile{
 		script("log", `for (;;) ctx.log.info("x".repeat(1000))`, timeout),
-		script("fetch where it may not", `for (;;) await ctx.fetch("http://elsewhere.test/").catch(() => {})`, timeout),
-		script("fetch without waiting", `for (;;) ctx.fetch("http://elsewhere.test/" + "x".repeat(1000)).catch(() => {})`, timeout, memoryLimit, failed),
+		forbidden("fetch where it may not", `for (;;) await ctx.fetch(ctx.settings.origin).catch(() => {})`, timeout),
+		forbidden("fetch without waiting", `for (;;) ctx.fetch(ctx.settings.origin + "x".repeat(1000)).catch(() => {})`, timeout, memoryLimit, failed),
 		script("sleep", `await ctx.sleep(1e9)`, timeout),
 		{name: "js fetch that nobody answers", ends: []string{timeout}, make: func(s *loaders.Spec) {
 			source(exporting(fmt.Sprintf(`await ctx.fetch(%q, {method: "POST", body: "x".repeat(2 ** 20)})`, silentOrigin(s)+"/")))(s)

@@ -38,7 +38,7 @@ func webScripts() []hostile {
 		script("web transformer loop", `await new Blob(["a"]).stream().pipeThrough(new TransformStream({transform(a, c) { for (;;) c.enqueue(a) }})).pipeTo(new WritableStream())`, memoryLimit, timeout),
 		script("web unread byte stream branch", `const [a, b] = new ReadableStream({type: "bytes", pull(c) { c.enqueue(new Uint8Array(2 ** 20)) }}).tee()
 			for (const r = a.getReader({mode: "byob"}); ;) await r.read(new Uint8Array(2 ** 20))`, memoryLimit, timeout),
-		script("web endless request body", `await fetch(new Request("http://elsewhere.test/", {method: "POST", duplex: "half",
+		forbidden("web endless request body", `await fetch(new Request(ctx.settings.origin, {method: "POST", duplex: "half",
 			body: new ReadableStream({pull(c) { c.enqueue(new Uint8Array(2 ** 20)) }})}))`, memoryLimit, timeout),
 		script("web retained data URLs", `const all = [], url = "data:;base64," + "AAAA".repeat(2 ** 18); for (;;) all.push(await fetch(url))`, memoryLimit, timeout),
 		script("web integrity flood", `for (;;) await fetch("data:,a", {integrity: "sha512-a ".repeat(1e6)}).catch(() => {})`, memoryLimit, timeout),

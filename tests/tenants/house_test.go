@@ -28,6 +28,7 @@ type house struct {
 	host   *host.Host
 	redis  *miniredis.Miniredis
 	origin *httptest.Server // that loaders may fetch
+	dir    string           // a folder that loaders must not reach
 	log    *capture.Buffer
 	text   atomic.Pointer[string] // of the configuration
 
@@ -38,10 +39,11 @@ type house struct {
 	seen []string // guarded by mu; commands to Redis about the bank's keys and channels
 }
 
-// openHouse serves testdata/tenants.yaml until the test ends.
-func openHouse(t *testing.T) *house {
+// openHouse serves testdata/tenants.yaml until the test ends. edits are pairs of a text in the
+// file and its replacement.
+func openHouse(t *testing.T, edits ...string) *house {
 	t.Helper()
-	h := &house{t: t, redis: miniredis.RunT(t), log: &capture.Buffer{}, waiting: make(chan struct{}, 100)}
+	h := &house{t: t, dir: t.TempDir(), redis: miniredis.RunT(t), log: &capture.Buffer{}, waiting: make(chan struct{}, 100)}
 	h.redis.Server().SetPreHook(h.notice)
 	h.origin = httptest.NewServer(http.HandlerFunc(h.serveOrigin))
 	t.Cleanup(h.origin.Close)
@@ -49,7 +51,7 @@ func openHouse(t *testing.T) *house {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.write(string(text))
+	h.write(strings.NewReplacer(edits...).Replace(string(text)))
 	cfg, err := h.read()
 	if err != nil {
 		t.Fatal(err)

@@ -101,7 +101,7 @@ var named = regexp.MustCompile(`\{(token|digest) ([a-z.]+)\}`)
 
 func (h *house) fill(text string) string {
 	text = strings.NewReplacer("{http}", h.host.Addr("http"), "{resp}", h.host.Addr("resp"), "{admin}", h.host.Addr("admin"),
-		"{origin}", h.origin.URL, "{redis}", h.redis.Addr()).Replace(text)
+		"{origin}", h.origin.URL, "{redis}", h.redis.Addr(), "{dir}", h.dir).Replace(text)
 	return named.ReplaceAllStringFunc(text, func(found string) string {
 		parts := named.FindStringSubmatch(found)
 		if parts[1] == "token" {

@@ -68,3 +68,16 @@ func TestEscapes(t *testing.T) {
 		}
 	}
 }
+
+// TestEscapesFromASharedWorker runs the shop's scripts in the worker that also runs the bank's.
+func TestEscapesFromASharedWorker(t *testing.T) {
+	const shopScript = "js:\n        inline"
+	h := openHouse(t, "isolation: trusted", "isolation: shared", shopScript, "js:\n        isolation: shared\n        inline")
+	h.furnish()
+	for _, a := range scripts {
+		t.Run(a.name, func(t *testing.T) { h.try(t, (*house).script, a) })
+	}
+	if log := h.log.String(); !strings.Contains(log, "moves to a worker of its own") {
+		t.Errorf("the shop's endless loop did not move it out of a shared worker:\n%s", log)
+	}
+}

@@ -67,7 +67,7 @@ func beConfined() error {
 		}
 	}
 	// What the runtime needs still works.
-	startThreads()
+	startThreads(12)
 	time.Sleep(time.Millisecond)
 	fmt.Println("done")
 	return nil

@@ -40,6 +40,7 @@ func newHeapTuner() *heapTuner {
 func (t *heapTuner) awaitCycle() { runtime.AddCleanup(new(*byte), (*heapTuner).collected, t) }
 
 func (t *heapTuner) collected() {
+	exitIfOverLimit() // every large allocation starts a collection
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	defer t.awaitCycle()

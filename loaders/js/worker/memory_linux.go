@@ -67,6 +67,18 @@ func (d *data) baseline(maxMemory int64) (baseline, error) {
 	}, err
 }
 
+// exitIfOverLimit ends a worker that has exceeded RLIMIT_DATA. Linux lets one mapping of any size
+// exceed it if that replaces reserved addresses, as Go's heap does, and refuses only the next one.
+// A script could fill such a mapping without needing another, so this makes one.
+func exitIfOverLimit() {
+	page, err := unix.Mmap(-1, 0, os.Getpagesize(), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
+	if errors.Is(err, unix.ENOMEM) {
+		fmt.Fprintln(os.Stderr, "fatal error: out of memory")
+		os.Exit(2)
+	}
+	_ = unix.Munmap(page) // fails only for an invalid mapping
+}
+
 // setDataLimit changes a worker's soft RLIMIT_DATA. The worker cannot change it itself.
 func setDataLimit(pid int, bytes int64) {
 	var limit unix.Rlimit

@@ -14,6 +14,8 @@ func openData() (*data, error) { return &data{}, nil }
 // baseline leaves the limit to the collector alone.
 func (*data) baseline(maxMemory int64) (baseline, error) { return baseline{runtime: maxMemory}, nil }
 
+func exitIfOverLimit() {}
+
 func setDataLimit(int, int64) {}
 
 func reserveThreads(bool) {}
