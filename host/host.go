@@ -59,6 +59,7 @@ type Host struct {
 	usage       *usage.Ledger
 	registry    *registry.Registry
 	purger      *purge.Purger
+	fileNames   *purge.Names
 	replication *replication.Consumers
 	roster      *roster.Roster
 	reloader    *reload.Reloader
@@ -122,10 +123,8 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Usage: h.usage, TenantOpened: h.backend.TenantOpened,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.storage.Quotas = h.registry.StorageQuotas
-	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs,
-		Dirs: func() []string {
-			return []string{deploy.Dir(h.registry.View().Config.Deploy), h.loaders.UploadCacheDir()}
-		}}
+	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()}
+	h.fileNames = purge.NewNames(h.purger, h.deployments, log)
 	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
 	hostName, id := h.deployments.Instance()
 	h.roster = roster.New(h.backend.Redis, func() roster.Instance {
@@ -134,9 +133,9 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.deployments.Roster = h.roster
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
+		Names: h.fileNames, Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
 	h.operator = &operator.Operator{Version: o.Version, Started: started, Lifecycle: h.lifecycle, Backend: h.backend,
-		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, Roster: h.roster}
+		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster}
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Deployments: h.deployments,
 		Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
@@ -181,6 +180,7 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.logs.Run(ctx) })
 	tasks.Go(func() { h.storage.Run(ctx) })
 	tasks.Go(func() { h.usage.Run(ctx) })
+	tasks.Go(func() { h.fileNames.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })
 	tasks.Go(func() { child.BuryOrphans(ctx) })
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })

@@ -17,6 +17,8 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -47,6 +49,12 @@ func (f *fake) note(call string)                    { f.calls = append(f.calls, 
 func (f *fake) Status(context.Context) admin.Status { return f.status }
 func (f *fake) Names() []string                     { return []string{"carts", "orgs", "users", "view"} }
 func (f *fake) Drain()                              { f.note("drain") }
+
+func (f *fake) Purge(context.Context, string) (purge.Report, error) { return purge.Report{}, nil }
+
+func (f *fake) Inherit(context.Context, string) (deploy.Deployment, error) {
+	return deploy.Deployment{}, nil
+}
 
 func (f *fake) Reload(_ context.Context, dry bool) (admin.Reloaded, error) {
 	f.note(map[bool]string{true: "try", false: "reload"}[dry])

@@ -14,9 +14,14 @@ func (c *call) listDeployments() *problem.Problem {
 	if c.deployments != nil {
 		status, err = c.deployments(c.r.Context(), c.space.Name)
 	}
+	if err != nil {
+		return c.deploymentsProblem(err)
+	}
+	return c.answer(status)
+}
+
+func (c *call) deploymentsProblem(err error) *problem.Problem {
 	switch {
-	case err == nil:
-		return c.answer(status)
 	case errors.Is(err, deploy.ErrNotDeployable):
 		return &problem.Problem{Status: http.StatusConflict, Code: "not-deployable", Detail: err.Error()}
 	case errors.As(err, new(*deploy.UnavailableError)):

@@ -77,8 +77,8 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 			}
 		}
 	}
-	if asked != 17 {
-		t.Errorf("the document has %d operations, want all 17", asked)
+	if asked != 19 {
+		t.Errorf("the document has %d operations, want all 19", asked)
 	}
 	_, _, text = outcome(t, ask(h, "GET", "/admin/v1/none", ""))
 	var problems struct {

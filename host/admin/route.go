@@ -57,7 +57,7 @@ func (c *call) serve() (refused *problem.Problem) {
 	if op.scope != "" {
 		refused = c.authorize(op.scope, op.whole)
 	}
-	if refused == nil && c.Namespace != "" {
+	if refused == nil && c.Namespace != "" && !op.closed {
 		c.space, refused = c.acquire(c.Namespace)
 	}
 	if refused != nil {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -16,6 +17,7 @@ type operation struct {
 	does   string // for people
 	scope  tenant.Scope
 	whole  bool     // it concerns all namespaces: a token that names some may not
+	closed bool     // it does not open the namespace in its path, which need not exist
 	params []string // what the query may hold
 	run    func(*call) *problem.Problem
 	takes  any  // what the body is; nil: nothing
@@ -94,6 +96,10 @@ func routes() map[place]methods {
 			does: "Clear the namespace's local cache (L2) on this instance."}),
 		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", run: (*call).invalidateAll, gives: Invalidated{},
 			does: "Invalidate every entry of a cache, in Redis and on all instances. Not allowed on stores."}),
+		aNamespace + "/purge": do(http.MethodPost, operation{name: "admin-purge", closed: true, run: (*call).purge, gives: purge.Report{},
+			does: "Delete a namespace's entries, tags, deployments, log and disk copies. It may have any type, and need not be configured."}),
+		aNamespace + "/inherit": do(http.MethodPost, operation{name: "admin-inherit", run: (*call).inherit, gives: deploy.Deployment{},
+			does: "Let a namespace that was removed and added again run the deployments that it had before."}),
 		aNamespace + "/verify": do(http.MethodPost, operation{name: "admin-verify", params: []string{"sample", "rate", "settle"}, run: (*call).verify, gives: Verification{},
 			does: "Load a sample of the cached keys again, without storing them, and count the stale entries."}),
 	})

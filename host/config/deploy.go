@@ -70,6 +70,14 @@ func (d *Deploy) check(r *field.Reader, n *document.Node) {
 	}
 }
 
+// Path returns the absolute path of the main file, or "" if c was not read from one.
+func (c *Config) Path() string {
+	if c.written == nil {
+		return ""
+	}
+	return files.Absolute(c.written.At.File.Name)
+}
+
 // settleDeploy completes the deploy section, or rejects deployable namespaces if there is none.
 func (r *reader) settleDeploy(root *document.Node, c *Config) {
 	if root.Get("deploy") != nil {

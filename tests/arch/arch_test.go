@@ -102,7 +102,7 @@ var layers = []layer{
 	{"host/internal/compiler", []string{"loaders", "runtime/loader", "runtime/units"}, "the compiler process gets code, never a configuration or its secrets"},
 	{"host/internal/roster", []string{"runtime/l1"}, "a report is independent of what it describes"},
 	{"host/internal/deploy", []string{"host/config", "host/internal/nsname", "host/internal/roster", "loaders/child", "runtime/l1", "runtime/loader", "runtime/notice"}, "it distributes code; the registry runs it"},
-	{"host/internal/purge", []string{"host/config", "host/internal/deploy", "host/internal/tenantlog", "runtime/entry", "runtime/l1"}, "a purge needs no open namespace"},
+	{"host/internal/purge", []string{"host/config", "host/internal/concurrent", "host/internal/deploy", "host/internal/tenantlog", "runtime/entry", "runtime/l1", "runtime/notice"}, "a purge needs no open namespace"},
 	{"host/internal/concurrent", nil, "it only starts goroutines"},
 	{"host/internal/usage", []string{"host/figures", "host/internal/concurrent", "host/internal/nsname", "host/internal/quota", "runtime/l1", "runtime/notice"}, "it adds up counts, whoever provides them"},
 	{"host/internal/nsname", nil, "a name is only text"},

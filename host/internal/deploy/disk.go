@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/config"
@@ -16,6 +17,7 @@ import (
 const (
 	recordFile     = "record"
 	artifactSuffix = ".artifact"
+	tempPrefix     = ".write-"
 )
 
 var errNoDirectory = errors.New("the service has no state directory; set deploy.dir")
@@ -96,14 +98,11 @@ func (d disk) save(r record, code []byte) error {
 	if saved, _ := d.record(); saved.Revision > r.Revision {
 		return nil // another instance that shares the directory is ahead
 	}
-	if err := os.MkdirAll(d.dir, 0o700); err != nil {
-		return err
-	}
 	var errs []error
 	if sum := r.live().SHA256; code != nil && d.artifact(sum) == nil {
-		errs = append(errs, d.write(sum+artifactSuffix, code))
+		errs = append(errs, WriteFile(d.dir, sum+artifactSuffix, code))
 	}
-	errs = append(errs, d.write(recordFile, []byte(d.signer.encode(r))))
+	errs = append(errs, WriteFile(d.dir, recordFile, []byte(d.signer.encode(r))))
 	entries, err := os.ReadDir(d.dir)
 	for _, e := range entries {
 		if sum, ok := strings.CutSuffix(e.Name(), artifactSuffix); ok && !r.uses(sum) {
@@ -113,19 +112,42 @@ func (d disk) save(r record, code []byte) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// write replaces a file atomically.
-func (d disk) write(name string, content []byte) error {
-	f, err := os.CreateTemp(d.dir, ".write-*")
+// WriteFile replaces a file atomically, and creates its directory if necessary.
+func WriteFile(dir, name string, content []byte) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(dir, tempPrefix+"*")
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(content)
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(d.dir, name))
+		err = os.Rename(f.Name(), filepath.Join(dir, name))
 	}
 	if err != nil {
 		_ = os.Remove(f.Name())
 		return fmt.Errorf("write %s: %w", name, err)
 	}
 	return nil
+}
+
+// Copies returns the namespaces that have a disk copy in dir, which is the result of Dir.
+func Copies(dir string) (namespaces []string) {
+	entries, _ := os.ReadDir(dir) // it exists only after the first deployment
+	for _, e := range entries {
+		if HasCopy(dir, e.Name()) {
+			namespaces = append(namespaces, e.Name())
+		}
+	}
+	return namespaces
+}
+
+// HasCopy reports whether a namespace has a subdirectory of dir with only a disk copy's files.
+// Other programs may keep their own directories there.
+func HasCopy(dir, namespace string) bool {
+	entries, err := os.ReadDir(filepath.Join(dir, namespace))
+	return dir != "" && err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return e.Name() != recordFile && !strings.HasSuffix(e.Name(), artifactSuffix) && !strings.HasPrefix(e.Name(), tempPrefix)
+	})
 }

@@ -79,6 +79,9 @@ func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime R
 	f := &Follower{m: m, runtime: runtime, name: ns.Name, log: m.log.With("namespace", ns.Name), store: store{m.redis, ns.Name},
 		syncDue: make(signal, 1), activationDue: make(signal, 1), uploadSlot: make(chan struct{}, 1), changed: make(chan struct{})}
 	f.Configure(cfg, ns)
+	if m.holdError(f.name) != nil {
+		return f
+	}
 	var err error
 	if f.state.record, err = f.settings.Load().disk.record(); err != nil {
 		f.log.Warn("ignoring the disk copy of the deployment record", "error", err)
@@ -179,14 +182,22 @@ type storedRecord struct {
 // read merges the record in Redis into the known one.
 func (f *Follower) read(ctx context.Context) (stored storedRecord, err error) {
 	began := f.m.pauses.now()
+	if err := f.m.holdError(f.name); err != nil {
+		return stored, err
+	}
 	if stored.text, err = get(ctx, f.m.redis, f.store.recordKey()); err != nil {
 		return stored, err
 	}
 	var r record
+	signer := f.settings.Load().disk.signer
 	if stored.text != "" {
-		r, stored.signedByAll, err = f.settings.Load().disk.signer.decode(stored.text)
+		r, stored.signedByAll, err = signer.decode(stored.text)
 	}
 	stored.revision = r.Revision
+	r, unanswered := f.store.unlessPurged(ctx, signer, merge(r, f.known()), stored.revision)
+	if unanswered != nil {
+		return stored, unanswered
+	}
 	f.update(func(s *state) { s.record, s.readAt, s.recordErr = merge(r, s.record), max(s.readAt, began), err })
 	return stored, err
 }
@@ -217,7 +228,7 @@ func (f *Follower) sync(ctx context.Context) error {
 	stored, err := f.read(ctx)
 	f.activationDue.notify()
 	r := f.known()
-	if len(r.History) == 0 || err != nil && !errors.Is(err, errCorrupt) {
+	if r.Revision == 0 || err != nil && !errors.Is(err, errCorrupt) {
 		return err
 	}
 	if stored.revision == r.Revision && stored.signedByAll {
@@ -229,7 +240,7 @@ func (f *Follower) sync(ctx context.Context) error {
 		}
 	}
 	swapped, err := f.store.swapRecord(ctx, stored.text, f.settings.Load().disk.signer.encode(r))
-	if swapped && stored.revision != r.Revision {
+	if swapped && stored.revision != r.Revision && len(r.History) > 0 {
 		f.m.counters.restores.Inc()
 		f.log.Warn("restored a missing, outdated or damaged deployment record in Redis", "version", r.live().Version)
 	}
@@ -288,7 +299,7 @@ func (f *Follower) artifact(ctx context.Context, d Deployment) ([]byte, error) {
 func (f *Follower) behind(s state) bool {
 	running := f.runtime.Running()
 	live := s.record.live()
-	if live.Version == 0 {
+	if s.record.Revision == 0 {
 		// Only an instance that could not tell at its start falls back to the configured loader.
 		return running.Version == 0 && running.Err != nil && s.readAt > 0 && s.recordErr == nil
 	}
@@ -340,7 +351,7 @@ func (f *Follower) copyOf(r record, complete bool) savedCopy {
 }
 
 func (f *Follower) save(r record, code []byte) {
-	if len(r.History) == 0 {
+	if r.Revision == 0 {
 		return
 	}
 	if err := f.settings.Load().disk.save(r, code); err != nil {

@@ -57,6 +57,7 @@ type Manager struct {
 	mu        sync.Mutex
 	followers map[string]*Follower // guarded by mu; those that are started and not stopped
 
+	held      sync.Map // the reason by namespace; see Hold
 	maxSeries atomic.Int64
 	pauses    pauseDetector
 	counters  counters

@@ -36,6 +36,9 @@ type record struct {
 	Revision   uint64       `json:"revision"`   // orders the copies of the record
 	Generation uint64       `json:"generation"` // see cache.Options.Generation
 	History    []Deployment `json:"history"`    // newest first
+	// Former is the history of an earlier namespace with this name. It is kept for Inherit until the
+	// next deployment.
+	Former []Deployment `json:"former,omitempty"`
 }
 
 // live returns the current deployment, which has version 0 if there is none.
@@ -54,6 +57,7 @@ func (r record) with(d Deployment, maxHistory int) record {
 	if d.Invalidate {
 		r.Generation = max(r.Generation+1, now)
 	}
+	r.Former = nil
 	r.History = slices.Concat([]Deployment{d}, r.History[:min(len(r.History), maxHistory-1)])
 	return r
 }
@@ -87,9 +91,9 @@ func merge(a, b record) record {
 	return a
 }
 
-// uses reports whether a version in the history has the given artifact.
+// uses reports whether a version in either history has the given artifact.
 func (r record) uses(sum string) bool {
-	return slices.ContainsFunc(r.History, func(d Deployment) bool { return d.SHA256 == sum })
+	return slices.ContainsFunc(slices.Concat(r.History, r.Former), func(d Deployment) bool { return d.SHA256 == sum })
 }
 
 // rollbackTarget finds a version. For nil it finds the latest one whose code is not live.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
@@ -154,12 +155,17 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	if err != nil {
 		return Deployment{}, err
 	}
+	f.awaitActivation(ctx)
+	return r.live(), nil
+}
+
+// awaitActivation waits until this instance runs the record that it has just written, or has failed to.
+func (f *Follower) awaitActivation(ctx context.Context) {
 	f.activationDue.notify()
 	f.m.pollDue.notify() // which keeps the next poll from having to look up several changes
 	ctx, cancel := context.WithTimeout(ctx, maxActivationWait)
 	defer cancel()
 	f.await(ctx, func(s state) bool { return !f.behind(s) || s.failed() })
-	return r.live(), nil
 }
 
 // commit stores the artifact and then appends its deployment to the record.
@@ -208,7 +214,7 @@ func (f *Follower) readForUpdate(ctx context.Context) (storedRecord, error) {
 // deployment has just reused one of those, the next sync restores it.
 func (f *Follower) settleArtifacts(ctx context.Context, old, next record) {
 	err := f.restoreArtifact(ctx, next.live())
-	for _, d := range old.History {
+	for _, d := range slices.Concat(old.History, old.Former) {
 		if d.SHA256 != "" && !next.uses(d.SHA256) {
 			err = errors.Join(err, f.store.deleteArtifact(ctx, d.SHA256))
 		}

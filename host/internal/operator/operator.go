@@ -11,7 +11,9 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/reload"
 	"github.com/cocache/cocache/host/internal/replication"
@@ -28,6 +30,8 @@ type Operator struct {
 	Registry    *registry.Registry
 	Reloader    *reload.Reloader
 	Replication *replication.Consumers
+	FileNames   *purge.Names
+	Deployments *deploy.Manager
 	Roster      *roster.Roster
 
 	wasReady atomic.Bool // Redis and all subscriptions have been up at some time
@@ -38,6 +42,21 @@ func (o *Operator) Service(view *registry.View) admin.Service { return service{o
 
 // Drain implements admin.Service.
 func (o *Operator) Drain() { o.Lifecycle.Stop() }
+
+// Purge deletes the data of a namespace from a configuration file. It does not delay a shutdown.
+func (o *Operator) Purge(ctx context.Context, namespace string) (purge.Report, error) {
+	if o.Lifecycle.Stage() == lifecycle.Starting {
+		return purge.Report{}, problem.Starting()
+	}
+	ctx, cancel := o.Lifecycle.UntilStop(ctx)
+	defer cancel()
+	return o.FileNames.Purge(ctx, namespace)
+}
+
+// Inherit gives a namespace the deployments of its predecessor.
+func (o *Operator) Inherit(ctx context.Context, namespace string) (deploy.Deployment, error) {
+	return o.Deployments.Inherit(ctx, namespace)
+}
 
 // Reload implements admin.Service.
 func (o *Operator) Reload(ctx context.Context, dryRun bool) (admin.Reloaded, error) {

@@ -6,14 +6,17 @@
 package purge
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
+	"time"
 
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -58,15 +61,39 @@ func splitKey(key string) (name, rest string) {
 	return "", ""
 }
 
-// Purger is safe for concurrent use once its fields, all required, are set.
+// Purger is safe for concurrent use once its exported fields are set.
 type Purger struct {
 	Redis *l1.Client
 	// LogRedis holds the logs. It differs from Redis with the embedded store.
 	LogRedis *l1.Client
 	Logs     *tenantlog.Store
-	// Dirs returns the directories that have a subdirectory per storage name. "" is ignored.
-	Dirs func() []string
+	// CompiledDir has a subdirectory of compiled uploads per storage name. It may be "".
+	CompiledDir string
+
+	settings atomic.Pointer[settings] // set by Names.Apply
 }
+
+// settings are the parts of the configuration that a purge needs.
+type settings struct {
+	deploy    config.Deploy
+	heartbeat time.Duration
+}
+
+// configure returns the previous settings. If cfg has no deploy section, the last one stays, because
+// it is often removed together with the last deployable namespace, whose files are yet to be purged.
+func (p *Purger) configure(cfg *config.Config) (previous *settings) {
+	next := &settings{cfg.Deploy, cfg.Redis.Heartbeat}
+	next.deploy.ConfigFile = cmp.Or(cfg.Deploy.ConfigFile, cfg.Path()) // the default directory needs no deploy section
+	if previous = p.settings.Load(); previous != nil && cfg.Deploy.Key == "" {
+		next.deploy = previous.deploy
+	}
+	p.settings.Store(next)
+	return cmp.Or(previous, next)
+}
+
+func (p *Purger) deploySettings() config.Deploy { return cmp.Or(p.settings.Load(), &settings{}).deploy }
+
+func (p *Purger) embedded() bool { return p.LogRedis != p.Redis }
 
 // Selection is a set of storage names.
 type Selection struct {
@@ -102,7 +129,7 @@ func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
 	if err == nil {
 		err = p.Redis.DeleteKeys(ctx, "!", owned, r.count)
 	}
-	if err == nil && p.LogRedis != p.Redis {
+	if err == nil && p.embedded() {
 		err = p.LogRedis.DeleteKeys(ctx, "!", owned, r.count)
 	}
 	return r, err
@@ -112,17 +139,20 @@ func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
 // compiled code on its disk, and their unwritten log entries. It returns the number of directories.
 func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
 	p.Logs.Discard(s.has)
-	for _, dir := range p.Dirs() {
-		entries, err := os.ReadDir(dir)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return directories, fmt.Errorf("list disk copies: %w", err)
-		}
-		for _, e := range entries {
-			if !e.IsDir() || !s.has(e.Name()) {
-				continue
+	dir := deploy.Dir(p.deploySettings())
+	for _, name := range deploy.Copies(dir) {
+		if s.has(name) {
+			if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
+				return directories, fmt.Errorf("delete deployed code: %w", err)
 			}
-			if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
-				return directories, fmt.Errorf("delete disk copy: %w", err)
+			directories++
+		}
+	}
+	compiled, _ := os.ReadDir(p.CompiledDir) // it exists only after the first upload of a module
+	for _, e := range compiled {
+		if s.has(e.Name()) {
+			if err := os.RemoveAll(filepath.Join(p.CompiledDir, e.Name())); err != nil {
+				return directories, fmt.Errorf("delete compiled code: %w", err)
 			}
 			directories++
 		}

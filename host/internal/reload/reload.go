@@ -25,6 +25,7 @@ import (
 	"github.com/cocache/cocache/host/internal/backend"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/loading"
@@ -40,6 +41,7 @@ type Options struct {
 	Read func() (*config.Config, error)
 
 	Registry    *registry.Registry
+	Names       *purge.Names
 	Backend     *backend.Backend
 	Listeners   Listeners
 	Loaders     *loading.Opener
@@ -209,7 +211,7 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) ([]string, error) {
 // listeners take theirs from the registry's view.
 func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	stop := r.reportProgress()
-	err := r.opts.Registry.Apply(ctx, cfg)
+	err := r.opts.Names.Apply(ctx, cfg, func() error { return r.opts.Registry.Apply(ctx, cfg) })
 	stop()
 	if err != nil {
 		return err

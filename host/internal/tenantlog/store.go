@@ -24,8 +24,9 @@ const (
 	// ringBytes is the size of a namespace's log. It is part of version 1 of the stored format.
 	ringBytes = 256 << 10
 	// bufferBytes bounds what an instance holds, and writes per flush, for one namespace.
-	bufferBytes   = 64 << 10
-	flushInterval = 250 * time.Millisecond
+	bufferBytes = 64 << 10
+	// FlushInterval is how long an entry stays in a buffer while Redis is reachable.
+	FlushInterval = 250 * time.Millisecond
 	retention     = 24 * time.Hour
 )
 
@@ -36,6 +37,8 @@ var (
 	//go:embed read.lua
 	readSource string
 	readScript = l1.NewRecordScript("logs-read", readSource)
+
+	deleteScript = l1.NewRecordScript("logs-delete", `redis.call('DEL', KEYS[1]) return {}`)
 )
 
 // Entry is one log line or failed load. It is both the stored and the served format.
@@ -116,19 +119,25 @@ func (s *Store) add(namespace string, e Entry) {
 
 // Run writes buffered entries until ctx ends, and then once more.
 func (s *Store) Run(ctx context.Context) {
-	ticker := time.NewTicker(flushInterval)
+	ticker := time.NewTicker(FlushInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
 			s.flush(context.WithoutCancel(ctx))
 		case <-ctx.Done():
-			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushInterval)
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), FlushInterval)
 			defer cancel()
 			s.flush(last)
 			return
 		}
 	}
+}
+
+// Delete removes a namespace's log from Redis.
+func (s *Store) Delete(ctx context.Context, namespace string) error {
+	_, err := s.redis.Eval(ctx, deleteScript, redisKey(namespace))
+	return err
 }
 
 // Discard drops the unwritten entries of the namespaces that match. When it returns, none of their

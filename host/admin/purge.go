@@ -1,0 +1,81 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/cocache/cocache/host/config/access"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// purger is implemented by a Service that manages what removed namespaces leave behind.
+type purger interface {
+	Purge(ctx context.Context, namespace string) (purge.Report, error)
+	Inherit(ctx context.Context, namespace string) (deploy.Deployment, error)
+}
+
+// filePurger checks that the request names a namespace from a configuration file, present or not.
+func (c *call) filePurger() (purger, *problem.Problem) {
+	p, ok := c.service.(purger)
+	switch {
+	case !ok || !c.client.Sees(c.Namespace):
+		return nil, problem.NoNamespace()
+	case c.client.Token().Tenant != "" || !access.Names.Pattern.MatchString(c.Namespace):
+		return nil, problem.InvalidRequest("this operation needs the name of a namespace from a configuration file; " +
+			"to delete a tenant's namespace, remove it from the tenant's definition")
+	}
+	return p, nil
+}
+
+func (c *call) purge() *problem.Problem {
+	p, refused := c.filePurger()
+	if refused != nil {
+		return refused
+	}
+	ctx := c.r.Context()
+	report, err := p.Purge(ctx, c.Namespace)
+	if starting, ok := errors.AsType[*problem.Problem](err); ok {
+		return starting
+	}
+	if space, refused := c.acquire(c.Namespace); refused == nil && space.Space != nil {
+		space.Space.ClearLocal() // without waiting for the broadcast
+	}
+	log := c.log.With("namespace", c.Namespace, "token", c.client.Token().Principal(), "entries", report.Entries, "deployments", report.Deployments)
+	if err == nil {
+		log.Info("namespace purged")
+		return c.answer(report)
+	}
+	log.Warn("namespace purged incompletely", "error", err)
+	switch {
+	case errors.As(err, new(*purge.RunningError)):
+		return &problem.Problem{Status: http.StatusConflict, Code: "purge-incomplete", Detail: err.Error()}
+	case errors.As(err, new(*l1.Error)):
+		refused = problem.Of(ctx, &cache.ReadError{Err: err})
+		refused.Detail += ": " + l1.Trouble(err)
+	default:
+		refused = problem.Of(ctx, err)
+	}
+	refused.Detail += fmt.Sprintf("; %d entries were deleted before the failure, and repeating the request deletes the rest", report.Entries)
+	return refused
+}
+
+func (c *call) inherit() *problem.Problem {
+	p, refused := c.filePurger()
+	if refused != nil {
+		return refused
+	}
+	live, err := p.Inherit(c.r.Context(), c.Namespace)
+	if errors.Is(err, deploy.ErrNothingToInherit) || errors.Is(err, deploy.ErrConflict) {
+		return &problem.Problem{Status: http.StatusConflict, Code: "cannot-inherit", Detail: err.Error()}
+	} else if err != nil {
+		return c.deploymentsProblem(err)
+	}
+	c.log.Info("namespace inherited its predecessor's deployments", "namespace", c.Namespace, "token", c.client.Token().Principal(), "version", live.Version)
+	return c.answer(live)
+}

@@ -1,0 +1,96 @@
+package purge
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/runtime/entry"
+)
+
+const (
+	// purgeKey gets a new random value with each purge of deployments.
+	purgeKey = "!purges"
+	// revokeHeartbeats is how long a purge waits for the instances. A crashed one is listed for three.
+	revokeHeartbeats = 4
+)
+
+// RunningError is a purge after which some instances still run deployed code, and may restore it.
+type RunningError struct{ Instances []string }
+
+func (e *RunningError) Error() string {
+	return fmt.Sprintf("the data was deleted, but %s did not stop running the deployed code, and may store it again; "+
+		"upgrade those instances or remove the namespace from them, and purge again", strings.Join(e.Instances, ", "))
+}
+
+// Purge deletes all data of a namespace from a configuration file, whether or not any instance still
+// has it. Instances that do return to the configured loader and empty their local caches. All
+// instances delete their disk copies, those that are down after their next start.
+func (n *Names) Purge(ctx context.Context, name string) (Report, error) {
+	running, err := n.revoke(ctx, name)
+	if err != nil {
+		return Report{}, err
+	}
+	time.Sleep(tenantlog.FlushInterval) // other instances write the log entries that they have buffered
+	report, err := n.purger.Purge(ctx, Name(name))
+	if err != nil {
+		return report, err
+	}
+	n.mu.Lock()
+	n.saveMarks()
+	n.mu.Unlock()
+	if err := n.purger.Redis.Namespace(name, entry.NewNodeID()).TellReset(ctx); err != nil {
+		return report, err
+	}
+	if len(running) > 0 {
+		return report, &RunningError{running}
+	}
+	return report, nil
+}
+
+// revoke ends a namespace's deployments everywhere, and returns the instances that did not follow.
+func (n *Names) revoke(ctx context.Context, name string) (running []string, err error) {
+	settings := n.purger.settings.Load()
+	if settings.deploy.Key == "" {
+		return nil, nil
+	}
+	history, err := n.deployments.History(ctx, settings.deploy, name)
+	if err != nil {
+		return nil, err
+	}
+	if err := history.Revoke(ctx); err != nil {
+		return nil, err
+	}
+	if _, err := n.purger.Redis.Eval(ctx, setScript, purgeKey, "v1 "+rand.Text()); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, revokeHeartbeats*settings.heartbeat)
+	defer cancel()
+	return history.AwaitRevoked(ctx)
+}
+
+// followPurges deletes this instance's disk copies of the namespaces that have been purged.
+func (n *Names) followPurges(ctx context.Context) error {
+	if len(n.marks.byName) == 0 {
+		return nil
+	}
+	last, err := n.get(ctx, purgeKey)
+	if err != nil || last == n.lastPurge {
+		return err
+	}
+	for name := range n.marks.byName {
+		purged, err := n.deployments.CopyIsPurged(ctx, n.purger.deploySettings(), name)
+		if purged {
+			_, err = n.purger.PurgeLocal(Name(name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	n.lastPurge = last
+	n.saveMarks()
+	return nil
+}
