@@ -29,7 +29,7 @@ type fixture struct {
 }
 
 // staged runs a test on a registry that has applied the given namespaces.
-func staged(t *testing.T, namespaces []string, test func(f fixture)) {
+func staged(t *testing.T, namespaces []string, test func(f fixture), changes ...func(*Options)) {
 	t.Setenv("CACHE_DIRECTORY", t.TempDir())
 	synctest.Test(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
@@ -41,8 +41,12 @@ func staged(t *testing.T, namespaces []string, test func(f fixture)) {
 		defer feed.Close()
 		deployments := deploy.NewManager(client, log)
 		deadline, expire := context.WithCancel(context.Background())
-		f.Registry = New(deadline, f.config(namespaces...), Options{Redis: client, Feed: feed, Loaders: loading.NewOpener(log, nil),
-			Deployments: deployments, Metrics: metrics.New(""), Log: log})
+		options := Options{Redis: client, Feed: feed, Loaders: loading.NewOpener(log, nil),
+			Deployments: deployments, Metrics: metrics.New(""), Log: log}
+		for _, change := range changes {
+			change(&options)
+		}
+		f.Registry = New(deadline, f.config(namespaces...), options)
 		defer func() {
 			deployments.Close()
 			expire() // a failed test may still hold a version
