@@ -30,7 +30,7 @@ func (c *call) readyz() *problem.Problem {
 func (c *call) scrape() *problem.Problem {
 	var sees func(string) bool
 	if !c.client.SeesAll() {
-		sees = c.client.Sees
+		sees = c.client.SeesQualified
 	}
 	c.metrics.Handler(sees).ServeHTTP(c.w, c.r)
 	return nil

@@ -34,3 +34,12 @@ func (r *Request[N]) Names(list func() []string) []string {
 	}
 	return names
 }
+
+// SeesQualified is like Sees, for a qualified name. A tenant's "users" is not the file's "users".
+func (r *Request[N]) SeesQualified(name string) bool {
+	if r.ofTenant() {
+		n := nsname.Parse(name)
+		return n.Tenant == r.token.Tenant && n.ID == "" && r.Sees(n.Local)
+	}
+	return r.Sees(name)
+}

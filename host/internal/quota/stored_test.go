@@ -30,7 +30,7 @@ func TestStoredSharesAScanAndRepeatsOnlyAnOldOne(t *testing.T) {
 		}
 		callers.Wait()
 		want(1000)
-		time.Sleep(time.Hour) // in which nothing is scanned
+		time.Sleep(2 * routineScan) // in which nothing is scanned
 		want(500)
 	})
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cocache/cocache/host/internal/usage"
 )
 
-const idleTimeout = time.Minute
+const idleTimeout = 2 * time.Second
 
 // catalog implements Catalog with definitions that a test sets.
 type catalog struct {

@@ -142,11 +142,9 @@ func TestEntryOfAFormerInputIsNotServedAfterItsDeployment(t *testing.T) {
 		f.define("shop", reading("pages", "deployable"), input)
 		f.want("before", f.read("shop/pages", "k"), "old")
 		f.define("shop", tagged(returning("pages", "'new'")), input)
-		v := f.mustAcquire("shop/deployable")
-		if _, err := f.opts.Deployments.Rollback(f.Context(), deploy.Request{Namespace: v.entry.name, Invalidate: true}, new(uint64)); err != nil {
+		if err := (deployTarget{f.entry("shop/deployable")}).Activate(f.Context(), deploy.Release{Generation: 1}); err != nil {
 			f.Fatal(err)
 		}
-		v.Release()
 		idle()
 		f.want("after", f.read("shop/pages", "k"), "new")
 	})

@@ -109,10 +109,10 @@ func TestOnlyActiveTenantsCauseCommands(t *testing.T) {
 			readUser()
 			readCart()
 		}
-		time.Sleep(time.Hour)
+		time.Sleep(2 * flushesPerFullRead * flushInterval)
 		users.Close()
 		carts.Close()
-		time.Sleep(time.Hour)
+		time.Sleep(2 * flushesPerFullRead * flushInterval)
 		synctest.Wait()
 		if n := f.commands.Load(); n != 1 || len(l.accounts) != 0 {
 			f.Errorf("%d commands, want 1; %d accounts remain", n, len(l.accounts))
