@@ -10,6 +10,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -39,6 +40,7 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
+	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/loaders/child"
 )
 
@@ -119,8 +121,9 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
+	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
-		Usage: h.usage, TenantOpened: h.backend.TenantOpened,
+		Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.storage.Quotas = h.registry.StorageQuotas
 	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()}
@@ -133,13 +136,14 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.deployments.Roster = h.roster
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Names: h.fileNames, Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
+		Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
 	h.operator = &operator.Operator{Version: o.Version, Started: started, Lifecycle: h.lifecycle, Backend: h.backend,
 		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster}
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Deployments: h.deployments,
 		Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
 	m.Register(h.deployments)
+	m.Register(memory.BudgetMetrics(localBudget))
 	m.State(h.operator.Metrics)
 	m.Replication(h.replication.Metrics)
 	if o.LogDropped != nil {

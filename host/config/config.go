@@ -161,6 +161,7 @@ type Limits struct {
 	policy.Limits
 	MaxInflightBytes int64 // of all to a namespace that are under way
 	MaxLoaderMemory  int64 // of all JS workers and Wasm instances; 0: a third of the available memory
+	MaxLocalBytes    int64 // of all namespaces' L2; 0: a quarter of the available memory
 }
 
 // Shutdown is how the process ends.

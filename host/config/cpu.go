@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/nsname"
 )
 
 // CPU is a tenant's share of the time that loaders compute. The zero value is an equal share
@@ -18,8 +19,14 @@ type CPU struct {
 	Max    float64 // in CPUs per instance; 0 means no cap
 }
 
-// TenantName returns the tenant whose shares of CPU and memory the namespace uses.
-func (ns Namespace) TenantName() string { return cmp.Or(ns.Tenant, ns.Name) }
+// TenantName returns the tenant whose shares of CPU and memory the namespace uses. The name of a
+// tenant that was created through the API ends with a slash, so that none in the files equals it.
+func (ns Namespace) TenantName() string {
+	if owner := nsname.Parse(ns.Name).Tenant; owner != "" {
+		return owner + "/"
+	}
+	return cmp.Or(ns.Tenant, ns.Name)
+}
 
 func (ns *Namespace) tenantValue() field.Value {
 	kind := field.Kind{Name: "name", Pattern: access.Names.Pattern, Plain: []string{"number", "boolean"}}

@@ -24,6 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/explain"
@@ -124,6 +125,8 @@ type Options struct {
 	// GraceOf gives each value its own grace periods, in place of the policy's, and makes loads of
 	// single keys receive loader.Request.Previous. It must be quick. May be nil.
 	GraceOf func(value, contentType string) policy.GracePeriods
+	// LocalShare is the service's memory budget for L2. The zero value is unlimited.
+	LocalShare memshare.Share
 }
 
 // notices are the kinds of log lines that callers can cause.
@@ -251,6 +254,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open namespace %s: %w", o.Name, err)
 	}
+	c.l2.SetShare(o.LocalShare)
 	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation, Grace: p.Grace(),
 		RequireTracked: p.Tags && o.Loader != nil, Disabled: p.Type.Sole()}
 	c.lag = newLagLimits(slices.Clone(o.LagLimits), c.l2.Now())

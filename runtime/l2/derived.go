@@ -15,6 +15,7 @@ func (t *Tier) Attach(key, contentType, value string, d *httpvalue.Derived) {
 	if copies == nil {
 		return
 	}
+	defer t.member.MakeRoom(int64(d.Size()))
 	t.resetting.RLock()
 	defer t.resetting.RUnlock()
 	held, ok := copies.GetEntryQuietly(key) // its key does not share a request's memory
@@ -33,7 +34,7 @@ func (t *Tier) Attach(key, contentType, value string, d *httpvalue.Derived) {
 		marks.Derived = d
 		c := &Copy{Kind: Value, Degraded: old.Degraded, Value: old.Value, Marks: &marks, Until: old.Until, L1Until: old.L1Until, Asked: old.Asked}
 		c.refreshAt.Store(old.refreshAt.Swap(0))
-		t.bytes.Add(size(key, c))
+		t.count(key, c, 1)
 		return c, otter.WriteOp
 	})
 }

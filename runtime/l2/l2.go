@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/stamp"
 	"github.com/maypok86/otter/v2"
 )
@@ -125,6 +126,7 @@ type Tier struct {
 	share   atomic.Int64  // least weight of a copy
 	bytes   atomic.Int64  // of keys, values and content types
 	evicted atomic.Uint64 // copies that gave way for room
+	member  memshare.Member
 
 	// resetting excludes Attach during Reset, because InvalidateAll misses a copy that is replaced meanwhile.
 	resetting sync.RWMutex
@@ -144,7 +146,7 @@ func (t *Tier) options() *otter.Options[string, *Copy] {
 			return uint32(min(max(size(key, c), t.share.Load()), math.MaxUint32))
 		},
 		OnAtomicDeletion: func(e otter.DeletionEvent[string, *Copy]) {
-			t.bytes.Add(-size(e.Key, e.Value))
+			t.count(e.Key, e.Value, -1)
 			if e.WasEvicted() {
 				t.evicted.Add(1)
 			}
@@ -208,6 +210,8 @@ func (t *Tier) Get(key string) (*Copy, Instant, bool) {
 // Store keeps a copy if no invalidation of the key's stripe came since noted,
 // and reports whether it did. A degraded copy never replaces a living one.
 func (t *Tier) Store(key string, noted stamp.Stamp, c *Copy) bool {
+	t.copies.regrow()
+	defer t.member.MakeRoom(size(key, c) + entryOverhead) // outside the section, so that no invalidation waits for it
 	key, c.Value = detach(key, c.Value)
 	stored := false
 	t.stamps.Store(noted, func() {
@@ -216,7 +220,7 @@ func (t *Tier) Store(key string, noted stamp.Stamp, c *Copy) bool {
 				return
 			}
 		}
-		t.bytes.Add(size(key, c))
+		t.count(key, c, 1)
 		t.copies.Set(key, c)
 		stored = true
 	})
@@ -258,5 +262,8 @@ func (t *Tier) Stats() Stats {
 	return Stats{Entries: t.copies.EstimatedSize(), Bytes: t.bytes.Load(), Evicted: t.evicted.Load()}
 }
 
-// Close ends the tier's background work.
-func (t *Tier) Close() { t.copies.StopAllGoroutines() }
+// Close ends the tier's background work, and releases its part of the budget.
+func (t *Tier) Close() {
+	t.member.Leave()
+	t.copies.StopAllGoroutines()
+}

@@ -10,7 +10,8 @@ import (
 // lazyCache is an otter cache that is created by the first Set. An empty one takes 5 KB, and
 // most namespaces of a large configuration are never read.
 type lazyCache struct {
-	cache atomic.Pointer[otter.Cache[string, *Copy]]
+	cache  atomic.Pointer[otter.Cache[string, *Copy]]
+	shrunk atomic.Bool // the budget has lowered the cache's maximum; written with mu held
 
 	mu      sync.Mutex // held to create the cache
 	maximum uint64     // guarded by mu

@@ -15,6 +15,8 @@ import (
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/embedded"
@@ -275,6 +277,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Command("get", "ok")
 	m.Script("read", 0)
 	m.Register(deployments(t))
+	m.Register(memory.BudgetMetrics(memshare.New(1)))
 	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
 	m.LogLines(func() uint64 { return 0 })
 	text, _ := scrape(t, m, nil)

@@ -37,6 +37,7 @@ import (
 	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/telemetry/tracing"
+	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -48,8 +49,9 @@ type Options struct {
 	Loaders     *loading.Opener
 	Deployments *deploy.Manager
 	Watermarks  *cdc.Watermarks
-	Catalog     Catalog       // nil without tenants
-	Usage       *usage.Ledger // may be nil
+	LocalBudget *memshare.Budget // of all L2s; may be nil
+	Catalog     Catalog          // nil without tenants
+	Usage       *usage.Ledger    // may be nil
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/join"
 	"github.com/cocache/cocache/runtime/l1"
@@ -90,6 +91,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	o := cache.Options{Name: e.name, Policy: v.config.Policy, Node: e.node, Feed: r.opts.Feed, Group: &r.group, Lazy: lazy,
 		Loader: r.opts.Tracer.Loader(e.name, v.source.Loader()), LagLimits: r.lagLimits(v.config),
 		Logger: r.opts.Log, Observer: &e.counters, Failed: e.loadFailed, LoadFailed: v.source.LogFailure, Caused: r.opts.Tracer.Caused}
+	o.LocalShare = memshare.Share{Budget: r.opts.LocalBudget, Tenant: v.config.TenantName()}
 	if v.config.Loader != nil {
 		o.Generation = v.config.Loader.Generation
 	}

@@ -10,6 +10,7 @@
 package reload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,11 +26,13 @@ import (
 	"github.com/cocache/cocache/host/internal/backend"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/memory"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
+	"github.com/cocache/cocache/internal/memshare"
 )
 
 // Listeners have certificates, which every reload reads again.
@@ -45,6 +48,7 @@ type Options struct {
 	Backend     *backend.Backend
 	Listeners   Listeners
 	Loaders     *loading.Opener
+	LocalBudget *memshare.Budget
 	Deployments *deploy.Manager
 	Replication *replication.Consumers
 	Metrics     *metrics.Metrics
@@ -220,6 +224,7 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	r.opts.Metrics.SetMaxNamespaces(cfg.Metrics.MaxNamespaces)
 	r.opts.Deployments.SetMaxSeries(cfg.Metrics.MaxNamespaces)
 	r.opts.Loaders.SetMemoryBudget(cfg.Limits.MaxLoaderMemory)
+	r.opts.LocalBudget.SetLimit(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
 	for _, w := range cfg.Warnings {
 		r.opts.Log.Warn("configuration warning", logAttrs(w)...)
 	}

@@ -1,0 +1,20 @@
+package memory
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cocache/cocache/internal/memshare"
+)
+
+// BudgetMetrics returns the gauges of the L2 budget.
+func BudgetMetrics(b *memshare.Budget) prometheus.Collector {
+	return prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
+		out <- prometheus.MustNewConstMetric(limitDesc, prometheus.GaugeValue, float64(b.Limit()))
+		out <- prometheus.MustNewConstMetric(usedDesc, prometheus.GaugeValue, float64(b.Used()))
+	})
+}
+
+var (
+	limitDesc = prometheus.NewDesc("cocache_l2_budget_bytes", "Memory that the L2 of all namespaces may use: limits.max-local-bytes or its default.", nil, nil)
+	usedDesc  = prometheus.NewDesc("cocache_l2_budget_used_bytes", "Used part of the L2 budget, including the overhead of each entry.", nil, nil)
+)

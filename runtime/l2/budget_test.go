@@ -1,0 +1,128 @@
+package l2
+
+import (
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/internal/memshare"
+)
+
+const testBudget = 1 << 20
+
+// sharing returns a tier whose own bounds are far above the budget.
+func sharing(t *testing.T, b *memshare.Budget, tenant string) *Tier {
+	tier := tier(t, Options{MaxEntries: 100_000, MaxBytes: 64 << 20})
+	tier.SetShare(memshare.Share{Budget: b, Tenant: tenant})
+	return tier
+}
+
+// fill stores new values of 1 KiB that take the given fraction of the budget.
+func (t *Tier) fill(prefix string, fraction float64) {
+	value := strings.Repeat("v", 1<<10)
+	for i := range int(fraction * testBudget / (1<<10 + entryOverhead + 8)) {
+		t.store(prefix+strconv.Itoa(i), value, time.Hour)
+	}
+}
+
+func checkFraction(t *testing.T, name string, want float64, tiers ...*Tier) {
+	t.Helper()
+	var got float64
+	for _, tier := range tiers {
+		tier.copies.cache.Load().CleanUp()
+		got += float64(tier.member.Bytes()) / testBudget
+	}
+	if got < want-0.05 || got > want+0.05 {
+		t.Errorf("%s holds %.2f of the budget, want %.2f", name, got, want)
+	}
+}
+
+func TestAFloodLeavesAQuietTenantAlone(t *testing.T) {
+	t.Parallel()
+	b := memshare.New(testBudget)
+	quiet := sharing(t, b, "quiet")
+	quiet.fill("k", 0.4)
+	var flood []*Tier
+	var writers sync.WaitGroup
+	for range 4 {
+		tier := sharing(t, b, "flood")
+		flood = append(flood, tier)
+		writers.Go(func() { tier.fill("k", 2) })
+	}
+	writers.Wait()
+	if evicted := quiet.Stats().Evicted; evicted > 0 {
+		t.Errorf("the quiet tenant lost %d entries", evicted)
+	}
+	for _, tier := range flood { // concurrent writers may have evicted more than was needed
+		tier.fill("again", 1)
+	}
+	checkFraction(t, "the flooding tenant", 0.6, flood...)
+}
+
+func TestSharesFollowDemand(t *testing.T) {
+	t.Parallel()
+	b := memshare.New(testBudget)
+	first, second, sibling := sharing(t, b, "first"), sharing(t, b, "second"), sharing(t, b, "second")
+	first.fill("a", 2)
+	checkFraction(t, "the only tenant", 1, first)
+
+	second.fill("a", 2)
+	checkFraction(t, "the first of two", 0.5, first)
+	checkFraction(t, "the second of two", 0.5, second)
+
+	sibling.fill("a", 2)
+	checkFraction(t, "a tenant with one namespace", 0.5, first)
+	checkFraction(t, "one of a tenant's two namespaces", 0.25, sibling)
+
+	sibling.SetShare(memshare.Share{Budget: b, Tenant: "third"})
+	sibling.fill("b", 2)
+	second.fill("b", 2)
+	checkFraction(t, "a namespace that became a tenant", 0.33, sibling)
+
+	second.Reset()
+	sibling.Close()
+	sibling.fill("late", 0.1)
+	first.fill("b", 2)
+	checkFraction(t, "the remaining tenant", 1, first)
+
+	b.SetLimit(testBudget / 4)
+	checkFraction(t, "the tenant after a reload", 0.25, first)
+}
+
+func TestTheBudgetCountsSmallEntries(t *testing.T) {
+	t.Parallel()
+	tier := sharing(t, memshare.New(testBudget), "tenant")
+	for i := range 20_000 {
+		tier.store(strconv.Itoa(i), "", time.Hour)
+	}
+	checkFraction(t, "the tenant", 1, tier)
+	if entries := tier.Stats().Entries; entries > testBudget/entryOverhead {
+		t.Errorf("%d entries fit into %d bytes", entries, testBudget)
+	}
+}
+
+func TestAShrunkTierAdmitsANewWorkingSet(t *testing.T) {
+	t.Parallel()
+	tier := sharing(t, memshare.New(testBudget), "tenant")
+	value := strings.Repeat("v", 1<<10)
+	readAll := func(prefix string, keys, rounds int) (hits int) {
+		for range rounds {
+			hits = 0
+			for i := range keys {
+				if key := prefix + strconv.Itoa(i); tier.value(key) == value {
+					hits++
+				} else {
+					tier.store(key, value, time.Hour)
+				}
+				tier.copies.cache.Load().CleanUp() // otter drops reads that it has no time to record
+			}
+		}
+		return hits
+	}
+	readAll("old", 850, 3)
+	if hits := readAll("new", 500, 20); hits < 450 {
+		t.Errorf("%d of 500 keys that fit into the budget are hits", hits)
+	}
+}
