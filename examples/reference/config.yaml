@@ -140,6 +140,8 @@ limits:                                      # size and resource limits
   max-inflight-bytes: 256MiB
   ## memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory
   # max-loader-memory: 2GiB
+  ## memory of all namespaces' in-process caches, shared fairly between tenants; default: a quarter of the container's or machine's memory
+  # max-local-bytes: 1GiB
 
 shutdown:                                    # graceful shutdown
   delay: 0s                                  # how long to keep serving after reporting not ready

@@ -1,22 +1,33 @@
 package sched
 
-import "time"
+import (
+	"runtime"
+	"time"
+)
 
-// Stopwatch measures the CPU time of a goroutine over a stretch in which it does not block.
+// Stopwatch measures the CPU time of a goroutine. It reads the clock of the goroutine's thread,
+// and therefore keeps the goroutine on that thread while it runs. It should be stopped before the
+// goroutine blocks, and must be stopped before it exits. The zero Stopwatch is stopped.
 type Stopwatch struct {
-	wall   time.Time
-	thread time.Duration
+	running bool
+	began   time.Duration
 }
 
-// StartStopwatch starts measuring the calling goroutine.
-func StartStopwatch() Stopwatch { return Stopwatch{time.Now(), threadCPUTime()} }
-
-// Elapsed returns the CPU time of the goroutine's thread since the start. It returns the
-// wall-clock time if that is unknown, or if the goroutine has evidently moved to another thread.
-func (w Stopwatch) Elapsed() time.Duration {
-	cpu, wall := threadCPUTime()-w.thread, time.Since(w.wall)
-	if cpu <= 0 {
-		return wall
+// Start starts measuring the calling goroutine, unless the stopwatch is running.
+func (w *Stopwatch) Start() {
+	if !w.running {
+		runtime.LockOSThread()
+		w.running, w.began = true, threadCPUTime()
 	}
-	return min(cpu, wall)
+}
+
+// Stop returns the CPU time since Start, or 0 if the stopwatch is not running. It must be called
+// by the same goroutine.
+func (w *Stopwatch) Stop() time.Duration {
+	if !w.running {
+		return 0
+	}
+	defer runtime.UnlockOSThread()
+	w.running = false
+	return threadCPUTime() - w.began
 }

@@ -7,7 +7,10 @@ import (
 	"time"
 )
 
-func threadCPUTime() time.Duration { return 0 }
+var epoch = time.Now()
+
+// threadCPUTime is approximated by the wall clock on this system.
+func threadCPUTime() time.Duration { return time.Since(epoch) }
 
 // childProcess is never paused on this system, and is charged when it exits.
 type childProcess struct{ *os.Process }

@@ -27,15 +27,11 @@ func (c *Call) SetTask(task *sched.Task) {
 
 func (t *turn) startMeasuring() {
 	if t.task != nil {
-		t.stopwatch = sched.StartStopwatch()
+		t.stopwatch.Start()
 	}
 }
 
-func (t *turn) charge() {
-	if t.task != nil {
-		t.task.Charge(t.stopwatch.Elapsed())
-	}
-}
+func (t *turn) charge() { t.task.Charge(t.stopwatch.Stop()) }
 
 // block frees the CPU for other calls until unblock. Both may be called repeatedly.
 func (t *turn) block() {
@@ -55,9 +51,7 @@ func (t *turn) unblock() {
 }
 
 func (t *turn) end() {
-	if t.blockedAt.IsZero() {
-		t.charge()
-	}
+	t.charge()
 	t.task.End()
 }
 

@@ -19,7 +19,7 @@ func TestLongCallsTakeTurns(t *testing.T) {
 				t.Fatal(err)
 			}
 			c := host.Begin(t.Context())
-			c.SetTask(task)
+			c.turn.task = task // SetTask would bind the call to this goroutine
 			return c
 		}
 		// compute uses up a turn. The result reports whether the call got another.
@@ -28,6 +28,7 @@ func TestLongCallsTakeTurns(t *testing.T) {
 			next = make(chan bool, 1)
 			go func() {
 				defer func() { next <- recover() == nil }()
+				defer c.turn.charge()
 				c.comeBy()
 			}()
 			synctest.Wait()
@@ -47,6 +48,7 @@ func TestLongCallsTakeTurns(t *testing.T) {
 			t.Fatal("the first call continues before the second had its turn")
 		}
 		second.sleep(time.Second)
+		second.turn.charge()
 		if !continues(again) {
 			t.Fatal("a sleeping call keeps its turn")
 		}

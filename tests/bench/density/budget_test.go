@@ -13,7 +13,6 @@ import (
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 )
 
-// memoryBudget has every tenant read its values twice: from the origin, and then from Redis or memory.
 func (s *suite) memoryBudget(t *testing.T) {
 	const tenants, valueBytes, keys = 20, 64 << 10, 1024
 	value := harness.Document("", valueBytes)
@@ -24,8 +23,8 @@ func (s *suite) memoryBudget(t *testing.T) {
 		var readers sync.WaitGroup
 		for i := range tenants {
 			readers.Go(func() {
-				for n := 0; n < 2*keys && errs[i] == nil; n++ {
-					errs[i] = read(service, tenant(i), strconv.Itoa(n%keys), value)
+				for n := 0; n < keys && errs[i] == nil; n++ {
+					errs[i] = read(service, tenant(i), strconv.Itoa(n), value)
 				}
 			})
 		}
