@@ -30,6 +30,7 @@ var configFlag = regexp.MustCompile(`^unknown flag (--config|-c|-f)\b`)
 // commands is the command line.
 type commands struct {
 	Serve    serve          `cmd:"" default:"withargs" help:"Run the service (the default command)."`
+	Proxy    proxyCommand   `cmd:"" help:"Run a caching proxy in front of one HTTP server, without a configuration file."`
 	Validate validate       `cmd:"" help:"Validate a configuration, open every loader, and check Redis and the databases' replication setup."`
 	Config   showConfig     `cmd:"" help:"Print the effective configuration and the source of each value, with secrets redacted."`
 	Schema   schemaOf       `cmd:"" help:"Print the JSON Schema of a configuration, for editors."`

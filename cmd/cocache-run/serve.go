@@ -18,19 +18,29 @@ import (
 
 type serve struct {
 	file
+	logFlags
+}
+
+// logFlags are those of the commands that run a service.
+type logFlags struct {
 	JSON     bool   `name:"json" help:"Write log lines as JSON."`
 	LogLevel string `enum:"debug,info,warn,error" default:"info" help:"Minimum log level: debug, info, warn or error."`
 }
 
 // Run serves until ctx ends.
 func (s serve) Run(ctx context.Context, io *streams) error {
+	return s.serve(ctx, io, func() (*config.Config, error) { return s.read(io) }, s.File != "-")
+}
+
+// serve runs a service with the configuration that load returns, until ctx ends.
+func (s logFlags) serve(ctx context.Context, io *streams, load func() (*config.Config, error), reloadable bool) error {
 	// A log that nobody reads any more does not end the service. To ignore the signal would do,
 	// but loaders' processes would inherit that.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	log, lines := s.logger(io)
 	slog.SetDefault(log.Logger) // for libraries that have no logger of ours
 	read := func() (*config.Config, error) {
-		cfg, err := s.read(io)
+		cfg, err := load()
 		if err == nil {
 			log.Hide(cfg.Secrets()...)
 		}
@@ -52,7 +62,7 @@ func (s serve) Run(ctx context.Context, io *streams) error {
 	defer signal.Stop(again)
 	options := host.Options{Logger: log.Logger, LogDropped: lines.Dropped, Levels: log.Levels,
 		Version: version, Worker: worker, Tracer: tracer, ReloadOn: again}
-	if s.File != "-" {
+	if reloadable {
 		options.Read = read
 	}
 	h, err := host.Open(ctx, cfg, options)
@@ -98,7 +108,7 @@ func openFailed(ctx context.Context, err error) error {
 }
 
 // logger makes the log, and a queue for its lines and all else that goes to standard error.
-func (s serve) logger(io *streams) (*logging.Log, *logging.Queue) {
+func (s logFlags) logger(io *streams) (*logging.Log, *logging.Queue) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.LogLevel)); err != nil {
 		level = slog.LevelInfo // the enum above admits no other word

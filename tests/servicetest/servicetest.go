@@ -56,10 +56,10 @@ func (s Shell) Run(t testing.TB, name string, args ...string) string {
 }
 
 // Service holds the listen addresses of a running instance.
-type Service struct{ HTTP, RESP, Admin string }
+type Service struct{ HTTP, RESP, Admin, Proxy string }
 
 // Serve starts an instance, waits until it is ready, and stops it when the test
-// ends. The config file must listen on ${HTTP}, and may use ${RESP} and ${ADMIN}.
+// ends. The config file must listen on ${HTTP}, and may use ${RESP}, ${ADMIN} and ${PROXY}.
 func (s Shell) Serve(t testing.TB, binary, config string) Service {
 	t.Helper()
 	return s.Start(t, binary, config).Service
@@ -116,7 +116,7 @@ func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 	service := freeAddresses(t)
 	var log capture.Buffer
 	cmd := s.command(binary, config)
-	cmd.Env = append(cmd.Env, "HTTP="+service.HTTP, "RESP="+service.RESP, "ADMIN="+service.Admin)
+	cmd.Env = append(cmd.Env, "HTTP="+service.HTTP, "RESP="+service.RESP, "ADMIN="+service.Admin, "PROXY="+service.Proxy)
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 
 func freeAddresses(t testing.TB) Service {
 	free := func() string { return "127.0.0.1:" + strconv.Itoa(redistest.FreePort(t)) }
-	return Service{free(), free(), free()}
+	return Service{free(), free(), free(), free()}
 }
 
 // Response is an HTTP response that has been read to its end.

@@ -15,12 +15,13 @@ type kind uint8
 const (
 	literal   kind = iota
 	parameter      // one segment that is not empty
+	anything       // one segment, which may be empty
 	remainder      // the rest of the path, which may be nothing
 )
 
 type segment struct {
 	kind kind
-	text string // the decoded literal, or the parameter's name; empty for the remainder of a prefix
+	text string // the decoded literal, or the parameter's name; empty at the end of a prefix
 }
 
 // pattern is a parsed path. Only its last segment can be a remainder.
@@ -51,11 +52,13 @@ func parsePattern(path string, whole bool) (pattern, error) {
 		}
 		p, whole = append(p, next), whole || next.kind != literal
 	}
-	if whole {
+	switch {
+	case whole:
 		return p, nil
-	}
-	if p[len(p)-1].text == "" { // the prefixes /a/ and /a are the same
-		p = p[:len(p)-1]
+	case path == "/":
+		p = nil
+	case strings.HasSuffix(path, "/"): // unlike /a, the prefix /a/ does not match /a itself
+		p[len(p)-1].kind = anything
 	}
 	return append(p, segment{kind: remainder}), nil
 }
@@ -128,7 +131,7 @@ func (s segment) accepts(text string) bool {
 	if s.kind == literal {
 		return s.text == text
 	}
-	return text != ""
+	return text != "" || s.kind == anything
 }
 
 // value returns the encoded text of segment i in a path that p matches.

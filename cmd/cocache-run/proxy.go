@@ -1,0 +1,99 @@
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/field"
+)
+
+// proxyCommand serves one route with an http loader, from a configuration that it writes itself.
+type proxyCommand struct {
+	Origin      string   `arg:"" help:"The server to cache, such as http://127.0.0.1:3000."`
+	Listen      string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address for clients (default: ${default})."`
+	Host        []string `placeholder:"NAME" help:"Serve only these host names."`
+	TTL         string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s."`
+	CORS        []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
+	Redis       string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
+	Admin       string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics and the admin API."`
+	AccessLog   bool     `help:"Log a line for every request."`
+	PrintConfig bool     `help:"Print the equivalent configuration file and exit."`
+	logFlags
+}
+
+// Run serves until ctx ends.
+func (p proxyCommand) Run(ctx context.Context, io *streams) error {
+	text := p.configuration()
+	cfg, err := config.Load("-", strings.NewReader(text), os.LookupEnv)
+	switch {
+	case err != nil:
+		return blameFlag(err)
+	case p.PrintConfig:
+		_, err = fmt.Fprint(io.out, text)
+		return err
+	}
+	return p.serve(ctx, io, func() (*config.Config, error) { return cfg, nil }, false)
+}
+
+func (p proxyCommand) configuration() string {
+	// Proxies of different origins may share a Redis, and must not share their entries.
+	namespace := fmt.Sprintf("proxy-%.4x", sha256.Sum256([]byte(strings.TrimSuffix(p.Origin, "/"))))
+	var b strings.Builder
+	add := func(line, value string) {
+		if value != "" {
+			fmt.Fprintf(&b, "%s %s\n", line, field.Quote(value))
+		}
+	}
+	b.WriteString("version: 1\nlisten:\n  proxy:\n")
+	add("    address:", p.Listen)
+	if p.AccessLog {
+		b.WriteString("    access-log: true\n")
+	}
+	add("  admin:\n    address:", p.Admin)
+	if add("redis:\n  addresses:", p.Redis); p.Redis == "" {
+		b.WriteString("redis:\n  mode: embedded\n")
+	}
+	b.WriteString("routes:\n")
+	hosts := p.Host
+	if len(hosts) == 0 {
+		hosts = []string{""}
+	}
+	for _, host := range hosts {
+		add("  - path: /\n    namespace:", namespace)
+		add("    host:", host)
+		if len(p.CORS) > 0 {
+			b.WriteString("    cors:\n      origins:\n")
+		}
+		for _, origin := range p.CORS {
+			add("        -", origin)
+		}
+	}
+	fmt.Fprintf(&b, "namespaces:\n  %s:\n    loader:\n      http:\n", namespace)
+	add("        origin:", p.Origin)
+	add("        default-ttl:", p.TTL)
+	return b.String()
+}
+
+// proxyFlags maps a part of a field's path to the argument that sets it. The first match counts.
+var proxyFlags = []struct{ field, flag string }{
+	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
+	{"routes", "--host"}, {".default-ttl", "--ttl"}, {"namespaces", "ORIGIN"},
+}
+
+// blameFlag reports a configuration error in terms of the command line.
+func blameFlag(err error) error {
+	if invalid, ok := errors.AsType[*config.Error](err); ok {
+		fault := invalid.Faults[0]
+		for _, f := range proxyFlags {
+			if strings.Contains(fault.Path, f.field) {
+				return misuse("%s: %s", f.flag, fault.Message)
+			}
+		}
+	}
+	return refuse(err)
+}
