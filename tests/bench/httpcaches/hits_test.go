@@ -55,6 +55,22 @@ func (s *suite) hits(t *testing.T, w hitWorkload) {
 	if tuning != nil { // isolates the cost of copying the value into the socket
 		sides = append(sides, &hitSide{name: "nginx without `sendfile`", server: harness.StartNginx(t, o, token)})
 	}
+	measureHits(t, sides, o, token, document)
+
+	speed, latency := ours.rate.over(nginx.rate), ours.p99.over(varnish.p99)
+	s.table.Reference(w.name+": nginx", nginx)
+	for _, side := range sides[2:] {
+		s.table.Reference(w.name+": "+side.name, fmt.Sprintf("%s: %v", side.rate.over(nginx.rate).times("nginx"), side))
+	}
+	s.table.Target(w.name+": cocache", fmt.Sprintf("%s: %v", speed.times("nginx"), ours), fmt.Sprintf("≥ %v × nginx", hitTarget), speed.median() >= hitTarget)
+	if w.p99Target {
+		s.table.Target(w.name+": cocache's p99", latency.times("Varnish"), "≤ 1 × Varnish", latency.median() <= 1)
+	}
+	s.plot = append(s.plot, plotRow{w.name + " / nginx", speed, hitTarget})
+}
+
+// measureHits fills each cache, and then lets them take turns.
+func measureHits(t *testing.T, sides []*hitSide, o *harness.Origin, token, document string) {
 	for _, side := range sides {
 		side.verify(t, token, document)
 	}
@@ -67,17 +83,6 @@ func (s *suite) hits(t *testing.T, w hitWorkload) {
 			}
 		}
 	}
-
-	speed, latency := ours.rate.over(nginx.rate), ours.p99.over(varnish.p99)
-	s.table.Reference(w.name+": nginx", nginx)
-	for _, side := range sides[2:] {
-		s.table.Reference(w.name+": "+side.name, fmt.Sprintf("%s: %v", side.rate.over(nginx.rate).times("nginx"), side))
-	}
-	s.table.Target(w.name+": cocache", fmt.Sprintf("%s: %v", speed.times("nginx"), ours), fmt.Sprintf("≥ %v × nginx", hitTarget), speed.median() >= hitTarget)
-	if w.p99Target {
-		s.table.Target(w.name+": cocache's p99", latency.times("Varnish"), "≤ 1 × Varnish", latency.median() <= 1)
-	}
-	s.plot = append(s.plot, plotRow{w.name + " / nginx", speed, hitTarget})
 }
 
 func (h *hitSide) url() string { return h.server.URL(harness.KeyPath(namespace, "k")) }

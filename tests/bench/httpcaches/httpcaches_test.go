@@ -53,6 +53,8 @@ func TestHTTPCaches(t *testing.T) {
 		s.hits(t, hitWorkload{name: "1 KiB hit with a token", size: 1 << 10, withToken: true, p99Target: true})
 	})
 	t.Run("hit-100KiB", func(t *testing.T) { s.hits(t, hitWorkload{name: "100 KiB hit", size: 100 << 10}) })
+	t.Run("route-cleartext", func(t *testing.T) { s.routeHits(t, false) })
+	t.Run("route-TLS", func(t *testing.T) { s.routeHits(t, true) })
 	t.Run("zipf", s.zipf)
 	if t.Failed() || len(s.plot) == 0 {
 		return

@@ -41,7 +41,7 @@ http {
   proxy_cache_path cache keys_zone=cache:64m;
   upstream origin { server %s; keepalive 256; }
   server {
-    listen %s;
+    listen %s; %s
     location = /readyz { return 200; }
     location / {
       proxy_pass http://origin; proxy_cache cache; proxy_http_version 1.1; proxy_set_header Connection "";
@@ -56,8 +56,12 @@ func StartNginx(t *testing.T, o *Origin, token string, directives ...string) *Se
 	if token != "" {
 		directives = append(directives, fmt.Sprintf(`if ($http_authorization != "Bearer %s") { return 401; }`, token))
 	}
+	return startNginx(t, o, "", strings.Join(directives, " "))
+}
+
+func startNginx(t *testing.T, o *Origin, serverDirectives, locationDirectives string) *Server {
 	address := freeAddress(t)
-	config := WriteFile(t, "nginx.conf", fmt.Sprintf(nginxConfig, o.address, address, strings.Join(directives, " ")))
+	config := WriteFile(t, "nginx.conf", fmt.Sprintf(nginxConfig, o.address, address, serverDirectives, locationDirectives))
 	return start(t, address, daemon(t, "nginx", "nginx"), "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
 }
 

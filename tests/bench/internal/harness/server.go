@@ -24,10 +24,17 @@ type Server struct {
 	PID     int
 	Startup time.Duration // until it was ready
 	Stop    func()        // may be called more than once
+
+	encrypted bool
 }
 
 // URL returns the URL of a path on the server.
-func (s *Server) URL(path string) string { return "http://" + s.Address + path }
+func (s *Server) URL(path string) string {
+	if s.encrypted {
+		return "https://" + s.Address + path
+	}
+	return "http://" + s.Address + path
+}
 
 // KeyPath returns the path of a key. The benchmarks request the same paths from every cache.
 func KeyPath(namespace, key string) string { return "/v1/namespaces/" + namespace + "/keys/" + key }

@@ -1,0 +1,56 @@
+package harness
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+)
+
+// Certificate has the paths of a server's PEM files.
+type Certificate struct{ CertFile, KeyFile string }
+
+// NewCertificate writes net/http's test certificate for 127.0.0.1, and makes Get trust it until the test ends.
+func NewCertificate(t *testing.T) *Certificate {
+	server := httptest.NewTLSServer(nil)
+	server.Close()
+	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
+	Check(t, err)
+	roots := x509.NewCertPool()
+	roots.AddCert(server.Certificate())
+	http.DefaultClient.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
+	t.Cleanup(func() { http.DefaultClient.Transport = nil })
+	write := func(kind string, der []byte) string {
+		return WriteFile(t, "file.pem", string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
+	}
+	return &Certificate{write("CERTIFICATE", server.Certificate().Raw), write("PRIVATE KEY", key)}
+}
+
+// StartRoute starts an instance whose only route leads to an http loader for the origin. The server's
+// URLs are the route's. It uses TLS unless the certificate is nil.
+func StartRoute(t *testing.T, binary, redis string, o *Origin, c *Certificate) *Server {
+	proxy, admin, encryption := freeAddress(t), freeAddress(t), ""
+	if c != nil {
+		encryption = fmt.Sprintf("tls: { cert-file: %q, key-file: %q }", c.CertFile, c.KeyFile)
+	}
+	s := start(t, admin, binary, WriteFile(t, "config.yaml", fmt.Sprintf(`version: 1
+listen: { admin: { address: %q }, proxy: { address: %q, %s } }
+redis: { addresses: [%q] }
+routes: [{ path: /, namespace: site }]
+namespaces: { site: { loader: { http: { origin: %q } } } }
+`, admin, proxy, encryption, redis, o.URL())))
+	s.Address, s.encrypted = proxy, c != nil
+	return s
+}
+
+// StartNginxTLS is StartNginx with TLS 1.3, and with the cipher that Go selects.
+func StartNginxTLS(t *testing.T, o *Origin, c *Certificate) *Server {
+	address := freeAddress(t)
+	s := startNginx(t, o, fmt.Sprintf("listen %s ssl; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.3; "+
+		"ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256; keepalive_requests 1000000;", address, c.CertFile, c.KeyFile), "")
+	s.Address, s.encrypted = address, true
+	return s
+}
