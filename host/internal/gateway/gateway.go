@@ -101,7 +101,8 @@ func (x *exchange) refuse(p *problem.Problem) {
 		panic(http.ErrAbortHandler)
 	}
 	public := *p
-	if p.Code == "loader-failed" || p.Code == "loader-retry" || p.Code == "join-failed" { // may name tables and internal hosts
+	switch p.Code {
+	case "loader-failed", "loader-retry", "loader-limit", "load-timeout", "join-failed": // may name tables and internal hosts
 		public.Detail = "the source of this route failed; the namespace's log has the details"
 	}
 	public.Write(x, x.r, problem.Request{ID: x.id()})
