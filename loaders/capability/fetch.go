@@ -15,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -235,6 +236,8 @@ type FetchResponse struct {
 	StatusText string
 	// Redirected reports whether at least one redirect was followed.
 	Redirected bool
+	// Held replaces Body in a JS worker, if the service has kept the body.
+	Held *httpresult.Held
 }
 
 // NetworkError is a request that produced no usable response: the connection,

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/js/encode"
@@ -16,8 +17,10 @@ import (
 
 // answer is an object that stands for an outcome. It can be returned, and
 // means nothing inside another value.
-func (r *run) answer(o loader.Outcome) goja.Value {
-	object := r.rt.NewDynamicObject(&answerObject{o})
+func (r *run) answer(o loader.Outcome) goja.Value { return r.newAnswer(&answerObject{outcome: o}) }
+
+func (r *run) newAnswer(a *answerObject) goja.Value {
+	object := r.rt.NewDynamicObject(a)
 	if err := object.SetPrototype(r.answerProto); err != nil {
 		panic(err)
 	}
@@ -26,7 +29,10 @@ func (r *run) answer(o loader.Outcome) goja.Value {
 
 // answerObject is an object without properties that carries an outcome, so that the two are
 // garbage collected together.
-type answerObject struct{ outcome loader.Outcome }
+type answerObject struct {
+	outcome  loader.Outcome
+	response goja.Value // if set, it supplies the outcome's value once the answer is returned
+}
 
 func (*answerObject) Get(string) goja.Value       { return nil }
 func (*answerObject) Set(string, goja.Value) bool { return true }
@@ -34,20 +40,26 @@ func (*answerObject) Has(string) bool             { return false }
 func (*answerObject) Delete(string) bool          { return true }
 func (*answerObject) Keys() []string              { return nil }
 
-// answerOf returns the outcome that o stands for, if any.
-func answerOf(o *goja.Object) (loader.Outcome, bool) {
+// answerOf returns the answer that o is, if any.
+func answerOf(o *goja.Object) (*answerObject, bool) {
 	if o.ExportType() != reflect.TypeFor[*answerObject]() {
-		return loader.Outcome{}, false
+		return nil, false
 	}
-	return o.Export().(*answerObject).outcome, true
+	return o.Export().(*answerObject), true
 }
 
 func (r *run) value(c goja.FunctionCall) goja.Value {
+	if response := c.Argument(0); web.IsResponse(response) {
+		if o := r.options(c.Argument(1)); o != nil && member(o, "contentType") != nil {
+			panic(r.rt.NewTypeError("ctx.value: contentType does not apply to a Response; set its Content-Type header"))
+		}
+		return r.newAnswer(&answerObject{r.stored(nil, c.Argument(1)), response})
+	}
 	b, err := r.vs.Encode(c.Argument(0), r.script.Codec)
 	if err != nil {
 		r.throw(r.failure(err))
 	}
-	return r.stored(b, c.Argument(1))
+	return r.answer(r.stored(b, c.Argument(1)))
 }
 
 func (r *run) bytes(c goja.FunctionCall) goja.Value {
@@ -69,11 +81,11 @@ func (r *run) bytes(c goja.FunctionCall) goja.Value {
 	if err := encode.Check(b, r.script.Codec); err != nil {
 		panic(r.rt.NewTypeError("ctx.bytes: %s", err.Error()))
 	}
-	return r.stored(slices.Clone(b), c.Argument(1))
+	return r.answer(r.stored(slices.Clone(b), c.Argument(1)))
 }
 
 // stored adds what the second argument says about a value.
-func (r *run) stored(b []byte, options goja.Value) goja.Value {
+func (r *run) stored(b []byte, options goja.Value) loader.Outcome {
 	res := loader.Result{Value: b}
 	if o := r.options(options); o != nil {
 		res.TTL = r.ttl(o, "ttl")
@@ -83,7 +95,7 @@ func (r *run) stored(b []byte, options goja.Value) goja.Value {
 		noStore := o.Get("noStore")
 		res.NoStore = noStore != nil && noStore.ToBoolean()
 	}
-	return r.answer(loader.Outcome{Result: res})
+	return loader.Outcome{Result: res}
 }
 
 func (r *run) absent(c goja.FunctionCall) goja.Value {

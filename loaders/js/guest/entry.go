@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/js/encode"
@@ -157,18 +158,26 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 		return loader.Outcome{Result: loader.Result{Status: loader.Absent}}
 	}
 	if o, ok := v.(*goja.Object); ok {
-		if a, ok := answerOf(o); ok {
-			return a
+		if a, ok := answerOf(o); ok && a.response != nil {
+			return r.respond(a.response, a.outcome.Result)
+		} else if ok {
+			return a.outcome
 		}
 		if batch && o.ClassName() == "Error" {
 			return loader.Outcome{Err: r.thrown(v)}
 		}
 	}
 	var b []byte
+	var isResponse bool
 	err := r.guarded(func() (err error) {
-		b, err = r.vs.Encode(v, r.script.Codec)
+		if isResponse = web.IsResponse(v); !isResponse {
+			b, err = r.vs.Encode(v, r.script.Codec)
+		}
 		return err
 	})
+	if isResponse && err == nil {
+		return r.respond(v, loader.Result{})
+	}
 	return loader.Outcome{Result: loader.Result{Value: b}, Err: err}
 }
 

@@ -66,8 +66,8 @@ func (r *run) thrown(v goja.Value) error {
 			return r.failure(err)
 		}
 		if a, ok := answerOf(o); ok {
-			if a.Err != nil {
-				return a.Err
+			if a.outcome.Err != nil {
+				return a.outcome.Err
 			}
 			return loader.Failf("a result was thrown; return it instead")
 		}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -13,17 +14,34 @@ import (
 // that are created in Go cannot have private fields.
 var stateKey = goja.NewSymbol("state")
 
-func bodyNatives(*Realm) members { return members{"key": stateKey} }
+// fetchedKey is the property that leads from a fetched Response to its fetchedBody.
+var fetchedKey = goja.NewSymbol("fetched")
+
+func bodyNatives(r *Realm) members {
+	return members{"key": stateKey, "load": func(c goja.FunctionCall) goja.Value {
+		return r.rt.ToValue(r.rt.NewArrayBuffer(r.load(opaqueOf[*httpresult.Held](c.Argument(0)))))
+	}}
+}
+
+// load waits for a body that the service has kept.
+func (r *Realm) load(held *httpresult.Held) []byte {
+	if held == nil {
+		panic(r.rt.NewTypeError("the body does not belong to a fetched response"))
+	}
+	bytes, err := held.Load()
+	r.must(err)
+	return bytes
+}
 
 func responseNatives(r *Realm) members {
-	return members{"fetchedPrototype": r.lazyPrototype("response")}
+	return members{"fetchedPrototype": r.lazyPrototype("response"), "returned": r.newReturned}
 }
 
 // newResponse returns a Response whose common members work without running any
 // platform script. Using another member installs the class.
 func (r *Realm) newResponse(resp capability.FetchResponse, method string, fromContext bool) goja.Value {
 	o := r.rt.CreateObject(nil)
-	body := &fetchedBody{realm: r, response: o, bytes: resp.Body, null: !hasBody(method, resp.Status)}
+	body := &fetchedBody{realm: r, response: o, status: resp.Status, header: resp.Header, bytes: resp.Body, held: resp.Held, null: !hasBody(method, resp.Status)}
 	r.put(o, "status", resp.Status)
 	r.put(o, "ok", resp.Status >= 200 && resp.Status < 300)
 	r.put(o, "url", resp.URL)
@@ -41,6 +59,7 @@ func (r *Realm) newResponse(resp capability.FetchResponse, method string, fromCo
 		r.put(o, reader, func(goja.FunctionCall) goja.Value { return body.read(reader) })
 	}
 	r.must(o.DefineAccessorPropertySymbol(stateKey, r.rt.ToValue(body.share), nil, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	r.must(o.DefineDataPropertySymbol(fetchedKey, r.newOpaque(body), goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
 	r.must(o.SetSymbol(goja.SymToStringTag, "Response"))
 	r.must(o.SetPrototype(r.lazyPrototype("response")))
 	return o
@@ -58,7 +77,10 @@ func hasBody(method string, status int) bool {
 type fetchedBody struct {
 	realm      *Realm
 	response   *goja.Object
+	status     int
+	header     http.Header
 	bytes      []byte
+	held       *httpresult.Held // instead of bytes
 	null, used bool
 	content    *goja.Object // the Content of body.cjs, once it has been shared
 }
@@ -68,15 +90,22 @@ func (b *fetchedBody) read(reader string) goja.Value {
 	if b.used || b.content != nil {
 		return r.call(r.require("body").Get("invoke"), b.response, r.rt.ToValue(reader))
 	}
-	bytes := b.bytes
-	b.bytes, b.used = nil, !b.null
-	return r.promise(func() goja.Value { return r.readBody(bytes, reader) })
+	bytes, held := b.bytes, b.held
+	b.bytes, b.held, b.used = nil, nil, !b.null
+	return r.promise(func() goja.Value {
+		if held != nil {
+			bytes = r.load(held)
+		}
+		return r.readBody(bytes, reader)
+	})
 }
 
 func (b *fetchedBody) share(goja.FunctionCall) goja.Value {
 	if r := b.realm; b.content == nil {
 		b.content = r.newObject(members{"used": b.used})
-		if !b.null {
+		if b.held != nil {
+			r.put(b.content, "held", r.newOpaque(b.held))
+		} else if !b.null {
 			r.put(b.content, "buffer", r.rt.NewArrayBuffer(b.bytes))
 		}
 	}

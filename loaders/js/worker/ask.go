@@ -13,7 +13,8 @@ import (
 type remoteHost struct {
 	*server
 	call  uint64
-	slots chan struct{} // one element per unanswered request
+	ctx   context.Context // the call's
+	slots chan struct{}   // one element per unanswered request
 }
 
 // Fetch is that of guest.Host: the host does it.
@@ -21,6 +22,9 @@ func (h *remoteHost) Fetch(ctx context.Context, r capability.FetchRequest) (capa
 	reply, err := h.ask(ctx, func(id uint64) wire.Message { return &wire.Fetch{CallID: h.call, ID: id, FetchRequest: r} })
 	if err != nil {
 		return capability.FetchResponse{}, err
+	}
+	if reply.Held {
+		reply.Response.Held = h.held(reply.ID)
 	}
 	return reply.Response, reply.Err
 }
@@ -49,6 +53,11 @@ func (h *remoteHost) ask(ctx context.Context, question func(id uint64) wire.Mess
 		defer func() { <-h.slots }()
 	case <-ctx.Done():
 	}
+	return h.exchange(ctx, question)
+}
+
+// exchange is ask without the limit on unanswered requests.
+func (h *remoteHost) exchange(ctx context.Context, question func(id uint64) wire.Message) (*wire.Reply, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}

@@ -75,8 +75,11 @@ type call struct {
 	outcomes  int // how many the result must have
 	maxOutput int64
 	result    chan *wire.Result
-	slots     chan struct{}  // one element per request being performed
+	slots     chan struct{}  // one element per request being performed; one more for a ReadBody
 	users     sync.WaitGroup // goroutines that use host
+	// holdsBodies is false for pooled state, where a script may read a response after its call.
+	holdsBodies bool
+	bodies      heldBodies
 
 	mu       sync.Mutex
 	requests map[uint64]context.CancelFunc // guarded by mu
@@ -98,7 +101,7 @@ func (p *Process) call(ctx context.Context, s *Script, h guest.Host, m *wire.Cal
 	active, cancel := context.WithCancel(ctx)
 	c := &call{
 		ctx: active, cancel: cancel, host: h, result: make(chan *wire.Result, 1),
-		slots: make(chan struct{}, maxQuestions), requests: map[uint64]context.CancelFunc{},
+		slots: make(chan struct{}, maxQuestions+1), requests: map[uint64]context.CancelFunc{},
 	}
 	defer c.users.Wait()
 	defer cancel()
@@ -121,6 +124,8 @@ func (p *Process) call(ctx context.Context, s *Script, h guest.Host, m *wire.Cal
 	switch {
 	case ctx.Err() != nil && (r == nil || r.Err == context.Canceled):
 		return nil, ctx.Err()
+	case r != nil && r.Err == nil:
+		return r, c.bodies.complete(r.Outcomes, c.maxOutput)
 	case r != nil:
 		return r, r.Err
 	}
@@ -134,6 +139,7 @@ func (p *Process) register(s *Script, c *call, m *wire.Call) bool {
 	if p.Ended() {
 		return false
 	}
+	c.holdsBodies = s.spec.Script.Pooled == nil
 	if !m.Inspect {
 		c.outcomes, c.maxOutput = len(m.Requests), s.spec.Script.MaxOutput
 	}

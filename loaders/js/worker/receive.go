@@ -60,7 +60,13 @@ func (p *Process) dispatch(m wire.Message) error {
 	case *wire.Cancel:
 		c.cancelRequest(m.ID)
 	case *wire.Fetch:
-		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Response, r.Err = c.host.Fetch(ctx, m.FetchRequest) })
+		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) {
+			if r.Response, r.Err = c.host.Fetch(ctx, m.FetchRequest); c.holdsBodies {
+				c.bodies.hold(r)
+			}
+		})
+	case *wire.ReadBody:
+		p.answer(c, m.ID, func(_ context.Context, r *wire.Reply) { r.Response.Body, r.Err = c.bodies.read(m.FetchID) })
 	case *wire.Query:
 		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Rows, r.Err = c.query(ctx, m.Query) })
 	case *wire.Get:

@@ -152,7 +152,7 @@ func (s *server) end(id uint64) {
 func (s *server) run(ctx context.Context, script *script, m *wire.Call) {
 	defer s.end(m.CallID)
 	stack.Grow()
-	remote := &remoteHost{server: s, call: m.CallID, slots: make(chan struct{}, maxQuestions)}
+	remote := &remoteHost{server: s, call: m.CallID, ctx: ctx, slots: make(chan struct{}, maxQuestions)}
 	result := &wire.Result{CallID: m.CallID}
 	var host guest.Host = remote
 	if script.footprint > 0 {

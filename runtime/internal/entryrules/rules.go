@@ -46,6 +46,9 @@ func (r *Rules) Loaded(res loader.Result) (l1.Fill, error) {
 	if err := r.checkLoaded(res, f.Body.Payload); err != nil {
 		return l1.Fill{}, err
 	}
+	if res.TTL == 0 && isErrorResponse(f.Body) {
+		f.TTL = min(r.Policy.AbsentTTL, r.Policy.MaxTTL)
+	}
 	f.Version, f.Versions = res.Version, r.Policy.Type.Versioned()
 	return f, nil
 }
@@ -66,6 +69,15 @@ func (r *Rules) checkLoaded(res loader.Result, payload string) error {
 		return loader.Failf("content type: %v", err)
 	}
 	return nil
+}
+
+// isErrorResponse reports whether b is an HTTP response such as 404, which is cached like an absent key.
+func isErrorResponse(b entry.Body) bool {
+	if b.Codec != httpvalue.Codec {
+		return false
+	}
+	response, err := httpvalue.Parse(b.Payload)
+	return err == nil && response.Status >= 400
 }
 
 // Value returns the fill for a value that has been validated.

@@ -1,4 +1,4 @@
-/** @type {{key: symbol}} */
+/** @type {{key: symbol, load(held: object): ArrayBuffer}} */
 const native = require("native");
 const { concat, decode, encode, isBufferSource, toStream, view } = require("./bytes.cjs");
 
@@ -7,6 +7,7 @@ const { concat, decode, encode, isBufferSource, toStream, view } = require("./by
  * its stream, and a null body has neither. response.go uses the same fields.
  * @typedef {object} Content
  * @property {ArrayBuffer} [buffer] never modified, so clones can share it
+ * @property {object} [held] replaces buffer while the service has the bytes
  * @property {ReadableStream & {_disturbed?: boolean}} [stream]
  * @property {boolean} [used]
  * @property {string} [type] the default Content-Type
@@ -16,9 +17,32 @@ const { concat, decode, encode, isBufferSource, toStream, view } = require("./by
 /** @type {(body: Body) => Content} */
 const contentOf = (body) => Reflect.get(body, native.key);
 /** @param {Content} content */
-const isNull = (content) => !content.buffer && !content.stream;
+const isNull = (content) => !content.buffer && !content.held && !content.stream;
 /** @param {Content} content */
 const isUsed = (content) => Boolean(content.used || content.stream?._disturbed);
+
+/** @param {Content} content */
+const bufferOf = ({ buffer, held }) => held ? native.load(held) : buffer;
+
+/**
+ * The held bodies behind streams, so that new Response(response.body) does not load them.
+ * @type {WeakMap<object, object>}
+ */
+const heldByStream = new WeakMap();
+
+/** @param {object} held */
+function streamOf(held) {
+  const { ReadableStream } = require("./streams.gen.js");
+  const stream = new ReadableStream({
+    type: "bytes",
+    pull(controller) {
+      controller.enqueue(new Uint8Array(native.load(held)));
+      controller.close();
+    },
+  });
+  heldByStream.set(stream, held);
+  return stream;
+}
 
 /** @param {Content} content */
 function checkUsable(content) {
@@ -81,9 +105,9 @@ function tee(body) {
  * @param {Body} body
  */
 async function read(body) {
-  const { buffer, stream, signal } = take(body);
+  const content = take(body), { stream, signal } = content;
   if (signal?.aborted) throw signal.reason;
-  if (!stream) return new Uint8Array(buffer ?? new ArrayBuffer(0));
+  if (!stream) return new Uint8Array(bufferOf(content) ?? new ArrayBuffer(0));
   const reader = stream.getReader();
   const chunks = [];
   for (let next = await reader.read(); !next.done; next = await reader.read()) {
@@ -91,6 +115,23 @@ async function read(body) {
     chunks.push(next.value);
   }
   return concat(chunks);
+}
+
+/** @type {WeakSet<object>} */
+const handedOver = new WeakSet();
+
+/**
+ * Consumes a body that becomes a loader's result. It returns the bytes, or the held body if the
+ * service still has it. The service uses a held body only once, so a clone has to read it.
+ * @param {Body} body
+ */
+async function handOver(body) {
+  const { stream, held: own } = checkUsable(contentOf(body));
+  const held = stream ? heldByStream.get(stream) : own;
+  if (!held || handedOver.has(held)) return read(body);
+  take(body);
+  handedOver.add(held);
+  return held;
 }
 
 /** The members that Request and Response have in common. */
@@ -113,8 +154,8 @@ class Body {
 
   get body() {
     const content = contentOf(this);
-    if (content.buffer && !content.stream) {
-      content.stream = toStream(new Uint8Array(content.buffer));
+    if (!isNull(content) && !content.stream) {
+      content.stream = content.held ? streamOf(content.held) : toStream(new Uint8Array(content.buffer ?? new ArrayBuffer(0)));
       if (content.used) content.stream.getReader();
     }
     return content.stream ?? null;
@@ -139,4 +180,4 @@ class Body {
  */
 const invoke = (body, method) => Reflect.apply(Body.prototype[method], body, []);
 
-module.exports = { Body, contentOf, extract, invoke, isNull, read, take, tee };
+module.exports = { Body, bufferOf, contentOf, extract, handOver, invoke, isNull, read, take, tee };

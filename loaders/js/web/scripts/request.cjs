@@ -6,7 +6,7 @@
  * }}
  */
 const native = require("native");
-const { Body, contentOf, extract, isNull, read, take, tee } = require("./body.cjs");
+const { Body, bufferOf, contentOf, extract, isNull, read, take, tee } = require("./body.cjs");
 const { Headers } = require("./headers.cjs");
 
 /**
@@ -174,7 +174,7 @@ async function fetch(input, init, fromContext) {
   if (signal?.aborted) throw signal.reason;
   const sent = native.send(url, { method, headers, body, redirect }, fromContext);
   const response = await abortable(sent.response, signal).finally(sent.cancel);
-  if (integrity) native.checkIntegrity(contentOf(response).buffer, integrity);
+  if (integrity) native.checkIntegrity(bufferOf(contentOf(response)), integrity);
   contentOf(response).signal = signal;
   return response;
 }

@@ -1,7 +1,7 @@
 /* global URL */
-/** @type {{fetchedPrototype: object}} */
+/** @type {{fetchedPrototype: object, returned(status: number, headers: object, body: object): object}} */
 const native = require("native");
-const { Body, extract, tee } = require("./body.cjs");
+const { Body, extract, handOver, tee } = require("./body.cjs");
 const { Headers, copy, immutable } = require("./headers.cjs");
 
 /** @typedef {{status: number, statusText?: string, type?: string, url?: string, redirected?: boolean}} Head */
@@ -87,4 +87,13 @@ class Response extends Body {
 
 Object.setPrototypeOf(native.fetchedPrototype, Response.prototype);
 
-module.exports = { Response };
+/**
+ * Converts a response that a loader has returned.
+ * @param {Response} response
+ */
+async function consume(response) {
+  if (response.bodyUsed) throw new TypeError("the body of the returned Response has already been read; read response.clone() instead");
+  return native.returned(response.status, response.headers, await handOver(response));
+}
+
+module.exports = { Response, consume };

@@ -32,6 +32,7 @@ const (
 	warmKind
 	queryKind
 	unloadKind
+	readBodyKind
 )
 
 func kindOf(m Message) kind {
@@ -52,6 +53,8 @@ func kindOf(m Message) kind {
 		return getKind
 	case *Query:
 		return queryKind
+	case *ReadBody:
+		return readBodyKind
 	case *Reply:
 		return replyKind
 	case *Cancel:
@@ -85,6 +88,8 @@ func newMessage(k kind) Message {
 		return new(Get)
 	case queryKind:
 		return new(Query)
+	case readBodyKind:
+		return new(ReadBody)
 	case replyKind:
 		return new(Reply)
 	case logKind:
@@ -272,11 +277,22 @@ func (m *Query) code(c *coder) {
 	c.bytes(&m.Params)
 }
 
-// Reply answers a Fetch, a Get or a Query.
+// ReadBody asks for the body that the host has kept from the Reply to a Fetch. Its answer is the
+// Reply with its ID.
+type ReadBody struct{ CallID, ID, FetchID uint64 }
+
+func (m *ReadBody) code(c *coder) {
+	c.uint(&m.CallID)
+	c.uint(&m.ID)
+	c.uint(&m.FetchID)
+}
+
+// Reply answers a Fetch, a ReadBody, a Get or a Query.
 type Reply struct {
 	ID       uint64
 	Err      error
 	Response capability.FetchResponse
+	Held     bool // the host has kept the response's body
 	Read     capability.Read
 	Found    bool
 	Rows     []byte
@@ -291,6 +307,7 @@ func (m *Reply) code(c *coder) {
 	c.text(&m.Response.URL)
 	c.header(&m.Response.Header)
 	c.bytes(&m.Response.Body)
+	c.flag(&m.Held)
 	c.text(&m.Read.Value)
 	c.text(&m.Read.Codec)
 	number(c, &m.Read.TTL)
@@ -350,6 +367,8 @@ func CallOf(m Message) (id uint64, ok bool) {
 	case *Get:
 		return m.CallID, true
 	case *Query:
+		return m.CallID, true
+	case *ReadBody:
 		return m.CallID, true
 	case *Log:
 		return m.CallID, true

@@ -1,0 +1,67 @@
+// Package httpresult turns the status, headers and body that a script or module answers with into
+// a loader's result, by the same rules for every engine.
+package httpresult
+
+import (
+	"errors"
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/units"
+)
+
+// Response is a loader's answer. The names in Header are canonical.
+type Response struct {
+	Status int
+	Header http.Header
+	Body   []byte
+}
+
+// Result returns options with the response as its value. Unless options has a TTL, a temporary
+// failure and a response that forbids shared caching are not stored. maxOutput is
+// loader.limits.max-output-bytes, or 0 for no limit. The error is a *loader.Error.
+func (r Response) Result(options loader.Result, maxOutput int64) (loader.Result, error) {
+	if maxOutput == 0 {
+		maxOutput = math.MaxInt64
+	}
+	meta := httpvalue.Meta{Status: r.Status, Received: time.Now()}
+	if seconds, err := strconv.ParseUint(r.Header.Get("Age"), 10, 31); err == nil {
+		meta.InitialAge = time.Duration(seconds) * time.Second
+	}
+	value, err := httpvalue.Encode(meta, r.Header, r.Body, maxOutput)
+	switch {
+	case errors.Is(err, httpvalue.ErrTooLarge):
+		return loader.Result{}, TooLarge(maxOutput)
+	case err != nil:
+		return loader.Result{}, loader.Failf("%v", err)
+	}
+	options.Status, options.Value, options.ContentType = loader.Value, value, httpvalue.ContentType
+	options.NoStore = options.NoStore || options.TTL == 0 && (r.isTemporary() || r.forbidsSharing())
+	return options, nil
+}
+
+// TooLarge is the error for a response above maxOutput.
+func TooLarge(maxOutput int64) error {
+	return loader.Limitf(loader.LimitOutput, units.SizeText(maxOutput), "the response exceeds the size limit, or its headers exceed %s", units.SizeText(httpvalue.MaxFieldBytes))
+}
+
+func (r Response) isTemporary() bool {
+	return r.Status >= http.StatusInternalServerError || r.Status == http.StatusRequestTimeout || r.Status == http.StatusTooManyRequests
+}
+
+func (r Response) forbidsSharing() bool {
+	for _, line := range r.Header["Cache-Control"] {
+		for directive := range strings.SplitSeq(line, ",") {
+			name, _, _ := strings.Cut(strings.TrimSpace(directive), "=")
+			if strings.EqualFold(name, "no-store") || strings.EqualFold(name, "private") {
+				return true
+			}
+		}
+	}
+	return false
+}

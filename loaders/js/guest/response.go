@@ -1,0 +1,31 @@
+package guest
+
+import (
+	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// respond converts a returned Response. options has what the script gave to ctx.value.
+func (r *run) respond(response goja.Value, options loader.Result) loader.Outcome {
+	var consumed goja.Value
+	err := r.guarded(func() error {
+		consumed = r.realm.Consume(response)
+		return nil
+	})
+	if err == nil && r.realm.Returned(consumed) == nil {
+		consumed, err = r.await(consumed, "the body of the returned Response")
+	}
+	if err != nil {
+		return loader.Outcome{Err: err}
+	}
+	returned := r.realm.Returned(consumed)
+	if returned == nil {
+		return loader.Outcome{Err: loader.Failf("the body of the returned Response cannot be read")}
+	}
+	result, err := returned.Result(options, r.script.MaxOutput)
+	if err == nil && returned.Held != nil {
+		returned.Held.Refer(&result)
+	}
+	return loader.Outcome{Result: result, Err: err}
+}
