@@ -68,10 +68,11 @@ func TestConditionalRead(t *testing.T) {
 	wantProblem(t, resp, 404, "key-not-found") // which it would be without the condition
 }
 
-// Versions and entity tags are told by the types that judge them.
+// Versions and the entity tags of writes are told by the types that judge them.
 func TestAnswersCarry(t *testing.T) {
 	const version = "18446744073709551615"
-	for i, want := range []struct{ etag, version string }{{}, {"", version}, {oldTag, ""}, {"", version}, {}, {}} {
+	const hash = `"a4ayc_80_OGda4BO_1o_V0et"` // the start of the value's SHA-256
+	for i, want := range []struct{ etag, version string }{{hash, ""}, {hash, version}, {oldTag, ""}, {hash, version}, {}, {hash, ""}} {
 		f := &fake{found: held()}
 		h := serving(offers(f)[i])
 		header := ask(h, request("GET", key, "")).Header
@@ -79,7 +80,7 @@ func TestAnswersCarry(t *testing.T) {
 			t.Errorf("type %d: %v", i, header)
 		}
 		item := bodyOf(t, post(h, "get", `{"keys":["secretkey"]}`))
-		if strings.Contains(item, `"version":"`+version+`"`) != (want.version != "") || strings.Contains(item, `"etag":"\"AQ`) != (want.etag != "") {
+		if strings.Contains(item, `"version":"`+version+`"`) != (want.version != "") || strings.Contains(item, `"etag":"\"AQ`) != (want.etag == oldTag) {
 			t.Errorf("type %d: %s", i, item)
 		}
 	}

@@ -73,7 +73,7 @@ func (c *call) getOrLease() *problem.Problem {
 			return refused
 		}
 		var plan respond.Plan
-		plan.Prepare(&http.Request{}, c.valueOf(&found)) // the conditions and ranges of a GET do not apply
+		plan.Prepare(&http.Request{}, c.valueOf(&found)) // the conditions of a GET do not apply
 		c.writeValue(&plan, &found, "no-store")
 	}
 	return nil

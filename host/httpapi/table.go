@@ -66,11 +66,11 @@ func table() map[target.Resource]map[string]operation {
 		target.Key: {
 			http.MethodGet: {name: "get", reads: true, does: rows{
 				condition.None:    {get, get, get, get, no, get},
-				condition.IfMatch: {get, get, get, get, no, get},
+				condition.IfMatch: {no, no, get, no, no, no},
 			}},
 			http.MethodHead: {name: "head", reads: true, does: rows{
 				condition.None:    {get, get, get, get, no, no},
-				condition.IfMatch: {get, get, get, get, no, no},
+				condition.IfMatch: {no, no, get, no, no, no},
 			}},
 			http.MethodPut: {name: "put", params: []string{"ttl", "tags"}, does: rows{
 				condition.None:        {(*call).put, no, (*call).putSole, no, no, no},
@@ -152,6 +152,8 @@ func (o operation) unsupported(given condition.Set, kind string) string {
 		return "this operation does not support the given combination of If-Match, If-None-Match and Cocache-Version"
 	case given == condition.IfNewer:
 		return "writes with Cocache-Version require type: versioned-cache or versioned-store; this namespace is a " + kind
+	case o.reads:
+		return "reads with If-Match require type: store; this namespace is a " + kind
 	}
 	return "conditional writes require type: store; this namespace is a " + kind
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/condition"
@@ -27,11 +28,8 @@ func (c *call) answerValue(found *cache.Lookup) *problem.Problem {
 	case plan.Stored.Kind != httpvalue.Complete:
 		_, err := found.Content(c.space.CodecOf())
 		return c.readFault(err, false)
-	case plan.Refused() && plan.Status == http.StatusPreconditionFailed:
-		return problem.Unmatched(plan.ETag)
 	case plan.Refused():
-		c.setHeader("Content-Range", plan.ContentRange)
-		return &problem.Problem{Status: plan.Status, Code: "range-not-satisfiable", Detail: "the range starts after the end of the value"}
+		return problem.Unmatched(plan.ETag)
 	}
 	c.tell(*found)
 	c.writeValue(&plan, found, caching.Control(c.space.CacheControl, found.TTL))
@@ -52,16 +50,17 @@ func checkTags(header http.Header) *problem.Problem {
 }
 
 func (c *call) valueOf(found *cache.Lookup) respond.Value {
-	return respond.Value{Namespace: c.space, Key: c.Key, Found: found, Allow: isHarmless}
+	return respond.Value{Namespace: c.space, Key: c.Key, Found: found, Allow: isHarmless, IgnoreRange: true}
 }
 
 // writeValue sends a value with the headers that keep a tenant's content from acting as a page of
 // the API's own origin.
 func (c *call) writeValue(plan *respond.Plan, found *cache.Lookup, cacheControl string) {
-	if found.ContentType != "" {
+	isResponse := found.ContentType == httpvalue.ContentType
+	if isResponse || found.ContentType != "" && c.space.CodecOf() == policy.Raw {
 		c.setHeader("Content-Security-Policy", "sandbox")
 	}
-	if found.ContentType == httpvalue.ContentType {
+	if isResponse {
 		c.setHeader("Cocache-Loader-Status", strconv.Itoa(plan.Stored.Status))
 		c.setHeader("Cocache-Location", plan.Stored.Get("Location")) // a client would follow Location with its token
 	}

@@ -76,6 +76,8 @@ operations:
       - `max-age=N`: skip a local entry that is N seconds old or older. With 0, the response reflects every completed write on any instance
       - `no-cache`: reload the key and replace the cached value. Without the write scope, with HEAD and in a store, it means `max-age=0`. `fetch` adds it to conditional and `no-store` requests that have no `Cache-Control`
       - `max-stale=N`: accept a stale value that was invalidated or expired at most N seconds ago, or any stale value if N is omitted. Otherwise `max-age` and `no-cache` exclude stale values
+
+      A value above 1 KiB is compressed if the request accepts gzip. If the loader returned an HTTP response, the answer has its status, its body and some of its headers, and `Cocache-Loader-Status` tells it from an error of this API.
     headers: [If-None-Match, Cache-Control]
     responses:
       "200":
@@ -344,7 +346,7 @@ components:
     Cache-Status: { description: "Source of the response (RFC 9211), with one entry per tier consulted, cocache-l1 (Redis) and cocache-l2 (this instance). An expired value has a negative ttl and the detail stale-while-revalidate, stale-if-error or stale-soft-timeout", schema: { type: string } }
     Cocache-TTL: { description: "Remaining TTL in whole seconds, or forever. It caps max-age and s-maxage in Cache-Control, including the time that stale-while-revalidate and stale-if-error add; 0 implies no-store", schema: { type: string, pattern: "^([0-9]+|forever)$" } }
     Cocache-Version: { description: "The value's version, in versioned namespaces", schema: { $ref: "#/components/schemas/Version" } }
-    ETag: { description: "Identifies one write to a store; writing the same bytes again changes it", schema: { type: string } }
+    ETag: { description: "Identifies the value's content. In a store it identifies one write, so writing the same bytes again changes it", schema: { type: string } }
   schemas:
     Name:
       description: A key, a member or a tag. Responses use the same form as the request

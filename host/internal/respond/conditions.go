@@ -45,7 +45,7 @@ func modifiedSince(stored string, condition []string) (modified, known bool) {
 // wantsRange reports whether the Range header applies. A range always refers to the stored body,
 // never to the compressed form, whose bytes may differ between releases.
 func (p *Plan) wantsRange(r *http.Request) bool {
-	if len(r.Header["Range"]) != 1 || p.isHead || p.Stored.Status != http.StatusOK {
+	if len(r.Header["Range"]) != 1 || p.value.IgnoreRange || p.isHead || p.Stored.Status != http.StatusOK {
 		return false
 	}
 	condition, ok := r.Header["If-Range"]
@@ -81,11 +81,11 @@ func (p *Plan) selectRange(header string) {
 		return
 	}
 	if from >= size {
-		p.Status, p.body, p.ContentRange = http.StatusRequestedRangeNotSatisfiable, "", fmt.Sprintf("bytes */%d", size)
+		p.Status, p.body, p.contentRange = http.StatusRequestedRangeNotSatisfiable, "", fmt.Sprintf("bytes */%d", size)
 		return
 	}
 	to = min(to, size-1)
-	p.Status, p.body, p.ContentRange = http.StatusPartialContent, p.body[from:to+1], fmt.Sprintf("bytes %d-%d/%d", from, to, size)
+	p.Status, p.body, p.contentRange = http.StatusPartialContent, p.body[from:to+1], fmt.Sprintf("bytes %d-%d/%d", from, to, size)
 }
 
 // position parses digits. A number that overflows becomes the largest one.

@@ -26,6 +26,8 @@ type Value struct {
 	Found *cache.Lookup
 	// Allow selects the stored header fields to send, by their canonical names. nil allows all.
 	Allow func(name string) bool
+	// IgnoreRange sends the whole body, whatever the request's Range header says.
+	IgnoreRange bool
 }
 
 // Write answers r with v and returns the status. Headers that are already set on w replace the
@@ -38,23 +40,22 @@ func Write(w http.ResponseWriter, r *http.Request, v Value) int {
 }
 
 // Plan is a response that has been decided but not yet written, for a caller that reports a failed
-// precondition or range in its own format.
+// precondition in its own format.
 type Plan struct {
 	Status int
 	// ETag is that of the selected coding. It is empty if the stored status is not 2xx.
 	ETag string
-	// ContentRange is set for the statuses 206 and 416.
-	ContentRange string
 	// Stored is the stored response. For an ordinary value, it has status 200 and no fields.
 	Stored httpvalue.Response
 
-	value      Value
-	isResponse bool
-	isHead     bool
-	fields     summary
-	body       string
-	negotiated bool // the coding depends on Accept-Encoding
-	gzipped    bool
+	value        Value
+	isResponse   bool
+	isHead       bool
+	fields       summary
+	body         string
+	contentRange string // for the statuses 206 and 416
+	negotiated   bool   // the coding depends on Accept-Encoding
+	gzipped      bool
 }
 
 // summary has the stored fields that decide the response.
@@ -123,8 +124,8 @@ func (p *Plan) Write(w http.ResponseWriter) {
 	if p.ETag != "" {
 		h.set("Etag", p.ETag)
 	}
-	if p.ContentRange != "" {
-		h.set("Content-Range", p.ContentRange)
+	if p.contentRange != "" {
+		h.set("Content-Range", p.contentRange)
 	}
 	hasBody := p.Status != http.StatusNotModified && p.Status != http.StatusNoContent
 	if hasBody {
