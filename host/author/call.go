@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -27,16 +28,23 @@ type Call struct {
 type Answer struct {
 	Key Bytes `json:"key"`
 	// Status is "value" or "absent", or how the load failed.
-	Status      string   `json:"status"`
-	Value       *Bytes   `json:"value,omitempty"`
-	TTL         string   `json:"ttl,omitempty"`     // empty: the namespace's
-	Version     string   `json:"version,omitempty"` // digits; empty: none
-	Tags        *[]Bytes `json:"tags,omitempty"`    // a pointer keeps Answer comparable
-	ContentType string   `json:"contentType,omitempty"`
-	NoStore     bool     `json:"noStore,omitempty"`
-	Error       string   `json:"error,omitempty"`
-	RetryAfter  string   `json:"retryAfter,omitempty"`
-	Code        string   `json:"code,omitempty"` // the loader's own word for its error
+	Status      string    `json:"status"`
+	Value       *Bytes    `json:"value,omitempty"`
+	TTL         string    `json:"ttl,omitempty"`     // empty: the namespace's
+	Version     string    `json:"version,omitempty"` // digits; empty: none
+	Tags        *[]Bytes  `json:"tags,omitempty"`    // a pointer keeps Answer comparable
+	ContentType string    `json:"contentType,omitempty"`
+	HTTP        *HTTPHead `json:"http,omitempty"` // of a response, whose body is Value
+	NoStore     bool      `json:"noStore,omitempty"`
+	Error       string    `json:"error,omitempty"`
+	RetryAfter  string    `json:"retryAfter,omitempty"`
+	Code        string    `json:"code,omitempty"` // the loader's own word for its error
+}
+
+// HTTPHead is the status and headers that are cached with a response's body.
+type HTTPHead struct {
+	Status  int                 `json:"status"`
+	Headers map[string][]string `json:"headers"`
 }
 
 // Bytes are a key or a value. In JSON they are a text or, when they are not
@@ -116,6 +124,10 @@ func answerOf(key string, r loader.Result, err error) Answer {
 	a.Status, a.ContentType, a.NoStore = "absent", r.ContentType, r.NoStore
 	if r.Status == loader.Value {
 		value := Bytes(r.Value)
+		if r.ContentType == httpvalue.ContentType {
+			response, _ := httpvalue.Parse(string(value)) // the result has been checked
+			value, a.ContentType, a.HTTP = Bytes(response.Body), response.Get("Content-Type"), &HTTPHead{response.Status, response.Header()}
+		}
 		a.Status, a.Value = "value", &value
 	}
 	a.TTL = lifetime(r.TTL)

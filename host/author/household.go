@@ -124,20 +124,24 @@ func (n *neighbours) Read(ctx context.Context, namespace, key string) (capabilit
 	}
 	ns := n.household.namespaces[i]
 	r, err := n.household.load(ctx, ns, key)
+	found := cache.Lookup{Kind: cache.Absent}
+	if err == nil && r.Status == loader.Value {
+		found, err = cache.Lookup{Kind: cache.Value, Value: string(r.Value), ContentType: r.ContentType}.Content(ns.Policy.Codec)
+	}
 	var failure *loader.Error
 	switch {
 	case errors.As(err, &failure) && failure.Kind != loader.Retry: // its limits are not those of who reads
 		return capability.Read{}, false, fmt.Errorf("read namespace %s: %s", namespace, failure)
 	case err != nil:
 		return capability.Read{}, false, err
-	case r.Status != loader.Value:
+	case found.Kind != cache.Value:
 		return capability.Read{}, false, nil
 	case r.NoStore:
-		return capability.Read{Value: string(r.Value), Codec: string(ns.Policy.Codec), Version: r.Version}, true, nil
+		return capability.Read{Value: found.Value, Codec: string(ns.Policy.Codec), Version: r.Version}, true, nil
 	case r.TTL == 0:
 		r.TTL = ns.Policy.TTL
 	}
-	return capability.Read{Value: string(r.Value), Codec: string(ns.Policy.Codec), TTL: r.TTL, Version: r.Version}, true, nil
+	return capability.Read{Value: found.Value, Codec: string(ns.Policy.Codec), TTL: r.TTL, Version: r.Version}, true, nil
 }
 
 // link is a key that is being loaded, and what it is loaded for.

@@ -18,6 +18,9 @@ func (a Answer) String() string {
 	if a.Error != "" {
 		words[0] = fmt.Sprintf("%q: %s", string(a.Key), a.Error)
 	}
+	if a.HTTP != nil {
+		words = append(words, fmt.Sprintf("HTTP status %d", a.HTTP.Status))
+	}
 	for _, w := range []struct{ name, text string }{
 		{"ttl", a.TTL}, {"version", a.Version}, {"content type", a.ContentType}, {"code", a.Code}, {"retry after", a.RetryAfter},
 	} {
@@ -27,6 +30,9 @@ func (a Answer) String() string {
 	}
 	if a.Tags != nil {
 		words = append(words, fmt.Sprintf("tags %q", *a.Tags))
+	}
+	if a.HTTP != nil && len(a.HTTP.Headers) > 0 {
+		words = append(words, fmt.Sprintf("headers %s", strings.TrimPrefix(fmt.Sprintf("%q", a.HTTP.Headers), "map")))
 	}
 	if a.NoStore {
 		words = append(words, "not cached")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/budget"
+	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
@@ -173,12 +174,22 @@ func result(spec *Spec, a *abi.Answer) (loader.Result, error) {
 	}
 	if a.Status != abi.StatusAbsent {
 		r.Status, r.ContentType = loader.Value, contentType
-		r.NoStore = a.Status == abi.StatusNoStore
+		r.NoStore = a.Status == abi.StatusNoStore || a.Status == abi.StatusResponseNoStore
 	}
 	if !r.NoStore {
 		if r.TTL, err = ttl(a.TTLMS); err != nil {
 			return loader.Result{}, err
 		}
+	}
+	if a.Status == abi.StatusResponse || a.Status == abi.StatusResponseNoStore {
+		response, err := httpresult.Parse(a.Body)
+		if err != nil {
+			return loader.Result{}, err
+		}
+		if contentType != "" {
+			response.Header.Set("Content-Type", contentType)
+		}
+		return response.Result(r, spec.MaxOutput)
 	}
 	if r.Status == loader.Value {
 		r.Value = append(make([]byte, 0, len(a.Body)), a.Body...)

@@ -39,6 +39,7 @@ import (
 //	random         16 random bytes
 //	deadline       when the call ends, in milliseconds since 1970
 //	type           "x", as image/png
+//	respond/<word> status 418 with the word in a header; not stored if the word is "once"
 //	short          in a batch only, and not in C: there is no result for it
 //	forgotten      in a batch only, and only in Go: the zero Result
 

@@ -75,6 +75,12 @@ const (
 	StatusError Status = 3
 	// StatusNoStore: a value that must not be stored.
 	StatusNoStore Status = 4
+	// StatusResponse: the body is an HTTP response, as `STATUS\n`, lines of `name: value\n`, `\n`
+	// and the response's body. It is a status rather than a TLV, so that an older host fails the
+	// load instead of caching an error page as a value.
+	StatusResponse Status = 16
+	// StatusResponseNoStore: a response that must not be stored.
+	StatusResponseNoStore Status = 17
 )
 
 // Special TTL values. Zero is an error; every other number

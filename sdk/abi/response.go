@@ -116,7 +116,7 @@ func decodeAnswer(a *Answer, b []byte) (rest []byte, err error) {
 
 func (a *Answer) checkStatus() error {
 	switch a.Status {
-	case StatusValue, StatusNoStore:
+	case StatusValue, StatusNoStore, StatusResponse, StatusResponseNoStore:
 		return nil
 	case StatusAbsent:
 		if len(a.Body) > 0 {

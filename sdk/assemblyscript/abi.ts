@@ -22,6 +22,8 @@ export const STATUS_ABSENT: u32 = 1;
 export const STATUS_RETRY: u32 = 2;
 export const STATUS_ERROR: u32 = 3;
 export const STATUS_NO_STORE: u32 = 4;
+export const STATUS_RESPONSE: u32 = 16;
+export const STATUS_RESPONSE_NO_STORE: u32 = 17;
 
 // Special TTL values. Zero is an error; every other number is milliseconds.
 export const TTL_DEFAULT: u32 = 4294967295;

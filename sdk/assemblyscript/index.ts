@@ -5,6 +5,8 @@ import {
   STATUS_ABSENT,
   STATUS_ERROR,
   STATUS_NO_STORE,
+  STATUS_RESPONSE,
+  STATUS_RESPONSE_NO_STORE,
   STATUS_RETRY,
   STATUS_VALUE,
   TTL_DEFAULT,
@@ -96,7 +98,7 @@ export function loadBatch(keys: Uint8Array[], ctx: Context): Result[] | null {
   return loadAll ? loadAll(keys, ctx) : null;
 }
 
-/** The answer for one key. Make one with value, absent, retry or error. */
+/** The answer for one key. Make one with value, respond, absent, retry or error. */
 export class Result {
   /** @hidden */ ttlMs: u32 = TTL_DEFAULT;
   /** @hidden */ versionOf: u64 = 0;
@@ -143,6 +145,7 @@ export class Result {
   /** Returns the value to waiting readers without caching it. */
   noStore(): Result {
     if (this.status == STATUS_VALUE) this.status = STATUS_NO_STORE;
+    if (this.status == STATUS_RESPONSE) this.status = STATUS_RESPONSE_NO_STORE;
     return this;
   }
 }
@@ -154,6 +157,18 @@ export function value<T>(v: T): Result {
     return new Result(STATUS_VALUE, Uint8Array.wrap(changetype<ArrayBuffer>(v)));
   if (idof<NonNullable<T>>() == idof<Uint8Array>()) return new Result(STATUS_VALUE, changetype<Uint8Array>(v));
   return ERROR("a value must be a string, a Uint8Array or an ArrayBuffer");
+}
+
+/** An HTTP status, pairs of a header's name and value, and a body, whatever the namespace's codec is. */
+export function respond(status: i32, headers: string[][], body: Uint8Array): Result {
+  let lines = `${status}\n`;
+  // The host refuses a carriage return, so a line feed cannot start another header.
+  for (let i = 0; i < headers.length; i++) lines += `${headers[i][0]}: ${headers[i][1]}`.replaceAll("\n", "\r") + "\n";
+  const head = bytes(lines + "\n");
+  const message = new Uint8Array(head.length + body.length);
+  message.set(head);
+  message.set(body, head.length);
+  return new Result(STATUS_RESPONSE, message);
 }
 
 /** The key does not exist. */

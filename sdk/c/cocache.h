@@ -44,6 +44,8 @@
 #define COCACHE_STATUS_RETRY 2u
 #define COCACHE_STATUS_ERROR 3u
 #define COCACHE_STATUS_NO_STORE 4u
+#define COCACHE_STATUS_RESPONSE 16u
+#define COCACHE_STATUS_RESPONSE_NO_STORE 17u
 
 /* Special TTL values. Zero is an error; every other number is milliseconds. */
 #define COCACHE_TTL_DEFAULT 4294967295u
@@ -218,9 +220,39 @@ static inline void cocache_absent(cocache_answer *a) {
   a->body.len = 0;
 }
 
+typedef struct {
+  cocache_bytes name, value;
+} cocache_header;
+
+/* cocache_put_field copies a header's name or value. The host refuses a carriage return, so a
+ * line feed cannot start another header. */
+static inline uint8_t *cocache_put_field(uint8_t *p, cocache_bytes text, uint8_t end) {
+  for (uint32_t i = 0; i < text.len; i++) *p++ = text.ptr[i] == '\n' ? '\r' : text.ptr[i];
+  *p++ = end;
+  return p;
+}
+
+/* cocache_respond answers with an HTTP status, count headers and a body, whatever the namespace's
+ * codec is. It copies its arguments. */
+static inline void cocache_respond(cocache_answer *a, uint32_t status, const cocache_header *headers, uint32_t count, cocache_bytes body) {
+  uint64_t size = 5 + (uint64_t)body.len; /* three digits and two line feeds */
+  for (uint32_t i = 0; i < count; i++) size += (uint64_t)headers[i].name.len + headers[i].value.len + 2;
+  cocache_buffer message = {0, 0, 0};
+  if (status > 999 || !cocache_room(&message, size)) __builtin_trap();
+  uint8_t *p = message.ptr;
+  for (uint32_t unit = 100; unit; unit /= 10) *p++ = (uint8_t)('0' + status / unit % 10);
+  *p++ = '\n';
+  for (uint32_t i = 0; i < count; i++) p = cocache_put_field(cocache_put_field(p, headers[i].name, ':'), headers[i].value, '\n');
+  *p++ = '\n';
+  __builtin_memcpy(p, body.ptr, body.len);
+  a->status = COCACHE_STATUS_RESPONSE;
+  a->body = (cocache_bytes){message.ptr, (uint32_t)size};
+}
+
 /* cocache_no_store returns the value to waiting readers without caching it. */
 static inline void cocache_no_store(cocache_answer *a) {
   if (a->status == COCACHE_STATUS_VALUE) a->status = COCACHE_STATUS_NO_STORE;
+  if (a->status == COCACHE_STATUS_RESPONSE) a->status = COCACHE_STATUS_RESPONSE_NO_STORE;
 }
 
 /* cocache_retry reports a temporary failure; after_ms is the minimum delay before another

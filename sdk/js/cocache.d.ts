@@ -35,7 +35,7 @@ export interface Context {
   /** The secrets configured with expose: true. */
   readonly secrets: Readonly<Record<string, string>>
 
-  /** Encodes a value with the namespace's codec. Unlike returning null, value(null) caches a null value. */
+  /** Encodes a value with the namespace's codec. Unlike returning null, value(null) caches a null value. A Response is cached as if it were returned, but with the options. */
   value(v: Encodable, options?: Stored): Result
   /** Caches an already encoded value byte for byte. */
   bytes(v: string | Uint8Array | ArrayBuffer, options?: Stored): Result
@@ -91,8 +91,8 @@ export type Response = {
   arrayBuffer(): Promise<ArrayBuffer>
 } & Fetch["response"]
 
-/** The result for one key. null means that the key does not exist. */
-export type Answer = Result | Encodable
+/** The result for one key. null means that the key does not exist. A Response is cached with its status and headers, with any codec. */
+export type Answer = Result | Response | Encodable
 
 /** The default export of a loader. Key is Uint8Array if the script has `export const keys = "bytes"`. */
 export interface Loader<Key = string> {

@@ -26,7 +26,7 @@ pub struct Context {
     pub previous_version: u64,
 }
 
-/// A successful result. Create one with `value` or `absent`.
+/// A successful result. Create one with `value`, `respond` or `absent`.
 pub struct Answer {
     status: u32,
     ttl_ms: u32,
@@ -41,6 +41,18 @@ pub struct Answer {
 pub fn value(body: impl Into<Vec<u8>>) -> Answer {
     let body = body.into();
     Answer { status: STATUS_VALUE, ttl_ms: TTL_DEFAULT, version: 0, body, content_type: String::new(), tags: Vec::new() }
+}
+
+/// An HTTP status, headers and a body, whatever the namespace's codec is.
+pub fn respond(status: u16, headers: &[(&str, &str)], body: impl AsRef<[u8]>) -> Answer {
+    let mut message = format!("{status}\n");
+    for (name, value) in headers {
+        // The host refuses a carriage return, so a line feed cannot start another header.
+        message += &format!("{name}: {value}").replace('\n', "\r");
+        message.push('\n');
+    }
+    message.push('\n');
+    Answer { status: STATUS_RESPONSE, ..value([message.as_bytes(), body.as_ref()].concat()) }
 }
 
 /// The key does not exist.
@@ -80,7 +92,11 @@ impl Answer {
 
     /// Returns the value to waiting readers without caching it.
     pub fn no_store(self) -> Answer {
-        let status = if self.status == STATUS_VALUE { STATUS_NO_STORE } else { self.status };
+        let status = match self.status {
+            STATUS_VALUE => STATUS_NO_STORE,
+            STATUS_RESPONSE => STATUS_RESPONSE_NO_STORE,
+            other => other,
+        };
         Answer { status, ..self }
     }
 }
@@ -205,6 +221,8 @@ pub const STATUS_ABSENT: u32 = 1;
 pub const STATUS_RETRY: u32 = 2;
 pub const STATUS_ERROR: u32 = 3;
 pub const STATUS_NO_STORE: u32 = 4;
+pub const STATUS_RESPONSE: u32 = 16;
+pub const STATUS_RESPONSE_NO_STORE: u32 = 17;
 
 // Special TTL values. Zero is an error; every other number is milliseconds.
 pub const TTL_DEFAULT: u32 = 4294967295;
@@ -559,7 +577,7 @@ pub fn answer(frame: *const u8, size: usize, load: fn(&[u8], &Context) -> Result
     report_panics();
     let frame = unsafe { std::slice::from_raw_parts(frame, size) };
     let context = context(frame);
-    respond(records(frame).map(|(key, previous_version)| load(key, &Context { previous_version, ..context })))
+    encode_results(records(frame).map(|(key, previous_version)| load(key, &Context { previous_version, ..context })))
 }
 
 pub fn answer_all(frame: *const u8, size: usize, load_all: fn(&[&[u8]], &Context) -> Vec<Result>) -> u64 {
@@ -568,7 +586,7 @@ pub fn answer_all(frame: *const u8, size: usize, load_all: fn(&[&[u8]], &Context
     let keys: Vec<&[u8]> = records(frame).map(|(key, _)| key).collect();
     let results = load_all(&keys, &context(frame));
     assert!(results.len() == keys.len(), "{} results for {} keys", results.len(), keys.len());
-    respond(results.into_iter())
+    encode_results(results.into_iter())
 }
 
 fn number(frame: &[u8], at: usize, size: usize) -> u64 {
@@ -595,7 +613,7 @@ fn records(frame: &[u8]) -> impl Iterator<Item = (&[u8], u64)> {
     })
 }
 
-fn respond(results: impl Iterator<Item = Result>) -> u64 {
+fn encode_results(results: impl Iterator<Item = Result>) -> u64 {
     let mut frame = Vec::new();
     results.for_each(|result| write(&mut frame, result));
     let packed = (frame.as_ptr() as u64) << 32 | frame.len() as u64;

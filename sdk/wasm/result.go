@@ -4,12 +4,14 @@ package wasm
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/sdk/abi"
 )
 
-// Result is the answer for one key. Make one with Value, Absent, Retry or Error;
+// Result is the answer for one key. Make one with Value, Respond, Absent, Retry or Error;
 // a zero Result fails the key, so that one that was forgotten in a batch shows.
 type Result struct {
 	answer abi.Answer
@@ -19,6 +21,16 @@ type Result struct {
 // Value is the key's value, encoded as the namespace's codec says.
 func Value(b []byte) Result {
 	return Result{abi.Answer{Status: abi.StatusValue, TTLMS: abi.TTLDefault, Body: b}, true}
+}
+
+// Respond answers with an HTTP status, header lines and a body, whatever the namespace's codec is.
+func Respond(status int, header [][2]string, body []byte) Result {
+	b := append(strconv.AppendInt(nil, int64(status), 10), '\n')
+	for _, h := range header {
+		// The host refuses a carriage return, so a line feed cannot start another header.
+		b = append(append(b, strings.ReplaceAll(h[0]+": "+h[1], "\n", "\r")...), '\n')
+	}
+	return Result{abi.Answer{Status: abi.StatusResponse, TTLMS: abi.TTLDefault, Body: append(append(b, '\n'), body...)}, true}
 }
 
 // Absent says that the key does not exist.
@@ -78,8 +90,11 @@ func (r Result) Tags(tags ...string) Result {
 
 // NoStore returns the value to waiting readers without caching it.
 func (r Result) NoStore() Result {
-	if r.answer.Status == abi.StatusValue {
+	switch r.answer.Status {
+	case abi.StatusValue:
 		r.answer.Status = abi.StatusNoStore
+	case abi.StatusResponse:
+		r.answer.Status = abi.StatusResponseNoStore
 	}
 	return r
 }

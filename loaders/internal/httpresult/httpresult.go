@@ -3,6 +3,7 @@
 package httpresult
 
 import (
+	"bytes"
 	"errors"
 	"math"
 	"net/http"
@@ -20,6 +21,29 @@ type Response struct {
 	Status int
 	Header http.Header
 	Body   []byte
+}
+
+// Parse reads the body of a Wasm answer with the status abi.StatusResponse. The response's Body
+// shares the message's memory. The error is a *loader.Error.
+func Parse(message []byte) (Response, error) {
+	end := bytes.Index(message[:min(len(message), httpvalue.MaxFieldBytes)], []byte("\n\n"))
+	if end < 0 {
+		return Response{}, loader.Failf("the response has no empty line after its headers within %s", units.SizeText(httpvalue.MaxFieldBytes))
+	}
+	lines := strings.Split(string(message[:end]), "\n")
+	status, err := strconv.Atoi(lines[0])
+	if err != nil {
+		return Response{}, loader.Failf("the response starts with %.40q instead of a status", lines[0])
+	}
+	r := Response{Status: status, Header: http.Header{}, Body: message[end+2:]}
+	for _, line := range lines[1:] {
+		name, value, ok := strings.Cut(line, ":")
+		if !ok {
+			return Response{}, loader.Failf("the response's header line %.40q has no colon", line)
+		}
+		r.Header.Add(name, strings.Trim(value, " \t"))
+	}
+	return r, nil
 }
 
 // Result returns options with the response as its value. Unless options has a TTL, a temporary

@@ -17,13 +17,14 @@ type Returned struct {
 	Held *httpresult.Held
 }
 
-// IsResponse reports whether v is one of this platform's Responses.
+// IsResponse reports whether v is one of this platform's Responses. A subclass with toJSON is
+// not: it is encoded like any other object.
 func IsResponse(v goja.Value) bool {
 	o, ok := v.(*goja.Object)
 	if !ok || o.ExportType() == reflect.TypeFor[goja.Proxy]() || tagOf(o) != "Response" {
 		return false
 	}
-	return opaqueOf[*fetchedBody](o.GetSymbol(fetchedKey)) != nil || isPresent(o.GetSymbol(stateKey))
+	return opaqueOf[*fetchedBody](o.GetSymbol(fetchedKey)) != nil || isPresent(o.GetSymbol(stateKey)) && !isPresent(o.Get("toJSON"))
 }
 
 // Consume uses up a Response. It returns a value, or a promise of one, for [Realm.Returned].

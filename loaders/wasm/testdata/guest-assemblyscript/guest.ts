@@ -18,6 +18,7 @@ import {
   log,
   query,
   random,
+  respond,
   retry,
   secret,
   setting,
@@ -61,6 +62,10 @@ function load(key: Uint8Array, ctx: Context): Result {
   if (verb == "get") {
     const v = get("orgs", rest);
     return v ? value(v) : absent();
+  }
+  if (verb == "respond") {
+    const result = respond(418, [["x-word", text(rest)], ["set-cookie", "a=1"]], bytes("tea\n\npot"));
+    return text(rest) == "once" ? result.noStore() : result;
   }
   if (verb == "post") return post(text(rest));
   if (verb == "log") {

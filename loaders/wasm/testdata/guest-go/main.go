@@ -45,6 +45,12 @@ func load(key []byte, c *guest.Context) guest.Result {
 	switch verb {
 	case "echo":
 		return guest.Value([]byte(rest))
+	case "respond":
+		result := guest.Respond(418, [][2]string{{"x-word", rest}, {"set-cookie", "a=1"}}, []byte("tea\n\npot"))
+		if rest == "once" {
+			return result.NoStore()
+		}
+		return result
 	case "tags":
 		return guest.Value([]byte("x")).Tags(strings.Split(rest, ",")...)
 	case "absent-tags":
