@@ -82,7 +82,8 @@ type Loader struct {
 	SentBytes     uint64 `json:"sentBytes"`     // to origins
 	ReceivedBytes uint64 `json:"receivedBytes"` // from origins
 
-	CPUTime time.Duration `json:"cpuNanoseconds"`
+	CPUTime time.Duration     `json:"cpuNanoseconds"`
+	Reruns  map[string]uint64 `json:"reruns,omitempty"` // by cause
 }
 
 // Of writes a cache's figures.

@@ -79,6 +79,7 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		if stuck || !again {
 			return a.explainTimeout(err)
 		}
+		l.noteRerun(ctx, a, err)
 		if a.dedicated == dedicated {
 			n++
 		}

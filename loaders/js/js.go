@@ -230,6 +230,7 @@ type single struct {
 	pool   *pool
 	bodies *bodyLimiter
 	tally  tally.Tally
+	reruns reruns
 	// withTimeout limits an attempt. Tests replace it to choose when the time is up.
 	withTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 	warn        sync.Once // calls Spec.Unconfined
@@ -266,6 +267,7 @@ func (l *single) Close() error {
 // Figures is that of Loader.
 func (l *single) Figures() tally.Figures {
 	f := l.tally.Figures(l.spec.Capabilities.Fetch)
+	f.Reruns = l.reruns.byCause()
 	if l.spec.Isolation == Trusted {
 		f.Instances = len(l.gate.places)
 		return f

@@ -38,6 +38,9 @@ type Figures struct {
 	SentBytes, ReceivedBytes uint64
 	// CPUTime is how long its code has computed. It is measured only in a service.
 	CPUTime time.Duration
+	// Reruns are calls that were run again, by the setting that ended the earlier attempt, or
+	// "interrupted". It has only the causes that occurred.
+	Reruns map[string]uint64
 }
 
 // ended are the limits that end a load; those of requests are the Fetcher's to count,

@@ -90,7 +90,7 @@ var layers = []layer{
 	{"internal/pgconnect", nil, "a connection is independent of who uses it"},
 	{"internal/memshare", nil, "a budget knows only the sizes of its caches"},
 	{"internal/sched", []string{"runtime/loader"}, "the scheduler is the same for every engine"},
-	{"loaders", []string{"internal/httploader", "internal/sqlloader", "internal/httpvalue", "internal/sched", "loaders", "runtime/loader", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
+	{"loaders", []string{"internal/httploader", "internal/sqlloader", "internal/httpvalue", "internal/sched", "loaders", "runtime/loader", "runtime/notice", "runtime/stack", "runtime/units", "sdk"}, "an engine needs the contract of a loader and nothing of the cache"},
 	{"loaders/internal/postgres", []string{"internal/pgconnect", "internal/sqltext", "loaders/capability", "runtime/loader", "runtime/units", "sdk/abi"}, "queries are the same for every engine"},
 	{"host/author", []string{"host", "internal/httpvalue", "loaders", "runtime", "sdk"}, "it hands out the kits"},
 	{"host/internal/rowkey", nil, "the configuration checks templates without a database"},

@@ -12,7 +12,7 @@ import (
 // worker. It is available until the call ends.
 type Held struct {
 	ID uint64
-	// Load gets the bytes from the service.
+	// Load gets the bytes from the service. Later calls return the same slice.
 	Load func() ([]byte, error)
 }
 

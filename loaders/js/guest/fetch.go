@@ -16,7 +16,7 @@ type webHost struct{ *run }
 
 func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.FetchResponse) goja.Value, failed func(*goja.Object, error)) (goja.Value, context.CancelFunc) {
 	h.checkPending() // before deriving a context that only the operation releases
-	host := h.host
+	host, call := h.host, h.callState
 	ctx, cancel := context.WithCancel(h.ctx)
 	return h.async(func(context.Context) func() (goja.Value, error) {
 		defer cancel()
@@ -27,9 +27,21 @@ func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.Fetc
 				failed(thrown, err)
 				panic(thrown)
 			}
+			if resp.Held != nil {
+				resp.Held.Load = call.waitingFor(resp.Held.Load)
+			}
 			return respond(resp), nil
 		}
 	}), cancel
+}
+
+// waitingFor keeps the time that load blocks the script from counting as computation.
+func (c *callState) waitingFor(load func() ([]byte, error)) func() ([]byte, error) {
+	return func() ([]byte, error) {
+		c.report(Waiting)
+		defer c.report(Computing)
+		return load()
+	}
 }
 
 // Uncaught fails the call with its first uncaught exception.

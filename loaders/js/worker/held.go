@@ -69,11 +69,11 @@ func (h *heldBodies) complete(outcomes []loader.Outcome, maxOutput int64) error 
 // held returns the worker's handle for the body of the Fetch with this ID. Loading it blocks the
 // script, so it does not queue behind the call's pending requests: the host has a slot for it.
 func (h *remoteHost) held(fetchID uint64) *httpresult.Held {
-	return &httpresult.Held{ID: fetchID, Load: func() ([]byte, error) {
+	return &httpresult.Held{ID: fetchID, Load: sync.OnceValues(func() ([]byte, error) {
 		reply, err := h.exchange(h.ctx, func(id uint64) wire.Message { return &wire.ReadBody{CallID: h.call, ID: id, FetchID: fetchID} })
 		if err != nil {
 			return nil, fmt.Errorf("read the response's body: %w", err)
 		}
 		return reply.Response.Body, reply.Err
-	}}
+	})}
 }

@@ -36,7 +36,7 @@ function streamOf(held) {
   const stream = new ReadableStream({
     type: "bytes",
     pull(controller) {
-      controller.enqueue(new Uint8Array(native.load(held)));
+      controller.enqueue(new Uint8Array(native.load(held)).slice());
       controller.close();
     },
   });

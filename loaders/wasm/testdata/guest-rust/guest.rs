@@ -27,6 +27,10 @@ fn with_rest(verb: &[u8], rest: &[u8]) -> cocache::Result {
     }
     let rest = std::str::from_utf8(rest)?;
     Ok(match verb {
+        b"respond" => {
+            let answer = cocache::respond(418, &[("x-word", rest), ("set-cookie", "a=1")], "tea\n\npot");
+            if rest == "once" { answer.no_store() } else { answer }
+        }
         b"tags" => value("x").tags(rest.split(',')),
         b"absent-tags" => absent().tags(rest.split(',')),
         b"query" => value(query(rest)?),
@@ -57,10 +61,6 @@ fn fixed(key: &[u8], context: &Context) -> cocache::Result {
         b"ttl-zero" => value("x").ttl(Duration::ZERO),
         b"version" => value("x").version(u64::MAX),
         b"no-store" => value("x").no_store(),
-        [b'r', b'e', b's', b'p', b'o', b'n', b'd', b'/', word @ ..] => {
-            let answer = cocache::respond(418, &[("x-word", &String::from_utf8_lossy(word)), ("set-cookie", "a=1")], "tea\n\npot");
-            if word == b"once" { answer.no_store() } else { answer }
-        }
         b"type" => value("x").content_type("image/png"),
         b"background" => value(context.background.to_string()),
         b"previous" => value(context.previous_version.to_string()),

@@ -1,0 +1,50 @@
+package js
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+
+	"github.com/cocache/cocache/loaders/js/worker"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/notice"
+)
+
+// interrupted is the cause of a rerun that no limit of the namespace explains: another call or
+// another namespace took down the worker or the pooled runtime.
+const interrupted = "interrupted"
+
+// reruns counts the calls that were run again. A rerun repeats the call's requests to the origin,
+// although its reader sees no error.
+type reruns struct {
+	warning notice.Notice
+
+	mu     sync.Mutex
+	counts map[string]uint64 // by cause; guarded by mu
+}
+
+// noteRerun records that an attempt ended with err and will be repeated.
+func (l *single) noteRerun(ctx context.Context, a *attempt, err error) {
+	cause, detail := interrupted, "another call stopped its worker or runtime"
+	_, exited := errors.AsType[*worker.SharedExitError](err)
+	if failure, ok := errors.AsType[*loader.Error](err); ok && failure.Limit != "" && (!a.shared || !exited) {
+		cause, detail = failure.Limit, "concurrent calls together exceeded "+failure.Limit+" = "+failure.Value
+	}
+	r := &l.reruns
+	r.mu.Lock()
+	if r.counts == nil {
+		r.counts = map[string]uint64{}
+	}
+	r.counts[cause]++
+	r.mu.Unlock()
+	if r.warning.Due() {
+		l.spec.Capabilities.Log.WarnContext(ctx, "running a call again, which repeats its requests: "+detail)
+	}
+}
+
+func (r *reruns) byCause() map[string]uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.counts)
+}
