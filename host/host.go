@@ -36,6 +36,7 @@ import (
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
@@ -60,6 +61,7 @@ type Host struct {
 	storage     *quota.Monitor
 	usage       *usage.Ledger
 	registry    *registry.Registry
+	tenants     *tenants.Manager // the registry reads it as its catalog
 	purger      *purge.Purger
 	fileNames   *purge.Names
 	replication *replication.Consumers
@@ -122,27 +124,35 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
 	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
+	h.tenants = new(tenants.Manager)
+	var catalog registry.Catalog
+	if cfg.Tenants.Enabled() {
+		catalog = h.tenants
+	}
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
-		Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
+		Catalog: catalog, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.storage.Quotas = h.registry.StorageQuotas
 	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()}
 	h.fileNames = purge.NewNames(h.purger, h.deployments, log)
 	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
 	hostName, id := h.deployments.Instance()
+	h.tenants.Init(tenants.Options{Configured: cfg.Tenants.Enabled(), Redis: h.backend.Redis, Embedded: cfg.Redis.Embedded(), Host: hostName, ID: id,
+		Registry: h.registry, Purger: h.purger, Usage: h.usage, RulesChanged: h.replication.Refresh, Log: log})
 	h.roster = roster.New(h.backend.Redis, func() roster.Instance {
 		return roster.Instance{ID: id, Host: hostName, Version: o.Version, Started: started, ConfigDigest: h.reloader.Digest()}
 	})
 	h.deployments.Roster = h.roster
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
-		Loaders: h.loaders, Deployments: h.deployments, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
+		Loaders: h.loaders, Deployments: h.deployments, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
 	h.operator = &operator.Operator{Version: o.Version, Started: started, Lifecycle: h.lifecycle, Backend: h.backend,
 		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster}
-	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Deployments: h.deployments,
+	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Tenants: h.tenants, Deployments: h.deployments,
 		Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
 	m.Register(h.deployments)
+	m.Register(h.tenants)
 	m.Register(memory.BudgetMetrics(localBudget))
 	m.State(h.operator.Metrics)
 	m.Replication(h.replication.Metrics)
@@ -201,6 +211,7 @@ func (h *Host) Close() error {
 	h.lifecycle.Stop()
 	err := h.stopListening()
 	h.reloader.Wait() // it could start consumers and followers
+	h.tenants.Close()
 	h.replication.Close()
 	h.deployments.Close()
 	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()))

@@ -182,11 +182,35 @@ metrics:                                     # Prometheus metrics
   ## let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin
   #   client-reload: true
 
+## tenants that are managed through the admin API; requires deploy.key, and turns authentication on
+# tenants:
+  # idle-timeout: 10m                        # how long a tenant's namespace stays open without requests
+  # plans:                                   # plans by name; {} is a plan with safe defaults
+    # basic:
+      ## shared | process: whether scripts share sandboxed workers with other tenants
+      # isolation: shared
+      ## defaults for the tenants' namespaces; the top-level defaults do not apply to them
+      # defaults:
+        # ttl: 10m                           # or any other field of users below, except type and the loader's code
+      # max:                                 # maximums of the numbers, sizes and durations in the tenants' namespaces
+        # ttl: 10m                           # or any other field of users below, except type and the loader's code
+      # limits:                              # limits of each tenant
+        # namespaces: 16                     # maximum number of namespaces
+        # routes: 64                         # maximum number of routes
+        # tokens: 32                         # maximum number of unexpired tokens
+        # secrets: 32                        # maximum number of secrets
+        # changes-per-minute: 120            # maximum changes by the tenant itself, except revocations and deletions
+      # allow:                               # what tenants may use; {tenant} stands for the tenant's name
+        # http: ["https://*.example.com"]    # origins as scheme://host[:port]; the first label of the host may be *
+        # networks: [10.0.0.0/8]             # private networks (CIDR) that those origins may resolve to
+        # databases: [main]                  # names of databases
+        # hosts: ["{tenant}.example.com"]    # host names of routes; the first label may be *
+
 ## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control
 # defaults:
   # ttl: 10m                                 # or any other field of users below, except type and the loader's code
 
-namespaces:                                  # namespaces by name; required unless there is include
+namespaces:                                  # namespaces by name; required unless there is include or tenants
   users:
     ## cache | versioned-cache | store | versioned-store | set-store | join: type of the namespace
     type: cache

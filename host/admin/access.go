@@ -19,6 +19,9 @@ func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Proble
 		refused = &problem.Problem{Status: http.StatusForbidden, Code: "forbidden",
 			Detail: "this operation requires a token with access to all namespaces"}
 	}
+	if refused == nil && c.path.tenant != "" {
+		refused = c.client.AuthorizeTenant(c.path.tenant)
+	}
 	if refused != nil {
 		c.metrics.AuthFailed(c.listener)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/browser"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/explain"
@@ -113,6 +114,8 @@ type Options struct {
 	Logs *tenantlog.Store
 	// Deployments returns a namespace's history and rollout; nil: no namespace is deployable.
 	Deployments func(ctx context.Context, namespace string) (deploy.Status, error)
+	// Tenants manages the tenants; nil: there are none.
+	Tenants *tenants.Manager
 	// Page answers what is below no path of the API; nil: not found.
 	Page   http.Handler
 	Logger *slog.Logger // slog.Default()
@@ -122,6 +125,7 @@ type Options struct {
 func New(o Options) http.Handler {
 	p := newPlane(o, routes(), "admin")
 	p.page, p.level, p.logs, p.deployments, p.profiles = o.Page, o.Level, o.Logs, o.Deployments, true
+	p.tenants = o.Tenants
 	return p
 }
 
@@ -154,6 +158,7 @@ type plane struct {
 	profiles bool         // whether it serves them
 
 	logs        *tenantlog.Store
+	tenants     *tenants.Manager                                     // may be nil
 	deployments func(context.Context, string) (deploy.Status, error) // may be nil
 }
 

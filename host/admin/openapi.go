@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"encoding/json"
+	"maps"
 	"net/http"
 	"reflect"
 	"regexp"
@@ -43,11 +45,15 @@ var parameter = regexp.MustCompile(`\{(\w+)\}`)
 func (o operation) describe(at place) object {
 	answers := object{"default": object{"description": "An error, as problem details (RFC 9457).", "content": object{"application/problem+json": object{
 		"schema": object{"$ref": "#/components/schemas/Problem"}}}}}
-	answer := object{"description": http.StatusText(o.status)}
-	if o.gives != nil {
-		answer["content"] = asJSON(o.gives)
+	successes := map[int]any{o.status: o.gives}
+	maps.Copy(successes, o.also)
+	for status, gives := range successes {
+		answer := object{"description": http.StatusText(status)}
+		if gives != nil {
+			answer["content"] = asJSON(gives)
+		}
+		answers[strconv.Itoa(status)] = answer
 	}
-	answers[strconv.Itoa(o.status)] = answer
 	params := []object{}
 	for _, found := range parameter.FindAllStringSubmatch(string(at), -1) {
 		params = append(params, object{"name": found[1], "in": "path", "required": true, "schema": object{"type": "string"}})
@@ -55,9 +61,16 @@ func (o operation) describe(at place) object {
 	for _, name := range o.params {
 		params = append(params, object{"name": name, "in": "query", "allowEmptyValue": true, "schema": object{"type": "string"}})
 	}
+	for _, name := range o.headers {
+		params = append(params, object{"name": name, "in": "header", "schema": object{"type": "string"}})
+	}
 	out := object{"summary": o.does, "parameters": params, "responses": answers}
 	if o.takes != nil {
-		out["requestBody"] = object{"required": true, "content": asJSON(o.takes)}
+		content := asJSON(o.takes)
+		if o.yaml {
+			content["application/yaml"] = content["application/json"]
+		}
+		out["requestBody"] = object{"required": true, "content": content}
 	}
 	if o.scope != "" {
 		out["security"] = []object{{"token": []string{string(o.scope)}}}
@@ -65,7 +78,13 @@ func (o operation) describe(at place) object {
 	return out
 }
 
+// text stands for a body that is plain text.
+type text string
+
 func asJSON(like any) object {
+	if _, ok := like.(text); ok {
+		return object{"text/plain": object{"schema": object{"type": "string"}}}
+	}
 	return object{"application/json": object{"schema": schema(reflect.TypeOf(like))}}
 }
 
@@ -83,6 +102,9 @@ func schema(t reflect.Type) object {
 	case reflect.Float64:
 		return object{"type": "number"}
 	case reflect.Slice:
+		if t == reflect.TypeFor[json.RawMessage]() {
+			break
+		}
 		return object{"type": "array", "items": schema(t.Elem())}
 	case reflect.Map:
 		return object{"type": "object", "additionalProperties": schema(t.Elem())}
@@ -109,7 +131,7 @@ func members(t reflect.Type, tell func(name string, always bool, member object))
 		case field.Anonymous && name == "":
 			members(field.Type, tell)
 		case name != "-" && field.IsExported():
-			tell(name, options != "omitempty", schema(field.Type))
+			tell(name, !strings.HasPrefix(options, "omit"), schema(field.Type))
 		}
 	}
 }

@@ -53,6 +53,9 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 	names := strings.NewReplacer("{namespace}", "users", "{key}", "k")
 	asked := 0
 	for path, methods := range doc.Paths {
+		if strings.HasPrefix(path, tenantsPath) {
+			continue // see TestTenantAnswersAreAsTheDocumentSays
+		}
 		for method, op := range methods {
 			asked++
 			body, kind := "", []string{}

@@ -18,6 +18,7 @@ type call struct {
 	w http.ResponseWriter
 	r *http.Request
 	target.Target
+	path   tenantPath
 	op     operation
 	query  url.Values
 	client access.Request[*Namespace]
@@ -33,6 +34,9 @@ func (c *call) serve() (refused *problem.Problem) {
 	at, t, refused := locate(c.r.URL)
 	if refused != nil {
 		return refused
+	}
+	if below, path, ok := locateTenant(string(at)); ok {
+		at, c.path = below, path
 	}
 	known := c.routes[at]
 	if known == nil && c.page != nil && !strings.HasPrefix(string(at), string(root)) {

@@ -24,6 +24,11 @@ type operation struct {
 	gives  any  // what the answer is; nil: nothing
 	status int  // of it
 	long   bool // it grows with the namespaces, and is sent compressed to who takes that
+
+	// These only add to the OpenAPI document.
+	yaml    bool        // the body may also be YAML
+	headers []string    // of the request
+	also    map[int]any // other successful answers, by status
 }
 
 // methods are a place's.
@@ -68,6 +73,7 @@ func probes() map[place]methods {
 // routes are the whole plane.
 func routes() map[place]methods {
 	all := probes()
+	maps.Copy(all, tenantRoutes())
 	maps.Copy(all, map[place]methods{
 		root + "openapi.json": get(operation{name: "admin-openapi", run: (*call).openAPI, gives: object{},
 			does: "This OpenAPI document."}),

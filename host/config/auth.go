@@ -7,7 +7,7 @@ import (
 
 // Authenticates reports whether requests need a token.
 func (c *Config) Authenticates() bool {
-	return len(c.Auth.Tokens) > 0
+	return len(c.Auth.Tokens) > 0 || c.Tenants.Enabled()
 }
 
 // readAuth reads the tokens, once all namespaces are known.

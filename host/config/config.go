@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/engines"
 	"github.com/cocache/cocache/host/config/policies"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/sqlloader"
 	"github.com/cocache/cocache/loaders/capability"
@@ -40,6 +41,7 @@ type Config struct {
 	Readiness  Readiness
 	Metrics    Metrics
 	Deploy     Deploy
+	Tenants    plan.Settings
 	Watch      bool        // read the files again when they change
 	Databases  []Database  // by name
 	Routes     []Route     // of the proxy listener, in the order of the file

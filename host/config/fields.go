@@ -46,7 +46,7 @@ func (c *Config) Written() *document.Node { return c.written }
 // value has the fields of the whole file. The namespaces and tokens need what the other
 // sections and other files say and are only kept here, to be read when all of those are.
 func (c *Config) value(r *reader) field.Value {
-	return field.AtLeast([]string{"namespaces", "include"}, field.Section{
+	return field.AtLeast([]string{"namespaces", "include", "tenants"}, field.Section{
 		{Name: "version", Required: true, Doc: "version of the configuration format", Value: version()},
 		{Name: "include", Doc: "paths or glob patterns of files with more namespaces and auth.tokens", Value: included()},
 		{Name: "watch", Doc: "reload when this file or any file it refers to changes", Value: field.Switch(&c.Watch)},
@@ -67,9 +67,10 @@ func (c *Config) value(r *reader) field.Value {
 		})},
 		{Name: "deploy", Doc: "deployments to namespaces with loader.deployable", Value: c.Deploy.value()},
 		{Name: "routes", Doc: "hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins", Value: routesValue(&c.Routes)},
+		{Name: "tenants", Doc: "tenants that are managed through the admin API; requires deploy.key, and turns authentication on", Value: c.tenantsValue()},
 		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control",
 			Value: commonValue(r)},
-		{Name: "namespaces", Doc: "namespaces by name; required unless there is include", Value: c.namespacesValue(r)},
+		{Name: "namespaces", Doc: "namespaces by name; required unless there is include or tenants", Value: c.namespacesValue(r)},
 	})
 }
 

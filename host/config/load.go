@@ -99,7 +99,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 	r.leaveRoom(root.Get("limits", "max-inflight-bytes"), &c.Limits)
 	r.databases = c.Databases
 	r.include(root)
-	if root.Get("namespaces") != nil && root.Get("include") == nil { // a fleet may start before its first included file exists
+	if root.Get("namespaces") != nil && len(root.Only("include", "tenants").Entries) == 0 { // a fleet may start before its first tenant exists
 		r.atLeastOne(r.namespaces)
 	}
 	if root.Get("auth", "tokens") != nil {
@@ -113,6 +113,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 	r.settleDeploy(root, c)
 	r.checkListeners(root, c)
 	r.checkRoutes(root, c)
+	r.checkTenants(root, c)
 	if root.Get("redis") == nil {
 		r.refuseToLose(c.Namespaces)
 	}

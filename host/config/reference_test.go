@@ -37,7 +37,7 @@ func TestReference(t *testing.T) {
 
 // exampleNames stand where names are the user's own.
 var exampleNames = map[string]string{
-	"auth.tokens": "shop", "databases": "main", "loader.secrets": "api-key", "loader.settings": "table",
+	"auth.tokens": "shop", "tenants.plans": "basic", "databases": "main", "loader.secrets": "api-key", "loader.settings": "table",
 	policies.Cache: "users", policies.VersionedCache: "prices", policies.Store: "sessions",
 	policies.VersionedStore: "flags", policies.SetStore: "tags", policies.Join: "user-with-price",
 }
@@ -79,7 +79,7 @@ func (r *reference) field(indent, parent string, f field.Field, off bool) {
 	case field.Mapping:
 		off = off || f.Absent && !needed
 		r.line(indent, f.Name+":", meaning(f), off)
-		if f.Name == "defaults" {
+		if f.Name == "defaults" || f.Name == "max" {
 			f.Fields = field.Section{*f.Fields.Find("ttl")}
 			f.Fields[0].Doc, f.Fields[0].Words = "or any other field of users below, except type and the loader's code", nil
 		}

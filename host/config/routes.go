@@ -78,6 +78,11 @@ func (r *reader) checkRoutes(root *document.Node, c *Config) {
 	if c.Listen.Proxy.Address == "" && root.Get("listen", "proxy") == nil {
 		r.FailKey(n, `requires a listener; add listen.proxy, such as { address: "127.0.0.1:8000" }`)
 	}
+	r.checkRouteTargets(n, c)
+}
+
+// checkRouteTargets compares the routes of the list n with their namespaces.
+func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 	for i, route := range c.Routes {
 		item := n.Items[i]
 		at := item.Get("namespace")

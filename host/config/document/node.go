@@ -34,6 +34,7 @@ type Node struct {
 	Text    string   // of a Scalar
 	Items   []*Node  // of a List
 	Entries []Entry  // of a Mapping; no name twice
+	Literal bool     // ${…} in Text is not substituted
 }
 
 // Entry is one key of a mapping.

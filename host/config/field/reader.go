@@ -140,7 +140,10 @@ func (r *Reader) Scalar(n *document.Node) (string, bool) {
 	if !ok {
 		return "", false
 	}
-	text, err := r.expand(n, text)
+	var err error
+	if !n.Literal {
+		text, err = r.expand(n, text)
+	}
 	if err == nil && strings.Contains(text, "\x00") {
 		err = errors.New("contains a NUL byte")
 	}

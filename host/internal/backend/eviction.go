@@ -25,6 +25,9 @@ func (e *EvictionError) Error() string {
 	if len(e.Stores) == 0 {
 		subject = "it holds the deployments of " + strings.Join(e.Deployable, ", ")
 	}
+	if len(e.Stores)+len(e.Deployable) == 0 {
+		subject = "it holds the tenants with their stores and deployments"
+	}
 	return "Redis can evict any key when its memory is full, and " + subject +
 		": change maxmemory-policy from " + e.Policy + " to noeviction, or set redis.eviction-policy: warn"
 }
@@ -68,6 +71,12 @@ func (e *evictions) accept(policy string) error {
 			return &EvictionError{Policy: policy, Deployable: deployable}
 		}
 		e.log.Warn("Redis can evict deployments; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", deployable)
+	}
+	if l1.EvictsAnyKey(policy) && cfg.Tenants.Enabled() {
+		if cfg.Redis.EvictionPolicy == config.Refuse {
+			return &EvictionError{Policy: policy}
+		}
+		e.log.Warn("Redis can evict tenants' records, stores and deployments; set maxmemory-policy to noeviction", "maxmemory-policy", policy)
 	}
 	if strings.HasPrefix(policy, "volatile-") && len(sole) > 0 {
 		e.log.Warn("Redis can evict store values that have a TTL; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", sole)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -48,7 +49,7 @@ func (m *Manager) RestoreClosed(definitions Definitions) {
 
 // restoreAll returns an error only if Redis is unavailable.
 func (m *Manager) restoreAll(definitions Definitions) error {
-	copies, _ := os.ReadDir(Dir(definitions.Config().Deploy)) // there is none before the first deployment
+	copies, _ := os.ReadDir(records.Dir(definitions.Config().Deploy)) // there is none before the first deployment
 	for _, dir := range copies {
 		if _, err := m.follower(dir.Name()); err == nil {
 			continue

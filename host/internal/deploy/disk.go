@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/records"
 )
 
 const (
@@ -31,35 +31,10 @@ type disk struct {
 
 func newDisk(namespace string, settings config.Deploy) disk {
 	d := disk{signer: newSigner(namespace, settings)}
-	if dir := Dir(settings); dir != "" {
+	if dir := records.Dir(settings); dir != "" {
 		d.dir = filepath.Join(dir, namespace)
 	}
 	return d
-}
-
-// Dir returns the directory with a subdirectory for each namespace's disk copy, or "" if there is none.
-func Dir(settings config.Deploy) string {
-	if settings.Dir != "" {
-		return settings.Dir
-	}
-	if state := stateDir(); state != "" {
-		return filepath.Join(state, "deployments", files.Sum([]byte(settings.ConfigFile))[:16])
-	}
-	return ""
-}
-
-// stateDir prefers the directories that systemd provides, of which it may list several.
-func stateDir() string {
-	if dirs := cmp.Or(os.Getenv("STATE_DIRECTORY"), os.Getenv("CACHE_DIRECTORY")); dirs != "" {
-		return filepath.SplitList(dirs)[0]
-	}
-	if state := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(state) {
-		return filepath.Join(state, "cocache")
-	}
-	if home, err := os.UserHomeDir(); err == nil {
-		return filepath.Join(home, ".local", "state", "cocache")
-	}
-	return ""
 }
 
 // record returns the zero record if there is no copy.

@@ -1,17 +1,14 @@
 package deploy
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/records"
 )
 
 // Deployment is one version of a namespace's loader. It is part of the stored record and of the API.
@@ -114,34 +111,24 @@ func (r record) rollbackTarget(version *uint64, hasConfigured bool) (Deployment,
 	return Deployment{}, fmt.Errorf("%w: the history has no earlier code", ErrNoVersion)
 }
 
-// A stored record is a header line followed by the record as JSON:
-//
-//	cocache-deployments 1 KEYID:MAC [KEYID:MAC]
-//
-// There is one HMAC-SHA256 for each configured key, so that instances can change keys one by one.
+// A stored record is the header of a records.Signer on a line of its own, and then the record as JSON.
 const (
 	recordMagic  = "cocache-deployments"
 	recordFormat = "1"
 )
 
+// These are wrapped in errors about the deployment record.
 var (
-	errCorrupt     = errors.New("the deployment record is damaged or forged")
-	errUnknownKey  = errors.New("the deployment record is signed with a different deploy.key")
-	errNewerFormat = errors.New("the deployment record was written by a newer release")
+	errCorrupt     = records.ErrCorrupt
+	errUnknownKey  = records.ErrUnknownKey
+	errNewerFormat = records.ErrNewerFormat
 )
 
 // signer encodes and authenticates the records of one namespace.
-type signer struct {
-	namespace string
-	keys      []string
-}
+type signer struct{ records.Signer }
 
 func newSigner(namespace string, settings config.Deploy) signer {
-	s := signer{namespace, []string{settings.Key}}
-	if settings.PreviousKey != "" {
-		s.keys = append(s.keys, settings.PreviousKey)
-	}
-	return s
+	return signer{records.Signer{Magic: recordMagic, Format: recordFormat, Subject: namespace, Keys: records.Keys(settings)}}
 }
 
 func (s signer) encode(r record) string {
@@ -149,55 +136,17 @@ func (s signer) encode(r record) string {
 	if err != nil {
 		panic(err) // every field can be encoded
 	}
-	header := []string{recordMagic, recordFormat}
-	for _, key := range s.keys {
-		header = append(header, keyID(key)+":"+s.sign(key, string(body)))
-	}
-	return strings.Join(header, " ") + "\n" + string(body)
+	return s.Sign(string(body)) + "\n" + string(body)
 }
 
 // decode returns an authentic record, and whether every key has signed it.
 func (s signer) decode(stored string) (r record, signedByAll bool, err error) {
-	line, body, _ := strings.Cut(stored, "\n")
-	header := strings.Fields(line)
-	if len(header) < 3 || header[0] != recordMagic {
-		return record{}, false, errCorrupt
+	header, body, _ := strings.Cut(stored, "\n")
+	if signedByAll, err = s.Verify(header, body); err == nil && json.Unmarshal([]byte(body), &r) != nil {
+		err = errCorrupt
 	}
-	if header[1] != recordFormat {
-		return record{}, false, errNewerFormat
+	if err != nil {
+		return record{}, false, fmt.Errorf("the deployment record is %w", err)
 	}
-	signatures := 0
-	for _, key := range s.keys {
-		for _, signature := range header[2:] {
-			mac, ours := strings.CutPrefix(signature, keyID(key)+":")
-			if !ours {
-				continue
-			}
-			if !hmac.Equal([]byte(mac), []byte(s.sign(key, body))) {
-				return record{}, false, errCorrupt
-			}
-			signatures++
-			break
-		}
-	}
-	if signatures == 0 {
-		return record{}, false, errUnknownKey
-	}
-	if json.Unmarshal([]byte(body), &r) != nil {
-		return record{}, false, errCorrupt
-	}
-	return r, signatures == len(s.keys), nil
-}
-
-// sign includes the namespace, so that a record cannot be copied to another one.
-func (s signer) sign(key, body string) string {
-	return hexMAC(key, recordMagic+" "+recordFormat+"\n"+s.namespace+"\n"+body)
-}
-
-func keyID(key string) string { return hexMAC(key, "key id")[:8] }
-
-func hexMAC(key, message string) string {
-	mac := hmac.New(sha256.New, []byte(key))
-	mac.Write([]byte(message))
-	return hex.EncodeToString(mac.Sum(nil))
+	return r, signedByAll, nil
 }

@@ -5,16 +5,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
 func TestOnlyAuthenticRecordsDecode(t *testing.T) {
 	stored := servicetest.ReadFile(t, "testdata/v1/users/record")
-	own := signer{namespace, []string{fleetKey}}
+	own := newSigner(namespace, config.Deploy{Key: fleetKey})
 	if _, _, err := own.decode(stored); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := (signer{"other", own.keys}).decode(stored); err == nil {
+	if _, _, err := newSigner("other", config.Deploy{Key: fleetKey}).decode(stored); err == nil {
 		t.Error("another namespace accepts the record")
 	}
 	for i := range stored {

@@ -18,8 +18,8 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/registry"
-	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/respapi"
 	"github.com/cocache/cocache/host/telemetry/tracing"
 	"github.com/cocache/cocache/host/tenant"
@@ -37,7 +37,7 @@ type Handlers struct {
 	Version     string
 	Registry    *registry.Registry
 	Operator    Operator
-	Tenants     access.Tenants // may be nil
+	Tenants     *tenants.Manager
 	Deployments *deploy.Manager
 	Logs        *tenantlog.Store
 	Lifecycle   *lifecycle.Lifecycle
@@ -45,8 +45,6 @@ type Handlers struct {
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger
 	LogLevel    admin.Level // may be nil
-	// TenantRoutes change without a new view. It may be nil.
-	TenantRoutes routes.Source
 
 	building sync.Mutex
 	built    atomic.Pointer[protocols] // written under building
@@ -108,7 +106,7 @@ func (h *Handlers) build(view *registry.View) *protocols {
 		MaxBatchKeys: cfg.Limits.MaxBatchKeys, MaxBatchBytes: cfg.Limits.MaxBatchBytes, MaxInflightBytes: cfg.Limits.MaxInflightBytes}
 	adminOptions := admin.Options{
 		Service: h.Operator.Service(view), Access: p.tokens, Loopback: isLoopback(cfg.Listen.Admin), Hosts: cfg.Listen.Admin.Hosts,
-		Page: web.Handler(), Logs: h.Logs, Deployments: h.Deployments.Status, Metrics: h.Metrics, Logger: h.Log, Level: h.LogLevel,
+		Page: web.Handler(), Tenants: h.Tenants, Logs: h.Logs, Deployments: h.Deployments.Status, Metrics: h.Metrics, Logger: h.Log, Level: h.LogLevel,
 	}
 	p.admin = admin.New(adminOptions)
 	p.proxy = h.newGateway(view)

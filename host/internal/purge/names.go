@@ -24,6 +24,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -78,7 +79,7 @@ func (n *Names) Apply(ctx context.Context, cfg *config.Config, open func() error
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	previous := n.purger.configure(cfg)
-	if dir := deploy.Dir(n.purger.deploySettings()); n.active == nil || dir != n.marks.dir {
+	if dir := records.Dir(n.purger.deploySettings()); n.active == nil || dir != n.marks.dir {
 		n.marks = readMarks(dir)
 	}
 	before := nameSet(n.active)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -139,7 +140,7 @@ func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
 // compiled code on its disk, and their unwritten log entries. It returns the number of directories.
 func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
 	p.Logs.Discard(s.has)
-	dir := deploy.Dir(p.deploySettings())
+	dir := records.Dir(p.deploySettings())
 	for _, name := range deploy.Copies(dir) {
 		if s.has(name) {
 			if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {

@@ -24,6 +24,9 @@ func compare(active, next *config.Config) ([]string, error) {
 			needRestart = append(needRestart, c.Path)
 		}
 	}
+	if active.Tenants.Enabled() != next.Tenants.Enabled() {
+		needRestart = append(needRestart, "tenants")
+	}
 	if len(needRestart) > 0 {
 		return nil, &RestartError{needRestart}
 	}

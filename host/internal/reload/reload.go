@@ -30,6 +30,7 @@ import (
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/internal/memshare"
@@ -50,6 +51,7 @@ type Options struct {
 	Loaders     *loading.Opener
 	LocalBudget *memshare.Budget
 	Deployments *deploy.Manager
+	Tenants     *tenants.Manager
 	Replication *replication.Consumers
 	Metrics     *metrics.Metrics
 	Lifecycle   *lifecycle.Lifecycle
@@ -80,7 +82,8 @@ func New(o Options) *Reloader { return &Reloader{opts: o} }
 
 // Start applies the first configuration.
 func (r *Reloader) Start(cfg *config.Config) error {
-	r.files.Store(new(statFiles(cfg.Files))) // before loaders are compiled, which can take long
+	r.files.Store(new(statFiles(cfg.Files)))              // before loaders are compiled, which can take long
+	r.opts.Tenants.Load(r.opts.Lifecycle.Stopping(), cfg) // the registry reads the tenants
 	return r.apply(r.opts.Lifecycle.Stopping(), cfg)
 }
 
@@ -197,6 +200,9 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) ([]string, error) {
 		}
 		return nil, nil
 	}
+	if err := r.opts.Tenants.Check(ctx, cfg); err != nil {
+		return nil, err
+	}
 	if err := r.opts.Backend.CheckEviction(ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -228,6 +234,7 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	for _, w := range cfg.Warnings {
 		r.opts.Log.Warn("configuration warning", logAttrs(w)...)
 	}
+	r.opts.Tenants.Apply(ctx, cfg)
 	r.opts.Replication.Apply(cfg)
 	r.setDigest(cfg)
 	return nil

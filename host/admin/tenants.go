@@ -1,0 +1,199 @@
+package admin
+
+import (
+	"cmp"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/cocache/cocache/host/httpapi/body"
+	"github.com/cocache/cocache/host/internal/tenants"
+	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+)
+
+const (
+	allTenants = root + "tenants"
+	aTenant    = allTenants + "/{tenant}"
+
+	defaultTenantPage = 100
+	maxTenantPage     = 1000
+)
+
+// tenantRoutes need the manage scope. A path with {tenant} is open to that tenant and to the
+// operator, and the others only to the operator.
+func tenantRoutes() map[place]methods {
+	all := map[place]methods{}
+	add := func(at place, method string, status int, o operation) {
+		o.scope, o.status, o.whole = tenant.Manage, status, !strings.HasPrefix(string(at), string(aTenant))
+		if all[at] == nil {
+			all[at] = methods{}
+		}
+		if all[at][method] = o; method == http.MethodGet {
+			all[at][http.MethodHead] = o
+		}
+	}
+	add(allTenants, http.MethodGet, http.StatusOK, operation{name: "admin-tenants", params: []string{"after", "limit"}, run: (*call).listTenants, gives: tenants.Page{}, long: true,
+		does: "List the tenants in the order of their names, one page at a time."})
+	add(allTenants+":export", http.MethodGet, http.StatusOK, operation{name: "admin-export-tenants", run: (*call).exportTenants, gives: text(""),
+		does: "Back up all tenants. The records are signed, and their secrets encrypted, with deploy.key."})
+	add(allTenants+":import", http.MethodPost, http.StatusOK, operation{name: "admin-import-tenants", run: (*call).importTenants, takes: text(""), gives: tenants.Imported{},
+		does: "Create the tenants of a backup whose names are free."})
+	add(aTenant, http.MethodGet, http.StatusOK, operation{name: "admin-tenant", run: (*call).getTenant, gives: tenants.Tenant{},
+		does: "Get a tenant's definition, the names of its tokens and secrets, and its rollout."})
+	add(aTenant, http.MethodPut, http.StatusOK, operation{name: "admin-put-tenant", params: []string{"dry-run", "drop-stores"}, run: (*call).putTenant,
+		takes: tenants.Definition{}, yaml: true, headers: []string{"If-Match", "If-None-Match"}, gives: tenants.Applied{}, also: map[int]any{http.StatusCreated: tenants.Applied{}},
+		does: "Create or replace a tenant. Removing a store requires its name in drop-stores."})
+	add(aTenant, http.MethodDelete, http.StatusNoContent, operation{name: "admin-delete-tenant", run: (*call).deleteTenant,
+		headers: []string{"If-Match"}, also: map[int]any{http.StatusAccepted: tenants.Deletion{}},
+		does: "Delete a tenant with all its data. After 202, the removal of the data continues."})
+	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", run: (*call).tenantUsage, gives: usage.Report{},
+		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances."})
+	add(aTenant+"/tokens", http.MethodPost, http.StatusCreated, operation{name: "admin-issue-token", run: (*call).issueToken, takes: tenants.TokenRequest{}, yaml: true, gives: tenants.IssuedToken{},
+		does: "Issue a token of the tenant. It is returned only once."})
+	add(aTenant+"/tokens/{name}", http.MethodDelete, http.StatusNoContent, operation{name: "admin-revoke-token", run: (*call).revokeToken,
+		does: "Revoke a token on all instances."})
+	add(aTenant+"/secrets/{name}", http.MethodPut, http.StatusNoContent, operation{name: "admin-put-secret", run: (*call).putSecret, takes: tenants.SecretRequest{}, yaml: true,
+		does: "Store a secret for the tenant's loaders. With another content type, the body itself is the value."})
+	add(aTenant+"/secrets/{name}", http.MethodDelete, http.StatusNoContent, operation{name: "admin-delete-secret", run: (*call).deleteSecret,
+		does: "Delete a secret."})
+	return all
+}
+
+// tenantPath is what a path below a tenant names. Valid names need no escaping, so none is undone.
+type tenantPath struct{ tenant, name string }
+
+// locateTenant returns false for a path that does not name a tenant.
+func locateTenant(path string) (place, tenantPath, bool) {
+	rest, below := strings.CutPrefix(path, string(allTenants)+"/")
+	parts := strings.Split(rest, "/")
+	if !below || parts[0] == "" {
+		return "", tenantPath{}, false
+	}
+	named := tenantPath{tenant: parts[0]}
+	if len(parts) > 2 && parts[2] != "" {
+		named.name, parts[2] = parts[2], "{name}"
+	}
+	parts[0] = string(aTenant)
+	return place(strings.Join(parts, "/")), named, true
+}
+
+func (c *call) caller() tenants.Caller {
+	return tenants.Caller{Name: c.client.Token().Principal(), Address: c.r.RemoteAddr, Operator: c.client.SeesAll(),
+		Reauthorize: func() *problem.Problem { return c.authorize(c.op.scope, c.op.whole) }}
+}
+
+func (c *call) conditions() tenants.Conditions {
+	return tenants.Conditions{IfMatch: strings.Join(c.r.Header["If-Match"], ","), IfNoneMatch: strings.Join(c.r.Header["If-None-Match"], ",")}
+}
+
+// tenantBody returns the request's body and media type.
+func (c *call) tenantBody() (content []byte, mediaType string, refused *problem.Problem) {
+	contentType, refused := body.Type(c.r)
+	if refused != nil {
+		return nil, "", refused
+	}
+	mediaType, _, _ = mime.ParseMediaType(contentType) // empty if there is none
+	content, refused = body.Read(c.w, c.r, tenants.MaxBodyBytes, problem.TooLarge("request-too-large", "the size of a body", tenants.MaxBodyBytes),
+		func(int64) *problem.Problem { return nil })
+	return content, mediaType, refused
+}
+
+// answerUnless sends a result, unless the operation was refused.
+func (c *call) answerUnless(result any, refused *problem.Problem) *problem.Problem {
+	if refused != nil {
+		return refused
+	}
+	return c.answer(result)
+}
+
+func (c *call) listTenants() *problem.Problem {
+	limit, err := strconv.Atoi(cmp.Or(c.query.Get("limit"), strconv.Itoa(defaultTenantPage)))
+	if err != nil || limit < 1 || limit > maxTenantPage {
+		return problem.InvalidRequest("limit must be a number from 1 to " + strconv.Itoa(maxTenantPage))
+	}
+	return c.answerUnless(c.tenants.List(c.r.Context(), c.caller(), c.query.Get("after"), limit))
+}
+
+func (c *call) getTenant() *problem.Problem {
+	t, refused := c.tenants.Get(c.r.Context(), c.caller(), c.path.tenant)
+	if t.ETag != "" {
+		c.w.Header().Set("ETag", t.ETag)
+	}
+	return c.answerUnless(t, refused)
+}
+
+func (c *call) tenantUsage() *problem.Problem {
+	return c.answerUnless(c.tenants.Usage(c.r.Context(), c.caller(), c.path.tenant))
+}
+
+func (c *call) putTenant() *problem.Problem {
+	content, _, refused := c.tenantBody()
+	if refused != nil {
+		return refused
+	}
+	applied, refused := c.tenants.Put(c.r.Context(), c.caller(), tenants.PutRequest{Name: c.path.tenant, Body: content,
+		Conditions: c.conditions(), DryRun: c.flag("dry-run"), DropStores: strings.Split(c.query.Get("drop-stores"), ",")})
+	if applied.ETag != "" {
+		c.w.Header().Set("ETag", applied.ETag)
+	}
+	if applied.IsNew && !applied.DryRun {
+		return c.answerWith(http.StatusCreated, applied)
+	}
+	return c.answerUnless(applied, refused)
+}
+
+func (c *call) deleteTenant() *problem.Problem {
+	complete, refused := c.tenants.Delete(c.r.Context(), c.caller(), c.path.tenant, c.conditions())
+	if refused == nil && !complete {
+		return c.answerWith(http.StatusAccepted, tenants.Deletion{Deleting: true})
+	}
+	return c.answerUnless(nil, refused)
+}
+
+func (c *call) issueToken() *problem.Problem {
+	content, _, refused := c.tenantBody()
+	if refused != nil {
+		return refused
+	}
+	return c.answerUnless(c.tenants.IssueToken(c.r.Context(), c.caller(), c.path.tenant, content))
+}
+
+func (c *call) revokeToken() *problem.Problem {
+	return c.answerUnless(nil, c.tenants.RevokeToken(c.r.Context(), c.caller(), c.path.tenant, c.path.name))
+}
+
+func (c *call) putSecret() *problem.Problem {
+	content, mediaType, refused := c.tenantBody()
+	if refused != nil {
+		return refused
+	}
+	// curl sends the form type by default. Storing its JSON body as the value would go unnoticed.
+	untyped := mediaType == "" || mediaType == "application/x-www-form-urlencoded"
+	structured := strings.HasSuffix(mediaType, "json") || strings.HasSuffix(mediaType, "yaml") || untyped && strings.HasPrefix(string(content), "{")
+	return c.answerUnless(nil, c.tenants.PutSecret(c.r.Context(), c.caller(), c.path.tenant, c.path.name, content, structured))
+}
+
+func (c *call) deleteSecret() *problem.Problem {
+	return c.answerUnless(nil, c.tenants.DeleteSecret(c.r.Context(), c.caller(), c.path.tenant, c.path.name))
+}
+
+func (c *call) exportTenants() *problem.Problem {
+	write, refused := c.tenants.Export(c.r.Context(), c.caller())
+	if refused != nil {
+		return refused
+	}
+	c.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	c.answer(nil)
+	_ = write(c.w) // only the client's connection can fail, and an import notices the missing end
+	return nil
+}
+
+func (c *call) importTenants() *problem.Problem {
+	if _, refused := body.Type(c.r); refused != nil {
+		return refused
+	}
+	return c.answerUnless(c.tenants.Import(c.r.Context(), c.caller(), http.MaxBytesReader(c.w, c.r.Body, tenants.MaxImportBytes)))
+}

@@ -1,0 +1,183 @@
+package config
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/config/policies"
+	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+func (c *Config) tenantsValue() field.Value {
+	return c.Tenants.Value(func() field.Section {
+		return namespaceDefaults(nil, newNamespace("", policies.Cache, policy.Default()))
+	})
+}
+
+// checkTenants compares the tenants section with the rest of the configuration.
+func (r *reader) checkTenants(root *document.Node, c *Config) {
+	n := root.Get("tenants")
+	if n == nil {
+		return
+	}
+	if root.Get("deploy") == nil {
+		r.FailKey(n, "requires deploy.key, a secret that all instances share; generate one with: openssl rand -hex 32")
+	}
+	if c.Listen.Admin.Address == "" {
+		r.Warn(n, "this instance serves tenants but cannot manage them, because it has no listen.admin")
+	}
+	for _, name := range c.Tenants.Names() {
+		at := n.Get("plans", name)
+		for _, database := range c.Tenants.Plans[name].Databases() {
+			r.database(at.Get("allow", "databases"), database)
+		}
+		if r.Err() == nil {
+			r.tryPlan(at, c, c.Tenants.Plans[name])
+		}
+	}
+}
+
+// tryPlan reports defaults and maximums that contradict each other, which would refuse every tenant.
+func (r *reader) tryPlan(at *document.Node, c *Config, p *plan.Plan) {
+	trial := field.NewReader(nil)
+	root := plan.Parse([]byte(`{"namespaces": {"example": {"loader": {"deployable": true}}}}`), trial.Faults)
+	c.ReadTenant(plan.Screen{Plan: p, Reader: trial, Tenant: "example"}, root, nil)
+	for _, f := range trial.List() {
+		path := strings.TrimPrefix(strings.TrimPrefix(f.Path, "defaults."), "namespaces.example.")
+		r.FailKey(at, "the plan's defaults and maximums give an invalid namespace: %s: %s", path, strings.ReplaceAll(f.Message, plan.Place, "the plan"))
+	}
+}
+
+// ReadTenant reads the namespaces and routes of a tenant's definition, which plan.Parse has parsed,
+// and returns them as a configuration of their own. secrets are the tenant's stored secrets. The
+// result must not be used if the screen's reader has errors.
+func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[string]string) *Config {
+	own := &Config{Limits: c.Limits, Databases: c.Databases}
+	r := c.tenantReader(s.Reader, nothing(root, "namespaces"))
+	if n := root.Get("namespaces"); n != nil && r.IsMapping(n) {
+		if s.Strict && len(n.Entries) > s.Limits.Namespaces {
+			r.FailKey(n, "has %d namespaces, but plan %s allows %d", len(n.Entries), s.Name, s.Limits.Namespaces)
+			return own
+		}
+		r.namespaces = c.screenNamespaces(s, n, secrets)
+	}
+	r.defaults = s.Defaults()
+	r.readNamespaces(own)
+	for i := range own.Namespaces {
+		finishTenantNamespace(s, r.namespaces.Get(own.Namespaces[i].Name), &own.Namespaces[i])
+	}
+	if n := root.Get("routes"); n != nil {
+		routes := routesValue(&own.Routes)
+		n = s.Routes(n, routes.Fields)
+		routes.Read(r.Reader, n)
+		r.checkRouteTargets(n, own)
+		if len(own.Routes) > 0 && c.Listen.Proxy.Address == "" {
+			r.Warn(n, "this instance serves no routes, because it has no listen.proxy")
+		}
+	}
+	return own
+}
+
+func (c *Config) tenantReader(errors *field.Reader, namespaces *document.Node) *reader {
+	return &reader{Reader: errors, namespaces: namespaces, code: files.Library{}, databases: c.Databases}
+}
+
+// screenNamespaces returns the namespaces as the reader may see them.
+func (c *Config) screenNamespaces(s plan.Screen, all *document.Node, secrets map[string]string) *document.Node {
+	known, limits := namespaceFields(nil, newNamespace("", policies.Cache, policy.Default())), s.AllMaximums()
+	screened := all.Only()
+	for _, e := range all.Entries {
+		n := s.Namespace(e.Value, known)
+		n = withSecrets(s.Reader, s.Limit(n, applicable(limits, n)), secrets)
+		screened.Entries = append(screened.Entries, document.Entry{Name: e.Name, Value: n})
+	}
+	if maximums := s.Maximums(); maximums != nil {
+		// Many defaults depend on other fields, so only a trial shows which of them are too large.
+		trial, effective := c.tenantReader(s.Reader.Fresh(), screened), &Config{Limits: c.Limits}
+		trial.defaults = s.Defaults()
+		trial.readNamespaces(effective)
+		for i, e := range screened.Entries {
+			if ns := named(effective.Namespaces, e.Name); ns != nil {
+				screened.Entries[i].Value = e.Value.Merge(plan.Exceeded(ns.Value().Fields, applicable(maximums, e.Value)))
+			}
+		}
+	}
+	return screened
+}
+
+// applicable returns the maximums for a namespace. They apply to the same types as defaults do.
+func applicable(maximums, ns *document.Node) *document.Node {
+	kind, skeleton := policies.Cache, ns.Only()
+	if n := ns.Get("type"); n != nil {
+		kind = n.Text
+	}
+	if loader := ns.Get("loader"); loader != nil {
+		skeleton = skeleton.With("loader", loader.Only())
+	}
+	return inherit(skeleton, maximums, kind)
+}
+
+// withSecrets gives a namespace's loader the tenant's secrets, with the options that it has written.
+func withSecrets(r *field.Reader, ns *document.Node, secrets map[string]string) *document.Node {
+	loader := ns.Get("loader")
+	written := loader.Get("secrets")
+	if loader == nil || loader.Kind != document.Mapping || written != nil && written.Kind != document.Mapping {
+		return ns
+	}
+	// What the tenant has not written counts as a default, which a loader may leave unused.
+	const implicit = "defaults.loader.secrets"
+	all := cmp.Or(written, nothing(loader, implicit)).Only()
+	for _, name := range slices.Sorted(maps.Keys(secrets)) {
+		options := written.Get(name)
+		if options == nil {
+			options = nothing(loader, document.Join(implicit, name))
+		}
+		if expose := options.Get("expose"); strings.ContainsAny(secrets[name], "\r\n") && (expose == nil || !strings.EqualFold(expose.Text, "true")) {
+			continue // it cannot be sent in a header, and storing it must not break the namespace
+		}
+		value := &document.Node{Kind: document.Scalar, Path: document.Join(options.Path, "value"), At: options.At, Key: options.Key, Text: secrets[name], Literal: true}
+		all.Entries = append(all.Entries, document.Entry{Name: name, Value: options.With("value", value)})
+	}
+	if written != nil {
+		for _, e := range written.Entries {
+			if secretNames.Check(r, e); all.Get(e.Name) == nil {
+				fields := new(Secret).fields() // its options must be valid when the value arrives
+				fields.Find("value").Required = false
+				r.Section(e.Value, fields)
+			}
+		}
+	}
+	if len(all.Entries) == 0 {
+		return ns.With("loader", loader.Without("secrets"))
+	}
+	return ns.With("loader", loader.With("secrets", all))
+}
+
+// finishTenantNamespace sets what only the plan decides.
+func finishTenantNamespace(s plan.Screen, n *document.Node, ns *Namespace) {
+	ns.Tenant = s.Tenant
+	code := ns.Code()
+	if code == nil {
+		return
+	}
+	if code.source.JS.Isolation = s.Isolation; code.Engine == JS {
+		code.Isolation = s.Isolation
+	}
+	if code.HTTP != nil {
+		code.OriginGranted = s.NamesOrigin(code.HTTP.Origin)
+	}
+	if len(code.AllowHTTP) > 0 || code.HTTP != nil {
+		code.AllowNetworks = append(code.AllowNetworks, s.Networks...)
+	}
+	// Scripts share a worker only if their limits are equal, so arbitrary ones would multiply the workers.
+	limit, memory := n.Get("loader", "limits", "max-memory"), code.Limits.MaxMemory
+	if s.Strict && s.Isolation == "shared" && limit != nil && !inherited(limit) && memory&(memory-1) != 0 {
+		s.Reader.Fail(limit, "must be a power of two, such as 32MiB, because plan %s shares workers", s.Name)
+	}
+}

@@ -1,0 +1,138 @@
+package plan
+
+import (
+	"strings"
+
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+)
+
+// namespaceFields are the fields that tenants may set in a namespace. A * is a name of their choice.
+var namespaceFields = allow(`
+	type codec ttl max-ttl absent-ttl ttl-jitter tombstone-ttl max-set-members tags cache-control redis-compat
+	refresh-window stale-ttl stale-while-revalidate stale-if-error unknown-read read-failure invalidate-failure
+	lease-ttl lease-wait compress.kind compress.min-bytes storage.max-bytes rate-limit.per-second rate-limit.burst
+	local.enabled local.max-age local.degraded-max-age local.max-entries local.max-bytes
+	loads.timeout loads.max-concurrent loads.max-queued loads.queue-wait loads.batch-window loads.batch-keys
+	loads.soft-timeout loads.max-backoff loads.circuit-breaker.failures loads.circuit-breaker.cooldown
+	left right on.pointer on.js.inline
+	loader.deployable loader.settings.* loader.allow.namespaces
+	loader.js.inline loader.js.state loader.js.isolation
+	loader.wasm.abi loader.wasm.entry loader.wasm.isolation loader.wasm.max-fuel
+	loader.secrets.*.expose loader.secrets.*.origins loader.secrets.*.params
+	loader.limits.timeout loader.limits.max-memory loader.limits.max-instances loader.limits.max-output-bytes
+	loader.limits.max-http-requests loader.limits.max-http-bytes
+	loader.sql.query loader.sql.result loader.sql.key loader.sql.tags loader.sql.batch-query
+	loader.http.default-ttl loader.http.pass-ttl loader.http.keep
+	invalidate-on.table invalidate-on.key invalidate-on.tag`,
+	map[string]*grant{"loader.allow.http": origins, "loader.http.origin": origins,
+		"loader.allow.databases": databases, "loader.sql.database": databases, "invalidate-on.database": databases})
+
+// routeFields are the fields that tenants may set in a route.
+var routeFields = allow(`path namespace key cors.origins cors.credentials credentials credential-headers pass-host client-reload`, map[string]*grant{"host": hosts})
+
+// alternatives tell a tenant what to use in place of a forbidden field, by the field's name.
+var alternatives = map[string]string{
+	"file":  "use inline, or set deployable: true and deploy the code",
+	"value": "store the value with cocache-run secret put, or PUT …/secrets/NAME",
+}
+
+// allowed is a tree of field names.
+type allowed struct {
+	fields map[string]*allowed // empty in a leaf
+	grant  *grant              // nil unless the plan must grant the value
+}
+
+func allow(paths string, granted map[string]*grant) *allowed {
+	root := new(allowed)
+	for path := range strings.FieldsSeq(paths) {
+		root.add(path)
+	}
+	for path, g := range granted {
+		root.add(path).grant = g
+	}
+	return root
+}
+
+func (a *allowed) add(path string) *allowed {
+	for name := range strings.SplitSeq(path, ".") {
+		if a.fields == nil {
+			a.fields = map[string]*allowed{}
+		}
+		if a.fields[name] == nil {
+			a.fields[name] = new(allowed)
+		}
+		a = a.fields[name]
+	}
+	return a
+}
+
+// Screen checks one tenant's definition against a plan.
+type Screen struct {
+	*Plan
+	Reader *field.Reader // receives the errors
+	Tenant string
+	// Strict is set for a new definition. A stored one keeps working when its plan is lowered: its
+	// numbers are reduced to the maximums, and only a withdrawn grant is an error.
+	Strict bool
+}
+
+// Namespace returns n without the fields that tenants may not set, and reports those. known are
+// all fields of the configuration; a name that is not among them is left for the reader to report.
+func (s Screen) Namespace(n *document.Node, known field.Section) *document.Node {
+	if at := n.Get("loader", "js", "isolation"); s.Strict && at != nil && at.Text != s.Isolation {
+		s.Reader.Fail(at, "must be %s under plan %s", s.Isolation, s.Name)
+	}
+	return s.filter(n, namespaceFields, field.Nested(known))
+}
+
+// Routes is like Namespace, for a list of routes or a single one.
+func (s Screen) Routes(n *document.Node, known field.Section) *document.Node {
+	items := n.Items
+	if n.Kind == document.Mapping {
+		items = []*document.Node{n}
+	}
+	if s.Strict && len(items) > s.Limits.Routes {
+		s.Reader.FailKey(n, "has %d routes, but plan %s allows %d", len(items), s.Name, s.Limits.Routes)
+		return &document.Node{Kind: document.Broken}
+	}
+	for _, item := range items {
+		if item.Kind == document.Mapping && item.Get("host") == nil {
+			s.Reader.Add(item.Key, document.Join(item.Path, "host"), "is required in a tenant's route")
+		}
+	}
+	return s.filter(n, routeFields, field.Nested(known))
+}
+
+func (s Screen) filter(n *document.Node, rule *allowed, known field.Value) *document.Node {
+	if rule.grant != nil {
+		rule.grant.check(s.Reader, s.Plan, s.Tenant, n)
+	}
+	if len(rule.fields) == 0 && known.Fields == nil { // the reader accepts only scalars here
+		return n
+	}
+	out := n.Only()
+	out.Items = nil
+	for _, item := range n.Items {
+		out.Items = append(out.Items, s.filter(item, rule, known))
+	}
+	for _, e := range n.Entries {
+		f := known.Fields.Find(e.Name)
+		switch below := rule.fields[e.Name]; {
+		case rule.fields["*"] != nil:
+			e.Value = s.filter(e.Value, rule.fields["*"], known)
+		case f == nil: // the reader reports it and suggests a spelling
+		case below != nil:
+			e.Value = s.filter(e.Value, below, f.Value)
+		default:
+			message := "tenants cannot set this field"
+			if alternative := alternatives[e.Name]; alternative != "" {
+				message += "; " + alternative
+			}
+			s.Reader.FailKey(e.Value, "%s", message)
+			continue
+		}
+		out.Entries = append(out.Entries, e)
+	}
+	return out
+}

@@ -1,0 +1,192 @@
+// Package plan restricts what tenants may write in their definitions.
+//
+// A definition uses the fields of the operator's configuration, but is not trusted. It is screened
+// as a document, before package config reads it:
+//
+//  1. Only the fields of an allow list may appear, so a new field is forbidden until it is listed.
+//  2. Nothing is substituted, and no field names a file.
+//  3. Origins, databases and route hosts must be granted by the plan.
+//  4. Numbers must not exceed the plan's maximums.
+package plan
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/config/access"
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/endpoint"
+	"github.com/cocache/cocache/host/config/field"
+)
+
+// Settings are the tenants section of the configuration. They are zero if there is none.
+type Settings struct {
+	IdleTimeout time.Duration
+	Plans       map[string]*Plan
+}
+
+// Plan is what the operator offers to a group of tenants. It is immutable once it has been read.
+type Plan struct {
+	Name      string
+	Isolation string // of scripts: shared or process
+	Limits    Limits
+	Networks  []netip.Prefix
+
+	origins, databases, hosts []string       // may contain placeholder
+	defaults, maximums        *document.Node // as the operator wrote them, after substitution; may be nil
+}
+
+// Limits bound one tenant as a whole.
+type Limits struct {
+	Namespaces, Routes, Tokens, Secrets int
+	ChangesPerMinute                    int
+}
+
+const defaultIdleTimeout = 10 * time.Minute
+
+func newPlan(name string) *Plan {
+	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Tokens: 32, Secrets: 32, ChangesPerMinute: 120}}
+}
+
+// Enabled reports whether the configuration has a tenants section.
+func (s Settings) Enabled() bool { return s.Plans != nil }
+
+// Names returns the names of the plans in order.
+func (s Settings) Names() []string { return slices.Sorted(maps.Keys(s.Plans)) }
+
+// Value describes the tenants section. namespaceFields returns fresh fields of namespace defaults.
+func (s *Settings) Value(namespaceFields func() field.Section) field.Value {
+	shown := s
+	if !s.Enabled() {
+		shown = &Settings{IdleTimeout: defaultIdleTimeout}
+	}
+	v := field.Nested(shown.fields(namespaceFields)).When(s.Enabled())
+	v.Read = func(r *field.Reader, n *document.Node) {
+		*s = Settings{IdleTimeout: defaultIdleTimeout, Plans: map[string]*Plan{}}
+		r.Section(n, s.fields(namespaceFields))
+	}
+	return v
+}
+
+func (s *Settings) fields(namespaceFields func() field.Section) field.Section {
+	plans := field.Value{Shape: field.Named, Names: access.Names, Fields: newPlan("").fields(namespaceFields),
+		Read: func(r *field.Reader, n *document.Node) {
+			if r.IsMapping(n) && len(n.Entries) == 0 {
+				r.FailKey(n, "is empty; define at least one plan, such as basic: {}")
+			}
+			for _, e := range n.Entries {
+				access.Names.Check(r, e)
+				s.Plans[e.Name] = newPlan(e.Name)
+				r.Section(e.Value, s.Plans[e.Name].fields(namespaceFields))
+			}
+		},
+		Entries: func() (all field.Section) {
+			for _, name := range s.Names() {
+				all = append(all, field.Field{Name: name, Value: field.Nested(s.Plans[name].fields(namespaceFields))})
+			}
+			return all
+		}}
+	return field.Section{
+		{Name: "idle-timeout", Doc: "how long a tenant's namespace stays open without requests", Value: field.Time(&s.IdleTimeout)},
+		{Name: "plans", Required: true, Doc: "plans by name; {} is a plan with safe defaults", Value: plans},
+	}
+}
+
+func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
+	limits := &p.Limits
+	return field.Section{
+		{Name: "isolation", Doc: "whether scripts share sandboxed workers with other tenants", Value: field.OneOf(&p.Isolation, "shared", "process")},
+		{Name: "defaults", Doc: "defaults for the tenants' namespaces; the top-level defaults do not apply to them",
+			Value: subtree(&p.defaults, namespaceFields, checkDefaults)},
+		{Name: "max", Doc: "maximums of the numbers, sizes and durations in the tenants' namespaces",
+			Value: subtree(&p.maximums, namespaceFields, checkMaximums)},
+		{Name: "limits", Doc: "limits of each tenant", Value: field.Nested(field.Section{
+			{Name: "namespaces", Doc: "maximum number of namespaces", Value: field.Count(&limits.Namespaces, 1)},
+			{Name: "routes", Doc: "maximum number of routes", Value: field.Count(&limits.Routes, 0)},
+			{Name: "tokens", Doc: "maximum number of unexpired tokens", Value: field.Count(&limits.Tokens, 0)},
+			{Name: "secrets", Doc: "maximum number of secrets", Value: field.Count(&limits.Secrets, 0)},
+			{Name: "changes-per-minute", Doc: "maximum changes by the tenant itself, except revocations and deletions", Value: field.Count(&limits.ChangesPerMinute, 1)},
+		})},
+		{Name: "allow", Doc: "what tenants may use; {tenant} stands for the tenant's name", Value: field.Nested(field.Section{
+			{Name: "http", Doc: "origins as scheme://host[:port]; the first label of the host may be *", Example: "https://*.example.com",
+				Value: field.Texts(&p.origins, field.AnyText, originPattern)},
+			{Name: "networks", Doc: "private networks (CIDR) that those origins may resolve to", Example: "10.0.0.0/8", Value: endpoint.Networks(&p.Networks)},
+			{Name: "databases", Doc: "names of databases", Example: "main", Value: field.Texts(&p.databases, field.AnyText, nil)},
+			{Name: "hosts", Doc: "host names of routes; the first label may be *", Example: "{tenant}.example.com", Value: field.Texts(&p.hosts, field.AnyText, hostPattern)},
+		})},
+	}
+}
+
+// subtree describes a mapping of namespace fields that is kept as a document, because it is merged
+// into tenants' documents later.
+func subtree(dst **document.Node, namespaceFields func() field.Section, check func(*field.Reader, *document.Node)) field.Value {
+	if *dst != nil {
+		return asWritten(*dst)
+	}
+	v := field.Nested(namespaceFields()).When(false)
+	v.Read = func(r *field.Reader, n *document.Node) {
+		walk(n, func(n *document.Node) {
+			if n.Kind == document.Scalar { // once, so that opening a tenant reads no variable or file
+				var ok bool
+				if n.Text, ok = r.Scalar(n); !ok {
+					n.Kind = document.Broken
+				}
+				n.Literal = true
+			}
+		})
+		check(r, n)
+		r.Section(n, namespaceFields())
+		*dst = n
+	}
+	return v
+}
+
+// asWritten shows a document in the effective configuration, and lets a reload compare it.
+func asWritten(n *document.Node) field.Value {
+	switch n.Kind {
+	case document.Mapping:
+		return field.Value{Shape: field.Named, Entries: func() (all field.Section) {
+			for _, e := range n.Entries {
+				v := asWritten(e.Value)
+				v.Secret = document.Secretive(e.Name)
+				all = append(all, field.Field{Name: e.Name, Value: v})
+			}
+			return all
+		}}
+	case document.List:
+		var texts []string
+		for _, item := range n.Items {
+			texts = append(texts, item.Text)
+		}
+		return field.Texts(&texts, field.AnyText, nil)
+	}
+	return field.Text(&n.Text)
+}
+
+func checkDefaults(r *field.Reader, n *document.Node) {
+	if at := n.Get("loader", "secrets"); at != nil {
+		r.FailKey(at, "not allowed in a plan, because every tenant could read them; tenants store their own secrets")
+	}
+	if at := n.Get("loader", "allow", "namespaces"); at != nil {
+		r.FailKey(at, "not allowed in a plan, because a tenant's loaders read only the tenant's own namespaces")
+	}
+}
+
+// Databases returns the databases that the plan grants to every tenant.
+func (p *Plan) Databases() []string {
+	return slices.DeleteFunc(slices.Clone(p.databases), func(name string) bool { return strings.Contains(name, placeholder) })
+}
+
+// walk visits a node and then all nodes below it.
+func walk(n *document.Node, visit func(*document.Node)) {
+	visit(n)
+	for _, item := range n.Items {
+		walk(item, visit)
+	}
+	for _, e := range n.Entries {
+		walk(e.Value, visit)
+	}
+}

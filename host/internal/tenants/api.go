@@ -1,0 +1,127 @@
+package tenants
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+)
+
+// Definition is the body of a request that creates or replaces a tenant. Its namespaces and routes
+// have the fields of the configuration.
+type Definition struct {
+	Plan       string                     `json:"plan,omitempty"` // may be omitted for an existing tenant
+	Namespaces map[string]json.RawMessage `json:"namespaces,omitempty"`
+	Routes     json.RawMessage            `json:"routes,omitempty"`
+}
+
+// Tenant describes a tenant. It contains neither tokens nor the values of secrets.
+type Tenant struct {
+	Name string `json:"name"`
+	ID   string `json:"id,omitempty"`
+	Definition
+	Version   int       `json:"version,omitempty"` // of the definition
+	ETag      string    `json:"etag,omitempty"`
+	Created   time.Time `json:"created,omitzero"`
+	Updated   time.Time `json:"updated,omitzero"`
+	UpdatedBy string    `json:"updatedBy,omitempty"`
+	Tokens    []Token   `json:"tokens"`
+	Secrets   []Secret  `json:"secrets"`
+	// Deleting is set while the data of a deleted tenant is being removed.
+	Deleting bool `json:"deleting,omitempty"`
+	// Purging lists the removed namespaces whose data still exists.
+	Purging []string `json:"purging,omitempty"`
+	// Errors explain why the definition no longer fits its plan, on the instance that answers.
+	Errors  []problem.Fault `json:"errors,omitempty"`
+	Rollout Rollout         `json:"rollout,omitzero"`
+}
+
+// Rollout tells which instances have the latest change of a tenant.
+type Rollout struct {
+	Complete  bool       `json:"complete"`
+	Instances []Instance `json:"instances"`
+}
+
+// Instance is one instance in a Rollout.
+type Instance struct {
+	ID      string `json:"id"`
+	Host    string `json:"host"`
+	Current bool   `json:"current"`
+}
+
+// Applied is the result of creating or replacing a tenant.
+type Applied struct {
+	Tenant
+	IsNew    bool            `json:"-"`
+	Changed  bool            `json:"changed"`
+	DryRun   bool            `json:"dryRun,omitempty"`
+	Dropped  []string        `json:"dropped,omitempty"` // namespaces
+	Warnings []problem.Fault `json:"warnings,omitempty"`
+}
+
+// Deletion is the answer while a deleted tenant's data is still being removed.
+type Deletion struct {
+	Deleting bool `json:"deleting"`
+}
+
+// Page is a part of the list of tenants, in the order of their names.
+type Page struct {
+	Tenants []Summary `json:"tenants"`
+	Next    string    `json:"next,omitempty"` // the parameter after for the next page
+}
+
+// Summary is one tenant in a Page.
+type Summary struct {
+	Name       string    `json:"name"`
+	Plan       string    `json:"plan"`
+	Version    int       `json:"version"`
+	Namespaces []string  `json:"namespaces"`
+	Created    time.Time `json:"created,omitzero"`
+	Updated    time.Time `json:"updated,omitzero"`
+	Deleting   bool      `json:"deleting,omitempty"`
+}
+
+// TokenRequest is the body of a request that issues a token.
+type TokenRequest struct {
+	Name             string         `json:"name"`
+	Scopes           []tenant.Scope `json:"scopes"`
+	Namespaces       []string       `json:"namespaces,omitempty"` // empty: all, also future ones
+	DefaultNamespace string         `json:"default-namespace,omitempty"`
+	Expires          time.Time      `json:"expires,omitzero"`
+}
+
+// Token describes a token.
+type Token struct {
+	Name             string         `json:"name"`
+	Scopes           []tenant.Scope `json:"scopes"`
+	Namespaces       []string       `json:"namespaces,omitempty"`
+	DefaultNamespace string         `json:"defaultNamespace,omitempty"`
+	Expires          time.Time      `json:"expires,omitzero"`
+	Created          time.Time      `json:"created"`
+}
+
+// IssuedToken is a new token. It cannot be read again.
+type IssuedToken struct {
+	Value string `json:"token"`
+	Token
+}
+
+// Secret describes a secret.
+type Secret struct {
+	Name    string    `json:"name"`
+	Updated time.Time `json:"updated"`
+}
+
+// SecretRequest is the body of a request that stores a secret.
+type SecretRequest struct {
+	Value string `json:"value"`
+}
+
+// Imported is the result of an import.
+type Imported struct {
+	Imported int `json:"imported"`
+	Skipped  int `json:"skipped"` // tenants whose names exist
+	// Conflicts names the tenants that were not imported because another one has one of their hosts.
+	Conflicts []string `json:"conflicts,omitempty"`
+}

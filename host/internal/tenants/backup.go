@@ -1,0 +1,136 @@
+package tenants
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// An export has one stored record per line, and then the line "end COUNT".
+const exportEnd = "end "
+
+// MaxImportBytes limits the body of an import.
+const MaxImportBytes = maxStoredBytes + 1<<20
+
+// Export returns a function that writes the records of all tenants. They stay signed, and their
+// secrets encrypted.
+func (m *Manager) Export(ctx context.Context, c Caller) (write func(io.Writer) error, _ *problem.Problem) {
+	entries, refused := m.all(ctx, c, "")
+	if refused != nil {
+		return nil, refused
+	}
+	if n := m.store.unreadable.Load(); n > 0 {
+		return nil, refusal(http.StatusConflict, "conflict", "the export would lack %d records that this instance cannot read; check its deploy.key and release", n)
+	}
+	entries = slices.DeleteFunc(entries, func(e *entry) bool { return m.store.current(e) == nil })
+	m.opts.Log.Info("tenants exported", "by", c.Name, "from", c.Address, "tenants", len(entries))
+	return func(to io.Writer) error {
+		w := bufio.NewWriter(to) // which keeps the first error for Flush
+		for _, e := range entries {
+			_, _ = w.WriteString(e.stored)
+			_ = w.WriteByte('\n')
+		}
+		_, _ = fmt.Fprintf(w, "%s%d\n", exportEnd, len(entries))
+		return w.Flush()
+	}, nil
+}
+
+// Import creates the tenants of an export whose names are free. An existing tenant is left as it
+// is, so no token that it has revoked returns. An invalid export changes nothing, and an import
+// that fails later can be repeated.
+func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader) (result Imported, _ *problem.Problem) {
+	if _, refused := m.config(); refused != nil {
+		return result, refused
+	}
+	lines, err := readExport(export, *m.store.keys.Load())
+	if err != nil {
+		return result, problem.InvalidRequest(err.Error())
+	}
+	for len(lines) > 0 {
+		n, size := 0, 0
+		for ; n < len(lines) && size < records.ChunkBytes; n++ {
+			size += len(lines[n])
+		}
+		if refused := m.importBatch(ctx, c, lines[:n], &result); refused != nil {
+			refused.Detail += fmt.Sprintf(" after %d imported tenants; repeat the import", result.Imported)
+			return result, refused
+		}
+		clear(lines[:n])
+		lines = lines[n:]
+	}
+	return result, m.finish(ctx)
+}
+
+// readExport returns the authentic records of a complete export.
+func readExport(export io.Reader, keys keyring) (lines []string, err error) {
+	scanner := bufio.NewScanner(export)
+	scanner.Buffer(nil, MaxImportBytes)
+	for scanner.Scan() {
+		line := scanner.Text()
+		if line == exportEnd+strconv.Itoa(len(lines)) {
+			if scanner.Scan() && scanner.Text() != "" {
+				return nil, fmt.Errorf("line %d follows the end of the export", len(lines)+2)
+			}
+			return lines, nil
+		}
+		if _, err := keys.decode(line); err != nil {
+			return nil, fmt.Errorf("line %d of the export is %w", len(lines)+1, err)
+		}
+		lines = append(lines, line)
+	}
+	return nil, fmt.Errorf("read the export: %w", cmp.Or(scanner.Err(), errors.New("its last line is missing, so it was cut off")))
+}
+
+func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, total *Imported) *problem.Problem {
+	var created []record
+	var result Imported
+	refused := explain(m.store.commit(ctx, func() (_ []record, err error) {
+		created, result = nil, Imported{}
+		for _, line := range lines {
+			switch r := parse(line); {
+			case r.Deleted || m.find(r.Name) != nil:
+				result.Skipped++
+			case slices.ContainsFunc(r.Hosts, func(host string) bool { return m.store.hosts.owner(host) != nil }):
+				result.Conflicts = append(result.Conflicts, r.Name)
+			default:
+				if r, err = m.revive(r); err != nil {
+					return nil, err
+				}
+				created = append(created, r)
+			}
+		}
+		return created, nil
+	}))
+	if refused == nil || refused.OutcomeUnknown != nil {
+		for _, r := range created {
+			m.audit(c, "import", refused == nil, "tenant", r.Name, "plan", r.Plan, "version", r.Version)
+		}
+	}
+	if refused == nil {
+		total.Imported, total.Skipped = total.Imported+len(created), total.Skipped+result.Skipped
+		total.Conflicts = append(total.Conflicts, result.Conflicts...)
+	}
+	return refused
+}
+
+// revive keeps the ID and revision of an imported record, so that the tenant finds its data and a
+// later copy still outranks it. A tenant that was deleted since the export gets a new ID.
+func (m *Manager) revive(r record) (record, error) {
+	if m.store.entries[r.ID] == nil {
+		return r, nil
+	}
+	keys := m.store.keys.Load()
+	values, err := keys.decryptAll(r)
+	r.ID, r.Purge = newID(), nil
+	r.Secrets = keys.encryptAll(r, values)
+	return r, err
+}

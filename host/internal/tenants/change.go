@@ -1,0 +1,259 @@
+package tenants
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// changeTimeout bounds how long a change competes with others for the log.
+const changeTimeout = 20 * time.Second
+
+// Caller is the authorized client of a request.
+type Caller struct {
+	Name     string // for the audit log
+	Address  string
+	Operator bool // it may create tenants and change their plans
+	// Reauthorize repeats the authorization, after the latest revocations have been read.
+	Reauthorize func() *problem.Problem
+}
+
+func refusal(status int, code, format string, args ...any) *problem.Problem {
+	return &problem.Problem{Status: status, Code: code, Detail: fmt.Sprintf(format, args...)}
+}
+
+func invalid(what string, faults []problem.Fault) *problem.Problem {
+	p := refusal(http.StatusUnprocessableEntity, "invalid-definition", "%s is invalid: %s", what, faults[0])
+	p.Errors = faults
+	return p
+}
+
+func limitExceeded(p *plan.Plan, what string, limit int) *problem.Problem {
+	return refusal(http.StatusConflict, "limit-exceeded", "plan %s allows %d %s", p.Name, limit, what)
+}
+
+// explain converts an error of the store.
+func explain(err error) *problem.Problem {
+	if err == nil {
+		return nil
+	}
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return p
+	}
+	if errors.Is(err, errStoreFull) {
+		return refusal(http.StatusConflict, "limit-exceeded", "%s", err)
+	}
+	p := unavailable(err)
+	if failed, ok := errors.AsType[*l1.Error](err); ok && failed.OutcomeUnknown {
+		p.Detail, p.OutcomeUnknown = "Redis did not confirm the change, which may or may not take effect", new(true)
+	}
+	return p
+}
+
+// unavailable is a failure of the service that has changed nothing. It returns nil for nil.
+func unavailable(err error) *problem.Problem {
+	if err == nil {
+		return nil
+	}
+	p := refusal(http.StatusServiceUnavailable, "tenants-unavailable", "the tenants' records are unavailable; nothing was changed")
+	p.RetryAfter, p.Cause, p.Level = time.Second, err, slog.LevelWarn
+	return p
+}
+
+// config returns the active configuration, or why tenants cannot be managed.
+func (m *Manager) config() (*config.Config, *problem.Problem) {
+	if m != nil {
+		if cfg := m.cfg.Load(); cfg != nil {
+			return cfg, nil
+		}
+		if m.opts.Configured {
+			return nil, problem.Starting()
+		}
+	}
+	return nil, refusal(http.StatusNotFound, "tenants-not-configured", "this instance's configuration has no tenants section")
+}
+
+// change is one request that modifies a tenant's record.
+type change struct {
+	action, tenant string
+	subject        string // the token or secret, if any
+	caller         Caller
+	// removal exempts it from the limit on changes, so that a leaked token can always be revoked.
+	removal bool
+	// edit modifies the next revision of the record, whose ID is empty if the tenant does not exist.
+	// It returns false if there is nothing to write. It may be called several times.
+	edit func(r *record) (write bool, _ *problem.Problem)
+}
+
+// editExisting is a change.edit for a tenant that must exist.
+func editExisting(edit func(r *record) *problem.Problem) func(*record) (bool, *problem.Problem) {
+	return func(r *record) (bool, *problem.Problem) {
+		if r.ID == "" {
+			return false, access.NoTenant()
+		}
+		return true, edit(r)
+	}
+}
+
+// apply commits a change, logs it, and returns the resulting record.
+func (m *Manager) apply(ctx context.Context, c change) (r record, _ *problem.Problem) {
+	cfg, refused := m.config()
+	if refused != nil {
+		return r, refused
+	}
+	// A client that disconnects must not leave the outcome of a write unknown.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTimeout)
+	defer cancel()
+	written := false
+	refused = explain(m.store.commit(ctx, func() ([]record, error) {
+		if refused := c.caller.Reauthorize(); refused != nil {
+			return nil, refused
+		}
+		var refused *problem.Problem
+		r = m.latest(c.tenant).next()
+		if written, refused = c.edit(&r); written && refused == nil && !c.removal && !c.caller.Operator {
+			refused = r.countChange(cfg.Tenants.Plans[r.Plan])
+		}
+		switch {
+		case refused != nil:
+			return nil, refused
+		case !written:
+			return nil, nil
+		}
+		return append(m.displaced(r), r), nil
+	}))
+	attrs := []any{"tenant", c.tenant, "plan", r.Plan, "version", r.Version}
+	if c.subject != "" {
+		attrs = []any{"tenant", c.tenant, "name", c.subject}
+	}
+	if written && (refused == nil || refused.OutcomeUnknown != nil) {
+		m.audit(c.caller, c.action, refused == nil, attrs...)
+		refused = cmp.Or(refused, m.finish(ctx))
+	}
+	return r, refused
+}
+
+// latest returns the zero record for a tenant that does not exist.
+func (m *Manager) latest(name string) record {
+	if e := m.find(name); e != nil {
+		return e.record()
+	}
+	return record{}
+}
+
+// displaced returns the deletions of other tenants with the name of a deleted one, which would take
+// its place. They exist only after Redis has lost data (see claims).
+func (m *Manager) displaced(r record) (deletions []record) {
+	for _, e := range m.store.names.all(r.Name) {
+		if r.Deleted && e.id != r.ID {
+			deletions = append(deletions, e.record().deletion())
+		}
+	}
+	return deletions
+}
+
+// finish makes a committed change durable on this instance.
+func (m *Manager) finish(ctx context.Context) *problem.Problem {
+	notify(m.reportDue)
+	// With the embedded store, an outdated disk copy would undo the change at the next start.
+	if err := m.save(ctx); err != nil && m.opts.Redis == nil {
+		p := refusal(http.StatusServiceUnavailable, "tenants-unavailable", "the change is in effect, but could not be saved to deploy.dir and may be lost at a restart")
+		p.OutcomeUnknown = new(true)
+		return p
+	}
+	return nil
+}
+
+func (m *Manager) audit(c Caller, action string, confirmed bool, attrs ...any) {
+	message := "tenant changed"
+	if confirmed {
+		m.changes.WithLabelValues(action).Inc()
+	} else {
+		message = "tenant may have changed"
+	}
+	m.opts.Log.Info(message, append([]any{"action", action, "by", c.Name, "from", c.Address}, attrs...)...)
+}
+
+// countChange applies the plan's limit on the tenant's own changes. Every instance reads each change,
+// so the count is in the record and holds for the whole fleet.
+func (r *record) countChange(p *plan.Plan) *problem.Problem {
+	elapsed := time.Since(timeOf(r.ChangesSince))
+	if elapsed >= time.Minute || elapsed < -time.Minute {
+		r.Changes, r.ChangesSince = 0, time.Now().UnixMicro()
+	}
+	if r.Changes++; p != nil && r.Changes > p.Limits.ChangesPerMinute {
+		refused := refusal(http.StatusTooManyRequests, "rate-limited", "plan %s allows %d changes per minute", p.Name, p.Limits.ChangesPerMinute)
+		refused.RetryAfter = time.Minute - elapsed
+		return refused
+	}
+	return nil
+}
+
+// planOf returns the plan of an existing tenant.
+func (m *Manager) planOf(r record) (*plan.Plan, *problem.Problem) {
+	if p := m.cfg.Load().Tenants.Plans[r.Plan]; p != nil {
+		return p, nil
+	}
+	return nil, refusal(http.StatusConflict, "plan-not-found", "the tenant's plan %s is not in this instance's configuration", r.Plan)
+}
+
+// Conditions are the If-Match and If-None-Match headers of a request.
+type Conditions struct{ IfMatch, IfNoneMatch string }
+
+func (c Conditions) check(r record) *problem.Problem {
+	matches := func(list string) bool {
+		for tag := range strings.SplitSeq(list, ",") {
+			if tag = strings.TrimSpace(tag); r.ID != "" && (tag == "*" || tag == r.etag()) {
+				return true
+			}
+		}
+		return false
+	}
+	if c.IfMatch != "" && !matches(c.IfMatch) || matches(c.IfNoneMatch) {
+		p := refusal(http.StatusPreconditionFailed, "precondition-failed", "the tenant's current definition does not meet the condition; read it again")
+		if r.ID != "" {
+			p.CurrentETag = r.etag()
+		}
+		return p
+	}
+	return nil
+}
+
+// Delete deletes a tenant, and reports whether its data is gone. If not, the removal continues.
+func (m *Manager) Delete(ctx context.Context, c Caller, name string, conditions Conditions) (complete bool, _ *problem.Problem) {
+	var id string
+	_, refused := m.apply(ctx, change{action: "delete", tenant: name, caller: c, removal: true, edit: func(r *record) (bool, *problem.Problem) {
+		if r.ID == "" {
+			if e := m.store.deleting(name); e != nil {
+				id = e.id
+				return false, nil
+			}
+			return false, access.NoTenant()
+		}
+		refused := conditions.check(*r)
+		id, *r = r.ID, r.deletion()
+		return true, refused
+	}})
+	return refused == nil && m.awaitPurge(ctx, id), refused
+}
+
+// deleting returns a deleted tenant of that name whose data still exists, or nil. It needs the turn.
+func (s *store) deleting(name string) *entry {
+	for _, e := range s.purges {
+		if e.name == name && s.current(e) == nil {
+			return e
+		}
+	}
+	return nil
+}

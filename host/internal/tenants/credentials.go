@@ -1,0 +1,156 @@
+package tenants
+
+import (
+	"context"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/cocache/cocache/host/config/access"
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+)
+
+const maxSecretBytes = 16 << 10
+
+var secretName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,64}$`)
+
+// IssueToken adds a token, which body describes as a TokenRequest in JSON or YAML.
+func (m *Manager) IssueToken(ctx context.Context, c Caller, name string, body []byte) (IssuedToken, *problem.Problem) {
+	if _, refused := m.config(); refused != nil {
+		return IssuedToken{}, refused
+	}
+	var t storedToken
+	if refused := m.parse(ctx, body, "the token", func(r *field.Reader, root *document.Node) *problem.Problem {
+		t = readToken(r, root)
+		return nil
+	}); refused != nil {
+		return IssuedToken{}, refused
+	}
+	value := tenant.NewToken()
+	digest := tenant.DigestOf(value)
+	t.SHA256 = digest[:]
+	_, refused := m.apply(ctx, change{action: "issue-token", tenant: name, subject: t.Name, caller: c, edit: editExisting(func(r *record) *problem.Problem {
+		for _, namespace := range append(slices.Clone(t.Namespaces), t.DefaultNamespace) {
+			if _, exists := r.Namespaces[namespace]; !exists && namespace != "" {
+				return invalid("the token", []problem.Fault{{Path: "namespaces", Message: "the tenant has no namespace " + namespace}})
+			}
+		}
+		r.Tokens = slices.DeleteFunc(r.Tokens, func(t storedToken) bool { return t.Expires != 0 && time.Now().After(timeOf(t.Expires)) })
+		if slices.ContainsFunc(r.Tokens, func(other storedToken) bool { return other.Name == t.Name }) {
+			return refusal(http.StatusConflict, "token-exists", "the tenant already has a token %s; revoke it, or use another name", t.Name)
+		}
+		p, refused := m.planOf(*r)
+		if refused == nil && len(r.Tokens) >= p.Limits.Tokens {
+			refused = limitExceeded(p, "tokens", p.Limits.Tokens)
+		}
+		t.Issued = r.Revision
+		r.Tokens = append(r.Tokens, t)
+		return refused
+	})})
+	if refused != nil {
+		return IssuedToken{}, refused
+	}
+	return IssuedToken{Value: value, Token: t.describe()}, nil
+}
+
+// readToken reads the fields that a token has in the configuration, with a name in place of the digest.
+func readToken(r *field.Reader, root *document.Node) storedToken {
+	tokens := make([]tenant.Token, 1)
+	t, fields := &tokens[0], access.Tokens(&tokens, nil).Entries()[0].Fields
+	*fields.Find("sha256") = field.Field{Name: "name", Required: true, Doc: access.Names.Rule, Value: field.Text(&t.Name)}
+	if r.Section(root, fields); r.Err() != nil {
+		return storedToken{}
+	}
+	access.Names.Check(r, document.Entry{Name: t.Name, Value: root.Get("name")})
+	if len(t.Scopes) == 0 {
+		r.Fail(root.Get("scopes"), "must not be empty")
+	}
+	switch list := root.Get("namespaces"); {
+	case slices.Contains(t.Namespaces, tenant.All):
+		t.Namespaces = nil
+	case list == nil:
+	case len(t.Namespaces) == 0 || slices.Contains(t.Namespaces, ""):
+		r.Fail(list, "must name namespaces; remove it for a token that reaches all of the tenant's")
+	case t.May(tenant.Manage):
+		r.Fail(list, "cannot limit a token with the manage or admin scope, which can issue other tokens")
+	case t.DefaultNamespace != "" && !t.Sees(t.DefaultNamespace):
+		r.Fail(root.Get("default-namespace"), "is not one of the token's namespaces; add it to that list")
+	}
+	slices.Sort(t.Scopes)
+	slices.Sort(t.Namespaces)
+	stored := storedToken{Name: t.Name, Scopes: slices.Compact(t.Scopes), Namespaces: slices.Compact(t.Namespaces), DefaultNamespace: t.DefaultNamespace}
+	if at := root.Get("expires"); at != nil {
+		if stored.Expires = t.Expires.UnixMicro(); t.Expires.Before(time.Now()) {
+			r.Fail(at, "is in the past")
+		}
+	}
+	return stored
+}
+
+// RevokeToken removes a token.
+func (m *Manager) RevokeToken(ctx context.Context, c Caller, name, token string) *problem.Problem {
+	_, refused := m.apply(ctx, change{action: "revoke-token", tenant: name, subject: token, caller: c, removal: true, edit: editExisting(func(r *record) *problem.Problem {
+		before := len(r.Tokens)
+		if r.Tokens = slices.DeleteFunc(r.Tokens, func(t storedToken) bool { return t.Name == token }); len(r.Tokens) == before {
+			return refusal(http.StatusNotFound, "token-not-found", "no such token")
+		}
+		return nil
+	})})
+	return refused
+}
+
+// PutSecret stores a secret. If structured is set, body is a SecretRequest as JSON or YAML.
+// Otherwise it is the value, of which one final line break is dropped.
+func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, body []byte, structured bool) *problem.Problem {
+	if _, refused := m.config(); refused != nil {
+		return refused
+	}
+	value := string(body)
+	if line, ok := strings.CutSuffix(value, "\n"); ok {
+		value = strings.TrimSuffix(line, "\r")
+	}
+	if structured && m.parse(ctx, body, "the secret", func(r *field.Reader, root *document.Node) *problem.Problem {
+		r.Section(root, field.Section{{Name: "value", Required: true, Value: field.Text(&value)}})
+		return nil
+	}) != nil { // its message could quote the secret
+		return problem.InvalidRequest(`the body must be {"value": "…"}; send the value itself with Content-Type: text/plain`)
+	}
+	switch {
+	case !secretName.MatchString(secret):
+		return problem.InvalidRequest("invalid secret name; use 1 to 64 letters, digits, underscores, dots or hyphens")
+	case len(value) > maxSecretBytes:
+		return problem.TooLarge("request-too-large", "the size of a secret", maxSecretBytes)
+	case value == "" || !utf8.ValidString(value) || strings.Contains(value, "\x00"):
+		return problem.InvalidRequest("a secret must be UTF-8 text that is not empty and has no NUL byte")
+	}
+	_, refused := m.apply(ctx, change{action: "put-secret", tenant: name, subject: secret, caller: c, edit: editExisting(func(r *record) *problem.Problem {
+		p, refused := m.planOf(*r)
+		if _, exists := r.Secrets[secret]; refused == nil && !exists && len(r.Secrets) >= p.Limits.Secrets {
+			refused = limitExceeded(p, "secrets", p.Limits.Secrets)
+		}
+		if r.Secrets == nil {
+			r.Secrets = map[string]storedSecret{}
+		}
+		r.Secrets[secret] = storedSecret{Updated: r.Revision, Sealed: m.store.keys.Load().encrypt(r.ID, secret, value)}
+		return refused
+	})})
+	return refused
+}
+
+// DeleteSecret removes a secret.
+func (m *Manager) DeleteSecret(ctx context.Context, c Caller, name, secret string) *problem.Problem {
+	_, refused := m.apply(ctx, change{action: "delete-secret", tenant: name, subject: secret, caller: c, removal: true, edit: editExisting(func(r *record) *problem.Problem {
+		if _, exists := r.Secrets[secret]; !exists {
+			return refusal(http.StatusNotFound, "secret-not-found", "no such secret")
+		}
+		delete(r.Secrets, secret)
+		return nil
+	})})
+	return refused
+}

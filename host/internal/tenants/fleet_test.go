@@ -1,0 +1,282 @@
+package tenants
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+const (
+	firstKey  = "key: the-first-key-of-the-fleet"
+	twoCaches = `{"plan": "basic", "namespaces": {"users": {"loader": {"deployable": true}}, "orders": {}}}`
+	oneCache  = `{"plan": "basic", "namespaces": {"users": {"loader": {"deployable": true}}}}`
+)
+
+var (
+	discard = slog.New(slog.DiscardHandler)
+
+	operator = Caller{Name: "operator", Operator: true, Reauthorize: func() *problem.Problem { return nil }}
+	self     = Caller{Name: "shop/ci", Reauthorize: operator.Reauthorize}
+
+	getKey = l1.NewRecordScript("get", `return {redis.call('GET', KEYS[1]) or ''}`)
+	setKey = l1.NewRecordScript("set", `if ARGV[1] == '' then redis.call('DEL', KEYS[1]) else redis.call('SET', KEYS[1], ARGV[1]) end return {}`)
+)
+
+// fleet is a set of managers on one Redis. Its clock advances only while the test waits.
+type fleet struct {
+	*testing.T
+	redis *l1.Client
+
+	mu     sync.Mutex
+	keys   map[string]bool   // that any instance has used
+	purged []purge.Selection // from Redis
+	count  int               // of instances
+}
+
+func inFleet(t *testing.T, test func(f *fleet)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := embedded.New()
+		t.Cleanup(server.Close)
+		redis := l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: server.Dial, Logger: discard})
+		t.Cleanup(redis.Close)
+		test(&fleet{T: t, redis: redis, keys: map[string]bool{}})
+	})
+}
+
+// settle waits for as long as a change may take to be in effect everywhere.
+func (f *fleet) settle() {
+	time.Sleep(2 * time.Second)
+	synctest.Wait()
+}
+
+func (f *fleet) eval(script *l1.RecordScript, key string, args ...string) []string {
+	f.Helper()
+	reply, err := f.redis.Eval(f.Context(), script, key, args...)
+	if err != nil {
+		f.Fatal(err)
+	}
+	return reply
+}
+
+func (f *fleet) usedKeys() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Collect(maps.Keys(f.keys))
+}
+
+func (f *fleet) snapshot() map[string]string {
+	values := map[string]string{}
+	for _, key := range f.usedKeys() {
+		values[key] = f.eval(getKey, key)[0]
+	}
+	return values
+}
+
+// restore puts Redis back to a snapshot. A nil snapshot flushes it.
+func (f *fleet) restore(snapshot map[string]string) {
+	synctest.Wait()
+	for _, key := range f.usedKeys() {
+		f.eval(setKey, key, snapshot[key])
+	}
+}
+
+func (f *fleet) content() string { return fmt.Sprint(f.snapshot()) }
+
+func (f *fleet) takePurged() (purged []purge.Selection) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	purged, f.purged = f.purged, nil
+	return purged
+}
+
+// instance is a manager with its own connection, registry and disk.
+type instance struct {
+	*Manager
+	f   *fleet
+	dir string
+
+	offline     atomic.Bool
+	purgeFails  atomic.Bool
+	commands    atomic.Int64
+	localPurges atomic.Int64
+	closing     atomic.Pointer[chan struct{}] // AwaitClosed waits for it
+	// beforeWrite runs once, before the next command that has more than the arguments of a read or a report.
+	beforeWrite atomic.Pointer[func()]
+}
+
+func (f *fleet) config(dir, keys, plan string) *config.Config {
+	f.Helper()
+	text := fmt.Sprintf("version: 1\nlisten: { http: { address: '127.0.0.1:0' } }\ndeploy: { %s, dir: %q }\ntenants: { plans: { basic: %s, large: {} } }\n", keys, dir, plan)
+	cfg, err := config.Load("config.yaml", strings.NewReader(text), nil)
+	if err != nil {
+		f.Fatal(err)
+	}
+	return cfg
+}
+
+const hostsPlan = `{ allow: { hosts: ["*.example.com"] } }`
+
+func (f *fleet) start() *instance { return f.startIn(f.TempDir(), firstKey, false) }
+
+func (f *fleet) startIn(dir, keys string, embedded bool) *instance {
+	f.count++
+	i := &instance{Manager: new(Manager), f: f, dir: dir}
+	i.Init(Options{Redis: i, Embedded: embedded, Host: "host", ID: fmt.Sprintf("i%03d", f.count), Registry: i, Purger: i, Usage: noUsage{},
+		RulesChanged: func() {}, Log: discard})
+	i.Apply(f.Context(), f.config(dir, keys, hostsPlan))
+	f.Cleanup(i.Close)
+	synctest.Wait()
+	return i
+}
+
+func (i *instance) restart() *instance {
+	i.Close()
+	return i.f.startIn(i.dir, firstKey, i.opts.Embedded)
+}
+
+func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
+	if i.offline.Load() {
+		return nil, &l1.Error{Op: "test", Err: l1.ErrAway}
+	}
+	if len(args) > 3 {
+		if hook := i.beforeWrite.Swap(nil); hook != nil {
+			(*hook)()
+		}
+	}
+	i.commands.Add(1)
+	i.f.mu.Lock()
+	i.f.keys[key] = true
+	i.f.mu.Unlock()
+	return i.f.redis.Eval(ctx, s, key, args...)
+}
+
+func (*instance) Refresh(string) {}
+
+func (*instance) CheckTenant(context.Context, string, *registry.Tenant) error { return nil }
+
+func (i *instance) AwaitClosed(ctx context.Context, _ string) error {
+	if closed := i.closing.Load(); closed != nil {
+		select {
+		case <-*closed:
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
+}
+
+func (i *instance) Purge(_ context.Context, s purge.Selection) (purge.Report, error) {
+	if i.purgeFails.Load() {
+		return purge.Report{}, l1.ErrAway
+	}
+	i.f.mu.Lock()
+	defer i.f.mu.Unlock()
+	i.f.purged = append(i.f.purged, s)
+	return purge.Report{}, nil
+}
+
+func (i *instance) PurgeLocal(purge.Selection) (int, error) {
+	i.localPurges.Add(1)
+	return 0, nil
+}
+
+type noUsage struct{}
+
+func (noUsage) Delete(context.Context, string, string) error { return nil }
+
+func (noUsage) Report(context.Context, string, string, []string) (usage.Report, error) {
+	return usage.Report{}, nil
+}
+
+func (f *fleet) must(refused *problem.Problem) {
+	f.Helper()
+	if refused != nil {
+		f.Fatalf("%s: %s (%v)", refused.Code, refused.Detail, refused.Cause)
+	}
+}
+
+func (f *fleet) wantCode(refused *problem.Problem, code string) {
+	f.Helper()
+	if refused == nil || refused.Code != code {
+		f.Fatalf("got %+v, want %s", refused, code)
+	}
+}
+
+func (i *instance) tryPut(c Caller, name, body string) *problem.Problem {
+	_, refused := i.Put(i.f.Context(), c, PutRequest{Name: name, Body: []byte(body)})
+	return refused
+}
+
+func (i *instance) put(name, body string) Applied {
+	i.f.Helper()
+	applied, refused := i.Put(i.f.Context(), operator, PutRequest{Name: name, Body: []byte(body)})
+	i.f.must(refused)
+	return applied
+}
+
+func (i *instance) issue(name, token string) tenant.Digest {
+	i.f.Helper()
+	issued, refused := i.IssueToken(i.f.Context(), operator, name, []byte("{name: "+token+", scopes: read}"))
+	i.f.must(refused)
+	return tenant.DigestOf(issued.Value)
+}
+
+func (i *instance) revoke(name, token string) {
+	i.f.Helper()
+	i.f.must(i.RevokeToken(i.f.Context(), operator, name, token))
+}
+
+func (i *instance) putSecret(name, value string) {
+	i.f.Helper()
+	i.f.must(i.PutSecret(i.f.Context(), operator, name, "api-key", []byte(value), false))
+}
+
+// secret returns what the loader of the tenant's namespace users would get.
+func (i *instance) secret(name string) string {
+	i.f.Helper()
+	t, err := i.Tenant(i.f.Context(), i.cfg.Load(), name)
+	if err != nil {
+		i.f.Fatal(err)
+	}
+	return t.Namespaces[len(t.Namespaces)-1].Loader.Secrets["api-key"].Value
+}
+
+func (i *instance) delete(name string) (complete bool) {
+	i.f.Helper()
+	complete, refused := i.Delete(i.f.Context(), operator, name, Conditions{})
+	i.f.must(refused)
+	return complete
+}
+
+func (i *instance) has(name string) bool {
+	_, exists := i.Namespaces(name)
+	return exists
+}
+
+func (i *instance) disk() string {
+	i.f.Helper()
+	content, err := os.ReadFile(filepath.Join(i.dir, logDir, "log"))
+	if err != nil {
+		i.f.Fatal(err)
+	}
+	return string(content)
+}

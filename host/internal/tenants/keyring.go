@@ -1,0 +1,134 @@
+package tenants
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hkdf"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/host/internal/records"
+)
+
+// keyring signs records and encrypts secrets, with every configured key. A stored record is the
+// header of a records.Signer, a tab, and the record as JSON.
+type keyring struct{ records.Signer }
+
+func newKeyring(keys []records.Key) keyring {
+	return keyring{records.Signer{Magic: "cocache-tenant", Format: "1", Keys: keys}}
+}
+
+// encode returns the stored form of r, with its secrets encrypted under the same keys that sign it.
+func (k keyring) encode(r record) (string, error) {
+	values, err := k.decryptAll(r)
+	if err != nil {
+		return "", err
+	}
+	r.Secrets = k.encryptAll(r, values)
+	var body strings.Builder
+	encoder := json.NewEncoder(&body)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(r); err != nil {
+		return "", err
+	}
+	text := strings.TrimSuffix(body.String(), "\n")
+	return k.Sign(text) + "\t" + text, nil
+}
+
+// decode returns an authentic record, or an error of records.Signer.Verify.
+func (k keyring) decode(stored string) (r record, err error) {
+	header, body, _ := strings.Cut(stored, "\t")
+	if _, err := k.Verify(header, body); err != nil {
+		return record{}, err
+	}
+	if json.Unmarshal([]byte(body), &r) != nil || r.ID == "" {
+		return record{}, records.ErrCorrupt
+	}
+	return r, nil
+}
+
+// parse is decode for a text that has been authenticated before.
+func parse(stored string) (r record) {
+	_, body, _ := strings.Cut(stored, "\t")
+	_ = json.Unmarshal([]byte(body), &r) // it has been decoded or encoded
+	return r
+}
+
+// idOf returns the ID of a stored record without authenticating it.
+func idOf(stored string) string {
+	_, rest, _ := strings.Cut(stored, "\t{\"id\":\"")
+	id, _, _ := strings.Cut(rest, `"`)
+	return id
+}
+
+func keyIDsOf(stored string) []string {
+	header, _, _ := strings.Cut(stored, "\t")
+	return records.KeyIDs(header)
+}
+
+// opens reports whether one of the keys has signed a stored record.
+func (k keyring) opens(stored string) bool {
+	ids := keyIDsOf(stored)
+	return slices.ContainsFunc(k.Keys, func(key records.Key) bool { return slices.Contains(ids, key.ID) })
+}
+
+// isOutdated reports whether a record lacks the current key, or still has a retired one. An instance
+// that has only the previous key leaves the record alone, because its key is not the first.
+func (k keyring) isOutdated(stored string) bool {
+	ids, current := keyIDsOf(stored), k.Keys[0].ID
+	return !slices.Contains(ids, current) || len(k.Keys) == 1 && len(ids) > 1 && ids[0] == current
+}
+
+// secretCipher returns the AES-GCM cipher of one secret of one tenant, and the key for its nonces.
+func secretCipher(key records.Key, tenantID, name string) (cipher.AEAD, []byte) {
+	// None of these can fail with the sizes used here.
+	derived, _ := hkdf.Key(sha256.New, []byte(key.Secret), nil, "cocache tenant secret 1\n"+tenantID+"\n"+name, 64)
+	block, _ := aes.NewCipher(derived[:32])
+	aead, _ := cipher.NewGCM(block)
+	return aead, derived[32:]
+}
+
+// encrypt derives the nonce from the value, so that instances which re-encrypt a record at the same
+// time produce the same text.
+func (k keyring) encrypt(tenantID, name, value string) map[string][]byte {
+	sealed := map[string][]byte{}
+	for _, key := range k.Keys {
+		aead, nonceKey := secretCipher(key, tenantID, name)
+		mac := hmac.New(sha256.New, nonceKey)
+		mac.Write([]byte(value))
+		nonce := mac.Sum(nil)[:aead.NonceSize()]
+		sealed[key.ID] = aead.Seal(slices.Clone(nonce), nonce, []byte(value), nil)
+	}
+	return sealed
+}
+
+// encryptAll returns the secrets of r with the given values.
+func (k keyring) encryptAll(r record, values map[string]string) map[string]storedSecret {
+	secrets := make(map[string]storedSecret, len(values))
+	for name, value := range values {
+		secrets[name] = storedSecret{Updated: r.Secrets[name].Updated, Sealed: k.encrypt(r.ID, name, value)}
+	}
+	return secrets
+}
+
+func (k keyring) decryptAll(r record) (map[string]string, error) {
+	values := make(map[string]string, len(r.Secrets))
+	for name, secret := range r.Secrets {
+		for _, key := range k.Keys {
+			aead, _ := secretCipher(key, r.ID, name)
+			if sealed, size := secret.Sealed[key.ID], aead.NonceSize(); len(sealed) >= size {
+				if value, err := aead.Open(nil, sealed[:size], sealed[size:], nil); err == nil {
+					values[name] = string(value)
+				}
+			}
+		}
+		if _, ok := values[name]; !ok {
+			return nil, fmt.Errorf("decrypt secret %s: %w", name, records.ErrUnknownKey)
+		}
+	}
+	return values, nil
+}

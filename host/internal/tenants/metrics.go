@@ -1,0 +1,36 @@
+package tenants
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+var (
+	tenantsDesc    = prometheus.NewDesc("cocache_tenants", "Tenants that were created through the API.", nil, nil)
+	unreadableDesc = prometheus.NewDesc("cocache_tenant_records_unreadable", "Tenant records with an unknown deploy.key or format.", nil, nil)
+	syncAgeDesc    = prometheus.NewDesc("cocache_tenant_sync_age_seconds", "Time since this instance last read the changes of tenants.", nil, nil)
+)
+
+func newChangeCounter() *prometheus.CounterVec {
+	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cocache_tenant_changes_total", Help: "Changes of tenants made through this instance."}, []string{"action"})
+}
+
+// Describe implements prometheus.Collector.
+func (m *Manager) Describe(out chan<- *prometheus.Desc) {
+	out <- tenantsDesc
+	out <- unreadableDesc
+	out <- syncAgeDesc
+	m.changes.Describe(out)
+}
+
+// Collect implements prometheus.Collector. There are no series without a tenants section.
+func (m *Manager) Collect(out chan<- prometheus.Metric) {
+	if m.cfg.Load() == nil {
+		return
+	}
+	out <- prometheus.MustNewConstMetric(tenantsDesc, prometheus.GaugeValue, float64(m.store.count.Load()))
+	out <- prometheus.MustNewConstMetric(unreadableDesc, prometheus.GaugeValue, float64(m.store.unreadable.Load()))
+	out <- prometheus.MustNewConstMetric(syncAgeDesc, prometheus.GaugeValue, time.Since(time.Unix(0, m.synced.Load())).Seconds())
+	m.changes.Collect(out)
+}

@@ -1,0 +1,227 @@
+package tenants
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/access"
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/host/problem"
+)
+
+const (
+	// MaxBodyBytes limits a request body, and a definition after its YAML aliases are expanded.
+	MaxBodyBytes = 256 << 10
+	// maxParsers limits the bodies that are parsed at once, since aliases can take much memory.
+	maxParsers = 4
+)
+
+// readOnlyFields are ignored in a definition, so that a response can be edited and sent back.
+var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging errors rollout changed dryRun dropped warnings")
+
+// PutRequest creates or replaces a tenant.
+type PutRequest struct {
+	Name string
+	Body []byte // a Definition as JSON or YAML
+	Conditions
+	DryRun bool
+	// DropStores confirms that the data of these stores may be deleted.
+	DropStores []string
+}
+
+// proposal is a valid definition.
+type proposal struct {
+	record   // only the plan, the definition and what is derived from it
+	own      *config.Config
+	warnings []problem.Fault
+}
+
+// Put creates or replaces a tenant, or changes nothing.
+func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *problem.Problem) {
+	cfg, refused := m.config()
+	if refused != nil {
+		return Applied{}, refused
+	}
+	if !access.Names.Pattern.MatchString(req.Name) {
+		return Applied{}, problem.InvalidRequest("invalid tenant name; use " + access.Names.Rule)
+	}
+	if err := m.store.inTurn(ctx, func() error { return m.store.sync(ctx) }); err != nil {
+		return Applied{}, unavailable(err)
+	}
+	before, id := m.latest(req.Name), newID()
+	var next proposal
+	if refused = m.parse(ctx, req.Body, "the definition", func(r *field.Reader, root *document.Node) *problem.Problem {
+		return m.propose(cfg, c, req.Name, before, r, root, &next)
+	}); refused != nil {
+		return Applied{}, refused
+	}
+	if !bytes.Equal(next.Definition, before.Definition) || next.Plan != before.Plan {
+		if refused = m.compile(ctx, req.Name, cmp.Or(before.ID, id), next); refused != nil {
+			return Applied{}, refused
+		}
+	}
+	result := Applied{DryRun: req.DryRun, Warnings: next.warnings}
+	action := "update"
+	if before.ID == "" {
+		action = "create"
+	}
+	r, refused := m.apply(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(r *record) (bool, *problem.Problem) {
+		if refused := req.check(*r); refused != nil {
+			return false, refused
+		}
+		if r.Plan != before.Plan && r.Plan != next.Plan {
+			return false, refusal(http.StatusConflict, "conflict", "the tenant's plan was changed or the tenant was deleted meanwhile; send the request again")
+		}
+		if result.IsNew = r.ID == ""; result.IsNew {
+			r.ID, r.Name, r.Created = id, req.Name, r.Revision
+		}
+		var refused *problem.Problem
+		if result.Dropped, refused = m.checkReplacement(*r, next.record, req.DropStores); refused != nil {
+			return false, refused
+		}
+		if result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition); result.Changed {
+			r.Plan, r.Definition, r.Namespaces, r.Hosts, r.Replicated = next.Plan, next.Definition, next.Namespaces, next.Hosts, next.Replicated
+			r.Purge, r.Version, r.Updated, r.UpdatedBy = append(r.Purge, result.Dropped...), r.Version+1, r.Revision, c.Name
+		}
+		return result.Changed && !req.DryRun, nil
+	}})
+	if refused != nil {
+		return Applied{}, refused
+	}
+	if len(result.Dropped) > 0 && !req.DryRun && m.awaitPurge(ctx, r.ID) {
+		r.Purge = nil
+	}
+	if result.Tenant = r.describe(); req.DryRun { // it describes nothing that exists
+		result.ID, result.ETag, result.Purging = before.ID, "", nil
+	} else {
+		result.Rollout = m.rollout(ctx, m.endOf(ctx, r.ID))
+	}
+	return result, nil
+}
+
+// parse calls read for a JSON or YAML mapping, and returns the errors that read adds to the reader.
+func (m *Manager) parse(ctx context.Context, body []byte, what string, read func(*field.Reader, *document.Node) *problem.Problem) *problem.Problem {
+	select {
+	case m.parsers <- struct{}{}:
+		defer func() { <-m.parsers }()
+	case <-ctx.Done():
+		return explain(context.Cause(ctx))
+	}
+	r := field.NewReader(nil)
+	if root := plan.Parse(body, r.Faults); root != nil && r.IsMapping(root) {
+		if refused := read(r, root); refused != nil {
+			return refused
+		}
+	}
+	if faults := r.List(); len(faults) > 0 {
+		return invalid(what, faultsOf(faults))
+	}
+	return nil
+}
+
+// propose reads a definition into next. before is the tenant's record, if it has one.
+func (m *Manager) propose(cfg *config.Config, c Caller, name string, before record, r *field.Reader, root *document.Node, next *proposal) *problem.Problem {
+	later := field.Value{Read: func(*field.Reader, *document.Node) {}}
+	next.Plan = before.Plan
+	root = root.WithoutExtensions()
+	if n := root.Get("secrets"); n != nil && n.Kind != document.List {
+		r.FailKey(n, "cannot be set in a definition; store each one with PUT …/secrets/NAME")
+	}
+	r.Section(root.Without(readOnlyFields...), field.Section{
+		{Name: "plan", Required: before.ID == "", Doc: "the name of a plan", Value: field.Text(&next.Plan)},
+		{Name: "namespaces", Value: later}, {Name: "routes", Value: later},
+	})
+	if !c.Operator && next.Plan != before.Plan {
+		return refusal(http.StatusForbidden, "forbidden", "only the operator may create a tenant or change its plan")
+	}
+	p := cfg.Tenants.Plans[next.Plan]
+	if at := root.Get("plan"); p == nil && at != nil && c.Operator && !r.Failed(at) {
+		r.Fail(at, "unknown plan; use %s", field.OrList(cfg.Tenants.Names()))
+	}
+	if p == nil && r.Err() == nil {
+		_, refused := m.planOf(before)
+		return refused
+	}
+	definition := root.Only("namespaces", "routes")
+	if next.Definition = plan.JSON(definition); len(next.Definition) > MaxBodyBytes {
+		return problem.TooLarge("request-too-large", "the size of a definition as JSON", MaxBodyBytes)
+	}
+	secrets, err := m.store.keys.Load().decryptAll(before)
+	if p == nil || err != nil {
+		return explain(err)
+	}
+	next.own = cfg.ReadTenant(plan.Screen{Plan: p, Reader: r, Tenant: name, Strict: true}, definition, secrets)
+	next.derive()
+	next.warnings = faultsOf(slices.DeleteFunc(r.Warnings.List(), func(w config.Fault) bool { return w.Line == 0 || strings.HasSuffix(w.Path, ".value") }))
+	return nil
+}
+
+func (p *proposal) derive() {
+	p.Namespaces = map[string]kind{}
+	for _, ns := range p.own.Namespaces {
+		k := kind(ns.Type())
+		if k.isStore() {
+			k += kind(" with codec " + ns.Policy.Codec)
+		}
+		p.Namespaces[ns.Name], p.Replicated = k, p.Replicated || ns.InvalidateOn != nil
+	}
+	for _, route := range p.own.Routes {
+		p.Hosts = append(p.Hosts, routes.NormalizeHost(route.Host))
+	}
+	slices.Sort(p.Hosts)
+	p.Hosts = slices.Compact(p.Hosts)
+}
+
+// compile refuses a definition whose code cannot run.
+func (m *Manager) compile(ctx context.Context, name, id string, p proposal) *problem.Problem {
+	withCode := slices.DeleteFunc(slices.Clone(p.own.Namespaces), func(ns config.Namespace) bool { return ns.Code() == nil || ns.Code().Engine == "" })
+	if len(withCode) == 0 {
+		return nil
+	}
+	err := m.opts.Registry.CheckTenant(ctx, name, &registry.Tenant{ID: id, Namespaces: withCode})
+	if failed, ok := errors.AsType[*config.Error](err); ok {
+		return invalid("the definition", faultsOf(failed.Faults))
+	}
+	return explain(err)
+}
+
+// checkReplacement returns the namespaces that next drops, or why it cannot replace r.
+func (m *Manager) checkReplacement(r, next record, confirmed []string) (dropped []string, _ *problem.Problem) {
+	for _, host := range next.Hosts {
+		owner := m.store.hosts.owner(host)
+		if owner != nil && owner.id != r.ID || slices.ContainsFunc(m.cfg.Load().Routes, func(route config.Route) bool { return routes.NormalizeHost(route.Host) == host }) {
+			return nil, refusal(http.StatusConflict, "host-taken", "the host %s is already in use", host)
+		}
+	}
+	for _, name := range next.namespaceNames() {
+		if was, exists := r.Namespaces[name]; exists && was != next.Namespaces[name] {
+			return nil, refusal(http.StatusConflict, "type-changed", "namespace %s is a %s and cannot become a %s; remove it first, or use a new name", name, was, next.Namespaces[name])
+		}
+		if slices.Contains(r.Purge, name) {
+			return nil, refusal(http.StatusConflict, "namespace-deleting", "the data of the removed namespace %s is still being deleted; try again later", name)
+		}
+	}
+	var unconfirmed []string
+	for _, name := range r.namespaceNames() {
+		if _, kept := next.Namespaces[name]; kept {
+			continue
+		}
+		if dropped = append(dropped, name); r.Namespaces[name].isStore() && !slices.Contains(confirmed, name) {
+			unconfirmed = append(unconfirmed, name)
+		}
+	}
+	if len(unconfirmed) > 0 {
+		return nil, refusal(http.StatusConflict, "confirmation-required", "removing a store deletes its data; confirm that with drop-stores=%s", strings.Join(unconfirmed, ","))
+	}
+	return dropped, nil
+}

@@ -1,0 +1,127 @@
+package tenants
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/tenant"
+)
+
+// record is everything that is stored of one tenant. The ID of a deleted tenant remains, so that an
+// older copy cannot bring the tenant back. Times are Unix microseconds.
+type record struct {
+	ID string `json:"id"` // random; it must be the first field (see idOf)
+	// Revision orders the copies of the record. A change advances it to at least the current time,
+	// so that it outranks earlier changes which its instance has never seen.
+	Revision int64  `json:"rev"`
+	Name     string `json:"name,omitempty"` // empty once a deletion is complete
+	Deleted  bool   `json:"deleted,omitempty"`
+	// Purge lists removed namespaces whose data may still exist.
+	Purge []string `json:"purge,omitempty"`
+
+	Created    int64           `json:"created,omitempty"`
+	Updated    int64           `json:"updated,omitempty"` // of the definition, like UpdatedBy and Version
+	UpdatedBy  string          `json:"by,omitempty"`
+	Version    int             `json:"version,omitempty"`
+	Plan       string          `json:"plan,omitempty"`
+	Definition json.RawMessage `json:"def,omitempty"` // namespaces and routes, as they were written
+
+	// These are derived from Definition, which is parsed only when the tenant is used.
+	Namespaces map[string]kind `json:"ns,omitempty"`
+	Hosts      []string        `json:"hosts,omitempty"`
+	Replicated bool            `json:"replicated,omitempty"` // it has invalidate-on rules
+
+	Tokens  []storedToken           `json:"tokens,omitempty"`
+	Secrets map[string]storedSecret `json:"secrets,omitempty"`
+
+	// Changes counts the tenant's own changes in the minute that began at ChangesSince.
+	Changes      int   `json:"changes,omitempty"`
+	ChangesSince int64 `json:"since,omitempty"`
+}
+
+// kind is what cannot change while a namespace has data: its type and, in a store, its codec.
+type kind string
+
+func (k kind) isStore() bool { return strings.Contains(string(k), "store") }
+
+type storedToken struct {
+	Name             string         `json:"name"`
+	SHA256           []byte         `json:"sha256"`
+	Scopes           []tenant.Scope `json:"scopes"`
+	Namespaces       []string       `json:"ns,omitempty"` // empty: all of the tenant's
+	DefaultNamespace string         `json:"default,omitempty"`
+	Expires          int64          `json:"expires,omitempty"`
+	Issued           int64          `json:"issued"` // the revision that added it
+}
+
+func (t storedToken) digest() (d tenant.Digest) {
+	copy(d[:], t.SHA256)
+	return d
+}
+
+type storedSecret struct {
+	Updated int64             `json:"updated"`
+	Sealed  map[string][]byte `json:"sealed"` // by key ID
+}
+
+func newID() string { return strings.ToLower(rand.Text()[:12]) }
+
+func timeOf(microseconds int64) time.Time {
+	if microseconds == 0 {
+		return time.Time{}
+	}
+	return time.UnixMicro(microseconds).UTC()
+}
+
+// next returns a copy of r with a new revision, which the caller may modify.
+func (r record) next() record {
+	r.Revision = max(r.Revision+1, time.Now().UnixMicro())
+	r.Purge, r.Tokens, r.Secrets = slices.Clone(r.Purge), slices.Clone(r.Tokens), maps.Clone(r.Secrets)
+	return r
+}
+
+func (r record) namespaceNames() []string { return slices.Sorted(maps.Keys(r.Namespaces)) }
+
+// needsPurge reports whether data of the tenant is waiting to be removed.
+func (r record) needsPurge() bool { return len(r.Purge) > 0 || r.Deleted && r.Name != "" }
+
+// deletion returns the record that deletes the tenant.
+func (r record) deletion() record {
+	return record{ID: r.ID, Revision: r.next().Revision, Name: r.Name, Deleted: true, Purge: slices.Concat(r.Purge, r.namespaceNames())}
+}
+
+// merge combines two copies of a record, of which later has the higher revision. It reports
+// whether the result differs from later, which happens only if the earlier copy was changed
+// independently or has missed a removal. Three rules correct the later copy:
+//
+//  1. A deletion is final.
+//  2. A token that the earlier copy lacks, although it was issued before that copy, was revoked.
+//  3. Data of the namespaces that only the losing copy has is purged again. A snapshot may have
+//     restored it, or an instance that missed the removal may have written it.
+func merge(later, earlier record) (_ record, changed bool) {
+	winner, loser := later, earlier
+	if earlier.Deleted && !later.Deleted {
+		winner, loser, changed = earlier, later, true
+	}
+	winner.Tokens = slices.DeleteFunc(slices.Clone(winner.Tokens), func(t storedToken) bool {
+		revoked := t.Issued <= loser.Revision && !slices.ContainsFunc(loser.Tokens, func(other storedToken) bool { return other.digest() == t.digest() })
+		changed = changed || revoked
+		return revoked
+	})
+	if winner.Name == "" && !loser.Deleted {
+		winner.Name, changed = loser.Name, true
+	}
+	for _, name := range loser.namespaceNames() {
+		if _, kept := winner.Namespaces[name]; !kept && !slices.Contains(winner.Purge, name) {
+			winner.Purge, changed = append(slices.Clone(winner.Purge), name), true
+		}
+	}
+	if changed {
+		winner.Revision = later.Revision + 1 // not the time: every instance must get the same result
+	}
+	return winner, changed
+}

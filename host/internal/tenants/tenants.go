@@ -1,0 +1,220 @@
+// Package tenants stores the tenants that are managed through the admin API.
+//
+// Each tenant has one authenticated record with its definition, tokens and encrypted secrets. Every
+// instance has all records in memory, follows a log of them in Redis, and keeps a copy on disk.
+//
+// The package keeps five rules:
+//
+//  1. A change is appended to the log by compare-and-set, so it is checked against all earlier ones.
+//  2. Copies are merged, never replaced. An instance writes back what Redis has lost, and no older
+//     copy restores a revoked token or a deleted tenant (see merge).
+//  3. An idle tenant causes no Redis command, and its definition is not parsed.
+//  4. A record lists its removed namespaces until their data is gone, so a purge survives a crash.
+//  5. A tenant's error is reported only to that tenant and the operator, and stops nothing else.
+//
+// The errors of the API's methods are of type *problem.Problem.
+package tenants
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/notice"
+)
+
+// pollInterval is how often an instance reads the log. It bounds the delay of a rollout.
+const pollInterval = 250 * time.Millisecond
+
+// Registry runs the tenants' namespaces; *registry.Registry implements it.
+type Registry interface {
+	Refresh(tenant string)
+	AwaitClosed(ctx context.Context, tenant string) error
+	CheckTenant(ctx context.Context, name string, t *registry.Tenant) error
+}
+
+// Purger deletes the data of namespaces; *purge.Purger implements it.
+type Purger interface {
+	Purge(ctx context.Context, s purge.Selection) (purge.Report, error)
+	PurgeLocal(s purge.Selection) (directories int, err error)
+}
+
+// Usage accounts for what tenants use; *usage.Ledger implements it.
+type Usage interface {
+	Report(ctx context.Context, tenant, id string, namespaces []string) (usage.Report, error)
+	Delete(ctx context.Context, tenant, id string) error
+}
+
+// Options are the parts of a service that tenants depend on.
+type Options struct {
+	// Configured is set if the first configuration has tenants. Requests must then wait for the start.
+	Configured bool
+	Redis      records.Redis // not used with the embedded store
+	Embedded   bool
+	Host, ID   string // of this instance
+	Registry   Registry
+	Purger     Purger
+	Usage      Usage
+	// RulesChanged is called when invalidate-on rules may have changed. It must not block.
+	RulesChanged func()
+	Log          *slog.Logger
+}
+
+// Manager is safe for concurrent use. The registry that it serves must exist before it, so the zero
+// Manager is a catalog without tenants until Init.
+type Manager struct {
+	opts  Options
+	store *store
+	cfg   atomic.Pointer[config.Config] // nil until the records have been loaded
+
+	settled atomic.Pointer[records.Position] // see report.Settled
+	parsers chan struct{}                    // slots for reading request bodies
+	changes *prometheus.CounterVec
+	synced  atomic.Int64 // Unix nanoseconds of the last successful poll
+
+	reportDue, purgeDue chan struct{}
+	purging             sync.Map // context.CancelFunc by the ID of the tenant that is being purged
+	diskNotice          notice.Notice
+
+	ctx     context.Context
+	cancel  context.CancelFunc
+	started sync.Once
+	tasks   sync.WaitGroup
+}
+
+// Init connects the manager. It does nothing further until Apply is given a tenants section.
+func (m *Manager) Init(o Options) {
+	if o.Embedded {
+		o.Redis = nil // it is lost with the process, so only the disk counts
+	}
+	m.opts, m.store, m.changes = o, newStore(o.Redis, o.Log, m.installed), newChangeCounter()
+	m.parsers, m.reportDue, m.purgeDue = make(chan struct{}, maxParsers), make(chan struct{}, 1), make(chan struct{}, 1)
+	m.settled.Store(new(records.Position))
+	m.ctx, m.cancel = context.WithCancel(context.Background())
+}
+
+// Check refuses a configuration whose keys cannot read the existing records.
+func (m *Manager) Check(ctx context.Context, cfg *config.Config) error {
+	keys := newKeyring(records.Keys(cfg.Deploy))
+	return m.store.inTurn(ctx, func() error {
+		for _, e := range m.store.entries {
+			if !keys.opens(e.stored) {
+				return &config.Error{Files: cfg.Files, Faults: []config.Fault{{Path: "deploy.key",
+					Message: "the tenants' records need the key that is being replaced; set it as deploy.previous-key until every instance has the new key"}}}
+			}
+		}
+		return nil
+	})
+}
+
+// Load reads the records, or applies another key or directory. At the start, the disk copy applies
+// while Redis is unreachable.
+func (m *Manager) Load(ctx context.Context, cfg *config.Config) {
+	if !cfg.Tenants.Enabled() {
+		return
+	}
+	_ = m.store.inTurn(m.ctx, func() error { // fails only after Close
+		if err := m.store.configure(m.ctx, cfg.Deploy); err != nil {
+			m.opts.Log.Error("cannot read the disk copy of the tenants", "error", err)
+		}
+		if m.cfg.Load() == nil && m.store.redis != nil {
+			_ = m.store.redis.pull(ctx) // repeated by the first poll
+		}
+		return nil
+	})
+	m.cfg.Store(cfg)
+}
+
+// Apply loads a configuration that Check has accepted. From then on, the manager follows changes.
+func (m *Manager) Apply(ctx context.Context, cfg *config.Config) {
+	if m.Load(ctx, cfg); !cfg.Tenants.Enabled() {
+		return
+	}
+	m.started.Do(func() {
+		m.synced.Store(time.Now().UnixNano())
+		m.tasks.Go(func() { m.every(pollInterval, nil, m.poll) })
+		m.tasks.Go(func() { m.every(purgeInterval, m.purgeDue, m.settler()) })
+		if m.opts.Redis != nil {
+			m.tasks.Go(m.publishReports)
+		}
+	})
+}
+
+// Close stops the manager's work and saves the latest changes.
+func (m *Manager) Close() {
+	m.cancel()
+	m.tasks.Wait()
+	_ = m.save(context.Background()) // it logs its error
+}
+
+// every runs task now, then periodically and whenever due is notified, until Close.
+func (m *Manager) every(interval time.Duration, due <-chan struct{}, task func()) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for m.ctx.Err() == nil {
+		task()
+		select {
+		case <-m.ctx.Done():
+		case <-ticker.C:
+		case <-due:
+		}
+	}
+}
+
+func notify(due chan<- struct{}) {
+	select {
+	case due <- struct{}{}:
+	default:
+	}
+}
+
+func (m *Manager) poll() {
+	err := m.store.inTurn(m.ctx, func() error {
+		if err := m.store.sync(m.ctx); err != nil || m.store.redis == nil {
+			return err
+		}
+		return m.store.redis.compact(m.ctx)
+	})
+	if err == nil {
+		m.synced.Store(time.Now().UnixNano())
+	} else if _, ofRedis := errors.AsType[*l1.Error](err); !ofRedis && m.ctx.Err() == nil { // l1 logs its own errors
+		m.opts.Log.Warn("failed to follow the tenants' records", "error", err)
+	}
+	if m.store.position() != *m.settled.Load() {
+		notify(m.reportDue)
+		notify(m.purgeDue)
+	}
+	_ = m.save(m.ctx) // repeated at the next poll
+}
+
+func (m *Manager) save(ctx context.Context) error {
+	err := m.store.save(ctx)
+	if err != nil && ctx.Err() == nil && m.diskNotice.Due() {
+		m.opts.Log.Error("cannot write the disk copy of the tenants; check deploy.dir", "error", err)
+	}
+	return err
+}
+
+// installed puts a new revision of a record into effect.
+func (m *Manager) installed(old, r record) {
+	if name := max(old.Name, r.Name); name != "" { // one of them may be empty
+		m.opts.Registry.Refresh(name)
+	}
+	if old.Replicated || r.Replicated {
+		m.opts.RulesChanged()
+	}
+	if cancel, running := m.purging.Load(r.ID); running && hasFinishedPurge(old, r) {
+		cancel.(context.CancelFunc)() // another instance was faster, and the names may be used again
+	}
+}
