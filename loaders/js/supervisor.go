@@ -2,6 +2,7 @@ package js
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/worker"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 const (
@@ -41,6 +43,7 @@ type Supervisor struct {
 
 	mu      sync.Mutex
 	workers []*supervised // guarded by mu; oldest first
+	ceiling ceiling       // guarded by mu
 
 	ctx       context.Context
 	cancel    context.CancelFunc
@@ -91,9 +94,19 @@ func (s *Supervisor) start(ctx context.Context, command []string) (*worker.Proce
 	if p := s.takeSpare(); p != nil {
 		return p, nil
 	}
-	if err := s.awaitThreads(ctx); err != nil {
-		return nil, err
+	for retried := false; ; retried = true {
+		if err := s.awaitThreads(ctx); err != nil {
+			return nil, err
+		}
+		p, err := s.launch(ctx, command)
+		if !errors.Is(err, loader.ErrHostResources) || !s.lowerCeiling() || retried {
+			return p, err
+		}
 	}
+}
+
+// launch starts a worker for which threads have been reserved.
+func (s *Supervisor) launch(ctx context.Context, command []string) (*worker.Process, error) {
 	defer s.launching.Add(-1)
 	select {
 	case s.starts <- struct{}{}:
@@ -125,6 +138,7 @@ func (s *Supervisor) keepSpares() {
 		return
 	}
 	s.spareOnce.Do(func() {
+		startServiceThreads()
 		for range spareWorkers {
 			s.wg.Go(s.offerSpares)
 		}
@@ -153,10 +167,13 @@ func (s *Supervisor) offerSpares() {
 // startSpare returns nil if threads are scarce or the start fails. A load that finds no spare
 // reports the error.
 func (s *Supervisor) startSpare() *worker.Process {
-	if !s.reserveThreads(spareWorkers * workerThreads) {
+	if !s.reserveThreads(spareWorkers) {
 		return nil
 	}
 	defer s.launching.Add(-1)
-	p, _ := worker.StartSpare(s.ctx, s.command)
+	p, err := worker.StartSpare(s.ctx, s.command)
+	if errors.Is(err, loader.ErrHostResources) {
+		s.lowerCeiling()
+	}
 	return p
 }

@@ -25,7 +25,36 @@ const (
 	threadPoll = 10 * time.Millisecond
 	// shortageTime is how long after a shortage of threads pools do not add workers.
 	shortageTime = time.Second
+	// After a start has failed for lack of resources, the number of workers stays ceilingMargin
+	// below what it was, for ceilingTime.
+	ceilingMargin = 3
+	ceilingTime   = 10 * time.Minute
 )
+
+// ceiling is a limit on the number of workers that was found by reaching it. It stands in for
+// limits that cannot be read, such as that of a Kubernetes pod.
+type ceiling struct {
+	workers int
+	until   time.Time
+}
+
+// lowerCeiling returns false if closing workers cannot relieve the shortage, since there are none.
+func (s *Supervisor) lowerCeiling() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.workers) == 0 {
+		return false
+	}
+	s.ceiling = ceiling{max(len(s.workers)-ceilingMargin, 1), time.Now().Add(ceilingTime)}
+	return true
+}
+
+// startServiceThreads takes the threads that the service may need before workers can take them.
+func startServiceThreads() {
+	if availableThreads() >= 0 {
+		pidlimit.StartThreads(runtime.GOMAXPROCS(0) + serviceThreads - minThreadReserve)
+	}
+}
 
 // availableThreads returns how many threads workers may create without endangering the service.
 func availableThreads() int {
@@ -33,14 +62,15 @@ func availableThreads() int {
 	return pidlimit.Headroom(root) - max(minThreadReserve, runtime.GOMAXPROCS(0)+serviceThreads-pidlimit.Threads(root))
 }
 
-// reserveThreads claims room for one worker under the process limit, and keeps extra threads free.
-// The caller must decrement s.launching once the worker has created its threads.
+// reserveThreads claims room for one worker under the process limit, and keeps room for extra
+// more. The caller must decrement s.launching once the worker has created its threads.
 func (s *Supervisor) reserveThreads(extra int) bool {
-	launching := int(s.launching.Add(1))
+	starting := int(s.launching.Add(1)) + extra
 	s.mu.Lock()
-	running := len(s.workers) // each may still add a thread
+	running, limit := len(s.workers), s.ceiling
 	s.mu.Unlock()
-	if s.availableThreads() >= launching*workerThreads+running+extra {
+	belowCeiling := running+starting <= limit.workers || time.Now().After(limit.until)
+	if belowCeiling && s.availableThreads() >= starting*workerThreads+running { // a running worker may add a thread
 		return true
 	}
 	s.launching.Add(-1)

@@ -37,6 +37,9 @@ spec:
             timeoutSeconds: 5
           resources:
             requests: { cpu: 500m, memory: 1Gi }
+            # With cgroup v2, reaching this limit kills the whole container, not one worker. Each JS
+            # namespace can briefly use (max-memory + 24 MiB) x min(12, max-instances), so lower those
+            # limits for untrusted scripts, or set singleProcessOOMKill on the kubelet.
             limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false

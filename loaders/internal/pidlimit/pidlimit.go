@@ -9,9 +9,11 @@ import (
 	"io/fs"
 	"math"
 	"path"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // Unlimited is the headroom if no limit applies.
@@ -28,6 +30,21 @@ func Headroom(root fs.FS) int { return min(cgroupHeadroom(root), userHeadroom(ro
 func Threads(root fs.FS) int {
 	threads, _ := strconv.Atoi(field(read(root, "proc/self/status"), "Threads:"))
 	return threads
+}
+
+// StartThreads makes the Go runtime create at least n threads for goroutines now. It keeps them.
+func StartThreads(n int) {
+	var started, ended sync.WaitGroup
+	started.Add(n)
+	for range n {
+		ended.Go(func() {
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			started.Done()
+			started.Wait()
+		})
+	}
+	ended.Wait()
 }
 
 // cgroupHeadroom checks this process's cgroup and its ancestors, in both versions of the

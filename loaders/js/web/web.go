@@ -44,15 +44,8 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 // NewPlatformFor returns a Platform that also patches the built-in objects
 // whose members the script's source mentions.
 func NewPlatformFor(script string) *Platform {
-	allowDeepBacktracking()
-	p := &Platform{
-		byName: map[string]compiledPart{}, byGlobal: map[string]string{},
-	}
+	p := new(*basePlatform())
 	for _, part := range parts() {
-		p.byName[part.name] = compiledPart{part, lazyProgram(part.script())}
-		for _, name := range part.globals {
-			p.byGlobal[name] = part.name
-		}
 		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||
 			part.detect != nil && part.detect(script) {
 			p.preload = append(p.preload, part.name)
@@ -60,6 +53,19 @@ func NewPlatformFor(script string) *Platform {
 	}
 	return p
 }
+
+// basePlatform has the tables that are the same for every script, and never change.
+var basePlatform = sync.OnceValue(func() *Platform {
+	allowDeepBacktracking()
+	p := &Platform{byName: map[string]compiledPart{}, byGlobal: map[string]string{}}
+	for _, part := range parts() {
+		p.byName[part.name] = compiledPart{part, lazyProgram(part.script())}
+		for _, name := range part.globals {
+			p.byGlobal[name] = part.name
+		}
+	}
+	return p
+})
 
 // Globals returns the sorted names of all global variables that a script can
 // use, including those of the language.

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cocache/cocache/loaders/internal/pidlimit"
 )
 
 // attempts are what a worker must not be able to do, by the name that the test
@@ -67,7 +69,7 @@ func beConfined() error {
 		}
 	}
 	// What the runtime needs still works.
-	startThreads(12)
+	pidlimit.StartThreads(12)
 	time.Sleep(time.Millisecond)
 	fmt.Println("done")
 	return nil

@@ -7,9 +7,10 @@ import (
 	"os"
 	"runtime"
 	"strconv"
-	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cocache/cocache/loaders/internal/pidlimit"
 )
 
 const (
@@ -89,27 +90,12 @@ func setDataLimit(pid int, bytes int64) {
 }
 
 // reserveThreads starts the threads that a worker needs: one for each processor, and two for
-// system calls. A shared worker also needs one for each executing call.
+// system calls. A shared worker also needs one for each executing call. With cgo, the stack of a
+// thread that started later would count as the script's memory.
 func reserveThreads(shared bool) {
 	threads := processors + 2
 	if shared {
 		threads += maxExecuting
 	}
-	startThreads(threads)
-}
-
-// startThreads has the runtime start all threads now. It keeps them, and the
-// stack of each, of which little is used, would else count as the script's.
-func startThreads(threads int) {
-	var started, ended sync.WaitGroup
-	started.Add(threads)
-	for range threads {
-		ended.Go(func() {
-			runtime.LockOSThread()
-			defer runtime.UnlockOSThread()
-			started.Done()
-			started.Wait()
-		})
-	}
-	ended.Wait()
+	pidlimit.StartThreads(threads)
 }
