@@ -42,6 +42,7 @@ const (
 // Spec is a loader to open.
 type Spec struct {
 	Namespace string
+	LocalName string // what a script sees as its namespace; empty means Namespace
 	Engine    Engine
 	Name      string // of the source in messages
 	Source    []byte // of a module or a script
@@ -173,7 +174,7 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 			MaxFuel: s.MaxFuel, ABI: wasm.ABI(s.ABI), Entry: s.Entry, Isolation: wasm.Isolation(s.Isolation), Lines: s.Lines, Library: s.Modules,
 			Budget: s.Supervisor.Budget(), CPU: s.CPU, Capabilities: granted})
 	case JS:
-		return js.Open(ctx, js.Spec{Name: s.Name, Source: s.Source, Codec: s.Codec, KeyFunction: s.KeyFunction, Timeout: s.Limits.Timeout,
+		return js.Open(ctx, js.Spec{Name: s.Name, LocalName: s.LocalName, Source: s.Source, Codec: s.Codec, KeyFunction: s.KeyFunction, Timeout: s.Limits.Timeout,
 			Isolation: js.Isolation(s.Isolation), Worker: s.Worker, Library: s.Scripts, Unconfined: unconfined(s),
 			State: js.State(s.State), Supervisor: s.Supervisor, CPU: s.CPU,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,

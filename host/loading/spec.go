@@ -5,6 +5,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/compiler"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/worker"
@@ -21,6 +22,9 @@ func Spec(ns config.Namespace) loaders.Spec {
 		Settings: l.Settings, Secrets: map[string]capability.FetchSecret{}, Exposed: map[string]string{},
 		FetchTLS: l.FetchTLS, FetchProxy: l.FetchProxy,
 		Origins: l.AllowHTTP, Networks: l.AllowNetworks, Limits: loaders.Limits(l.Limits),
+	}
+	if name := nsname.Parse(ns.Name); name.Tenant != "" {
+		s.LocalName = name.Local
 	}
 	if l.Engine == config.HTTP {
 		completeHTTP(&s, ns)

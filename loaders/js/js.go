@@ -67,6 +67,8 @@ type Spec struct {
 	// TypeScript (.ts, .mts) or JavaScript.
 	Name   string
 	Source []byte
+	// LocalName is the value of ctx.namespace, if that differs from Capabilities.Namespace.
+	LocalName string
 	// Codec of the namespace: "json" (also when empty), "string", "msgpack" or
 	// "raw".
 	Codec string
@@ -216,7 +218,7 @@ func (s *Spec) completeIsolation() error {
 // script is the part of the Spec that a call sees.
 func (s *Spec) script() guest.Script {
 	c := s.Capabilities
-	script := guest.Script{Namespace: c.Namespace, Codec: s.Codec, Settings: c.Settings, Secrets: c.Secrets, MaxOutput: s.MaxOutput}
+	script := guest.Script{Namespace: cmp.Or(s.LocalName, c.Namespace), Codec: s.Codec, Settings: c.Settings, Secrets: c.Secrets, MaxOutput: s.MaxOutput}
 	if s.State == Pooled {
 		script.Pooled = &guest.PooledState{}
 	}

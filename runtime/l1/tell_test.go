@@ -176,6 +176,21 @@ func TestAnnouncements(t *testing.T) {
 	})
 }
 
+// Earlier releases hear neither a transient namespace nor the fleet's channel, and must still get a pulse.
+func TestPulsePrefersAPermanentNamespace(t *testing.T) {
+	bubble(t, Options{}, func(w *world, _ *wire.Wire) {
+		_, stop := w.client.StartFleetPulse(entry.NewNodeID())
+		defer stop(ctx)
+		if err := errors.Join(w.client.TransientNamespace("tenant", entry.NewNodeID()).Join(ctx), w.a.Join(ctx)); err != nil {
+			w.Fatal(err)
+		}
+		next := w.hear()
+		if got := w.announced(next, 1); !strings.HasSuffix(got[0], " steady") {
+			w.Errorf("announced %q", got)
+		}
+	})
+}
+
 // On each server of sharded channels one namespace announces itself steadily, and one that no
 // longer does says so: who hears it would take its silence for a loss.
 func TestEachServerHasAPulse(t *testing.T) {

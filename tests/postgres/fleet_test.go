@@ -28,7 +28,7 @@ func TestService(t *testing.T) {
 	binary := servicetest.Build(t)
 	for name, test := range map[string]func(*testing.T, string){
 		"pgbench": testFailures, "standby": testSynchronousStandby, "operations": testOperations, "example": testExample,
-		"max-lag": testMaxLag, "failover": testFailover, "validate": testValidate,
+		"max-lag": testMaxLag, "failover": testFailover, "validate": testValidate, "closed namespace": testClosedNamespace,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -26,6 +26,10 @@ type catalog struct {
 	afterLookup func()
 }
 
+func newCatalog() *catalog {
+	return &catalog{tenants: map[string]*Tenant{}, errs: map[string]error{}, asked: map[string]int{}}
+}
+
 func (c *catalog) Tenant(_ context.Context, _ *config.Config, name string) (*Tenant, error) {
 	c.mu.Lock()
 	t, err, pause := c.tenants[name], c.errs[name], c.afterLookup
@@ -56,7 +60,7 @@ type tenantFixture struct {
 }
 
 func withTenants(t *testing.T, test func(f tenantFixture)) {
-	c := &catalog{tenants: map[string]*Tenant{}, errs: map[string]error{}, asked: map[string]int{}}
+	c := newCatalog()
 	staged(t, []string{returning("users", "'of the file'")}, func(f fixture) { test(tenantFixture{f, c}) }, func(o *Options) {
 		o.Catalog, o.Usage = c, usage.New(o.Redis, &quota.Monitor{Redis: o.Redis}, o.Log)
 	})

@@ -70,6 +70,9 @@ func TestTenantsAreSeparate(t *testing.T) {
 			f.want(name, f.read(name, "k"), missing)
 		}
 
+		f.define("named", returning("users", "ctx.namespace"))
+		f.want("the name that a script sees", f.read("named/users", "k"), "users")
+
 		f.define("shop 2", returning("users", "'of its successor'"))
 		f.want("a reused name", f.read("shop/users", "k"), "of its successor")
 		f.want("the predecessor", f.read("shop~id~users", "k"), missing)
