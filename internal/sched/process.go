@@ -8,7 +8,7 @@ import (
 // Process is a child process that runs the calls of one account.
 type Process struct {
 	job      job
-	system   systemProcess // nil after Close
+	system   systemProcess // nil in a lane, and after Close
 	tasks    map[*Task]struct{}
 	runnable int // of tasks
 	charged  time.Duration
@@ -30,14 +30,29 @@ func (a *Account) watch(system systemProcess) *Process {
 	if a == nil {
 		return nil
 	}
-	p := &Process{system: system, tasks: map[*Task]struct{}{}}
-	p.job = job{account: a, process: p}
+	p := a.newProcess(system)
 	a.scheduler.mu.Lock()
 	defer a.scheduler.mu.Unlock()
 	if a.processes == nil {
 		a.processes = map[*Process]struct{}{}
 	}
 	a.processes[p] = struct{}{}
+	return p
+}
+
+// Lane returns a Process for tasks that execute one at a time in a process that serves other
+// accounts too. They occupy one CPU together. A lane is neither measured nor paused, and needs no
+// closing.
+func (a *Account) Lane() *Process {
+	if a == nil {
+		return nil
+	}
+	return a.newProcess(nil)
+}
+
+func (a *Account) newProcess(system systemProcess) *Process {
+	p := &Process{system: system, tasks: map[*Task]struct{}{}}
+	p.job = job{account: a, process: p}
 	return p
 }
 
@@ -91,7 +106,7 @@ func (p *Process) preempt(now time.Time) {
 		p.measure()
 	}
 	switch {
-	case !long || stopping:
+	case !long || stopping || p.system == nil:
 		s.move(&p.job, running, short)
 	case p.job.state == running:
 		s.move(&p.job, waiting, longInProcess)

@@ -250,6 +250,22 @@ func TestOnlyRunnableTasksSaturate(t *testing.T) {
 	})
 }
 
+func TestALaneOccupiesOneCPU(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(2)
+		heavy, light := newAccount(s, "heavy", Share{}), newAccount(s, "light", Share{})
+		heavy.Charge(time.Minute)
+		lane := light.Lane()
+		for range 8 {
+			task := mustStart(t, light)
+			defer task.End()
+			task.RunIn(t.Context(), lane)
+		}
+		time.Sleep(2 * longAfter)
+		mustStart(t, heavy).End()
+	})
+}
+
 func TestTheWaitIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(New(1), "capped", Share{Max: 0.1})

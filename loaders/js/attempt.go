@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/runtime/loader"
@@ -32,6 +33,9 @@ type attempt struct {
 	activity  guest.Activity
 	overload  int // pool.overloads when it began
 
+	task   *sched.Task // may be nil; set before the call runs
+	asleep bool
+
 	soleCall   int // member.assigned when it began on an idle instance, else 0
 	wasBlocked bool
 	bodies     *bodyReservation
@@ -54,7 +58,14 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		if err := l.pool.acquire(ctx, a); err != nil {
 			return err
 		}
+		if err := a.schedule(ctx); err != nil {
+			l.pool.withdraw(a)
+			return err
+		}
 		limited, cancel := l.withTimeout(ctx, l.spec.Timeout)
+		if seat := a.member.seat; seat != nil {
+			a.task.RunIn(limited, seat.cpu)
+		}
 		c.Deadline, _ = limited.Deadline()
 		a.bodies = l.bodies.begin()
 		stopWatching := func() bool { return false }
@@ -62,6 +73,7 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 			stopWatching = context.AfterFunc(a.member.evicted, cancel)
 		}
 		err := op(limited, a.member.instance, l.host(a, a.bodies), c)
+		a.task.End()
 		stopWatching()
 		running, stuck := errors.AsType[*stillRunningError](err)
 		err = l.gate.verdict(ctx, limited, err)
@@ -111,7 +123,7 @@ func (a *attempt) Observe(activity guest.Activity) {
 	p := a.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if a.member == nil { // it was released
+	if a.member == nil || !a.reportActivity(activity) { // without a member, it was released
 		return
 	}
 	a.member.activities[a.activity]--

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
 )
@@ -20,6 +21,8 @@ type host struct {
 
 	beginQueries sync.Once
 	queries      capability.Querier
+
+	stopwatch sched.Stopwatch // of a trusted script
 
 	fetched atomic.Bool // the script called fetch or ctx.query
 }
@@ -35,6 +38,8 @@ func (l *single) host(a *attempt, bodies capability.MemoryReserver) *host {
 func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {
 	h.fetched.Store(true)
 	defer h.noteDeadline(ctx)
+	h.task.Block()
+	defer h.task.Unblock()
 	return h.fetch.Do(ctx, r)
 }
 
@@ -43,6 +48,8 @@ func (h *host) Get(ctx context.Context, namespace, key string) (capability.Read,
 		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied)
 	}
 	defer h.noteDeadline(ctx)
+	h.task.Block()
+	defer h.task.Unblock()
 	return h.set.Namespaces.Read(ctx, namespace, key)
 }
 

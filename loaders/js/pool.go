@@ -250,6 +250,18 @@ func (p *pool) release(a *attempt, err error) (again bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	again = p.assess(a, err)
+	p.unassign(a)
+	return again
+}
+
+// withdraw ends an attempt that has not run.
+func (p *pool) withdraw(a *attempt) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unassign(a)
+}
+
+func (p *pool) unassign(a *attempt) {
 	m := a.member
 	a.member, m.isolated = nil, false
 	m.activities[a.activity]--
@@ -258,7 +270,6 @@ func (p *pool) release(a *attempt, err error) (again bool) {
 		m.idle.Reset(idleTime)
 	}
 	p.dispatch()
-	return again
 }
 
 // removeIdle closes the matching instances that have no call. The caller holds mu.

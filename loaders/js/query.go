@@ -11,6 +11,8 @@ import (
 func (h *host) Query(ctx context.Context, q capability.Query) ([]byte, error) {
 	h.fetched.Store(true)
 	h.beginQueries.Do(func() { h.queries = h.set.BeginQueries(h.bodies) })
+	h.task.Block()
+	defer h.task.Unblock()
 	result, err := h.queries.Query(ctx, q)
 	if errors.Is(err, context.DeadlineExceeded) {
 		h.slowSource.Store(true)

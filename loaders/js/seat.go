@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/worker"
@@ -56,6 +57,7 @@ type seat struct {
 	supervisor     *Supervisor
 	worker         *supervised
 	owner          *Spec
+	cpu            *sched.Process // may be nil
 	footprint      int64
 	retire         atomic.Pointer[func()] // closes the seat if it is idle
 }
@@ -116,6 +118,11 @@ func (s *Supervisor) place(ctx context.Context, owner *Spec, spec *worker.Spec) 
 		}
 		if err != nil {
 			return nil, err
+		}
+		if spec.Sharing != nil {
+			st.cpu = owner.CPU.Lane()
+		} else {
+			st.cpu = st.worker.Watch(owner.CPU)
 		}
 		err = st.compile(ctx, spec)
 		if st.countCalls(-1); err != nil {

@@ -22,6 +22,7 @@ func (p *pool) newSharing() *worker.Sharing {
 	return &worker.Sharing{
 		Footprint: footprint(p.spec),
 		Charge: func(cpu time.Duration) {
+			p.spec.CPU.Charge(cpu)
 			p.logMove(p.spec.Supervisor.conduct.charge(p.spec.Capabilities.Namespace, cpu), "its calls use much CPU time")
 		},
 		Stuck: func() { p.exclude(failureTerm, "it did not stop in time") },

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
-	"github.com/cocache/cocache/runtime/loader"
 )
 
 // call is one call of a guest, or the start of one, as the engine sees it: the
@@ -18,16 +17,10 @@ type call struct {
 	memory *memory // of the instance that is called
 }
 
-// begin waits until the tenant may compute, and starts the time of a call.
-func (l *single) begin(ctx context.Context, s *slot, reqs []loader.Request) (*call, error) {
-	task, err := l.spec.CPU.Start(ctx, reqs)
-	if err != nil {
-		return nil, err
-	}
+func (l *single) begin(ctx context.Context, s *slot) *call {
 	s.call = &call{Call: l.host.Begin(ctx), spec: &l.spec}
 	s.call.SetResources(s)
-	s.call.SetTask(task)
-	return s.call, nil
+	return s.call
 }
 
 // budget is how many milliseconds the guest has, at least 1.

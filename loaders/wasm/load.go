@@ -83,12 +83,14 @@ func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) 
 		return nil, err
 	}
 	defer l.pool.release(slot)
-	// The guest's time starts when it has an instance: waiting is bounded by
-	// the caller's context alone.
-	c, err := l.begin(ctx, slot, reqs)
+	task, err := l.spec.CPU.Start(ctx, reqs)
 	if err != nil {
 		return nil, err
 	}
+	// The guest's time starts when it has an instance: waiting is bounded by
+	// the caller's context alone.
+	c := l.begin(ctx, slot)
+	c.SetTask(task)
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
 		return nil, err

@@ -27,10 +27,7 @@ func (l *single) try(ctx context.Context) error {
 		return err
 	}
 	defer l.pool.release(slot)
-	c, err := l.begin(ctx, slot, nil)
-	if err != nil {
-		return err
-	}
+	c := l.begin(ctx, slot) // without a task, so that a tenant over its share cannot make a reload fail
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
 		return err

@@ -25,6 +25,11 @@ const (
 	Computing
 	// Blocked means that the call could continue, but another call occupies the pooled runtime.
 	Blocked
+	// Asleep means that the call waits only for a timer or for another call, which its host cannot
+	// see otherwise. Asleep and Awake are reported at once, and apart from the other activities.
+	Asleep
+	// Awake follows Asleep.
+	Awake
 )
 
 // Observer is optionally implemented by a Host. Observe is called when the activity of the
@@ -61,6 +66,12 @@ func (c *callState) report(a Activity) {
 			defer f.mu.Unlock()
 			c.publish(o)
 		})
+	}
+}
+
+func (c *callState) reportSleep(a Activity) {
+	if o, ok := c.host.(Observer); ok {
+		o.Observe(a)
 	}
 }
 

@@ -145,13 +145,18 @@ func (r *run) suspend(promise *goja.Promise, what string) (finish func() error, 
 		c.wake = make(chan struct{}, 1)
 	}
 	c.awaited = promise
-	alarm := c.alarm()
-	r.unlock(c)
+	alarm, asleep := c.alarm(), c.pending == len(c.timers)
+	if r.unlock(c); asleep {
+		c.reportSleep(Asleep)
+	}
 	select {
 	case finish = <-c.done:
 	case <-alarm:
 	case <-c.wake:
 	case <-c.ctx.Done():
+	}
+	if asleep {
+		c.reportSleep(Awake)
 	}
 	if err := r.lock(c); err != nil {
 		panic(unwind{err})

@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker/wire"
@@ -277,6 +278,16 @@ func (p *Process) exitError() error {
 
 // Ended is true once the process cannot take a call any more.
 func (p *Process) Ended() bool { return p.ended.Load() }
+
+// Watch charges the worker's CPU time to an account until the worker exits.
+func (p *Process) Watch(account *sched.Account) *sched.Process {
+	watched := account.Watch(p.cmd.Process)
+	p.wg.Go(func() {
+		<-p.exited
+		watched.Close(p.cmd.ProcessState)
+	})
+	return watched
+}
 
 // PID is the process's.
 func (p *Process) PID() int { return p.cmd.Process.Pid }

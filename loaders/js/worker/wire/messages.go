@@ -347,7 +347,7 @@ type Activity struct {
 
 func (m *Activity) code(c *coder) {
 	c.uint(&m.CallID)
-	if number(c, &m.Activity); m.Activity > guest.Blocked {
+	if number(c, &m.Activity); m.Activity > guest.Awake {
 		c.fail()
 	}
 }
