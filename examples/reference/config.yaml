@@ -130,6 +130,26 @@ auth:
       ## namespace of the keys that a Redis client sends without a namespace prefix
       # default-namespace: users
       # expires: "2030-01-01T00:00:00Z"      # time after which the token is rejected (default: never)
+  # oidc:                                    # identity providers whose JWTs are accepted as tokens, by name
+    # github:
+      ## exact value of the iss claim; its discovery document names the signing keys
+      # issuer: "https://token.actions.githubusercontent.com"
+      # audience: cocache                    # value that the aud claim must contain
+      ## RS256 | RS384 | RS512 | PS256 | PS384 | PS512 | ES256 | ES384 | ES512 | EdDSA: accepted signature algorithms
+      # algorithms: [RS256]
+      # jwks-url: "https://login.example.com/keys" # URL of the signing keys, for an issuer without a discovery document
+      ## the public signing keys as a JSON Web Key Set, usually given as ${file:/path}
+      # jwks: "${JWKS:-}"
+      # name-claim: sub                      # claim that names the holder in logs and deployment histories
+      # rules:                               # rights by claims; the first rule that matches applies
+        ## patterns that the claims must all match; * is any text, and a {placeholder} is one name
+        # - claims: { repository: acme/shop }
+        #   tenant: shop                     # tenant that the JWT belongs to (default: none, like a token in this file)
+        #   scopes: deploy                   # permissions, as for a token
+        ## namespaces that the JWT may access (default with a tenant: all of the tenant's)
+        #   namespaces: "*"
+        ## namespace of the keys that a Redis client sends without a namespace prefix
+        #   default-namespace: users
 
 limits:                                      # size and resource limits
   max-key-bytes: 4KiB                        # maximum size of a key or a set member

@@ -7,13 +7,14 @@ import (
 
 // Authenticates reports whether requests need a token.
 func (c *Config) Authenticates() bool {
-	return len(c.Auth.Tokens) > 0 || c.Tenants.Enabled()
+	return len(c.Auth.Tokens) > 0 || c.Tenants.Enabled() || len(c.Auth.OIDC) > 0
 }
 
 // readAuth reads the tokens, once all namespaces are known.
 func (r *reader) readAuth(root *document.Node, c *Config) {
 	a := &c.Auth
 	a.Tokens = access.Read(r.Reader, r.tokens, r.known)
+	r.checkProviders(root, a.OIDC)
 	switch {
 	case !a.Anonymous:
 	case len(a.Tokens) > 0:

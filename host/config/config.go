@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/engines"
 	"github.com/cocache/cocache/host/config/policies"
+	"github.com/cocache/cocache/host/internal/jwtauth"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/sqlloader"
@@ -82,7 +83,8 @@ type ListenerTLS struct {
 // Auth says who may ask. Without a token everybody may do everything, which Anonymous
 // allows beyond this machine.
 type Auth struct {
-	Tokens    []tenant.Token // by name
+	Tokens    []tenant.Token     // by name
+	OIDC      []jwtauth.Provider // by name
 	Anonymous bool
 }
 

@@ -98,6 +98,7 @@ func (a *Auth) value(r *reader) field.Value {
 		{Name: "anonymous", Doc: "allow every operation without a token, even from other machines", Value: field.Switch(&a.Anonymous)},
 		{Name: "tokens", Doc: "access tokens by name; generate one with cocache-run token new",
 			Value: access.Tokens(&a.Tokens, func(n *document.Node) { r.tokens = n })},
+		{Name: "oidc", Doc: "identity providers whose JWTs are accepted as tokens, by name", Value: providersValue(&a.OIDC)},
 	})
 }
 

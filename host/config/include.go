@@ -48,7 +48,7 @@ func (r *reader) included(names map[string]document.Position) field.Section {
 		case "namespaces":
 			f.Value = adopt(r.namespaces)
 		case "auth":
-			f.Value = field.Nested(field.Section{{Name: "tokens", Value: adopt(r.tokens)}, {Name: "anonymous", Value: reason}})
+			f.Value = field.Nested(field.Section{{Name: "tokens", Value: adopt(r.tokens)}, {Name: "oidc", Value: reason}, {Name: "anonymous", Value: reason}})
 		default:
 			f.Required, f.Value = false, reason
 		}

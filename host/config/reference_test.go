@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,7 +38,7 @@ func TestReference(t *testing.T) {
 
 // exampleNames stand where names are the user's own.
 var exampleNames = map[string]string{
-	"auth.tokens": "shop", "tenants.plans": "basic", "databases": "main", "loader.secrets": "api-key", "loader.settings": "table",
+	"auth.tokens": "shop", "auth.oidc": "github", "rules.claims": "{ repository: acme/shop }", "tenants.plans": "basic", "databases": "main", "loader.secrets": "api-key", "loader.settings": "table",
 	policies.Cache: "users", policies.VersionedCache: "prices", policies.Store: "sessions",
 	policies.VersionedStore: "flags", policies.SetStore: "tags", policies.Join: "user-with-price",
 }
@@ -88,7 +89,7 @@ func (r *reference) field(indent, parent string, f field.Field, off bool) {
 		r.line(indent, f.Name+":", meaning(f), true)
 		dash := "- "
 		for _, item := range f.Fields {
-			r.line(indent+"  ", dash+item.Name+": "+item.Write(item.Example), item.Doc, true)
+			r.line(indent+"  ", dash+item.Name+": "+cmp.Or(exampleNames[f.Name+"."+item.Name], item.Write(item.Example)), item.Doc, true)
 			dash = "  "
 		}
 	case field.Named:

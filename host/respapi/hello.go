@@ -45,7 +45,7 @@ func wrongPass(refused *problem.Problem) error {
 	case refused == nil || refused.Detail == problem.Unauthorized().Detail:
 		return errWrongPass
 	case refused.Code == problem.Unauthorized().Code:
-		return refusal("WRONGPASS " + refused.Detail)
+		return refusal("WRONGPASS " + harmless.Replace(refused.Detail))
 	}
 	return refused
 }

@@ -68,6 +68,7 @@ var rows = []row{
 	{"metrics of an L1 hit, 64 callers", 64, onRedis(observedHit)},
 	{"HTTP hit in L2, 16 connections", connections, httpHit},
 	{"traces of an HTTP hit in L2, 16 connections", connections, tracedHit},
+	{"HTTP hit in L2 with a JWT, 16 connections", connections, jwtHit},
 	{"call of a Wasm loader", 1, wasmCall},
 	{"call of a script in this process", 1, trustedCall},
 	{"call of a script in a worker", 1, workerCall},

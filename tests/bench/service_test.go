@@ -38,7 +38,14 @@ var (
 
 // serve runs a service in this process, which has a copy of its item.
 func serve(t testing.TB, tracer *tracing.Tracer) *host.Host {
-	cfg, err := config.Load("-", strings.NewReader(serviceConfig), os.LookupEnv)
+	h := serveConfig(t, tracer, serviceConfig)
+	store(t, &redistest.Server{Addr: h.Addr("resp")})
+	return h
+}
+
+// serveConfig runs an empty service in this process.
+func serveConfig(t testing.TB, tracer *tracing.Tracer, text string) *host.Host {
+	cfg, err := config.Load("-", strings.NewReader(text), os.LookupEnv)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +59,6 @@ func serve(t testing.TB, tracer *tracing.Tracer) *host.Host {
 	go func() { ended <- h.Run(ctx) }()
 	closeAtEnd(t, h.Close)
 	closeAtEnd(t, func() error { end(); return <-ended })
-	store(t, &redistest.Server{Addr: h.Addr("resp")})
 	return h
 }
 
@@ -111,7 +117,7 @@ func tracedHit(t testing.TB) []side {
 
 // asking is a client that costs next to nothing and makes no garbage: net/http's would be
 // most of what is measured.
-func asking(t testing.TB, address string) func(w, n int) error {
+func asking(t testing.TB, address string, headerLines ...string) func(w, n int) error {
 	var conns [connections]net.Conn
 	var readers [connections]*bufio.Reader
 	for i := range conns {
@@ -122,7 +128,7 @@ func asking(t testing.TB, address string) func(w, n int) error {
 		closeAtEnd(t, conn.Close)
 		conns[i], readers[i] = conn, bufio.NewReader(conn)
 	}
-	request := []byte("GET " + servedPath + " HTTP/1.1\r\nHost: localhost\r\n\r\n")
+	request := []byte("GET " + servedPath + " HTTP/1.1\r\nHost: localhost\r\n" + strings.Join(headerLines, "") + "\r\n")
 	return func(w, n int) (err error) {
 		for i := 0; i < n && err == nil; i++ {
 			if _, err = conns[w].Write(request); err == nil {

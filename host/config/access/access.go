@@ -46,18 +46,23 @@ func Tokens(all *[]tenant.Token, take func(*document.Node)) field.Value {
 	}
 }
 
-func fields(t *tenant.Token) field.Section {
-	scope := field.Items(&t.Scopes, field.Word, func(s string) (tenant.Scope, error) {
+// Scopes is a list of scopes.
+func Scopes(dst *[]tenant.Scope) field.Value {
+	v := field.Items(dst, field.Word, func(s string) (tenant.Scope, error) {
 		w, err := field.ParseWord(s, scopes)
 		return tenant.Scope(w), err
 	}, func(s tenant.Scope) string { return string(s) })
-	scope.Words = scopes
+	v.Words = scopes
+	return v
+}
+
+func fields(t *tenant.Token) field.Section {
 	return field.Section{
 		{Name: "sha256", Required: true, Doc: "SHA-256 digests of the token; list two while rotating it",
 			Example: "sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881",
 			Value:   field.Items(&t.Digests, field.SHA256, digest, func(d tenant.Digest) string { return hex.EncodeToString(d[:]) })},
 		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe and manage, but not read, write or deploy",
-			Example: "read", Value: scope},
+			Example: "read", Value: Scopes(&t.Scopes)},
 		{Name: "namespaces", Doc: "namespaces that the token may access; \"*\" means all", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
 		{Name: "default-namespace", Doc: "namespace of the keys that a Redis client sends without a namespace prefix", Example: "users",
 			Value: field.Unless(&t.DefaultNamespace, field.Text(&t.DefaultNamespace))},
@@ -104,8 +109,7 @@ func Read(r *field.Reader, all *document.Node, known func(at *document.Node, nam
 		r.Section(e.Value, fields(&t))
 		if e.Value.Kind == document.Mapping {
 			checkDigests(r, e.Value, t, seen)
-			checkReach(r, e.Value, t, known)
-			checkDefault(r, e.Value.Get("default-namespace"), t, known)
+			CheckNamespaces(r, e.Value, t, known)
 		}
 		tokens = append(tokens, t)
 	}
@@ -132,6 +136,12 @@ func checkDigests(r *field.Reader, n *document.Node, t tenant.Token, seen map[te
 	if !t.Expires.IsZero() && t.Expires.Before(time.Now()) {
 		r.Warn(n.Get("expires"), "the token has expired and will be rejected")
 	}
+}
+
+// CheckNamespaces checks the fields namespaces and default-namespace of n, from which t was read.
+func CheckNamespaces(r *field.Reader, n *document.Node, t tenant.Token, known func(at *document.Node, name string) bool) {
+	checkReach(r, n, t, known)
+	checkDefault(r, n.Get("default-namespace"), t, known)
 }
 
 // checkDefault requires the default namespace, if there is one, to be one that the token may access.

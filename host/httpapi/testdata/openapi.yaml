@@ -331,7 +331,7 @@ problem:
     - 429 rate-limited
     - 500 value-corrupt, internal
     - 502 loader-failed, loader-limit, join-failed
-    - 503 overloaded, loader-retry, l1-unavailable, namespace-unavailable, max-lag-exceeded, deployments-unavailable, write-failed, starting, draining
+    - 503 overloaded, loader-retry, l1-unavailable, namespace-unavailable, max-lag-exceeded, deployments-unavailable, issuer-unavailable, write-failed, starting, draining
     - 504 load-timeout, not-cached
     - 507 storage-quota-exceeded
   headers:

@@ -21,6 +21,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/jwtauth"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -89,8 +90,8 @@ func (r *Request[N]) Authenticate(ctx context.Context, tokens *tenant.Access, c 
 
 // refusal explains why a JWT was not accepted.
 func refusal(err error) *problem.Problem {
-	if p, ok := errors.AsType[*problem.Problem](err); ok {
-		return p
+	if errors.As(err, new(*jwtauth.UnavailableError)) {
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Code: "issuer-unavailable", Detail: err.Error(), RetryAfter: jwtauth.MinFetchInterval}
 	}
 	p := problem.Unauthorized()
 	p.Detail += ": " + err.Error()

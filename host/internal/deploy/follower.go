@@ -218,7 +218,9 @@ func (f *Follower) syncLoop(ctx context.Context) {
 		if _, ofRedis := errors.AsType[*l1.Error](err); err != nil && !ofRedis && f.recordNotice.Due() { // l1 logs its own errors
 			f.log.Error("cannot use the deployment record in Redis; keeping the current loader", "error", err)
 		}
-		_ = f.store.reports().Publish(ctx, f.m.id, f.instance(), missedReports*heartbeat) // repeated at the next heartbeat
+		if f.m.holdError(f.name) == nil { // a report would tell others that the namespace never ended
+			_ = f.store.reports().Publish(ctx, f.m.id, f.instance(), missedReports*heartbeat) // repeated at the next heartbeat
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package frontend
 import (
 	"log/slog"
 	"net/http"
+	"reflect"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/jwtauth"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/tenantlog"
@@ -53,7 +55,8 @@ type Handlers struct {
 // protocols are the handlers for one view.
 type protocols struct {
 	view        *registry.View
-	tokens      *tenant.Access // nil if authentication is off
+	tokens      *tenant.Access    // nil if authentication is off
+	jwts        *jwtauth.Verifier // nil without auth.oidc
 	http, admin http.Handler
 	proxy       http.Handler
 	resp        respapi.View
@@ -100,7 +103,12 @@ func (h *Handlers) build(view *registry.View) *protocols {
 	cfg, starting := view.Config, view.Generation == 0
 	p := &protocols{view: view}
 	if cfg.Authenticates() {
-		p.tokens = tenant.NewAccess(cfg.Auth.Tokens).With(access.Sources{Tenants: h.Tenants})
+		sources := access.Sources{Tenants: h.Tenants}
+		if len(cfg.Auth.OIDC) > 0 {
+			p.jwts = h.verifier(cfg.Auth.OIDC)
+			sources.JWTs = p.jwts
+		}
+		p.tokens = tenant.NewAccess(cfg.Auth.Tokens).With(sources)
 	}
 	limits := directory.Limits{MaxKeyBytes: cfg.Limits.MaxKeyBytes, MaxValueBytes: cfg.Limits.MaxValueBytes,
 		MaxBatchKeys: cfg.Limits.MaxBatchKeys, MaxBatchBytes: cfg.Limits.MaxBatchBytes, MaxInflightBytes: cfg.Limits.MaxInflightBytes}
@@ -121,6 +129,14 @@ func (h *Handlers) build(view *registry.View) *protocols {
 		Draining: func() bool { return h.Lifecycle.Stage() == lifecycle.Draining },
 	})
 	return p
+}
+
+// verifier keeps the previous verifier, with its keys and verified JWTs, unless the providers have changed.
+func (h *Handlers) verifier(providers []jwtauth.Provider) *jwtauth.Verifier {
+	if previous := h.built.Load(); previous != nil && reflect.DeepEqual(previous.view.Config.Auth.OIDC, providers) {
+		return previous.jwts
+	}
+	return jwtauth.New(providers, h.Tenants, h.Log)
 }
 
 // isLoopback reports whether a browser on this machine can reach a listener that is meant to be

@@ -1,0 +1,188 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/host/config/access"
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/jwtauth"
+	"github.com/cocache/cocache/host/tenant"
+)
+
+func newProvider(name string) jwtauth.Provider {
+	return jwtauth.Provider{Name: name, Algorithms: []string{"RS256"}, NameClaim: "sub"}
+}
+
+// providersValue describes auth.oidc. checkProviders adds the checks that need other sections.
+func providersValue(all *[]jwtauth.Provider) field.Value {
+	return field.Value{Shape: field.Named, Names: access.Names, Fields: providerValue(new(newProvider(""))).Fields,
+		Read: func(r *field.Reader, n *document.Node) {
+			if !r.IsMapping(n) {
+				return
+			}
+			for _, e := range n.Entries {
+				p := newProvider(e.Name)
+				access.Names.Check(r, e)
+				providerValue(&p).Read(r, e.Value)
+				*all = append(*all, p)
+			}
+			if len(n.Entries) == 0 {
+				r.FailKey(n, "is empty; define at least one identity provider")
+			}
+			slices.SortFunc(*all, func(a, b jwtauth.Provider) int { return strings.Compare(a.Name, b.Name) })
+		},
+		Entries: func() (entries field.Section) {
+			for _, p := range *all {
+				entries = append(entries, field.Field{Name: p.Name, Value: providerValue(&p)})
+			}
+			return entries
+		}}
+}
+
+func providerValue(p *jwtauth.Provider) field.Value {
+	algorithms := field.Texts(&p.Algorithms, field.Word, func(s string) (string, error) { return field.ParseWord(s, jwtauth.Algorithms) })
+	algorithms.Words = jwtauth.Algorithms
+	return field.Nested(field.Section{
+		{Name: "issuer", Required: true, Doc: "exact value of the iss claim; its discovery document names the signing keys",
+			Example: "https://token.actions.githubusercontent.com", Value: field.Text(&p.Issuer)},
+		{Name: "audience", Required: true, Doc: "value that the aud claim must contain", Example: "cocache", Value: field.Text(&p.Audience)},
+		{Name: "algorithms", Doc: "accepted signature algorithms", Example: "RS256", Value: algorithms},
+		{Name: "jwks-url", Doc: "URL of the signing keys, for an issuer without a discovery document", Example: "https://login.example.com/keys",
+			Value: field.Unless(&p.JWKSURL, field.Checked(&p.JWKSURL, field.AnyText, func(s string) (string, error) { return s, jwtauth.CheckURL(s) }))},
+		{Name: "jwks", Doc: "the public signing keys as a JSON Web Key Set, usually given as ${file:/path}", Example: "${JWKS:-}",
+			Value: field.Unless(&p.JWKS, field.Text(&p.JWKS))},
+		{Name: "name-claim", Doc: "claim that names the holder in logs and deployment histories", Value: field.Text(&p.NameClaim)},
+		{Name: "rules", Required: true, Doc: "rights by claims; the first rule that matches applies", Value: field.RecordList(&p.Rules, claimRuleValue)},
+	}).Then(func(r *field.Reader, n *document.Node) {
+		refuseEmpty(r, n, map[string]int{"issuer": len(p.Issuer), "audience": len(p.Audience), "algorithms": len(p.Algorithms), "rules": len(p.Rules)})
+		switch issuer := n.Get("issuer"); {
+		case p.JWKS != "" && p.JWKSURL != "":
+			r.FailKey(n.Get("jwks"), "cannot be combined with jwks-url; remove one of them")
+		case p.JWKS != "":
+			if _, err := jwtauth.ParseKeys(p.JWKS); err != nil {
+				r.Fail(n.Get("jwks"), "%s", err)
+			}
+		case n.Get("jwks-url") == nil && issuer != nil && !r.Failed(issuer):
+			if err := jwtauth.CheckURL(p.Issuer); err != nil {
+				r.Fail(issuer, "%s; otherwise set jwks-url or jwks", err)
+			}
+		}
+	})
+}
+
+// refuseEmpty reports the fields of n that are present and have the length 0.
+func refuseEmpty(r *field.Reader, n *document.Node, lengths map[string]int) {
+	for name, length := range lengths {
+		if at := n.Get(name); at != nil && length == 0 && at.Kind != document.Broken && !r.Failed(at) {
+			r.Fail(at, "must not be empty")
+		}
+	}
+}
+
+func claimRuleValue(rule *jwtauth.Rule) field.Value {
+	return field.Nested(field.Section{
+		{Name: "claims", Required: true, Doc: "patterns that the claims must all match; * is any text, and a {placeholder} is one name",
+			Value: claimsValue(&rule.Claims)},
+		{Name: "tenant", Doc: "tenant that the JWT belongs to (default: none, like a token in this file)", Example: "shop",
+			Value: field.Unless(&rule.Tenant, field.Text(&rule.Tenant))},
+		{Name: "scopes", Required: true, Doc: "permissions, as for a token", Example: "deploy", Value: access.Scopes(&rule.Scopes)},
+		{Name: "namespaces", Doc: "namespaces that the JWT may access (default with a tenant: all of the tenant's)", Example: "*",
+			Value: field.Texts(&rule.Namespaces, field.AnyText, nil)},
+		{Name: "default-namespace", Doc: "namespace of the keys that a Redis client sends without a namespace prefix", Example: "users",
+			Value: field.Unless(&rule.DefaultNamespace, field.Text(&rule.DefaultNamespace))},
+	}).Then(func(r *field.Reader, n *document.Node) {
+		// An empty tenant or list, as from an unset variable, would widen the rule.
+		refuseEmpty(r, n, map[string]int{"claims": len(rule.Claims), "tenant": len(rule.Tenant), "scopes": len(rule.Scopes), "namespaces": len(rule.Namespaces)})
+	})
+}
+
+// claimsValue is like field.Settings, for which a name such as token_use would be a secret.
+func claimsValue(dst *map[string]string) field.Value {
+	return field.Value{Shape: field.Named, Kind: field.AnyText,
+		Read: func(r *field.Reader, n *document.Node) {
+			if !r.IsMapping(n) {
+				return
+			}
+			*dst = map[string]string{}
+			for _, e := range n.Entries {
+				(*dst)[e.Name], _ = r.Scalar(e.Value)
+			}
+		},
+		Entries: func() (entries field.Section) {
+			for _, name := range slices.Sorted(maps.Keys(*dst)) {
+				entries = append(entries, field.Field{Name: name, Value: field.Text(new((*dst)[name]))})
+			}
+			return entries
+		}}
+}
+
+// checkProviders checks the names in the rules, once all namespaces are known.
+func (r *reader) checkProviders(root *document.Node, providers []jwtauth.Provider) {
+	for _, p := range providers {
+		for i, rule := range p.Rules {
+			if n := root.Get("auth", "oidc", p.Name, "rules").Items[i]; n.Kind == document.Mapping {
+				r.checkClaimRule(n, rule, root.Get("tenants") != nil)
+			}
+		}
+	}
+}
+
+func (r *reader) checkClaimRule(n *document.Node, rule jwtauth.Rule, hasTenants bool) {
+	placeholder := r.placeholderOf(n.Get("claims"), rule.Claims)
+	valid := func(at *document.Node, template string) bool {
+		name := template
+		if placeholder != "" {
+			name = strings.ReplaceAll(template, placeholder, "x")
+		}
+		switch unbound := jwtauth.Placeholder.FindString(name); {
+		case r.Failed(at):
+		case unbound != "":
+			r.Fail(at, "no pattern in claims has the placeholder %s", unbound)
+		case !access.Names.Pattern.MatchString(name):
+			r.Fail(at, "invalid name %q: use %s", template, access.Names.Rule)
+		default:
+			return true
+		}
+		return false
+	}
+	// The namespaces of tenants, and those that a claim names, may come and go.
+	known := func(at *document.Node, name string) bool {
+		if rule.Tenant != "" || jwtauth.Placeholder.MatchString(name) {
+			return valid(at, name)
+		}
+		return r.known(at, name)
+	}
+	token := tenant.Token{Scopes: rule.Scopes, Namespaces: rule.Namespaces, DefaultNamespace: rule.DefaultNamespace}
+	if rule.Tenant != "" {
+		if at := n.Get("tenant"); valid(at, rule.Tenant) && !hasTenants {
+			r.Fail(at, "requires the tenants section")
+		}
+		if slices.Contains(rule.Namespaces, tenant.All) {
+			r.Fail(n.Get("namespaces"), `cannot be "*" for a tenant; omit the field to allow all of the tenant's namespaces`)
+		}
+		if n.Get("namespaces") == nil {
+			if at := n.Get("default-namespace"); at != nil {
+				valid(at, rule.DefaultNamespace)
+			}
+			return
+		}
+	}
+	access.CheckNamespaces(r.Reader, n, token, known)
+}
+
+// placeholderOf returns the one placeholder in a rule's patterns, or "".
+func (r *reader) placeholderOf(claims *document.Node, patterns map[string]string) (placeholder string) {
+	for _, claim := range slices.Sorted(maps.Keys(patterns)) {
+		switch found := jwtauth.Placeholder.FindAllString(patterns[claim], -1); {
+		case len(found) == 0:
+		case len(found) > 1 || placeholder != "" && placeholder != found[0]:
+			r.Fail(claims.Get(claim), "a rule can have only one placeholder, at most once in each pattern")
+		default:
+			placeholder = found[0]
+		}
+	}
+	return placeholder
+}

@@ -1,0 +1,214 @@
+// Package jwtauth turns JWTs from the operator's identity providers into tokens.
+//
+// It keeps four rules:
+//
+//   - The configuration fixes the issuer, the audience, the algorithms and where keys come from.
+//     Nothing in a JWT can change them.
+//   - A JWT has only the rights of the first rule that its claims match.
+//   - A signature is checked once per recheckAfter. In between, a JWT is found by its digest, like
+//     a static token.
+//   - A provider is contacted only when one of its JWTs arrives, so its outage affects nobody else.
+package jwtauth
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unicode"
+
+	"github.com/cocache/cocache/host/tenant"
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/maypok86/otter/v2"
+)
+
+const (
+	maxJWTBytes  = 16 << 10
+	maxNameRunes = 128
+	// maxCached bounds the verified JWTs in memory. Others are verified again.
+	maxCached = 20_000
+	// recheckAfter is how long a JWT outlives the removal of its key from the known ones.
+	recheckAfter = time.Minute
+)
+
+// Algorithms are those that a provider may use. There is no HMAC, whose key could also sign.
+var Algorithms = []string{oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA}
+
+// Provider is the configuration of one identity provider.
+type Provider struct {
+	Name       string
+	Issuer     string
+	Audience   string
+	Algorithms []string
+	// At most one of these is set. Without both, the issuer's discovery document names the keys.
+	JWKSURL string
+	JWKS    string
+
+	NameClaim string
+	Rules     []Rule
+}
+
+// Tenants returns the names of a tenant's current namespaces, from memory.
+type Tenants interface {
+	Namespaces(tenant string) (names []string, exists bool)
+}
+
+// Verifier implements tenant.Source. It is safe for concurrent use.
+type Verifier struct {
+	providers []*provider
+	tenants   Tenants // may be nil
+	verified  *otter.Cache[tenant.Digest, *grant]
+}
+
+type provider struct {
+	Provider
+	keys  *keySet
+	rules []compiledRule
+}
+
+// New returns a verifier for providers that the configuration has checked. It sends no request.
+func New(providers []Provider, tenants Tenants, log *slog.Logger) *Verifier {
+	v := &Verifier{tenants: tenants, verified: otter.Must(&otter.Options[tenant.Digest, *grant]{MaximumSize: maxCached})}
+	for _, p := range providers {
+		compiled := &provider{Provider: p, keys: newKeySet(p, log.With("provider", p.Name))}
+		for _, r := range p.Rules {
+			compiled.rules = append(compiled.rules, compile(r))
+		}
+		v.providers = append(v.providers, compiled)
+	}
+	return v
+}
+
+// Identify returns the token of a JWT that was verified earlier, or nil. Its Expires is the time at
+// which Verify must be called again.
+func (v *Verifier) Identify(digest tenant.Digest) *tenant.Token {
+	if g, ok := v.verified.GetIfPresent(digest); ok {
+		return g.current(v.tenants)
+	}
+	return nil
+}
+
+// Verify checks a JWT and returns its token. The error says why it was refused, and is an
+// *UnavailableError if the provider's keys could not be fetched.
+func (v *Verifier) Verify(ctx context.Context, jwt string) (*tenant.Token, error) {
+	issuer, err := unverifiedIssuer(jwt)
+	if err != nil {
+		return nil, err
+	}
+	var refused error
+	for _, p := range v.providers { // several may differ only in their audience
+		if p.Issuer != issuer {
+			continue
+		}
+		g, err := p.verify(ctx, jwt)
+		if err != nil {
+			refused = cmp.Or(refused, err)
+			continue
+		}
+		token := g.current(v.tenants)
+		if token == nil {
+			return nil, fmt.Errorf("the JWT belongs to the tenant %s, which does not exist", g.token.Tenant)
+		}
+		v.verified.Set(tenant.DigestOf(jwt), g)
+		return token, nil
+	}
+	return nil, cmp.Or(refused, fmt.Errorf("the JWT's issuer %.200q is not in auth.oidc", issuer))
+}
+
+// unverifiedIssuer only selects the provider, which checks the issuer again.
+func unverifiedIssuer(jwt string) (string, error) {
+	if len(jwt) > maxJWTBytes {
+		return "", fmt.Errorf("the JWT is larger than %d KiB", maxJWTBytes>>10)
+	}
+	_, rest, _ := strings.Cut(jwt, ".")
+	encoded, _, _ := strings.Cut(rest, ".")
+	var claims struct {
+		Issuer string `json:"iss"`
+	}
+	if payload, err := base64.RawURLEncoding.DecodeString(encoded); err != nil || json.Unmarshal(payload, &claims) != nil {
+		return "", errors.New("the JWT is malformed")
+	}
+	return claims.Issuer, nil
+}
+
+func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
+	keys, err := p.keys.candidates(ctx, jwt)
+	if err != nil {
+		return nil, err
+	}
+	config := &oidc.Config{ClientID: p.Audience, SupportedSigningAlgs: p.Algorithms}
+	id, err := oidc.NewVerifier(p.Issuer, &oidc.StaticKeySet{PublicKeys: keys}, config).Verify(ctx, jwt)
+	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
+		if expired.Expiry.IsZero() {
+			return nil, errors.New("the JWT has no exp claim")
+		}
+		return nil, fmt.Errorf("the JWT expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
+	} else if err != nil {
+		return nil, fmt.Errorf("the JWT is invalid: %.300s", printable(strings.TrimPrefix(err.Error(), "oidc: ")))
+	}
+	var all claims
+	if err := id.Claims(&all); err != nil {
+		return nil, errors.New("the JWT is malformed")
+	}
+	token, err := firstMatch(p.rules, all)
+	if err != nil {
+		return nil, err
+	}
+	token.Name = fmt.Sprintf("%s:%.*s", p.Name, maxNameRunes, printable(cmp.Or(append(all.values(p.NameClaim), id.Subject)...)))
+	if token.Expires = time.Now().Add(recheckAfter); id.Expiry.Before(token.Expires) {
+		token.Expires = id.Expiry
+	}
+	return &grant{token: token}, nil
+}
+
+// printable keeps a client's text from forging lines in logs, terminals and RESP replies.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return unicode.ReplacementChar
+		}
+		return r
+	}, text)
+}
+
+// grant is what a verified JWT may do.
+type grant struct {
+	token    tenant.Token // for a tenant, no Namespaces means all of its own
+	resolved atomic.Pointer[resolvedToken]
+}
+
+// resolvedToken is a tenant's token for one list of the tenant's namespaces.
+type resolvedToken struct {
+	owned []string
+	token tenant.Token
+}
+
+// current returns the token with the namespaces that its tenant has now, or nil if there is no such tenant.
+func (g *grant) current(tenants Tenants) *tenant.Token {
+	if g.token.Tenant == "" {
+		return &g.token
+	}
+	if tenants == nil {
+		return nil
+	}
+	owned, exists := tenants.Namespaces(g.token.Tenant)
+	if !exists {
+		return nil
+	}
+	r := g.resolved.Load()
+	if r == nil || !slices.Equal(r.owned, owned) {
+		r = &resolvedToken{owned, g.token}
+		if r.token.Namespaces = owned; len(g.token.Namespaces) > 0 {
+			r.token.Namespaces = slices.DeleteFunc(slices.Clone(owned), func(name string) bool { return !g.token.Sees(name) })
+		}
+		g.resolved.Store(r)
+	}
+	return &r.token
+}

@@ -1,0 +1,39 @@
+version: 1
+listen: { http: { address: "${HTTP}" }, resp: { address: "${RESP}" }, admin: { address: "${ADMIN}" } }
+redis: { mode: embedded, command-timeout: 20s }
+shutdown: { delay: 0s }
+deploy: { key: 0123456789abcdef0123456789abcdef, dir: state }
+tenants: { plans: { basic: {} } }
+auth:
+  tokens:
+    operator: { sha256: "${DIGEST}", scopes: [admin] }
+  oidc:
+    ci:
+      issuer: ${ISSUER}
+      audience: cocache
+      rules:
+        - claims: { repository: "teams/{team}" }
+          tenant: "{team}"
+          scopes: [manage, deploy, read, observe]
+        - claims: { repository: "acme/{name}", ref: refs/heads/main }
+          namespaces: ["{name}"]
+          scopes: [deploy, read]
+    people:
+      issuer: ${ISSUER}
+      audience: ${CLIENT_ID}
+      name-claim: email
+      rules:
+        - claims: { groups: "cache-{name}" }
+          namespaces: ["{name}"]
+          default-namespace: "{name}"
+          scopes: [read, write, admin]
+    down:
+      issuer: ${DOWN_ISSUER}
+      audience: cocache
+      rules: { claims: { sub: "*" }, namespaces: ["*"], scopes: [read, admin] }
+namespaces:
+  products:
+    loader:
+      deployable: true
+      js: { inline: 'export function load(key) { console.log("loading " + key); return {} }' }
+  sessions: { type: store }
