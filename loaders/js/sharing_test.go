@@ -139,6 +139,9 @@ func TestCallsThatOnlyFitAloneSucceed(t *testing.T) {
 	b.awaitReads(t, 6)
 	close(b.opened)
 	wait()
+	if reruns := l.Figures().Reruns; reruns[loader.LimitMemory] == 0 {
+		t.Errorf("reruns = %v, want some for %s", reruns, loader.LimitMemory)
+	}
 }
 
 func TestEndlessCallSparesItsNeighbors(t *testing.T) {

@@ -36,6 +36,7 @@ func TestFleet(t *testing.T) {
 		"cluster":          func(t *testing.T) { testCluster(t, binary) },
 		"eviction":         func(t *testing.T) { testEviction(t, binary) },
 		"rolling restarts": func(t *testing.T) { testRollingRestarts(t, binary) },
+		"responses":        func(t *testing.T) { testResponses(t, binary) },
 		"queued":           func(t *testing.T) { testQueuedInvalidation(t, binary) },
 	} {
 		t.Run(name, func(t *testing.T) {

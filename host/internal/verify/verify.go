@@ -233,7 +233,11 @@ func (v verifier) load(ctx context.Context, key string) (digest, error) {
 	case <-v.pace.C:
 	}
 	found, err := v.cache.LoadUncached(ctx, key)
-	return digestOf(v.cache.Policy().Codec, found), err
+	loaded := digestOf(v.cache.Policy().Codec, found)
+	if err == nil && loaded.status >= 500 { // an outage says nothing about the cached response
+		err = loader.Failf("the response has status %d", loaded.status)
+	}
+	return loaded, err
 }
 
 func summarize(probes []*probe) Report {

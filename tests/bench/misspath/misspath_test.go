@@ -139,6 +139,8 @@ func (s *suite) instantOrigin(t *testing.T) {
 		r := s.measureLoader(t, harness.JSLoader(o, fetch), o, 32)
 		s.table.Target(workload+"JS with `"+fetch+"`", r.versus(varnish), "≥ 0.5 × Varnish", r.rate >= 0.5*varnish.rate)
 	}
+	returned := s.measureLoader(t, fmt.Sprintf(`js: { inline: 'export const load = (key) => fetch("%s/" + key)' }`, o.URL()), o, 32)
+	s.table.Target(workload+"JS that returns `fetch`'s response", returned.versus(varnish), "≥ 0.65 × Varnish", returned.rate >= 0.65*varnish.rate)
 	// These isolate the cost of a new runtime per call, of the worker process, and of JavaScript.
 	pooled := strings.Replace(harness.JSLoader(o, "fetch"), "{", "{ state: pooled,", 1)
 	s.table.Reference(workload+"JS with pooled state", s.measureLoader(t, pooled, o, 32).versus(varnish))
