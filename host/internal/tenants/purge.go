@@ -56,7 +56,9 @@ func (m *Manager) settler() func() {
 		if m.ctx.Err() != nil {
 			return
 		}
-		if *m.settled.Swap(&changes.position) != changes.position {
+		if *m.settled.Load() != changes.position {
+			_ = m.save(m.ctx) // a failure is logged and retried
+			m.settled.Store(&changes.position)
 			notify(m.reportDue)
 		}
 		if err := m.purgeSettled(); err != nil && m.ctx.Err() == nil && failures.Due() {
@@ -98,7 +100,7 @@ func (m *Manager) purgeSettled() error {
 	}
 	var errs []error
 	for e, end := range waiting {
-		if !slices.ContainsFunc(reports, func(r report) bool { return !covers(r.Settled, end) }) {
+		if allSettled(reports, end) {
 			errs = append(errs, m.purge(e))
 		}
 	}
@@ -154,19 +156,26 @@ func (m *Manager) purge(e *entry) error {
 	return err
 }
 
-// awaitPurge reports whether the tenant's removed data is gone within purgeWait.
-func (m *Manager) awaitPurge(ctx context.Context, id string) bool {
+func allSettled(reports []report, end records.Position) bool {
+	return !slices.ContainsFunc(reports, func(r report) bool { return !covers(r.Settled, end) })
+}
+
+// awaitPurge reports whether the tenant's removed data is gone within purgeWait. It also waits for
+// the instances to save the final record, since the previous one has the removed names.
+func (m *Manager) awaitPurge(ctx context.Context, id string) (purged bool) {
 	ctx, cancel := context.WithTimeout(ctx, purgeWait)
 	defer cancel()
-	for notify(m.purgeDue); m.ctx.Err() == nil; time.Sleep(reportPause) {
-		pending := false
-		if m.store.inTurn(ctx, func() error { pending = m.store.purges[id] != nil; return ctx.Err() }) != nil {
-			return false
-		}
-		if !pending {
-			_ = m.save(ctx) // the disk copy still has the name; a failure is logged and retried
-			return true
+	for notify(m.purgeDue); ctx.Err() == nil && m.ctx.Err() == nil; time.Sleep(reportPause) {
+		_ = m.store.inTurn(ctx, func() error { // fails only if ctx has ended
+			purged = m.store.purges[id] == nil
+			return nil
+		})
+		if purged {
+			if reports, err := m.reports(ctx); err != nil || allSettled(reports, m.endOf(ctx, id)) {
+				_ = m.save(ctx) // a failure is logged and retried
+				break
+			}
 		}
 	}
-	return false
+	return purged
 }

@@ -26,8 +26,8 @@ type report struct {
 	ID      string           `json:"id"`
 	Host    string           `json:"host"`
 	Applied records.Position `json:"applied"`
-	// Settled is the position up to which it has also closed the removed namespaces, and deleted its
-	// disk copies of them.
+	// Settled is the position up to which it has also closed the removed namespaces, deleted its
+	// disk copies of them, and saved the records.
 	Settled records.Position `json:"settled"`
 }
 
