@@ -95,6 +95,10 @@ func (c *conn) awaitRequest(afterPost bool) bool {
 // readRequest returns either a supported request or the connection to hand off.
 func (c *conn) readRequest(timeout time.Duration) (*http.Request, net.Conn) {
 	buffered, _ := c.in.Peek(c.in.Buffered()) // reads nothing, so it cannot fail
+	if r, size := parseSimpleGet(buffered); r != nil && supported(r) {
+		_, _ = c.in.Discard(size) // it is buffered
+		return r, nil
+	}
 	c.source.start(buffered, timeout)
 	r, err := http.ReadRequest(c.in)
 	if err != nil || c.source.err != nil || !supported(r) {

@@ -5,8 +5,13 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/textproto"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // response is the http.ResponseWriter of a connection. A response that fits the buffer, or
@@ -74,10 +79,30 @@ func (w *response) WriteHeader(status int) {
 	}
 	w.status = status
 	w.takeFramingHeaders()
-	_ = w.header.Write(&w.out) // a bytes.Buffer never fails
+	w.writeFields()
 	if _, set := w.header["Date"]; !set {
 		w.out.Write(w.date.line(time.Now()))
 	}
+}
+
+// writeFields is [http.Header.Write], with less work for values that need no cleaning.
+func (w *response) writeFields() {
+	names := make([]string, 0, 16)
+	for name := range w.header {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	out := w.out.AvailableBuffer()
+	for _, name := range names {
+		for _, value := range w.header[name] {
+			if !httpguts.ValidHeaderFieldName(name) || strings.IndexByte(value, '\r') >= 0 || strings.IndexByte(value, '\n') >= 0 {
+				_ = w.header.Write(&w.out) // a bytes.Buffer never fails
+				return
+			}
+			out = append(append(append(append(out, name...), ": "...), textproto.TrimString(value)...), "\r\n"...)
+		}
+	}
+	w.out.Write(out)
 }
 
 // sendInterim completes and sends a 1xx response, such as Early Hints.

@@ -2,7 +2,8 @@
 // [http.Server], which starts a goroutine for every request to detect disconnects and
 // writes a large response in pieces.
 //
-// Requests are parsed by [http.ReadRequest] and answered by an ordinary [http.Handler].
+// Requests other than simple GETs are parsed by [http.ReadRequest], and all are answered by an
+// ordinary [http.Handler].
 // The package never rejects a request itself. At the first request that is malformed or
 // needs more than plain HTTP/1.1 (see supported), it hands the connection to an
 // http.Server, which reads that request again from its first byte. A TLS connection goes there

@@ -26,6 +26,9 @@ func (s *suite) routeHits(t *testing.T, encrypted bool) {
 		nginx.server = harness.StartNginx(t, o, "")
 	}
 	ours := &hitSide{name: "cocache", server: harness.StartRoute(t, s.binary, redistest.Start(t).Addr, o, certificate)}
+	if encrypted { // each round starts with its handshakes
+		ours.seconds, nginx.seconds = 4, 4
+	}
 	measureHits(t, []*hitSide{ours, nginx}, o, "", document)
 
 	speed := ours.rate.over(nginx.rate)
