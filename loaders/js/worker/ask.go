@@ -44,7 +44,12 @@ func (h *remoteHost) Log(_ context.Context, level slog.Level, line string) {
 }
 
 // Observe implements guest.Observer.
-func (h *remoteHost) Observe(a guest.Activity) { h.send(&wire.Activity{CallID: h.call, Activity: a}) }
+func (h *remoteHost) Observe(a guest.Activity) {
+	if a == guest.Computing {
+		h.tuner.wake() // so that it does not delay messages
+	}
+	h.send(&wire.Activity{CallID: h.call, Activity: a})
+}
 
 // ask sends a question and waits for its reply. If ctx ends first, the host cancels its work.
 func (h *remoteHost) ask(ctx context.Context, question func(id uint64) wire.Message) (*wire.Reply, error) {

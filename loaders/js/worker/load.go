@@ -70,6 +70,9 @@ func (s *server) measure(m *wire.Script) (data int64, err error) {
 	defer s.mu.Unlock()
 	if s.baseline == (baseline{}) {
 		reserveThreads(m.Footprint > 0)
+		if m.Footprint > 0 {
+			s.tuner.keepProcessors()
+		}
 		s.baseline, err = s.data.baseline(m.MaxMemory)
 	}
 	return s.baseline.data, err
@@ -81,7 +84,7 @@ func (s *server) unload(id uint64) {
 	if loaded := s.scripts[id]; loaded != nil {
 		delete(s.scripts, id)
 		s.addFootprint(-loaded.footprint)
-		s.heap.trimSoon()
+		s.tuner.trimSoon()
 	}
 }
 

@@ -149,7 +149,7 @@ func launch(command []string) (*Process, error) {
 	p.cmd.ExtraFiles = append(p.cmd.ExtraFiles, theirs)
 	p.cmd.Stderr, p.cmd.WaitDelay = p.stderr, endTime
 	// The runtime creates threads and caches for each processor before Serve can limit them.
-	p.cmd.Env = []string{fmt.Sprint("GOMAXPROCS=", processors), "GODEBUG=disablethp=1"}
+	p.cmd.Env = []string{"GOMAXPROCS=1", "GODEBUG=disablethp=1,memprofilerate=0"}
 	child.Confine(p.cmd)
 	if err := p.cmd.Start(); err != nil {
 		return nil, errors.Join(err, ours.Close())

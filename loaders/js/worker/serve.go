@@ -8,7 +8,6 @@ import (
 	"math"
 	"os"
 	"os/signal"
-	"runtime"
 	"runtime/debug"
 	"sync"
 	"syscall"
@@ -22,7 +21,7 @@ import (
 const (
 	// socketFD is the number of the socket that a worker inherits.
 	socketFD = 3
-	// processors: one for the script, one for what goes on beside it.
+	// processors: one for the script, one for what goes on beside it. A quiet worker has only one.
 	processors = 2
 	// maxStack ends a recursion through the engine before it takes the memory.
 	maxStack = 64 << 20
@@ -32,7 +31,6 @@ const (
 // before anything else and ends when it returns: calls that do not stop go on
 // until then. It needs nothing but the socket that it inherited.
 func Serve() error {
-	runtime.GOMAXPROCS(processors)
 	debug.SetTraceback("none")
 	debug.SetMaxStack(maxStack)
 	// A service manager may signal every process of the service. The host ends its workers
@@ -47,7 +45,7 @@ func Serve() error {
 		return fmt.Errorf("start worker: %w", err)
 	}
 	s := &server{
-		conn: wire.NewConn(socket), data: data, unconfined: confine(), heap: newHeapTuner(),
+		conn: wire.NewConn(socket), data: data, unconfined: confine(), tuner: newTuner(),
 		threads: make(chan struct{}, maxExecuting), scripts: map[uint64]*script{},
 		stops: map[uint64]context.CancelFunc{}, replies: map[uint64]chan *wire.Reply{},
 	}
@@ -62,7 +60,7 @@ type server struct {
 	conn       *wire.Conn
 	data       *data
 	unconfined error
-	heap       *heapTuner
+	tuner      *tuner
 	threads    chan struct{} // one element per executing call of a shared script
 
 	mu        sync.Mutex
