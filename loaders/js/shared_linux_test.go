@@ -199,3 +199,20 @@ func TestFullProcessLimitIsTheHostsFailure(t *testing.T) {
 		t.Errorf("error = %v", err)
 	}
 }
+
+func TestFailedStartLowersTheNumberOfWorkers(t *testing.T) {
+	t.Parallel()
+	s := js.NewSupervisor([]string{"/bin/false"}, 1<<30) // which has no spares
+	t.Cleanup(s.Close)
+	openEcho := func() { openWithBarrier(t, js.Spec{Supervisor: s}, `export const load = key => key`) }
+	for range 5 {
+		openEcho()
+	}
+	starved := []string{"/bin/sh", "-c", "echo runtime: failed to create new OS thread >&2"}
+	if _, err := js.Open(t.Context(), js.Spec{Name: "a.js", Worker: starved, Supervisor: s}); !errors.Is(err, loader.ErrHostResources) {
+		t.Fatalf("error = %v", err)
+	}
+	if openEcho(); js.CountWorkers(s) > 2 {
+		t.Errorf("%d workers, want at most 2", js.CountWorkers(s))
+	}
+}

@@ -66,5 +66,6 @@ func (p *pool) displaced(a *attempt, err error, timedOut bool) bool {
 		a.member.interrupted = true
 		return true
 	}
-	return timedOut && (a.wasBlocked || a.member.evicted.Err() != nil || a.member.Ended() && !a.slowSource.Load())
+	delayed := (a.wasBlocked || a.member.Ended()) && !a.slowSource.Load()
+	return timedOut && (delayed || a.member.evicted.Err() != nil)
 }

@@ -38,6 +38,7 @@ type Supervisor struct {
 
 	availableThreads func() int
 	admitting        chan struct{} // a lock, held while a start waits for threads
+	lastAdmitted     time.Time     // guarded by admitting
 	launching        atomic.Int64  // workers that are creating their threads
 	shortage         atomic.Pointer[time.Time]
 

@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// workerThreads is the room that starting a worker requires. A dedicated worker has about 7
+	// workerThreads is the room that starting a worker requires. A dedicated worker has 6 to 8
 	// threads, and a shared one about 11.
 	workerThreads = 12
 	// serviceThreads is how many threads the service may need beyond one for each processor.
 	serviceThreads = 24
 	// minThreadReserve is kept free even if the service already has all the threads it should need.
 	minThreadReserve = 8
-	// threadWait is how long a start waits for room under a process limit.
+	// threadWait is how long a start waits under a process limit while no other start succeeds.
 	threadWait = 5 * time.Second
 	// threadPoll is how often it looks again.
 	threadPoll = 10 * time.Millisecond
@@ -80,18 +80,20 @@ func (s *Supervisor) reserveThreads(extra int) bool {
 // awaitThreads is like reserveThreads, but closes idle workers to make room, least recently used
 // first, and otherwise waits for one to become idle. Callers are served in order.
 func (s *Supervisor) awaitThreads(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, threadWait, fmt.Errorf(
-		"start worker: %w: busy workers have filled the process limit (pids.max or RLIMIT_NPROC) for %v", loader.ErrHostResources, threadWait))
-	defer cancel()
+	arrived := time.Now()
 	select {
 	case s.admitting <- struct{}{}:
 		defer func() { <-s.admitting }()
 	case <-ctx.Done():
-		return context.Cause(ctx)
+		return ctx.Err()
 	}
 	for !s.reserveThreads(0) {
 		now := time.Now()
 		s.shortage.Store(&now)
+		if min(now.Sub(arrived), now.Sub(s.lastAdmitted)) > threadWait {
+			return fmt.Errorf("start worker: %w: busy workers have filled the process limit (pids.max or RLIMIT_NPROC) for %v",
+				loader.ErrHostResources, threadWait)
+		}
 		if spare := s.takeSpare(); spare != nil {
 			spare.Close()
 			continue
@@ -102,9 +104,10 @@ func (s *Supervisor) awaitThreads(ctx context.Context) error {
 		select {
 		case <-time.After(threadPoll):
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return ctx.Err()
 		}
 	}
+	s.lastAdmitted = time.Now()
 	return nil
 }
 

@@ -110,7 +110,9 @@ func (p *Process) call(ctx context.Context, s *Script, h guest.Host, m *wire.Cal
 	}
 	defer p.unregister(m.CallID)
 	sharing := s.spec.Sharing
-	p.send(ctx, m)
+	if !p.send(ctx, m) {
+		return nil, ctx.Err() // the worker would never confirm that this call has stopped
+	}
 	r := p.await(ctx, c)
 	switch {
 	case r != nil && sharing != nil:

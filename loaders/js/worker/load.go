@@ -71,7 +71,7 @@ func (s *server) measure(m *wire.Script) (data int64, err error) {
 	if s.baseline == (baseline{}) {
 		reserveThreads(m.Footprint > 0)
 		if m.Footprint > 0 {
-			s.tuner.keepProcessors()
+			s.tuner.share()
 		}
 		s.baseline, err = s.data.baseline(m.MaxMemory)
 	}
@@ -91,5 +91,5 @@ func (s *server) unload(id uint64) {
 // addFootprint adjusts the collector's limit. The caller holds mu.
 func (s *server) addFootprint(bytes int64) {
 	s.footprint += bytes
-	debug.SetMemoryLimit(s.baseline.runtime + s.footprint)
+	s.tuner.setMemoryLimit(s.baseline.runtime + s.footprint)
 }

@@ -216,13 +216,15 @@ func (p *Process) limit(data, room int64) error {
 	return err
 }
 
-// send queues a message, unless ctx or the worker ends first.
-func (p *Process) send(ctx context.Context, m wire.Message) {
+// send queues a message, unless ctx or the worker ends first. It returns false if ctx did.
+func (p *Process) send(ctx context.Context, m wire.Message) bool {
 	select {
 	case p.outbox <- m:
 	case <-ctx.Done():
+		return false
 	case <-p.failed:
 	}
+	return true
 }
 
 // write sends the queued messages, so that no call blocks on a worker that does not read.

@@ -122,8 +122,7 @@ func (s *Script) Unload() {
 func (p *Process) post(m wire.Message) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), sharedGrace)
 	defer cancel()
-	p.send(ctx, m)
-	return ctx.Err() == nil
+	return p.send(ctx, m)
 }
 
 // stoppingCall is a call in a shared worker whose caller has left.

@@ -1,8 +1,10 @@
 package worker
 
 import (
+	"math"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"sync"
 	"time"
 )
@@ -23,16 +25,17 @@ const (
 // A large heap in each would be mostly garbage, and each processor has threads and memory caches
 // of its own. A worker gets both only while it allocates quickly or computes.
 type tuner struct {
-	mu              sync.Mutex // guards the following fields
-	cycles          [busyCycles - 1]time.Time
-	quietProcessors int
-	busy            bool
-	trimming        bool // the timer is set
-	timer           *time.Timer
+	mu          sync.Mutex // guards the following fields
+	cycles      [busyCycles - 1]time.Time
+	shared      bool
+	memoryLimit int64
+	busy        bool
+	trimming    bool // the timer is set
+	timer       *time.Timer
 }
 
 func newTuner() *tuner {
-	t := &tuner{quietProcessors: 1}
+	t := &tuner{memoryLimit: math.MaxInt64}
 	t.apply()
 	t.awaitCycle()
 	return t
@@ -40,20 +43,44 @@ func newTuner() *tuner {
 
 // apply requires mu.
 func (t *tuner) apply() {
-	percent, procs := quietGCPercent, t.quietProcessors
+	percent, procs := quietGCPercent, 1
 	if t.busy {
-		percent, procs = busyGCPercent, processors
+		percent = busyGCPercent
+	}
+	if t.busy || t.shared { // one script's turn must not delay another's messages
+		procs = processors
 	}
 	debug.SetGCPercent(percent)
 	runtime.GOMAXPROCS(procs)
 }
 
-// keepProcessors is for a shared worker, where one script's turn must not delay another's messages.
-func (t *tuner) keepProcessors() {
+// share makes the worker a shared one.
+func (t *tuner) share() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.quietProcessors = processors
+	t.shared = true
 	t.apply()
+}
+
+// setMemoryLimit sets where the collector starts to do all it can.
+func (t *tuner) setMemoryLimit(bytes int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.memoryLimit = bytes
+	t.applyMemoryLimit()
+}
+
+// applyMemoryLimit keeps a shared worker's limit above the live heap. Otherwise one script could
+// slow down all others by holding just enough memory to keep the collector running. The caller
+// holds mu.
+func (t *tuner) applyMemoryLimit() {
+	limit := t.memoryLimit
+	if t.shared {
+		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		metrics.Read(live)
+		limit = max(limit, int64(live[0].Value.Uint64())+margin)
+	}
+	debug.SetMemoryLimit(limit)
 }
 
 // awaitCycle has the next collection call collected.
@@ -63,6 +90,9 @@ func (t *tuner) collected() {
 	exitIfOverLimit() // every large allocation starts a collection
 	t.awaitCycle()
 	t.mu.Lock()
+	if t.shared {
+		t.applyMemoryLimit()
+	}
 	busy := t.busy || time.Since(t.cycles[0]) < busyWindow
 	copy(t.cycles[:], t.cycles[1:])
 	t.cycles[len(t.cycles)-1] = time.Now()
