@@ -147,7 +147,8 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Loaders: h.loaders, Deployments: h.deployments, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
 	h.operator = &operator.Operator{Version: o.Version, Started: started, Lifecycle: h.lifecycle, Backend: h.backend,
-		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster}
+		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster,
+		Tenants: h.tenants}
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Tenants: h.tenants, Deployments: h.deployments,
 		Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 

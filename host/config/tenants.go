@@ -69,8 +69,11 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 	}
 	r.defaults = s.Defaults()
 	r.readNamespaces(own)
-	for i := range own.Namespaces {
-		finishTenantNamespace(s, r.namespaces.Get(own.Namespaces[i].Name), &own.Namespaces[i])
+	for i, ns := range own.Namespaces {
+		n := r.namespaces.Get(ns.Name)
+		if finishTenantNamespace(s, n, &own.Namespaces[i]); ns.Policy.Type.Sole() && c.Redis.Embedded() {
+			r.Warn(n.Get("type"), "this service has no Redis, so the store's data is lost when it restarts")
+		}
 	}
 	if n := root.Get("routes"); n != nil {
 		routes := routesValue(&own.Routes)

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/condition"
@@ -13,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // answerValue answers a GET or HEAD that found a value.

@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/internal/reload"
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/problem"
 )
 
@@ -32,6 +33,7 @@ type Operator struct {
 	Replication *replication.Consumers
 	FileNames   *purge.Names
 	Deployments *deploy.Manager
+	Tenants     *tenants.Manager
 	Roster      *roster.Roster
 
 	wasReady atomic.Bool // Redis and all subscriptions have been up at some time

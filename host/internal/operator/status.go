@@ -57,6 +57,8 @@ func (o *Operator) readiness(redisErr error, subscribed bool) admin.Readiness {
 		reason = "invalidations are pending: " + l1.Trouble(backlogErr)
 	}
 	switch {
+	case redisErr == nil && o.Tenants.Loading():
+		return admin.Readiness{Status: admin.NotReady, Reason: "starting, reading the tenants"}
 	case redisErr == nil && subscribed:
 		if o.wasReady.Store(true); backlogErr == nil {
 			return admin.Readiness{Status: admin.Ready}

@@ -45,6 +45,7 @@ var (
 type fleet struct {
 	*testing.T
 	redis *l1.Client
+	down  atomic.Bool
 
 	mu     sync.Mutex
 	keys   map[string]bool   // that any instance has used
@@ -155,7 +156,7 @@ func (i *instance) restart() *instance {
 }
 
 func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
-	if i.offline.Load() {
+	if i.offline.Load() || i.f.down.Load() {
 		return nil, &l1.Error{Op: "test", Err: l1.ErrAway}
 	}
 	if len(args) > 3 {

@@ -90,7 +90,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 			return false, refused
 		}
 		if result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition); result.Changed {
-			r.Plan, r.Definition, r.Namespaces, r.Hosts, r.Replicated = next.Plan, next.Definition, next.Namespaces, next.Hosts, next.Replicated
+			r.define(next.record)
 			r.Purge, r.Version, r.Updated, r.UpdatedBy = append(r.Purge, result.Dropped...), r.Version+1, r.Revision, c.Name
 		}
 		return result.Changed && !req.DryRun, nil

@@ -84,6 +84,11 @@ func (r record) next() record {
 	return r
 }
 
+// define takes the plan and the definition of another record, with what is derived from them.
+func (r *record) define(from record) {
+	r.Plan, r.Definition, r.Namespaces, r.Hosts, r.Replicated = from.Plan, from.Definition, from.Namespaces, from.Hosts, from.Replicated
+}
+
 func (r record) namespaceNames() []string { return slices.Sorted(maps.Keys(r.Namespaces)) }
 
 // needsPurge reports whether data of the tenant is waiting to be removed.
@@ -92,36 +97,4 @@ func (r record) needsPurge() bool { return len(r.Purge) > 0 || r.Deleted && r.Na
 // deletion returns the record that deletes the tenant.
 func (r record) deletion() record {
 	return record{ID: r.ID, Revision: r.next().Revision, Name: r.Name, Deleted: true, Purge: slices.Concat(r.Purge, r.namespaceNames())}
-}
-
-// merge combines two copies of a record, of which later has the higher revision. It reports
-// whether the result differs from later, which happens only if the earlier copy was changed
-// independently or has missed a removal. Three rules correct the later copy:
-//
-//  1. A deletion is final.
-//  2. A token that the earlier copy lacks, although it was issued before that copy, was revoked.
-//  3. Data of the namespaces that only the losing copy has is purged again. A snapshot may have
-//     restored it, or an instance that missed the removal may have written it.
-func merge(later, earlier record) (_ record, changed bool) {
-	winner, loser := later, earlier
-	if earlier.Deleted && !later.Deleted {
-		winner, loser, changed = earlier, later, true
-	}
-	winner.Tokens = slices.DeleteFunc(slices.Clone(winner.Tokens), func(t storedToken) bool {
-		revoked := t.Issued <= loser.Revision && !slices.ContainsFunc(loser.Tokens, func(other storedToken) bool { return other.digest() == t.digest() })
-		changed = changed || revoked
-		return revoked
-	})
-	if winner.Name == "" && !loser.Deleted {
-		winner.Name, changed = loser.Name, true
-	}
-	for _, name := range loser.namespaceNames() {
-		if _, kept := winner.Namespaces[name]; !kept && !slices.Contains(winner.Purge, name) {
-			winner.Purge, changed = append(slices.Clone(winner.Purge), name), true
-		}
-	}
-	if changed {
-		winner.Revision = later.Revision + 1 // not the time: every instance must get the same result
-	}
-	return winner, changed
 }

@@ -15,15 +15,16 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 )
 
-// history has a snapshot, after which a token was revoked, a tenant deleted and another one created.
+// history has a snapshot, after which a token was revoked, another issued, a tenant deleted and another created.
 type history struct {
-	snapshot      map[string]string
-	kept, revoked tenant.Digest
-	goneID        string
+	snapshot            map[string]string
+	kept, revoked, late tenant.Digest
+	goneID              string
 }
 
 func makeHistory(a *instance) (h history) {
 	a.put("shop", oneCache)
+	a.put("idle", oneCache)
 	h.goneID = a.put("gone", oneCache).ID
 	h.kept, h.revoked = a.issue("shop", "kept"), a.issue("shop", "revoked")
 	a.f.settle()
@@ -31,6 +32,7 @@ func makeHistory(a *instance) (h history) {
 	a.revoke("shop", "revoked")
 	a.delete("gone")
 	a.put("late", oneCache)
+	h.late = a.issue("idle", "late")
 	a.f.settle()
 	a.f.takePurged()
 	return h
@@ -42,7 +44,7 @@ func (h history) check(instances ...*instance) {
 		if i.Token(h.revoked) != nil || i.has("gone") {
 			i.f.Errorf("instance %d: the revoked token is valid: %v; the deleted tenant exists: %v", n, i.Token(h.revoked) != nil, i.has("gone"))
 		}
-		if i.Token(h.kept) == nil || !i.has("late") {
+		if i.Token(h.kept) == nil || i.Token(h.late) == nil || !i.has("late") {
 			i.f.Errorf("instance %d has lost a token or a tenant", n)
 		}
 	}
@@ -118,6 +120,31 @@ func TestChangesToARestoredSnapshotRestoreNothingRevoked(t *testing.T) {
 	})
 }
 
+func TestChangesOnBothSidesOfARestoreAreCombined(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.put("shop", oneCache)
+		a.putSecret("shop", "leaked")
+		f.must(a.PutSecret(f.Context(), operator, "shop", "removed", []byte("value"), false))
+		f.settle()
+		snapshot := f.snapshot()
+		a.put("shop", twoCaches)
+		a.putSecret("shop", "rotated")
+		f.must(a.DeleteSecret(f.Context(), operator, "shop", "removed"))
+		f.settle()
+		a.offline.Store(true)
+		f.restore(snapshot)
+		b := f.start()
+		token := b.issue("shop", "ci")
+		a.offline.Store(false)
+		f.settle()
+		got, _ := b.Get(f.Context(), operator, "shop")
+		if len(got.Namespaces) != 2 || len(got.Secrets) != 1 || b.secret("shop") != "rotated" || a.Token(token) == nil || len(f.takePurged()) > 0 {
+			f.Errorf("got %+v with the secret %s", got, b.secret("shop"))
+		}
+	})
+}
+
 func TestOutdatedDiskCopyRestoresNothing(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a, b := f.start(), f.start()
@@ -135,6 +162,23 @@ func TestOutdatedDiskCopyRestoresNothing(t *testing.T) {
 		f.settle()
 		if b.localPurges.Load() == 0 || strings.Contains(b.disk(), `"gone"`) {
 			f.Error("the instance that missed the deletion keeps its files")
+		}
+	})
+}
+
+func TestStartWithoutRedisUsesTheDiskCopyButIsNotReady(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.put("shop", oneCache)
+		a.Close()
+		f.down.Store(true)
+		if a = a.restart(); !a.has("shop") || !a.Loading() {
+			f.Errorf("has the tenant: %v; loading: %v", a.has("shop"), a.Loading())
+		}
+		f.wantCode(a.tryPut(operator, "late", oneCache), "tenants-unavailable")
+		f.down.Store(false)
+		if f.settle(); a.Loading() {
+			f.Error("the instance does not become ready")
 		}
 	})
 }

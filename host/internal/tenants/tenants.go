@@ -17,7 +17,6 @@ package tenants
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -30,7 +29,6 @@ import (
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/usage"
-	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -78,6 +76,7 @@ type Manager struct {
 	store *store
 	cfg   atomic.Pointer[config.Config] // nil until the records have been loaded
 
+	loading atomic.Bool
 	settled atomic.Pointer[records.Position] // see report.Settled
 	parsers chan struct{}                    // slots for reading request bodies
 	changes *prometheus.CounterVec
@@ -129,12 +128,15 @@ func (m *Manager) Load(ctx context.Context, cfg *config.Config) {
 			m.opts.Log.Error("cannot read the disk copy of the tenants", "error", err)
 		}
 		if m.cfg.Load() == nil && m.store.redis != nil {
-			_ = m.store.redis.pull(ctx) // repeated by the first poll
+			m.loading.Store(m.store.redis.pull(ctx) != nil) // repeated by the first poll
 		}
 		return nil
 	})
 	m.cfg.Store(cfg)
 }
+
+// Loading reports whether the instance has yet to read all records from Redis for the first time.
+func (m *Manager) Loading() bool { return m.loading.Load() }
 
 // Apply loads a configuration that Check has accepted. From then on, the manager follows changes.
 func (m *Manager) Apply(ctx context.Context, cfg *config.Config) {
@@ -180,17 +182,16 @@ func notify(due chan<- struct{}) {
 }
 
 func (m *Manager) poll() {
-	err := m.store.inTurn(m.ctx, func() error {
-		if err := m.store.sync(m.ctx); err != nil || m.store.redis == nil {
+	_ = m.store.inTurn(m.ctx, func() error { // only Redis can fail, and its client logs that
+		if err := m.store.sync(m.ctx); err != nil {
 			return err
+		}
+		m.loading.Store(false)
+		if m.synced.Store(time.Now().UnixNano()); m.store.redis == nil {
+			return nil
 		}
 		return m.store.redis.compact(m.ctx)
 	})
-	if err == nil {
-		m.synced.Store(time.Now().UnixNano())
-	} else if _, ofRedis := errors.AsType[*l1.Error](err); !ofRedis && m.ctx.Err() == nil { // l1 logs its own errors
-		m.opts.Log.Warn("failed to follow the tenants' records", "error", err)
-	}
 	if m.store.position() != *m.settled.Load() {
 		notify(m.reportDue)
 		notify(m.purgeDue)
