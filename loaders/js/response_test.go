@@ -77,6 +77,7 @@ func TestFetchedResponseAsResult(t *testing.T) {
 				`const r = await fetch(url); return new Response(r.body.pipeThrough(new TransformStream()), r)`,
 				`const r = await fetch(url); return new Response(await r.text(), r)`,
 				`const r = await fetch(url); return new Response(await r.blob(), r)`,
+				`const r = await fetch(url), { text } = r; r.text = () => text(); return r instanceof Response && new Response(await r.text(), r)`,
 			} {
 				result, err := l.Load(t.Context(), loader.Request{Key: code})
 				if r := responseOf(t, result, err); r.Status != 203 || r.Body != body || r.Get("X-From") != "origin" || r.Get("Set-Cookie") != "" {

@@ -31,7 +31,7 @@ func TestWebAPIFailures(t *testing.T) {
 		{`await fetch(url, {integrity: "md5-a"})`, "integrity option needs"},
 		{`structuredClone(1, {transfer: [new ReadableStream()]})`, "DataCloneError: structuredClone: the transfer option"},
 		{`new CompressionStream("lzma")`, `"lzma" is not supported`},
-		{`return fetch(url)`, "(Response) cannot be encoded"},
+		{`return [await fetch(url)]`, "(Response) cannot be encoded"},
 		{`for (;;) setTimeout(() => {})`, "more than 4096 operations"},
 		{`await new Promise((resolve) => clearTimeout(setTimeout(resolve)))`, "can never settle"},
 		{`setTimeout(() => { throw new Error("in a timer") }); await ctx.sleep(1e6)`, "in a timer (at"},

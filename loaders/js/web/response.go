@@ -2,6 +2,8 @@ package web
 
 import (
 	"net/http"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/loaders/internal/httpresult"
@@ -18,7 +20,7 @@ var stateKey = goja.NewSymbol("state")
 var fetchedKey = goja.NewSymbol("fetched")
 
 func bodyNatives(r *Realm) members {
-	return members{"key": stateKey, "load": func(c goja.FunctionCall) goja.Value {
+	return members{"key": stateKey, "fetched": r.share, "load": func(c goja.FunctionCall) goja.Value {
 		return r.rt.ToValue(r.rt.NewArrayBuffer(r.load(opaqueOf[*httpresult.Held](c.Argument(0)))))
 	}}
 }
@@ -41,28 +43,30 @@ func responseNatives(r *Realm) members {
 // platform script. Using another member installs the class.
 func (r *Realm) newResponse(resp capability.FetchResponse, method string, fromContext bool) goja.Value {
 	o := r.rt.CreateObject(nil)
-	body := &fetchedBody{realm: r, response: o, status: resp.Status, header: resp.Header, bytes: resp.Body, held: resp.Held, null: !hasBody(method, resp.Status)}
+	body := &fetchedBody{realm: r, response: o, status: resp.Status, header: resp.Header, bytes: resp.Body, held: resp.Held, null: !hasBody(method, resp.Status), fromContext: fromContext}
 	r.put(o, "status", resp.Status)
 	r.put(o, "ok", resp.Status >= 200 && resp.Status < 300)
 	r.put(o, "url", resp.URL)
 	r.put(o, "statusText", resp.StatusText)
 	r.put(o, "redirected", resp.Redirected)
 	r.put(o, "type", "basic")
-	var headers goja.Value
-	r.must(o.DefineAccessorProperty("headers", r.rt.ToValue(func(goja.FunctionCall) goja.Value {
-		if headers == nil {
-			headers = r.newHeaders(resp.Header, fromContext)
-		}
-		return headers
-	}), nil, goja.FLAG_TRUE, goja.FLAG_TRUE))
-	for _, reader := range []string{"text", "json", "bytes", "arrayBuffer"} {
-		r.put(o, reader, func(goja.FunctionCall) goja.Value { return body.read(reader) })
-	}
-	r.must(o.DefineAccessorPropertySymbol(stateKey, r.rt.ToValue(body.share), nil, goja.FLAG_TRUE, goja.FLAG_FALSE))
-	r.must(o.DefineDataPropertySymbol(fetchedKey, r.newOpaque(body), goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
+	prototype := r.rt.NewDynamicObject(body)
+	r.must(prototype.SetPrototype(r.lazyPrototype("response")))
+	r.must(o.DefineDataPropertySymbol(fetchedKey, prototype, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
 	r.must(o.SetSymbol(goja.SymToStringTag, "Response"))
-	r.must(o.SetPrototype(r.lazyPrototype("response")))
+	r.must(o.SetPrototype(prototype))
 	return o
+}
+
+// fetchedBodyOf returns the body of a Response that newResponse made, or nil.
+func fetchedBodyOf(response goja.Value) *fetchedBody {
+	if o, ok := response.(*goja.Object); ok {
+		if carrier, ok := o.GetSymbol(fetchedKey).(*goja.Object); ok && carrier.ExportType() == reflect.TypeFor[*fetchedBody]() {
+			body, _ := carrier.Export().(*fetchedBody)
+			return body
+		}
+	}
+	return nil
 }
 
 func hasBody(method string, status int) bool {
@@ -73,7 +77,8 @@ func hasBody(method string, status int) bool {
 	return !strings.EqualFold(method, http.MethodHead)
 }
 
-// fetchedBody is read in Go until the Response class takes it over.
+// fetchedBody is read in Go until the Response class takes it over. It is also the response's
+// prototype, which makes each of fetchedMembers on first use: creating functions is expensive.
 type fetchedBody struct {
 	realm      *Realm
 	response   *goja.Object
@@ -83,7 +88,31 @@ type fetchedBody struct {
 	held       *httpresult.Held // instead of bytes
 	null, used bool
 	content    *goja.Object // the Content of body.cjs, once it has been shared
+
+	fromContext bool
+	members     [len(fetchedMembers)]goja.Value
 }
+
+var fetchedMembers = [...]string{"headers", "text", "json", "bytes", "arrayBuffer"}
+
+func (b *fetchedBody) Get(name string) goja.Value {
+	i := slices.Index(fetchedMembers[:], name)
+	switch {
+	case i < 0:
+		return nil
+	case b.members[i] != nil:
+	case name == "headers":
+		b.members[i] = b.realm.newHeaders(b.header, b.fromContext)
+	default:
+		b.members[i] = b.realm.rt.ToValue(func(goja.FunctionCall) goja.Value { return b.read(name) })
+	}
+	return b.members[i]
+}
+
+func (*fetchedBody) Has(name string) bool        { return slices.Contains(fetchedMembers[:], name) }
+func (*fetchedBody) Set(string, goja.Value) bool { return false }
+func (*fetchedBody) Delete(string) bool          { return true }
+func (*fetchedBody) Keys() []string              { return fetchedMembers[:] }
 
 func (b *fetchedBody) read(reader string) goja.Value {
 	r := b.realm
@@ -100,8 +129,13 @@ func (b *fetchedBody) read(reader string) goja.Value {
 	})
 }
 
-func (b *fetchedBody) share(goja.FunctionCall) goja.Value {
-	if r := b.realm; b.content == nil {
+// share implements native.fetched(response) of body.cjs.
+func (r *Realm) share(c goja.FunctionCall) goja.Value {
+	b := fetchedBodyOf(c.Argument(0))
+	if b == nil {
+		return goja.Undefined()
+	}
+	if b.content == nil {
 		b.content = r.newObject(members{"used": b.used})
 		if b.held != nil {
 			r.put(b.content, "held", r.newOpaque(b.held))

@@ -24,12 +24,12 @@ func IsResponse(v goja.Value) bool {
 	if !ok || o.ExportType() == reflect.TypeFor[goja.Proxy]() || tagOf(o) != "Response" {
 		return false
 	}
-	return opaqueOf[*fetchedBody](o.GetSymbol(fetchedKey)) != nil || isPresent(o.GetSymbol(stateKey)) && !isPresent(o.Get("toJSON"))
+	return fetchedBodyOf(o) != nil || isPresent(o.GetSymbol(stateKey)) && !isPresent(o.Get("toJSON"))
 }
 
 // Consume uses up a Response. It returns a value, or a promise of one, for [Realm.Returned].
 func (r *Realm) Consume(response goja.Value) goja.Value {
-	if b := opaqueOf[*fetchedBody](response.ToObject(r.rt).GetSymbol(fetchedKey)); b != nil && !b.used && b.content == nil {
+	if b := fetchedBodyOf(response); b != nil && !b.used && b.content == nil {
 		returned := &Returned{Response: httpresult.Response{Status: b.status, Header: b.header, Body: b.bytes}, Held: b.held}
 		b.bytes, b.held, b.used = nil, nil, !b.null
 		return r.newOpaque(returned)

@@ -1,4 +1,4 @@
-/** @type {{key: symbol, load(held: object): ArrayBuffer}} */
+/** @type {{key: symbol, fetched(response: object): Content, load(held: object): ArrayBuffer}} */
 const native = require("native");
 const { concat, decode, encode, isBufferSource, toStream, view } = require("./bytes.cjs");
 
@@ -15,7 +15,7 @@ const { concat, decode, encode, isBufferSource, toStream, view } = require("./by
  */
 
 /** @type {(body: Body) => Content} */
-const contentOf = (body) => Reflect.get(body, native.key);
+const contentOf = (body) => Reflect.get(body, native.key) ?? native.fetched(body);
 /** @param {Content} content */
 const isNull = (content) => !content.buffer && !content.held && !content.stream;
 /** @param {Content} content */
