@@ -92,11 +92,11 @@ func (l *Loader) failure(ctx context.Context, err error) error {
 	switch {
 	case errors.Is(cause, context.DeadlineExceeded):
 		err = &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.config.Timeout),
-			Message: "no response from " + l.origin}
+			Message: "the origin did not respond"}
 	case cause != nil:
 		return cause
 	case isNetwork && network.Timeout():
-		err = &loader.Error{Kind: loader.TimedOut, Message: loader.Clean(err.Error())}
+		err = &loader.Error{Kind: loader.TimedOut, Message: "could not connect to the origin"} // clients see it, so it names no address
 	default:
 		err = loader.Failf("%v", err)
 	}

@@ -204,6 +204,7 @@ type core struct {
 	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
 	strict   flight.Group[result] // reads that may refuse an expired value
 	limiter  limiter.Limiter
+	tagUse   tagUse
 	notices  notices
 	counts   counts
 

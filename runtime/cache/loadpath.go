@@ -150,7 +150,7 @@ func (r *read) markSent(now l2.Instant) {
 // sendFastReads starts script-free reads of the keys that the caller leads, if the
 // namespace's hit rate makes them worthwhile (I18).
 func (c *Cache) sendFastReads(ctx context.Context, reads []read) {
-	if reads[0].mode == modeReload || c.policy.Tags || !c.l1.Glances() || c.lagging() != nil {
+	if reads[0].mode == modeReload || c.policy.Tags && !c.tagUse.unused() || !c.l1.Glances() || c.lagging() != nil {
 		return
 	}
 	now := c.l2.Now()

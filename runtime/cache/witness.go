@@ -28,6 +28,7 @@ type basis struct {
 
 func (r *read) basisOf(e *entry.Entry) basis {
 	witnesses := e.Validity.Witnesses.List()
+	r.tagUse.observe(len(witnesses) > 0)
 	return basis{inL1: true, writeID: e.WriteID, witnesses: witnesses, guard: r.tiers.Registry.Guard(r.since, witnesses)}
 }
 
@@ -103,8 +104,14 @@ func (c *Cache) takeBookmark(ctx context.Context, loads []*load) {
 	if !c.policy.Tags || !slices.ContainsFunc(loads, func(l *load) bool { return l.leased }) {
 		return
 	}
-	bookmark, err := c.tagL1.Bookmark(ctx)
-	c.logUntracked(err)
+	bookmark, ok := c.tagUse.recentBookmark()
+	if !ok {
+		var err error
+		if bookmark, err = c.tagL1.Bookmark(ctx); err == nil {
+			c.tagUse.latest.Store(&datedBookmark{bookmark, time.Now()})
+		}
+		c.logUntracked(err)
+	}
 	for _, l := range loads {
 		l.bookmark = bookmark
 	}
@@ -149,6 +156,7 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 		return
 	}
 	deps = deps.With(l.tiers.Self.Name, tags)
+	l.tagUse.observe(len(deps.Witnesses) > 0)
 	l.basis.witnesses = deps.Witnesses
 	l.basis.guard = l.tiers.Registry.Guard(l.since, l.basis.witnesses)
 	if deps.Untracked != nil {

@@ -21,6 +21,7 @@ func TestLifetime(t *testing.T) {
 		"old date":         {[]string{cacheable, "Date: Fri, 31 Dec 1999 23:59:30 GMT"}, 0, 31},
 		"targeted":         {[]string{"Cache-Control: no-store", "Expires: 0", "CDN-Cache-Control: max-age=30"}, 0, 30},
 		"malformed target": {[]string{cacheable, "CDN-Cache-Control: max-age = 30"}, 0, 60},
+		"surrogate":        {[]string{"Cache-Control: no-cache", "Surrogate-Control: max-age=5;other, max-age=30"}, 0, 30},
 		"heuristic":        {[]string{modified}, 0, 60},
 		"heuristic limit":  {[]string{"Last-Modified: Mon, 01 Jan 1990 00:00:00 GMT"}, 0, 600},
 		"default":          {[]string{modified}, 20 * time.Second, 20},

@@ -1,0 +1,48 @@
+package cache
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+const (
+	// untaggedRun is how many entries in a row must lack witnesses before tags count as unused.
+	untaggedRun = 64
+	// maxBookmarkAge limits the time in which an invalidation can refuse a fill that began after it.
+	maxBookmarkAge = time.Second
+)
+
+// tagUse spares a namespace the cost of tags while its entries have none, as with an http loader
+// whose origin sends none. It affects only speed: a fast read of an entry with witnesses is repeated
+// by the script, and an older bookmark can only refuse more fills (I21).
+type tagUse struct {
+	untagged atomic.Int32 // entries since the last one with witnesses, up to about untaggedRun
+	latest   atomic.Pointer[datedBookmark]
+}
+
+type datedBookmark struct {
+	l1.Bookmark
+	taken time.Time
+}
+
+// observe counts an entry that was loaded or read from L1.
+func (u *tagUse) observe(hasWitnesses bool) {
+	switch n := u.untagged.Load(); {
+	case hasWitnesses && n > 0:
+		u.untagged.Store(0)
+	case !hasWitnesses && n < untaggedRun:
+		u.untagged.Add(1)
+	}
+}
+
+func (u *tagUse) unused() bool { return u.untagged.Load() >= untaggedRun }
+
+// recentBookmark returns a bookmark that a load may take in place of a new one.
+func (u *tagUse) recentBookmark() (l1.Bookmark, bool) {
+	if b := u.latest.Load(); b != nil && u.unused() && time.Since(b.taken) < maxBookmarkAge {
+		return b.Bookmark, true
+	}
+	return "", false
+}
