@@ -20,6 +20,7 @@ const (
 	flagValidator                         // it has an ETag or Last-Modified
 	flagStaleWindows                      // it states stale-while-revalidate or stale-if-error
 	flagNoDefaultStale                    // it may be served stale only as it states
+	flagOnlyIfError                       // it arrived stale, and is stored only for stale-if-error
 )
 
 // Entry is a cached response or a pass marker.
@@ -40,6 +41,9 @@ func EntryOf(value, contentType string) (Entry, bool) {
 
 // MustRevalidate reports whether the origin forbids serving the response once it is stale.
 func (e Entry) MustRevalidate() bool { return e.Flags&flagMustRevalidate != 0 }
+
+// OnlyIfError reports whether the response may be shared only after the origin has failed.
+func (e Entry) OnlyIfError() bool { return e.Flags&flagOnlyIfError != 0 }
 
 func flagsOf(h http.Header, d directives) (flags uint16) {
 	set := func(flag uint16, on bool) {

@@ -138,15 +138,15 @@ func (l *Loader) store(ctx context.Context, r *Request, resp *Response) (_ loade
 	tags, tagsErr := tagsOf(resp.Header)
 	meta := httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: f.age, Lifetime: f.lifetime, Flags: flagsOf(resp.Header, d)}
 	ttl := f.lifetime - f.age
-	shareable := isShareable(resp, d, f) && tagsErr == nil
-	switch {
-	case !shareable:
+	switch stale := l.staleWindows(d, -ttl); {
+	case !isShareable(resp, d, f), tagsErr != nil:
 		return l.passMarker(r, resp, 0)
 	case r.audience == unkeyed && meta.Flags&flagPublic == 0:
 		return l.passMarker(r, resp, ttl) // variants for anonymous requests cannot outlive the marker
 	case ttl >= time.Millisecond:
-	case l.staleWindows(d, -ttl).any():
-		ttl = time.Millisecond // it expires at once, and its grace period begins
+	case stale.whileRevalidate > 0:
+	case stale.ifError > 0:
+		meta.Flags |= flagOnlyIfError
 	case f.stated && resp.StatusCode == http.StatusOK && resp.Header.Get("Etag") != "":
 		ttl, meta.Flags = l.config.PassTTL, meta.Flags|flagValidate
 	default:
@@ -173,6 +173,8 @@ func (l *Loader) store(ctx context.Context, r *Request, resp *Response) (_ loade
 		delete(resp.Header, selectorHeader)
 		return l.passMarker(r, resp, 0)
 	}
+	// A TTL of 0 would mean the namespace's. A stale response expires at once, and its grace period begins.
+	ttl = max(ttl-time.Since(resp.received), time.Millisecond)
 	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: tags}, true, nil
 }
 

@@ -29,20 +29,11 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 	own, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	resp := &Response{sent: time.Now(), cancel: cancel}
 	resp.CloseWith(ctx)
-	var answered atomic.Bool // an upload may continue, and restart the timer, after the response has begun
-	timeout := time.AfterFunc(l.config.Timeout, func() {
-		if !answered.Load() {
-			cancel(context.DeadlineExceeded)
-		}
-	})
-	if req.Body != nil && req.Body != http.NoBody {
-		req.Body = &upload{req.Body, func() { timeout.Reset(l.config.Timeout) }}
+	if deadline, ok := ctx.Deadline(); !ok || deadline.Sub(resp.sent) > l.config.Timeout {
+		defer l.startTimeout(req, cancel)()
 	}
 	var err error
-	resp.Response, err = l.fetch.Forward(own, req, target)
-	answered.Store(true)
-	timeout.Stop()
-	if err != nil {
+	if resp.Response, err = l.fetch.Forward(own, req, target); err != nil {
 		err = l.failure(own, err)
 		resp.Close()
 		return nil, err
@@ -50,6 +41,23 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 	resp.received = time.Now()
 	resp.relativizeLocation(l.origin)
 	return resp, nil
+}
+
+// startTimeout cancels a request that makes no progress, until stop is called.
+func (l *Loader) startTimeout(req *http.Request, cancel context.CancelCauseFunc) (stop func()) {
+	var stopped atomic.Bool // an upload may continue, and restart the timer, after the response has begun
+	timer := time.AfterFunc(l.config.Timeout, func() {
+		if !stopped.Load() {
+			cancel(context.DeadlineExceeded)
+		}
+	})
+	if req.Body != nil && req.Body != http.NoBody {
+		req.Body = &upload{req.Body, func() { timer.Reset(l.config.Timeout) }}
+	}
+	return func() {
+		stopped.Store(true)
+		timer.Stop()
+	}
 }
 
 // CloseWith makes the end of ctx abort the response, in place of the context that did so before.

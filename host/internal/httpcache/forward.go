@@ -32,10 +32,19 @@ func (x *exchange) forward(ctx context.Context, reason string) error {
 		respond.RestoreETags(header)
 		out.Header, out.Host = header, x.request.Host()
 		if isSafe(out.Method) {
-			return x.loader.Send(out.Context(), out, x.target)
+			return x.send(out.Context(), out)
 		}
 		return x.write(out)
 	})
+}
+
+// send makes a request outside a load, and logs a failure as the cache would.
+func (x *exchange) send(ctx context.Context, out *http.Request) (*httploader.Response, error) {
+	resp, err := x.loader.Send(ctx, out, x.target)
+	if err != nil && x.r.Context().Err() == nil {
+		x.failed(x.w.LoadContext(), x.request.Key(), err)
+	}
+	return resp, err
 }
 
 // servePrivate relays the response of a load that this request led.
@@ -52,7 +61,7 @@ func (x *exchange) servePrivate(ctx context.Context, resp *httploader.Response) 
 func (x *exchange) validate(ctx context.Context, m *match) error {
 	out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: maps.Clone(x.request.Header())}
 	out.Header["If-None-Match"] = []string{m.entry.Get("Etag")}
-	resp, err := x.loader.Send(ctx, out, x.target)
+	resp, err := x.send(ctx, out)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func isSafe(method string) bool {
 func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	client := out.Context()
 	ctx := context.WithoutCancel(client)
-	resp, err := x.loader.Send(ctx, out, x.target)
+	resp, err := x.send(ctx, out)
 	if err != nil { // the origin may have committed
 		x.invalidate(ctx, []string{x.request.Key()}, nil)
 		return nil, err

@@ -95,6 +95,9 @@ func TestWriteInvalidatesAfterATimeout(t *testing.T) {
 		if a.holds("/p") {
 			w.Error("the response is still cached")
 		}
+		if n := w.failures.Load(); n != 1 {
+			w.Errorf("%d failures were logged, want 1", n)
+		}
 	})
 }
 

@@ -43,6 +43,9 @@ func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want
 		case m.verdict == httploader.Validate && m.isOwnLoad():
 			m.verdict = httploader.Usable
 			return nil
+		case m.verdict == httploader.Usable && m.entry.OnlyIfError() && !m.isOwnLoad() && m.found.Grace == cache.NoGrace:
+			m.verdict = httploader.Pass
+			return nil
 		case invalidated && (m.verdict != httploader.Usable || m.entry.MustRevalidate()) && want.MaxStale != policy.Off:
 			want.MaxStale = policy.Off // a copy from stale-ttl will not do, so wait for the load
 			continue

@@ -28,6 +28,7 @@ type Proxy struct {
 	policy    policy.Policy
 	log       *slog.Logger
 	warnings  notice.Notice
+	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 }
 
 // Configure adapts the options of a cache whose loader is l.
@@ -42,9 +43,14 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 	}
 }
 
-// Attach makes a Proxy the Reader of ns. c is the namespace's cache, opened after Configure.
-func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, log *slog.Logger) {
-	ns.Reader = &Proxy{cache: c, loader: l, namespace: ns, policy: c.Policy(), log: log.With("namespace", ns.Name)}
+// Attach makes a Proxy the Reader of ns. c is the namespace's cache, opened with o after Configure.
+// The Logger, Failed and LoadFailed of o must be set.
+func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cache.Options) {
+	ns.Reader = &Proxy{cache: c, loader: l, namespace: ns, policy: c.Policy(), log: o.Logger.With("namespace", ns.Name),
+		failed: func(ctx context.Context, key string, err error) {
+			o.Failed(err)
+			o.LoadFailed(ctx, key, err)
+		}}
 }
 
 // Of returns the Proxy of a namespace, or nil if it has no http loader.

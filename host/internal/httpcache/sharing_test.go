@@ -42,6 +42,7 @@ func TestWaitersGetTheirOwnResponse(t *testing.T) {
 		"no-store":          {"X-User", "", []string{"Cache-Control: no-store, max-age=60"}},
 		"no-cache":          {"X-User", "", []string{"Cache-Control: no-cache", `ETag: "1"`}},
 		"max-age=0":         {"X-User", "", []string{"Cache-Control: max-age=0"}},
+		"stale-if-error":    {"X-User", "", []string{"Cache-Control: max-age=0, stale-if-error=60"}},
 		"no lifetime":       {"X-User", "", nil},
 		"targeted":          {"X-User", "", []string{cacheable, "CDN-Cache-Control: private"}},
 		"vary":              {"X-User", "", []string{cacheable, "Vary: x-user"}},

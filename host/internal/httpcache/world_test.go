@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,9 +27,10 @@ import (
 // world has one Redis and one origin in virtual time, and any number of instances.
 type world struct {
 	*testing.T
-	redis  *embedded.Server
-	policy policy.Policy
-	config httploader.Config
+	redis    *embedded.Server
+	policy   policy.Policy
+	config   httploader.Config
+	failures atomic.Int32 // that instances have logged
 
 	mu       sync.Mutex
 	answer   func(*http.Request) *http.Response // guarded by mu; nil from it breaks the connection
@@ -151,7 +153,8 @@ func (w *world) instance() *instance {
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: log})
 	feed := channel.Open(client, channel.Options{Logger: log})
 	loader, staged := httploader.New("http://origin.test", w, w.config), &stagedL1{Namespace: client.Namespace("api", node)}
-	o := cache.Options{Name: "api", L1: staged, Feed: feed, Node: node, Loader: loader, Logger: log, Policy: w.policy}
+	o := cache.Options{Name: "api", L1: staged, Feed: feed, Node: node, Loader: loader, Logger: log, Policy: w.policy,
+		Failed: func(error) {}, LoadFailed: func(context.Context, string, error) { w.failures.Add(1) }}
 	httpcache.Configure(&o, loader)
 	c, err := cache.New(context.Background(), o) //nolint:staticcheck // deprecated only for applications
 	if err != nil {
@@ -165,7 +168,7 @@ func (w *world) instance() *instance {
 		client.Close()
 	})
 	ns := &directory.Namespace{Name: "api", Offer: directory.OfCache(c), Codec: policy.Raw}
-	httpcache.Attach(ns, c, loader, log)
+	httpcache.Attach(ns, c, loader, o)
 	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: staged}
 }
 

@@ -8,9 +8,12 @@ import (
 	"time"
 )
 
+// watchDelay is how long a handler waits before its client is watched. Most loads end sooner.
+const watchDelay = 100 * time.Millisecond
+
 // requestContext is cancelled when the client disconnects or the request ends. Detecting a
-// disconnect takes a goroutine and a read, so it starts only when Done is first called. A
-// cache hit never waits, and so never calls it.
+// disconnect takes a goroutine and a read, so it starts only watchDelay after Done is first
+// called. A cache hit never waits, and so never calls it.
 type requestContext struct {
 	conn *conn
 
@@ -19,6 +22,7 @@ type requestContext struct {
 	bodyPending bool            // guarded by mu: the body's reader still uses the connection
 	inner       context.Context // guarded by mu; nil until Done is called
 	cancelInner func()          // guarded by mu
+	delay       *time.Timer     // guarded by mu; starts the watcher
 	watching    chan struct{}   // guarded by mu; closed when the watcher has returned
 }
 
@@ -65,21 +69,29 @@ func (c *requestContext) bodyRead() {
 	c.watchLocked()
 }
 
-// watchLocked starts the watcher if somebody waits for it and the connection is free.
+// watchLocked schedules the watcher if somebody waits for it and the connection is free.
 func (c *requestContext) watchLocked() {
-	if c.inner == nil || c.bodyPending || c.watching != nil || c.cancelled {
+	if c.inner == nil || c.bodyPending || c.delay != nil || c.cancelled {
 		return
 	}
-	watching := make(chan struct{})
-	c.watching = watching
-	setReadTimeout(c.conn.socket, 0)
-	go func() {
-		defer close(watching)
-		// New input is a pipelined request, which stays in the buffer.
-		if _, err := c.conn.in.Peek(c.conn.in.Buffered() + 1); err != nil && !errors.Is(err, bufio.ErrBufferFull) {
-			c.cancel()
-		}
-	}()
+	c.delay = time.AfterFunc(watchDelay, c.watch)
+}
+
+// watch reads the connection until the client disconnects or end interrupts it.
+func (c *requestContext) watch() {
+	c.mu.Lock()
+	if c.cancelled {
+		c.mu.Unlock()
+		return
+	}
+	c.watching = make(chan struct{})
+	defer close(c.watching)
+	setReadTimeout(c.conn.socket, 0) // under the lock, so that it cannot undo end's deadline
+	c.mu.Unlock()
+	// New input is a pipelined request, which stays in the buffer.
+	if _, err := c.conn.in.Peek(c.conn.in.Buffered() + 1); err != nil && !errors.Is(err, bufio.ErrBufferFull) {
+		c.cancel()
+	}
 }
 
 // cancel cancels the context. No watcher starts afterwards; it returns the channel of the
@@ -90,6 +102,9 @@ func (c *requestContext) cancel() (watching <-chan struct{}) {
 	c.cancelled = true
 	if c.inner != nil {
 		c.cancelInner()
+	}
+	if c.delay != nil {
+		c.delay.Stop()
 	}
 	return c.watching
 }

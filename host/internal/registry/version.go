@@ -119,7 +119,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	v.api.Offer, v.api.Leases, v.api.Figures = offer, e.leases, e.figures
 	v.api.Keyspace, v.api.RedisCompat = cache.NewKeyspace(space, e.l1), v.config.RedisCompat
 	if origin != nil {
-		httpcache.Attach(&v.api, space.(*cache.Cache), origin, r.opts.Log)
+		httpcache.Attach(&v.api, space.(*cache.Cache), origin, o)
 	}
 	if v.storage != nil {
 		v.storage.CleanUp = v.api.Keyspace.CleanUp
