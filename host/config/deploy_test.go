@@ -45,7 +45,7 @@ func TestInvalidDeployConfiguration(t *testing.T) {
 		{"", "{ deployable: true }", "loader.deployable: requires deploy.key"},
 		{"deploy: { key: '' }\n", "{ deployable: true }", "deploy.key: is empty"},
 		{"deploy: { key: k, max-bytes: 1GiB }\n", "{ deployable: true }", "must be at most 64MiB"},
-		{deploySection, "{ deployable: false }", "requires wasm, js or process"},
+		{deploySection, "{ deployable: false }", "requires wasm, js, process, sql or http"},
 		{deploySection, "{ deployable: true, js: { isolation: trusted } }", "must be process or shared in a deployable namespace"},
 		{deploySection, "{ deployable: true, process: { file: x } }", "only JavaScript and Wasm can be deployed"},
 		{deploySection, "{ deployable: true, js: { inline: x }, wasm: { file: x } }", "set only one of"},

@@ -22,8 +22,8 @@ func (r *reader) httpLoader(n *document.Node, l *Loader) {
 		limits.Get("max-instances"), limits.Get("max-output-bytes"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
 	l.Name, l.Settings, l.Secrets = l.source.HTTP.Origin, nil, nil
 	l.AllowHTTP, l.AllowNamespaces, l.AllowDatabases = nil, nil, nil
-	l.Limits.MaxMemory, l.Limits.MaxInstances, l.Limits.MaxHTTPRequests, l.Limits.MaxHTTPBytes = 0, 0, 0, 0
-	if inheritedTimeout := limits.Get("timeout"); inheritedTimeout != nil && inherited(inheritedTimeout) {
+	l.Limits = LoaderLimits{Timeout: l.Limits.Timeout}
+	if timeout := limits.Get("timeout"); timeout != nil && inherited(timeout) {
 		l.Limits.Timeout = 0 // it is meant for code
 	}
 	l.HTTP = &l.source.HTTP

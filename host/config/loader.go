@@ -40,7 +40,7 @@ func (l *Loader) fields() field.Section {
 			{Name: "max-memory", Doc: "maximum memory per instance; does not apply to trusted scripts", Value: field.Unless(&limits.MaxMemory, field.Memory(&limits.MaxMemory))},
 			{Name: "max-instances", Doc: "maximum concurrent calls; default: 256, or fewer if they need more than 8 times max-memory", Example: "8",
 				Value: field.Unless(&limits.MaxInstances, field.Count(&limits.MaxInstances, 1))},
-			{Name: "max-output-bytes", Doc: "maximum size of a call's result", Value: field.Bytes(&limits.MaxOutputBytes)},
+			{Name: "max-output-bytes", Doc: "maximum size of a call's result", Value: field.Unless(&limits.MaxOutputBytes, field.Bytes(&limits.MaxOutputBytes))},
 			{Name: "max-http-requests", Doc: "maximum HTTP requests per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPRequests, field.CountOr(&limits.MaxHTTPRequests, capability.NoRequests))},
 			{Name: "max-http-bytes", Doc: "maximum total size of HTTP bodies per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPBytes, field.Bytes(&limits.MaxHTTPBytes))},
 		})},

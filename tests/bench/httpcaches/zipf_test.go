@@ -5,6 +5,7 @@ package httpcaches
 import (
 	"flag"
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -37,7 +38,9 @@ func (s *suite) zipf(t *testing.T) {
 	wasm, js := newFleet(t, "Wasm loader (C)"), newFleet(t, "JS loader")
 	s.startInstances(t, wasm, harness.CLoader(t, wasm.origin))
 	s.startInstances(t, js, harness.JSLoader(js.origin, "fetch"))
-	fleets := []*fleet{varnish, wasm, js}
+	builtIn := newFleet(t, "http loader")
+	s.startRoutes(t, builtIn)
+	fleets, targets := []*fleet{varnish, builtIn, wasm, js}, map[*fleet]float64{builtIn: 1.15, wasm: 1, js: 1}
 
 	total := warmUpRounds + *rounds
 	sequence := zipfSequence(total * *roundLength)
@@ -51,11 +54,12 @@ func (s *suite) zipf(t *testing.T) {
 
 	workload := fmt.Sprintf("Zipf, %d operations: ", len(sequence))
 	s.table.Reference(workload+"Varnish", varnish.throughput()+", "+varnish.originLoad())
-	for _, f := range []*fleet{wasm, js} {
+	for _, f := range fleets[1:] {
 		speed, requests := f.rate.over(varnish.rate), float64(f.origin.Requests.Load())/float64(varnish.origin.Requests.Load())
-		s.table.Target(workload+f.name, speed.times("Varnish")+": "+f.throughput(), "≥ 1 × Varnish, no errors", speed.median() >= 1 && f.failures.Load() == 0)
+		s.table.Target(workload+f.name, speed.times("Varnish")+": "+f.throughput(), fmt.Sprintf("≥ %v × Varnish, no errors", targets[f]),
+			speed.median() >= targets[f] && f.failures.Load() == 0)
 		s.table.Target(workload+f.name+", origin load", fmt.Sprintf("%.2f × Varnish: %s", requests, f.originLoad()), "< 1 × Varnish", requests < 1)
-		s.plot = append(s.plot, plotRow{"Zipf, " + f.name + " / Varnish", speed, 1})
+		s.plot = append(s.plot, plotRow{"Zipf, " + f.name + " / Varnish", speed, targets[f]})
 	}
 	for _, f := range fleets {
 		if err := f.firstFailure.Load(); err != nil {
@@ -71,6 +75,18 @@ func (s *suite) startInstances(t *testing.T, f *fleet, loader string) {
 	f.invalidate = deleteOnOne
 	for range fleetSize {
 		f.nodes = append(f.nodes, harness.StartCocache(t, s.binary, redis.Addr, "namespaces:\n"+harness.Namespace(namespace, loader, f.origin)))
+	}
+}
+
+// startRoutes is startInstances for the built-in loader behind a route. Like a PURGE, an invalidation
+// through the key API does not reach the origin.
+func (s *suite) startRoutes(t *testing.T, f *fleet) {
+	redis := redistest.Start(t)
+	f.invalidate = func(node *harness.Server, path string) error {
+		return send(http.MethodDelete, node.KeyURL(path), http.StatusNoContent)
+	}
+	for range fleetSize {
+		f.nodes = append(f.nodes, harness.StartRoute(t, s.binary, redis.Addr, f.origin, nil))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"testing"
 )
 
@@ -32,18 +33,23 @@ func NewCertificate(t *testing.T) *Certificate {
 // StartRoute starts an instance whose only route leads to an http loader for the origin. The server's
 // URLs are the route's. It uses TLS unless the certificate is nil.
 func StartRoute(t *testing.T, binary, redis string, o *Origin, c *Certificate) *Server {
-	proxy, admin, encryption := freeAddress(t), freeAddress(t), ""
+	proxy, api, encryption := freeAddress(t), freeAddress(t), ""
 	if c != nil {
 		encryption = fmt.Sprintf("tls: { cert-file: %q, key-file: %q }", c.CertFile, c.KeyFile)
 	}
-	s := start(t, admin, binary, WriteFile(t, "config.yaml", fmt.Sprintf(`version: 1
-listen: { admin: { address: %q }, proxy: { address: %q, %s } }
+	s := start(t, api, binary, WriteFile(t, "config.yaml", fmt.Sprintf(`version: 1
+listen: { http: { address: %q }, proxy: { address: %q, %s } }
 redis: { addresses: [%q] }
 routes: [{ path: /, namespace: site }]
 namespaces: { site: { loader: { http: { origin: %q } } } }
-`, admin, proxy, encryption, redis, o.URL())))
-	s.Address, s.encrypted = proxy, c != nil
+`, api, proxy, encryption, redis, o.URL())))
+	s.Address, s.keyAPI, s.encrypted = proxy, api, c != nil
 	return s
+}
+
+// KeyURL returns the URL under which the key API has a path of a server from StartRoute.
+func (s *Server) KeyURL(path string) string {
+	return "http://" + s.keyAPI + KeyPath("site", url.PathEscape(path))
 }
 
 // StartNginxTLS is StartNginx with TLS 1.3, and with the cipher that Go selects.

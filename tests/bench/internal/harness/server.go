@@ -26,6 +26,7 @@ type Server struct {
 	Stop    func()        // may be called more than once
 
 	encrypted bool
+	keyAPI    string // the address of the HTTP API, if Address is a route's
 }
 
 // URL returns the URL of a path on the server.
