@@ -46,13 +46,15 @@ type attempt struct {
 // operation is Inspect or Run.
 type operation func(context.Context, instance, *host, guest.Call) error
 
-// execute runs a call until it has an outcome of its own. Each attempt gets the full limits.
+// execute runs a call until it has an outcome of its own. Each attempt gets the full limits,
+// less the moveTime.
 func (l *single) execute(ctx context.Context, c guest.Call, op operation) error {
 	if err := l.gate.enter(ctx); err != nil {
 		return err
 	}
 	leave := l.gate.leave
 	defer func() { leave() }()
+	var evicted time.Time // when the previous attempt began, if it computed too long for a shared worker
 	for n, dedicated := 0, false; n < maxAttempts; {
 		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts, dedicated: dedicated}
 		if err := l.pool.acquire(ctx, a); err != nil {
@@ -62,7 +64,8 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 			l.pool.withdraw(a)
 			return err
 		}
-		limited, cancel := l.withTimeout(ctx, l.spec.Timeout)
+		began := time.Now()
+		limited, cancel := l.withTimeout(ctx, l.spec.Timeout-moveTime(evicted, l.spec.Timeout))
 		if seat := a.member.seat; seat != nil {
 			a.task.RunIn(limited, seat.cpu)
 		}
@@ -95,7 +98,9 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		if a.dedicated == dedicated {
 			n++
 		}
-		dedicated = a.dedicated
+		if dedicated, evicted = a.dedicated, (time.Time{}); a.shared && a.activity == guest.Computing {
+			evicted = began
+		}
 	}
 	return &loader.Error{Kind: loader.Retry, Message: "the call was interrupted repeatedly because the script's instances kept failing"}
 }

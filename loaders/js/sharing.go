@@ -8,6 +8,19 @@ import (
 	"github.com/cocache/cocache/runtime/units"
 )
 
+// maxMoveTime is the most that its own eviction takes off a call's timeout.
+const maxMoveTime = 100 * time.Millisecond
+
+// moveTime is the part of its timeout that a call has spent on an attempt which was evicted for
+// computing, and on moving. With it, an endless call ends about as soon as in a dedicated worker.
+// It is bounded, because the call may also have waited for its origin and has to do so again.
+func moveTime(evicted time.Time, timeout time.Duration) time.Duration {
+	if evicted.IsZero() {
+		return 0
+	}
+	return min(time.Since(evicted), maxMoveTime, timeout/4)
+}
+
 // sharing reports whether the namespace's calls go to shared workers at present.
 func (p *pool) sharing() bool {
 	if p.spec.Isolation != Shared || len(p.spec.Source) > maxSharedSource {

@@ -60,7 +60,7 @@ func tryOpenings(t *testing.T, b *table) {
 	for _, h := range chosen(openers()) {
 		b.try(t, h.name, func(t *testing.T) string {
 			report := inHost[openingReport](t, "openings", h.name, h.within)
-			for hosts := 1; report.Took > h.within && h.within == started && hosts < maxHosts; hosts++ { // see maxHosts
+			for hosts := 1; report.Took > h.within+h.moving() && h.within == started && hosts < maxHosts; hosts++ { // see maxHosts
 				report = inHost[openingReport](t, "openings", h.name, h.within)
 			}
 			h.judgeOpening(t, &report)
@@ -74,8 +74,8 @@ func (h *hostile) judgeOpening(t *testing.T, r *openingReport) {
 	if !slices.Contains(h.ends, r.End) || !strings.Contains(r.Text, h.text) {
 		t.Errorf("ended with %s, want %q and %q: %s", r.End, h.ends, h.text, r.Text)
 	}
-	if r.Took > h.within {
-		t.Errorf("took %v, want %v at most", r.Took, h.within)
+	if r.Took > h.within+h.moving() {
+		t.Errorf("took %v, want %v at most", r.Took, h.within+h.moving())
 	}
 	if r.Grown > h.room {
 		t.Errorf("the host took %s, want %s at most", units.SizeText(r.Grown), units.SizeText(h.room))

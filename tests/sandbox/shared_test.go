@@ -28,6 +28,16 @@ func withSharedVariants(all []hostile) []hostile {
 	return all
 }
 
+// moving is the time that a shared script's first harmful call may take in addition. It runs until
+// it has used a fixed amount of CPU time, which on a busy machine can take as long as its timeout,
+// and then runs again. A full run is for an idle machine, and allows nothing for this.
+func (h *hostile) moving() time.Duration {
+	if *all || !strings.HasPrefix(h.name, "shared ") {
+		return 0
+	}
+	return timeLimit + margin
+}
+
 // startNeighbor gives a shared script a well-behaved neighbor in its worker, which always has a
 // call running. stop returns the first error or wrong value that the neighbor saw.
 func startNeighbor(ctx context.Context, hostile *loaders.Spec) (stop func() error, err error) {
