@@ -134,7 +134,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.storage.Quotas = h.registry.StorageQuotas
 	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()}
-	h.fileNames = purge.NewNames(h.purger, h.deployments, log)
+	h.fileNames = purge.NewNames(h.purger, cfg, h.deployments, log)
 	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
 	hostName, id := h.deployments.Instance()
 	h.tenants.Init(tenants.Options{Configured: cfg.Tenants.Enabled(), Redis: h.backend.Redis, Embedded: cfg.Redis.Embedded(), Host: hostName, ID: id,

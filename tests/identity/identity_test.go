@@ -160,6 +160,8 @@ func tenantJWT(t *testing.T, s *service) {
 	s.want(t, token, "GET /v1/namespaces/products/deployments", "", http.StatusOK, `"token":"shop/ci:repo:teams/shop`)
 	s.want(t, s.jobToken(t, "acme/products", mainBranch, nil), "GET /v1/namespaces/products/keys/7", "", http.StatusOK, "{}")
 
+	s.want(t, token, "POST /admin/v1/namespaces/products/purge", "", http.StatusBadRequest, "from a configuration file")
+
 	send := s.dial(t)
 	if auth, exists := send("AUTH", token), send("EXISTS", "products:7"); auth != "+OK" || exists != ":1" {
 		t.Errorf("RESP replied %q and %q", auth, exists)

@@ -107,11 +107,11 @@ func WriteFile(dir, name string, content []byte) error {
 	return nil
 }
 
-// Copies returns the namespaces that have a disk copy in dir, which is the result of Dir.
-func Copies(dir string) (namespaces []string) {
+// Copies returns the matching namespaces that have a disk copy in dir.
+func Copies(dir string, match func(namespace string) bool) (namespaces []string) {
 	entries, _ := os.ReadDir(dir) // it exists only after the first deployment
 	for _, e := range entries {
-		if HasCopy(dir, e.Name()) {
+		if match(e.Name()) && HasCopy(dir, e.Name()) {
 			namespaces = append(namespaces, e.Name())
 		}
 	}

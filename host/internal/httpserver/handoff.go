@@ -14,7 +14,7 @@ import (
 // supported reports whether this package serves a parsed request. It excludes other protocol
 // versions, Expect, clients that accept trailers, targets that are not paths, and whatever
 // http.Server rejects after parsing. It excludes upgrades too, except the offer of h2c that
-// Java's client adds to ordinary requests.
+// Java's client adds to ordinary requests. The parser has already checked the bytes of header values.
 func supported(r *http.Request) bool {
 	if r.Proto != "HTTP/1.1" || !strings.HasPrefix(r.RequestURI, "/") || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return false
@@ -22,11 +22,6 @@ func supported(r *http.Request) bool {
 	for name, values := range r.Header {
 		if name == "Expect" || name == "Te" || name == "Upgrade" && values[0] != "h2c" || !httpguts.ValidHeaderFieldName(name) {
 			return false
-		}
-		for _, value := range values {
-			if !httpguts.ValidHeaderFieldValue(value) {
-				return false
-			}
 		}
 	}
 	return true

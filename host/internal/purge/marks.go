@@ -63,10 +63,8 @@ func (m marks) write() error {
 // saveMarks marks the deployable namespaces of the active configuration, and the disk copies of all others.
 func (n *Names) saveMarks() {
 	next := map[string]mark{}
-	for _, name := range deploy.Copies(n.marks.dir) {
-		if access.Names.Pattern.MatchString(name) { // a tenant's storage names are never reused
-			next[name] = mark{Definition: n.marks.byName[name].Definition, Removed: true}
-		}
+	for _, name := range deploy.Copies(n.marks.dir, access.Names.Pattern.MatchString) { // a tenant's storage names are never reused
+		next[name] = mark{Definition: n.marks.byName[name].Definition, Removed: true}
 	}
 	for _, ns := range n.active.Namespaces {
 		old := n.marks.byName[ns.Name]

@@ -67,8 +67,9 @@ type arrival struct {
 	mark       mark   // from before it arrived
 }
 
-// NewNames returns the names of an instance that has not started yet.
-func NewNames(p *Purger, deployments *deploy.Manager, log *slog.Logger) *Names {
+// NewNames returns the names of an instance that is about to start with cfg.
+func NewNames(p *Purger, cfg *config.Config, deployments *deploy.Manager, log *slog.Logger) *Names {
+	p.configure(cfg)
 	return &Names{purger: p, deployments: deployments, log: log, arrivals: map[string]arrival{}}
 }
 

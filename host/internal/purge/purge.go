@@ -62,7 +62,7 @@ func splitKey(key string) (name, rest string) {
 	return "", ""
 }
 
-// Purger is safe for concurrent use once its exported fields are set.
+// Purger is safe for concurrent use once its exported fields are set and NewNames has been called for it.
 type Purger struct {
 	Redis *l1.Client
 	// LogRedis holds the logs. It differs from Redis with the embedded store.
@@ -71,7 +71,7 @@ type Purger struct {
 	// CompiledDir has a subdirectory of compiled uploads per storage name. It may be "".
 	CompiledDir string
 
-	settings atomic.Pointer[settings] // set by Names.Apply
+	settings atomic.Pointer[settings] // set by Names
 }
 
 // settings are the parts of the configuration that a purge needs.
@@ -89,10 +89,10 @@ func (p *Purger) configure(cfg *config.Config) (previous *settings) {
 		next.deploy = previous.deploy
 	}
 	p.settings.Store(next)
-	return cmp.Or(previous, next)
+	return previous
 }
 
-func (p *Purger) deploySettings() config.Deploy { return cmp.Or(p.settings.Load(), &settings{}).deploy }
+func (p *Purger) deploySettings() config.Deploy { return p.settings.Load().deploy }
 
 func (p *Purger) embedded() bool { return p.LogRedis != p.Redis }
 
@@ -141,13 +141,11 @@ func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
 func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
 	p.Logs.Discard(s.has)
 	dir := records.Dir(p.deploySettings())
-	for _, name := range deploy.Copies(dir) {
-		if s.has(name) {
-			if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
-				return directories, fmt.Errorf("delete deployed code: %w", err)
-			}
-			directories++
+	for _, name := range deploy.Copies(dir, s.has) {
+		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
+			return directories, fmt.Errorf("delete deployed code: %w", err)
 		}
+		directories++
 	}
 	compiled, _ := os.ReadDir(p.CompiledDir) // it exists only after the first upload of a module
 	for _, e := range compiled {

@@ -14,7 +14,7 @@ auth:
       rules:
         - claims: { repository: "teams/{team}" }
           tenant: "{team}"
-          scopes: [manage, deploy, read, observe]
+          scopes: [admin, deploy, read]
         - claims: { repository: "acme/{name}", ref: refs/heads/main }
           namespaces: ["{name}"]
           scopes: [deploy, read]
