@@ -23,7 +23,7 @@ func (r *run) respond(response goja.Value, options loader.Result) loader.Outcome
 	if returned == nil {
 		return loader.Outcome{Err: loader.Failf("the body of the returned Response cannot be read")}
 	}
-	result, err := returned.Result(options, r.script.MaxOutput)
+	result, err := returned.Response.Result(options, r.script.MaxOutput)
 	if err == nil && returned.Held != nil {
 		returned.Held.Refer(&result)
 	}
