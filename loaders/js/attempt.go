@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/sched"
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/runtime/loader"
@@ -54,6 +55,7 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 	}
 	leave := l.gate.leave
 	defer func() { leave() }()
+	log := capability.NewLog(l.spec.Capabilities.Log, 0)
 	var evicted time.Time // when the previous attempt began, if it computed too long for a shared worker
 	for n, dedicated := 0, false; n < maxAttempts; {
 		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts, dedicated: dedicated}
@@ -75,7 +77,7 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 		if a.shared {
 			stopWatching = context.AfterFunc(a.member.evicted, cancel)
 		}
-		err := op(limited, a.member.instance, l.host(a, a.bodies), c)
+		err := op(limited, a.member.instance, l.host(a, a.bodies, log), c)
 		a.task.End()
 		stopWatching()
 		running, stuck := errors.AsType[*stillRunningError](err)

@@ -29,10 +29,10 @@ type host struct {
 
 var _ guest.Host = (*host)(nil)
 
-// host begins the budgets of a call, so each call takes its own.
-func (l *single) host(a *attempt, bodies capability.MemoryReserver) *host {
+// host begins the budgets of an attempt. That of the log is the whole call's.
+func (l *single) host(a *attempt, bodies capability.MemoryReserver, log *capability.Log) *host {
 	c := &l.spec.Capabilities
-	return &host{attempt: a, set: c, fetch: c.Fetch.BeginReserving(bodies), log: capability.NewLog(c.Log, 0)}
+	return &host{attempt: a, set: c, fetch: c.Fetch.BeginReserving(bodies), log: log}
 }
 
 func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {

@@ -68,8 +68,11 @@ const patience = 20 * time.Second
 
 // script has the shop's loader run code.
 func (h *house) script(as, code string) string {
-	return h.http(as, "GET /v1/namespaces/shop/keys/"+url.PathEscape(h.fill(code)))
+	return valueDigest.ReplaceAllString(h.http(as, "GET /v1/namespaces/shop/keys/"+url.PathEscape(h.fill(code))), "")
 }
+
+// valueDigest differs between answers whose values only repeat different namespace names.
+var valueDigest = regexp.MustCompile(`(?mi)^ETag: .*\r\n`)
 
 // module asks the shop's module, whose keys are commands.
 func (h *house) module(as, key string) string {
