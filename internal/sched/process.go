@@ -97,7 +97,8 @@ func (p *Process) addRunnable(change int) {
 // preempt ends the turn of a process with a long computation. The process keeps running if
 // dispatch chooses it again.
 func (p *Process) preempt(now time.Time) {
-	s, long, stopping := p.job.account.scheduler, false, false
+	s, stopping := p.job.account.scheduler, false
+	long := p.job.account.tenant.typicalCost >= longAfter // then its new calls probably are
 	for t := range p.tasks {
 		long = t.checkLong(now) || long
 		stopping = stopping || t.ctx.Err() != nil

@@ -31,7 +31,6 @@ var (
 	results = flag.String("results", "", "run the benchmarks and write the table to this file")
 	seconds = flag.Int("seconds", 30, "duration of each measurement")
 	binary  = flag.String("binary", "", "measure this cocache-run instead of building one")
-	extra   = flag.String("config", "", "a line to add to the configuration, such as an admin listener for profiling")
 
 	// document is the JSON that the origin returns for every key.
 	document = harness.Document("", 1<<10)
@@ -73,7 +72,7 @@ func tenant(i int) string { return "t" + strconv.Itoa(i) }
 // start serves one namespace per loader, with a Redis server of its own and default settings.
 func (s *suite) start(t *testing.T, o *harness.Origin, sections string, loaders []string) *harness.Server {
 	var config strings.Builder
-	config.WriteString(*extra + "\n" + sections + "namespaces:\n")
+	config.WriteString(sections + "namespaces:\n")
 	for i, loader := range loaders {
 		config.WriteString(harness.Namespace(tenant(i), loader, o))
 	}

@@ -5,6 +5,7 @@ package density
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 )
@@ -19,11 +20,13 @@ end`
 
 type throughput struct {
 	harness.WrkResult
-	peak harness.Usage
+	peak       harness.Usage
+	cpuPerLoad time.Duration
 }
 
 func (r throughput) String() string {
-	return fmt.Sprintf("%.0f loads/s, %d errors, %.0f MiB, %d processes, %d threads", r.Rate, r.Errors, r.peak.Mebibytes, r.peak.Processes, r.peak.Threads)
+	return fmt.Sprintf("%.0f loads/s, %d errors, %d µs CPU per load, %.0f MiB, %d processes, %d threads",
+		r.Rate, r.Errors, r.cpuPerLoad.Microseconds(), r.peak.Mebibytes, r.peak.Processes, r.peak.Threads)
 }
 
 // measureMisses reads each tenant once, and then measures misses that are spread over all.
@@ -35,12 +38,14 @@ func (s *suite) measureMisses(t *testing.T, e engine, tenants int) (r throughput
 		harness.Check(t, read(service, tenant(i), "first", document))
 	}
 	o.Requests.Store(0)
+	before := service.Usage()
 	r.peak = peakUsage(service, duration()/6, func() {
 		r.WrkResult = harness.Wrk{Connections: connections, Seconds: *seconds, Script: fmt.Sprintf(nextTenant, tenants)}.Run(t, service.URL("/"))
 	})
 	if r.Successes == 0 || o.Requests.Load() < r.Successes {
 		t.Fatalf("%d successful responses for %d origin requests; each must be a miss", r.Successes, o.Requests.Load())
 	}
+	r.cpuPerLoad = (service.Usage().CPU - before.CPU) / time.Duration(r.Successes)
 	return r
 }
 
@@ -48,7 +53,7 @@ func (s *suite) measureMisses(t *testing.T, e engine, tenants int) (r throughput
 func (s *suite) compare(t *testing.T, e engine, tenants int) (many throughput, ratio float64, text string) {
 	one, many := s.measureMisses(t, e, 1), s.measureMisses(t, e, tenants)
 	ratio = many.Rate / one.Rate
-	return many, ratio, fmt.Sprintf("%.2f × one tenant's %.0f loads/s: %v", ratio, one.Rate, many)
+	return many, ratio, fmt.Sprintf("%.2f × one tenant (%.0f loads/s, %d µs CPU per load): %v", ratio, one.Rate, one.cpuPerLoad.Microseconds(), many)
 }
 
 func (s *suite) relativeToOne(t *testing.T, e engine, tenants int, minRatio, maxMebibytes float64) {
