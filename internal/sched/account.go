@@ -28,7 +28,7 @@ func (s *Scheduler) Account(o AccountOptions) *Account {
 	defer s.mu.Unlock()
 	t := s.tenants[o.Tenant]
 	if t == nil {
-		t = &tenant{name: o.Tenant, updated: time.Now()}
+		t = &tenant{name: o.Tenant, updated: time.Now(), typicalCost: initialCost}
 		s.tenants[o.Tenant] = t
 	}
 	t.accounts++

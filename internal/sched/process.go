@@ -1,6 +1,7 @@
 package sched
 
 import (
+	"math"
 	"os"
 	"time"
 )
@@ -97,15 +98,18 @@ func (p *Process) addRunnable(change int) {
 // preempt ends the turn of a process with a long computation. The process keeps running if
 // dispatch chooses it again.
 func (p *Process) preempt(now time.Time) {
-	s, stopping := p.job.account.scheduler, false
-	long := p.job.account.tenant.typicalCost >= longAfter // then its new calls probably are
+	s, stopping, baseline := p.job.account.scheduler, false, time.Duration(math.MaxInt64)
 	for t := range p.tasks {
-		long = t.checkLong(now) || long
+		if t.checkLong(now) {
+			baseline = min(baseline, t.baseline)
+		}
 		stopping = stopping || t.ctx.Err() != nil
 	}
-	if long && !p.paused {
+	if baseline <= p.charged && !p.paused {
 		p.measure()
 	}
+	// Elapsed time alone would also pause short calls that a busy machine has delayed.
+	long := p.charged-baseline >= longAfter || p.job.account.tenant.computesForLong()
 	switch {
 	case !long || stopping || p.system == nil:
 		s.move(&p.job, running, short)

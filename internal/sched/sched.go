@@ -29,6 +29,8 @@ const (
 	tick = 10 * time.Millisecond
 	// longAfter is how long a task that does not yield must be runnable to be a long computation.
 	longAfter = 2 * tick
+	// costlyCall is the typical CPU time from which a tenant's calls let other goroutines run first.
+	costlyCall = 500 * time.Microsecond
 	// tolerance is the difference in usage below which rule 1 treats two tenants as equal.
 	tolerance = 20 * time.Millisecond
 )

@@ -301,13 +301,22 @@ func TestAPausedProcessResumesToStopItsCall(t *testing.T) {
 		task := mustStart(t, a)
 		defer task.End()
 		task.RunIn(ctx, a.watch(worker))
-		if a.Charge(time.Minute); !paused() {
+		if paused() {
+			t.Error("a process is paused although its call has not computed")
+		}
+		compute := func() {
+			worker.m.mu.Lock()
+			defer worker.m.mu.Unlock()
+			worker.used += time.Minute
+		}
+		if compute(); !paused() {
 			t.Error("a process computes beyond its cap")
 		}
 		if task.Block(); paused() {
 			t.Error("a process stays paused although it only waits")
 		}
-		if task.Unblock(); !paused() {
+		task.Unblock()
+		if compute(); !paused() {
 			t.Error("a process is not paused again")
 		}
 		if cancel(); paused() {

@@ -1,7 +1,9 @@
 package sched
 
 import (
+	"cmp"
 	"context"
+	"runtime"
 	"time"
 
 	"github.com/cocache/cocache/runtime/loader"
@@ -19,6 +21,7 @@ type Task struct {
 	ended     bool
 	short     bool          // it is counted in its tenant's shortTasks
 	since     time.Time     // when it became runnable; zero while it is not
+	baseline  time.Duration // what its process had been charged then
 	estimated time.Duration // charged to the tenant in advance of Charge
 }
 
@@ -29,8 +32,23 @@ func (a *Account) Start(ctx context.Context, requests []loader.Request) (*Task, 
 	if a == nil {
 		return nil, nil
 	}
-	s, t := a.scheduler, &Task{}
+	t := &Task{}
 	t.job = job{account: a, task: t}
+	cost, err := t.admit(ctx, requests)
+	if err != nil {
+		return nil, err
+	}
+	// Calls in this process could otherwise run back to back, while other tenants' requests wait in
+	// Go's run queue, where this scheduler cannot see them.
+	if cost >= costlyCall {
+		runtime.Gosched()
+	}
+	return t, nil
+}
+
+// admit waits until the task runs, and returns the typical cost of its tenant's tasks.
+func (t *Task) admit(ctx context.Context, requests []loader.Request) (time.Duration, error) {
+	a, s := t.job.account, t.job.account.scheduler
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.lastStarter != nil && s.lastStarter != a.tenant {
@@ -45,13 +63,10 @@ func (a *Account) Start(ctx context.Context, requests []loader.Request) (*Task, 
 		limited, cancel := context.WithTimeout(ctx, maxWait)
 		defer cancel()
 		if !t.await(limited, granted) {
-			if err := ctx.Err(); err != nil {
-				return nil, err
-			}
-			return nil, errBusy
+			return 0, cmp.Or(ctx.Err(), errBusy)
 		}
 	}
-	return t, nil
+	return a.tenant.typicalCost, nil
 }
 
 // request queues the task. It returns nil if the task may run at once.
@@ -208,6 +223,7 @@ func (t *Task) setRunnable(runnable bool) {
 	t.setShort(runnable)
 	switch {
 	case t.process != nil:
+		t.baseline = t.process.charged
 		t.process.addRunnable(change)
 	case runnable:
 		s.tasks[t] = struct{}{}

@@ -8,6 +8,8 @@ import (
 const (
 	// decayTime is the time in which a tenant's usage decays to 1/e.
 	decayTime = time.Second
+	// initialCost is assumed for the tasks of a new tenant, so that its first burst starts gradually.
+	initialCost = 10 * time.Millisecond
 	// capWindow is the period whose CPU time a capped tenant may use in advance.
 	capWindow = 200 * time.Millisecond
 )
@@ -60,6 +62,9 @@ func (t *tenant) taskEnded() {
 	t.typicalCost += (max(t.unaveraged, 0) - t.typicalCost) / 4
 	t.unaveraged = 0
 }
+
+// computesForLong reports whether a task of the tenant is probably a long computation.
+func (t *tenant) computesForLong() bool { return max(t.typicalCost, t.unaveraged) >= longAfter }
 
 // usage returns the weighted recent CPU time, as if extra had been charged too.
 func (t *tenant) usage(now time.Time, extra time.Duration) float64 {

@@ -16,6 +16,15 @@ func (a *attempt) schedule(ctx context.Context) (err error) {
 	return err
 }
 
+// awaitShare waits until the tenant may compute. It precedes the start of a worker, which takes
+// more CPU time than most calls.
+func (a *attempt) awaitShare(ctx context.Context) error {
+	err := a.schedule(ctx)
+	a.task.End()
+	a.task = nil
+	return err
+}
+
 // reportActivity tells the scheduler what the call is doing. It returns false if the activity
 // does not concern the pool. The caller holds the pool's mutex.
 func (a *attempt) reportActivity(activity guest.Activity) bool {

@@ -203,6 +203,9 @@ func (p *pool) grow(ctx context.Context, a *attempt) error {
 	m := &member{shared: a.shared}
 	err := p.backOff(ctx)
 	if err == nil {
+		err = a.awaitShare(ctx)
+	}
+	if err == nil {
 		m.instance, err = p.start(ctx, m.shared)
 	}
 	if m.shared && errors.Is(err, guest.ErrDisplaced) { // a dedicated worker shows whose fault it was
