@@ -44,7 +44,7 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 // NewPlatformFor returns a Platform that also patches the built-in objects
 // whose members the script's source mentions.
 func NewPlatformFor(script string) *Platform {
-	p := new(*basePlatform())
+	p := new(*basePlatforms[utcGlobals() != nil]())
 	for _, part := range parts() {
 		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||
 			part.detect != nil && part.detect(script) {
@@ -54,8 +54,10 @@ func NewPlatformFor(script string) *Platform {
 	return p
 }
 
-// basePlatform has the tables that are the same for every script, and never change.
-var basePlatform = sync.OnceValue(func() *Platform {
+// basePlatforms has the tables that scripts share, by whether Date has to be replaced.
+var basePlatforms = map[bool]func() *Platform{false: sync.OnceValue(newBasePlatform), true: sync.OnceValue(newBasePlatform)}
+
+func newBasePlatform() *Platform {
 	allowDeepBacktracking()
 	p := &Platform{byName: map[string]compiledPart{}, byGlobal: map[string]string{}}
 	for _, part := range parts() {
@@ -65,7 +67,7 @@ var basePlatform = sync.OnceValue(func() *Platform {
 		}
 	}
 	return p
-})
+}
 
 // Globals returns the sorted names of all global variables that a script can
 // use, including those of the language.
