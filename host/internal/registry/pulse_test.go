@@ -70,15 +70,14 @@ func TestSilentInstanceResetsTenantsThatOnlyOthersHaveOpen(t *testing.T) {
 			v := reader.mustAcquire(name + "/users")
 			defer v.Release()
 			reader.get(&v.api, "k")
-			resets := func() uint64 { counts := v.Space.Stats().Resets; return counts["heartbeat"] + counts["manual"] }
 
-			silent, server := startOnCluster(t, cluster, broadcast).opts.Redis, ""
+			silent, server, cause := startOnCluster(t, cluster, broadcast).opts.Redis, "", channel.Heartbeat
 			if broadcast == config.Sharded {
-				server = owner("inv:!pulse").Addr
+				server, cause = owner("inv:!pulse").Addr, channel.Manual
 			}
 			servicetest.Eventually(t, "the other instance has sent a pulse", func() bool { return silent.Pulse(server) != nil })
 			silent.Close() // without a goodbye
-			servicetest.Eventually(t, "the namespace is reset", func() bool { return resets() > 0 })
+			servicetest.Eventually(t, "the namespace is reset", func() bool { return v.Space.Stats().Resets[string(cause)] > 0 })
 		})
 	}
 }
