@@ -25,7 +25,7 @@ var Names = field.Names{
 }
 
 var (
-	timeKind = field.Kind{Name: "time", Pattern: regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt][0-9:.]+([Zz]|[+-][0-9]{2}:[0-9]{2}))?$`)}
+	timeKind = field.Kind{Name: "time", Pattern: regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ][0-9:.]+([Zz]|[+-][0-9]{2}:?[0-9]{2}))?$`)}
 	scopes   = []string{string(tenant.Read), string(tenant.Write), string(tenant.Observe), string(tenant.Admin), string(tenant.Deploy), string(tenant.Manage)}
 )
 
@@ -88,8 +88,8 @@ func digest(s string) (d tenant.Digest, err error) {
 }
 
 func parseTime(s string) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, time.DateOnly} {
-		if t, err := time.Parse(layout, s); err == nil {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", time.DateOnly} {
+		if t, err := time.Parse(layout, strings.Replace(strings.ToUpper(s), " ", "T", 1)); err == nil {
 			return t.UTC(), nil
 		}
 	}
