@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package tenants measures what idle tenants cost cocache-run. It takes about six minutes and needs
-// redis-server:
+// Package tenants measures what idle tenants cost cocache-run. It needs redis-server, and several
+// minutes to create the tenants:
 //
 //	go test -C tests/bench ./tenants -v -timeout 30m -results RESULTS.md
 //
