@@ -138,7 +138,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
 	hostName, id := h.deployments.Instance()
 	h.tenants.Init(tenants.Options{Configured: cfg.Tenants.Enabled(), Redis: h.backend.Redis, Embedded: cfg.Redis.Embedded(), Host: hostName, ID: id,
-		Registry: h.registry, Purger: h.purger, Usage: h.usage, RulesChanged: h.replication.Refresh, Log: log})
+		Registry: h.registry, Purger: h.purger, Usage: h.usage, Deployments: h.deployments, RulesChanged: h.replication.Refresh, Log: log})
 	h.roster = roster.New(h.backend.Redis, func() roster.Instance {
 		return roster.Instance{ID: id, Host: hostName, Version: o.Version, Started: started, ConfigDigest: h.reloader.Digest()}
 	})

@@ -60,7 +60,7 @@ func Unless[T comparable](dst *T, v Value) Value {
 // SecretText warns of a secret that stands in the file itself.
 func SecretText(dst *string) Value {
 	v := Text(dst).Then(func(r *Reader, n *document.Node) {
-		if *dst == n.Text && *dst != "" {
+		if *dst == n.Text && *dst != "" && !n.Literal {
 			if name, ok := strings.CutPrefix(n.Text, "$"); ok && variable.MatchString(strings.Trim(name, "()")) {
 				r.Warn(n, "$VAR and $(VAR) are not substituted, so this text itself is the secret; use ${VAR}")
 			} else {

@@ -77,7 +77,7 @@ type Screen struct {
 	Strict bool
 }
 
-// Namespace returns n without the fields that tenants may not set, and reports those. known are
+// Namespace reports the fields that tenants may not set, and returns n without their values. known are
 // all fields of the configuration; a name that is not among them is left for the reader to report.
 func (s Screen) Namespace(n *document.Node, known field.Section) *document.Node {
 	if at := n.Get("loader", "js", "isolation"); s.Strict && at != nil && at.Text != s.Isolation {
@@ -130,7 +130,7 @@ func (s Screen) filter(n *document.Node, rule *allowed, known field.Value) *docu
 				message += "; " + alternative
 			}
 			s.Reader.FailKey(e.Value, "%s", message)
-			continue
+			e.Value = &document.Node{Kind: document.Broken, Path: e.Value.Path, At: e.Value.At, Key: e.Value.Key}
 		}
 		out.Entries = append(out.Entries, e)
 	}

@@ -142,7 +142,7 @@ func (f *fleet) start() *instance { return f.startIn(f.TempDir(), firstKey, fals
 func (f *fleet) startIn(dir, keys string, embedded bool) *instance {
 	f.count++
 	i := &instance{Manager: new(Manager), f: f, dir: dir}
-	i.Init(Options{Redis: i, Embedded: embedded, Host: "host", ID: fmt.Sprintf("i%03d", f.count), Registry: i, Purger: i, Usage: noUsage{},
+	i.Init(Options{Redis: i, Embedded: embedded, Host: "host", ID: fmt.Sprintf("i%03d", f.count), Registry: i, Purger: i, Deployments: i, Usage: noUsage{},
 		RulesChanged: func() {}, Log: discard})
 	i.Apply(f.Context(), f.config(dir, keys, hostsPlan))
 	f.Cleanup(i.Close)
@@ -172,6 +172,8 @@ func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, arg
 }
 
 func (*instance) Refresh(string) {}
+
+func (*instance) Resign(context.Context, config.Deploy, string) error { return nil }
 
 func (*instance) CheckTenant(context.Context, string, *registry.Tenant) error { return nil }
 

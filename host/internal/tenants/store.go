@@ -196,7 +196,11 @@ func (s *store) save(ctx context.Context) error {
 		if err := s.disk.sync(ctx); err != nil {
 			return err
 		}
-		return s.disk.compact(ctx)
+		// A conflict means that another instance which shares the directory was faster.
+		if err := s.disk.compact(ctx); err != nil && !errors.Is(err, records.ErrConflict) && ctx.Err() == nil {
+			s.log.Warn("failed to compact the disk copy of the tenants", "error", err)
+		}
+		return nil
 	})
 }
 

@@ -57,30 +57,32 @@ type Usage interface {
 // Options are the parts of a service that tenants depend on.
 type Options struct {
 	// Configured is set if the first configuration has tenants. Requests must then wait for the start.
-	Configured bool
-	Redis      records.Redis // not used with the embedded store
-	Embedded   bool
-	Host, ID   string // of this instance
-	Registry   Registry
-	Purger     Purger
-	Usage      Usage
+	Configured  bool
+	Redis       records.Redis // not used with the embedded store
+	Embedded    bool
+	Host, ID    string // of this instance
+	Registry    Registry
+	Purger      Purger
+	Usage       Usage
+	Deployments Deployments
 	// RulesChanged is called when invalidate-on rules may have changed. It must not block.
 	RulesChanged func()
 	Log          *slog.Logger
 }
 
-// Manager is safe for concurrent use. The registry that it serves must exist before it, so the zero
-// Manager is a catalog without tenants until Init.
+// Manager is safe for concurrent use after Init. It and the registry refer to each other, so the zero
+// Manager can be given to the registry first, as a catalog without tenants.
 type Manager struct {
 	opts  Options
 	store *store
 	cfg   atomic.Pointer[config.Config] // nil until the records have been loaded
 
-	loading atomic.Bool
-	settled atomic.Pointer[records.Position] // see report.Settled
-	parsers chan struct{}                    // slots for reading request bodies
-	changes *prometheus.CounterVec
-	synced  atomic.Int64 // Unix nanoseconds of the last successful poll
+	loading  atomic.Bool
+	resigned atomic.Pointer[config.Deploy]    // whose keys have signed all deployments
+	settled  atomic.Pointer[records.Position] // see report.Settled
+	parsers  chan struct{}                    // slots for reading request bodies
+	changes  *prometheus.CounterVec
+	synced   atomic.Int64 // Unix nanoseconds of the last successful poll
 
 	reportDue, purgeDue chan struct{}
 	purging             sync.Map // context.CancelFunc by the ID of the tenant that is being purged
@@ -101,20 +103,6 @@ func (m *Manager) Init(o Options) {
 	m.parsers, m.reportDue, m.purgeDue = make(chan struct{}, maxParsers), make(chan struct{}, 1), make(chan struct{}, 1)
 	m.settled.Store(new(records.Position))
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-}
-
-// Check refuses a configuration whose keys cannot read the existing records.
-func (m *Manager) Check(ctx context.Context, cfg *config.Config) error {
-	keys := newKeyring(records.Keys(cfg.Deploy))
-	return m.store.inTurn(ctx, func() error {
-		for _, e := range m.store.entries {
-			if !keys.opens(e.stored) {
-				return &config.Error{Files: cfg.Files, Faults: []config.Fault{{Path: "deploy.key",
-					Message: "the tenants' records need the key that is being replaced; set it as deploy.previous-key until every instance has the new key"}}}
-			}
-		}
-		return nil
-	})
 }
 
 // Load reads the records, or applies another key or directory. At the start, the disk copy applies
@@ -147,6 +135,7 @@ func (m *Manager) Apply(ctx context.Context, cfg *config.Config) {
 		m.synced.Store(time.Now().UnixNano())
 		m.tasks.Go(func() { m.every(pollInterval, nil, m.poll) })
 		m.tasks.Go(func() { m.every(purgeInterval, m.purgeDue, m.settler()) })
+		m.tasks.Go(func() { m.every(pollInterval, nil, m.resignDeployments) })
 		if m.opts.Redis != nil {
 			m.tasks.Go(m.publishReports)
 		}

@@ -142,7 +142,9 @@ func TestKeyRotationCoversSecrets(t *testing.T) {
 				if err := i.Check(f.Context(), cfg); err != nil {
 					f.Fatal(err)
 				}
-				i.Apply(f.Context(), cfg)
+				if i.Apply(f.Context(), cfg); keys != newKey && i.Check(f.Context(), f.config(i.dir, newKey, "{}")) == nil {
+					f.Error("the previous key may be removed before the deployments are signed")
+				}
 				f.settle()
 				before := f.snapshot()[logKey+":0"]
 				if f.settle(); f.snapshot()[logKey+":0"] != before {
