@@ -128,20 +128,29 @@ func subtree(dst **document.Node, namespaceFields func() field.Section, check fu
 	}
 	v := field.Nested(namespaceFields()).When(false)
 	v.Read = func(r *field.Reader, n *document.Node) {
-		walk(n, func(n *document.Node) {
-			if n.Kind == document.Scalar { // once, so that opening a tenant reads no variable or file
-				var ok bool
-				if n.Text, ok = r.Scalar(n); !ok {
-					n.Kind = document.Broken
-				}
-				n.Literal = true
-			}
-		})
-		check(r, n)
-		r.Section(n, namespaceFields())
-		*dst = n
+		*dst = substituted(r, n) // once, so that opening a tenant reads no variable or file
+		check(r, *dst)
+		r.Section(*dst, namespaceFields())
 	}
 	return v
+}
+
+// substituted returns a copy of n with its variables and files filled in.
+func substituted(r *field.Reader, n *document.Node) *document.Node {
+	out := &document.Node{Kind: n.Kind, Path: n.Path, At: n.At, Key: n.Key, Literal: true}
+	if n.Kind == document.Scalar {
+		var ok bool
+		if out.Text, ok = r.Scalar(n); !ok {
+			out.Kind = document.Broken
+		}
+	}
+	for _, item := range n.Items {
+		out.Items = append(out.Items, substituted(r, item))
+	}
+	for _, e := range n.Entries {
+		out.Entries = append(out.Entries, document.Entry{Name: e.Name, Value: substituted(r, e.Value)})
+	}
+	return out
 }
 
 // asWritten shows a document in the effective configuration, and lets a reload compare it.
