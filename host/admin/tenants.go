@@ -186,9 +186,9 @@ func (c *call) exportTenants() *problem.Problem {
 		return refused
 	}
 	c.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	c.answer(nil)
+	refused = c.answer(nil)
 	_ = write(c.w) // only the client's connection can fail, and an import notices the missing end
-	return nil
+	return refused
 }
 
 func (c *call) importTenants() *problem.Problem {
