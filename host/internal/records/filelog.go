@@ -53,6 +53,9 @@ func (l fileLog) read(ctx context.Context, version string, offset int64, n int) 
 			return err
 		}
 		var text strings.Builder
+		if info, err := f.Stat(); err == nil {
+			text.Grow(int(max(0, min(int64(n), info.Size()-offset))))
+		}
 		_, err = io.Copy(&text, io.NewSectionReader(f, offset, int64(n)))
 		data = text.String()
 		return errors.Join(err, f.Close())
@@ -89,7 +92,10 @@ func (l fileLog) change(ctx context.Context, at Position, task func(*os.File) er
 // write makes the new lines durable before it erases those that they replace.
 func (l fileLog) write(ctx context.Context, at Position, data string, w Write, _ bool) error {
 	return l.change(ctx, at, func(f *os.File) error {
-		if _, err := f.WriteAt([]byte(data), at.Offset); err != nil {
+		if _, err := f.Seek(at.Offset, io.SeekStart); err != nil {
+			return err
+		}
+		if _, err := f.WriteString(data); err != nil {
 			return errors.Join(err, f.Truncate(at.Offset))
 		}
 		if err := f.Sync(); err != nil {

@@ -129,14 +129,20 @@ func (l *Log) advance(data string) {
 
 // Append applies w if nobody else has written since the last Follow, and returns where its texts are.
 func (l *Log) Append(ctx context.Context, w Write) ([]Span, error) {
+	size := 1
+	for _, text := range w.Texts {
+		size += len(text) + 1 + tailBytes
+	}
 	var data strings.Builder
+	data.Grow(size)
 	if l.at.Offset > 0 && !strings.HasSuffix(l.at.tail, "\n") {
 		data.WriteByte('\n')
 	}
 	spans := make([]Span, len(w.Texts))
 	for i, text := range w.Texts {
 		spans[i] = Span{l.at.Offset + int64(data.Len()), int64(len(text))}
-		data.WriteString(text + "\t" + newMark() + "\n")
+		data.WriteString(text)
+		data.WriteString("\t" + newMark() + "\n")
 	}
 	if err := l.medium.write(ctx, l.at, data.String(), w, l.draft); err != nil {
 		return nil, err

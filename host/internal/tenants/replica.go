@@ -59,9 +59,12 @@ func (r *replica) withCopy(spans []records.Span, e *entry) []records.Span {
 
 // sync merges what others have written, and writes what the replica lacks or has lost.
 func (r *replica) sync(ctx context.Context) error {
-	for {
+	for first := true; ; first = false {
 		if err := r.pull(ctx); err != nil {
 			return err
+		}
+		if first && r == r.redis && len(r.missing) > 0 {
+			r.store.log.Info("writing tenant records that Redis lacks", "records", len(r.missing))
 		}
 		if err := r.push(ctx); !errors.Is(err, records.ErrConflict) {
 			return err
@@ -121,9 +124,6 @@ func (r *replica) read(stored string, at records.Span) error {
 }
 
 func (r *replica) push(ctx context.Context) error {
-	if r == r.redis && len(r.missing) > 0 {
-		r.store.log.Info("writing tenant records that Redis lacks", "records", len(r.missing))
-	}
 	for !r.isCurrent() {
 		w, size := records.Write{Urgent: true}, 0
 		var batch []*entry

@@ -43,6 +43,7 @@ type store struct {
 	purges      map[string]*entry // those whose records need a purge
 	storedBytes int64
 
+	installs   atomic.Int64 // revisions since the last poll
 	count      atomic.Int64 // of tenants
 	unreadable atomic.Int64 // records in the authoritative replica
 
@@ -135,6 +136,7 @@ func (s *store) install(stored string, r record) *entry {
 	}
 	e.stored = strings.Clone(stored) // or it would keep a whole chunk of the log
 	s.entries[e.id] = e
+	s.installs.Add(1)
 	s.storedBytes += int64(len(stored))
 	s.count.Add(int64(len(namesOf(r)) - len(namesOf(old))))
 	if delete(s.purges, e.id); r.needsPurge() {

@@ -18,6 +18,7 @@ package tenants
 import (
 	"context"
 	"log/slog"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,8 +33,12 @@ import (
 	"github.com/cocache/cocache/runtime/notice"
 )
 
-// pollInterval is how often an instance reads the log. It bounds the delay of a rollout.
-const pollInterval = 250 * time.Millisecond
+const (
+	// pollInterval is how often an instance reads the log. It bounds the delay of a rollout.
+	pollInterval = 250 * time.Millisecond
+	// bulkRecords are so many records between two polls that they come from a start.
+	bulkRecords = 10_000
+)
 
 // Registry runs the tenants' namespaces; *registry.Registry implements it.
 type Registry interface {
@@ -186,6 +191,9 @@ func (m *Manager) poll() {
 		notify(m.purgeDue)
 	}
 	_ = m.save(m.ctx) // repeated at the next poll
+	if m.store.installs.Swap(0) >= bulkRecords {
+		debug.FreeOSMemory() // an instance whose tenants are idle would keep the garbage for minutes
+	}
 }
 
 func (m *Manager) save(ctx context.Context) error {
