@@ -2,6 +2,7 @@ package host_test
 
 import (
 	"fmt"
+	"math"
 	"runtime"
 	"strings"
 	"testing"
@@ -27,16 +28,24 @@ func TestReloadAllocatesLittlePerUnchangedNamespace(t *testing.T) {
 		return cfg
 	}
 	first, second := parse(namespaces.String()), parse("  added: {}\n"+namespaces.String())
-	s.run(s.open(first, func() (*config.Config, error) { return second, nil }))
+	s.run(s.open(first, func() (*config.Config, error) {
+		first, second = second, first
+		return first, nil
+	}))
 
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	done, err := s.host.Reload(t.Context(), false)
-	runtime.ReadMemStats(&after)
-	if err != nil || len(done.Changed) != 1 {
-		t.Fatalf("the reload changed %v: %v", done.Changed, err)
+	// The counter includes the service's background tasks, so the smallest result is the most accurate.
+	each := uint64(math.MaxUint64)
+	for range 5 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		done, err := s.host.Reload(t.Context(), false)
+		runtime.ReadMemStats(&after)
+		if err != nil || len(done.Changed) != 1 {
+			t.Fatalf("the reload changed %v: %v", done.Changed, err)
+		}
+		each = min(each, (after.TotalAlloc-before.TotalAlloc)/unchanged)
 	}
-	if each := (after.TotalAlloc - before.TotalAlloc) / unchanged; each > maxBytesEach {
+	if each > maxBytesEach {
 		t.Errorf("the reload allocated %d bytes per unchanged namespace, want at most %d", each, maxBytesEach)
 	}
 }

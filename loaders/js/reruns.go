@@ -15,6 +15,9 @@ import (
 // another namespace took down the worker or the pooled runtime.
 const interrupted = "interrupted"
 
+// moved is the cause of a rerun in a dedicated worker after a call was stopped in a shared one.
+const moved = "moved"
+
 // reruns counts the calls that were run again. A rerun repeats the call's requests to the origin,
 // although its reader sees no error.
 type reruns struct {
@@ -28,7 +31,10 @@ type reruns struct {
 func (l *single) noteRerun(ctx context.Context, a *attempt, err error) {
 	cause, detail := interrupted, "another call stopped its worker or runtime"
 	_, exited := errors.AsType[*worker.SharedExitError](err)
-	if failure, ok := errors.AsType[*loader.Error](err); ok && failure.Limit != "" && (!a.shared || !exited) {
+	switch failure, ok := errors.AsType[*loader.Error](err); {
+	case a.shared && !exited && a.dedicated:
+		cause, detail = moved, "it leaves a shared worker, because it computed for long or had to wait there"
+	case ok && failure.Limit != "" && (!a.shared || !exited):
 		cause, detail = failure.Limit, "concurrent calls together exceeded "+failure.Limit+" = "+failure.Value
 	}
 	r := &l.reruns

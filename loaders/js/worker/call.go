@@ -75,7 +75,8 @@ type call struct {
 	outcomes  int // how many the result must have
 	maxOutput int64
 	result    chan *wire.Result
-	slots     chan struct{}  // one element per request being performed; one more for a ReadBody
+	slots     chan struct{}  // one element per request being performed
+	bodySlot  chan struct{}  // the same for a ReadBody, which must not wait for those
 	users     sync.WaitGroup // goroutines that use host
 	// holdsBodies is false for pooled state, where a script may read a response after its call.
 	holdsBodies bool
@@ -101,7 +102,7 @@ func (p *Process) call(ctx context.Context, s *Script, h guest.Host, m *wire.Cal
 	active, cancel := context.WithCancel(ctx)
 	c := &call{
 		ctx: active, cancel: cancel, host: h, result: make(chan *wire.Result, 1),
-		slots: make(chan struct{}, maxQuestions+1), requests: map[uint64]context.CancelFunc{},
+		slots: make(chan struct{}, maxQuestions), bodySlot: make(chan struct{}, 1), requests: map[uint64]context.CancelFunc{},
 	}
 	defer c.users.Wait()
 	defer cancel()

@@ -60,17 +60,17 @@ func (p *Process) dispatch(m wire.Message) error {
 	case *wire.Cancel:
 		c.cancelRequest(m.ID)
 	case *wire.Fetch:
-		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) {
+		p.answer(c, c.slots, m.ID, func(ctx context.Context, r *wire.Reply) {
 			if r.Response, r.Err = c.host.Fetch(ctx, m.FetchRequest); c.holdsBodies {
 				c.bodies.hold(r)
 			}
 		})
 	case *wire.ReadBody:
-		p.answer(c, m.ID, func(_ context.Context, r *wire.Reply) { r.Response.Body, r.Err = c.bodies.read(m.FetchID) })
+		p.answer(c, c.bodySlot, m.ID, func(_ context.Context, r *wire.Reply) { r.Response.Body, r.Err = c.bodies.read(m.FetchID) })
 	case *wire.Query:
-		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Rows, r.Err = c.query(ctx, m.Query) })
+		p.answer(c, c.slots, m.ID, func(ctx context.Context, r *wire.Reply) { r.Rows, r.Err = c.query(ctx, m.Query) })
 	case *wire.Get:
-		p.answer(c, m.ID, func(ctx context.Context, r *wire.Reply) { r.Read, r.Found, r.Err = c.host.Get(ctx, m.Namespace, m.Key) })
+		p.answer(c, c.slots, m.ID, func(ctx context.Context, r *wire.Reply) { r.Read, r.Found, r.Err = c.host.Get(ctx, m.Namespace, m.Key) })
 	}
 	return nil
 }
@@ -106,8 +106,8 @@ func (p *Process) retain(id uint64) *call {
 }
 
 // answer performs a call's request in the background and sends the reply.
-func (p *Process) answer(c *call, id uint64, perform func(context.Context, *wire.Reply)) {
-	c.slots <- struct{}{} // a worker that keeps to the protocol stays within this limit
+func (p *Process) answer(c *call, slots chan struct{}, id uint64, perform func(context.Context, *wire.Reply)) {
+	slots <- struct{}{} // a worker that keeps to the protocol stays within this limit
 	ctx, cancel := context.WithCancel(c.ctx)
 	c.mu.Lock()
 	c.requests[id] = cancel
@@ -121,7 +121,7 @@ func (p *Process) answer(c *call, id uint64, perform func(context.Context, *wire
 			p.send(ctx, r)
 		}
 		c.cancelRequest(id)
-		<-c.slots
+		<-slots
 	})
 }
 
