@@ -278,6 +278,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Command("get", "ok")
 	m.Script("read", 0)
 	m.Register(deployments(t))
+	m.Register(tenantManager(t))
 	m.Register(memory.BudgetMetrics(memshare.New(1)))
 	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
 	m.LogLines(func() uint64 { return 0 })

@@ -13,7 +13,9 @@ var (
 )
 
 func newChangeCounter() *prometheus.CounterVec {
-	return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cocache_tenant_changes_total", Help: "Changes of tenants made through this instance."}, []string{"action"})
+	changes := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cocache_tenant_changes_total", Help: "Changes of tenants made through this instance."}, []string{"action"})
+	changes.WithLabelValues("create") // so that the metric exists before the first change
+	return changes
 }
 
 // Describe implements prometheus.Collector.

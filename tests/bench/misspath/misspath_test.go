@@ -39,6 +39,7 @@ end`
 var (
 	results = flag.String("results", "", "run the benchmarks and write the table to this file")
 	seconds = flag.Int("seconds", 10, "duration of each wrk run")
+	binary  = flag.String("binary", "", "measure this cocache-run instead of building one")
 )
 
 type suite struct {
@@ -48,7 +49,10 @@ type suite struct {
 
 func TestMissPath(t *testing.T) {
 	prereq.OptIn(t, *results != "", "-results FILE")
-	s := &suite{binary: harness.Build(t)}
+	s := &suite{binary: *binary}
+	if s.binary == "" {
+		s.binary = harness.Build(t)
+	}
 	t.Run("slow-origin", s.slowOrigin)
 	t.Run("instant-origin", s.instantOrigin)
 	t.Run("startup", s.startup)
