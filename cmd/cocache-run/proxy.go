@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 
@@ -17,7 +18,8 @@ type proxyCommand struct {
 	Origin      string   `arg:"" help:"The server to cache, such as http://127.0.0.1:3000."`
 	Listen      string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address for clients (default: ${default})."`
 	Host        []string `placeholder:"NAME" help:"Serve only these host names."`
-	TTL         string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s."`
+	TTL         string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s. Users are told apart only by common credential headers and by --credential-header."`
+	Credentials []string `name:"credential-header" placeholder:"NAME" help:"Request headers that identify a user, besides Authorization, Cookie, X-Api-Key and other common ones."`
 	CORS        []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
 	Redis       string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
 	Admin       string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics and the admin API."`
@@ -37,7 +39,10 @@ func (p proxyCommand) Run(ctx context.Context, io *streams) error {
 		_, err = fmt.Fprint(io.out, text)
 		return err
 	}
-	return p.serve(ctx, io, func() (*config.Config, error) { return cfg, nil }, false)
+	return p.serve(ctx, io, func() (*config.Config, error) {
+		slog.Info("caching the origin", "origin", p.Origin, "namespace", cfg.Namespaces[0].Name) // serve has set the default logger
+		return cfg, nil
+	}, false)
 }
 
 func (p proxyCommand) configuration() string {
@@ -66,6 +71,12 @@ func (p proxyCommand) configuration() string {
 	for _, host := range hosts {
 		add("  - path: /\n    namespace:", namespace)
 		add("    host:", host)
+		if len(p.Credentials) > 0 {
+			b.WriteString("    credential-headers:\n")
+		}
+		for _, name := range p.Credentials {
+			fmt.Fprintf(&b, "      - %s\n", field.Quote(name))
+		}
 		if len(p.CORS) > 0 {
 			b.WriteString("    cors:\n      origins:\n")
 		}
@@ -82,7 +93,7 @@ func (p proxyCommand) configuration() string {
 // proxyFlags maps a part of a field's path to the argument that sets it. The first match counts.
 var proxyFlags = []struct{ field, flag string }{
 	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
-	{"routes", "--host"}, {".default-ttl", "--ttl"}, {"namespaces", "ORIGIN"},
+	{".credential-headers", "--credential-header"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {"namespaces", "ORIGIN"},
 }
 
 // blameFlag reports a configuration error in terms of the command line.

@@ -48,6 +48,12 @@ func verificationText(r admin.Verification) string {
 	if more := r.Stale - len(r.StaleKeys); more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
+	if r.Fresh+r.Stale == 0 {
+		lines = append(lines, "warning: no entry was compared, so stale entries may exist")
+		if r.Skipped > 0 {
+			lines = append(lines, "skipped entries had expired or changed, or are HTTP responses that a plain GET would not get, as with Vary or credentials")
+		}
+	}
 	if r.Volatile > 0 {
 		lines = append(lines, "volatile entries cannot be compared, because the loader returns another value on every call")
 	}

@@ -195,7 +195,7 @@ metrics:                                     # Prometheus metrics
   #   key: "{id}"
   ## lets pages of other origins use the route (default: cocache adds no CORS headers)
   #   cors: ""
-  ## what the http loader does with Authorization and Cookie: pass them to the origin (default), strip them, or key the cache by them
+  ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them
   #   credentials: key
   #   credential-headers: X-Api-Key          # other request headers that identify a user
   #   pass-host: true                        # send the client's Host header to the origin, and start the key with it
@@ -275,7 +275,7 @@ namespaces:                                  # namespaces by name; required unle
       ## a shared HTTP cache in front of one origin; its keys are paths with their queries
       # http:
         # origin: "http://127.0.0.1:3000"    # the server to cache, as scheme://host[:port]
-        ## lifetime of responses that state none (default: the namespace's ttl if it sets one); or forever or off
+        ## lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers; or forever or off
         # default-ttl: off
         ## how long requests go straight to the origin after a response that cannot be shared
         # pass-ttl: 10s

@@ -17,7 +17,7 @@ import (
 type Explanation struct {
 	Namespace string `json:"namespace"`
 	Key       any    `json:"key"`  // text, or {"b64": "…"}
-	Next      string `json:"next"` // where a read would be answered now: l2, flight, l1, stale, wait, loader, none or error
+	Next      string `json:"next"` // where a read would be answered now: l2, flight, l1, stale, wait, loader, origin, none or error
 	Why       string `json:"why"`
 	// PendingInvalidation: Redis could not be told yet that the value is old.
 	PendingInvalidation bool         `json:"pendingInvalidation"`
@@ -35,7 +35,7 @@ type Explanation struct {
 
 // ExplainedL2 is this process's copy.
 type ExplainedL2 struct {
-	Kind      string `json:"kind"` // value, absent or unpopulated
+	Kind      string `json:"kind"` // value, pass-marker, absent or unpopulated
 	TTL       any    `json:"ttl"`
 	Degraded  bool   `json:"degraded"` // it bypassed Redis
 	Size      int    `json:"size"`
@@ -51,7 +51,7 @@ type Flight struct {
 
 // ExplainedL1 is what Redis holds.
 type ExplainedL1 struct {
-	State   string  `json:"state"` // nothing, value, absent, expired, obsolete, lease, stale, tombstone, unreadable, newer-format, foreign-type; unknown: Redis cannot be read
+	State   string  `json:"state"` // nothing, value, pass-marker, absent, expired, obsolete, lease, stale, tombstone, unreadable, newer-format, foreign-type; unknown: Redis cannot be read
 	TTL     any     `json:"ttl,omitempty"`
 	Codec   string  `json:"codec,omitempty"`
 	Size    int     `json:"size,omitempty"` // bytes, or members of a set
@@ -100,6 +100,9 @@ func explained(namespace string, key any, e explain.Explanation) Explanation {
 	out := Explanation{Namespace: namespace, Key: key, Next: e.Where, Why: e.Why, PendingInvalidation: e.Pending}
 	if c := e.L2; c != nil {
 		out.L2 = &ExplainedL2{Kind: c.Kind.String(), TTL: seconds(c.Left), Degraded: c.Degraded, Size: c.Size, Version: digits(c.Version)}
+		if c.PassMarker {
+			out.L2.Kind = "pass-marker"
+		}
 		if c.Refreshes {
 			out.L2.RefreshIn = seconds(c.Refresh)
 		}

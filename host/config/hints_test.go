@@ -8,6 +8,15 @@ import (
 
 func TestCommonMistakesGetOneMessage(t *testing.T) {
 	const cache = "namespaces: {a: {}}\n"
+	ruled := func(loader, rule string) string {
+		return "databases: {db: {url: 'postgres://u@127.0.0.1/d', replication: {publication: p, slot: s}}}\n" +
+			"namespaces: {a: {tags: true, loader: {" + loader + "}, invalidate-on: [{database: db, table: t, " + rule + "}]}}\n"
+	}
+	const (
+		sql   = "sql: {database: db, query: 'select $1', key: '{id}', tags: ['org:{$1}']}"
+		http  = "http: {origin: 'http://127.0.0.1:3000'}"
+		proxy = "listen: {proxy: {address: '127.0.0.1:8000'}}\n"
+	)
 	for text, want := range map[string]string{
 		"namespaces: {a: {local: {max-bytes: 64}}}":                               "did you mean 64MiB?",
 		"namespaces: {a: {loader: {js: {inline: x}, limits: {max-memory: 128}}}}": "did you mean 128MiB?",
@@ -18,6 +27,18 @@ func TestCommonMistakesGetOneMessage(t *testing.T) {
 		cache + "redis: {addresses: 'rediss://u:p/w@a', tls: {server-name: b}}":   "percent-encode",
 		cache + "include: *": "must be quoted",
 		cache + "include: &": "must be quoted",
+
+		ruled(sql, "key: 'user:{id}'"):     "loader.sql.key gives",
+		ruled(sql, "tag: 'orgs:{org_id}'"): "loader.sql.tags",
+		ruled(http, "key: 'p/{id}'"):       "are paths",
+		cache + proxy:                      "no routes",
+		cache + proxy + "routes: [{ path: /users/{id}, namespace: a }]": "must be quoted",
+		cache + proxy + "routes:\n  - { path: /users/{id} }":            "must be quoted",
+
+		ruled(sql, "key: '{user_id}'"):    "",
+		ruled(sql, "tag: 'org:{org_id}'"): "",
+		ruled(http, "key: '/p/{id}'"):     "",
+		ruled(http, "key: 'a.test/{id}'") + proxy + "routes: [{path: /, namespace: a, pass-host: true}]": "",
 
 		"namespaces: {a: {local: {max-bytes: 64B}}}":      "",
 		"namespaces: {a: {local: {max-bytes: 67108864}}}": "",

@@ -53,7 +53,7 @@ func (r *reader) settleHTTP(n *document.Node, ns *Namespace) {
 // httpRouteFields are the fields of a route that apply only to a namespace with an http loader.
 func httpRouteFields(o *httploader.Options) field.Section {
 	return field.Section{
-		{Name: "credentials", Doc: "what the http loader does with Authorization and Cookie: pass them to the origin (default), strip them, or key the cache by them",
+		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them",
 			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
 				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
 		{Name: "credential-headers", Doc: "other request headers that identify a user", Example: "X-Api-Key",
@@ -72,9 +72,10 @@ func headerName(text string) (string, error) {
 	return textproto.CanonicalMIMEHeaderKey(text), nil
 }
 
-// checkHTTPRoute refuses those fields on a route to any other namespace.
-func (r *reader) checkHTTPRoute(item *document.Node, ns Namespace) {
+// checkHTTPRoute tells an http loader about pass-host, and refuses those fields on a route to any other namespace.
+func (r *reader) checkHTTPRoute(item *document.Node, route Route, ns Namespace) {
 	if ns.Loader != nil && ns.Loader.Engine == HTTP {
+		ns.Loader.HTTP.PassHost = ns.Loader.HTTP.PassHost || route.HTTP.PassHost
 		return
 	}
 	for _, f := range httpRouteFields(new(httploader.Options)) {

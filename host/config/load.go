@@ -113,6 +113,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 	r.settleDeploy(root, c)
 	r.checkListeners(root, c)
 	r.checkRoutes(root, c)
+	r.warnUnmatchedRules(c)
 	r.checkTenants(root, c)
 	if root.Get("redis") == nil {
 		r.refuseToLose(c.Namespaces)

@@ -73,6 +73,9 @@ func nonEmptyText(dst *string) field.Value {
 func (r *reader) checkRoutes(root *document.Node, c *Config) {
 	n := root.Get("routes")
 	if len(c.Routes) == 0 {
+		if proxy := root.Get("listen", "proxy"); proxy != nil && root.Get("tenants") == nil && !r.Failed(n) {
+			r.Warn(proxy, "refuses every request, because there are no routes; add one, such as routes: [{ path: /, namespace: NAME }]")
+		}
 		return
 	}
 	if c.Listen.Proxy.Address == "" && root.Get("listen", "proxy") == nil {
@@ -91,7 +94,7 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 		}
 		if j := slices.IndexFunc(c.Namespaces, func(ns Namespace) bool { return ns.Name == route.Namespace }); j >= 0 {
 			r.checkRouteKey(item, route, c.Namespaces[j])
-			r.checkHTTPRoute(item, c.Namespaces[j])
+			r.checkHTTPRoute(item, route, c.Namespaces[j])
 		}
 	}
 }

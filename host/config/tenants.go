@@ -84,6 +84,7 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 			r.Warn(n, "this instance serves no routes, because it has no listen.proxy")
 		}
 	}
+	r.warnUnmatchedRules(own)
 	return own
 }
 

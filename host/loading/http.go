@@ -18,7 +18,7 @@ func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 	if l.OriginGranted && len(s.Networks) == 0 {
 		s.Networks = allNetworks
 	}
-	s.HTTP = &httploader.Config{DefaultTTL: l.HTTP.DefaultTTL, HeuristicTTL: p.TTL, PassTTL: l.HTTP.PassTTL, Keep: l.HTTP.Keep,
+	s.HTTP = &httploader.Config{DefaultTTL: l.HTTP.DefaultTTL, HeuristicTTL: p.TTL, PassTTL: l.HTTP.PassTTL, Keep: l.HTTP.Keep, PassHost: l.HTTP.PassHost,
 		StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, Timeout: l.Limits.Timeout, MaxValueBytes: p.Limits.MaxValueBytes}
 }
 

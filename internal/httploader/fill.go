@@ -67,7 +67,7 @@ func (l *Loader) fillOf(ctx context.Context, key string) (*Fill, error) {
 	}
 	r, ok := l.PlainRequest(key)
 	if !ok {
-		return nil, &loader.Error{Kind: loader.BadKey, Message: KeySyntax}
+		return nil, &loader.Error{Kind: loader.BadKey, Message: l.KeySyntax()}
 	}
 	return &Fill{key: key, request: r, finished: true}, nil
 }

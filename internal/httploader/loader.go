@@ -5,6 +5,7 @@
 //
 //   - A key is a path and query, after the host if the route passes it on. Its entry holds the
 //     response to whichever request came first, and records which requests it applies to.
+//   - An entry whose key has a host is tagged with its path, so that the path invalidates all hosts.
 //   - Any other request uses a variant: a second key that depends on the first, so that
 //     invalidating a URL invalidates all its variants.
 //   - A load's result goes to every waiter. A response that must not be shared is therefore never
@@ -40,6 +41,8 @@ type Config struct {
 
 	Timeout       time.Duration // until the response headers arrive; must be positive
 	MaxValueBytes int64
+	// PassHost reports that a route has Options.PassHost, so that a key may start with a host.
+	PassHost bool
 }
 
 // Transport sends requests to the origin. *capability.Fetcher implements it.
@@ -175,7 +178,7 @@ func (l *Loader) store(ctx context.Context, r *Request, resp *Response) (_ loade
 	}
 	// A TTL of 0 would mean the namespace's. A stale response expires at once, and its grace period begins.
 	ttl = max(ttl-time.Since(resp.received), time.Millisecond)
-	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: tags}, true, nil
+	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: r.withPathTag(tags)}, true, nil
 }
 
 // passMarker returns store's results for a marker that lasts for the pass TTL, or for ttl if that is longer.
@@ -187,5 +190,5 @@ func (l *Loader) passMarker(r *Request, resp *Response, ttl time.Duration) (_ lo
 	header := http.Header{}
 	meta := httpvalue.Meta{Kind: httpvalue.Pass, Received: resp.received, Flags: r.label(header, r.audience, nil)}
 	value, err := httpvalue.Encode(meta, header, nil, httpvalue.MaxFieldBytes)
-	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl}, false, err
+	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: r.withPathTag(nil)}, false, err
 }

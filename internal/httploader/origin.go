@@ -71,8 +71,8 @@ func (r *Response) CloseWith(ctx context.Context) {
 // Close releases the connection.
 func (r *Response) Close() {
 	r.unlink()
-	r.cancel(nil) // first, because closing waits for a pending read
-	if r.Response != nil {
+	r.cancel(nil)                           // first, because closing waits for a pending read
+	if r.Response != nil && r.Body != nil { // httputil.ReverseProxy takes the body of an upgrade
 		_ = r.Body.Close()
 	}
 }
@@ -81,11 +81,28 @@ func (r *Response) Close() {
 func (r *Response) relativizeLocation(origin string) {
 	for _, name := range [...]string{"Location", "Content-Location"} {
 		if values := r.Header[name]; len(values) == 1 {
-			if path, ok := strings.CutPrefix(values[0], origin); ok && isAbsolutePath(path) {
+			if path, ok := cutOrigin(values[0], origin); ok && isAbsolutePath(path) {
 				values[0] = path
 			}
 		}
 	}
+}
+
+// cutOrigin returns the path, query and fragment of a URL, and whether the URL belongs to origin.
+func cutOrigin(url, origin string) (path string, ok bool) {
+	scheme, rest, _ := strings.Cut(url, "://")
+	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
+		rest, path = rest[:end], strings.TrimPrefix(rest[end:], "/")
+	}
+	return "/" + path, normalOrigin(scheme+"://"+rest) == normalOrigin(origin)
+}
+
+// normalOrigin returns scheme://host[:port] in lower case, and without the scheme's default port.
+func normalOrigin(origin string) string {
+	if origin = strings.ToLower(origin); strings.HasPrefix(origin, "https:") {
+		return strings.TrimSuffix(origin, ":443")
+	}
+	return strings.TrimSuffix(origin, ":80")
 }
 
 // isAbsolutePath reports whether a browser would resolve ref on the same host.

@@ -27,7 +27,7 @@ const (
 // Options are the settings of one route.
 type Options struct {
 	Credentials Credentials
-	// CredentialHeaders are the canonical names of credentials besides Authorization and Cookie.
+	// CredentialHeaders are the canonical names of credentials besides the common ones.
 	CredentialHeaders []string
 	// PassHost forwards the client's Host header, and makes it part of the key.
 	PassHost bool
@@ -52,22 +52,33 @@ type Request struct {
 func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o *Options) Request {
 	r := Request{loader: l, client: client, options: o, trusted: trusted, target: target}
 	if o.PassHost {
-		r.host = strings.ToLower(client.Host)
+		r.host = NormalHost(client.Host)
 	}
 	r.audience = r.audienceOf(client.Header)
 	return r
 }
 
-// KeySyntax explains why PlainRequest refuses a key.
-const KeySyntax = "it must be a path with an optional query, such as /products/1?lang=en"
+// NormalHost returns a host as keys have it: in lower case, and without a default port.
+func NormalHost(host string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(host), ":80"), ":443")
+}
 
-// PlainRequest describes a GET without credentials for a key. It reports false if the key is no URL.
+// KeySyntax explains why PlainRequest refuses a key.
+func (l *Loader) KeySyntax() string {
+	if l.config.PassHost {
+		return "it must be a path with an optional host and query, and no scheme, such as /products/1 or shop.example.com/products/1?lang=en"
+	}
+	return "it must be a path with an optional query, such as /products/1?lang=en"
+}
+
+// PlainRequest describes a GET without credentials for a key. It reports false if no route could
+// have that key. The request's own Key is the normal spelling.
 func (l *Loader) PlainRequest(key string) (Request, bool) {
 	slash := strings.IndexByte(key, '/')
-	if slash < 0 {
+	if slash < 0 || slash > 0 && (!l.config.PassHost || key[slash-1] == ':') || strings.Contains(key, "#") {
 		return Request{}, false
 	}
-	r := Request{loader: l, host: key[:slash], target: key[slash:], header: http.Header{
+	r := Request{loader: l, host: NormalHost(key[:slash]), target: key[slash:], header: http.Header{
 		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
 	return r, r.Valid()
 }
@@ -161,10 +172,6 @@ func (r *Request) coding() string {
 	return "identity"
 }
 
-func (r *Request) isCredential(name string) bool {
-	return name == "Authorization" || name == "Cookie" || slices.Contains(r.options.CredentialHeaders, name)
-}
-
 func isHopByHop(h http.Header, name string) bool {
 	switch name {
 	case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding", "Upgrade":
@@ -174,11 +181,9 @@ func isHopByHop(h http.Header, name string) bool {
 }
 
 // isForwarding reports whether a header tells the origin another client, host or URL than the
-// request has. Servers in the tradition of CGI read an underscore as a hyphen.
+// request has.
 func isForwarding(name string) bool {
-	if strings.Contains(name, "_") {
-		name = textproto.CanonicalMIMEHeaderKey(strings.ReplaceAll(name, "_", "-"))
-	}
+	name = hyphenated(name)
 	switch name {
 	case "Forwarded", "X-Real-Ip", "X-Host", "X-Rewrite-Url", "X-Url-Scheme":
 		return true

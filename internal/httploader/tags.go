@@ -50,3 +50,22 @@ func Groups(lines []string) (groups []string, err error) {
 	}
 	return groups, err
 }
+
+// PathTag returns the tag that the entries for a path and query have on all hosts. It reports false
+// if the key has a host itself, or if no key of the namespace has one.
+func (l *Loader) PathTag(key string) (string, bool) {
+	if !l.config.PassHost || !strings.HasPrefix(key, "/") {
+		return "", false
+	}
+	return pathTag(key), true
+}
+
+// pathTag uses a digest, because a key may be longer than a tag.
+func pathTag(target string) string { return "cocache-path:" + digestOf([]byte(target)) }
+
+func (r *Request) withPathTag(tags []string) []string {
+	if r.host == "" {
+		return tags
+	}
+	return append(tags, pathTag(r.target))
+}

@@ -129,16 +129,21 @@ func (r *Request) varyDigest(names string) string {
 
 // audienceOf returns the audience of a client with the given headers.
 func (r *Request) audienceOf(h http.Header) string {
-	present := h["Authorization"] != nil || h["Cookie"] != nil ||
-		slices.ContainsFunc(r.options.CredentialHeaders, func(name string) bool { return h[name] != nil })
+	names := make([]string, 0, 4)
+	for name := range h {
+		if r.isCredential(name) {
+			names = append(names, name)
+		}
+	}
 	switch {
-	case !present, r.options.Credentials == StripCredentials:
+	case len(names) == 0, r.options.Credentials == StripCredentials:
 		return anonymous
 	case r.options.Credentials != KeyCredentials:
 		return unkeyed
 	}
 	text := append([]byte(r.Key()), '\n') // so that Redis does not reveal which URLs one user requested
-	for _, name := range append([]string{"Authorization", "Cookie"}, r.options.CredentialHeaders...) {
+	slices.Sort(names)
+	for _, name := range names {
 		text = appendField(text, name, h[name])
 	}
 	return digestOf(text)

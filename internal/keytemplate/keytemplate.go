@@ -49,3 +49,9 @@ func (t Template) Expand(values [][]byte) string {
 	text.WriteString(t.literals[len(values)])
 	return text.String()
 }
+
+// MayEqual reports false if t and u never expand to the same text, because they start or end differently.
+func (t Template) MayEqual(u Template) bool {
+	tStart, tEnd, uStart, uEnd := t.literals[0], t.literals[len(t.Columns)], u.literals[0], u.literals[len(u.Columns)]
+	return (strings.HasPrefix(tStart, uStart) || strings.HasPrefix(uStart, tStart)) && (strings.HasSuffix(tEnd, uEnd) || strings.HasSuffix(uEnd, tEnd))
+}

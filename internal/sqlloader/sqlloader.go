@@ -130,7 +130,17 @@ func (l *Loader) query(ctx context.Context, statement string, param []byte) ([]r
 		return nil, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.limits.Timeout),
 			Message: "the query or the wait for a connection took too long"}
 	}
+	if e, ok := errors.AsType[*loader.Error](err); ok && e.Code == syntaxError && l.lacksPlaceholder() {
+		e.Message += "; the placeholder for the key is $1, not ? or a name"
+	}
 	return nil, err
+}
+
+// syntaxError is a SQLSTATE.
+const syntaxError = "42601"
+
+func (l *Loader) lacksPlaceholder() bool {
+	return !strings.Contains(l.spec.Query, "$1") || l.spec.BatchQuery != "" && !strings.Contains(l.spec.BatchQuery, "$1")
 }
 
 // unreserved needs no budget, because a result is converted at once. max-connections and max-bytes

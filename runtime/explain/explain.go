@@ -58,6 +58,8 @@ type Copy struct {
 	// Refresh is when a hit starts a refresh; it means nothing where none will.
 	Refresh   time.Duration
 	Refreshes bool
+	// PassMarker reports that the copy is no response, but sends requests to the origin.
+	PassMarker bool
 }
 
 // Entry is what L1 holds.
@@ -103,6 +105,8 @@ const (
 	Foreign    State = "foreign-type"
 	Expired    State = "expired"  // a value in its grace period
 	Obsolete   State = "obsolete" // see Validity.Obsolete
+
+	passMarker State = "pass-marker"
 )
 
 // Of explains what was seen.
@@ -115,11 +119,17 @@ func Of(s Seen) Explanation {
 	if s.Unread == nil {
 		e.L1 = s.entry()
 	}
+	if e.Where == "l2" && e.L2 != nil && e.L2.PassMarker || e.Where == "l1" && e.L1.State == passMarker {
+		e.Next = Next{Where: "origin", Why: "the entry is a pass marker: a response could not be shared, so requests like that one go to the origin"}
+	}
 	return e
 }
 
 func copyOf(c *l2.Copy, now l2.Instant) *Copy {
 	told := &Copy{Kind: c.Kind, Left: c.Until.Sub(now), Degraded: c.Degraded, Size: len(c.Value)}
+	if c.Marks != nil && c.Marks.ContentType == httpvalue.ContentType && isPassMarker(c.Value) {
+		told.PassMarker, told.Size = true, 0
+	}
 	if c.Marks != nil {
 		told.Version = c.Marks.Version
 	}
@@ -154,7 +164,15 @@ func (s Seen) entry() Entry {
 	if s.Policy.Type != policy.SetStore && (held.State == entry.Value || e.Stale > 0) {
 		e.Codec = codecOf(held.Codec)
 	}
+	if e.State == Value && held.Codec == httpvalue.Codec && isPassMarker(held.Payload) {
+		e.State, e.Size, e.Codec = passMarker, 0, ""
+	}
 	return e
+}
+
+func isPassMarker(value string) bool {
+	r, err := httpvalue.Parse(value)
+	return err == nil && r.Kind == httpvalue.Pass
 }
 
 // rest is the time from now to a moment in an entry.

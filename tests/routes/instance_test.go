@@ -56,7 +56,8 @@ func start(t *testing.T, sections string) *instance {
 		}
 	})
 	t.Cleanup(func() {
-		if in.stop(); t.Failed() {
+		in.stop()
+		if servicetest.ExpectNoPanic(t, in.log.String()); t.Failed() {
 			t.Logf("log:\n%s", &in.log)
 		}
 	})

@@ -136,6 +136,7 @@ func TestSQLLoader(t *testing.T) {
 	t.Run("validate", func(t *testing.T) {
 		for loader, want := range map[string]string{
 			"query: select * from users where id = $1":                     "",
+			"query: select * from users where id = ?":                      "the placeholder for the key is $1",
 			"query: select * from usres where id = $1":                     `sql.query: loader failed: query database main: relation "usres" does not exist`,
 			"query: select id from users where id = $1, key: '{email}'":    "column result.email does not exist",
 			"query: table users, key: '{id}', batch-query: select id = $2": "sql.batch-query",

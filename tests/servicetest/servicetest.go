@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -133,11 +134,22 @@ func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		defer time.AfterFunc(timeout, func() { _ = cmd.Process.Kill() }).Stop()
 		<-exited
-		if t.Failed() {
+		if ExpectNoPanic(t, log.String()); t.Failed() {
 			t.Logf("log of %s:\n%s", cmd, &log)
 		}
 	})
 	return p
+}
+
+var recoveredPanic = regexp.MustCompile(`.*((request|command|loader) panicked|http2?: panic serving).*`)
+
+// ExpectNoPanic fails the test if a service has logged a panic. The service recovers from those,
+// so its clients may not notice one.
+func ExpectNoPanic(t testing.TB, log string) {
+	t.Helper()
+	if line := recoveredPanic.FindString(log); line != "" {
+		t.Errorf("the service recovered from a panic: %s", line)
+	}
 }
 
 func freeAddresses(t testing.TB) Service {

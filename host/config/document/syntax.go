@@ -2,6 +2,7 @@ package document
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 
 	"github.com/goccy/go-yaml"
@@ -29,12 +30,20 @@ var syntax = []struct{ found, means string }{
 
 const noField = "expected name: value, with a space after the colon"
 
+// unquotedTemplate matches a field of a flow mapping whose plain value has a {parameter}.
+var unquotedTemplate = regexp.MustCompile(`[{,]\s*(path|key|tag):\s+[^\s"'{},$]+\{[\w.$-]+\}`)
+
 func (c converter) syntaxError(err error) (Position, string) {
 	var e yaml.Error
 	if !errors.As(err, &e) || e.GetToken() == nil {
 		return Position{c.file, 1, 1}, "invalid YAML: " + firstLine(err.Error())
 	}
 	at, message := c.place(e.GetToken()), firstLine(e.GetMessage())
+	if at.Line <= len(c.file.lines) {
+		if m := unquotedTemplate.FindStringSubmatch(c.file.lines[at.Line-1]); m != nil {
+			return at, "a string that contains braces must be quoted inside { } or [ ], as in " + m[1] + `: "…{id}"`
+		}
+	}
 	for _, s := range syntax {
 		if strings.Contains(message, s.found) {
 			return at, s.means

@@ -14,6 +14,8 @@ import (
 type HTTP struct {
 	Origin                    string
 	DefaultTTL, PassTTL, Keep time.Duration
+	// PassHost reports that a route to the namespace has pass-host. It is not a field of the file.
+	PassHost bool
 }
 
 var defaultHTTP = HTTP{DefaultTTL: policy.Off, PassTTL: 10 * time.Second, Keep: 10 * time.Minute}
@@ -22,7 +24,7 @@ func (h *HTTP) fields() field.Value {
 	return field.Nested(field.Section{
 		{Name: "origin", Required: true, Doc: "the server to cache, as scheme://host[:port]", Example: "http://127.0.0.1:3000",
 			Value: field.Unless(&h.Origin, field.Checked(&h.Origin, field.AnyText, checkOrigin))},
-		{Name: "default-ttl", Doc: "lifetime of responses that state none (default: the namespace's ttl if it sets one)", Value: field.LifeOrOff(&h.DefaultTTL)},
+		{Name: "default-ttl", Doc: "lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers", Value: field.LifeOrOff(&h.DefaultTTL)},
 		{Name: "pass-ttl", Doc: "how long requests go straight to the origin after a response that cannot be shared", Value: field.Time(&h.PassTTL)},
 		{Name: "keep", Doc: "how long an expired response stays in Redis for a conditional request", Value: field.TimeOrOff(&h.Keep)},
 	})

@@ -41,7 +41,7 @@ func (x *exchange) findRoute() *problem.Problem {
 	case x.r.Method == http.MethodConnect || !strings.HasPrefix(path, "/") || strings.Contains(x.target, "#"):
 		return problem.InvalidRequest("the request target must be a path with an optional query")
 	case routes.HasDotSegment(x.r.URL.Path):
-		return problem.InvalidRequest(`the path must not have a "." or ".." segment`)
+		return problem.InvalidRequest(`the path must not have a "." or ".." segment, not even between encoded slashes`)
 	}
 	var known bool
 	x.route, known = x.Router.Match(routes.NormalizeHost(x.r.Host), path, x.guard.AllowsHost(x.r.Host))

@@ -47,7 +47,7 @@ func TestLifetime(t *testing.T) {
 func (w *world) conditionalOrigin(body string, headers ...string) {
 	w.originIs(func(r *http.Request) *http.Response {
 		if r.Header["If-None-Match"] != nil || r.Header["If-Modified-Since"] != nil {
-			return response(304, "", "X-Checked: "+r.Header.Get("X-User"))
+			return response(304, "", "X-Checked: "+r.Header.Get("X-Client"))
 		}
 		return response(200, body, headers...)
 	})
@@ -59,7 +59,7 @@ func TestRevalidation(t *testing.T) {
 		w.conditionalOrigin("v1", cacheable, `ETag: "1"`, "Surrogate-Key: t")
 		a.get("/p", "v1")
 		time.Sleep(2 * time.Minute)
-		b.get("/p", "v1", "X-User: yes")
+		b.get("/p", "v1", "X-Client: yes")
 		if h := a.get("/p", "v1"); h.Get("X-Checked") != "yes" || h.Get("Age") != "0" {
 			w.Errorf("the 304 did not update the entry: %v", h)
 		}
@@ -79,12 +79,12 @@ func TestRevalidation(t *testing.T) {
 func TestAnotherVariantIsNotRevalidated(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
-		headers := []string{cacheable, "Vary: X-User", "Last-Modified: Fri, 31 Dec 1999 23:50:00 GMT"}
+		headers := []string{cacheable, "Vary: X-Client", "Last-Modified: Fri, 31 Dec 1999 23:50:00 GMT"}
 		w.conditionalOrigin("for 1", headers...)
-		a.get("/me", "for 1", "X-User: 1")
+		a.get("/me", "for 1", "X-Client: 1")
 		time.Sleep(2 * time.Minute)
 		w.conditionalOrigin("for 2", headers...)
-		a.get("/me", "for 2", "X-User: 2")
+		a.get("/me", "for 2", "X-Client: 2")
 	})
 }
 
@@ -124,7 +124,7 @@ func TestNoCacheIsValidatedForEachRequest(t *testing.T) {
 		a.get("/p", "v1")
 		w.expectRequests(1)
 		release := w.hold()
-		clients := []*client{a.start("GET /p", "X-User: 0"), a.start("GET /p", "X-User: 1")}
+		clients := []*client{a.start("GET /p", "X-Client: 0"), a.start("GET /p", "X-Client: 1")}
 		w.expectRequests(2)
 		release()
 		for i, c := range clients {
@@ -140,17 +140,17 @@ func TestNoCacheIsValidatedForEachRequest(t *testing.T) {
 func TestStaleWhileRevalidate(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
-		headers := []string{"Cache-Control: s-maxage=60, stale-while-revalidate=30", "Vary: X-User"}
-		w.originEchoes("1", "X-User", headers...)
-		a.get("/p", "1u", "X-User: u")
-		w.originEchoes("2", "X-User", headers...)
+		headers := []string{"Cache-Control: s-maxage=60, stale-while-revalidate=30", "Vary: X-Client"}
+		w.originEchoes("1", "X-Client", headers...)
+		a.get("/p", "1u", "X-Client: u")
+		w.originEchoes("2", "X-Client", headers...)
 		time.Sleep(80 * time.Second)
-		a.get("/p", "1u", "X-User: u")
-		a.get("/p", "2u", "X-User: u")
+		a.get("/p", "1u", "X-Client: u")
+		a.get("/p", "2u", "X-Client: u")
 		w.expectRequests(2)
-		w.originEchoes("3", "X-User", headers...)
+		w.originEchoes("3", "X-Client", headers...)
 		time.Sleep(100 * time.Second)
-		a.get("/p", "3u", "X-User: u")
+		a.get("/p", "3u", "X-Client: u")
 	})
 }
 

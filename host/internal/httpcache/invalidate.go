@@ -1,14 +1,15 @@
 package httpcache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
 )
 
 func isSafe(method string) bool {
@@ -53,7 +54,7 @@ func resolve(host, target, ref string) (string, bool) {
 		return "", false
 	}
 	u, err := base.Parse(ref)
-	if err != nil || u.Opaque != "" || u.Host != "" && !strings.EqualFold(u.Host, host) {
+	if err != nil || u.Opaque != "" || u.Host != "" && httploader.NormalHost(u.Host) != httploader.NormalHost(host) {
 		return "", false
 	}
 	return u.RequestURI(), true
@@ -63,7 +64,7 @@ func resolve(host, target, ref string) (string, bool) {
 func (p *Proxy) invalidate(ctx context.Context, keys, tags []string) {
 	keys = slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return len(key) > p.policy.Limits.MaxKeyBytes })
 	var errs []error
-	for _, outcome := range append(p.cache.InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, tags)...) {
+	for _, outcome := range append(p.URLs().InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, tags)...) {
 		errs = append(errs, outcome.Err)
 	}
 	p.warn(errors.Join(errs...))
@@ -73,4 +74,52 @@ func (p *Proxy) warn(err error) {
 	if err != nil && p.warnings.Due() {
 		p.log.Warn("could not invalidate after a write to the origin; cached responses may be outdated until they expire", "error", err)
 	}
+}
+
+// InvalidateAll implements directory.Invalidator. It refuses a key that no route could have, because
+// success would hide the mistake.
+func (p *Proxy) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
+	outcomes := make([]cache.Invalidation, len(keys))
+	var valid []string
+	var at []int
+	for i, key := range keys {
+		if _, ok := p.loader.PlainRequest(key); ok {
+			valid, at = append(valid, key), append(at, i)
+		} else {
+			outcomes[i].Err = &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
+		}
+	}
+	for j, outcome := range p.URLs().InvalidateAll(ctx, valid) {
+		outcomes[at[j]] = outcome
+	}
+	return outcomes
+}
+
+// URLs is the namespace's cache for writers whose keys come from data, such as invalidate-on rules.
+type URLs struct {
+	*cache.Cache
+	loader *httploader.Loader
+}
+
+// URLs returns the namespace's cache, with an InvalidateAll that understands hosts.
+func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader} }
+
+// InvalidateAll accepts any spelling of a host, and invalidates a path without a host on all hosts.
+func (u URLs) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
+	keys = slices.Clone(keys)
+	var tags []string
+	var at []int
+	for i, key := range keys {
+		if tag, ok := u.loader.PathTag(key); ok {
+			tags, at = append(tags, tag), append(at, i)
+		} else if r, ok := u.loader.PlainRequest(key); ok {
+			keys[i] = r.Key()
+		}
+	}
+	outcomes := u.Cache.InvalidateAll(ctx, keys)
+	for j, ofTag := range u.InvalidateTags(ctx, tags) {
+		o := &outcomes[at[j]]
+		o.Queued, o.Err = o.Queued || ofTag.Queued, cmp.Or(o.Err, ofTag.Err)
+	}
+	return outcomes
 }

@@ -1,6 +1,7 @@
 package httpcache_test
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -118,6 +119,52 @@ func TestTagsAreNeverDropped(t *testing.T) {
 			w.originSends(200, "served", cacheable, header)
 			if a.get(url, "served"); a.holds(url) {
 				w.Errorf("cached with %.40s", header)
+			}
+		}
+	})
+}
+
+func TestPathInvalidationOvertakesTheLoadOfAHost(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.config.PassHost = true
+		a, b := w.instance(), w.instance()
+		a.options.PassHost = true
+		w.originSends(200, "v1", cacheable)
+		release := w.hold()
+		slow := a.start("GET /p", "Host: shop.example")
+		if err := b.URLs().InvalidateAll(context.Background(), []string{"/p"})[0].Err; err != nil {
+			w.Fatal(err)
+		}
+		w.originSends(200, "v2", cacheable)
+		release()
+		<-slow.done
+		a.get("/p", "v2", "Host: shop.example")
+	})
+}
+
+func TestLocationOfTheOriginBecomesAPath(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		for location, want := range map[string]string{
+			"http://origin.test": "/", "http://origin.test?a=1": "/?a=1", "http://origin.test#top": "/#top", "HTTP://Origin.test:80/p": "/p",
+			"http://origin.test:81/p": "", "https://origin.test/p": "", "http://origin.test.example/p": "", "http://origin.test//other.test": "",
+		} {
+			w.originSends(303, "", "Location: "+location)
+			if got := w.expect(a.start("POST /p"), 303, "").Get("Location"); got != cmp.Or(want, location) {
+				w.Errorf("%s became %s", location, got)
+			}
+		}
+	})
+}
+
+func TestExplainNamesAPassMarker(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, b := w.instance(), w.instance()
+		w.originSends(200, "mine", "Cache-Control: private")
+		a.get("/p", "mine")
+		for _, i := range []*instance{a, b} {
+			if e, err := i.cache.Explain(context.Background(), "/p"); err != nil || e.Where != "origin" || e.L1.State != "pass-marker" {
+				w.Errorf("got %+v, %v", e, err)
 			}
 		}
 	})

@@ -5,6 +5,7 @@ package httpcache
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -24,6 +25,12 @@ func (p *Proxy) Peek(ctx context.Context, key string) (cache.Lookup, error) {
 
 // GetAll implements directory.Reader. Keys whose entries do not suit a plain GET are read one by one.
 func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
+	keys = slices.Clone(keys)
+	for i, key := range keys {
+		if r, ok := p.loader.PlainRequest(key); ok {
+			keys[i] = r.Key()
+		}
+	}
 	items, room := p.cache.GetAll(ctx, keys), p.policy.Limits.MaxBatchBytes
 	for i, key := range keys {
 		item := &items[i]
@@ -44,7 +51,7 @@ func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lo
 	if !ok && want.Held {
 		return cache.Lookup{Kind: cache.Unpopulated}, nil
 	} else if !ok {
-		return cache.Lookup{}, &cache.InvalidError{What: "key", Text: httploader.KeySyntax}
+		return cache.Lookup{}, &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
 	}
 	var m match
 	switch err := p.find(ctx, &r, want, &m); {

@@ -37,27 +37,27 @@ func TestWaitersGetTheirOwnResponse(t *testing.T) {
 		credentials httploader.Credentials
 		headers     []string
 	}{
-		"set-cookie":        {"X-User", "", []string{"Cache-Control: public, max-age=60", "Set-Cookie: a=b"}},
-		"private":           {"X-User", "", []string{"Cache-Control: private, max-age=60"}},
-		"no-store":          {"X-User", "", []string{"Cache-Control: no-store, max-age=60"}},
-		"no-cache":          {"X-User", "", []string{"Cache-Control: no-cache", `ETag: "1"`}},
-		"max-age=0":         {"X-User", "", []string{"Cache-Control: max-age=0"}},
-		"stale-if-error":    {"X-User", "", []string{"Cache-Control: max-age=0, stale-if-error=60"}},
-		"no lifetime":       {"X-User", "", nil},
-		"targeted":          {"X-User", "", []string{cacheable, "CDN-Cache-Control: private"}},
-		"vary":              {"X-User", "", []string{cacheable, "Vary: x-user"}},
-		"vary star":         {"X-User", "", []string{cacheable, "Vary: *"}},
+		"set-cookie":        {"X-Client", "", []string{"Cache-Control: public, max-age=60", "Set-Cookie: a=b"}},
+		"private":           {"X-Client", "", []string{"Cache-Control: private, max-age=60"}},
+		"no-store":          {"X-Client", "", []string{"Cache-Control: no-store, max-age=60"}},
+		"no-cache":          {"X-Client", "", []string{"Cache-Control: no-cache", `ETag: "1"`}},
+		"max-age=0":         {"X-Client", "", []string{"Cache-Control: max-age=0"}},
+		"stale-if-error":    {"X-Client", "", []string{"Cache-Control: max-age=0, stale-if-error=60"}},
+		"no lifetime":       {"X-Client", "", nil},
+		"targeted":          {"X-Client", "", []string{cacheable, "CDN-Cache-Control: private"}},
+		"vary":              {"X-Client", "", []string{cacheable, "Vary: x-client"}},
+		"vary star":         {"X-Client", "", []string{cacheable, "Vary: *"}},
 		"authorization":     {"Authorization", "", []string{cacheable}},
 		"cookie":            {"Cookie", "", []string{cacheable}},
-		"credential header": {"X-Api-Key", "", []string{cacheable}},
+		"credential header": {"X-Badge", "", []string{cacheable}},
 		"public with vary":  {"Cookie", "", []string{"Cache-Control: public, max-age=60", "Vary: Cookie"}},
 		"keyed":             {"Authorization", httploader.KeyCredentials, []string{"Cache-Control: public, max-age=60"}},
-		"forged selector":   {"X-User", "", []string{cacheable, "Vary: X-User", "Cocache-Selector: ;;"}},
+		"forged selector":   {"X-Client", "", []string{cacheable, "Vary: X-Client", "Cocache-Selector: ;;"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				a, b := w.instance(), w.instance()
-				a.options = httploader.Options{Credentials: c.credentials, CredentialHeaders: []string{"X-Api-Key"}}
+				a.options = httploader.Options{Credentials: c.credentials, CredentialHeaders: []string{"X-Badge"}}
 				b.options = a.options
 				w.originEchoes("for ", c.identity, c.headers...)
 				release := w.hold()
@@ -220,13 +220,13 @@ func TestLeaderLeavesBeforeAPrivateResponse(t *testing.T) {
 	bubble(t, func(w *world) {
 		a, closed := w.instance(), make(chan string, 8)
 		w.originIs(func(r *http.Request) *http.Response {
-			user := r.Header.Get("X-User")
+			user := r.Header.Get("X-Client")
 			resp := response(200, user, "Set-Cookie: user="+user)
 			resp.Body = closeFunc{strings.NewReader(user), func() { closed <- user }}
 			return resp
 		})
 		release := w.hold()
-		leader, waiter := a.start("GET /me", "X-User: 1"), a.start("GET /me", "X-User: 2")
+		leader, waiter := a.start("GET /me", "X-Client: 1"), a.start("GET /me", "X-Client: 2")
 		leader.leave()
 		<-leader.done
 		release()

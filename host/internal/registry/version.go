@@ -81,6 +81,14 @@ func (v *Version) Verify(ctx context.Context, o verify.Options) (verify.Report, 
 	return verify.Run(ctx, v.Space.(verify.Cache), v.entry.l1, o)
 }
 
+// InvalidationTarget returns the Space through which invalidate-on rules must invalidate keys.
+func (v *Version) InvalidationTarget() cache.Space {
+	if proxy := httpcache.Of(&v.api); proxy != nil {
+		return proxy.URLs()
+	}
+	return v.Space
+}
+
 // buildSpace sets Space and the operations of the namespace's type. With a predecessor, it does no
 // I/O, and the new policy applies to the shared L2 at once. Without one, it subscribes to
 // invalidations, or leaves that to the first read if lazy is set.

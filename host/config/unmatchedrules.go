@@ -1,0 +1,56 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/internal/keytemplate"
+)
+
+// warnUnmatchedRules warns about invalidate-on rules that name keys or tags which a built-in loader
+// does not produce. It runs after the routes have been checked.
+func (r *reader) warnUnmatchedRules(c *Config) {
+	for _, ns := range c.Namespaces {
+		list := r.namespaces.Get(ns.Name, "invalidate-on")
+		if ns.Loader == nil || ns.InvalidateOn == nil || list == nil || len(list.Items) != len(ns.InvalidateOn.Rules) {
+			continue
+		}
+		for i, rule := range ns.InvalidateOn.Rules {
+			if at := list.Items[i].Get("key"); at != nil {
+				if why := unmatchedKey(ns.Loader, rule.Key); why != "" {
+					r.Warn(at, "matches no entry, because %s", why)
+				}
+			} else if at := list.Items[i].Get("tag"); at != nil && ns.Policy.Tags && unmatchedTag(ns.Loader, rule.Tag) {
+				r.Warn(at, "matches no loaded entry, because no template in loader.sql.tags gives such a tag")
+			}
+		}
+	}
+}
+
+// unmatchedKey returns why no entry has a key of the template, or "" if one may.
+func unmatchedKey(l *Loader, text string) string {
+	rule, err := keytemplate.Parse(text)
+	switch {
+	case err != nil:
+	case l.HTTP != nil && (strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://") || !l.HTTP.PassHost && !mayEqual(rule, "/{path}")):
+		return `the keys of an http loader are paths, such as "/products/{id}"`
+	case l.SQL != nil:
+		own, err := keytemplate.Parse(l.SQL.Key)
+		if err == nil && (!rule.MayEqual(own) || slices.Equal(rule.Columns, own.Columns) && text != l.SQL.Key) {
+			return fmt.Sprintf("loader.sql.key gives a row the key %q", l.SQL.Key)
+		}
+	}
+	return ""
+}
+
+func unmatchedTag(l *Loader, text string) bool {
+	rule, err := keytemplate.Parse(text)
+	return err == nil && l.SQL != nil && !slices.ContainsFunc(l.SQL.Tags, func(tag string) bool { return mayEqual(rule, tag) })
+}
+
+// mayEqual is true of an invalid template, which has an error of its own.
+func mayEqual(t keytemplate.Template, text string) bool {
+	other, err := keytemplate.Parse(text)
+	return err != nil || t.MayEqual(other)
+}
