@@ -259,5 +259,5 @@ type Reloaded struct {
 // namespace that they began with. A dry run stops after it has tried the new loaders.
 func (h *Host) Reload(ctx context.Context, dryRun bool) (Reloaded, error) {
 	done, err := h.reloader.Reload(ctx, dryRun)
-	return Reloaded(done), exportError(err)
+	return Reloaded{Generation: done.Generation, Changed: done.Changed}, exportError(err)
 }

@@ -122,7 +122,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		s.Late = func(err error) { late(secrets.Error(err)) }
 	}
 	fetch, err := capability.NewFetcher(capability.FetchConfig{
-		Origins: s.Origins, Networks: s.Networks, Secrets: s.Secrets,
+		Origins: s.Origins, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes,
 	})

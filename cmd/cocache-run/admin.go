@@ -100,6 +100,9 @@ func (r reload) Run(ctx context.Context, io *streams) error {
 	if err := r.ask(ctx, "POST", path, &done); err != nil {
 		return err
 	}
+	for _, warning := range done.Warnings {
+		_, _ = fmt.Fprintln(io.err, "warning:", escapeControls(warning))
+	}
 	text := fmt.Sprintf("configuration %d", done.Generation)
 	switch {
 	case len(done.Changed) == 0:

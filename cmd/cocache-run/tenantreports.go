@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/host/problem"
 )
 
 type tenantList struct{ plane }
@@ -39,11 +41,16 @@ func (l tenantList) Run(ctx context.Context, s *streams) error {
 			Version    uint64
 			Namespaces []string
 			Deleting   bool
+			Errors     []problem.Fault
 		}
 		if err := json.Unmarshal(text, &t); err != nil {
 			return fmt.Errorf("read the service's response: %w", err)
 		}
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%s", t.Name, t.Plan, t.Version, word(t.Deleting, "(being deleted)", strings.Join(t.Namespaces, ", "))))
+		namespaces := word(t.Deleting, "(being deleted)", strings.Join(t.Namespaces, ", "))
+		if len(t.Errors) > 0 {
+			namespaces += " (not served: " + escapeControls(t.Errors[0].Message) + ")"
+		}
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%s", t.Name, t.Plan, t.Version, namespaces))
 	}
 	return writeTable(s.out, rows)
 }

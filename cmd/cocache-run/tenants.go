@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,8 @@ type tenantCommands struct {
 	Delete tenantDelete `cmd:"" help:"Delete a tenant with all its data, code, logs, tokens and secrets."`
 	Export tenantExport `cmd:"" help:"Write a backup of all tenants to standard output. Secrets stay encrypted under deploy.key."`
 	Import tenantImport `cmd:"" help:"Restore the tenants of a backup that do not exist."`
+
+	DiscardUnreadable tenantDiscard `cmd:"" help:"Remove stored tenant records that have another deploy.key or an unknown format."`
 }
 
 // oneTenant is the first argument of a command about a tenant.
@@ -218,7 +221,9 @@ func (e tenantExport) Run(ctx context.Context, s *streams) error {
 }
 
 type tenantImport struct {
-	File string `arg:"" help:"File that tenant export wrote, or - for standard input."`
+	File    string   `arg:"" help:"File that tenant export wrote, or - for standard input."`
+	Tenants []string `name:"tenant" placeholder:"NAME" help:"Restore only these tenants."`
+	DryRun  bool     `help:"Show what would be restored without restoring it."`
 	plane
 }
 
@@ -229,10 +234,50 @@ func (i tenantImport) Run(ctx context.Context, s *streams) error {
 		return err
 	}
 	defer func() { _ = backup.Close() }()
-	var done struct{ Imported, Skipped int }
-	text, err := i.call(ctx, adminRequest{method: http.MethodPost, path: "tenants:import", body: backup}, &done)
+	query := url.Values{}
+	if i.DryRun {
+		query.Set("dry-run", "true")
+	}
+	if len(i.Tenants) > 0 {
+		query.Set("tenants", strings.Join(i.Tenants, ","))
+	}
+	var done struct {
+		Imported, Skipped           int
+		Created, Revived, Conflicts []string
+	}
+	text, err := i.call(ctx, adminRequest{method: http.MethodPost, path: "tenants:import", query: query, body: backup}, &done)
 	if err != nil {
 		return err
 	}
-	return i.show(s, text, fmt.Sprintf("%d imported, %d skipped", done.Imported, done.Skipped))
+	if i.JSON {
+		return writeJSON(s.out, text)
+	}
+	var lines []string
+	for _, name := range done.Created {
+		lines = append(lines, name+word(i.DryRun, ": would be imported", ": imported")+
+			word(slices.Contains(done.Revived, name), "; it was deleted after the backup, and returns with the tokens that it had then", ""))
+	}
+	for _, name := range done.Conflicts {
+		lines = append(lines, name+": not imported, because another tenant has one of its hosts")
+	}
+	return writeTable(s.out, append(lines, fmt.Sprintf("%d %s, %d skipped", done.Imported, word(i.DryRun, "would be imported", "imported"), done.Skipped)))
+}
+
+type tenantDiscard struct {
+	Force bool `help:"Discard them even if the instance can read no record at all."`
+	plane
+}
+
+// Run removes the records for the whole fleet.
+func (d tenantDiscard) Run(ctx context.Context, s *streams) error {
+	query := url.Values{}
+	if d.Force {
+		query.Set("force", "true")
+	}
+	var done struct{ Discarded int }
+	text, err := d.call(ctx, adminRequest{method: http.MethodPost, path: "tenants:discard-unreadable", query: query}, &done)
+	if err != nil {
+		return err
+	}
+	return d.show(s, text, fmt.Sprintf("%d discarded", done.Discarded))
 }

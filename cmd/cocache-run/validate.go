@@ -58,7 +58,9 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 		if errors.As(err, &broken) {
 			faults.Faults = append(faults.Faults, broken.Faults...)
 		}
-		if slices.ContainsFunc(faults.Faults, lacksVersion) {
+		if slices.ContainsFunc(faults.Faults, func(f config.Fault) bool { return f.Path == "plan" }) {
+			refused = fmt.Errorf("%w\nthis looks like a tenant's definition; check it with: cocache-run tenant apply --dry-run TENANT %s", refused, v.File)
+		} else if slices.ContainsFunc(faults.Faults, lacksVersion) {
 			refused = fmt.Errorf("%w\nif another file includes this one, pass --included", refused)
 		}
 		return nil, refuse(refused)

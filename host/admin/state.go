@@ -90,6 +90,8 @@ func (s Status) Metrics() metrics.State {
 type Reloaded struct {
 	Generation int      `json:"generation"`
 	Changed    []string `json:"changed"` // fields, by their paths; none: nothing has changed
+	// Warnings name the tenants that the new configuration does not serve.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Listing is every namespace that the token sees.

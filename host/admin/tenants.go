@@ -39,8 +39,11 @@ func tenantRoutes() map[place]methods {
 		does: "List the tenants in the order of their names, one page at a time."})
 	add(allTenants+":export", http.MethodGet, http.StatusOK, operation{name: "admin-export-tenants", run: (*call).exportTenants, gives: text(""),
 		does: "Back up all tenants. The records are signed, and their secrets encrypted, with deploy.key."})
-	add(allTenants+":import", http.MethodPost, http.StatusOK, operation{name: "admin-import-tenants", run: (*call).importTenants, takes: text(""), gives: tenants.Imported{},
-		does: "Create the tenants of a backup whose names are free."})
+	add(allTenants+":import", http.MethodPost, http.StatusOK, operation{name: "admin-import-tenants", params: []string{"dry-run", "tenants"}, run: (*call).importTenants, takes: text(""), gives: tenants.Imported{},
+		does: "Create the tenants of a backup whose names are free, or only those in the comma-separated list tenants."})
+	add(allTenants+":discard-unreadable", http.MethodPost, http.StatusOK, operation{name: "admin-discard-unreadable-tenants", params: []string{"force"},
+		run: (*call).discardUnreadableTenants, gives: tenants.Discarded{},
+		does: "Remove the tenant records that this instance cannot read. If it can read none, this requires force."})
 	add(aTenant, http.MethodGet, http.StatusOK, operation{name: "admin-tenant", run: (*call).getTenant, gives: tenants.Tenant{},
 		does: "Get a tenant's definition, the names of its tokens and secrets, and its rollout."})
 	add(aTenant, http.MethodPut, http.StatusOK, operation{name: "admin-put-tenant", params: []string{"dry-run", "drop-stores"}, run: (*call).putTenant,
@@ -195,5 +198,13 @@ func (c *call) importTenants() *problem.Problem {
 	if _, refused := body.Type(c.r); refused != nil {
 		return refused
 	}
-	return c.answerUnless(c.tenants.Import(c.r.Context(), c.caller(), http.MaxBytesReader(c.w, c.r.Body, tenants.MaxImportBytes)))
+	options := tenants.ImportOptions{DryRun: c.flag("dry-run")}
+	if c.query.Has("tenants") {
+		options.Tenants = strings.Split(c.query.Get("tenants"), ",")
+	}
+	return c.answerUnless(c.tenants.Import(c.r.Context(), c.caller(), http.MaxBytesReader(c.w, c.r.Body, tenants.MaxImportBytes), options))
+}
+
+func (c *call) discardUnreadableTenants() *problem.Problem {
+	return c.answerUnless(c.tenants.DiscardUnreadable(c.r.Context(), c.caller(), c.flag("force")))
 }

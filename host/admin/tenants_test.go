@@ -69,6 +69,7 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 		{"delete", "/{tenant}/tokens/{name}", "", 204},
 		{"delete", "/{tenant}", "", 204},
 		{"post", ":import", "", 200},
+		{"post", ":discard-unreadable", "", 200},
 	} {
 		what, op := step.method+" "+step.path, doc.Paths[tenantsPath+step.path][step.method]
 		if step.body != "" {

@@ -62,6 +62,26 @@ func TestMaximumsAlsoBoundDefaultsAndStoredDefinitions(t *testing.T) {
 	}
 }
 
+func TestMaximumTTLBoundsClientsAndLoaders(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]time.Duration{"{ max: { ttl: 10s } }": 10 * time.Second, "{ max: { ttl: 10s, max-ttl: 1h } }": time.Hour} {
+		own, err := readUnder(t, text, `namespaces: {a: {}}`, true)
+		if err != nil || own.Namespaces[0].Policy.MaxTTL != want {
+			t.Errorf("%s: got %+v, %v", text, own, err)
+		}
+	}
+}
+
+func TestBuiltInMaximumsAdmitThePlansDefaults(t *testing.T) {
+	t.Parallel()
+	for size, valid := range map[string]bool{"512MiB": true, "2GiB": false} {
+		_, err := readUnder(t, "{ defaults: { storage: { max-bytes: 1GiB } } }", "namespaces: {a: {storage: {max-bytes: "+size+"}}}", true)
+		if (err == nil) != valid || err != nil && !strings.Contains(err.Error(), "which is 1GiB") {
+			t.Errorf("%s: got %v", size, err)
+		}
+	}
+}
+
 func TestOnlyAnOriginThatThePlanNamesMayBePrivate(t *testing.T) {
 	t.Parallel()
 	own, err := readUnder(t, `{ allow: { http: ["http://named.invalid", "http://*.apps.invalid"] } }`,

@@ -22,6 +22,7 @@ type Figures struct {
 	RemoteLeases    map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
 	Fills           map[string]uint64            `json:"fills"`
 	Writes          map[string]map[string]uint64 `json:"writes"` // by operation, then outcome
+	Retries         uint64                       `json:"-"`      // those of Writes that no client made
 	Refreshes       map[string]uint64            `json:"refreshes"`
 	Resets          map[string]uint64            `json:"resets"` // by cause
 	Invalidations   Invalidations                `json:"invalidations"`
@@ -95,7 +96,7 @@ func Of(s cache.Stats) Figures {
 	return Figures{
 		Reads: nested(s.Reads), DegradedReads: s.Degraded, ExpiredReads: s.Expired,
 		Loads:  Loads{Outcomes: s.Loads, InFlight: s.LoadsInFlight, Queued: s.LoadsQueued, Suppressed: s.Suppressed, OpenCircuits: openCircuits},
-		Leases: s.Leases, Fills: s.Fills, Writes: nested(s.Writes), Refreshes: s.Refreshes, Resets: s.Resets,
+		Leases: s.Leases, Fills: s.Fills, Writes: nested(s.Writes), Retries: s.Retries, Refreshes: s.Refreshes, Resets: s.Resets,
 		Invalidations: Invalidations{Sent: s.Sent, Received: s.Received, Pending: s.Pending, Dropped: s.Dropped},
 		Waiters:       s.Waiters,
 		L2:            L2{Entries: s.L2Entries, Bytes: s.L2Bytes, Evictions: s.L2Evictions},

@@ -58,6 +58,8 @@ type FetchConfig struct {
 	Proxy FetchProxy
 	// Log receives warnings. Nil discards them.
 	Log *slog.Logger
+	// UnderPlan makes errors name the remedies of a tenant that is managed through the admin API.
+	UnderPlan bool
 }
 
 // NoRequests is a MaxRequests of nothing.
@@ -85,6 +87,7 @@ type Fetcher struct {
 	maxRequests int
 	maxBytes    int64
 	secrets     map[string]secret
+	underPlan   bool
 	pool        *pool
 	log         *slog.Logger
 	warnOnce    sync.Once // see warnUnexpanded
@@ -105,7 +108,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Fetcher{origins: allowed, secrets: secrets, maxRequests: c.MaxRequests, maxBytes: c.MaxBytes}
+	f := &Fetcher{origins: allowed, secrets: secrets, maxRequests: c.MaxRequests, maxBytes: c.MaxBytes, underPlan: c.UnderPlan}
 	for _, p := range c.Networks {
 		f.networks = append(f.networks, unmapPrefix(p))
 	}

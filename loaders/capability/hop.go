@@ -259,7 +259,11 @@ func (f *Fetcher) expand(h *hop) (http.Header, error) {
 func (f *Fetcher) secretFor(h *hop, name string) (secret, error) {
 	s, ok := f.secrets[name]
 	if !ok {
-		return secret{}, &deniedError{what: fmt.Sprintf("secret %.64q", name), setting: "loader.secrets"}
+		denied := &deniedError{what: fmt.Sprintf("secret %.64q", name), setting: "loader.secrets"}
+		if f.underPlan {
+			denied.remedy = "store it, as a single line, with cocache-run secret put"
+		}
+		return secret{}, denied
 	}
 	if s.only != nil && !s.only.match(h.origin) {
 		return secret{}, &deniedError{what: "secret " + name + " for " + h.origin.String(), setting: "loader.secrets." + name + ".origins"}

@@ -80,6 +80,7 @@ type counts struct {
 	leases     stats.Leases
 	fills      stats.Fills
 	writes     [opWords]stats.Writes
+	retries    atomic.Uint64
 	refreshes  stats.Refreshes
 	waiters    atomic.Int64
 }
@@ -125,6 +126,7 @@ func (c *counts) retry(tag bool, err error) {
 	if tag {
 		op = OpInvalidateTag
 	}
+	c.retries.Add(1) // first, so that Stats never takes a retry for a caller's write
 	c.write(op, err == nil, err)
 }
 
@@ -200,6 +202,7 @@ type Stats struct {
 	Leases                     map[string]uint64    // outcome
 	Fills                      map[string]uint64    // outcome
 	Writes                     map[[2]string]uint64 // op, outcome
+	Retries                    uint64               // those of Writes that the cache sent by itself
 	Refreshes                  map[string]uint64    // outcome
 	Resets                     map[string]uint64    // cause
 	Sent, Received             uint64               // invalidations
@@ -257,5 +260,6 @@ func (c *Cache) Stats() Stats {
 			s.Writes[[2]string{opNames[op], outcome}] = count
 		}
 	}
+	s.Retries = n.retries.Load()
 	return s
 }

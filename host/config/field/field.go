@@ -89,9 +89,11 @@ func (s Section) Find(name string) *Field {
 }
 
 func (s Section) names() []string {
-	names := make([]string, len(s))
-	for i, f := range s {
-		names[i] = f.Name
+	names := make([]string, 0, len(s))
+	for _, f := range s {
+		if f.Shape != Nothing { // a refused field is no suggestion
+			names = append(names, f.Name)
+		}
 	}
 	return names
 }

@@ -2,6 +2,8 @@ package deploy
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,17 +11,15 @@ import (
 	"github.com/cocache/cocache/host/config"
 )
 
-// Resign signs a namespace's record with every key, in Redis and on disk. A follower does that by
-// itself, but a closed namespace has none. The error means that Redis is unavailable.
+// errFollowerBehind means that the namespace is open, and its follower has yet to write the disk copy.
+var errFollowerBehind = errors.New("the open namespace has not saved its disk copy yet")
+
+// Resign signs a namespace's record with every key, in Redis and on disk. After an error, one of the
+// copies may still need the previous key.
 func (m *Manager) Resign(ctx context.Context, settings config.Deploy, namespace string) error {
 	d, s := newDisk(namespace, settings), store{m.redis, namespace}
-	if _, err := m.follower(namespace); err != nil && d.dir != "" {
-		stored, _ := os.ReadFile(filepath.Join(d.dir, recordFile)) // most namespaces have no copy here
-		if signed, needed := d.signer.resign(string(stored)); needed {
-			if err := WriteFile(d.dir, recordFile, []byte(signed)); err != nil {
-				m.log.Warn("cannot sign the disk copy of a deployment with the new key", "namespace", namespace, "error", err)
-			}
-		}
+	if err := m.resignCopy(d, namespace); err != nil {
+		return fmt.Errorf("sign the disk copy of %s: %w", namespace, err)
 	}
 	for {
 		stored, err := get(ctx, m.redis, s.recordKey())
@@ -32,6 +32,21 @@ func (m *Manager) Resign(ctx context.Context, settings config.Deploy, namespace 
 			return err
 		}
 	}
+}
+
+func (m *Manager) resignCopy(d disk, namespace string) error {
+	if d.dir == "" {
+		return nil
+	}
+	stored, _ := os.ReadFile(filepath.Join(d.dir, recordFile)) // most namespaces have no copy here
+	signed, needed := d.signer.resign(string(stored))
+	if !needed {
+		return nil
+	}
+	if _, err := m.follower(namespace); err == nil { // a write from here could undo a later one of the follower
+		return errFollowerBehind
+	}
+	return WriteFile(d.dir, recordFile, []byte(signed))
 }
 
 // resign returns an authentic record with the signatures of all keys, if it lacks one.

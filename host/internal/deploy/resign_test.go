@@ -21,3 +21,25 @@ func TestResignAddsTheNewKeyOnlyToAuthenticRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestResignFailsUntilTheDiskCopyHasTheNewKey(t *testing.T) {
+	t.Parallel()
+	m := NewManager(newFleet(t).redis, discard)
+	defer m.Close()
+	dir := t.TempDir()
+	if err := newDisk(namespace, config.Deploy{Key: fleetKey, Dir: dir}).save(record{Revision: 1}, nil); err != nil {
+		t.Fatal(err)
+	}
+	both, open := config.Deploy{Key: "new", PreviousKey: fleetKey, Dir: dir}, &Follower{name: namespace}
+	m.followers[namespace] = open
+	if m.Resign(t.Context(), both, namespace) == nil {
+		t.Error("the copy counts as signed, although the namespace may close without saving it")
+	}
+	m.remove(open)
+	if err := m.Resign(t.Context(), both, namespace); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := newDisk(namespace, config.Deploy{Key: "new", Dir: dir}).record(); r.Revision != 1 {
+		t.Errorf("got %+v, %v", r, err)
+	}
+}

@@ -56,13 +56,22 @@ func (o *Operator) readiness(redisErr error, subscribed bool) admin.Readiness {
 	case backlogErr != nil:
 		reason = "invalidations are pending: " + l1.Trouble(backlogErr)
 	}
+	unreadable, wrongKey := o.Tenants.Unreadable()
 	switch {
+	case wrongKey:
+		return admin.Readiness{Status: admin.NotReady, Reason: unreadable}
 	case redisErr == nil && o.Tenants.Loading():
 		return admin.Readiness{Status: admin.NotReady, Reason: "starting, reading the tenants"}
+	case redisErr == nil && !o.wasReady.Load() && o.Tenants.Rotating(): // a rolling restart must not go on to drop the old key
+		return admin.Readiness{Status: admin.NotReady, Reason: "starting, signing the tenants' deployments with the new key"}
 	case redisErr == nil && subscribed:
-		if o.wasReady.Store(true); backlogErr == nil {
+		if o.wasReady.Store(true); backlogErr != nil {
+			break
+		}
+		if unreadable == "" {
 			return admin.Readiness{Status: admin.Ready}
 		}
+		reason = unreadable
 	case !o.wasReady.Load() && !l1.InPart(redisErr), o.Registry.View().Config.Readiness.RequireRedis:
 		return admin.Readiness{Status: admin.NotReady, Reason: reason}
 	}

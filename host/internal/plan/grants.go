@@ -102,3 +102,10 @@ func isBelow(name, wildcard string) bool {
 	first, parent, _ := strings.Cut(name, ".")
 	return "*."+parent == wildcard && label.MatchString(first)
 }
+
+// Includes reports whether p lists everything that other grants. It is false if other is nil.
+func (p *Plan) Includes(other *Plan) bool {
+	return other != nil && !slices.ContainsFunc([]*grant{origins, hosts, databases}, func(g *grant) bool {
+		return slices.ContainsFunc(g.patterns(other), func(pattern string) bool { return !slices.Contains(g.patterns(p), pattern) })
+	})
+}

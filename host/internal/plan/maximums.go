@@ -39,11 +39,39 @@ func (s Screen) Maximums() *document.Node {
 	if s.maximums == nil {
 		return nil
 	}
-	return s.asDefaults(s.maximums, nil)
+	return s.asDefaults(s.ownMaximums(), nil)
 }
 
 // AllMaximums returns a copy of the operator's maximums together with the built-in ones.
-func (s Screen) AllMaximums() *document.Node { return s.asDefaults(s.maximums, builtInMaximums) }
+func (s Screen) AllMaximums() *document.Node {
+	return s.asDefaults(s.ownMaximums(), raised(builtInMaximums, s.defaults))
+}
+
+// ownMaximums lets a maximum ttl also bound the TTLs of clients and loaders, unless max-ttl has its own.
+func (p *Plan) ownMaximums() *document.Node {
+	if ttl := p.maximums.Get("ttl"); ttl != nil && p.maximums.Get("max-ttl") == nil {
+		return p.maximums.With("max-ttl", ttl)
+	}
+	return p.maximums
+}
+
+// raised returns maximums that admit the defaults. A limit that the defaults turn off has none.
+func raised(maximums, defaults *document.Node) *document.Node {
+	out := maximums.Only()
+	for _, e := range maximums.Entries {
+		switch given := defaults.Get(e.Name); {
+		case given == nil:
+		case e.Value.Kind == document.Mapping && given.Text == "off":
+			continue
+		case e.Value.Kind == document.Mapping:
+			e.Value = raised(e.Value, given)
+		case exceeds(given.Text, e.Value):
+			e.Value = given
+		}
+		out.Entries = append(out.Entries, e)
+	}
+	return out
+}
 
 // asDefaults merges two documents into a copy whose paths start with "defaults". The copy has no
 // positions, because tenants must not see the operator's file.

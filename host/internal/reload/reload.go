@@ -84,6 +84,7 @@ func New(o Options) *Reloader { return &Reloader{opts: o} }
 func (r *Reloader) Start(cfg *config.Config) error {
 	r.files.Store(new(statFiles(cfg.Files)))              // before loaders are compiled, which can take long
 	r.opts.Tenants.Load(r.opts.Lifecycle.Stopping(), cfg) // the registry reads the tenants
+	cfg.Warnings = append(cfg.Warnings, r.opts.Tenants.Warnings(r.opts.Lifecycle.Stopping(), cfg)...)
 	return r.apply(r.opts.Lifecycle.Stopping(), cfg)
 }
 
@@ -148,8 +149,9 @@ func (r *Reloader) reloadLocked(ctx context.Context, dryRun bool) (admin.Reloade
 	if !dryRun {
 		r.opts.Systemd.Reloading()
 	}
-	changed, err := r.reload(ctx, dryRun)
-	done, log := admin.Reloaded{Generation: r.opts.Registry.View().Generation, Changed: changed}, r.opts.Log
+	done, err := r.reload(ctx, dryRun)
+	done.Generation = r.opts.Registry.View().Generation
+	changed, log := done.Changed, r.opts.Log
 	if dryRun {
 		return done, err
 	}
@@ -180,41 +182,45 @@ func logAttrs(f config.Fault) []any {
 	return []any{"at", fmt.Sprintf("%s:%d:%d", f.File, f.Line, f.Column), "path", f.Path, "fault", f.Message}
 }
 
-// reload returns the paths of the changed fields.
-func (r *Reloader) reload(ctx context.Context, dryRun bool) ([]string, error) {
+// reload leaves the generation to its caller.
+func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded, _ error) {
 	cfg, err := r.read(dryRun)
 	if err != nil {
-		return nil, err
+		return done, err
 	}
 	if !dryRun {
 		r.opts.Listeners.ReloadCertificates()
 	}
 	changed, err := compare(r.opts.Registry.View().Config, cfg)
 	if err != nil {
-		return nil, err
+		return done, err
 	}
 	if len(changed) == 0 {
 		if !dryRun {
 			r.opts.Backend.UseCredentials(cfg.Redis) // the same values may now come from other files
 			r.setDigest(cfg)                         // or be written differently
 		}
-		return nil, nil
+		return done, nil
 	}
 	if err := r.opts.Tenants.Check(ctx, cfg); err != nil {
-		return nil, err
+		return done, err
 	}
 	if err := r.opts.Backend.CheckEviction(ctx, cfg); err != nil {
-		return nil, err
+		return done, err
+	}
+	done.Changed = changed
+	for _, w := range r.opts.Tenants.Warnings(ctx, cfg) {
+		cfg.Warnings, done.Warnings = append(cfg.Warnings, w), append(done.Warnings, w.Path+": "+w.Message)
 	}
 	if dryRun {
-		return changed, r.opts.Registry.DryRun(ctx, cfg)
+		return done, r.opts.Registry.DryRun(ctx, cfg)
 	}
 	previous := r.opts.Backend.UseCredentials(cfg.Redis) // new namespaces need Redis, which may reject the old login by now
 	if err := r.apply(ctx, cfg); err != nil {
 		r.opts.Backend.UseCredentials(previous)
-		return nil, err
+		return admin.Reloaded{}, err
 	}
-	return changed, nil
+	return done, nil
 }
 
 // apply publishes the namespaces of cfg, and then passes on its service-wide settings. The

@@ -73,13 +73,14 @@ type Page struct {
 
 // Summary is one tenant in a Page.
 type Summary struct {
-	Name       string    `json:"name"`
-	Plan       string    `json:"plan"`
-	Version    int       `json:"version"`
-	Namespaces []string  `json:"namespaces"`
-	Created    time.Time `json:"created,omitzero"`
-	Updated    time.Time `json:"updated,omitzero"`
-	Deleting   bool      `json:"deleting,omitempty"`
+	Name       string          `json:"name"`
+	Plan       string          `json:"plan"`
+	Version    int             `json:"version"`
+	Namespaces []string        `json:"namespaces"`
+	Created    time.Time       `json:"created,omitzero"`
+	Updated    time.Time       `json:"updated,omitzero"`
+	Deleting   bool            `json:"deleting,omitempty"`
+	Errors     []problem.Fault `json:"errors,omitempty"` // as in Tenant
 }
 
 // TokenRequest is the body of a request that issues a token.
@@ -124,4 +125,13 @@ type Imported struct {
 	Skipped  int `json:"skipped"` // tenants whose names exist
 	// Conflicts names the tenants that were not imported because another one has one of their hosts.
 	Conflicts []string `json:"conflicts,omitempty"`
+	// Created names the imported tenants, and Revived those among them that were deleted since the export.
+	Created []string `json:"created,omitempty"`
+	Revived []string `json:"revived,omitempty"`
+	DryRun  bool     `json:"dryRun,omitempty"`
+}
+
+// Discarded is the result of discarding unreadable records.
+type Discarded struct {
+	Discarded int `json:"discarded"`
 }

@@ -29,7 +29,7 @@ func (m *Manager) Export(ctx context.Context, c Caller) (write func(io.Writer) e
 		return nil, refused
 	}
 	if n := m.store.unreadable.Load(); n > 0 {
-		return nil, refusal(http.StatusConflict, "conflict", "the export would lack %d records that this instance cannot read; check its deploy.key and release", n)
+		return nil, refusal(http.StatusConflict, "conflict", "the export would lack %d records that this instance cannot read; %s", n, unreadableRemedy)
 	}
 	entries = slices.DeleteFunc(entries, func(e *entry) bool { return m.store.current(e) == nil })
 	m.opts.Log.Info("tenants exported", "by", c.Name, "from", c.Address, "tenants", len(entries))
@@ -44,16 +44,29 @@ func (m *Manager) Export(ctx context.Context, c Caller) (write func(io.Writer) e
 	}, nil
 }
 
+// ImportOptions restrict an import.
+type ImportOptions struct {
+	Tenants []string // empty: all
+	DryRun  bool
+}
+
 // Import creates the tenants of an export whose names are free. An existing tenant is left as it
 // is, so no token that it has revoked returns. An invalid export changes nothing, and an import
 // that fails later can be repeated.
-func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader) (result Imported, _ *problem.Problem) {
+func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o ImportOptions) (result Imported, _ *problem.Problem) {
 	if _, refused := m.config(); refused != nil {
 		return result, refused
 	}
+	result.DryRun = o.DryRun
 	lines, err := readExport(export, *m.store.keys.Load())
 	if err != nil {
 		return result, problem.InvalidRequest(err.Error())
+	}
+	if len(o.Tenants) > 0 {
+		var refused *problem.Problem
+		if lines, refused = selectTenants(lines, o.Tenants); refused != nil {
+			return result, refused
+		}
 	}
 	for len(lines) > 0 {
 		n, size := 0, 0
@@ -68,6 +81,20 @@ func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader) (resul
 		lines = lines[n:]
 	}
 	return result, m.finish(ctx)
+}
+
+// selectTenants returns the records of the named tenants, all of which must be in the export.
+func selectTenants(lines, names []string) (selected []string, _ *problem.Problem) {
+	missing := slices.Clone(names)
+	for _, line := range lines {
+		if name := parse(line).Name; slices.Contains(missing, name) {
+			selected, missing = append(selected, line), slices.DeleteFunc(missing, func(other string) bool { return other == name })
+		}
+	}
+	if len(missing) > 0 {
+		return nil, refusal(http.StatusNotFound, "tenant-not-found", "the export has no tenant %.64q; nothing was imported", missing[0])
+	}
+	return selected, nil
 }
 
 // readExport returns the authentic records of a complete export.
@@ -102,11 +129,17 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, tot
 			case slices.ContainsFunc(r.Hosts, func(host string) bool { return m.store.hosts.owner(host) != nil }):
 				result.Conflicts = append(result.Conflicts, r.Name)
 			default:
+				if result.Created = append(result.Created, r.Name); m.store.entries[r.ID] != nil {
+					result.Revived = append(result.Revived, r.Name)
+				}
 				if r, err = m.revive(r); err != nil {
 					return nil, err
 				}
 				created = append(created, r)
 			}
+		}
+		if total.DryRun {
+			created = nil
 		}
 		return created, nil
 	}))
@@ -116,7 +149,8 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, tot
 		}
 	}
 	if refused == nil {
-		total.Imported, total.Skipped = total.Imported+len(created), total.Skipped+result.Skipped
+		total.Imported, total.Skipped = total.Imported+len(result.Created), total.Skipped+result.Skipped
+		total.Created, total.Revived = append(total.Created, result.Created...), append(total.Revived, result.Revived...)
 		total.Conflicts = append(total.Conflicts, result.Conflicts...)
 	}
 	return refused

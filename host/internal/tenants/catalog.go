@@ -15,10 +15,13 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 )
 
-// find returns nil for a tenant that does not exist. Until the records have been loaded none does,
-// because the disk copy alone may lack a revocation.
+// serving is false until the records have been loaded, and with the wrong key, because the disk copy
+// alone may lack a revocation.
+func (m *Manager) serving() bool { return m.cfg.Load() != nil && !m.store.wrongKey.Load() }
+
+// find returns nil for a tenant that does not exist or is not served.
 func (m *Manager) find(name string) *entry {
-	if m.cfg.Load() == nil {
+	if !m.serving() {
 		return nil
 	}
 	return m.store.names.owner(name)
@@ -26,7 +29,7 @@ func (m *Manager) find(name string) *entry {
 
 // Token implements access.Tenants.
 func (m *Manager) Token(digest tenant.Digest) *tenant.Token {
-	if m.cfg.Load() == nil {
+	if !m.serving() {
 		return nil
 	}
 	if e := m.store.current(m.store.tokens.owner(digest)); e != nil {
@@ -58,7 +61,7 @@ func (m *Manager) Tenant(_ context.Context, cfg *config.Config, name string) (*r
 
 // Replicated implements registry.Catalog.
 func (m *Manager) Replicated() (names []string) {
-	if m.cfg.Load() != nil {
+	if m.serving() {
 		for _, name := range m.store.replicated.Range {
 			names = append(names, name.(string))
 		}
@@ -74,10 +77,10 @@ type compiledRoutes struct {
 
 // Routes implements routes.Source.
 func (m *Manager) Routes(host string) *routes.Set {
-	cfg := m.cfg.Load()
-	if cfg == nil {
+	if !m.serving() {
 		return nil
 	}
+	cfg := m.cfg.Load()
 	e := m.store.current(m.store.hosts.owner(host))
 	if e == nil {
 		return nil

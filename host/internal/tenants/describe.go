@@ -50,7 +50,7 @@ func (m *Manager) inspect(ctx context.Context, c Caller, task func()) *problem.P
 	}
 	return explain(m.store.inTurn(ctx, func() error {
 		_ = m.store.sync(ctx) // the poll reports failures
-		if refused := c.Reauthorize(); refused != nil {
+		if refused := cmp.Or(c.Reauthorize(), m.store.checkKey()); refused != nil {
 			return refused
 		}
 		task()
@@ -118,8 +118,12 @@ func (m *Manager) List(ctx context.Context, c Caller, after string, limit int) (
 	}
 	for _, e := range entries {
 		r := e.record()
+		var faults []problem.Fault
+		if !r.Deleted {
+			_, faults = m.read(m.cfg.Load(), r)
+		}
 		page.Tenants = append(page.Tenants, Summary{Name: r.Name, Plan: r.Plan, Version: r.Version, Namespaces: append([]string{}, r.namespaceNames()...),
-			Created: timeOf(r.Created), Updated: timeOf(r.Updated), Deleting: r.Deleted})
+			Created: timeOf(r.Created), Updated: timeOf(r.Updated), Deleting: r.Deleted, Errors: faults})
 	}
 	return page, refused
 }

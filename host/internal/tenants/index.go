@@ -13,6 +13,7 @@ import (
 // entry is one revision of a record in memory. An idle tenant has little more than its stored text.
 type entry struct {
 	id, name string
+	plan     string
 	created  int64
 	stored   string
 

@@ -58,6 +58,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if err := m.store.inTurn(ctx, func() error { return m.store.sync(ctx) }); err != nil {
 		return Applied{}, unavailable(err)
 	}
+	if refused = m.store.checkKey(); refused != nil {
+		return Applied{}, refused
+	}
 	before, id := m.latest(req.Name), newID()
 	var next proposal
 	if refused = m.parse(ctx, req.Body, "the definition", func(r *field.Reader, root *document.Node) *problem.Problem {

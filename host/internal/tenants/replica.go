@@ -22,11 +22,12 @@ type replica struct {
 	slot  int    // in entry.copies
 	log   *records.Log
 
-	missing   map[string]struct{} // IDs of the records whose current revision it lacks
-	obsolete  []records.Span      // damaged lines, and replaced ones that their writer did not erase
-	rereading bool                // it is being read from the beginning
-	foreign   int                 // lines of an unknown key or format, which must be kept
-	written   bool                // this instance has changed it since the last compaction
+	missing      map[string]struct{} // IDs of the records whose current revision it lacks
+	obsolete     []records.Span      // damaged lines, and replaced ones that their writer did not erase
+	rereading    bool                // it is being read from the beginning
+	foreign      int                 // lines of an unknown key or format, which must be kept
+	foreignNames map[string]bool     // the tenants that those lines claim to be about
+	written      bool                // this instance has changed it since the last compaction
 }
 
 func (r *replica) isCurrent() bool { return len(r.missing) == 0 && len(r.obsolete) == 0 }
@@ -44,6 +45,7 @@ func (r *replica) lacks(id string) {
 
 func (r *replica) has(e *entry, at records.Span) {
 	e.copies[r.slot] = at
+	r.keyProven = r.keyProven || r == r.authority()
 	if delete(r.missing, e.id); len(r.missing) == 0 {
 		r.missing = nil // a map never shrinks
 	}
@@ -60,7 +62,7 @@ func (r *replica) withCopy(spans []records.Span, e *entry) []records.Span {
 // sync merges what others have written, and writes what the replica lacks or has lost.
 func (r *replica) sync(ctx context.Context) error {
 	for first := true; ; first = false {
-		if err := r.pull(ctx); err != nil {
+		if err := r.pull(ctx); err != nil || r.wrongKey.Load() {
 			return err
 		}
 		if first && r == r.redis && len(r.missing) > 0 {
@@ -75,12 +77,16 @@ func (r *replica) sync(ctx context.Context) error {
 func (r *replica) pull(ctx context.Context) error {
 	foreign, damaged := r.foreign, 0
 	var cause error
+	if r.foreignNames == nil {
+		r.foreignNames = map[string]bool{}
+	}
 	err := r.log.Follow(ctx, r.restart, func(stored string, at records.Span) {
 		switch err := r.read(stored, at); {
 		case errors.Is(err, records.ErrCorrupt):
 			r.obsolete, damaged = append(r.obsolete, at), damaged+1
 		case err != nil:
 			r.foreign, cause = r.foreign+1, err
+			r.foreignNames[parse(stored).Name] = true
 		}
 	})
 	if damaged > 0 {
@@ -89,8 +95,8 @@ func (r *replica) pull(ctx context.Context) error {
 	if r.foreign > foreign {
 		r.store.log.Error("cannot read tenant records", "in", r.where, "records", r.foreign, "error", cause)
 	}
-	if r == r.redis || r.redis == nil {
-		r.unreadable.Store(int64(r.foreign))
+	if r == r.authority() {
+		r.noteUnreadable()
 	}
 	r.rereading = r.rereading && err != nil
 	return err
@@ -98,6 +104,7 @@ func (r *replica) pull(ctx context.Context) error {
 
 // restart forgets what the replica was known to hold.
 func (r *replica) restart() {
+	clear(r.foreignNames)
 	r.obsolete, r.foreign, r.rereading = nil, 0, true
 	for id, e := range r.entries {
 		e.copies[r.slot] = records.Span{}
@@ -160,6 +167,11 @@ func (r *replica) compact(ctx context.Context) error {
 	if wasteful := r.foreign == 0 && size >= minCompactBytes && size > 2*r.storedBytes; !r.written || !wasteful && !retired {
 		return nil
 	}
+	return r.rewrite(ctx)
+}
+
+// rewrite replaces the log with the entries in memory. It gives up if other writers keep it busy.
+func (r *replica) rewrite(ctx context.Context) error {
 	r.written = false
 	draft, copied := r.log.Draft(), make(map[string]*entry, len(r.entries))
 	for range compactAttempts {

@@ -5,11 +5,13 @@ package tenants
 
 import (
 	"context"
-	"strings"
+	"slices"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/notice"
 )
 
 // Deployments holds the tenants' deployed code; *deploy.Manager implements it.
@@ -46,31 +48,60 @@ func (m *Manager) isRotating(settings config.Deploy) bool {
 	return settings.PreviousKey != "" && (done == nil || done.Key != settings.Key || done.PreviousKey != settings.PreviousKey)
 }
 
-// resignDeployments completes a rotation. After a failure, its next run starts again.
-func (m *Manager) resignDeployments() {
-	settings := m.cfg.Load().Deploy
-	if !m.isRotating(settings) || m.Loading() {
-		return
-	}
-	var deployable []*entry
-	err := m.store.inTurn(m.ctx, func() error {
-		for _, e := range m.store.entries {
-			if strings.Contains(e.stored, `"deployable"`) {
-				deployable = append(deployable, e)
-			}
+// Rotating reports whether the tenants' deployments may still need deploy.previous-key.
+func (m *Manager) Rotating() bool {
+	cfg := m.cfg.Load()
+	return cfg != nil && m.isRotating(cfg.Deploy)
+}
+
+// resigner returns the task that completes a rotation. Each run repeats what has failed before.
+func (m *Manager) resigner() func() {
+	var (
+		listedFor config.Deploy
+		pending   []string
+		failures  notice.Notice
+	)
+	return func() {
+		settings := m.cfg.Load().Deploy
+		if !m.isRotating(settings) || m.Loading() || m.store.wrongKey.Load() {
+			listedFor = config.Deploy{}
+			return
 		}
-		return nil
-	})
-	if err != nil {
-		return
+		if listedFor != settings {
+			var err error
+			if pending, err = m.storageNames(); err != nil {
+				return
+			}
+			listedFor = settings
+		}
+		var last error
+		pending = slices.DeleteFunc(pending, func(namespace string) bool {
+			if l1.Away(last) || m.ctx.Err() != nil {
+				return false
+			}
+			err := m.opts.Deployments.Resign(m.ctx, settings, namespace)
+			if err != nil {
+				last = err
+			}
+			return err == nil
+		})
+		if len(pending) == 0 {
+			pending = nil
+			m.resigned.Store(&settings)
+			m.opts.Log.Info("signed the tenants' deployments with the new key")
+		} else if m.ctx.Err() == nil && failures.Due() {
+			m.opts.Log.Warn("some deployments still need deploy.previous-key; retrying", "namespaces", len(pending), "error", last)
+		}
 	}
-	for _, e := range deployable {
+}
+
+// storageNames returns all namespaces, because one that is not deployable now may have a history.
+func (m *Manager) storageNames() (names []string, _ error) {
+	entries, err := m.store.snapshot(m.ctx)
+	for _, e := range entries {
 		for name := range e.record().Namespaces {
-			if m.opts.Deployments.Resign(m.ctx, settings, nsname.Name{Tenant: e.name, ID: e.id, Local: name}.Storage()) != nil {
-				return // the Redis client logs it
-			}
+			names = append(names, nsname.Name{Tenant: e.name, ID: e.id, Local: name}.Storage())
 		}
 	}
-	m.resigned.Store(&settings)
-	m.opts.Log.Info("signed the tenants' deployments with the new key", "tenants", len(deployable))
+	return names, err
 }

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -42,8 +44,10 @@ type store struct {
 	entries     map[string]*entry
 	purges      map[string]*entry // those whose records need a purge
 	storedBytes int64
+	keyProven   bool // the authoritative replica has had a record that this instance can read
 
 	installs   atomic.Int64 // revisions since the last poll
+	wrongKey   atomic.Bool  // see noteUnreadable
 	count      atomic.Int64 // of tenants
 	unreadable atomic.Int64 // records in the authoritative replica
 
@@ -71,6 +75,15 @@ func (s *store) inTurn(ctx context.Context, task func() error) error {
 	}
 	defer func() { <-s.turn }()
 	return task()
+}
+
+// snapshot returns the current entries.
+func (s *store) snapshot(ctx context.Context) (entries []*entry, err error) {
+	err = s.inTurn(ctx, func() error {
+		entries = slices.Collect(maps.Values(s.entries))
+		return nil
+	})
+	return entries, err
 }
 
 // configure applies new keys or a new directory, and reads the disk copy. It needs the turn.
@@ -126,7 +139,7 @@ func (s *store) accept(stored string, r record) *entry {
 // install makes a revision the current one, and notes that the replicas lack it.
 func (s *store) install(stored string, r record) *entry {
 	var old record
-	e := &entry{id: r.ID, name: r.Name, created: r.Created}
+	e := &entry{id: r.ID, name: r.Name, plan: r.Plan, created: r.Created}
 	if known := s.entries[r.ID]; known != nil {
 		if known.stored == stored {
 			return known
@@ -214,9 +227,15 @@ func (s *store) commit(ctx context.Context, propose func() ([]record, error)) er
 			if err := s.sync(ctx); err != nil {
 				return unavailable(err) // whatever the outcome of the failed command
 			}
+			if refused := s.checkKey(); refused != nil {
+				return refused
+			}
 			proposed, err := propose()
 			if err != nil || len(proposed) == 0 {
 				return err
+			}
+			if refused := s.checkReadable(proposed); refused != nil {
+				return refused
 			}
 			if err := s.write(ctx, proposed); !errors.Is(err, records.ErrConflict) {
 				return err

@@ -140,7 +140,7 @@ func (m *Manager) Apply(ctx context.Context, cfg *config.Config) {
 		m.synced.Store(time.Now().UnixNano())
 		m.tasks.Go(func() { m.every(pollInterval, nil, m.poll) })
 		m.tasks.Go(func() { m.every(purgeInterval, m.purgeDue, m.settler()) })
-		m.tasks.Go(func() { m.every(pollInterval, nil, m.resignDeployments) })
+		m.tasks.Go(func() { m.every(pollInterval, nil, m.resigner()) })
 		if m.opts.Redis != nil {
 			m.tasks.Go(m.publishReports)
 		}

@@ -214,13 +214,13 @@ func TestExportAndImport(t *testing.T) {
 		empty := f.startIn(f.TempDir(), firstKey, true)
 		text := export.String()
 		for _, bad := range []string{"", text[:strings.LastIndex(text, exportEnd)], strings.Replace(text, `"read"`, `"admin"`, 1), text + text} {
-			_, refused := empty.Import(f.Context(), operator, strings.NewReader(bad))
+			_, refused := empty.Import(f.Context(), operator, strings.NewReader(bad), ImportOptions{})
 			if f.wantCode(refused, "invalid-request"); empty.store.count.Load() != 0 {
 				f.Fatal("an invalid export was imported in part")
 			}
 		}
 		for i, skipped := range map[*instance]int{empty: 0, a: 1} {
-			got, refused := i.Import(f.Context(), operator, strings.NewReader(text))
+			got, refused := i.Import(f.Context(), operator, strings.NewReader(text), ImportOptions{})
 			if f.must(refused); got.Imported != 2-skipped || got.Skipped != skipped || i.secret("deleted") != "secret of deleted" || i.Token(tokens["deleted"]) == nil {
 				f.Errorf("got %+v", got)
 			}

@@ -46,6 +46,7 @@ func countsOf(f figures.Figures) (c counts) {
 		}
 	}
 	c[writes] = f.Requests() - c[reads]
+	c[writes] -= min(c[writes], f.Retries)
 	for outcome, n := range f.Loads.Outcomes {
 		if outcome != "rejected" { // the loader was not called
 			c[loads] += n

@@ -76,7 +76,7 @@ func TestReportAddsUpInstancesAndNamespaces(t *testing.T) {
 	staged(t, func(f *fleet) {
 		counted := figures.Figures{
 			Reads:  map[string]map[string]uint64{"l2": {"value": 3}, "loader": {"value": 1, "absent": 1}},
-			Writes: map[string]map[string]uint64{"put": {"applied": 4}},
+			Writes: map[string]map[string]uint64{"put": {"applied": 4}, "invalidate": {"applied": 3}}, Retries: 3,
 			Loads:  figures.Loads{Outcomes: map[string]uint64{"value": 1, "absent": 1, "rejected": 9}},
 			Loader: &figures.Loader{CPUTime: 1500 * time.Millisecond, SentBytes: 1 << 50, ReceivedBytes: 7},
 		}
