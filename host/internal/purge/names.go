@@ -17,6 +17,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,7 @@ import (
 	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -41,6 +43,14 @@ const (
 var (
 	getScript = l1.NewRecordScript("purge-get", `return {redis.call('GET', KEYS[1]) or ''}`)
 	setScript = l1.NewRecordScript("purge-set", `redis.call('SET', KEYS[1], ARGV[1]) return {}`)
+	// listScript sets the list with the TTL in ARGV[2], unless that is empty or the list has had none.
+	listScript = l1.NewRecordScript("purge-list", `
+if ARGV[2] == '' or redis.call('PTTL', KEYS[1]) == -1 then
+  redis.call('SET', KEYS[1], ARGV[1])
+else
+  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
+end
+return {}`)
 )
 
 // Names tracks the namespaces in an instance's configuration files. It is safe for concurrent use.
@@ -243,7 +253,11 @@ func (n *Names) writeList(ctx context.Context) {
 		return
 	}
 	list := append([]string{"v1"}, slices.Sorted(maps.Keys(nameSet(n.active)))...)
-	_, err := n.purger.Redis.Eval(ctx, setScript, listKey, strings.Join(list, " "))
+	ttl := ""
+	if n.purger.deploySettings().Key == "" { // only a log can be inherited, and that expires
+		ttl = strconv.FormatInt(tenantlog.Retention.Milliseconds(), 10)
+	}
+	_, err := n.purger.Redis.Eval(ctx, listScript, listKey, strings.Join(list, " "), ttl)
 	n.listDue = err != nil
 }
 

@@ -27,7 +27,8 @@ const (
 	bufferBytes = 64 << 10
 	// FlushInterval is how long an entry stays in a buffer while Redis is reachable.
 	FlushInterval = 250 * time.Millisecond
-	retention     = 24 * time.Hour
+	// Retention is how long a log outlasts its last entry.
+	Retention = 24 * time.Hour
 )
 
 var (
@@ -163,7 +164,7 @@ func (s *Store) flush(ctx context.Context) {
 			text = s.encode(Entry{Kind: "dropped", Level: "warn",
 				Message: fmt.Sprintf("%d entries were dropped because this instance's %d KiB log buffer was full", b.dropped, bufferBytes>>10)}) + text
 		}
-		_, err := s.redis.Eval(ctx, appendScript, redisKey(namespace), strconv.Itoa(ringBytes), strconv.FormatInt(retention.Milliseconds(), 10), text)
+		_, err := s.redis.Eval(ctx, appendScript, redisKey(namespace), strconv.Itoa(ringBytes), strconv.FormatInt(Retention.Milliseconds(), 10), text)
 		if failed, ok := errors.AsType[*l1.Error](err); ok && !failed.OutcomeUnknown { // a retry could repeat entries
 			s.requeue(namespace, b)
 		}

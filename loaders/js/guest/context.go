@@ -2,6 +2,7 @@ package guest
 
 import (
 	"context"
+	"maps"
 	"math"
 	"math/big"
 	"slices"
@@ -132,8 +133,8 @@ func (r *run) frozen(o *goja.Object) *goja.Object {
 // newTexts has no prototype, so that no name but those in m has a value.
 func (r *run) newTexts(m map[string]string) *goja.Object {
 	o := r.rt.CreateObject(nil)
-	for name, v := range m {
-		r.set(o, name, v)
+	for _, name := range slices.Sorted(maps.Keys(m)) { // so that equal loads give equal JSON
+		r.set(o, name, m[name])
 	}
 	return r.frozen(o)
 }
