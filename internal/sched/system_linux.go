@@ -25,10 +25,16 @@ func (c childProcess) cpuTime() time.Duration {
 	return readClock(^int32(c.Pid)<<3 | scheduledTime)
 }
 
+// pausedNice is the nice value of a process once it has been paused. Long computations may occupy
+// every CPU, and the kernel then lets requests and short calls interrupt them at once. The process
+// leads its own group, which covers all its threads.
+const pausedNice = 10
+
 func (c childProcess) setPaused(paused bool) {
 	signal := unix.SIGCONT
 	if paused {
 		signal = unix.SIGSTOP
+		_ = unix.Setpriority(unix.PRIO_PGRP, c.Pid, pausedNice) // fails if its priority is lower already
 	}
 	_ = c.Signal(signal) // it may have exited
 }
