@@ -197,6 +197,7 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.usage.Run(ctx) })
 	tasks.Go(func() { h.fileNames.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })
+	tasks.Go(func() { memory.Pace(ctx) })
 	tasks.Go(func() { child.BuryOrphans(ctx) })
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })
 	return func() { cancel(); tasks.Wait() }

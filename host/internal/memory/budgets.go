@@ -25,7 +25,7 @@ func available() int64 {
 }
 
 // LocalBudget returns the default of limits.max-local-bytes: a quarter of the container's memory
-// limit, or of the machine's memory if there is none. The garbage collector needs as much again,
+// limit, or of the machine's memory if there is none. The garbage collector needs up to as much again,
 // so the budget is also at most 40 % of GOMEMLIMIT.
 func LocalBudget() int64 {
 	budget := available() / 4
