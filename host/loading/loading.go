@@ -126,6 +126,9 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 	o.opened.Store(0)
 	o.wanted.Store(int64(len(wanted)))
 	scripts := &js.Library{}
+	if o.supervisor != nil {
+		defer o.supervisor.CloseCheckers()
+	}
 	places := make(chan struct{}, runtime.GOMAXPROCS(0))
 	pluginSlots := make(chan struct{}, maxPluginStarts)
 	var opening sync.WaitGroup

@@ -291,13 +291,21 @@ func (l *single) startWorker(ctx context.Context, shared bool) (instance, error)
 	if err != nil {
 		return nil, err
 	}
-	if reason := seat.worker.Unconfined; reason != nil && s.Unconfined != nil {
-		l.warn.Do(func() { s.Unconfined(reason) })
-	}
+	l.warnUnconfined(seat.worker.Unconfined)
 	return seat, nil
 }
 
+func (l *single) warnUnconfined(reason error) {
+	if reason != nil && l.spec.Unconfined != nil {
+		l.warn.Do(func() { l.spec.Unconfined(reason) })
+	}
+}
+
 func (l *single) inspect(ctx context.Context) (exports guest.Exports, fetched bool, err error) {
+	exports, ok := l.spec.Supervisor.precheck(ctx, &l.spec, l.warnUnconfined)
+	if ok {
+		return exports, false, nil
+	}
 	err = l.execute(ctx, guest.Call{Derive: l.spec.KeyFunction}, func(ctx context.Context, i instance, h *host, c guest.Call) (err error) {
 		exports, err = i.Inspect(ctx, h, c)
 		fetched = h.fetched.Load()

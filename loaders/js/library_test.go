@@ -69,3 +69,28 @@ func TestLibraryDoesNotShareTheResultOfATopLevelFetch(t *testing.T) {
 		t.Errorf("without the origin: error = %v, want a denied fetch", err)
 	}
 }
+
+// The loaders' own worker command fails, so only the supervisor's checker can have run the scripts.
+func TestScriptsThatAreOpenedTogetherNeedNoWorkersOfTheirOwn(t *testing.T) {
+	supervisor, library := NewSupervisor([]string{os.Args[0], "js-worker"}, 1<<30), &Library{}
+	defer supervisor.Close()
+	supervisor.spareOnce.Do(func() {})
+	open := func(source string) error {
+		l, err := Open(t.Context(), Spec{Name: "a.js", Source: []byte(source), Worker: []string{"/bin/false"}, Library: library, Supervisor: supervisor})
+		if err == nil {
+			err = l.Close()
+		}
+		return err
+	}
+	for _, source := range []string{`export const load = () => 1`, `export const load = () => 2`} {
+		// A check has a short timeout, which a busy machine can exceed.
+		for attempt := 1; open(source) != nil; attempt++ {
+			if attempt == 20 {
+				t.Fatalf("%s was not checked without a worker", source)
+			}
+		}
+	}
+	if open(`console.log(1); export const load = () => 3`) == nil {
+		t.Error("a script that uses its host was accepted without its own worker")
+	}
+}

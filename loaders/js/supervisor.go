@@ -42,9 +42,10 @@ type Supervisor struct {
 	launching        atomic.Int64  // workers that are creating their threads
 	shortage         atomic.Pointer[time.Time]
 
-	mu      sync.Mutex
-	workers []*supervised // guarded by mu; oldest first
-	ceiling ceiling       // guarded by mu
+	mu       sync.Mutex
+	workers  []*supervised // guarded by mu; oldest first
+	checkers []*checker    // guarded by mu; the idle ones
+	ceiling  ceiling       // guarded by mu
 
 	ctx       context.Context
 	cancel    context.CancelFunc
@@ -81,13 +82,9 @@ func (s *Supervisor) Budget() *budget.Budget {
 func (s *Supervisor) Close() {
 	s.cancel()
 	s.wg.Wait()
+	s.CloseCheckers()
 	s.memory.Close()
 }
-
-// CloseCheckers does nothing.
-//
-// Deprecated: scripts are validated in the workers that run them.
-func (s *Supervisor) CloseCheckers() {}
 
 // start returns a worker without a script. A pool starts one worker at a time, so one namespace
 // cannot take all the slots.
