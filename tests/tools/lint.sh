@@ -25,7 +25,7 @@ lint_go() (
   trap 'rm -rf "$dir"' EXIT
   cat >"$dir/golangci.yaml" <<CONFIG
 version: "2"
-run: { relative-path-mode: gitroot, allow-serial-runners: true }
+run: { relative-path-mode: gitroot, allow-parallel-runners: true }
 issues: { max-issues-per-linter: 0, max-same-issues: 0 }
 linters:
   default: standard
