@@ -22,10 +22,11 @@ func (s statusCommand) Run(ctx context.Context, io *streams) error {
 		return writeJSON(io.out, status)
 	}
 	rows := []string{strings.TrimSuffix(status.Status+": "+status.Reason, ": ")}
-	if len(status.Instances) > 0 {
-		rows = append(rows, "", "INSTANCE\tVERSION\tSTARTED\tCONFIGURATION")
+	if status.Instances == nil {
+		return writeTable(io.out, rows)
 	}
-	for _, i := range status.Instances {
+	rows = append(rows, "", "INSTANCE\tVERSION\tSTARTED\tCONFIGURATION")
+	for _, i := range *status.Instances {
 		note := ""
 		if i.Self {
 			note = " (this instance)"

@@ -16,7 +16,9 @@ type instanceLister interface {
 func (c *call) state() *problem.Problem {
 	status := c.visible(c.service.Status(c.r.Context()))
 	if lister, ok := c.service.(instanceLister); ok && c.client.SeesAll() && status.Redis.Up {
-		status.Instances = lister.Instances(c.r.Context())
+		if instances := lister.Instances(c.r.Context()); instances != nil {
+			status.Instances = &instances
+		}
 	}
 	return c.answer(status)
 }

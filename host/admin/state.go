@@ -43,7 +43,8 @@ type Status struct {
 	// Replication is nil unless a database has a replication section.
 	Replication *Replication `json:"replication,omitempty"`
 	// Instances are those that share this Redis. It is nil while Redis is down, and for a token that does not see all namespaces.
-	Instances []roster.Instance `json:"instances,omitempty"`
+	// The pointer keeps Status comparable.
+	Instances *[]roster.Instance `json:"instances,omitempty"`
 }
 
 // Redis is whether it runs scripts.

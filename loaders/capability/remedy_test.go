@@ -12,7 +12,7 @@ func TestDenialsUnderAPlanNameItsRemedies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }()
 	_, missing := f.secretFor(nil, "api-key")
 	for want, err := range map[string]error{"secret put": missing, "the tenant's plan": f.judge(netip.MustParseAddr("127.0.0.1"))} {
 		if err == nil || !strings.Contains(err.Error(), want) {

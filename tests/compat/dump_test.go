@@ -98,7 +98,9 @@ func testDump(t *testing.T, writerBinary, readerBinary string) {
 	for _, e := range reads {
 		want, got := writer.expect(e).Header, reader.expect(e).Header
 		for _, name := range []string{"Content-Type", "ETag", "Cocache-Version"} {
-			if got.Get(name) != want.Get(name) {
+			// Up to 723a0bd, only the values of a store have an ETag.
+			optional := name == "ETag" && !strings.HasPrefix(e.request, "GET store/") && (got.Get(name) == "" || want.Get(name) == "")
+			if got.Get(name) != want.Get(name) && !optional {
 				t.Errorf("%s: %s = %q, want %q", e.request, name, got.Get(name), want.Get(name))
 			}
 		}

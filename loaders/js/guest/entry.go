@@ -167,17 +167,20 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 			return loader.Outcome{Err: r.thrown(v)}
 		}
 	}
-	var b []byte
-	var isResponse bool
+	var found struct { // one variable, because the closure moves each to the heap
+		isResponse bool
+		encoded    []byte
+	}
 	err := r.guarded(func() (err error) {
-		if isResponse = web.IsResponse(v); !isResponse {
-			b, err = r.vs.Encode(v, r.script.Codec)
+		if found.isResponse = web.IsResponse(v); !found.isResponse {
+			found.encoded, err = r.vs.Encode(v, r.script.Codec)
 		}
 		return err
 	})
-	if isResponse && err == nil {
+	if found.isResponse && err == nil {
 		return r.respond(v, loader.Result{})
 	}
+	b := found.encoded
 	return loader.Outcome{Result: loader.Result{Value: b}, Err: err}
 }
 
