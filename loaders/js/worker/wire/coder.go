@@ -30,7 +30,9 @@ func (c *coder) uint(n *uint64) {
 // number is a field of a smaller type; what does not fit into it is refused.
 func number[T ~uint8 | ~int | ~int64](c *coder, v *T) {
 	n := uint64(*v)
-	c.uint(&n)
+	if c.uint(&n); !c.reading { // the sender may still be reading what is encoded
+		return
+	}
 	if *v = T(n); uint64(*v) != n {
 		*v = 0
 		c.fail()
@@ -42,8 +44,9 @@ func (c *coder) flag(b *bool) {
 	if *b {
 		n = 1
 	}
-	number(c, &n)
-	*b = n == 1
+	if number(c, &n); c.reading {
+		*b = n == 1
+	}
 }
 
 func (c *coder) bytes(b *[]byte) {
