@@ -5,6 +5,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
 )
 
 // privatePulser is a Source that can publish its pulse on a channel that no other process
@@ -52,6 +53,10 @@ func (l *link) subscribePrivate(ctx context.Context) (private bool, err error) {
 			return true, nil
 		case !said(err):
 			return false, err
+		case rediserr.Classify(err).AuthFailed:
+			if l.refused.Due() {
+				l.opts.Logger.Warn("Redis authentication failed; check the user name and password", "error", err)
+			}
 		default:
 			l.opts.Logger.Info("Redis rejected this instance's heartbeat channel; heartbeats go to all instances, and every namespace is subscribed",
 				"channel", channel, "error", err)

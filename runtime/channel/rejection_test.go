@@ -2,6 +2,7 @@ package channel
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"strings"
 	"testing"
@@ -54,6 +55,30 @@ func TestErrReportsARejectedSubscription(t *testing.T) {
 	await("NOPERM", func(err error) bool { return err != nil && strings.Contains(err.Error(), "NOPERM") })
 	server.Do(t, "ACL", "SETUSER", "default", "allchannels")
 	await("nil", func(err error) bool { return err == nil })
+}
+
+func TestChangedPasswordIsLoggedAsFailedAuthentication(t *testing.T) {
+	t.Parallel()
+	server := redistest.Start(t)
+	server.Do(t, "ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all")
+	client := l1.Open(l1.Options{Addresses: []string{server.Addr}, Username: "app", Password: "secret", CommandTimeout: 20 * time.Second, Logger: quiet})
+	defer client.Close()
+	var log strings.Builder
+	feed := Open(client, Options{Timeout: 20 * time.Second, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	defer feed.Close()
+	if err := feed.Add(ctx, "c", node, &recorder{}); err != nil {
+		t.Fatal(err)
+	}
+	server.Do(t, "ACL", "SETUSER", "app", "resetpass", ">other")
+	server.Do(t, "CLIENT", "KILL", "TYPE", "pubsub")
+	for deadline := time.Now().Add(20 * time.Second); feed.Err() == nil && time.Now().Before(deadline); {
+		time.Sleep(5 * time.Millisecond)
+	}
+	feed.Close() // nothing is logged after this
+	got := log.String()
+	if !strings.Contains(got, "Redis authentication failed") || !strings.Contains(got, "WRONGPASS") || strings.Contains(got, "heartbeat channel") {
+		t.Errorf("the log does not name the cause:\n%s", got)
+	}
 }
 
 func TestLostConnectionErrorIsOneLine(t *testing.T) {

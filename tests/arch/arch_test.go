@@ -61,7 +61,7 @@ var layers = []layer{
 	{"runtime/l1", []string{"lua", "runtime/audit", "runtime/codec", "runtime/entry", "runtime/frame", "runtime/members", "runtime/policy", "runtime/watch",
 		"runtime/internal/broadcast", "runtime/internal/coalesce", "runtime/internal/failover", "runtime/internal/keysize", "runtime/internal/orphan", "runtime/internal/readbatch", "runtime/internal/rediserr", "runtime/internal/redisurl", "runtime/internal/script", "runtime/internal/transport"},
 		"L1 decides nothing, so it needs no tier and no loader"},
-	{"runtime/channel", []string{"runtime/audit", "runtime/entry", "runtime/frame", "runtime/notice"}, "the channel tells; it knows no stamps or copies"},
+	{"runtime/channel", []string{"runtime/audit", "runtime/entry", "runtime/frame", "runtime/notice", "runtime/internal/rediserr"}, "the channel tells; it knows no stamps or copies"},
 	{"runtime/members", nil, "a packed set is a text"},
 	{"runtime/explain", []string{"internal/httpvalue", "runtime/codec", "runtime/entry", "runtime/flight", "runtime/l1", "runtime/l2", "runtime/policy"}, "who explains what was seen asks nobody"},
 	{"runtime/internal/backlog", []string{"runtime/l1", "runtime/notice", "runtime/pending"}, "it schedules retries; the cache sends them"},
