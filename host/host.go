@@ -104,7 +104,9 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	if err := h.reloader.Start(cfg); err != nil {
 		return nil, errors.Join(exportError(err), h.Close())
 	}
+	h.reloader.SetStep("waiting for database replication")
 	h.replication.AwaitStart(h.lifecycle.Stopping())
+	h.reloader.SetStep("catching up with the other regions")
 	h.region.AwaitStart(h.lifecycle.Stopping())
 	h.lifecycle.Started()
 	return h, nil

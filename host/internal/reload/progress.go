@@ -9,11 +9,22 @@ import (
 // progressInterval is how often a slow start or reload reports its progress.
 const progressInterval = 5 * time.Second
 
+// readingState is the first step of a start or reload.
+const readingState = "reading stored state from Redis"
+
 // Progress describes how far the running start or reload is.
 func (r *Reloader) Progress() string {
-	open, all := r.opts.Loaders.Progress()
-	return fmt.Sprintf("%d of %d loaders are open", open, all)
+	if open, all := r.opts.Loaders.Progress(); open < all {
+		return fmt.Sprintf("%d of %d loaders are open", open, all)
+	}
+	if step := r.step.Load(); step != nil {
+		return *step
+	}
+	return readingState
 }
+
+// SetStep names the work that Progress reports while no loader is being opened.
+func (r *Reloader) SetStep(step string) { r.step.Store(&step) }
 
 // ReportReady tells systemd that the service is ready, and what it serves.
 func (r *Reloader) ReportReady() {

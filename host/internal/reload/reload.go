@@ -71,6 +71,7 @@ type Reloader struct {
 	files   atomic.Pointer[fileStates] // written under running; as they were last read
 	last    atomic.Pointer[Attempt]    // written under running
 	digest  atomic.Value               // written under running; a string
+	step    atomic.Pointer[string]     // see SetStep
 }
 
 // Attempt is the outcome of a reload.
@@ -228,8 +229,12 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 // apply publishes the namespaces of cfg, and then passes on its service-wide settings. The
 // listeners take theirs from the registry's view.
 func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
+	r.SetStep(readingState)
 	stop := r.reportProgress()
-	err := r.opts.Names.Apply(ctx, cfg, func() error { return r.opts.Registry.Apply(ctx, cfg) })
+	err := r.opts.Names.Apply(ctx, cfg, func() error {
+		r.SetStep("opening the namespaces")
+		return r.opts.Registry.Apply(ctx, cfg)
+	})
 	stop()
 	if err != nil {
 		return err
