@@ -3,14 +3,17 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/author"
 )
 
@@ -72,7 +75,27 @@ func (r rollbackCommand) Run(ctx context.Context, io *streams) error {
 	if r.Version != nil {
 		query.Set("version", strconv.FormatUint(*r.Version, 10))
 	}
-	return r.submit(ctx, io, tenantRequest{method: http.MethodPost, namespace: r.Namespace, path: "deployments/rollback", query: query})
+	err := r.submit(ctx, io, tenantRequest{method: http.MethodPost, namespace: r.Namespace, path: "deployments/rollback", query: query})
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Code == "version-unavailable" && r.Version == nil {
+		return fmt.Errorf("%w%s", err, r.nextCommands(ctx))
+	}
+	return err
+}
+
+// nextCommands lists what the user can run when an earlier rollback leaves the version to restore
+// unclear. It is empty if there was no rollback, or if the history cannot be read.
+func (r rollbackCommand) nextCommands(ctx context.Context) string {
+	c, err := r.connect()
+	if err != nil {
+		return ""
+	}
+	defer c.Close()
+	status, err := c.deployments(ctx, r.Namespace)
+	if err != nil || !slices.ContainsFunc(status.Deployments, func(d deployment) bool { return d.RollbackTo != nil }) {
+		return ""
+	}
+	return fmt.Sprintf("\nTo list the versions and restore one, run:\n  %s\n  %s\nTo keep the live code and discard its cached values, run:\n  %s",
+		r.command("deployments", r.Namespace), r.command("rollback", r.Namespace, "VERSION"), r.discardCommand(r.Namespace, status.Version))
 }
 
 func (f rolloutFlags) submit(ctx context.Context, io *streams, req tenantRequest) error {
@@ -118,7 +141,12 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, req tenantRequest
 // discardCommand returns the command that deploys a version again with --invalidate. Unlike
 // invalidate-all, that also keeps an instance that has not switched from storing old values again.
 func (f rolloutFlags) discardCommand(namespace string, version uint64) string {
-	command := fmt.Sprintf("cocache-run rollback %s %d --invalidate", shellWord(namespace), version)
+	return f.command("rollback", namespace, strconv.FormatUint(version, 10), "--invalidate")
+}
+
+// command returns a command line for the same service and token as this one.
+func (f rolloutFlags) command(name, namespace string, args ...string) string {
+	command := strings.Join(append([]string{"cocache-run", name, shellWord(namespace)}, args...), " ")
 	if f.Address != cmp.Or(os.Getenv("COCACHE_ADDRESS"), defaultAddress) {
 		command += " --address " + shellWord(f.Address)
 	}
