@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/problem"
 )
 
@@ -51,6 +52,10 @@ func (o operation) describe(at place) object {
 		answer := object{"description": http.StatusText(status)}
 		if gives != nil {
 			answer["content"] = asJSON(gives)
+		}
+		if o.position {
+			answer["headers"] = object{region.PositionHeader: object{"schema": object{"type": "string"},
+				"description": "Names the invalidation, for a read in any region. Absent if nothing was sent to other regions, or if the invalidation is queued."}}
 		}
 		answers[strconv.Itoa(status)] = answer
 	}

@@ -26,9 +26,10 @@ type operation struct {
 	long   bool // it grows with the namespaces, and is sent compressed to who takes that
 
 	// These only add to the OpenAPI document.
-	yaml    bool        // the body may also be YAML
-	headers []string    // of the request
-	also    map[int]any // other successful answers, by status
+	yaml     bool        // the body may also be YAML
+	headers  []string    // of the request
+	also     map[int]any // other successful answers, by status
+	position bool        // a successful answer may have the position header
 }
 
 // methods are a place's.
@@ -104,9 +105,9 @@ func routes() map[place]methods {
 			does: "Set the log level, temporarily or until the next restart."}),
 		aNamespace + "/clear-local": do(http.MethodPost, operation{name: "admin-clear-local", run: (*call).clearLocal,
 			does: "Clear the namespace's local cache (L2) on this instance."}),
-		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", run: (*call).invalidateAll, gives: Invalidated{},
+		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", run: (*call).invalidateAll, gives: Invalidated{}, position: true,
 			does: "Invalidate every entry of a cache, in Redis and on all instances. Not allowed on stores."}),
-		aKey + "/invalidate": do(http.MethodPost, operation{name: "admin-invalidate", run: withFleet((*call).invalidateKey), gives: keyInvalidation{},
+		aKey + "/invalidate": do(http.MethodPost, operation{name: "admin-invalidate", run: withFleet((*call).invalidateKey), gives: keyInvalidation{}, position: true,
 			does: "Invalidate one key of a cache, in Redis and on all instances. Not allowed on stores."}),
 		aNamespace + "/rollback": {http.MethodPost: {name: "admin-rollback", scope: tenant.Deploy, params: []string{"version", "invalidate"},
 			run: withFleet((*call).rollback), gives: deploy.Deployment{}, status: http.StatusCreated,
@@ -115,7 +116,7 @@ func routes() map[place]methods {
 			does: "Delete a namespace's entries, tags, deployments, log and disk copies. It may have any type, and need not be configured."}),
 		aNamespace + "/inherit": do(http.MethodPost, operation{name: "admin-inherit", run: (*call).inherit, gives: deploy.Deployment{},
 			does: "Let a namespace that was removed and added again run the deployments that it had before."}),
-		aNamespace + "/verify": do(http.MethodPost, operation{name: "admin-verify", params: []string{"sample", "rate", "settle", "repair"}, run: (*call).verify, gives: Verification{},
+		aNamespace + "/verify": do(http.MethodPost, operation{name: "admin-verify", params: []string{"sample", "rate", "settle", "repair"}, run: (*call).verify, gives: Verification{}, position: true,
 			does: "Load a sample of the cached keys again, without storing them, and count the stale entries. With repair=true, invalidate those."}),
 	})
 	return all
