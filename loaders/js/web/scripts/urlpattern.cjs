@@ -77,11 +77,11 @@ function standIn(char) {
   return /\p{ID_Continue}/u.test(char) ? "\u00b7\u00b7" : char;
 }
 
-/** @param {Library} library the original functions */
-function correct(library) {
+/** @param {Library} original the functions to correct */
+function correct(original) {
   /** @type {Library["lexer"]} */
   function lexer(pattern, lenient) {
-    const masked = pattern.replace(/[\u{10000}-\u{10ffff}]/gu, standIn), tokens = library.lexer(masked, lenient);
+    const masked = pattern.replace(/[\u{10000}-\u{10ffff}]/gu, standIn), tokens = original.lexer(masked, lenient);
     if (masked === pattern) return tokens;
     return tokens.map(({ type, index, value }) => {
       const start = ["NAME", "REGEX", "ESCAPED_CHAR"].includes(type) ? index + 1 : index;
@@ -90,17 +90,17 @@ function correct(library) {
   }
 
   /** @type {Library["partsToRegexp"]} */
-  const partsToRegexp = (parts, names, options) => library.partsToRegexp(parts.map(translateSets), names, options);
+  const partsToRegexp = (parts, names, options) => original.partsToRegexp(parts.map(translateSets), names, options);
 
   /** @type {(value: string, protocol: string, isPattern: boolean) => string} */
   function canonicalizePathname(value, protocol, isPattern) {
     if (isPattern) return value;
     const special = protocol === "" || protocol === "file" || defaultPorts.has(protocol);
-    return special ? library.standardURLPathnameEncodeCallback(value) : pathURLPathnameEncodeCallback(value);
+    return special ? original.standardURLPathnameEncodeCallback(value) : pathURLPathnameEncodeCallback(value);
   }
 
   return {
-    ...library, lexer, partsToRegexp, canonicalizePathname, canonicalizePort, defaultPortForProtocol,
+    ...original, lexer, partsToRegexp, canonicalizePathname, canonicalizePort, defaultPortForProtocol,
     hostnameEncodeCallback, pathURLPathnameEncodeCallback, portEncodeCallback,
   };
 }
