@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/pgtest"
 	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
@@ -27,6 +28,7 @@ const (
 
 var (
 	// testedMarker starts the part of a page that TestWalkthroughs runs, and names the programs that it needs.
+	// A page that needs "postgres" gets a running server, with its superuser's URL in DATABASE_URL.
 	testedMarker = regexp.MustCompile(`<!-- tested commands; needs:([^>]*)-->`)
 
 	codeBlock   = regexp.MustCompile("(?ms)^```([a-z]*)\n(.*?)^```$")
@@ -62,11 +64,16 @@ func TestWalkthroughs(t *testing.T) {
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".md"), func(t *testing.T) {
 			t.Parallel()
+			var env []string
 			for program := range strings.FieldsSeq(page[marker[2]:marker[3]]) {
+				if program == "postgres" {
+					env = append(env, "DATABASE_URL="+pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=10GB").URL)
+					continue
+				}
 				prereq.Program(t, program, "install the program "+program)
 			}
 			tested, _, _ := strings.Cut(page[marker[1]:], untestedMarker)
-			follow(t, freePorts(t)(tested), t.TempDir(), bin)
+			follow(t, freePorts(t)(tested), t.TempDir(), bin, env...)
 		})
 	}
 }
@@ -86,7 +93,7 @@ func freePorts(t *testing.T) func(text string) string {
 
 // follow runs a page's sh blocks in one shell. A text block is the expected output
 // of the preceding sh block. Any other block is a file, named in its first line.
-func follow(t *testing.T, page, dir, bin string) {
+func follow(t *testing.T, page, dir, bin string, env ...string) {
 	const separator = "END-OF-BLOCK"
 	var script strings.Builder
 	var expected []string
@@ -109,18 +116,19 @@ func follow(t *testing.T, page, dir, bin string) {
 	if strings.Join(expected, "") == "" {
 		t.Fatal("the page shows no output to check")
 	}
-	outputs := strings.Split(runScript(t, script.String()+"wait\n", dir, bin), separator)
+	outputs := strings.Split(runScript(t, script.String()+"wait\n", dir, bin, env), separator)
 	for i, want := range expected {
 		wantOutput(t, outputs[i], want)
 	}
 }
 
 // runScript returns a script's output and kills what it left running.
-func runScript(t *testing.T, script, dir, bin string) string {
+func runScript(t *testing.T, script, dir, bin string, env []string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
+	cmd.Env = append(cmd.Env, env...)
 	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, 5*time.Second
 	output, err := cmd.CombinedOutput()
 	if err != nil {
