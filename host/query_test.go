@@ -50,7 +50,7 @@ func TestQueryExample(t *testing.T) {
 
 	s := &service{t: t, log: &capture.Buffer{}}
 	s.start(func() (*config.Config, error) {
-		text := "version: 1\nlisten: { http: { address: '127.0.0.1:0' } }\n" + strings.Replace(block("yaml"), "users.ts", script, 1)
+		text := strings.NewReplacer("127.0.0.1:8081", "127.0.0.1:0", "users.ts", script).Replace(block("yaml"))
 		text = strings.Replace(text, "    url:", "    limits: { timeout: 20s }\n    url:", 1)
 		text += "redis: { mode: embedded, command-timeout: 20s }\n" + generousTimeouts
 		return config.Load("test.yaml", strings.NewReader(text), func(string) (string, bool) { return url, true })
