@@ -16,6 +16,9 @@ tests:
       - { series: 'cocache_config_last_reload_successful', values: 1x20 0x20 }
       - { series: 'cocache_replication_up', values: 1x20 0x20 }
       - { series: 'cocache_replication_lag_seconds', values: 0x20 60+60x20 }
+      - { series: 'cocache_region_up{peer="eu"}', values: 1x20 0x20 }
+      - { series: 'cocache_region_lag_seconds{peer="eu"}', values: 30x20 60+60x20 }
+      - { series: 'cocache_region_sweeps_total{peer="eu"}', values: 0x10 1x9 2+1x20 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 20m, exp_samples: [] }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -32,6 +35,29 @@ tests:
           - { labels: '{alertname="CocacheReloadFailed"}', value: 1 }
           - { labels: '{alertname="CocacheReplicationDown"}', value: 1 }
           - { labels: '{alertname="CocacheReplicationLagging"}', value: 1 }
+          - { labels: '{alertname="CocacheRegionDown"}', value: 1 }
+          - { labels: '{alertname="CocacheRegionLagging"}', value: 1 }
+          - { labels: '{alertname="CocacheRegionSweeping"}', value: 1 }
+
+  - name: region alerts name only the peer with a lasting problem
+    interval: 1m
+    input_series:
+      - { series: 'cocache_region_up{instance="a",peer="eu"}', values: 1x4 0x10 }
+      - { series: 'cocache_region_up{instance="a",peer="us"}', values: 1x8 0 0 1x4 }
+      - { series: 'cocache_region_lag_seconds{instance="a",peer="eu"}', values: 0x4 60x10 }
+      - { series: 'cocache_region_lag_seconds{instance="b",peer="eu"}', values: 0x15 }
+      - { series: 'cocache_region_lag_seconds{instance="a",peer="us"}', values: 0x8 60 60 0x4 }
+      # The sweeps of a region's instances add up.
+      - { series: 'cocache_region_sweeps_total{instance="a",peer="eu"}', values: 0x4 2x10 }
+      - { series: 'cocache_region_sweeps_total{instance="b",peer="eu"}', values: 0x4 1x10 }
+      - { series: 'cocache_region_sweeps_total{instance="a",peer="us"}', values: 0x4 1x10 }
+    promql_expr_test:
+      - expr: count by (alertname, peer) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="CocacheRegionDown",peer="eu"}', value: 1 }
+          - { labels: '{alertname="CocacheRegionLagging",peer="eu"}', value: 1 }
+          - { labels: '{alertname="CocacheRegionSweeping",peer="eu"}', value: 1 }
 
   - name: gone with a queue
     interval: 15s
