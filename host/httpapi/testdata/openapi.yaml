@@ -76,6 +76,7 @@ operations:
     responses:
       "200":
         description: How many entries were invalidated
+        headers: &position { Cocache-Position: { $ref: "#/components/headers/Cocache-Position" } }
         content: { application/json: { schema: { type: object, required: [invalidated], properties: { invalidated: { type: integer } } } } }
   verify:
     summary: Compare a sample of the entries with what the loader returns now
@@ -83,7 +84,7 @@ operations:
       Scans Redis, so it counts toward `limits.max-scans-per-minute`. Requires the read scope, and the observe or deploy scope. `repair` also
       requires the write scope.
     responses:
-      "200": { description: The sampled keys by outcome, content: { application/json: { schema: { $ref: "#/components/schemas/Verification" } } } }
+      "200": { description: The sampled keys by outcome, headers: *position, content: { application/json: { schema: { $ref: "#/components/schemas/Verification" } } } }
 
   deploy:
     summary: Deploy a loader to all instances
@@ -158,7 +159,7 @@ operations:
     description: "Requires `tags: true` on the namespace. Values that depend on those entries are invalidated too."
     responses:
       "202": { description: The invalidation is queued and will be retried until Redis accepts it }
-      "204": { description: "Done, whether any entry had the tag or not", headers: &position { Cocache-Position: { $ref: "#/components/headers/Cocache-Position" } } }
+      "204": { description: "Done, whether any entry had the tag or not", headers: *position }
   evict:
     summary: Evict a value and keep its version
     responses:
