@@ -1,0 +1,83 @@
+package purge
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+var discard = slog.New(slog.DiscardHandler)
+
+// fakeRuntime accepts any code and runs none.
+type fakeRuntime struct{ release atomic.Value }
+
+func (*fakeRuntime) Check(context.Context, deploy.Release, []string) error { return nil }
+
+func (f *fakeRuntime) Activate(_ context.Context, r deploy.Release) error {
+	f.release.Store(r)
+	return nil
+}
+
+func (f *fakeRuntime) Running() deploy.Release {
+	r, _ := f.release.Load().(deploy.Release)
+	return r
+}
+
+// leaveDeployment leaves in Redis and on disk what a removed namespace with deployed code would.
+func leaveDeployment(t *testing.T, redis *l1.Client, cfg *config.Config, name string) {
+	t.Helper()
+	m := deploy.NewManager(redis, discard)
+	defer m.Close()
+	m.NewFollower(cfg, config.Namespace{Name: name, Loader: &config.Loader{Deployable: true, Engine: config.JS}}, &fakeRuntime{}).Start()
+	if _, err := m.Deploy(t.Context(), deploy.Request{Namespace: name}, config.JS, []byte("code")); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Wait()
+}
+
+func TestPurgeCountsItsDirectoryDespiteAConcurrentPoll(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := embedded.New()
+		defer server.Close()
+		redis := l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: server.Dial, Logger: discard})
+		defer redis.Close()
+		cfg := &config.Config{
+			Redis:  config.Redis{Heartbeat: time.Second},
+			Deploy: config.Deploy{Key: "the fleet's key", Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 10},
+		}
+		leaveDeployment(t, redis, cfg, "users")
+		deployments := deploy.NewManager(redis, discard)
+		defer deployments.Close()
+		names := NewNames(&Purger{Redis: redis, LogRedis: redis, Logs: tenantlog.NewStore(redis, "a")}, cfg, deployments, discard)
+		if err := names.Apply(t.Context(), cfg, func() error { return nil }); err != nil {
+			t.Fatal(err)
+		}
+
+		var purging sync.WaitGroup
+		purging.Go(func() {
+			if report, err := names.Purge(t.Context(), "users"); err != nil || report.Directories != 1 {
+				t.Errorf("Purge() = %+v, %v, want 1 directory", report, err)
+			}
+		})
+		time.Sleep(tenantlog.FlushInterval / 2) // the purge has revoked the code, and waits for log entries
+		if purged, err := deployments.CopyIsPurged(t.Context(), cfg.Deploy, "users"); !purged {
+			t.Errorf("the poll would find nothing to delete: %v", err)
+		}
+		names.catchUp(t.Context())
+		purging.Wait()
+		if deploy.HasCopy(cfg.Deploy.Dir, "users") {
+			t.Error("the disk copy remains")
+		}
+	})
+}
