@@ -1,0 +1,81 @@
+package host_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	goredis "github.com/redis/go-redis/v9"
+
+	"github.com/cocache/cocache/host"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/servicetest/inprocess"
+)
+
+const scanLimitConfig = `version: 1
+listen: { http: { address: "127.0.0.1:0" }, admin: { address: "127.0.0.1:0" }, resp: { address: "127.0.0.1:0" } }
+redis: { mode: embedded, command-timeout: 30s }
+deploy: { key: 0123456789abcdef, dir: %q }
+limits: { max-scans-per-minute: 3 }
+auth:
+  tokens:
+    operator: { sha256: "%x", scopes: admin }
+    app: { sha256: "%x", scopes: [read, write], namespaces: [own], default-namespace: own }
+tenants: { plans: { basic: {} } }
+namespaces: { own: { redis-compat: true } }
+`
+
+func TestRESPScansAreLimitedPerTenant(t *testing.T) {
+	t.Parallel()
+	const operator, app = "operator-token", "app-token"
+	text := fmt.Sprintf(scanLimitConfig, t.TempDir(), sha256.Sum256([]byte(operator)), sha256.Sum256([]byte(app)))
+	cfg, err := config.Load("config.yaml", strings.NewReader(text), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, _ := inprocess.Serve(t, cfg, host.Options{Logger: slog.New(slog.DiscardHandler)})
+	connect := func(token string) *goredis.Client {
+		client := goredis.NewClient(&goredis.Options{Addr: h.Addr("resp"), Password: token, ReadTimeout: -1})
+		t.Cleanup(func() { _ = client.Close() })
+		return client
+	}
+	create := func(request, body string) string {
+		r := servicetest.Do(t, h.Addr("admin"), request, body, "Authorization: Bearer "+operator)
+		if r.Status != 201 {
+			t.Fatalf("%s = %d %s", request, r.Status, r.Body)
+		}
+		return r.Body
+	}
+	newTenant := func(name string) *goredis.Client {
+		create("PUT /admin/v1/tenants/"+name, `{"plan": "basic", "namespaces": {"a": {"redis-compat": true}}}`)
+		issued := create("POST /admin/v1/tenants/"+name+"/tokens", `{"name": "app", "scopes": ["read", "write"], "default-namespace": "a"}`)
+		return connect(servicetest.Decode[struct{ Token string }](t, issued).Token)
+	}
+	expect := func(client *goredis.Client, refusal string, commands ...[]any) {
+		t.Helper()
+		for _, command := range commands {
+			err := client.Do(t.Context(), command...).Err()
+			if (err == nil) != (refusal == "") || err != nil && !strings.HasPrefix(err.Error(), refusal) {
+				t.Errorf("%v: got the error %v, want %q", command, err, refusal)
+			}
+		}
+	}
+	const allowed, limited = "", "LIMITED rate-limited"
+	scans := [][]any{{"KEYS", "*"}, {"DBSIZE"}, {"FLUSHDB"}}
+
+	shop := newTenant("shop")
+	expect(shop, allowed, []any{"SCAN", 0}) // it uses none of the three
+	expect(shop, allowed, scans...)
+	expect(shop, allowed, []any{"SET", "k", "1"})
+	expect(shop, limited, scans...)
+	expect(shop, allowed, []any{"SCAN", 0}, []any{"GET", "k"}) // the refused FLUSHDB has deleted nothing
+
+	expect(newTenant("bank"), allowed, scans...)
+
+	fromFile := connect(app)
+	expect(fromFile, allowed, scans...)
+	expect(fromFile, allowed, scans...)
+}
