@@ -5,7 +5,7 @@
 // and Close releases the rest.
 //
 // This package only creates the parts of a service, connects them, and stops them in order. No part
-// calls back into it. The namespaces belong to host/internal/registry; docs/internals/architecture.md
+// calls back into it. The namespaces belong to host/internal/registry; docs/internals/packages.md
 // describes the others.
 package host
 

@@ -4,7 +4,7 @@
 //
 // A script is sent to Redis byte for byte as it stands in its file, so a SHA-1
 // seen in Redis can be found here. What the states and fields mean is written
-// in docs/internals/protocol.md. Scripts use nothing that differs between Redis 6.2
+// in docs/internals/invariants.md. Scripts use nothing that differs between Redis 6.2
 // and later, Valkey and the in-process server: no cjson, struct, bit or
 // shebang line.
 package lua
@@ -57,7 +57,7 @@ type Header struct {
 	Keys    []string            // names in order; Variadic when there may be many
 	Args    []string            // names in order
 	Replies map[string][]string // tag to the names of what follows it
-	Keeps   []string            // invariants of docs/internals/protocol.md
+	Keeps   []string            // invariants of docs/internals/invariants.md
 	// Variadic: KEYS takes any number of the one named key. VariadicArgs: ARGV takes any
 	// number of its last.
 	Variadic, VariadicArgs bool

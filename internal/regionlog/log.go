@@ -1,5 +1,5 @@
 // Package regionlog carries invalidations between regions, each of which has its own Redis. The
-// rules are I30 to I33 in docs/internals/protocol.md:
+// rules are I30 to I33 in docs/internals/invariants.md:
 //
 //  1. A writer applies a write in its own region, appends a record to that region's log, and only
 //     then acknowledges the write (append.go).

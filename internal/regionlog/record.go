@@ -29,7 +29,7 @@ type Change struct {
 	Put     bool     // the write stored values; this is not recorded
 }
 
-// The format of a record, which docs/internals/protocol.md describes.
+// The format of a record, which docs/internals/formats.md describes.
 const (
 	formatVersion = 1
 	checksumSize  = 4

@@ -5,7 +5,7 @@
 // heartbeat, announces which numbers its receivers must have. A Receiver keeps
 // what one node heard on one channel and answers, a heartbeat after an
 // announcement came, whether a number is missing. Both know numbers and moments,
-// no connection; docs/internals/protocol.md, "Invalidation channel", has the argument why no
+// no connection; docs/internals/channel.md, "Loss detection", has the argument why no
 // loss goes unnoticed.
 package audit
 

@@ -11,7 +11,7 @@ package cache
 //
 // The steps take slices, so Get is a batch of one key. All keys in a slice have the
 // same options. Peeks and refreshes have no flight and enter at step 3. I1, I2 and so
-// on are the invariants in docs/internals/protocol.md.
+// on are the invariants in docs/internals/invariants.md.
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
 // (expired values), protect.go (backoff and circuit breaker), turns.go (batches that

@@ -1,7 +1,7 @@
 // Package entry is the format of one entry in L1: the bytes under one Redis
 // key, in each state that the protocol knows.
 //
-// It owns the header's layout (docs/internals/protocol.md, "Entry format"), which the Lua
+// It owns the header's layout (docs/internals/formats.md, "Entry format"), which the Lua
 // scripts repeat as numbers and golden tests hold in place. Decoding believes
 // nothing: bytes that are not ours are ErrForeign, bytes of a later format
 // ErrNewer. It does no I/O, reads no clock and compresses nothing; every time in a

@@ -2,8 +2,8 @@
 //
 // Decoding is strict: an unknown version or kind, a count or length that does
 // not fit, and a single trailing byte are errors, because a receiver that
-// cannot read a message must assume that it names any key (docs/internals/protocol.md,
-// "Invalidation channel"). A frame without keys is legal and changes nothing.
+// cannot read a message must assume that it names any key (docs/internals/formats.md,
+// "Frames"). A frame without keys is legal and changes nothing.
 package frame
 
 import (

@@ -2,7 +2,7 @@
 // tried again.
 //
 // It owns who is in it, how often each was tried and when it is due, and the bounds
-// of all that (docs/internals/protocol.md, "Writing"); trying is its user's. A write settles a
+// of all that (docs/internals/writes.md); trying is its user's. A write settles a
 // failure only if it was sent after that was queued, so failures have identity:
 // who writes asks for the failure first and settles that one.
 package pending

@@ -14,18 +14,16 @@ import (
 	"github.com/cocache/cocache/lua"
 )
 
-// Every invariant of docs/internals/protocol.md names tests that exist, and every script keeps
+// Every invariant of docs/internals/invariants.md names tests that exist, and every script keeps
 // invariants that exist.
 func TestInvariantsAreTested(t *testing.T) {
-	page, err := os.ReadFile("../../docs/internals/protocol.md")
+	page, err := os.ReadFile("../../docs/internals/invariants.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(page), "## Invariants")
-	section, _, _ = strings.Cut(section, "\n## ")
 	known := map[string]bool{}
 	tests := runtimeTests(t)
-	for _, item := range strings.Split(section, "\n- **")[1:] {
+	for _, item := range strings.Split(string(page), "\n### ")[1:] {
 		number, _, _ := strings.Cut(item, " ")
 		known[number] = true
 		named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(item, -1)

@@ -1,7 +1,7 @@
 // Package linear holds what several nodes see of single keys in L1, on a real
 // Redis, against a model: whatever they did at once must look as if it had been
 // done one after the other, each between its call and its return, by the rules of
-// docs/internals/protocol.md.
+// docs/internals/invariants.md.
 //
 // There are three models, written from that page and not from the scripts: entries of
 // caches and of stores with versions, values that are compared by digest, and sets. An

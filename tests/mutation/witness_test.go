@@ -8,17 +8,15 @@ import (
 	"testing"
 )
 
-// TestWitnesses holds docs/internals/protocol.md to its word: each invariant names tests that fail
+// TestWitnesses holds docs/internals/invariants.md to its word: each invariant names tests that fail
 // without it, so each of them catches a fence that cites the invariant.
 func TestWitnesses(t *testing.T) {
-	page, err := os.ReadFile("../../docs/internals/protocol.md")
+	page, err := os.ReadFile("../../docs/internals/invariants.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	fences := readFences(t)
-	_, section, _ := strings.Cut(string(page), "## Invariants")
-	section, _, _ = strings.Cut(section, "\n## ")
-	for _, item := range strings.Split(section, "\n- **")[1:] {
+	for _, item := range strings.Split(string(page), "\n### ")[1:] {
 		number, _, _ := strings.Cut(item, " ")
 		for _, m := range regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(item, -1) {
 			if !slices.ContainsFunc(fences, func(f *fence) bool { return f.heldBy(m[1], number) }) {

@@ -83,7 +83,7 @@ func redisUntil(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Logf("[after %s]", took.Round(time.Millisecond))
 }
 
-// Where an entry says what it is; see docs/internals/protocol.md.
+// Where an entry says what it is; see docs/internals/formats.md.
 const (
 	stateAt     = 3
 	typeSizeAt  = 168

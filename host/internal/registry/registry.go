@@ -11,7 +11,7 @@
 //  2. A change touches only the namespaces whose definitions differ.
 //  3. A version stays open until its requests have released it, or for shutdown.timeout.
 //  4. A removed namespace stays open while a replaced loader or join can still read it.
-//  5. A removed namespace's queued invalidations are still delivered (I13 in docs/internals/protocol.md), and
+//  5. A removed namespace's queued invalidations are still delivered (I13 in docs/internals/invariants.md), and
 //     a new namespace of the same name inherits them.
 //
 // The namespaces of the configuration stay open. Those of tenants come from a [Catalog]. They are

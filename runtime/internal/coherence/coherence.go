@@ -1,6 +1,6 @@
 // Package coherence keeps one namespace's L2 consistent with L1. It applies the invalidations
 // of other instances, fences this instance's writes, and retries its failed invalidations.
-// It never reads or loads a value. I1, I2 and so on are the invariants in docs/internals/protocol.md.
+// It never reads or loads a value. I1, I2 and so on are the invariants in docs/internals/invariants.md.
 package coherence
 
 import (

@@ -1,6 +1,6 @@
 // Package failover restores the invalidations that Redis loses. Replication and persistence are
 // asynchronous, so a promoted replica or a restarted server can lack acknowledged writes, and the
-// values that they removed come back. Three rules repair that (I27 in docs/internals/protocol.md):
+// values that they removed come back. Three rules repair that (I27 in docs/internals/invariants.md):
 //
 //  1. Each cache remembers its writes of the last minute (log.go).
 //  2. The replication offset of each primary is sampled every second. A new primary reports the

@@ -1,6 +1,6 @@
 // Package witness implements tags and dependencies. An entry lists witnesses, which are
 // tags and other entries, and is valid only while all of them hold (I20 to I23 in
-// docs/internals/protocol.md).
+// docs/internals/invariants.md).
 package witness
 
 import (

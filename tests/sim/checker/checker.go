@@ -1,7 +1,7 @@
 // Package checker follows a history of one namespace and says what in it breaks
 // the protocol's promises.
 //
-// It knows the rules of docs/internals/protocol.md and nothing of how the cache keeps them. It is
+// It knows the rules of docs/internals/invariants.md and nothing of how the cache keeps them. It is
 // told what the source committed, what Redis carried out, what each instance was
 // told of, and what readers were answered; from that alone it derives what an
 // answer may be: nothing older than the instance's own writes, nothing that the
