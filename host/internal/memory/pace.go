@@ -3,21 +3,28 @@ package memory
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"time"
 )
 
 const (
 	defaultGCPercent = 100
 	minGCPercent     = 50
+	maxGCPercent     = 800 // Go's smallest heap goal, 4 MiB at 100, is then smallHeadroom
+	// smallHeadroom is the garbage per cycle that a small heap may have.
+	smallHeadroom = 32 << 20
 	// ampleHeadroom is the garbage per cycle above which more of it saves little CPU time.
 	ampleHeadroom = 64 << 20
 )
 
-// Pace limits the garbage of a large heap to half of the live data, until ctx ends. Go's default
-// lets the heap double. A large heap consists mostly of cached values, which have no pointers and
-// cost the collector little. Pace returns at once if GOGC or the embedding program has chosen a percentage.
+// Pace chooses how much garbage starts a collection, until ctx ends. Go's default lets the heap double.
+//
+// A small heap gets more room. Under load it would be collected several times a second, which
+// delays more than one request in a hundred. A large heap gets only half of its size. It consists
+// mostly of cached values, which have no pointers and cost the collector little.
+//
+// Pace returns at once if GOGC or the embedding program has chosen a percentage.
 func Pace(ctx context.Context) {
 	sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
 	if metrics.Read(sample); os.Getenv("GOGC") != "" || sample[0].Value.Uint64() != defaultGCPercent {
@@ -31,18 +38,31 @@ func Pace(ctx context.Context) {
 		}
 	}
 	defer set(defaultGCPercent)
+	// A timer would leave a small heap's percentage in force while the heap grows.
 	for {
+		collected := nextCollection()
+		set(gcPercent(liveHeap()))
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(adjustInterval):
-			set(gcPercent(liveHeap()))
+		case <-collected:
 		}
 	}
 }
 
-// gcPercent changes in steps of ten, so that a steady heap has a steady setting.
+// nextCollection returns a channel that is closed after a garbage collection.
+func nextCollection() <-chan struct{} {
+	done := make(chan struct{})
+	runtime.AddCleanup(new(*byte), func(done chan struct{}) { close(done) }, done)
+	return done
+}
+
+// gcPercent changes in steps, so that a steady heap has a steady setting.
 func gcPercent(live int64) int {
-	percent := ampleHeadroom * 100 / max(live, 1) / 10 * 10
+	live = max(live, 1)
+	if multiple := smallHeadroom / live; multiple > 1 {
+		return int(min(multiple*100, maxGCPercent))
+	}
+	percent := ampleHeadroom * 100 / live / 10 * 10
 	return int(min(max(percent, minGCPercent), defaultGCPercent))
 }
