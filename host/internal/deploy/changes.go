@@ -17,6 +17,8 @@ const (
 	// recentKey has the recent values of changedKey, one per line. It is read only when a poll has
 	// skipped a change. Earlier releases do not write it.
 	recentKey = "!deploy-recent"
+	// noNamespace is not a valid name, so instances ignore its changes.
+	noNamespace = "-"
 )
 
 var (
@@ -49,6 +51,16 @@ func announce(ctx context.Context, redis Redis, namespace string) {
 	if reply, err := redis.Eval(ctx, announceScript, changedKey, rand.Text(), namespace); err == nil {
 		_, _ = redis.Eval(ctx, rememberScript, recentKey, reply...)
 	}
+}
+
+// ForgetLastChange removes a purged namespace's name from the key of the last change, which never
+// expires. It announces a change of no namespace, because a missing key means that Redis lost data.
+func ForgetLastChange(ctx context.Context, redis Redis, purged func(namespace string) bool) error {
+	last, err := lastChange(ctx, redis)
+	if err == nil && purged(last.namespace) {
+		announce(ctx, redis, noNamespace)
+	}
+	return err
 }
 
 func lastChange(ctx context.Context, redis Redis) (change, error) {

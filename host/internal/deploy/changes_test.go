@@ -32,6 +32,13 @@ func TestChangesBetweenTwoPolls(t *testing.T) {
 	announceAll("a", "b", "c")
 	want("three changes", "c", "b", "a")
 
+	for _, purged := range []string{"b", "c"} {
+		if err := ForgetLastChange(t.Context(), f.redis, func(name string) bool { return name == purged }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want("only the purge of the last namespace replaces its name", noNamespace)
+
 	announceAll("a")
 	f.set(changedKey, "v1 OLD b "+parseChange(f.get(changedKey)).id)
 	announceAll("c")

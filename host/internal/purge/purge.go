@@ -133,6 +133,9 @@ func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
 	if err == nil && p.embedded() {
 		err = p.LogRedis.DeleteKeys(ctx, "!", owned, r.count)
 	}
+	if err == nil {
+		err = deploy.ForgetLastChange(ctx, p.Redis, s.has)
+	}
 	return r, err
 }
 
