@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"github.com/cocache/cocache/host/admin"
@@ -62,6 +63,15 @@ type invalidations struct {
 	Position string `json:"position,omitempty"`
 }
 
+// readableName quotes a key or tag as other commands do. The service's JSON escapes &, < and >.
+func readableName(name json.RawMessage) string {
+	var text string
+	if json.Unmarshal(name, &text) != nil {
+		return string(name)
+	}
+	return strconv.Quote(text)
+}
+
 // invalidate sends a batch, and fails unless each of its keys or tags was invalidated or queued.
 func (t tenantAPI) invalidate(ctx context.Context, io *streams, r tenantRequest, what string) error {
 	response, body, err := t.exchange(ctx, r)
@@ -82,7 +92,7 @@ func (t tenantAPI) invalidate(ctx context.Context, io *streams, r tenantRequest,
 			result = fmt.Sprintf("%s (%s)", item.Detail, item.Code)
 			failed++
 		}
-		text.WriteString(escapeControls(fmt.Sprintf("%s%s: %s\n", item.Key, item.Tag, result)))
+		text.WriteString(escapeControls(fmt.Sprintf("%s%s: %s\n", readableName(item.Key), readableName(item.Tag), result)))
 	}
 	if t.JSON {
 		err = writeJSON(io.out, outcomes)
