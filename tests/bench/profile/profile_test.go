@@ -7,10 +7,14 @@
 package profile
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
+
+	pprof "github.com/google/pprof/profile"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/prereq"
@@ -75,5 +79,17 @@ func TestProfile(t *testing.T) {
 		workloads[i%len(workloads)]()
 	}
 	harness.Check(t, <-done)
-	harness.Check(t, os.WriteFile(*write, []byte(profile), 0o644))
+	harness.Check(t, os.WriteFile(*write, withoutDirectories(t, profile), 0o644))
+}
+
+// withoutDirectories removes this machine's paths from the names of the executable and its libraries.
+func withoutDirectories(t *testing.T, profile string) []byte {
+	parsed, err := pprof.ParseData([]byte(profile))
+	harness.Check(t, err)
+	for _, mapping := range parsed.Mapping {
+		mapping.File = filepath.Base(mapping.File)
+	}
+	var out bytes.Buffer
+	harness.Check(t, parsed.Write(&out))
+	return out.Bytes()
 }

@@ -16,7 +16,7 @@ func repository(t *testing.T) string {
 	return strings.TrimSpace(output(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/cocache/cocache"))
 }
 
-// Build builds cocache-run as a release is built, with default.pgo if there is one, and returns its path.
+// Build builds cocache-run as a release is built, with profile-guided optimization, and returns its path.
 func Build(t *testing.T) string {
 	binary := filepath.Join(t.TempDir(), "cocache-run")
 	output(t, "go", "build", "-C", repository(t), "-buildvcs=false", "-pgo=auto", "-o", binary, "./cmd/cocache-run")
