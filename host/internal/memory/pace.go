@@ -11,9 +11,8 @@ import (
 const (
 	defaultGCPercent = 100
 	minGCPercent     = 50
-	maxGCPercent     = 800 // Go's smallest heap goal, 4 MiB at 100, is then smallHeadroom
-	// smallHeadroom is the garbage per cycle that a small heap may have.
-	smallHeadroom = 32 << 20
+	// smallestHeapGoal is Go's at the default percentage. It grows with the percentage.
+	smallestHeapGoal = 4 << 20
 	// ampleHeadroom is the garbage per cycle above which more of it saves little CPU time.
 	ampleHeadroom = 64 << 20
 )
@@ -38,10 +37,11 @@ func Pace(ctx context.Context) {
 		}
 	}
 	defer set(defaultGCPercent)
+	room := min(ampleHeadroom, available()/8)
 	// A timer would leave a small heap's percentage in force while the heap grows.
 	for {
 		collected := nextCollection()
-		set(gcPercent(liveHeap()))
+		set(gcPercent(liveHeap(), room))
 		select {
 		case <-ctx.Done():
 			return
@@ -57,11 +57,12 @@ func nextCollection() <-chan struct{} {
 	return done
 }
 
-// gcPercent changes in steps, so that a steady heap has a steady setting.
-func gcPercent(live int64) int {
-	live = max(live, 1)
-	if multiple := smallHeadroom / live; multiple > 1 {
-		return int(min(multiple*100, maxGCPercent))
+// gcPercent changes in steps, so that a steady heap has a steady setting. room is the most
+// garbage that a small heap gets.
+func gcPercent(live, room int64) int {
+	live = max(live, smallestHeapGoal)
+	if multiple := room / live; multiple > 1 {
+		return int(multiple * 100)
 	}
 	percent := ampleHeadroom * 100 / live / 10 * 10
 	return int(min(max(percent, minGCPercent), defaultGCPercent))

@@ -11,9 +11,15 @@ import (
 )
 
 func TestGCPercent(t *testing.T) {
-	for live, want := range map[int64]int{0: 800, 5 << 20: 600, 16 << 20: 200, 17 << 20: 100, 64 << 20: 100, 80 << 20: 80, 128 << 20: 50, 8 << 30: 50} {
-		if got := gcPercent(live); got != want {
-			t.Errorf("with %d live bytes: %d, want %d", live, got, want)
+	for _, c := range []struct {
+		liveMiB, roomMiB int64
+		want             int
+	}{
+		{0, 64, 1600}, {5, 64, 1200}, {32, 64, 200}, {33, 64, 100}, {64, 64, 100}, {80, 64, 80}, {128, 64, 50}, {8192, 64, 50},
+		{5, 16, 300}, {32, 16, 100},
+	} {
+		if got := gcPercent(c.liveMiB<<20, c.roomMiB<<20); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
 		}
 	}
 }
@@ -25,11 +31,11 @@ func currentPercent() uint64 {
 }
 
 // collectUntil runs collections until Pace has set the percentage.
-func collectUntil(t *testing.T, want uint64) {
+func collectUntil(t *testing.T, want func(percent uint64) bool) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); currentPercent() != want; runtime.GC() {
+	for deadline := time.Now().Add(time.Minute); !want(currentPercent()); runtime.GC() {
 		if time.Now().After(deadline) {
-			t.Fatalf("the percentage is %d with %d live bytes, want %d", currentPercent(), liveHeap(), want)
+			t.Fatalf("the percentage stays at %d with %d live bytes", currentPercent(), liveHeap())
 		}
 	}
 }
@@ -41,11 +47,12 @@ func TestPaceFollowsTheLiveHeap(t *testing.T) {
 	var pace sync.WaitGroup
 	pace.Go(func() { Pace(ctx) })
 
-	collectUntil(t, maxGCPercent)
+	raised := func(percent uint64) bool { return percent > defaultGCPercent }
+	collectUntil(t, raised)
 	values := make([]byte, 3*ampleHeadroom)
-	collectUntil(t, minGCPercent)
+	collectUntil(t, func(percent uint64) bool { return percent == minGCPercent })
 	runtime.KeepAlive(values)
-	collectUntil(t, maxGCPercent)
+	collectUntil(t, raised)
 
 	cancel()
 	pace.Wait()
