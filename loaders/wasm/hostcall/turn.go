@@ -1,6 +1,8 @@
 package hostcall
 
 import (
+	"context"
+	"math"
 	"runtime"
 	"time"
 
@@ -11,9 +13,13 @@ import (
 // which every reader would have to wait. Yielding more often would slow down short calls.
 const turnLength = time.Millisecond
 
+// sharedAccount schedules the long calls of loaders that have no account, such as those that a Go
+// program opens itself. They would otherwise occupy every thread, and delay all network reads.
+var sharedAccount = sched.New(runtime.GOMAXPROCS(0)).Account(sched.AccountOptions{MaxWait: math.MaxInt64})
+
 // turn tracks how long a call has computed since it last yielded.
 type turn struct {
-	task      *sched.Task // nil without a scheduler
+	task      *sched.Task // without an account, nil during the first turn
 	began     time.Time   // moved forward by the time that the call was blocked
 	blockedAt time.Time   // zero unless the call is blocked
 	stopwatch sched.Stopwatch
@@ -72,11 +78,20 @@ func (c *Call) giveWay() {
 		return
 	}
 	t.charge()
-	err := t.task.Yield(c.waiting())
+	err := t.yield(c.waiting())
 	runtime.Gosched()
 	t.began = time.Now()
 	t.startMeasuring()
 	if err != nil {
 		panic(errOver)
 	}
+}
+
+func (t *turn) yield(ctx context.Context) (err error) {
+	if t.task == nil {
+		if t.task, err = sharedAccount.Start(ctx, nil); err != nil {
+			return err
+		}
+	}
+	return t.task.Yield(ctx)
 }

@@ -11,9 +11,19 @@ import (
 // TestLongCallsTakeTurns checks that long calls leave one of two CPUs free, that a call which
 // waits for something else gives up its turn, and that the timeout ends the wait for a turn.
 func TestLongCallsTakeTurns(t *testing.T) {
+	t.Run("own account", func(t *testing.T) { checkTurns(t, true) })
+	t.Run("no account", func(t *testing.T) { checkTurns(t, false) })
+}
+
+func checkTurns(t *testing.T, hasAccount bool) {
+	defer func(before *sched.Account) { sharedAccount = before }(sharedAccount)
 	synctest.Test(t, func(t *testing.T) {
 		host, account := NewHost(Host{Timeout: time.Minute}), sched.New(2).Account(sched.AccountOptions{})
 		begin := func() *Call {
+			if !hasAccount {
+				sharedAccount = account
+				return host.Begin(t.Context())
+			}
 			task, err := account.Start(t.Context(), nil)
 			if err != nil {
 				t.Fatal(err)
