@@ -42,6 +42,11 @@ func (t tree) prepare(f *fence) error {
 	if err := apply(dir, f.patch); err != nil {
 		return err
 	}
+	if f.chosen() {
+		if err := t.omitOtherTests(f, dir, replace); err != nil {
+			return err
+		}
+	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
 		return err
