@@ -39,17 +39,17 @@ func namespacesConfig(t testing.TB, dir string, redis *redistest.Server, heartbe
 	return servicetest.WriteFile(t, dir, "config.yaml", text.String())
 }
 
-// reportIdleMessages counts the deliveries to idle services, for this build and the first release.
+// reportIdleMessages counts the deliveries to idle services, for this build and release 0.1.0.
 func reportIdleMessages(t *testing.T, w *bytes.Buffer) {
 	current, old := buildService(t), released.First().Binary(t)
 	p := plot{title: idleName, what: "idle instances", steps: []int{5, 10, 20, 40}, unit: "messages per heartbeat"}
-	fmt.Fprintf(w, "## %s\n\n| instances | messages per heartbeat | first release | per instance, ≤ 1.20 |\n|---|---|---|---|\n", idleName)
+	fmt.Fprintf(w, "## %s\n\n| instances | messages per heartbeat | release 0.1.0 | per instance, ≤ 1.20 |\n|---|---|---|---|\n", idleName)
 	for _, n := range p.steps {
 		var ours, theirs float64
 		t.Run(fmt.Sprint(n), func(t *testing.T) { ours = idleMessages(t, current, n) })
 		t.Run(fmt.Sprint(n, " released"), func(t *testing.T) { theirs = idleMessages(t, old, n) })
 		p.add("this build", ours)
-		p.add("first release", theirs)
+		p.add("release 0.1.0", theirs)
 		each := ours / float64(n)
 		fmt.Fprintf(w, "| %d | %.0f | %.0f | %.2f %s |\n", n, ours, theirs, each, verdictOf(each <= 1.2))
 	}

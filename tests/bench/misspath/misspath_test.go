@@ -178,7 +178,7 @@ func (s *suite) startup(t *testing.T) {
 		return cache.Startup.Seconds()
 	}
 	current, old := measure(s.binary), measure(released.First().Binary(t))
-	s.table.Target("2,000 JS tenants: time until ready", fmt.Sprintf("%.2f × the first release: %.1f s against %.1f s", current/old, current, old), "≤ 0.2 ×", current <= old/5)
+	s.table.Target("2,000 JS tenants: time until ready", fmt.Sprintf("%.2f × release 0.1.0: %.1f s against %.1f s", current/old, current, old), "≤ 0.2 ×", current <= old/5)
 }
 
 // largeBundle generates a script that defines many classes and a large table at its top level.
