@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 )
 
 const (
@@ -15,6 +16,8 @@ const (
 	smallestHeapGoal = 4 << 20
 	// ampleHeadroom is the garbage per cycle above which more of it saves little CPU time.
 	ampleHeadroom = 64 << 20
+	// recheckDelay covers a collection that nextCollection misses.
+	recheckDelay = 50 * time.Millisecond
 )
 
 // Pace chooses how much garbage starts a collection, until ctx ends. Go's default lets the heap double.
@@ -38,30 +41,33 @@ func Pace(ctx context.Context) {
 	}
 	defer set(defaultGCPercent)
 	room := min(ampleHeadroom, available()/8)
-	// A timer would leave a small heap's percentage in force while the heap grows.
+	// A periodic check would leave a small heap's percentage in force while the heap grows.
+	collected, recheck := nextCollection(), time.After(recheckDelay)
 	for {
-		collected := nextCollection()
 		set(gcPercent(liveHeap(), room))
 		select {
 		case <-ctx.Done():
 			return
 		case <-collected:
+			collected, recheck = nextCollection(), time.After(recheckDelay)
+		case <-recheck:
 		}
 	}
 }
 
-// nextCollection returns a channel that is closed after a garbage collection.
+// nextCollection returns a channel that is closed after a garbage collection. One that is already
+// running does not count.
 func nextCollection() <-chan struct{} {
 	done := make(chan struct{})
 	runtime.AddCleanup(new(*byte), func(done chan struct{}) { close(done) }, done)
 	return done
 }
 
-// gcPercent changes in steps, so that a steady heap has a steady setting. room is the most
-// garbage that a small heap gets.
+// gcPercent changes in steps, so that a steady heap has a steady setting. room is the size
+// to which a small heap may grow.
 func gcPercent(live, room int64) int {
 	live = max(live, smallestHeapGoal)
-	if multiple := room / live; multiple > 1 {
+	if multiple := room/live - 1; multiple > 1 {
 		return int(multiple * 100)
 	}
 	percent := ampleHeadroom * 100 / live / 10 * 10
