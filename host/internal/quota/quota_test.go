@@ -125,6 +125,27 @@ func TestOvertakenScanIsIgnored(t *testing.T) {
 	}
 }
 
+func TestScanDoesNotRestoreAPurgedRecord(t *testing.T) {
+	redis := newRedis(t)
+	remove := func() string {
+		reply, err := redis.Eval(t.Context(), l1.NewRecordScript("purge", "return {tostring(redis.call('DEL', KEYS[1]))}"), "!storage:ns")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return reply[0]
+	}
+	redis.scan = func() int64 {
+		if remove() != "1" {
+			t.Error("the scan began without a record")
+		}
+		return 100
+	}
+	measure(t, "a", New(redis, "ns", 1000, nil))
+	if remove() != "0" {
+		t.Error("the end of the scan created the record again")
+	}
+}
+
 func TestOneInstanceScansAtATime(t *testing.T) {
 	redis := newRedis(t)
 	monitor, quotas, scans := &Monitor{Redis: redis}, []*Quota{New(redis, "ns", 1000, nil)}, 0

@@ -14,6 +14,8 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local op, bytes = ARGV[1], tonumber(ARGV[2])
 local used, unconfirmed, measured, scan = string.match(redis.call('GET', KEYS[1]) or '', '^1 (%d+) (%d+) (%d+) (%S+)$')
 used, unconfirmed, measured, scan = tonumber(used or ARGV[3]), tonumber(unconfirmed or '0'), tonumber(measured or '0'), scan or '-'
+-- The end of a scan must not create the record again, which a purge may have deleted meanwhile.
+local changed = op == 'begin' or op == 'add' and bytes > 0
 
 if op == 'add' then
   used, unconfirmed = used + bytes, unconfirmed + bytes
@@ -22,8 +24,9 @@ elseif op == 'begin' then
 elseif scan == ARGV[4] then -- otherwise unconfirmed lacks writes that this scan may have missed
   -- The scan may or may not have seen the unconfirmed bytes. Counting them again must not raise the estimate.
   used, measured, scan = math.max(bytes, math.min(used, bytes + unconfirmed)), now, '-'
+  changed = true
 end
-if op ~= 'add' or bytes > 0 then
+if changed then
   redis.call('SET', KEYS[1], string.format('1 %.0f %.0f %.0f %s', used, unconfirmed, measured, scan), 'PX', 86400000)
 end
 local age = measured > 0 and math.max(now - measured, 0) or -1
