@@ -81,9 +81,14 @@ func (s cursorStore) remove(ctx context.Context, old snapshot) (snapshot, error)
 	return s.eval(ctx, s.owner, string(releaseLease), old.stored, "")
 }
 
+// eval waits for a command that it has sent, even if ctx ends. An abandoned one could take the lease
+// after a stopping follower has released it.
 func (s cursorStore) eval(ctx context.Context, args ...string) (snapshot, error) {
+	if err := ctx.Err(); err != nil {
+		return snapshot{}, err
+	}
 	sent := time.Now()
-	reply, err := s.redis.Eval(ctx, cursorScript, s.key, args...)
+	reply, err := s.redis.Eval(context.WithoutCancel(ctx), cursorScript, s.key, args...)
 	if err != nil {
 		return snapshot{}, fmt.Errorf("access the cursor: %w", err)
 	}
