@@ -10,7 +10,7 @@ import (
 var testDeclaration = regexp.MustCompile(`(?m)^func ((?:Test|Benchmark|Fuzz)\w*)\(\w+ \*testing\.[TBF]\)`)
 
 // omitOtherTests adds copies of the test files to the overlay, in which the tests that the fence does
-// not name are called "_". The compiler generates no code for those, which saves most of its time.
+// not name are called "_". The compiler generates no code for those.
 func (t tree) omitOtherTests(f *fence, dir string, replace map[string]string) error {
 	rename := func(declaration string) string {
 		name := testDeclaration.FindStringSubmatch(declaration)[1]
