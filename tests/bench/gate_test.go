@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/loaders/wasm/gate"
 )
 
-const gateName = "meters of the gate in a Wasm guest"
+const gateName = "metering of Wasm code"
 
 // kernels are the functions of testdata/kernels.
 var kernels = []string{"crc", "sieve", "matrix", "lcg"}
@@ -51,7 +51,7 @@ func (g *guest) loop(name string, want uint64) func(worker, n int) error {
 
 // reportGate compares guests with themselves without meters.
 func reportGate(t *testing.T, w *bytes.Buffer) {
-	fmt.Fprintf(w, "## %s\n\nIn time of the processor.\n\n| code | with meters | without | ratio | target | |\n|---|---|---|---|---|---|\n", gateName)
+	fmt.Fprintf(w, "## %s\n\nTimes are CPU time.\n\n| code | with metering | without | ratio | target | |\n|---|---|---|---|---|---|\n", gateName)
 	product := 1.0
 	for _, pair := range metered(t, readFile(t, "testdata/kernels/kernels.wasm"), kernels...) {
 		product *= reportMeters(t, w, "C, "+pair[0].name, pair, target{})

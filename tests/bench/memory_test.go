@@ -16,7 +16,7 @@ import (
 	"github.com/maypok86/otter/v2"
 )
 
-const memoryName = "memory of a copy beyond its key and value"
+const memoryName = "memory of an L2 entry beyond its key and value"
 
 // plenty is an L1 that has every item, for rows about L2 alone: ten million would take minutes
 // through Redis. As from there, a value comes behind its header.

@@ -159,7 +159,7 @@ func inTurn(sides []side, measure func(side) sample) [][]sample {
 // report measures all sides and appends the row's table.
 func (r row) report(w *bytes.Buffer, sides []side, measure func(side) sample) {
 	samples := inTurn(sides, measure)
-	fmt.Fprintf(w, "## %s\n\n| side | time per operation | processor | garbage | ratio | target | |\n|---|---|---|---|---|---|---|\n", r.name)
+	fmt.Fprintf(w, "## %s\n\n| side | time per operation | CPU time | allocations | ratio | target | |\n|---|---|---|---|---|---|---|\n", r.name)
 	for i, side := range sides {
 		ratio, want, verdict := side.target.judge(samples[0], samples[i])
 		if i == 0 {

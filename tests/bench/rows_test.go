@@ -136,7 +136,7 @@ func l2Hit(t testing.TB, s *redistest.Server) []side {
 			return nil
 		}},
 		{"otter GetIfPresent", target{cost: 1.6}, func(w, n int) error { return otterLoop(bare, items, w, n) }},
-		{"otter GetIfPresent and a look at the clock", target{}, func(w, n int) error {
+		{"otter GetIfPresent and a clock read", target{}, func(w, n int) error {
 			began := time.Now()
 			for i := range n {
 				it := &items[(w+i*stride)%len(items)]
@@ -210,8 +210,8 @@ func l1Hit(t testing.TB, s *redistest.Server, size int) []side {
 		{"cocache Get", target{}, fromL1(t, s, items)},
 		{"rueidis GET", target{speed: 0.85}, getting(openRueidis(t, s))},
 		{"rueidis GET, yielding after each write", target{}, getting(openRueidis(t, s, yieldingWrites))},
-		{"cocache Get, by the script alone", target{}, fromL1(t, s, items, byScript)},
-		{"cocache Get of a caller who may leave", target{}, func(w, n int) error {
+		{"cocache Get through the Lua script", target{}, fromL1(t, s, items, byScript)},
+		{"cocache Get with a cancellable context", target{}, func(w, n int) error {
 			ctx, leave := context.WithCancel(background)
 			defer leave()
 			for i := range n {
@@ -263,7 +263,7 @@ func embeddedHit(t testing.TB) []side {
 	t.Cleanup(server.Close)
 	return []side{
 		{"cocache Get", target{}, fromL1(t, nowhere, items, inside(server))},
-		{"cocache Get, by the script alone", target{}, fromL1(t, nowhere, items, inside(server), byScript)},
+		{"cocache Get through the Lua script", target{}, fromL1(t, nowhere, items, inside(server), byScript)},
 	}
 }
 
@@ -394,7 +394,7 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 		{"rueidis DoMulti of GETRANGE", target{}, piped(func(key string) rueidis.Completed {
 			return redis.B().Getrange().Key(key).Start(0).End(4096).Build()
 		})},
-		{"our glances alone", target{}, func(w, n int) error {
+		{"our L1 read commands alone", target{}, func(w, n int) error {
 			mine := items[w*perWorker:][:perWorker]
 			for range n {
 				for i, g := range tier.GlanceAll(background, keys[w*perWorker:][:perWorker], 0) {
@@ -406,7 +406,7 @@ func getAll(t testing.TB, s *redistest.Server) []side {
 			}
 			return nil
 		}},
-		{"cocache GetAll of a caller who may leave", target{}, ours(t.Context(), c)},
-		{"cocache GetAll, by the script alone", target{}, ours(background, openCache(t, s, neverLoads, withoutL2, byScript))},
+		{"cocache GetAll with a cancellable context", target{}, ours(t.Context(), c)},
+		{"cocache GetAll through the Lua script", target{}, ours(background, openCache(t, s, neverLoads, withoutL2, byScript))},
 	}
 }

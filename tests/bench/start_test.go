@@ -101,7 +101,7 @@ func startOnce(t testing.TB, config, cache string) (s started) {
 func reportStart(t *testing.T, w *bytes.Buffer) {
 	module, cache := goGuest(t), t.TempDir()
 	cold := startOnce(t, tenantsConfig(t, module, 1), cache)
-	fmt.Fprintf(w, "## %s\n\n| namespaces | time until it is open | most memory | target | |\n|---|---|---|---|---|\n", startName)
+	fmt.Fprintf(w, "## %s\n\n| namespaces | start time | peak memory | target | |\n|---|---|---|---|---|\n", startName)
 	fmt.Fprintf(w, "| 1, nothing compiled yet | %s | %d MB | | |\n", duration(float64(cold.Took)), cold.Peak/1e6)
 	p := plot{title: startName, what: "namespaces at start", steps: []int{1, 10, tenants, 1000}}
 	for _, n := range p.steps {

@@ -25,7 +25,7 @@ var ofServers = []trouble{
 	{"every server forgets the scripts", "", func(w *world) { w.tellAll("SCRIPT", "FLUSH") }},
 	{"commands lose their connections", "pubsub", func(w *world) { w.tellAll("CLIENT", "KILL", "TYPE", "normal") }},
 	{"invalidations lose their connections", "pubsub", func(w *world) { w.tellAll("CLIENT", "KILL", "TYPE", "pubsub") }},
-	{"a replica takes its master's place", "pubsub", func(w *world) { w.redis.Promote(w, w.victim()) }},
+	{"a replica is promoted", "pubsub", func(w *world) { w.redis.Promote(w, w.victim()) }},
 	{"an instance is stopped", "", func(w *world) {
 		stop(w, w.instances[0], while)
 		w.mended = time.Now()
@@ -34,12 +34,12 @@ var ofServers = []trouble{
 	{"no memory is left", "", func(w *world) { w.refuse("CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0") }},
 	{"an instance may run no scripts", "", func(w *world) { w.deny("-eval -evalsha", "+eval +evalsha") }},
 	{"an instance may use no channels", "", func(w *world) { w.deny("resetchannels", "&cocache:*") }},
-	{"a master dies", "", func(w *world) {
+	{"a primary crashes", "", func(w *world) {
 		master := w.victim()
 		w.doubt(master, func() { master.Kill(w); w.redis.Await(w) })
 		master.Restart(w)
 	}},
-	{"a master is stopped for 5 s", "", func(w *world) {
+	{"a primary is stopped for 5 s", "", func(w *world) {
 		master := w.victim()
 		w.doubt(master, func() { stop(w, master, 5*time.Second); w.redis.Await(w) })
 	}},
@@ -49,8 +49,8 @@ var ofServers = []trouble{
 var ofNetwork = []trouble{
 	{"nothing that an instance sends arrives", "", func(w *world) { w.cut(sending, w.redis.Servers...) }},
 	{"nothing arrives at an instance", "", func(w *world) { w.cut(receiving, w.redis.Servers...) }},
-	{"nothing that an instance sends arrives at one master", "", func(w *world) { w.cut(sending, w.victim()) }},
-	{"nothing of one master arrives at an instance", "", func(w *world) { w.cut(receiving, w.victim()) }},
+	{"nothing that an instance sends arrives at one primary", "", func(w *world) { w.cut(sending, w.victim()) }},
+	{"nothing from one primary arrives at an instance", "", func(w *world) { w.cut(receiving, w.victim()) }},
 }
 
 // while is how long a trouble lasts: longer than an answer may be stale.

@@ -33,7 +33,7 @@ const script = `loader: { js: { isolation: trusted, inline: "export const load =
 // noises are what is measured, with the namespaces that it takes.
 func noises(t *testing.T, o *origin) (all []noise, namespaces string) {
 	namespaces = `
-  copy: { type: cache, ` + script + `
+  memory: { type: cache, ` + script + `
   redis: { type: cache, local: { enabled: false }, ` + script + `
   fifty: { type: cache, rate-limit: { per-second: 50 }, ` + script + `
   thousand: { type: cache, rate-limit: { per-second: 1000 }, ` + script + `
@@ -41,7 +41,7 @@ func noises(t *testing.T, o *origin) (all []noise, namespaces string) {
 `
 	reader := Client{Protocol: "HTTP", Lines: 2, Keys: 100, Rate: 500}
 	others := map[string]Client{}
-	for _, name := range []string{"copy", "redis"} {
+	for _, name := range []string{"memory", "redis"} {
 		reader.Namespace = name
 		others[name] = reader
 	}
@@ -51,7 +51,7 @@ func noises(t *testing.T, o *origin) (all []noise, namespaces string) {
 		{"5,000 commands a second, 50 are allowed", Client{Protocol: "RESP", Namespace: "fifty", Lines: 16, Rate: 5000}, others, false},
 		{"100,000 commands a second in pipelines, 1,000 are allowed", Client{Protocol: "RESP", Namespace: "thousand", Lines: 10, Together: 100, Keys: 1000, Rate: 100_000}, others, false},
 		{"as many commands as 4 connections carry in pipelines, 1,000 are allowed", Client{Protocol: "RESP", Namespace: "thousand", Lines: 4, Together: 100, Keys: 1000}, others, false},
-		{"500 HTTP requests a second for 100 times the copies that are kept", Client{Protocol: "HTTP", Namespace: "few", Lines: 16, Keys: 6400, Rate: 500}, others, false},
+		{"500 HTTP requests a second for 100 times as many keys as fit in L2", Client{Protocol: "HTTP", Namespace: "few", Lines: 16, Keys: 6400, Rate: 500}, others, false},
 	}
 	for kind, loader := range loaders(t, o.URL) {
 		name := strings.ReplaceAll(kind, " ", "-")

@@ -17,9 +17,9 @@ const heading = `# Results
 
 %s; %d cores; %s, %s/%s; Redis, service and clients on the same cores; %.0f min. The command:
 
-    ./tests/run neighbours
+    ./tests/run neighbours -rounds %d -write RESULTS.md
 
-Other programs had %.0f %% of one core at most during the rounds that count; %d rounds were thrown away.
+Other programs had %.0f %% of one core at most during the rounds that count; %d rounds were discarded and repeated.
 
 `
 
@@ -79,6 +79,6 @@ func spread(all []float64) string {
 
 func (p *page) text(m *machine) string {
 	return fmt.Sprintf(heading, p.began.Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		time.Since(p.began).Minutes(), 100*m.most, m.thrown) +
+		time.Since(p.began).Minutes(), *rounds, 100*m.most, m.thrown) +
 		fmt.Sprintf(requestsHeading, *rounds) + p.requests.String() + fmt.Sprintf(loadsHeading, places) + p.loads.String()
 }

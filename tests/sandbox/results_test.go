@@ -33,7 +33,7 @@ type table struct {
 // try tests one loader; test answers the cells behind its name.
 func (b *table) try(t *testing.T, name string, test func(t *testing.T) (cells string)) {
 	t.Run(name, func(t *testing.T) {
-		cells := "did not come to an end"
+		cells := "did not finish"
 		defer func() { b.add(name, cells, t.Failed()) }()
 		cells = test(t)
 	})
@@ -52,7 +52,7 @@ func (b *table) add(name, cells string, broken bool) {
 func (b *table) String() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return fmt.Sprintf("\n%s%s\n\n%d, of which %d broke a promise.\n", b.heading, strings.Join(b.rows, "\n"), len(b.rows), b.broken)
+	return fmt.Sprintf("\n%s%s\n\n%d cases, of which %d failed.\n", b.heading, strings.Join(b.rows, "\n"), len(b.rows), b.broken)
 }
 
 func ms(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }

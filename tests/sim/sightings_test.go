@@ -102,7 +102,7 @@ func (s *sightings) String() string {
 		wanted = append(wanted, group.what...)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d histories, in %d of which nothing failed. What happened in them:\n\n| times | what |\n|---|---|\n", s.histories, s.calm)
+	fmt.Fprintf(&b, "%d histories ran, %d of them without injected failures:\n\n| times | event |\n|---|---|\n", s.histories, s.calm)
 	for _, what := range wanted {
 		fmt.Fprintf(&b, "| %d | %s |\n", s.tally[what], what)
 	}
@@ -116,6 +116,6 @@ func heading(took time.Duration) string {
 
     ./tests/run sim -seeds %d -seed %d
 
-No history broke a promise. `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
+No history violated a guarantee. `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
 		took.Seconds(), *seeds, *first)
 }
