@@ -23,7 +23,7 @@ var (
 
 // isCredential reports whether a request header identifies a user.
 func (r *Request) isCredential(name string) bool {
-	return isCommonCredential(name) || slices.Contains(r.options.CredentialHeaders, name)
+	return isCommonCredential(name) || slices.ContainsFunc(r.options.CredentialHeaders, func(listed string) bool { return sameHeader(listed, name) })
 }
 
 func isCommonCredential(name string) bool {
@@ -42,6 +42,11 @@ func isCommonCredential(name string) bool {
 	name = hyphenated(name)
 	return slices.ContainsFunc(credentialSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) }) ||
 		slices.ContainsFunc(credentialPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// sameHeader reports whether an origin may read two canonical names as one.
+func sameHeader(a, b string) bool {
+	return len(a) == len(b) && hyphenated(a) == hyphenated(b)
 }
 
 // hyphenated returns a header's name as servers in the tradition of CGI read it, with a hyphen for each underscore.

@@ -123,8 +123,22 @@ func (r *Request) varyDigest(names string) string {
 		} else {
 			text = appendField(text, name, r.Header()[name])
 		}
+		for _, alias := range r.aliasesOf(name) {
+			text = appendField(text, alias, r.Header()[alias])
+		}
 	}
 	return digestOf(text)
+}
+
+// aliasesOf returns the other forwarded headers that an origin may read as the named one, in order.
+func (r *Request) aliasesOf(name string) (aliases []string) {
+	for other := range r.Header() {
+		if other != name && sameHeader(other, name) {
+			aliases = append(aliases, other)
+		}
+	}
+	slices.Sort(aliases)
+	return aliases
 }
 
 // audienceOf returns the audience of a client with the given headers.

@@ -281,3 +281,29 @@ func TestForwardedHeaders(t *testing.T) {
 			"Forwarded: host=forged", "X-Original-URL: /admin", "X_Forwarded_Host: forged")
 	})
 }
+
+// An origin that follows CGI reads X_Badge as X-Badge, so a client must not be able to fill the
+// entry of anonymous clients by using the other spelling.
+func TestUnderscoresInHeaderNames(t *testing.T) {
+	for name, c := range map[string]struct {
+		sent        string
+		credentials []string
+		headers     []string
+	}{
+		"credential":                  {"X_Badge", []string{"X-Badge"}, []string{cacheable}},
+		"credential listed with them": {"X-Badge", []string{"X_badge"}, []string{cacheable}},
+		"vary":                        {"X_Badge", nil, []string{cacheable, "Vary: X-Badge"}},
+		"vary that names them":        {"X-Badge", nil, []string{cacheable, "Vary: X_Badge"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := w.instance()
+				a.options = httploader.Options{CredentialHeaders: c.credentials}
+				w.originEchoes("for ", c.sent, c.headers...)
+				a.get("/me", "for 1", c.sent+": 1")
+				a.get("/me", "for 2", c.sent+": 2")
+				a.get("/me", "for ")
+			})
+		})
+	}
+}
