@@ -112,7 +112,7 @@ func (failing) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 // Who asks first whether to send a body does not send it in vain.
 func TestNoRoomForWhoAsksFirst(t *testing.T) {
 	h, _, _ := roomFor(10, &fake{})
-	answer := send(t, listen(t, h), "PUT "+key+" HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 11\r\n\r\n", false)
+	answer := send(t, listen(t, h), "PUT "+key+" HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 11\r\n\r\n", true)
 	if !strings.HasPrefix(answer, "HTTP/1.1 503 ") {
 		t.Errorf("%.80q", answer)
 	}

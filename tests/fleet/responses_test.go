@@ -115,7 +115,9 @@ func (f *responses) testCompression(t *testing.T) {
 		}
 		return stats.L2.Bytes
 	}
-	expect(t, f.a, "PUT plain/keys/k", value, "204")
+	// Only a value in memory is compressed. The reading instance writes it, because another
+	// instance's invalidation could arrive during a read and keep the value out of memory.
+	expect(t, f.b, "PUT plain/keys/k", value, "204")
 	plain, before := read(t, f.b, "plain/keys/k", "Accept-Encoding: identity"), localBytes()
 	packed := read(t, f.b, "plain/keys/k", acceptGzip)
 	if got := gunzip(t, packed); got != value || plain.Body != value || localBytes() < before+len(packed.Body) {
@@ -130,7 +132,7 @@ func (f *responses) testCompression(t *testing.T) {
 		t.Errorf("after a write: %d bytes", len(got))
 	}
 
-	expect(t, f.a, "PUT store/keys/k", value, "204", "Content-Type: text/plain")
+	expect(t, f.b, "PUT store/keys/k", value, "204", "Content-Type: text/plain")
 	stored := read(t, f.b, "store/keys/k", acceptGzip)
 	gunzip(t, stored)
 	expect(t, f.a, "PUT store/keys/k", "next", "204", "Content-Type: text/plain", "If-Match: "+stored.Header.Get("Etag"))
