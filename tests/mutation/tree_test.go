@@ -99,7 +99,8 @@ func (t tree) control(ctx context.Context, fences []*fence) error {
 		}
 	}
 	for pkg, patterns := range tests {
-		if out, err := t.test(ctx, pkg, strings.Join(patterns, "|")); err != nil {
+		// This run has the tests of many fences, so the budget of one does not apply.
+		if out, err := t.test(ctx, pkg, strings.Join(patterns, "|"), "-timeout", "10m"); err != nil {
 			return fmt.Errorf("tests of %s fail with every fence in place, mend them first: %w\n%s", pkg, err, tail(out))
 		}
 	}
