@@ -81,7 +81,7 @@ const (
 
 var actionNames = [actions]string{"get", "get all", "peek", "get again and again", "get in haste", "change and invalidate", "change and put", "put all", "invalidate all", "clear local",
 	"cut the feed", "cut the commands", "feed half open", "commands half open", "deafen the feed", "freeze redis", "redis away",
-	"lose redis's data", "forget the scripts", "a stranger removes a key", "a stranger garbles a key", "send a bad frame", "crash and restart"}
+	"lose redis's data", "forget the scripts", "another client deletes a key", "another client corrupts a key", "send a bad frame", "crash and restart"}
 
 // usual are the actions of every history, as often as they are named.
 var usual = []action{get, get, get, get, get, get, get, get, getAll, getAll, peek, getAgain, getAgain, changeAndInvalidate, changeAndInvalidate, changeAndInvalidate,
