@@ -147,7 +147,7 @@ func removedFromOneInstance(t *testing.T, f *fleet) {
 
 func upgradeKeepsDeployments(t *testing.T, f *fleet) {
 	a := &instance{t: t, fleet: f, dir: t.TempDir()}
-	a.start(released.Last().Binary(t), billing("old"))
+	a.start(released.Version("0.2.0").Binary(t), billing("old")) // the last release that records no names
 	a.deploy()
 	a.stop()
 	b := f.start(t, billing("old"))

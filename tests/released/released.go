@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -43,6 +44,22 @@ func First() Release { return All()[0] }
 
 // Last returns the newest release.
 func Last() Release { all := All(); return all[len(all)-1] }
+
+// Version returns the release with a version such as "0.2.0". It panics if there is none.
+func Version(version string) Release {
+	for _, r := range All() {
+		if r.version == version {
+			return r
+		}
+	}
+	panic("tests/released/COMMITS has no release " + version)
+}
+
+// AtLeast reports whether r is the release with the given version, or a later one.
+func (r Release) AtLeast(version string) bool {
+	all := All()
+	return slices.Index(all, r) >= slices.Index(all, Version(version))
+}
 
 // String returns the version.
 func (r Release) String() string { return r.version }
