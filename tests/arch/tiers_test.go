@@ -1,0 +1,109 @@
+package arch_test
+
+// tiers lists the module's packages, from the lowest to the highest. A package
+// imports only packages of lower tiers. Put a new package into the lowest tier that its imports allow.
+//
+// "dir/..." stands for dir and the packages below it, except those that are listed by name. They
+// count as one package, so they may import each other.
+var tiers = []string{
+	// Foundations: they import nothing of the module.
+	"sdk/... internal/httpfield internal/keytemplate internal/memshare internal/pgconnect internal/sqltext " +
+		"runtime/members runtime/notice runtime/stack runtime/stamp " +
+		"runtime/internal/backoff runtime/internal/batcher runtime/internal/coalesce runtime/internal/keylock runtime/internal/limiter",
+
+	// The Redis transport: it knows no entries, leases or scripts.
+	"runtime/internal/redisconn runtime/internal/redisurl",
+	"runtime/internal/rediserr",
+	"runtime/internal/topology",
+	"runtime/internal/breaker runtime/internal/serverclock",
+	"runtime/internal/transport",
+
+	// Formats and contracts.
+	"lua runtime/entry runtime/loader internal/httpvalue",
+	"runtime/frame runtime/units",
+	"runtime/audit runtime/policy",
+
+	// The cache.
+	"runtime/channel runtime/codec runtime/embedded runtime/flight runtime/l2 runtime/pending runtime/watch",
+	"runtime/internal/failover runtime/internal/keysize runtime/internal/readbatch runtime/internal/script",
+	"runtime/internal/broadcast runtime/internal/orphan runtime/internal/origin runtime/internal/stats runtime/internal/ticket",
+	"runtime/l1",
+	"runtime/explain runtime/internal/backlog runtime/internal/entryrules internal/regionlog",
+	"runtime/internal/witness",
+	"runtime/internal/coherence",
+	"runtime/cache",
+	"runtime/join runtime/store runtime/transaction",
+	"runtime/cocache",
+
+	// The loaders.
+	"internal/sched loaders/child loaders/redact loaders/internal/...",
+	"loaders/capability",
+	"loaders/tally loaders/internal/postgres",
+	"loaders/js/... loaders/wasm/... loaders/process loaders/loadertest internal/httploader internal/sqlloader",
+	"loaders",
+
+	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
+	"host/drain host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
+	"host/internal/compiler host/internal/concurrent host/internal/correlate host/internal/nsname host/internal/routes host/internal/rowkey host/internal/textfile",
+	"host/admin/metrics host/respapi/pipeline host/internal/httpserver host/internal/jwtauth host/internal/memory",
+
+	// The configuration.
+	"host/config/...",
+	"host/internal/plan host/internal/testcase",
+	"host/config",
+
+	// The state that instances share.
+	"host/internal/records host/internal/backend host/internal/fdlimit host/config/effective host/listen",
+	"host/internal/roster host/internal/cdc host/internal/quota",
+	"host/internal/fleet host/internal/usage host/problem",
+	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
+	"host/internal/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
+	"host/internal/deploy host/internal/maintenance host/internal/region",
+
+	// Serving a namespace.
+	"host/directory host/internal/request",
+	"host/internal/respond host/loading host/respapi",
+	"host/internal/httpcache host/httpapi",
+	"host/internal/gateway host/telemetry/tracing",
+
+	// Managing namespaces and tenants.
+	"host/internal/registry",
+	"host/internal/purge",
+	"host/internal/tenants",
+	"host/admin",
+
+	// The whole service, and its users.
+	"host/admin/top host/internal/lifecycle host/internal/replication",
+	"host/internal/frontend host/internal/reload",
+	"host/internal/operator",
+	"host",
+	"host/author",
+	"cmd/cocache-run examples/...",
+	"tests/...",
+}
+
+// boundaries forbid imports that the tiers would allow. Each name includes the packages below it.
+var boundaries = []struct{ packages, mustNotImport, except, reason string }{
+	{"sdk examples", "host internal loaders lua runtime", "", "authors of loaders need only the SDK"},
+	{"runtime lua", "sdk net/http", "", "the cache speaks only to Redis, and knows a loader only as an interface"},
+	{"runtime/entry runtime/loader lua", "internal runtime", "", "formats and contracts stand alone"},
+	{"runtime/l1", "runtime/l2 runtime/loader runtime/stamp", "", "L1 decides nothing, so it needs no other tier and no loader"},
+	{"runtime/l2", "lua runtime", "runtime/stamp", "L2 knows no Redis and no loader"},
+	{"runtime/join runtime/transaction", "runtime/l1 runtime/l2", "", "they use a cache and store nothing"},
+	{"loaders internal/httploader internal/sqlloader internal/sched", "lua runtime internal/memshare internal/regionlog",
+		"runtime/loader runtime/notice runtime/policy runtime/stack runtime/units", "a loader needs its contract and nothing of the cache"},
+	{"host/internal/cdc", "host/config", "", "a consumer is independent of the configuration and its reloads"},
+	{"host/internal/registry host/internal/httpcache", "host/httpapi host/respapi host/listen host/internal/gateway host/internal/routes",
+		"host/httpapi/caching", "namespaces are independent of listeners"},
+	{"cmd", "internal loaders lua runtime sdk", "", "the command is a thin shell around the host"},
+	{"tests", "examples", "", "tests run the examples as a user does"},
+}
+
+// libraries may be imported only by their users, and by tests.
+var libraries = []struct{ path, users, reason string }{
+	{"github.com/redis/rueidis", "runtime/l1 runtime/channel runtime/watch runtime/internal", "everything else reaches Redis through L1"},
+	{"github.com/dop251/goja", "loaders/js", "everything else is independent of the engine"},
+	{"github.com/tetratelabs/wazero", "loaders/wasm", "everything else is independent of the engine"},
+	{"github.com/prometheus", "host", "the cache and the loaders count, and the service publishes the counts"},
+	{"go.opentelemetry.io", "host", "the cache and the loaders pass contexts on, and the service records traces"},
+}
