@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,7 +16,6 @@ import (
 const (
 	recordFile     = "record"
 	artifactSuffix = ".artifact"
-	tempPrefix     = ".write-"
 )
 
 var errNoDirectory = errors.New("the service has no state directory; set deploy.dir")
@@ -75,9 +73,9 @@ func (d disk) save(r record, code []byte) error {
 	}
 	var errs []error
 	if sum := r.live().SHA256; code != nil && d.artifact(sum) == nil {
-		errs = append(errs, WriteFile(d.dir, sum+artifactSuffix, code))
+		errs = append(errs, records.WriteFile(d.dir, sum+artifactSuffix, code))
 	}
-	errs = append(errs, WriteFile(d.dir, recordFile, []byte(d.signer.encode(r))))
+	errs = append(errs, records.WriteFile(d.dir, recordFile, []byte(d.signer.encode(r))))
 	entries, err := os.ReadDir(d.dir)
 	for _, e := range entries {
 		if sum, ok := strings.CutSuffix(e.Name(), artifactSuffix); ok && !r.uses(sum) {
@@ -85,26 +83,6 @@ func (d disk) save(r record, code []byte) error {
 		}
 	}
 	return errors.Join(append(errs, err)...)
-}
-
-// WriteFile replaces a file atomically, and creates its directory if necessary.
-func WriteFile(dir, name string, content []byte) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	f, err := os.CreateTemp(dir, tempPrefix+"*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(dir, name))
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-		return fmt.Errorf("write %s: %w", name, err)
-	}
-	return nil
 }
 
 // Copies returns the matching namespaces that have a disk copy in dir.
@@ -123,6 +101,6 @@ func Copies(dir string, match func(namespace string) bool) (namespaces []string)
 func HasCopy(dir, namespace string) bool {
 	entries, err := os.ReadDir(filepath.Join(dir, namespace))
 	return dir != "" && err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		return e.Name() != recordFile && !strings.HasSuffix(e.Name(), artifactSuffix) && !strings.HasPrefix(e.Name(), tempPrefix)
+		return e.Name() != recordFile && !strings.HasSuffix(e.Name(), artifactSuffix) && !strings.HasPrefix(e.Name(), records.TempPrefix)
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -82,8 +83,10 @@ func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime R
 	if m.holdError(f.name) != nil {
 		return f
 	}
+	disk := f.settings.Load().disk
+	records.RemoveTempFiles(disk.dir)
 	var err error
-	if f.state.record, err = f.settings.Load().disk.record(); err != nil {
+	if f.state.record, err = disk.record(); err != nil {
 		f.log.Warn("ignoring the disk copy of the deployment record", "error", err)
 	}
 	return f

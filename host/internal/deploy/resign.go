@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/records"
 )
 
 // errFollowerBehind means that the namespace is open, and its follower has yet to write the disk copy.
@@ -46,7 +47,7 @@ func (m *Manager) resignCopy(d disk, namespace string) error {
 	if _, err := m.follower(namespace); err == nil { // a write from here could undo a later one of the follower
 		return errFollowerBehind
 	}
-	return WriteFile(d.dir, recordFile, []byte(signed))
+	return records.WriteFile(d.dir, recordFile, []byte(signed))
 }
 
 // resign returns an authentic record with the signatures of all keys, if it lacks one.

@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/records"
 )
 
 // marksFile is beside the disk copies of deployments. Its name has the version of its format.
@@ -57,7 +58,7 @@ func (m marks) write() error {
 	if err != nil {
 		return err
 	}
-	return deploy.WriteFile(m.dir, marksFile, text)
+	return records.WriteFile(m.dir, marksFile, text)
 }
 
 // saveMarks marks the deployable namespaces of the active configuration, and the disk copies of all others.

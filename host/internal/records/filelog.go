@@ -68,7 +68,7 @@ func (l fileLog) read(ctx context.Context, version string, offset int64, n int) 
 
 // change opens the log and runs task if the log ends at the given position.
 func (l fileLog) change(ctx context.Context, at Position, task func(*os.File) error) error {
-	if err := os.MkdirAll(l.dir, 0o700); err != nil {
+	if err := makeDir(l.dir); err != nil {
 		return err
 	}
 	return l.locked(ctx, func() error {
@@ -102,7 +102,7 @@ func (l fileLog) write(ctx context.Context, at Position, data string, w Write, _
 			return err
 		}
 		if at.Offset == 0 {
-			l.syncDir()
+			syncDir(l.dir)
 		}
 		for _, span := range w.Erase {
 			if _, err := f.WriteAt(bytes.Repeat([]byte{' '}, int(span.Size)), span.Offset); err != nil {
@@ -118,7 +118,7 @@ func (l fileLog) replace(ctx context.Context, at Position, draft string) error {
 		if err := os.Rename(l.path(draft), l.path(activeFile)); err != nil {
 			return err
 		}
-		l.syncDir()
+		syncDir(l.dir)
 		entries, _ := os.ReadDir(l.dir) // drafts that a crash has left are tried again next time
 		for _, e := range entries {
 			if abandoned, ok := strings.CutPrefix(e.Name(), draftPrefix); ok {
@@ -130,10 +130,3 @@ func (l fileLog) replace(ctx context.Context, at Position, draft string) error {
 }
 
 func (l fileLog) discard(_ context.Context, draft string) { _ = os.Remove(l.path(draft)) }
-
-// syncDir makes a new file name durable, on the file systems that need and support it.
-func (l fileLog) syncDir() {
-	if dir, err := os.Open(l.dir); err == nil {
-		_, _ = dir.Sync(), dir.Close()
-	}
-}
