@@ -15,11 +15,14 @@ type surface map[string]bool
 func wantSuperset(t *testing.T, old, current surface) {
 	t.Helper()
 	t.Logf("the release has %d names and the working tree has %d", len(old), len(current))
-	for _, name := range slices.Sorted(maps.Keys(old)) {
-		if !current[name] {
-			t.Errorf("removed or changed since the release: %s", name)
-		}
+	for _, name := range old.without(current) {
+		t.Errorf("removed or changed since the release: %s", name)
 	}
+}
+
+// without returns the names that other lacks, in order.
+func (s surface) without(other surface) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(name string) bool { return other[name] })
 }
 
 // require guards against an extraction that silently finds nothing.
