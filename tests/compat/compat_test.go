@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
@@ -51,6 +52,14 @@ func testRelease(t *testing.T, release released.Release, current string) {
 			"deployments": testDeployments, "quota": testQuota, "logs": testLogs,
 		})
 		parallel(t, "replication", func(t *testing.T) { testReplication(t, old, current) })
+	}
+	if release.AtLeast("0.3.0") {
+		surfaces["self-service metrics"] = selfServiceMetrics
+		maps.Copy(pairs, pairTests{
+			"self-service": testSelfService, "tenant copies": testTenantCopies, "export": testExport,
+			"key rotation": testKeyRotation, "deletion": testDeletion, "missed deletion": testMissedDeletion,
+			"usage": testUsage, "responses": testResponses, "region cursor": testRegionCursor,
+		})
 	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) { wantSuperset(t, list(t, old), list(t, current)) })
@@ -114,7 +123,28 @@ func start(t *testing.T, binary string, redis *redistest.Server, o *origin) inst
 	return instance{shell.Serve(t, binary, "testdata/config.yaml"), t, binary, o}
 }
 
-// exchange is a request below /v1/namespaces/ and the response that it must get.
+// process is an instance that a test stops early.
+type process struct {
+	instance
+	running *servicetest.Process
+}
+
+// launch does not wait until the instance is ready.
+func launch(t *testing.T, binary, config string, env ...string) process {
+	t.Helper()
+	running := servicetest.Shell{Env: env}.Launch(t, binary, config)
+	return process{instance{Service: running.Service, t: t, binary: binary}, running}
+}
+
+// stop shuts the instance down gracefully.
+func (p process) stop() {
+	p.t.Helper()
+	p.running.Signal(p.t, syscall.SIGTERM)
+	p.running.Wait()
+}
+
+// exchange is a request and the response that it must get. A relative path is below /v1/namespaces/.
+// A path that starts with /admin/ goes to the admin listener, and any other to the proxy listener.
 // header has one header per line.
 type exchange struct {
 	request, body, header string
@@ -132,6 +162,12 @@ func absent(path string) exchange {
 	return exchange{request: "GET " + path, status: http.StatusNotFound, contains: `"key-not-found"`}
 }
 
+// with returns the exchange with one more request header.
+func (e exchange) with(header string) exchange {
+	e.header += "\n" + header
+	return e
+}
+
 // write is a successful PUT, POST or DELETE.
 func write(request, body, header string) exchange {
 	return exchange{request: request, body: body, header: header, status: http.StatusNoContent}
@@ -139,7 +175,13 @@ func write(request, body, header string) exchange {
 
 // try sends the request, and returns an error unless it gets the expected response.
 func (i instance) try(e exchange) (servicetest.Response, error) {
-	r, err := servicetest.Try(i.HTTP, servicetest.InNamespace(e.request), e.body, strings.Split(operator+"\n"+e.header, "\n")...)
+	address, request, header := i.HTTP, servicetest.InNamespace(e.request), operator+"\n"+e.header
+	if strings.Contains(e.request, " /admin/") {
+		address, request = i.Admin, e.request
+	} else if strings.Contains(e.request, " /") {
+		address, request, header = i.Proxy, e.request, e.header
+	}
+	r, err := servicetest.Try(address, request, e.body, strings.Split(header, "\n")...)
 	if err == nil && (r.Status != e.status || !strings.Contains(r.Body, e.contains)) {
 		err = fmt.Errorf("%s: %s = %d %.300q, want %d with %.80q", i.binary, e.request, r.Status, r.Body, e.status, e.contains)
 	}
@@ -161,8 +203,14 @@ func (i instance) expect(exchanges ...exchange) (last servicetest.Response) {
 // await repeats a request until it gets the expected response.
 func (i instance) await(e exchange) {
 	i.t.Helper()
+	var err error
+	defer func() {
+		if err != nil {
+			i.t.Log("last attempt:", err)
+		}
+	}()
 	servicetest.Eventually(i.t, e.request+" returns "+e.contains, func() bool {
-		_, err := i.try(e)
+		_, err = i.try(e)
 		return err == nil
 	})
 }

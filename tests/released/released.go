@@ -87,7 +87,7 @@ func (r Release) Source(t testing.TB) string {
 // Binary returns the path of the released cocache-run, built with the current Go toolchain.
 func (r Release) Binary(t testing.TB) string {
 	t.Helper()
-	return r.cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOARCH, func(path string) {
+	return r.cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOOS+"-"+runtime.GOARCH, func(path string) {
 		output(t, "go", "build", "-C", r.Source(t), "-buildvcs=false", "-pgo=off", "-race=false", "-o", path, "./cmd/cocache-run")
 	})
 }

@@ -1,0 +1,55 @@
+package compat_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+// testTenantCopies starts one build with an empty Redis and the directory of the other.
+func testTenantCopies(t *testing.T, writerBinary, readerBinary string) {
+	p := newPlatform(t, redistest.Start(t))
+	writer := p.start(writerBinary, t.TempDir())
+	shop := p.createTenant(writer, "shop")
+	shop.awaitServed(writer)
+	want := shop.describe(writer)
+	writer.stop()
+
+	p.redis = redistest.Start(t)
+	reader := p.start(readerBinary, writer.dir)
+	shop.wantDescription(reader, want)
+	shop.awaitServed(reader)
+
+	// An instance without a copy depends on what the reader has written back to Redis.
+	shop.awaitServed(p.start(writerBinary, t.TempDir()))
+}
+
+// testExport imports the backup of one build into an empty fleet of the other.
+func testExport(t *testing.T, writerBinary, readerBinary string) {
+	p := newPlatform(t, redistest.Start(t))
+	writer := p.start(writerBinary, t.TempDir())
+	shop := p.createTenant(writer, "shop")
+	backup := writer.admin("GET /admin/v1/tenants:export")
+
+	p.redis = redistest.Start(t)
+	reader := p.start(readerBinary, t.TempDir())
+	reader.expect(exchange{"POST /admin/v1/tenants:import", backup, "Content-Type: text/plain", http.StatusOK, `"created":["shop"]`})
+	reader.expect(shop.deploy("code-1")) // a backup has no code
+	shop.awaitServed(reader)
+}
+
+// testKeyRotation has one build sign and encrypt the records of the other with a new key.
+func testKeyRotation(t *testing.T, writerBinary, readerBinary string) {
+	p := newPlatform(t, redistest.Start(t))
+	writer := p.start(writerBinary, t.TempDir())
+	shop := p.createTenant(writer, "shop")
+	writer.stop()
+
+	// An instance with both keys is ready when it has signed everything, also for closed namespaces.
+	p.key, p.previousKey = secondKey, firstKey
+	p.start(readerBinary, writer.dir).stop()
+
+	p.previousKey = ""
+	shop.awaitServed(p.start(writerBinary, t.TempDir()))
+}
