@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 // script is a namespace whose loader runs code.
@@ -100,7 +101,7 @@ func isA[E error](err error) bool {
 func TestReloadOfWhatStays(t *testing.T) {
 	s := serve(t, "  a: "+script("", "export const load = key => `old`"))
 	for field, change := range map[string][2]string{
-		"listen.http.address": {"127.0.0.1:0", "127.0.0.1:1"},
+		"listen.http.address": {"127.0.0.1:0", decoy.Refusing(t)},
 		"namespaces.a.codec":  {"codec: string", "codec: raw"}, // its copies would be read as what they are not
 	} {
 		s.write("  a: " + script("", "export const load = key => `new`"))

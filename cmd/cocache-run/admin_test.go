@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 // service answers whatever is asked with the text for its path, and notes what was asked.
@@ -83,14 +85,13 @@ func TestCommandsAskTheService(t *testing.T) {
 
 // What cannot be done without a service says so by its code, and asks nobody first.
 func TestCommandsWithoutAService(t *testing.T) {
-	gone := newService(t, 200, nil)
-	gone.Close()
+	gone := "http://" + decoy.Refusing(t)
 	for args, want := range map[string]int{
 		"reload": 69, "drain": 69, "invalidate-all users": 69, "explain users k": 69, "top": 69, "healthcheck": 1,
 		"explain users": 2, "explain users k --key-b64 aw": 2, "explain users --key-b64 a=": 2, "invalidate-all": 2, "top --every 1ms": 2,
-		"reload --token-file /does/not/exist": 1,
+		"reload --token-file " + filepath.Join(t.TempDir(), "missing"): 1,
 	} {
-		if code, out, err := call(t, "", append(strings.Fields(args), "--admin", gone.URL)...); code != want || out != "" || err == "" {
+		if code, out, err := call(t, "", append(strings.Fields(args), "--admin", gone)...); code != want || out != "" || err == "" {
 			t.Errorf("%s: exit %d, want %d\n%s%s", args, code, want, out, err)
 		}
 	}
@@ -134,7 +135,7 @@ func TestTokenFile(t *testing.T) {
 	if code, _, err := call(t, "", "drain", "--admin", s.URL, "--token-file", path); code != 0 || s.asked[0] != "POST drain Bearer filed" {
 		t.Errorf("exit %d, %s; asked %q", code, err, s.asked)
 	}
-	if code, _, _ := call(t, "", "drain", "--token", "secret"); code != 2 {
+	if code, _, _ := call(t, "", "drain", "--admin", decoy.Address(t), "--token", "secret"); code != 2 {
 		t.Errorf("a token as an argument: exit %d", code)
 	}
 }

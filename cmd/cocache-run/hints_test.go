@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 func TestCommonCommandLineMistakes(t *testing.T) {
@@ -13,8 +15,7 @@ func TestCommonCommandLineMistakes(t *testing.T) {
 	working := newService(t, 200, map[string]string{"POST namespaces/a/invalidate-all": `{"invalidated":1}`})
 	privateCA := httptest.NewTLSServer(http.NotFoundHandler())
 	defer privateCA.Close()
-	stopped := newService(t, 200, nil)
-	stopped.Close()
+	stopped := "http://" + decoy.Refusing(t)
 
 	for _, c := range []struct {
 		args string
@@ -29,8 +30,8 @@ func TestCommonCommandLineMistakes(t *testing.T) {
 		{"loader call --config c.yaml key", exitUsage, "--config requires --namespace"},
 		{"reload --admin " + anonymous.URL, exitFailed, "--token-file or COCACHE_ADMIN_TOKEN"},
 		{"reload --admin " + dataListener.URL, exitFailed, "listen.admin"},
-		{"reload --admin " + stopped.URL, exitUnavailable, "listen.admin"},
-		{"healthcheck --admin " + stopped.URL, exitFailed, "listen.admin"},
+		{"reload --admin " + stopped, exitUnavailable, "listen.admin"},
+		{"healthcheck --admin " + stopped, exitFailed, "listen.admin"},
 		{"reload --admin " + privateCA.URL, exitUnavailable, "SSL_CERT_FILE"},
 		{"invalidate-all a --admin " + working.URL + "/", exitOK, "1 entry invalidated"},
 	} {

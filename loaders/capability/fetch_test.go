@@ -30,19 +30,19 @@ func newFetcher(t *testing.T, c FetchConfig) *Fetcher {
 
 func TestOrigins(t *testing.T) {
 	f := newFetcher(t, FetchConfig{Origins: []string{
-		"https://api.example.com", "http://plain.example:8080", "https://*.wild.example", "http://127.0.0.1:1", "http://[::1]:80", "HTTPS://Upper.Example",
+		"https://api.example.com", "http://plain.example:8080", "https://*.wild.example", "http://127.0.0.1:81", "http://[::1]:80", "HTTPS://Upper.Example",
 	}})
 	tests := []struct {
 		url  string
 		want error
 	}{
 		{"https://api.example.com/x?y", nil}, {"https://API.example.com:443", nil}, {"http://plain.example:8080/", nil}, {"https://a.wild.example/", nil},
-		{"http://127.0.0.1:1/", nil}, {"http://[0::1]/", nil}, {"https://upper.example/#f", nil},
+		{"http://127.0.0.1:81/", nil}, {"http://[0::1]/", nil}, {"https://upper.example/#f", nil},
 		{"http://api.example.com/", ErrDenied}, {"https://api.example.com:444/", ErrDenied}, {"https://xapi.example.com/", ErrDenied}, {"https://wild.example/", ErrDenied},
 		{"https://a.b.wild.example/", ErrDenied}, {"https://awild.example/", ErrDenied}, {"https://api.example.com./", ErrDenied}, {"https://evil.example/api.example.com", ErrDenied},
 		{"http://plain.example/", ErrDenied}, {"https://*.wild.example/", ErrBadRequest}, {"https://api.example.com@evil.example/", ErrBadRequest}, {"https://u:p@api.example.com/", ErrBadRequest},
 		{"ftp://api.example.com/", ErrBadRequest}, {"//api.example.com/", ErrBadRequest}, {"/x", ErrBadRequest}, {"", ErrBadRequest}, {"https:api.example.com", nil},
-		{"https://api.example.com:0/", ErrBadRequest}, {"https://ap\u0131.example.com/", ErrDenied}, {"https://api.example.com\\@evil/", nil}, {"file:///etc/passwd", ErrBadRequest},
+		{"https://api.example.com:0/", ErrBadRequest}, {"https://ap\u0131.example.com/", ErrDenied}, {"https://api.example.com\\@evil/", nil}, {"file:///dir/file", ErrBadRequest},
 	}
 	for _, tt := range tests {
 		if _, err := f.allowed(tt.url, nil); !errors.Is(err, tt.want) {

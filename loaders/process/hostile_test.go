@@ -12,6 +12,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 func hostile(how string) Spec {
@@ -37,13 +38,14 @@ func sockets(t *testing.T) {
 }
 
 func TestBrokenStart(t *testing.T) {
+	otherSocket := decoy.Socket(t)
 	for how, want := range map[string]string{
 		"exit":      "exit status 1; output: no database at 10.0.0.1",
 		"silent":    "was not ready after 2s; output: soon",
 		"closed":    "was not ready after 2s",
 		"deaf":      "was not ready after 2s",
 		"ghost":     "the process exited: exit status 1",
-		"elsewhere": "/run/other.sock",
+		"elsewhere": otherSocket,
 		"tomorrow":  "Plugin version: 2",
 		"unready":   "configure: no table users",
 		"stuck":     "was not ready after 2s",
@@ -51,6 +53,7 @@ func TestBrokenStart(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			sockets(t)
 			s := hostile(how)
+			s.Args = append(s.Args, otherSocket)
 			s.StartTimeout = time.Minute
 			if strings.Contains(want, "not ready") {
 				s.StartTimeout = 2 * time.Second

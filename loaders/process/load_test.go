@@ -274,9 +274,9 @@ func TestOpenRefuses(t *testing.T) {
 		want error
 	}{
 		"cancelled":      {cancelled, friendly(), context.Canceled},
-		"missing":        {t.Context(), Spec{Path: "/none"}, fs.ErrNotExist},
+		"missing":        {t.Context(), Spec{Path: plain + ".missing"}, fs.ErrNotExist},
 		"not executable": {t.Context(), Spec{Path: plain}, fs.ErrPermission},
-		"to check":       {t.Context(), Spec{Path: "/none", SHA256: "00"}, fs.ErrNotExist},
+		"to check":       {t.Context(), Spec{Path: plain + ".missing", SHA256: "00"}, fs.ErrNotExist},
 	} {
 		if _, err := Open(c.ctx, c.spec); !errors.Is(err, c.want) {
 			t.Errorf("%s: error = %v, want %v", name, err, c.want)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cocache"
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -38,7 +39,7 @@ func TestRegionLogsWrites(t *testing.T) {
 }
 
 func TestRegionOptionsAreChecked(t *testing.T) {
-	const url = "redis://127.0.0.1:1" // never dialed
+	url := "redis://" + decoy.Address(t)
 	for message, opts := range map[string]cocache.Options{
 		"requires a URL":    {Region: "eu"},
 		"requires a Region": {URL: url, RegionLogLength: 1000},

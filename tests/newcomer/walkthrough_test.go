@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/pgtest"
 	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
@@ -34,6 +35,7 @@ var (
 	codeBlock   = regexp.MustCompile("(?ms)^```([a-z]*)\n(.*?)^```$")
 	fileComment = regexp.MustCompile(`^(?://|#|--) ([\w./-]+)\n`)
 	examplePort = regexp.MustCompile(`\b(?:300[0-9]|80[089]\d|63[789]\d)\b`)
+	exampleHost = regexp.MustCompile(`\b(?:api|login)\.example\.com\b`)
 )
 
 func TestWalkthroughs(t *testing.T) {
@@ -78,16 +80,18 @@ func TestWalkthroughs(t *testing.T) {
 	}
 }
 
-// freePorts returns a function that consistently replaces example ports with free ones.
+// freePorts returns a function that consistently replaces example ports with free ones. It also
+// replaces the example servers, which the commands name but must not contact, with a decoy.
 func freePorts(t *testing.T) func(text string) string {
-	ports := map[string]string{}
+	ports, unreached := map[string]string{}, decoy.Address(t)
 	return func(text string) string {
 		for _, port := range examplePort.FindAllString(text, -1) {
 			if ports[port] == "" {
 				ports[port] = strconv.Itoa(redistest.FreePort(t))
 			}
 		}
-		return examplePort.ReplaceAllStringFunc(text, func(port string) string { return ports[port] })
+		text = examplePort.ReplaceAllStringFunc(text, func(port string) string { return ports[port] })
+		return exampleHost.ReplaceAllLiteralString(text, unreached)
 	}
 }
 

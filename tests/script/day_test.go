@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
@@ -40,11 +41,11 @@ export default {
 	dayAPI = "export const prices = async (keys: string[], ctx) => (await fetch(`${ctx.settings.api}/?ids=${keys}`)).json()"
 
 	dayTests = `loader: loader.ts
-settings: { api: "https://api.example.com" }
+settings: { api: "https://API_HOST" }
 tests:
   - name: returns the price
     key: 7
-    fetch: { url: "https://api.example.com/?ids=7", response: { json: [12] } }
+    fetch: { url: "https://API_HOST/?ids=7", response: { json: [12] } }
     expect: { value: 12 }
 `
 	dayRustLoader = `mod cocache;
@@ -54,7 +55,7 @@ fn load(key: &[u8], _: &cocache::Context) -> cocache::Result {
     if key == b"stubs" {
         let org = cocache::get("orgs", b"1")?.unwrap_or_default();
         let table = cocache::query("main", "select name from users where id = $1", &[7.into()])?;
-        let url = format!("https://api.example.com/{}", table.rows[0][0].as_str().unwrap_or(""));
+        let url = format!("https://API_HOST/{}", table.rows[0][0].as_str().unwrap_or(""));
         return Ok(cocache::value(cocache::fetch(cocache::Request { method: "POST", url: &url, headers: &[], body: &org })?.body));
     }
     Ok(cocache::value(format!("\"hi {name}\"")))
@@ -65,7 +66,7 @@ tests:
     key: stubs
     get: { namespace: orgs, key: 1, value: { name: Acme } }
     query: { database: main, sql: from users, params: [7], rows: [{ name: ada }] }
-    fetch: { method: POST, url: "https://api.example.com/ada", json: { name: Acme }, response: { json: [1] } }
+    fetch: { method: POST, url: "https://API_HOST/ada", json: { name: Acme }, response: { json: [1] } }
     expect: { value: [1] }
 `
 )
@@ -73,6 +74,7 @@ tests:
 // TestDevelopersDay follows a tenant's developer from new projects to the repair of a stale key. The
 // developer has only the binary and a token of the tenant.
 func TestDevelopersDay(t *testing.T) {
+	stubbed := strings.NewReplacer("API_HOST", decoy.Address(t))
 	if testing.Short() {
 		t.Skip("builds a loader in Rust")
 	}
@@ -100,7 +102,7 @@ func TestDevelopersDay(t *testing.T) {
 		dev.save("api.ts", dayAPI)
 		dev.save("loader.ts", dayLoader)
 		t.Logf("the edit was served after %s", dev.awaitValue("hello", "10"))
-		dev.save("loader.test.yaml", dayTests)
+		dev.save("loader.test.yaml", stubbed.Replace(dayTests))
 		project.run(t, "cocache-run loader test")
 
 		var keys strings.Builder
@@ -130,8 +132,8 @@ func TestDevelopersDay(t *testing.T) {
 		dev := startDev(t, project.dir, "loader.wasm")
 		dev.awaitStart()
 		dev.awaitValue("hello", `"world"`)
-		dev.save("loader.rs", dayRustLoader)
-		dev.save("loader.test.yaml", dayRustTests)
+		dev.save("loader.rs", stubbed.Replace(dayRustLoader))
+		dev.save("loader.test.yaml", stubbed.Replace(dayRustTests))
 		project.run(t, "./build.sh && cocache-run loader test")
 		dev.awaitValue("hello", `"hi hello"`)
 

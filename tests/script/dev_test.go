@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
@@ -81,7 +82,7 @@ export function load(key: string, ctx) {
   if (key === "org") return ctx.get("orgs", "1")
   if (key === "secret") return ctx.secrets.token
   if (key === "random") return crypto.randomUUID()
-  if (key === "fetch") return fetch("http://127.0.0.1:1/")
+  if (key === "fetch") return fetch("http://`+decoy.Address(t)+`/")
   console.log("loading with", ctx.settings.region)
   return word(key)
 }`)

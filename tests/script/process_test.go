@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -240,6 +241,14 @@ func occupy(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	ts.Defer(func() { l.Close() })
 	ts.Setenv(args[0], l.Addr().String())
+}
+
+func startDecoy(ts *testscript.TestScript, _ bool, args []string) {
+	want(ts, len(args) == 1, "usage: decoy NAME")
+	address := decoy.Address(stateOf(ts).t)
+	_, port, _ := strings.Cut(address, ":")
+	ts.Setenv(args[0], address)
+	ts.Setenv(args[0]+"_PORT", port)
 }
 
 func listens(ts *testscript.TestScript, neg bool, args []string) {

@@ -10,6 +10,8 @@
 //	signal NAME TERM|HUP|KILL|STOP|CONT           an instance or a redis            exit NAME CODE [WITHIN]
 //	[!] log NAME PATTERN · lines NAME PATTERN AT-MOST · calm NAME               (no more goroutines than at its start)
 //	port NAME · occupy NAME · [!] listens ADDR                                  free and taken addresses
+//	decoy NAME                                an address that nothing may connect to; its port alone is in $NAME_PORT
+//	replace OLD NEW FILE…                     replaces text in files, such as a placeholder with an address
 //	http STATUS METHOD ADDR/PATH [-h LINE] [-d BODY]   sends the path as it stands; follows nothing
 //	begin NAME COUNT METHOD ADDR/PATH …       COUNT such requests in the background; {i} is the number of each
 //	repeat NAME EVERY METHOD ADDR/PATH …      such requests at a steady rate until the end
@@ -107,7 +109,7 @@ func TestScript(t *testing.T) {
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"run": run, "serve": serve, "signal": signalTo, "exit": exitOf, "log": logOf, "lines": lines,
-			"port": port, "occupy": occupy, "listens": listens,
+			"port": port, "occupy": occupy, "listens": listens, "decoy": startDecoy, "replace": replace,
 			"http": httpOnce, "begin": begin, "repeat": repeat, "end": end, "until": until,
 			"header": header, "body": body, "code": code, "slow": slow,
 			"series": series, "told": told, "metric": metric, "calm": calm,
@@ -191,6 +193,16 @@ func unhex(ts *testscript.TestScript, _ bool, args []string) {
 	bytes, err := hex.DecodeString(digits)
 	ts.Check(err)
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), bytes, 0o644))
+}
+
+// replace replaces every occurrence of a text in files. Each file must contain it.
+func replace(ts *testscript.TestScript, _ bool, args []string) {
+	want(ts, len(args) >= 3, "usage: replace OLD NEW FILE…")
+	for _, name := range args[2:] {
+		text := ts.ReadFile(name)
+		want(ts, strings.Contains(text, args[0]), "%s does not contain %s", name, args[0])
+		ts.Check(os.WriteFile(ts.MkAbs(name), []byte(strings.ReplaceAll(text, args[0], args[1])), 0o644))
+	}
 }
 
 // remember keeps what the last command printed in a variable of the script.

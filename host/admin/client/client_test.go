@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/admin/client"
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 func open(t *testing.T, address, token string) *client.Client {
@@ -66,19 +67,19 @@ func TestKeys(t *testing.T) {
 }
 
 func TestErrors(t *testing.T) {
-	answer := func(status int, body string) *httptest.Server {
+	elsewhere := "http://" + decoy.Address(t) + "/"
+	answer := func(status int, body string) string {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Location", "http://evil.test/")
+			w.Header().Set("Location", elsewhere)
 			w.WriteHeader(status)
 			w.Write([]byte(body))
 		}))
 		t.Cleanup(s.Close)
-		return s
+		return s.URL
 	}
-	gone := answer(200, "")
-	gone.Close()
+	gone := "http://" + decoy.Refusing(t)
 	for name, c := range map[string]struct {
-		server      *httptest.Server
+		url         string
 		unreachable bool
 		text        string
 	}{
@@ -90,7 +91,7 @@ func TestErrors(t *testing.T) {
 		"nobody":         {gone, true, "refused"},
 	} {
 		var into struct{}
-		err := open(t, c.server.URL, "").Ask(t.Context(), "GET", "status", &into)
+		err := open(t, c.url, "").Ask(t.Context(), "GET", "status", &into)
 		if errors.Is(err, client.ErrUnreachable) != c.unreachable || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -100,11 +101,11 @@ func TestErrors(t *testing.T) {
 	}
 	left, leave := context.WithCancel(t.Context())
 	leave()
-	if err := open(t, gone.URL, "").Ask(left, "GET", "status", nil); !errors.Is(err, context.Canceled) {
+	if err := open(t, gone, "").Ask(left, "GET", "status", nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("who left is told %v", err)
 	}
 	for status, want := range map[int]bool{200: true, 503: false} {
-		if ready, reason, err := open(t, answer(status, `{"status":"not-ready","reason":"starting"}`).URL, "").Ready(t.Context()); ready != want || reason != "starting" || err != nil {
+		if ready, reason, err := open(t, answer(status, `{"status":"not-ready","reason":"starting"}`), "").Ready(t.Context()); ready != want || reason != "starting" || err != nil {
 			t.Errorf("%d: ready %v, %v", status, ready, err)
 		}
 	}

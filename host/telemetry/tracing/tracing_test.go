@@ -36,6 +36,7 @@ import (
 	"github.com/cocache/cocache/runtime/notice"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 const (
@@ -389,10 +390,8 @@ func TestLostSpans(t *testing.T) {
 
 // TestWithoutACollector: an end within its bound, and one line that says why.
 func TestWithoutACollector(t *testing.T) {
-	gone := httptest.NewServer(nil)
-	gone.Close()
 	for name, env := range map[string][2]string{
-		"away":    {"OTEL_EXPORTER_OTLP_ENDPOINT", gone.URL},
+		"away":    {"OTEL_EXPORTER_OTLP_ENDPOINT", "http://" + decoy.Refusing(t)},
 		"unknown": {"OTEL_TRACES_EXPORTER", "zipkin"},
 	} {
 		t.Run(name, func(t *testing.T) {

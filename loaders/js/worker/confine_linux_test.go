@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cocache/cocache/loaders/internal/pidlimit"
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 // attempts are what a worker must not be able to do, by the name that the test
@@ -81,17 +82,12 @@ func TestConfined(t *testing.T) {
 	if err := os.WriteFile(dir+"/secret", []byte("secret"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tcp, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = tcp.Close() })
 	udp, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = udp.Close() })
-	out, err := exec.Command("/proc/self/exe", "confined", dir, tcp.Addr().String(), udp.LocalAddr().String()).CombinedOutput()
+	out, err := exec.Command("/proc/self/exe", "confined", dir, decoy.Address(t), udp.LocalAddr().String()).CombinedOutput()
 	if err != nil || string(out) != "done\n" {
 		t.Errorf("a confined process could do more than it should, or less: %v\n%s", err, out)
 	}

@@ -232,7 +232,7 @@ func TestNeverReady(t *testing.T) {
 	if _, err := Start(ctx, &Spec{Command: []string{"/proc/self/exe", "silent"}}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("error = %v", err)
 	}
-	if _, err := Start(t.Context(), &Spec{Command: []string{"/no/such/program"}}); !errors.Is(err, os.ErrNotExist) {
+	if _, err := Start(t.Context(), &Spec{Command: []string{t.TempDir() + "/missing"}}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("error = %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 // FuzzHostCalls calls host functions in any order and then reads the result. A function may end the
@@ -22,7 +23,7 @@ func FuzzHostCalls(f *testing.F) {
 	f.Add(slices.Concat(call("alloc", 16, 0), call("store_u64", 130, 7), call("output_set", 130, 8), call("free", 130, 0)), "", "")
 	f.Add(slices.Concat(call("var_set", 128, 129), call("var_get", 128, 0)), TTL, "1.5d1h")
 	f.Add(call("var_set", 128, 129), Status, "retry")
-	f.Add(call("http_request", 128, 129), `{"url":"http://a.example","method":"POST","headers":{"a":"b"}}`, "body")
+	f.Add(call("http_request", 128, 129), `{"url":"http://`+decoy.Address(f)+`","method":"POST","headers":{"a":"b"}}`, "body")
 	f.Fuzz(func(t *testing.T, calls []byte, first, second string) {
 		p := New(Limits{MaxMemory: maxMemory, MaxOutput: maxMemory})
 		c := p.begin(newHost(t.Context(), new(bytes.Buffer)), "key")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/decoy"
 )
 
 // FuzzHostCalls calls host functions with any arguments and memory. A function may end the guest,
@@ -30,7 +31,8 @@ func FuzzHostCalls(f *testing.F) {
 		return b
 	}
 	f.Add(slices.Concat(call("get", 0, 5, 5, 1), call("info", 1, 100, 50), call("read", 1, 100, 3), call("close", 1)), []byte("users7"))
-	f.Add(slices.Concat(call("fetch", 0, 32), call("read", 1, 100, 50)), []byte("GET http://a.example/\nA: b\n\nbody"))
+	request := "GET http://" + decoy.Address(f) + "/\nA: b\n\nbody"
+	f.Add(slices.Concat(call("fetch", 0, uint16(len(request))), call("read", 1, 100, 50)), []byte(request))
 	f.Add(call("fd_write", 1, 0, 1, 100), []byte("\x08\x00\x00\x00\x03\x00\x00\x00a\nb"))
 	for _, function := range all {
 		f.Add(call(function.name, slices.Repeat([]uint16{1}, len(function.params))...), []byte{})

@@ -51,10 +51,10 @@ func main() {
 		fmt.Printf("1|1|unix|%s|grpc\n", path)
 		time.Sleep(time.Hour)
 	case "elsewhere":
-		fmt.Println("1|1|unix|/run/other.sock|grpc")
+		fmt.Printf("1|1|unix|%s|grpc\n", os.Args[2])
 		time.Sleep(time.Hour)
 	case "tomorrow":
-		fmt.Println("1|2|unix|/none|grpc")
+		fmt.Printf("1|2|unix|%s|grpc\n", os.Args[2])
 		time.Sleep(time.Hour)
 	case "miscount":
 		miscount()
