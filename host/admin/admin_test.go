@@ -379,7 +379,7 @@ func TestReadiness(t *testing.T) {
 func TestCompression(t *testing.T) {
 	h := plane(newFake())
 	for accept, want := range map[string]string{
-		"gzip": "gzip", "gzip, deflate, br, zstd": "gzip", "br;q=1.0, GZIP;q=0.5": "gzip",
+		"gzip": "gzip", "gzip, deflate, br, zstd": "gzip", "br;q=1.0, GZIP;q=0.5": "gzip", "*": "gzip", "x-gzip": "gzip",
 		"": "", "br": "", "identity": "", "gzip;q=0": "", "gzip; q=0.0, br": "", "gzip;q=": "", "gzippy": "",
 	} {
 		resp := ask(h, "GET", "/admin/v1/namespaces", "", "Accept-Encoding: "+accept)

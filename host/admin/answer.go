@@ -7,11 +7,10 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
-	"strconv"
-	"strings"
 
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // answer sends a body of the operation's, or none.
@@ -28,7 +27,7 @@ func (c *call) answerWith(status int, body any) *problem.Problem {
 	}
 	c.w.Header().Set("Content-Type", "application/json")
 	to := io.Writer(c.w)
-	if c.op.long && takesGzip(c.r.Header) {
+	if c.op.long && httpfield.AcceptsGzip(c.r.Header["Accept-Encoding"]) {
 		c.w.Header().Set("Content-Encoding", "gzip")
 		packed, _ := gzip.NewWriterLevel(c.w, gzip.BestSpeed) // fails only for a level that there is not
 		defer packed.Close()
@@ -37,19 +36,6 @@ func (c *call) answerWith(status int, body any) *problem.Problem {
 	c.w.WriteHeader(status)
 	json.NewEncoder(to).Encode(body) // the client's connection is all that can fail
 	return nil
-}
-
-// takesGzip reports whether a client asks for gzip; one that gives it the weight 0 does not.
-func takesGzip(header http.Header) bool {
-	for coding := range strings.SplitSeq(strings.Join(header["Accept-Encoding"], ","), ",") {
-		name, weight, weighed := strings.Cut(coding, ";")
-		if !strings.EqualFold(strings.TrimSpace(name), "gzip") {
-			continue
-		}
-		q, err := strconv.ParseFloat(strings.TrimPrefix(strings.TrimSpace(weight), "q="), 64)
-		return !weighed || err == nil && q > 0
-	}
-	return false
 }
 
 // refuse answers with a problem; a client that has gone gets none.

@@ -1,20 +1,16 @@
 package httploader
 
 import (
-	"iter"
 	"net/http"
-	"net/textproto"
 	"strings"
 	"time"
 
 	"github.com/dunglas/httpsfv"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
-const (
-	absent time.Duration = -1
-	// maxSeconds replaces larger numbers (RFC 9111, section 1.2.2).
-	maxSeconds = 1 << 31
-)
+const absent time.Duration = -1
 
 // directives are the response directives that concern a shared cache.
 type directives struct {
@@ -43,16 +39,12 @@ func responseDirectives(h http.Header) directives {
 // semicolon is addressed to a device by name, and this cache announces none.
 func parseDirectives(lines []string, surrogate bool) directives {
 	d := noDirectives
-	for member := range listMembers(lines) {
-		if surrogate && strings.Contains(member, ";") {
+	for name, argument := range httpfield.Directives(lines) {
+		if surrogate && (strings.Contains(name, ";") || strings.Contains(argument, ";")) {
 			continue
 		}
-		name, argument, _ := strings.Cut(member, "=")
-		if n := len(argument); n >= 2 && argument[0] == '"' && argument[n-1] == '"' {
-			argument = argument[1 : n-1]
-		}
-		seconds, _ := parseSeconds(argument)
-		d.set(strings.ToLower(textproto.TrimString(name)), seconds)
+		seconds, _ := httpfield.Seconds(argument)
+		d.set(name, seconds)
 	}
 	return d
 }
@@ -72,7 +64,7 @@ func parseTargeted(lines []string) (directives, bool) {
 		member, _ := dictionary.Get(name)
 		if item, _ := member.(httpsfv.Item); item.Value != false {
 			seconds, _ := item.Value.(int64)
-			d.set(name, time.Duration(min(max(seconds, 0), maxSeconds))*time.Second)
+			d.set(name, time.Duration(min(max(seconds, 0), httpfield.MaxSeconds))*time.Second)
 		}
 	}
 	return d, true
@@ -114,50 +106,4 @@ func (d *directives) set(name string, seconds time.Duration) {
 // proxy-revalidate (RFC 9111, section 5.2.2.10).
 func (d directives) allowsDefaultStale() bool {
 	return !d.mustRevalidate && !d.noCache && d.sMaxAge == absent
-}
-
-// parseSeconds reads delta-seconds. It returns 0 and false for anything but digits.
-func parseSeconds(text string) (time.Duration, bool) {
-	var n int64
-	for i := range len(text) {
-		if text[i] < '0' || text[i] > '9' {
-			return 0, false
-		}
-		n = min(n*10+int64(text[i]-'0'), maxSeconds)
-	}
-	return time.Duration(n) * time.Second, text != ""
-}
-
-// listMembers yields the members of a comma-separated header, without surrounding space and
-// without empty ones. A comma in a quoted string separates nothing, unless the quote is never closed.
-func listMembers(lines []string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for _, line := range lines {
-			start, quotesClose := 0, true
-			for i := 0; i <= len(line); i++ {
-				if i < len(line) && line[i] == '"' && quotesClose {
-					length := quotedLength(line[i:])
-					i, quotesClose = i+max(length-1, 0), length > 0
-				} else if i == len(line) || line[i] == ',' {
-					if member := textproto.TrimString(line[start:i]); member != "" && !yield(member) {
-						return
-					}
-					start = i + 1
-				}
-			}
-		}
-	}
-}
-
-// quotedLength returns the length of the quoted string that text starts with, or 0 if it has no end.
-func quotedLength(text string) int {
-	for i := 1; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case '"':
-			return i + 1
-		}
-	}
-	return 0
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 type freshness struct {
@@ -63,14 +65,16 @@ func initialAge(resp *Response, date time.Time) time.Duration {
 	if len(lines) == 0 {
 		return age
 	}
-	stated, ok := parseSeconds(lines[0])
+	stated, ok := httpfield.Seconds(lines[0])
 	if !ok || len(lines) > 1 {
-		return maxSeconds * time.Second
+		return httpfield.MaxSeconds * time.Second
 	}
 	return max(age, stated+resp.received.Sub(resp.sent))
 }
 
-func clampSeconds(d time.Duration) time.Duration { return min(max(d, 0), maxSeconds*time.Second) }
+func clampSeconds(d time.Duration) time.Duration {
+	return min(max(d, 0), httpfield.MaxSeconds*time.Second)
+}
 
 // cacheableByDefault lists the statuses of RFC 9110, section 15.1, except 206.
 func cacheableByDefault(status int) bool {
@@ -96,7 +100,7 @@ func isShareable(resp *Response, d directives, f freshness) bool {
 	case d.mustUnderstand && http.StatusText(status) == "":
 		return false
 	}
-	for name := range listMembers(h["Vary"]) {
+	for name := range httpfield.Members(h["Vary"]) {
 		if name == "*" || !httpguts.ValidHeaderFieldName(name) {
 			return false
 		}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
 
@@ -30,17 +31,6 @@ func FuzzDirectives(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		if !strings.Contains(line, `"`) {
-			var want []string
-			for member := range strings.SplitSeq(line, ",") {
-				if member = strings.Trim(member, " \t\r\n"); member != "" {
-					want = append(want, member)
-				}
-			}
-			if got := slices.Collect(listMembers([]string{line})); !slices.Equal(got, want) {
-				t.Fatalf("members %q, want %q", got, want)
-			}
-		}
 		// Whatever precedes them, these directives must count.
 		d := parseDirectives([]string{line + ", No-Store, max-age=7"}, false)
 		if !d.noStore || d.maxAge < 0 || d.maxAge > 7*time.Second {
@@ -83,7 +73,7 @@ func FuzzResponse(f *testing.F) {
 			if resp.Header["Set-Cookie"] != nil || other.audience != leader.audience && (credentials == KeyCredentials || e.Flags&flagPublic == 0) {
 				t.Fatal("the response reached another user")
 			}
-			for name := range listMembers(resp.Header["Vary"]) {
+			for name := range httpfield.Members(resp.Header["Vary"]) {
 				a, b := leader.Header().Values(name), other.Header().Values(name)
 				if !strings.EqualFold(name, "Accept-Encoding") && strings.Join(a, ", ") != strings.Join(b, ", ") {
 					t.Fatalf("the variant for %s: %q was used for %q", name, a, b)

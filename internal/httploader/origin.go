@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -94,15 +95,7 @@ func cutOrigin(url, origin string) (path string, ok bool) {
 	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
 		rest, path = rest[:end], strings.TrimPrefix(rest[end:], "/")
 	}
-	return "/" + path, normalOrigin(scheme+"://"+rest) == normalOrigin(origin)
-}
-
-// normalOrigin returns scheme://host[:port] in lower case, and without the scheme's default port.
-func normalOrigin(origin string) string {
-	if origin = strings.ToLower(origin); strings.HasPrefix(origin, "https:") {
-		return strings.TrimSuffix(origin, ":443")
-	}
-	return strings.TrimSuffix(origin, ":80")
+	return "/" + path, httpfield.NormalOrigin(scheme+"://"+rest) == httpfield.NormalOrigin(origin)
 }
 
 // isAbsolutePath reports whether a browser would resolve ref on the same host.

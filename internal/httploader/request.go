@@ -3,12 +3,12 @@ package httploader
 import (
 	"net"
 	"net/http"
-	"net/textproto"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // Credentials says what a route does with the credentials of a GET or HEAD request.
@@ -161,13 +161,8 @@ func (r *Request) fillRequest() *http.Request {
 
 // coding returns "gzip" if the client names it, and otherwise "identity".
 func (r *Request) coding() string {
-	for member := range listMembers(r.Header()["Accept-Encoding"]) {
-		if name, weight, weighted := strings.Cut(member, ";"); strings.EqualFold(textproto.TrimString(name), "gzip") {
-			_, number, _ := strings.Cut(weight, "=")
-			if q, _ := strconv.ParseFloat(textproto.TrimString(number), 64); !weighted || q > 0 {
-				return "gzip"
-			}
-		}
+	if accepted, _ := httpfield.AcceptsCoding(r.Header()["Accept-Encoding"], "gzip"); accepted {
+		return "gzip"
 	}
 	return "identity"
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
 
@@ -97,13 +98,13 @@ func (e Entry) selector() (audience, digest, names string) {
 // varyNames returns the request headers that select a response, in canonical form and order.
 // Accept-Encoding is one of them only if the cache cannot remove the response's coding.
 func varyNames(h http.Header) (names []string) {
-	for name := range listMembers(h["Vary"]) {
+	for name := range httpfield.Members(h["Vary"]) {
 		if name = textproto.CanonicalMIMEHeaderKey(name); name != "Accept-Encoding" {
 			names = append(names, name)
 		}
 	}
 	if coding := h["Content-Encoding"]; len(coding) > 0 {
-		if len(coding) > 1 || !strings.EqualFold(coding[0], "gzip") || slices.ContainsFunc(h["Cache-Control"], httpvalue.ForbidsTransform) {
+		if len(coding) > 1 || !strings.EqualFold(coding[0], "gzip") || httpfield.HasDirective("no-transform", h["Cache-Control"]...) {
 			names = append(names, "Accept-Encoding")
 		}
 	}

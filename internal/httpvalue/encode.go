@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/gzip"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // MaxFieldBytes limits the header fields of a response together.
@@ -99,11 +101,9 @@ func storedFields(header map[string][]string) []field {
 			}
 		}
 	}
-	for _, list := range connection {
-		for option := range strings.SplitSeq(list, ",") {
-			name := textproto.CanonicalMIMEHeaderKey(textproto.TrimString(option))
-			fields = slices.DeleteFunc(fields, func(f field) bool { return f.name == name })
-		}
+	for option := range httpfield.Members(connection) {
+		name := textproto.CanonicalMIMEHeaderKey(option)
+		fields = slices.DeleteFunc(fields, func(f field) bool { return f.name == name })
 	}
 	slices.SortStableFunc(fields, func(a, b field) int { return strings.Compare(a.name, b.name) })
 	return fields
@@ -127,16 +127,6 @@ func IsDigest(name string) bool {
 	return name == "Content-Digest" || name == "Repr-Digest" || name == "Digest" || name == "Content-Md5"
 }
 
-// ForbidsTransform reports whether a Cache-Control value has the no-transform directive.
-func ForbidsTransform(cacheControl string) bool {
-	for directive := range strings.SplitSeq(cacheControl, ",") {
-		if strings.EqualFold(textproto.TrimString(directive), "no-transform") {
-			return true
-		}
-	}
-	return false
-}
-
 // check applies the grammar of RFC 9110, sections 5.1 and 5.5.
 func (f field) check() error {
 	if f.name == "" || strings.ContainsFunc(f.name, func(r rune) bool { return !isTokenChar(r) }) {
@@ -157,7 +147,7 @@ func isGzip(fields []field) bool {
 	codings, named := 0, false
 	for _, f := range fields {
 		switch {
-		case f.name == "Cache-Control" && ForbidsTransform(f.value):
+		case f.name == "Cache-Control" && httpfield.HasDirective("no-transform", f.value):
 			return false
 		case f.name == "Content-Encoding":
 			codings++

@@ -17,6 +17,8 @@ import (
 
 	"github.com/andybalholm/brotli"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 const (
@@ -64,11 +66,11 @@ func (b *FetchBudget) readBody(ctx context.Context, resp *http.Response) ([]byte
 // the Fetch Standard, a body with an unknown coding is not decoded.
 func contentCodings(h http.Header) []string {
 	var codings []string
-	for name := range strings.SplitSeq(strings.Join(h["Content-Encoding"], ","), ",") {
-		switch name = strings.ToLower(strings.TrimSpace(name)); {
+	for name := range httpfield.Members(h["Content-Encoding"]) {
+		switch name = strings.ToLower(name); {
 		case decoders[name] != nil:
 			codings = append(codings, name)
-		case name != "" && name != "identity":
+		case name != "identity":
 			return nil
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // Forward sends req to the Fetcher's only origin, for a reverse proxy. target is the path and query,
@@ -18,7 +20,7 @@ func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string)
 	o := f.origins[0]
 	proxied := f.pool.proxy.handles(o)
 	path, query, hasQuery := strings.Cut(target, "?")
-	req.URL = &url.URL{Scheme: o.scheme, Host: strings.TrimSuffix(o.address(), ":"+defaultPort(o.scheme)), RawQuery: query, ForceQuery: hasQuery}
+	req.URL = &url.URL{Scheme: o.scheme, Host: strings.TrimSuffix(o.address(), ":"+httpfield.DefaultPort(o.scheme)), RawQuery: query, ForceQuery: hasQuery}
 	setPath(req.URL, path, proxied)
 	if proxied && o.scheme == "http" { // net/http would otherwise ask the proxy for req.Host, which a client chose
 		req.URL.Opaque = "//" + req.URL.Host + path

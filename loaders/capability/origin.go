@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/loaders/internal/weburl"
 )
 
@@ -24,24 +25,17 @@ func (o origin) String() string {
 	} else {
 		s += o.host
 	}
-	if o.port != defaultPort(o.scheme) {
+	if o.port != httpfield.DefaultPort(o.scheme) {
 		s += ":" + o.port
 	}
 	return s
-}
-
-func defaultPort(scheme string) string {
-	if scheme == "https" {
-		return "443"
-	}
-	return "80"
 }
 
 func (o origin) address() string { return net.JoinHostPort(o.host, o.port) }
 
 // originOf is the origin of an absolute http or https URL.
 func originOf(u *weburl.URL) (origin, error) {
-	o := origin{scheme: u.Scheme(), host: strings.Trim(u.Hostname(), "[]"), port: cmp.Or(u.Port(), defaultPort(u.Scheme()))}
+	o := origin{scheme: u.Scheme(), host: strings.Trim(u.Hostname(), "[]"), port: cmp.Or(u.Port(), httpfield.DefaultPort(u.Scheme()))}
 	switch {
 	case o.scheme != "http" && o.scheme != "https":
 		return origin{}, fmt.Errorf("the scheme %.20q is not supported; use http or https", o.scheme)

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // FetchProxy is an HTTP forward proxy. The allow list and the address rules apply
@@ -81,7 +83,7 @@ func (p *proxy) handles(o origin) bool {
 func (p *proxy) configure(t *http.Transport) {
 	var checked sync.Map // set of hosts that passed during the transport's lifetime
 	t.Proxy = func(r *http.Request) (*url.URL, error) {
-		o := origin{r.URL.Scheme, r.URL.Hostname(), cmp.Or(r.URL.Port(), defaultPort(r.URL.Scheme))}
+		o := origin{r.URL.Scheme, r.URL.Hostname(), cmp.Or(r.URL.Port(), httpfield.DefaultPort(r.URL.Scheme))}
 		if !p.handles(o) {
 			return nil, nil
 		}

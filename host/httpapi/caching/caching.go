@@ -8,13 +8,12 @@
 package caching
 
 import (
-	"iter"
 	"math"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -28,21 +27,19 @@ func Wanted(header http.Header) cache.Want {
 		return w
 	}
 	anyStale := false
-	for _, line := range lines {
-		for directive := range splitDirectives(line) {
-			switch name, argument := parseDirective(directive); name {
-			case "only-if-cached":
-				w.Held = true
-			case "no-cache":
-				w.Anew = true
-			case "max-age":
-				w.MaxAge = stricter(w.MaxAge, seconds(argument))
-			case "max-stale":
-				if argument == "" {
-					anyStale = true
-				} else {
-					w.MaxStale = stricter(w.MaxStale, seconds(argument))
-				}
+	for name, argument := range httpfield.Directives(lines) {
+		switch name {
+		case "only-if-cached":
+			w.Held = true
+		case "no-cache":
+			w.Anew = true
+		case "max-age":
+			w.MaxAge = stricter(w.MaxAge, seconds(argument))
+		case "max-stale":
+			if argument == "" {
+				anyStale = true
+			} else {
+				w.MaxStale = stricter(w.MaxStale, seconds(argument))
 			}
 		}
 	}
@@ -54,14 +51,11 @@ func Wanted(header http.Header) cache.Want {
 
 // seconds reads a delta-seconds; policy.Off for none, and for what is no number.
 func seconds(text string) time.Duration {
-	n, err := strconv.ParseUint(text, 10, 63)
-	switch {
-	case text != "" && strings.Trim(text, "0123456789") == "" && (err != nil || n > math.MaxInt32):
-		return math.MaxInt32 * time.Second // as the standard has it
-	case err != nil || n == 0:
+	d, _ := httpfield.Seconds(strings.Trim(text, " \t\""))
+	if d == 0 {
 		return policy.Off
 	}
-	return time.Duration(n) * time.Second
+	return min(d, math.MaxInt32*time.Second)
 }
 
 // stricter is the lesser of two bounds, where 0 is none and policy.Off the least.
@@ -70,19 +64,4 @@ func stricter(a, b time.Duration) time.Duration {
 		return b
 	}
 	return min(a, b)
-}
-
-// splitDirectives cuts a line at its commas, except those inside quotes.
-func splitDirectives(line string) iter.Seq[string] {
-	quoted := false
-	return strings.FieldsFuncSeq(line, func(r rune) bool {
-		quoted = quoted != (r == '"')
-		return r == ',' && !quoted
-	})
-}
-
-// parseDirective returns the name in lower case and the argument without quotes.
-func parseDirective(directive string) (name, argument string) {
-	name, argument, _ = strings.Cut(directive, "=")
-	return strings.ToLower(strings.TrimSpace(name)), strings.Trim(argument, " \t\"")
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -19,18 +20,19 @@ func Control(configured string, ttl time.Duration) string {
 	case ttl < time.Second:
 		return "no-store"
 	}
+	lines := []string{configured}
 	var fresh time.Duration // the longest that any cache considers the value fresh
-	for part := range splitDirectives(configured) {
-		if name, argument := parseDirective(part); name == "max-age" || name == "s-maxage" {
+	for name, argument := range httpfield.Directives(lines) {
+		if name == "max-age" || name == "s-maxage" {
 			fresh = max(fresh, min(seconds(argument), ttl))
 		}
 	}
 	header := make([]byte, 0, 64)
-	for part := range splitDirectives(configured) {
+	for part := range httpfield.Members(lines) {
 		if len(header) > 0 {
-			header = append(header, ',')
+			header = append(header, ", "...)
 		}
-		switch name, argument := parseDirective(part); name {
+		switch name, argument := httpfield.Directive(part); name {
 		case "max-age", "s-maxage":
 			part = capped(part, argument, ttl)
 		case "stale-while-revalidate", "stale-if-error":

@@ -1,35 +1,30 @@
 package condition
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // isAny reports whether a condition is * rather than a list of tags.
 func isAny(header []string) bool { return len(header) == 1 && header[0] == "*" }
 
-var nextTag = regexp.MustCompile(`^[ \t,]*(W/)?("[^"]*")[ \t]*(?:,|$)`)
-
 // parseTags reads a list of entity tags, which several headers may make up. Weak ones
 // are left out unless they will do: then a client only wants to spare itself the value.
 func parseTags(header []string, weak bool) (tags []string, refused *problem.Problem) {
-	rest := strings.Trim(strings.Join(header, ","), " \t,")
-	for {
-		tag := nextTag.FindStringSubmatch(rest)
-		if tag == nil {
-			return nil, problem.InvalidRequest("If-Match and If-None-Match must be * or a list of quoted entity tags, as returned in ETag")
-		}
-		if weak || tag[1] == "" {
-			tags = append(tags, tag[2])
-		}
-		if rest = rest[len(tag[0]):]; rest == "" {
-			return tags, nil
+	listed := slices.Collect(httpfield.EntityTags(header))
+	if len(listed) == 0 || slices.ContainsFunc(listed, func(tag httpfield.EntityTag) bool { return !tag.Valid() }) {
+		return nil, problem.InvalidRequest("If-Match and If-None-Match must be * or a list of quoted entity tags, as returned in ETag")
+	}
+	for _, tag := range listed {
+		if weak || !tag.Weak {
+			tags = append(tags, tag.Opaque)
 		}
 	}
+	return tags, nil
 }
 
 // Includes reports whether the condition of a read names a value's entity tag.

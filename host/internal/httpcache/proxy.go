@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/internal/respond"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/notice"
@@ -120,10 +121,8 @@ func (x *exchange) bypasses(o *httploader.Options) bool {
 			return true
 		}
 	}
-	has := func(name, word string) bool {
-		return slices.ContainsFunc(h[name], func(line string) bool { return strings.Contains(strings.ToLower(line), word) })
-	}
-	return x.r.ContentLength != 0 || has("Accept", "text/event-stream") || o.ClientReload && has("Cache-Control", "no-store") ||
+	wantsEvents := slices.ContainsFunc(h["Accept"], func(line string) bool { return strings.Contains(strings.ToLower(line), "text/event-stream") })
+	return x.r.ContentLength != 0 || wantsEvents || o.ClientReload && httpfield.HasDirective("no-store", h["Cache-Control"]...) ||
 		len(x.request.Key()) > x.policy.Limits.MaxKeyBytes
 }
 

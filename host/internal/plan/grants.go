@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/loaders/capability"
 )
 
@@ -80,11 +81,8 @@ func (p *Plan) NamesOrigin(origin string) bool {
 
 // splitOrigin returns the scheme, and the host with its port unless that is the default.
 func splitOrigin(origin string) (scheme, address string) {
-	scheme, address, _ = strings.Cut(strings.ToLower(strings.TrimSuffix(origin, "/")), "://")
-	if scheme == "https" {
-		return scheme, strings.TrimSuffix(address, ":443")
-	}
-	return scheme, strings.TrimSuffix(address, ":80")
+	scheme, address, _ = strings.Cut(httpfield.NormalOrigin(strings.TrimSuffix(origin, "/")), "://")
+	return scheme, address
 }
 
 // admitsHost lets a tenant claim a whole wildcard only if the wildcard is its own.

@@ -5,16 +5,16 @@ import (
 	"cmp"
 	"net/http"
 	"runtime"
-	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"unsafe"
 
-	"github.com/cocache/cocache/internal/httpvalue"
-	"github.com/cocache/cocache/runtime/cache"
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/cache"
 )
 
 const (
@@ -41,7 +41,7 @@ func (p *Plan) selectRepresentation(r *http.Request) {
 		}
 	}
 	p.negotiated = len(p.body) > maxUncompressed && !p.fields.fixedCoding && v.Namespace.Keyspace != nil &&
-		(p.isResponse || !httpvalue.ForbidsTransform(v.Namespace.CacheControl))
+		(p.isResponse || !httpfield.HasDirective("no-transform", v.Namespace.CacheControl))
 	wantsGzip := p.negotiated && acceptsGzip(r.Header) && !p.wantsRange(r)
 	switch {
 	case !hasCopy: // the work would be repeated for every request
@@ -57,37 +57,13 @@ func (p *Plan) selectRepresentation(r *http.Request) {
 
 // acceptsGzip reports whether the request accepts gzip, and allows a cache to apply it.
 func acceptsGzip(h http.Header) bool {
-	accepted := false
-	for _, line := range h["Accept-Encoding"] {
-		for item := range strings.SplitSeq(line, ",") {
-			coding, parameter, _ := strings.Cut(item, ";")
-			switch coding = strings.TrimSpace(coding); {
-			case strings.EqualFold(coding, "gzip") || strings.EqualFold(coding, "x-gzip"):
-				return hasWeight(parameter) && !slices.ContainsFunc(h["Cache-Control"], httpvalue.ForbidsTransform)
-			case coding == "*":
-				accepted = hasWeight(parameter)
-			}
-		}
-	}
-	return accepted && !slices.ContainsFunc(h["Cache-Control"], httpvalue.ForbidsTransform)
-}
-
-// hasWeight reports whether a parameter such as "q=0.5" is absent or positive.
-func hasWeight(parameter string) bool {
-	_, number, given := strings.Cut(parameter, "=")
-	if !given {
-		return true
-	}
-	weight, err := strconv.ParseFloat(strings.TrimSpace(number), 32)
-	return err == nil && weight > 0
+	return httpfield.AcceptsGzip(h["Accept-Encoding"]) && !httpfield.HasDirective("no-transform", h["Cache-Control"]...)
 }
 
 func variesByCoding(vary []string) bool {
-	for _, line := range vary {
-		for name := range strings.SplitSeq(line, ",") {
-			if strings.EqualFold(strings.TrimSpace(name), "Accept-Encoding") {
-				return true
-			}
+	for name := range httpfield.Members(vary) {
+		if strings.EqualFold(name, "Accept-Encoding") {
+			return true
 		}
 	}
 	return false

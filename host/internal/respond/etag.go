@@ -4,11 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"net/http"
+	"slices"
 	"strings"
 	"unsafe"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // gzipSuffix ends the strong entity tag of a compressed body. It differs from the "-gzip" that
@@ -67,39 +69,22 @@ func RestoreETags(h http.Header) {
 
 // listsTag reports whether an If-Match or If-None-Match header names tag, in any coding.
 func listsTag(lines []string, tag string, weak bool) bool {
-	tag, tagIsWeak := opaque(tag)
-	for _, rest := range lines {
-		if rest == "*" {
+	if slices.Contains(lines, "*") {
+		return true
+	}
+	own := httpfield.ParseEntityTag(tag)
+	for listed := range httpfield.EntityTags(lines) {
+		if withoutCoding(listed) == withoutCoding(own) && (weak || !listed.Weak && !own.Weak) {
 			return true
-		}
-		for rest != "" {
-			var listed string
-			listed, rest = cutTag(rest)
-			if listed, isWeak := opaque(listed); listed == tag && (weak || !isWeak && !tagIsWeak) {
-				return true
-			}
 		}
 	}
 	return false
 }
 
-// cutTag splits a list at the first comma outside quotes. It accepts tags without quotes, because
-// some origins send them.
-func cutTag(list string) (tag, rest string) {
-	quoted := false
-	for i := range len(list) {
-		if quoted = quoted != (list[i] == '"'); list[i] == ',' && !quoted {
-			return strings.TrimSpace(list[:i]), list[i+1:]
-		}
+// withoutCoding returns the part of a tag that is the same in every coding.
+func withoutCoding(tag httpfield.EntityTag) string {
+	if base, ok := strings.CutSuffix(tag.Opaque, gzipSuffix); ok {
+		return base
 	}
-	return strings.TrimSpace(list), ""
-}
-
-// opaque returns the part of a tag that is compared.
-func opaque(tag string) (_ string, weak bool) {
-	tag, weak = strings.CutPrefix(tag, "W/")
-	if base, ok := strings.CutSuffix(tag, gzipSuffix); ok {
-		return base, weak
-	}
-	return strings.TrimSuffix(tag, `"`), weak
+	return strings.TrimSuffix(tag.Opaque, `"`)
 }

@@ -12,6 +12,7 @@ import (
 	"unsafe"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/codec"
@@ -78,7 +79,7 @@ func summarize(r httpvalue.Response) (s summary) {
 		case "Content-Encoding":
 			s.fixedCoding = true
 		case "Cache-Control":
-			s.fixedCoding = s.fixedCoding || httpvalue.ForbidsTransform(value)
+			s.fixedCoding = s.fixedCoding || httpfield.HasDirective("no-transform", value)
 		}
 	}
 	return s

@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // CORS lists the web pages that may use a route from another origin. The zero CORS is off.
@@ -33,12 +34,10 @@ var originSyntax = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://([a-z0-9_.-]+|\[[0-9
 
 func (c CORS) check() error {
 	for _, origin := range c.Origins {
-		defaultPort := strings.HasPrefix(origin, "http:") && strings.HasSuffix(origin, ":80") ||
-			strings.HasPrefix(origin, "https:") && strings.HasSuffix(origin, ":443")
 		switch {
 		case origin == "*" && c.Credentials:
 			return errors.New(`"*" cannot be combined with credentials, which would let every site act for your users; list the origins`)
-		case origin != "*" && (defaultPort || !originSyntax.MatchString(origin)):
+		case origin != "*" && (origin != httpfield.NormalOrigin(origin) || !originSyntax.MatchString(origin)):
 			return fmt.Errorf("%q is not an origin as browsers send it; use for example https://app.example.com, "+
 				"in lower case and without a default port, a wildcard or a path", origin)
 		}

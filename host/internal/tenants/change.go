@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -213,8 +213,8 @@ type Conditions struct{ IfMatch, IfNoneMatch string }
 
 func (c Conditions) check(r record) *problem.Problem {
 	matches := func(list string) bool {
-		for tag := range strings.SplitSeq(list, ",") {
-			if tag = strings.TrimSpace(tag); r.ID != "" && (tag == "*" || tag == r.etag()) {
+		for tag := range httpfield.EntityTags([]string{list}) {
+			if r.ID != "" && !tag.Weak && (tag.Opaque == "*" || tag.Opaque == r.etag()) {
 				return true
 			}
 		}

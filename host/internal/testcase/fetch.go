@@ -12,6 +12,7 @@ import (
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // fetchStub answers an HTTP request.
@@ -47,8 +48,7 @@ func (f *fetchStub) value() field.Value {
 // port, and the order and encoding of query parameters.
 func canonicalURL(text string) (string, error) {
 	scheme, rest, _ := strings.Cut(text, "://")
-	port, known := map[string]string{"http": ":80", "https": ":443"}[scheme]
-	if !known {
+	if httpfield.DefaultPort(scheme) == "" {
 		return "", errors.New("must start with http:// or https://")
 	}
 	rest, _, _ = strings.Cut(rest, "#")
@@ -57,7 +57,7 @@ func canonicalURL(text string) (string, error) {
 	if values, err := url.ParseQuery(query); err == nil {
 		query = values.Encode()
 	}
-	return strings.TrimSuffix(scheme+"://"+strings.TrimSuffix(strings.ToLower(host), port)+"/"+path+"?"+query, "?"), nil
+	return strings.TrimSuffix(httpfield.NormalOrigin(scheme+"://"+host)+"/"+path+"?"+query, "?"), nil
 }
 
 // RoundTrip implements http.RoundTripper. It sees a request as the origin would, with its secrets.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -79,13 +80,6 @@ func (r Response) isTemporary() bool {
 }
 
 func (r Response) forbidsSharing() bool {
-	for _, line := range r.Header["Cache-Control"] {
-		for directive := range strings.SplitSeq(line, ",") {
-			name, _, _ := strings.Cut(strings.TrimSpace(directive), "=")
-			if strings.EqualFold(name, "no-store") || strings.EqualFold(name, "private") {
-				return true
-			}
-		}
-	}
-	return false
+	control := r.Header["Cache-Control"]
+	return httpfield.HasDirective("no-store", control...) || httpfield.HasDirective("private", control...)
 }
