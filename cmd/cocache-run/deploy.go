@@ -1,9 +1,9 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -51,7 +51,7 @@ type deployCommand struct {
 }
 
 // Run uploads the loader and follows its rollout.
-func (d deployCommand) Run(ctx context.Context, io *streams) error {
+func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	artifact, err := author.ReadArtifact(d.File, d.Minify)
 	if err != nil {
 		return err
@@ -59,8 +59,8 @@ func (d deployCommand) Run(ctx context.Context, io *streams) error {
 	for _, warning := range artifact.Warnings {
 		_, _ = fmt.Fprintln(io.err, "warning:", escapeControls(warning))
 	}
-	return d.submit(ctx, io, tenantRequest{method: http.MethodPost, namespace: d.Namespace, path: "deployments", query: d.query(),
-		contentType: artifact.ContentType, body: artifact.Code})
+	return d.submit(ctx, io, api, d.Namespace, request{method: http.MethodPost, path: client.Namespace(d.Namespace) + "/deployments", query: d.query(),
+		header: contentType(artifact.ContentType), body: bytes.NewReader(artifact.Code)})
 }
 
 type rollbackCommand struct {
@@ -70,27 +70,22 @@ type rollbackCommand struct {
 }
 
 // Run deploys an earlier version again and follows its rollout.
-func (r rollbackCommand) Run(ctx context.Context, io *streams) error {
+func (r rollbackCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	query := r.query()
 	if r.Version != nil {
 		query.Set("version", strconv.FormatUint(*r.Version, 10))
 	}
-	err := r.submit(ctx, io, tenantRequest{method: http.MethodPost, namespace: r.Namespace, path: "deployments/rollback", query: query})
-	if p, ok := errors.AsType[*client.Problem](err); ok && p.Code == "version-unavailable" && r.Version == nil {
-		return fmt.Errorf("%w%s", err, r.nextCommands(ctx))
+	err := r.submit(ctx, io, api, r.Namespace, request{method: http.MethodPost, path: client.Namespace(r.Namespace) + "/deployments/rollback", query: query})
+	if problemCode(err) == "version-unavailable" && r.Version == nil {
+		return fmt.Errorf("%w%s", err, r.nextCommands(ctx, api))
 	}
 	return err
 }
 
 // nextCommands lists what the user can run when an earlier rollback leaves the version to restore
 // unclear. It is empty if there was no rollback, or if the history cannot be read.
-func (r rollbackCommand) nextCommands(ctx context.Context) string {
-	c, err := r.connect()
-	if err != nil {
-		return ""
-	}
-	defer c.Close()
-	status, err := c.deployments(ctx, r.Namespace)
+func (r rollbackCommand) nextCommands(ctx context.Context, api *apiClient) string {
+	status, err := api.deployments(ctx, r.Namespace)
 	if err != nil || !slices.ContainsFunc(status.Deployments, func(d deployment) bool { return d.RollbackTo != nil }) {
 		return ""
 	}
@@ -98,14 +93,9 @@ func (r rollbackCommand) nextCommands(ctx context.Context) string {
 		r.command("deployments", r.Namespace), r.command("rollback", r.Namespace, "VERSION"), r.discardCommand(r.Namespace, status.Version))
 }
 
-func (f rolloutFlags) submit(ctx context.Context, io *streams, req tenantRequest) error {
-	c, err := f.connect()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
+func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, namespace string, req request) error {
 	var d deployment
-	if err := c.call(ctx, req, &d); err != nil {
+	if _, err := api.call(ctx, req, &d); err != nil {
 		return err
 	}
 	progress := func(format string, args ...any) {
@@ -117,9 +107,9 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, req tenantRequest
 	case f.DryRun:
 		progress("%s passed the checks; nothing was deployed", d.code())
 	case d.RollbackTo != nil:
-		progress("rolled back %s to the code of version %d, as version %d", req.namespace, *d.RollbackTo, d.Version)
+		progress("rolled back %s to the code of version %d, as version %d", namespace, *d.RollbackTo, d.Version)
 	default:
-		progress("deployed %s version %d (%s)", req.namespace, d.Version, d.code())
+		progress("deployed %s version %d (%s)", namespace, d.Version, d.code())
 	}
 	if f.JSON {
 		if err := writeJSON(io.out, d); err != nil {
@@ -129,13 +119,13 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, req tenantRequest
 	if d.RollbackTo != nil && !f.DryRun && !f.Invalidate { // printed last, and also if the rollout fails
 		defer func() {
 			_, _ = fmt.Fprintf(io.err, "warning: values that the replaced code loaded remain cached until they expire. To discard them, run:\n  %s\n",
-				f.discardCommand(req.namespace, d.Version))
+				f.discardCommand(namespace, d.Version))
 		}()
 	}
 	if f.DryRun || f.Wait <= 0 {
 		return nil
 	}
-	return followRollout(ctx, c, req.namespace, d.Version, f.Wait, progress)
+	return followRollout(ctx, api, namespace, d.Version, f.Wait, progress)
 }
 
 // discardCommand returns the command that deploys a version again with --invalidate. Unlike
@@ -147,7 +137,7 @@ func (f rolloutFlags) discardCommand(namespace string, version uint64) string {
 // command returns a command line for the same service and token as this one.
 func (f rolloutFlags) command(name, namespace string, args ...string) string {
 	command := strings.Join(append([]string{"cocache-run", name, shellWord(namespace)}, args...), " ")
-	if f.Address != cmp.Or(os.Getenv("COCACHE_ADDRESS"), defaultAddress) {
+	if f.Address != cmp.Or(os.Getenv(httpListener.addressVariable), defaultAddress) {
 		command += " --address " + shellWord(f.Address)
 	}
 	if f.TokenFile != "" {
@@ -158,7 +148,7 @@ func (f rolloutFlags) command(name, namespace string, args ...string) string {
 
 // followRollout returns when every instance runs the version. It outlasts errors of the service
 // and of single instances, which retry, until wait has passed.
-func followRollout(ctx context.Context, c *tenantClient, namespace string, version uint64, wait time.Duration, progress func(string, ...any)) error {
+func followRollout(ctx context.Context, api *apiClient, namespace string, version uint64, wait time.Duration, progress func(string, ...any)) error {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	shown := map[string]bool{}
@@ -170,7 +160,7 @@ func followRollout(ctx context.Context, c *tenantClient, namespace string, versi
 	}
 	obstacle := "the service did not answer"
 	for {
-		switch status, err := c.deployments(ctx, namespace); {
+		switch status, err := api.deployments(ctx, namespace); {
 		case ctx.Err() != nil:
 			return fmt.Errorf("version %d is deployed, but its rollout is incomplete: %s", version, obstacle)
 		case err != nil:

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/cocache/cocache/host/admin/client"
 )
 
 // deploymentStatus is the response of GET deployments.
@@ -72,8 +74,8 @@ func (i instanceReport) state() string {
 	return "current"
 }
 
-func (c *tenantClient) deployments(ctx context.Context, namespace string) (status deploymentStatus, err error) {
-	err = c.call(ctx, tenantRequest{method: http.MethodGet, namespace: namespace, path: "deployments"}, &status)
+func (c *apiClient) deployments(ctx context.Context, namespace string) (status deploymentStatus, err error) {
+	_, err = c.call(ctx, request{method: http.MethodGet, path: client.Namespace(namespace) + "/deployments"}, &status)
 	return status, err
 }
 
@@ -83,13 +85,8 @@ type deploymentsCommand struct {
 }
 
 // Run prints the history and the version on each instance.
-func (d deploymentsCommand) Run(ctx context.Context, io *streams) error {
-	c, err := d.connect()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	status, err := c.deployments(ctx, d.Namespace)
+func (d deploymentsCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
+	status, err := api.deployments(ctx, d.Namespace)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/admin/client"
 )
 
 // maxShownValue is how many characters of a value explain prints without --json.
@@ -31,7 +32,7 @@ type entryDetails struct {
 }
 
 // Run says what each tier holds of a key.
-func (e explain) Run(ctx context.Context, io *streams) error {
+func (e explain) Run(ctx context.Context, io *streams, api *apiClient) error {
 	key, err := e.key()
 	if err != nil {
 		return err
@@ -40,7 +41,7 @@ func (e explain) Run(ctx context.Context, io *streams) error {
 		admin.Explanation
 		Entry *entryDetails
 	}
-	return e.report(ctx, io, tenantRequest{method: http.MethodGet, namespace: e.Namespace, path: keyPath(key) + "/explain"}, &found, func() string {
+	return api.report(ctx, io, request{method: http.MethodGet, path: client.Key(e.Namespace, key) + "/explain"}, &found, func() string {
 		text := sheet{explained(found.Explanation)}
 		if found.Entry != nil {
 			text.entry(*found.Entry, found.L1.State)

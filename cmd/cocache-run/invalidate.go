@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 )
 
@@ -20,13 +22,13 @@ type invalidateCommand struct {
 }
 
 // Run invalidates the keys in one batch.
-func (i invalidateCommand) Run(ctx context.Context, io *streams) (err error) {
+func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient) (err error) {
 	for n := 0; i.B64 && n < len(i.Keys); n++ {
 		if i.Keys[n], err = keyFromB64(i.Keys[n]); err != nil {
 			return err
 		}
 	}
-	return i.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
+	return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
 }
 
 type invalidateTag struct {
@@ -36,18 +38,19 @@ type invalidateTag struct {
 }
 
 // Run invalidates the tags in one batch.
-func (i invalidateTag) Run(ctx context.Context, io *streams) error {
-	return i.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-tags", "tags", i.Tags), "tags")
+func (i invalidateTag) Run(ctx context.Context, io *streams, api *apiClient) error {
+	return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-tags", "tags", i.Tags), "tags")
 }
 
 // batchRequest posts a list of keys or tags to batch/{operation}.
-func batchRequest(namespace, operation, field string, list []string) tenantRequest {
+func batchRequest(namespace, operation, field string, list []string) request {
 	names := make([]jsonform.Name, len(list))
 	for n, name := range list {
 		names[n] = jsonform.NameOf(name)
 	}
 	body, _ := json.Marshal(map[string]any{field: names}) // every name can be encoded
-	return tenantRequest{method: http.MethodPost, namespace: namespace, path: "batch/" + operation, contentType: "application/json", body: body}
+	return request{method: http.MethodPost, path: client.Namespace(namespace) + "/batch/" + operation,
+		header: contentType("application/json"), body: bytes.NewReader(body)}
 }
 
 // invalidations is the response of batch/invalidate and batch/invalidate-tags, with its position header.
@@ -73,13 +76,13 @@ func readableName(name json.RawMessage) string {
 }
 
 // invalidate sends a batch, and fails unless each of its keys or tags was invalidated or queued.
-func (t tenantAPI) invalidate(ctx context.Context, io *streams, r tenantRequest, what string) error {
-	response, body, err := t.exchange(ctx, r)
+func (c *apiClient) invalidate(ctx context.Context, io *streams, r request, what string) error {
+	response, body, err := c.read(ctx, r)
 	if err != nil {
 		return err
 	}
 	outcomes := invalidations{Position: response.Header.Get(positionHeader)}
-	if err := decodeResponse(body, &outcomes); err != nil {
+	if err := c.decode(body, &outcomes); err != nil {
 		return err
 	}
 	var text strings.Builder
@@ -94,7 +97,7 @@ func (t tenantAPI) invalidate(ctx context.Context, io *streams, r tenantRequest,
 		}
 		text.WriteString(escapeControls(fmt.Sprintf("%s%s: %s\n", readableName(item.Key), readableName(item.Tag), result)))
 	}
-	if t.JSON {
+	if c.json {
 		err = writeJSON(io.out, outcomes)
 	} else {
 		_, err = fmt.Fprint(io.out, text.String()+positionLine(outcomes.Position))
@@ -111,9 +114,9 @@ type invalidateAll struct {
 }
 
 // Run invalidates every entry of a namespace.
-func (i invalidateAll) Run(ctx context.Context, io *streams) error {
+func (i invalidateAll) Run(ctx context.Context, io *streams, api *apiClient) error {
 	var done admin.Invalidated
-	return i.report(ctx, io, tenantRequest{method: http.MethodPost, namespace: i.Namespace, path: "invalidate-all"}, &done, func() string {
+	return api.report(ctx, io, request{method: http.MethodPost, path: client.Namespace(i.Namespace) + "/invalidate-all"}, &done, func() string {
 		return fmt.Sprintf("%d %s invalidated", done.Invalidated, word(done.Invalidated == 1, "entry", "entries"))
 	})
 }

@@ -1,11 +1,6 @@
 package main
 
-import (
-	"strings"
-
-	"github.com/cocache/cocache/host/admin/client"
-	"github.com/cocache/cocache/host/httpapi/target"
-)
+import "github.com/cocache/cocache/host/httpapi/target"
 
 // keyFromB64 reads a key as paths have it; = is the empty one.
 func keyFromB64(text string) (string, error) {
@@ -34,9 +29,4 @@ func (k keyArgument) key() (string, error) {
 		return *k.Key, nil
 	}
 	return keyFromB64(k.KeyB64)
-}
-
-// keyPath returns the path of a key below its namespace.
-func keyPath(key string) string {
-	return strings.TrimPrefix(client.Key("", key), client.Namespace("")+"/")
 }

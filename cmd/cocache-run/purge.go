@@ -15,9 +15,9 @@ type purgeCommand struct {
 }
 
 // Run deletes a namespace's data and prints what there was.
-func (p purgeCommand) Run(ctx context.Context, io *streams) error {
+func (p purgeCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	var counts map[string]int
-	return p.report(ctx, io, adminRequest{method: http.MethodPost, path: client.Namespace(p.Namespace) + "/purge"}, &counts,
+	return api.report(ctx, io, request{method: http.MethodPost, path: client.Namespace(p.Namespace) + "/purge"}, &counts,
 		func() string { return p.describe(counts) })
 }
 
@@ -47,9 +47,9 @@ type inheritCommand struct {
 }
 
 // Run makes the deployments of a namespace's predecessor live again.
-func (i inheritCommand) Run(ctx context.Context, io *streams) error {
+func (i inheritCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	var live deployment
-	return i.report(ctx, io, adminRequest{method: http.MethodPost, path: client.Namespace(i.Namespace) + "/inherit"}, &live, func() string {
+	return api.report(ctx, io, request{method: http.MethodPost, path: client.Namespace(i.Namespace) + "/inherit"}, &live, func() string {
 		return fmt.Sprintf("%s has inherited the earlier deployments, and runs version %d", i.Namespace, live.Version)
 	})
 }

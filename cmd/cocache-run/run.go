@@ -117,6 +117,14 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		return ended(stderr, wrong.Context, misuse("%w", err))
 	}
 	parsed.BindTo(ctx, (*context.Context)(nil))
+	if command, ok := parsed.Selected().Target.Interface().(connector); ok {
+		api, err := command.connect()
+		if err != nil {
+			return ended(stderr, parsed, err)
+		}
+		defer api.client.Close()
+		parsed.Bind(api)
+	}
 	io := &streams{stdin, stdout, stderr}
 	defer io.flush()
 	err = parsed.Run(io) // which may change io.err

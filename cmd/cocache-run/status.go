@@ -14,9 +14,9 @@ import (
 type statusCommand struct{ plane }
 
 // Run prints the health of one instance and lists its fleet.
-func (s statusCommand) Run(ctx context.Context, io *streams) error {
+func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	var status admin.Status
-	if _, err := s.call(ctx, adminRequest{method: http.MethodGet, path: "status"}, &status); err != nil {
+	if _, err := api.call(ctx, request{method: http.MethodGet, path: "status"}, &status); err != nil {
 		return err
 	}
 	if s.JSON {

@@ -35,16 +35,11 @@ type logPage struct {
 }
 
 // Run polls the log. Once the first request has succeeded, it outlasts restarts and Redis outages.
-func (t *tail) Run(ctx context.Context, s *streams) error {
-	c, err := t.connect()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
+func (t *tail) Run(ctx context.Context, s *streams, api *apiClient) error {
 	query := url.Values{"limit": {wholeLog}}
 	for failing := false; ; {
 		var page logPage
-		err := c.call(ctx, tenantRequest{method: http.MethodGet, namespace: t.Namespace, path: "logs", query: query}, &page)
+		_, err := api.call(ctx, request{method: http.MethodGet, path: client.Namespace(t.Namespace) + "/logs", query: query}, &page)
 		switch following := query.Has("cursor"); {
 		case ctx.Err() != nil:
 			return nil

@@ -19,7 +19,7 @@ type tokenIssue struct {
 }
 
 // Run prints the new token, which the service does not keep.
-func (t tokenIssue) Run(ctx context.Context, s *streams) error {
+func (t tokenIssue) Run(ctx context.Context, s *streams, api *apiClient) error {
 	body, err := json.Marshal(struct {
 		Name             string   `json:"name"`
 		Scopes           []string `json:"scopes"`
@@ -31,12 +31,8 @@ func (t tokenIssue) Run(ctx context.Context, s *streams) error {
 		return fmt.Errorf("encode request: %w", err)
 	}
 	var issued struct{ Token string }
-	text, err := t.call(ctx, adminRequest{method: http.MethodPost, path: t.path("tokens"),
-		header: http.Header{"Content-Type": {"application/json"}}, body: bytes.NewReader(body)}, &issued)
-	if err != nil {
-		return err
-	}
-	return t.show(s, text, escapeControls(issued.Token))
+	return api.report(ctx, s, request{method: http.MethodPost, path: t.path("tokens"), header: contentType("application/json"), body: bytes.NewReader(body)},
+		&issued, func() string { return escapeControls(issued.Token) })
 }
 
 type tokenRevoke struct {
@@ -45,8 +41,8 @@ type tokenRevoke struct {
 }
 
 // Run revokes the token.
-func (t tokenRevoke) Run(ctx context.Context, s *streams) error {
-	return t.change(ctx, s, adminRequest{method: http.MethodDelete, path: t.path("tokens", t.Name)}, "token "+t.Name+" revoked")
+func (t tokenRevoke) Run(ctx context.Context, s *streams, api *apiClient) error {
+	return t.change(ctx, s, api, request{method: http.MethodDelete, path: t.path("tokens", t.Name)}, "token "+t.Name+" revoked")
 }
 
 type secretCommands struct {
@@ -63,13 +59,13 @@ type secretPut struct {
 }
 
 // Run takes the value from standard input, because other users can see arguments.
-func (p secretPut) Run(ctx context.Context, s *streams) error {
+func (p secretPut) Run(ctx context.Context, s *streams, api *apiClient) error {
 	value, err := readHidden(s, "secret", maxSecretInput)
 	if err != nil {
 		return err
 	}
-	return p.change(ctx, s, adminRequest{method: http.MethodPut, path: p.path("secrets", p.Name),
-		header: http.Header{"Content-Type": {"application/octet-stream"}}, body: strings.NewReader(value)}, "secret "+p.Name+" stored")
+	return p.change(ctx, s, api, request{method: http.MethodPut, path: p.path("secrets", p.Name),
+		header: contentType("application/octet-stream"), body: strings.NewReader(value)}, "secret "+p.Name+" stored")
 }
 
 type secretDelete struct {
@@ -78,14 +74,14 @@ type secretDelete struct {
 }
 
 // Run deletes the secret.
-func (d secretDelete) Run(ctx context.Context, s *streams) error {
-	return d.change(ctx, s, adminRequest{method: http.MethodDelete, path: d.path("secrets", d.Name)}, "secret "+d.Name+" deleted")
+func (d secretDelete) Run(ctx context.Context, s *streams, api *apiClient) error {
+	return d.change(ctx, s, api, request{method: http.MethodDelete, path: d.path("secrets", d.Name)}, "secret "+d.Name+" deleted")
 }
 
 // change sends a request that has no response body, and prints its outcome.
-func (t oneTenant) change(ctx context.Context, s *streams, r adminRequest, outcome string) error {
-	if _, err := t.call(ctx, r, nil); err != nil {
+func (t oneTenant) change(ctx context.Context, s *streams, api *apiClient, r request, outcome string) error {
+	if _, err := api.call(ctx, r, nil); err != nil {
 		return err
 	}
-	return t.show(s, map[string]bool{"ok": true}, escapeControls("tenant "+t.Tenant+": "+outcome))
+	return api.show(s, map[string]bool{"ok": true}, escapeControls("tenant "+t.Tenant+": "+outcome))
 }

@@ -16,17 +16,18 @@ import (
 type tenantList struct{ plane }
 
 // Run reads all pages of the list.
-func (l tenantList) Run(ctx context.Context, s *streams) error {
+func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 	all := []json.RawMessage{}
 	for query := (url.Values{"limit": {"1000"}}); ; {
 		var page struct {
 			Tenants []json.RawMessage
 			Next    string
 		}
-		if _, err := l.call(ctx, adminRequest{method: http.MethodGet, path: "tenants", query: query}, &page); err != nil {
+		if _, err := api.call(ctx, request{method: http.MethodGet, path: "tenants", query: query}, &page); err != nil {
 			return err
 		}
-		if all = append(all, page.Tenants...); page.Next == "" {
+		all = append(all, page.Tenants...)
+		if page.Next == "" {
 			break
 		}
 		query.Set("after", page.Next)
@@ -58,8 +59,8 @@ func (l tenantList) Run(ctx context.Context, s *streams) error {
 type tenantGet struct{ oneTenant }
 
 // Run prints the API's response.
-func (g tenantGet) Run(ctx context.Context, s *streams) error {
-	text, err := g.call(ctx, adminRequest{method: http.MethodGet, path: g.path()}, nil)
+func (g tenantGet) Run(ctx context.Context, s *streams, api *apiClient) error {
+	text, err := api.call(ctx, request{method: http.MethodGet, path: g.path()}, nil)
 	if err != nil {
 		return err
 	}
@@ -78,12 +79,12 @@ func (u usageCounts) row(name string) string {
 }
 
 // Run prints a row per namespace, and the total.
-func (u tenantUsage) Run(ctx context.Context, s *streams) error {
+func (u tenantUsage) Run(ctx context.Context, s *streams, api *apiClient) error {
 	var report struct {
 		usageCounts
 		Namespaces map[string]usageCounts
 	}
-	text, err := u.call(ctx, adminRequest{method: http.MethodGet, path: u.path("usage")}, &report)
+	text, err := api.call(ctx, request{method: http.MethodGet, path: u.path("usage")}, &report)
 	if err != nil {
 		return err
 	}

@@ -63,13 +63,13 @@ type tenantState struct {
 }
 
 // await reads the tenant until obstacle returns nil, and returns its last error after the timeout.
-func (t oneTenant) await(ctx context.Context, timeout time.Duration, obstacle func(tenantState, error) error) error {
+func (t oneTenant) await(ctx context.Context, api *apiClient, timeout time.Duration, obstacle func(tenantState, error) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	last := errors.New("the service did not answer")
 	for {
 		var state tenantState
-		_, err := t.call(ctx, adminRequest{method: http.MethodGet, path: t.path()}, &state)
+		_, err := api.call(ctx, request{method: http.MethodGet, path: t.path()}, &state)
 		if ctx.Err() != nil {
 			return last
 		}
@@ -111,8 +111,8 @@ type tenantApply struct {
 }
 
 // Run sends the definition and follows its rollout.
-func (a tenantApply) Run(ctx context.Context, s *streams) error {
-	text, state, err := a.put(ctx, s)
+func (a tenantApply) Run(ctx context.Context, s *streams, api *apiClient) error {
+	text, state, err := a.put(ctx, s, api)
 	if err != nil {
 		return err
 	}
@@ -129,16 +129,16 @@ func (a tenantApply) Run(ctx context.Context, s *streams) error {
 	if len(state.Dropped) > 0 {
 		outcome += word(a.DryRun, "; would remove ", "; removed ") + strings.Join(state.Dropped, ", ")
 	}
-	if err := a.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome)); err != nil || a.DryRun || a.Wait == 0 {
+	if err := api.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome)); err != nil || a.DryRun || a.Wait == 0 {
 		return err
 	}
-	if err := a.await(ctx, a.Wait, rolloutObstacle); err != nil {
+	if err := a.await(ctx, api, a.Wait, rolloutObstacle); err != nil {
 		return fmt.Errorf("the definition is stored, but its rollout is incomplete: %w", err)
 	}
 	return nil
 }
 
-func (a tenantApply) put(ctx context.Context, s *streams) (text json.RawMessage, state tenantState, err error) {
+func (a tenantApply) put(ctx context.Context, s *streams, api *apiClient) (text json.RawMessage, state tenantState, err error) {
 	body, err := openInput(a.File, s)
 	if err != nil {
 		return nil, state, err
@@ -151,7 +151,7 @@ func (a tenantApply) put(ctx context.Context, s *streams) (text json.RawMessage,
 	if len(a.DropStores) > 0 {
 		query.Set("drop-stores", strings.Join(a.DropStores, ","))
 	}
-	text, err = a.call(ctx, adminRequest{method: http.MethodPut, path: a.path(), query: query, header: ifMatch(a.IfMatch), body: body}, &state)
+	text, err = api.call(ctx, request{method: http.MethodPut, path: a.path(), query: query, header: ifMatch(a.IfMatch), body: body}, &state)
 	switch p, ok := errors.AsType[*client.Problem](err); {
 	case ok && p.Code == "confirmation-required":
 		err = fmt.Errorf("%w; with this command, name them in --drop-stores", err)
@@ -184,18 +184,18 @@ type tenantDelete struct {
 }
 
 // Run deletes the tenant. The service finishes a deletion even if this command does not wait for it.
-func (d tenantDelete) Run(ctx context.Context, s *streams) error {
+func (d tenantDelete) Run(ctx context.Context, s *streams, api *apiClient) error {
 	var state tenantState
-	if _, err := d.call(ctx, adminRequest{method: http.MethodDelete, path: d.path(), header: ifMatch(d.IfMatch)}, &state); err != nil {
+	if _, err := api.call(ctx, request{method: http.MethodDelete, path: d.path(), header: ifMatch(d.IfMatch)}, &state); err != nil {
 		return err
 	}
 	if state.Deleting && d.Wait > 0 {
-		if err := d.await(ctx, d.Wait, deletionObstacle); err != nil {
+		if err := d.await(ctx, api, d.Wait, deletionObstacle); err != nil {
 			return fmt.Errorf("tenant %s is disabled, and the service continues to delete it: %w", d.Tenant, err)
 		}
 		state.Deleting = false
 	}
-	return d.show(s, map[string]bool{"deleting": state.Deleting}, "tenant "+d.Tenant+word(state.Deleting, ": being deleted", ": deleted"))
+	return api.show(s, map[string]bool{"deleting": state.Deleting}, "tenant "+d.Tenant+word(state.Deleting, ": being deleted", ": deleted"))
 }
 
 func deletionObstacle(state tenantState, err error) error {
@@ -211,13 +211,16 @@ func deletionObstacle(state tenantState, err error) error {
 type tenantExport struct{ plane }
 
 // Run copies the backup to standard output.
-func (e tenantExport) Run(ctx context.Context, s *streams) error {
-	return e.stream(ctx, adminRequest{method: http.MethodGet, path: "tenants:export"}, func(backup io.Reader) error {
-		if _, err := io.Copy(s.out, backup); err != nil {
-			return fmt.Errorf("the backup is incomplete: %w", err)
-		}
-		return nil
-	})
+func (e tenantExport) Run(ctx context.Context, s *streams, api *apiClient) error {
+	backup, err := api.send(ctx, request{method: http.MethodGet, path: "tenants:export"})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = backup.Body.Close() }()
+	if _, err := io.Copy(s.out, backup.Body); err != nil {
+		return fmt.Errorf("the backup is incomplete: %w", err)
+	}
+	return nil
 }
 
 type tenantImport struct {
@@ -228,7 +231,7 @@ type tenantImport struct {
 }
 
 // Run sends the backup.
-func (i tenantImport) Run(ctx context.Context, s *streams) error {
+func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error {
 	backup, err := openInput(i.File, s)
 	if err != nil {
 		return err
@@ -245,7 +248,7 @@ func (i tenantImport) Run(ctx context.Context, s *streams) error {
 		Imported, Skipped           int
 		Created, Revived, Conflicts []string
 	}
-	text, err := i.call(ctx, adminRequest{method: http.MethodPost, path: "tenants:import", query: query, body: backup}, &done)
+	text, err := api.call(ctx, request{method: http.MethodPost, path: "tenants:import", query: query, body: backup}, &done)
 	if err != nil {
 		return err
 	}
@@ -269,15 +272,12 @@ type tenantDiscard struct {
 }
 
 // Run removes the records for the whole fleet.
-func (d tenantDiscard) Run(ctx context.Context, s *streams) error {
+func (d tenantDiscard) Run(ctx context.Context, s *streams, api *apiClient) error {
 	query := url.Values{}
 	if d.Force {
 		query.Set("force", "true")
 	}
 	var done struct{ Discarded int }
-	text, err := d.call(ctx, adminRequest{method: http.MethodPost, path: "tenants:discard-unreadable", query: query}, &done)
-	if err != nil {
-		return err
-	}
-	return d.show(s, text, fmt.Sprintf("%d discarded", done.Discarded))
+	return api.report(ctx, s, request{method: http.MethodPost, path: "tenants:discard-unreadable", query: query}, &done,
+		func() string { return fmt.Sprintf("%d discarded", done.Discarded) })
 }

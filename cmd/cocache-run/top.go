@@ -3,11 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"time"
 
 	"github.com/cocache/cocache/host/admin"
-	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/admin/top"
 	"golang.org/x/term"
 )
@@ -18,31 +18,26 @@ type topTable struct {
 }
 
 // Run draws a table that renews itself, or, where nobody can watch, prints it once.
-func (t topTable) Run(ctx context.Context, io *streams) error {
+func (t topTable) Run(ctx context.Context, io *streams, api *apiClient) error {
 	if t.Every < 100*time.Millisecond {
 		return misuse("--every must be at least 100ms")
 	}
-	c, err := t.open()
+	first, err := look(ctx, api)
 	if err != nil {
 		return err
 	}
-	defer c.Close()
-	first, err := look(ctx, c)
-	if err != nil {
-		return answered(err)
-	}
 	in, out, watched := terminal(io)
 	if watched && !t.JSON {
-		return t.live(ctx, c, first, in, out)
+		return t.live(ctx, api, first, in, out)
 	}
 	select {
 	case <-time.After(t.Every):
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	second, err := look(ctx, c)
+	second, err := look(ctx, api)
 	if err != nil {
-		return answered(err)
+		return err
 	}
 	rows := top.Rows(first, second, top.ByLoads)
 	if t.JSON {
@@ -52,12 +47,12 @@ func (t topTable) Run(ctx context.Context, io *streams) error {
 	return err
 }
 
-func look(ctx context.Context, c *client.Client) (top.Snapshot, error) {
+func look(ctx context.Context, api *apiClient) (top.Snapshot, error) {
 	var all admin.Listing
 	s := top.Snapshot{At: time.Now()}
-	err := c.Ask(ctx, "GET", "namespaces", &all)
+	_, err := api.call(ctx, request{method: http.MethodGet, path: "namespaces"}, &all)
 	if err == nil {
-		err = c.Ask(ctx, "GET", "status", &s.Status)
+		_, err = api.call(ctx, request{method: http.MethodGet, path: "status"}, &s.Status)
 	}
 	s.Namespaces = all.Namespaces
 	return s, err
@@ -70,7 +65,7 @@ func terminal(io *streams) (in, out *os.File, ok bool) {
 	return in, out, isIn && isOut && term.IsTerminal(int(in.Fd())) && term.IsTerminal(int(out.Fd()))
 }
 
-func (t topTable) live(ctx context.Context, c *client.Client, first top.Snapshot, in, out *os.File) error {
+func (t topTable) live(ctx context.Context, api *apiClient, first top.Snapshot, in, out *os.File) error {
 	before, err := term.MakeRaw(int(in.Fd()))
 	if err != nil {
 		return fmt.Errorf("prepare the terminal: %w", err)
@@ -87,7 +82,7 @@ func (t topTable) live(ctx context.Context, c *client.Client, first top.Snapshot
 		}
 	}()
 	return top.Live{Every: t.Every, Keys: keys, Out: out,
-		Ask: func(ctx context.Context) (top.Snapshot, error) { return look(ctx, c) },
+		Ask: func(ctx context.Context) (top.Snapshot, error) { return look(ctx, api) },
 		Size: func() (int, int) {
 			width, height, err := term.GetSize(int(out.Fd()))
 			if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"golang.org/x/term"
 )
@@ -27,7 +29,7 @@ type getCommand struct {
 }
 
 // Run prints a key's value. Pipes and files get its exact bytes.
-func (g getCommand) Run(ctx context.Context, s *streams) error {
+func (g getCommand) Run(ctx context.Context, s *streams, api *apiClient) error {
 	key, err := g.key()
 	if err != nil {
 		return err
@@ -44,7 +46,7 @@ func (g getCommand) Run(ctx context.Context, s *streams) error {
 	if g.Position != "" {
 		header.Set(positionHeader, g.Position)
 	}
-	response, value, err := g.exchange(ctx, tenantRequest{method: http.MethodGet, namespace: g.Namespace, path: keyPath(key), header: header})
+	response, value, err := api.read(ctx, request{method: http.MethodGet, path: client.Key(g.Namespace, key), header: header})
 	if err != nil {
 		return err
 	}
@@ -91,19 +93,20 @@ type putCommand struct {
 }
 
 // Run stores a value.
-func (p putCommand) Run(ctx context.Context, s *streams) (err error) {
+func (p putCommand) Run(ctx context.Context, s *streams, api *apiClient) (err error) {
 	if p.B64 {
 		if p.Key, err = keyFromB64(p.Key); err != nil {
 			return err
 		}
 	}
-	r := tenantRequest{method: http.MethodPut, namespace: p.Namespace, path: keyPath(p.Key), query: url.Values{}, header: http.Header{},
-		contentType: p.ContentType, body: []byte(p.Value)}
+	value := []byte(p.Value)
 	if p.Value == "-" {
-		if r.body, err = readInput(s.in); err != nil {
+		if value, err = readInput(s.in); err != nil {
 			return fmt.Errorf("read standard input: %w", err)
 		}
 	}
+	r := request{method: http.MethodPut, path: client.Key(p.Namespace, p.Key), query: url.Values{},
+		header: contentType(p.ContentType), body: bytes.NewReader(value)}
 	if p.TTL != "" {
 		r.query.Set("ttl", p.TTL)
 	}
@@ -113,7 +116,7 @@ func (p putCommand) Run(ctx context.Context, s *streams) (err error) {
 	for _, tag := range p.Tag {
 		r.header.Add("Cocache-Tags", url.PathEscape(tag))
 	}
-	response, _, err := p.exchange(ctx, r)
+	response, _, err := api.read(ctx, r)
 	if err != nil {
 		return err
 	}

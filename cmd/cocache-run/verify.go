@@ -23,13 +23,13 @@ type verify struct {
 }
 
 // Run fails if an entry remains stale, or if errors left nothing to compare.
-func (v verify) Run(ctx context.Context, io *streams) error {
+func (v verify) Run(ctx context.Context, io *streams, api *apiClient) error {
 	query := url.Values{"sample": {strconv.Itoa(v.Sample)}, "rate": {strconv.Itoa(v.Rate)}, "settle": {v.Settle}}
 	if v.Repair {
 		query.Set("repair", "true")
 	}
 	var report admin.Verification
-	err := v.report(ctx, io, tenantRequest{method: http.MethodPost, namespace: v.Namespace, path: "verify", query: query}, &report,
+	err := api.report(ctx, io, request{method: http.MethodPost, path: client.Namespace(v.Namespace) + "/verify", query: query}, &report,
 		func() string {
 			if report.Sampled == v.Sample {
 				return verificationText(report) + "\nthe cache may have more keys than were checked; raise --sample to check them"

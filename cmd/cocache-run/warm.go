@@ -69,7 +69,7 @@ func (r *warmReport) String() string {
 }
 
 // Run reads the keys through the cache, and fails unless Redis then has a value for each.
-func (c warmCommand) Run(ctx context.Context, s *streams) error {
+func (c warmCommand) Run(ctx context.Context, s *streams, api *apiClient) error {
 	if c.Concurrency < 1 {
 		return misuse("--concurrency must be at least 1")
 	}
@@ -77,15 +77,10 @@ func (c warmCommand) Run(ctx context.Context, s *streams) error {
 	if err != nil {
 		return err
 	}
-	service, err := c.connect()
-	if err != nil {
-		return err
-	}
-	defer service.Close()
 	w := warmer{progress: s.err, report: warmReport{Keys: len(keys)}}
 	w.read = func(ctx context.Context, keys []string) ([]warmItem, error) {
 		var response struct{ Items []warmItem }
-		err := service.call(ctx, batchRequest(c.Namespace, "get", "keys", keys), &response)
+		_, err := api.call(ctx, batchRequest(c.Namespace, "get", "keys", keys), &response)
 		if err == nil && len(response.Items) != len(keys) {
 			err = fmt.Errorf("the service answered %d keys with %d items", len(keys), len(response.Items))
 		}
@@ -99,7 +94,7 @@ func (c warmCommand) Run(ctx context.Context, s *streams) error {
 	if missing := r.Failed + r.NotFound; err == nil && (r.Failed > 0 || r.NotFound > 0 && !c.IgnoreNotFound) {
 		err = fmt.Errorf("%d of %d keys were not stored%s", missing, r.Keys, word(r.Failed == 0, "; pass --ignore-not-found if that is expected", ""))
 	}
-	return errors.Join(err, plane{JSON: c.JSON}.show(s, r, r.String()))
+	return errors.Join(err, api.show(s, r, r.String()))
 }
 
 // warmItem is one key's part of a batch's response.

@@ -28,7 +28,7 @@ var ErrUnreachable = errors.New("cannot reach the admin API")
 // Problem is why the service did not do as it was asked.
 type Problem struct {
 	problem.Body
-	RetryAfter time.Duration `json:"-"` // from the header, if Request, Send or Do got one
+	RetryAfter time.Duration `json:"-"` // from the header, if there is one
 }
 
 // Error has a line for each fault in a configuration.
@@ -77,18 +77,16 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 // Ask sends a request for a path below /admin/v1/ and decodes the answer into what into
 // points to; nil: there is none. Errors are *Problem, ErrUnreachable and the context's.
 func (c *Client) Ask(ctx context.Context, method, path string, into any) error {
-	status, text, err := c.send(ctx, method, "/admin/v1/"+path)
-	switch {
-	case err != nil:
+	resp, err := c.Do(ctx, method, "/admin/v1/"+path, nil, nil)
+	if _, answered := errors.AsType[*Problem](err); answered {
 		return err
-	case status.code >= 300:
-		p := &Problem{}
-		if json.Unmarshal(text, &p.Body) != nil || p.Code == "" {
-			return fmt.Errorf("%w: %s returned %s", ErrUnreachable, c.base, status.text)
-		}
-		return p
-	case into == nil:
-		return nil
+	}
+	if err != nil {
+		return c.unreachable(ctx, err)
+	}
+	text, err := c.readBody(ctx, resp)
+	if err != nil || into == nil {
+		return err
 	}
 	if err := json.Unmarshal(text, into); err != nil {
 		return fmt.Errorf("%w: %s returned an invalid JSON response: %w", ErrUnreachable, c.base, err)
@@ -99,37 +97,29 @@ func (c *Client) Ask(ctx context.Context, method, path string, into any) error {
 // Ready reports whether the service wants traffic, and if it does not, why; any listener
 // tells.
 func (c *Client) Ready(ctx context.Context) (ready bool, reason string, err error) {
-	status, text, err := c.send(ctx, http.MethodGet, "/readyz")
+	resp, err := c.roundTrip(ctx, http.MethodGet, "/readyz", nil, nil)
+	if err != nil {
+		return false, "", c.unreachable(ctx, err)
+	}
+	text, err := c.readBody(ctx, resp)
+	if err != nil {
+		return false, "", err
+	}
 	var said struct{ Reason string }
-	if err == nil && json.Unmarshal(text, &said) != nil { // another server's page
-		said.Reason = status.text
+	if json.Unmarshal(text, &said) != nil { // another server's page
+		said.Reason = resp.Status
 	}
-	return status.code == http.StatusOK, said.Reason, err
+	return resp.StatusCode == http.StatusOK, said.Reason, nil
 }
 
-type status struct {
-	code int
-	text string
-}
-
-func (c *Client) send(ctx context.Context, method, path string) (status, []byte, error) {
-	r, err := http.NewRequestWithContext(ctx, method, c.base+path, nil)
-	if err != nil {
-		return status{}, nil, fmt.Errorf("create admin API request: %w", err)
-	}
-	if c.token != "" {
-		r.Header.Set("Authorization", "Bearer "+c.token)
-	}
-	resp, err := c.http.Do(r)
-	if err != nil {
-		return status{}, nil, c.unreachable(ctx, err)
-	}
+// readBody reads and closes the body of a response.
+func (c *Client) readBody(ctx context.Context, resp *http.Response) ([]byte, error) {
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return status{}, nil, c.unreachable(ctx, err)
+		return nil, c.unreachable(ctx, err)
 	}
-	return status{resp.StatusCode, resp.Status}, text, nil
+	return text, nil
 }
 
 func (c *Client) unreachable(ctx context.Context, err error) error {

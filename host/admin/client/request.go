@@ -37,15 +37,7 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 
 // Do is like Send, but returns the whole response. A loader's response succeeds with any status.
 func (c *Client) Do(ctx context.Context, method, path string, header http.Header, body io.Reader) (*http.Response, error) {
-	r, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
-	if err != nil {
-		return nil, fmt.Errorf("create request: %w", err)
-	}
-	if c.token != "" {
-		r.Header.Set("Authorization", "Bearer "+c.token)
-	}
-	maps.Copy(r.Header, header)
-	resp, err := c.http.Do(r)
+	resp, err := c.roundTrip(ctx, method, path, header, body)
 	if err != nil {
 		return nil, err
 	}
@@ -61,4 +53,17 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 		return nil, fmt.Errorf("%s returned %s", c.base, resp.Status)
 	}
 	return nil, p
+}
+
+// roundTrip sends a request with the token, and returns the response whatever its status.
+func (c *Client) roundTrip(ctx context.Context, method, path string, header http.Header, body io.Reader) (*http.Response, error) {
+	r, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
+	if err != nil {
+		return nil, fmt.Errorf("create request: %w", err)
+	}
+	if c.token != "" {
+		r.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	maps.Copy(r.Header, header)
+	return c.http.Do(r)
 }

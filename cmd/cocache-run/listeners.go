@@ -1,0 +1,89 @@
+package main
+
+import (
+	"cmp"
+	"os"
+	"strings"
+)
+
+// The defaults of --admin and --address.
+const (
+	defaultAdmin   = "unix:/run/cocache/admin.sock"
+	defaultAddress = "127.0.0.1:8080"
+)
+
+// listener is what differs between the two listeners that commands use.
+type listener struct {
+	setting         string // in the service's configuration
+	flag            string
+	addressVariable string
+	tokenVariable   string // a token is never an argument, because other users can see those
+	pathPrefix      string
+	badResponseExit int // the exit code for a response that is not the service's
+}
+
+var (
+	adminListener = listener{"listen.admin", "--admin", "COCACHE_ADMIN", "COCACHE_ADMIN_TOKEN", "/admin/v1/", exitUnavailable}
+	httpListener  = listener{"listen.http", "--address", "COCACHE_ADDRESS", "COCACHE_TOKEN", "/v1/", exitFailed}
+)
+
+// inEnvironment reports whether one of the listener's variables is set.
+func (l listener) inEnvironment() bool {
+	return os.Getenv(l.addressVariable) != "" || os.Getenv(l.tokenVariable) != ""
+}
+
+// connector is a command that embeds one of the sets of flags below. Its Run method gets the client.
+type connector interface {
+	connect() (*apiClient, error)
+}
+
+// plane has the flags of the commands that operators run against the admin listener.
+type plane struct {
+	Admin     string `env:"COCACHE_ADMIN" default:"unix:/run/cocache/admin.sock" placeholder:"ADDR" help:"Address of the admin listener: host:port, unix:/path or https://host:port (default ${default})."`
+	TokenFile string `placeholder:"FILE" help:"File that contains the admin token (default: the token in COCACHE_ADMIN_TOKEN)."`
+	JSON      bool   `name:"json" help:"Print JSON."`
+}
+
+func (p plane) connect() (*apiClient, error) {
+	return newAPIClient(adminListener, p.Admin, p.TokenFile, p.JSON)
+}
+
+// tenantAPI has the flags of the commands that tenants run against the HTTP listener.
+type tenantAPI struct {
+	Address   string `env:"COCACHE_ADDRESS" aliases:"url" default:"127.0.0.1:8080" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default ${default})."`
+	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN)."`
+	JSON      bool   `name:"json" help:"Print JSON."`
+}
+
+func (t tenantAPI) connect() (*apiClient, error) {
+	return newAPIClient(httpListener, t.Address, t.TokenFile, t.JSON)
+}
+
+// eitherAPI has the flags of the commands that tenants run against the HTTP listener, and operators
+// against the admin listener.
+type eitherAPI struct {
+	Address   string `xor:"listener" placeholder:"ADDR" help:"Address of the HTTP listener, for a tenant's token (default: COCACHE_ADDRESS)."`
+	Admin     string `xor:"listener" placeholder:"ADDR" help:"Address of the admin listener, for an operator's token (default: COCACHE_ADMIN or unix:/run/cocache/admin.sock). Without either flag, the HTTP listener is used only if COCACHE_ADDRESS or COCACHE_TOKEN is set, neither COCACHE_ADMIN nor COCACHE_ADMIN_TOKEN is, and that socket does not exist."`
+	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN, or in COCACHE_ADMIN_TOKEN for the admin listener)."`
+	JSON      bool   `name:"json" help:"Print JSON."`
+}
+
+func (e eitherAPI) connect() (*apiClient, error) {
+	if e.forTenant() {
+		return newAPIClient(httpListener, cmp.Or(e.Address, os.Getenv(httpListener.addressVariable), defaultAddress), e.TokenFile, e.JSON)
+	}
+	return newAPIClient(adminListener, cmp.Or(e.Admin, os.Getenv(adminListener.addressVariable), defaultAdmin), e.TokenFile, e.JSON)
+}
+
+// forTenant chooses the listener. Any sign of an admin listener wins, because operators' scripts
+// may also have the tenant's variables, for deploy.
+func (e eitherAPI) forTenant() bool {
+	if e.Address != "" || e.Admin != "" {
+		return e.Address != ""
+	}
+	if adminListener.inEnvironment() || !httpListener.inEnvironment() {
+		return false
+	}
+	_, err := os.Stat(strings.TrimPrefix(defaultAdmin, "unix:"))
+	return err != nil
+}
