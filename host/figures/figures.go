@@ -21,8 +21,8 @@ type Figures struct {
 	Leases          map[string]uint64            `json:"leases"`
 	RemoteLeases    map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
 	Fills           map[string]uint64            `json:"fills"`
-	Writes          map[string]map[string]uint64 `json:"writes"` // by operation, then outcome
-	Retries         uint64                       `json:"-"`      // those of Writes that no client made
+	Writes          map[string]map[string]uint64 `json:"writes"`            // by operation, then outcome
+	Retries         uint64                       `json:"retries,omitempty"` // those of Writes that no client made
 	Refreshes       map[string]uint64            `json:"refreshes"`
 	Resets          map[string]uint64            `json:"resets"` // by cause
 	Invalidations   Invalidations                `json:"invalidations"`

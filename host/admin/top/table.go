@@ -16,6 +16,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/totals"
 )
 
 // Snapshot is a service at one moment.
@@ -101,35 +102,21 @@ func rowOf(ns admin.NamespaceState, before figures.Figures, seconds float64) Row
 		return row
 	}
 	f := ns.Figures.Minus(before)
-	reads, loads := sum(f.Reads), sumOf(f.Loads.Outcomes)
-	row.Reads, row.Writes, row.Loads = float64(reads)/seconds, float64(sum(f.Writes))/seconds, float64(loads)/seconds
-	row.Errors = float64(f.Reads["none"]["error"]) / seconds
+	t := totals.Of(f)
+	reads, loads := float64(t.Reads), float64(t.Loads)
+	row.Reads, row.Writes, row.Loads = reads/seconds, float64(t.Writes)/seconds, loads/seconds
+	row.Errors = float64(t.FailedReads) / seconds
 	if loads > 0 {
-		ended := f.Loads.Outcomes
-		row.Failed = float64(ended["error"]+ended["timeout"]+ended["limit"]) / float64(loads)
+		row.Failed = float64(t.FailedLoads) / loads
 	}
 	if reads > 0 {
-		row.L2, row.L1 = float64(sumOf(f.Reads["l2"]))/float64(reads), float64(sumOf(f.Reads["l1"]))/float64(reads)
+		row.L2, row.L1 = float64(t.MemoryHits)/reads, float64(t.RedisHits)/reads
 	}
 	if n := f.Times.Loads.Count; n > 0 {
 		row.LoadTime = time.Duration(f.Times.Loads.Nanoseconds / n)
 	}
 	row.Waiting, row.Copies = f.Waiters, f.L2.Entries
 	return row
-}
-
-func sum(words map[string]map[string]uint64) (n uint64) {
-	for _, outcomes := range words {
-		n += sumOf(outcomes)
-	}
-	return n
-}
-
-func sumOf(words map[string]uint64) (n uint64) {
-	for _, count := range words {
-		n += count
-	}
-	return n
 }
 
 // Text is the table with a line about the service above it. What may be cut off on the

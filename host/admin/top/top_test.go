@@ -2,6 +2,7 @@ package top
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
@@ -53,6 +54,22 @@ view             0    -    -        0       -     -       0       0     0       
 		if rows := Rows(before, now, by); rows[0].Name != first {
 			t.Errorf("by %c the first is %s, want %s", by, rows[0].Name, first)
 		}
+	}
+}
+
+// The figures reach the table as JSON.
+func TestRetriesAndRejectedLoadsDoNotCount(t *testing.T) {
+	text, err := json.Marshal(figures.Figures{
+		Writes: map[string]map[string]uint64{"invalidate": {"applied": 2, "not-sent": 8}}, Retries: 7,
+		Loads: figures.Loads{Outcomes: map[string]uint64{"value": 3, "timeout": 1, "rejected": 50}},
+	})
+	var received figures.Figures
+	if err := errors.Join(err, json.Unmarshal(text, &received)); err != nil {
+		t.Fatal(err)
+	}
+	got := Rows(snapshot(0), snapshot(1, admin.NamespaceState{Name: "users", Figures: &received}), ByName)[0]
+	if want := (Row{Name: "users", Writes: 3, Loads: 4, Failed: 0.25}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 

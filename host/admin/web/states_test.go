@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/fleet"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/totals"
 	"github.com/cocache/cocache/host/problem"
 )
 
@@ -72,7 +73,7 @@ func showFigures(t *testing.T, browser context.Context) {
 	p.shows("#problems", "No errors")
 	p.counts(".tile, #deployments, #namespaces, #regions", 0) // nothing empty is shown
 	s.change(func() {
-		s.view.Total = fleet.Traffic{Counts: fleet.Counts{Reads: 100_000, MemoryHits: 90_000, RedisHits: 9_999, FailedReads: 1, Loads: 4, FailedLoads: 1},
+		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 100_000, MemoryHits: 90_000, RedisHits: 9_999, FailedReads: 1, Loads: 4, FailedLoads: 1},
 			ReadsPerSecond: 1666.7, LoadsPerSecond: 0.01, LoadLatency: &fleet.Percentiles{P50: 0.0004, P90: 0.0125, P99: 2.5}}
 	})
 	p.shows("#traffic", "Reads per second 1.67 k 0 writes", "Hit ratio 99.9% memory 90.0% · Redis 10.0%", "Failed requests 1 of 100 k",
@@ -92,7 +93,7 @@ func showProblems(t *testing.T, browser context.Context) {
 		{Member: fleet.Member{Instance: roster.Instance{Host: "host", ID: "a", ConfigDigest: "one", Self: true}}, Health: fleet.Health{Status: admin.Ready}},
 		{Member: fleet.Member{Instance: roster.Instance{Host: markup, ID: "b", ConfigDigest: "two"}}, Health: fleet.Health{Status: admin.Degraded, Reason: "<i>why</i>"}},
 	}
-	s.view.Namespaces = []fleet.Namespace{{Traffic: fleet.Traffic{OpenCircuits: 2, Counts: fleet.Counts{Limited: 3}}, Description: fleet.Description{Name: markup,
+	s.view.Namespaces = []fleet.Namespace{{Traffic: fleet.Traffic{OpenCircuits: 2, Counts: totals.Counts{Limited: 3}}, Description: fleet.Description{Name: markup,
 		LastError: &figures.Failure{At: time.Now(), Message: markup}, Deployment: &fleet.Deployment{Version: 4, Time: time.Now(), Token: markup, Error: "host/b: no artifact"}}}}
 	p := open(t, browser, s.URL+"/#/?problems")
 	p.shows("#problems", "config.yaml:12:5: namespaces.users.ttl: "+markup, "2 different configurations", "Degraded <i>why</i>", "table <b>x</b> does not exist",

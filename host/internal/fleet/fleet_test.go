@@ -46,6 +46,9 @@ type testNamespace struct {
 	name   string
 	serial uint64
 	hits   uint64
+
+	invalidations map[string]uint64 // by outcome
+	retries       uint64
 }
 
 func newFleet() *testFleet { return &testFleet{values: map[string]string{}} }
@@ -77,6 +80,7 @@ func (i *testInstance) Samples() iter.Seq[Sample] {
 		for _, n := range i.namespaces {
 			s := Sample{Description: Description{Name: n.name}, Serial: n.serial, Figures: n.Figures()}
 			s.Figures.Reads = map[string]map[string]uint64{"l2": {"value": n.hits}}
+			s.Figures.Writes, s.Figures.Retries = map[string]map[string]uint64{"invalidate": n.invalidations}, n.retries
 			if s.LastError, _ = n.LastFailure(); !yield(s) {
 				return
 			}
@@ -128,6 +132,31 @@ func TestPercentilesComeFromMergedHistograms(t *testing.T) {
 		f.pass(reportInterval)
 		if got := fast.view().Total.LoadLatency.P99; got != 60 {
 			t.Errorf("above the last bound, p99 = %v, want that bound", got)
+		}
+	})
+}
+
+func TestRetriesAreNotWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet()
+		instance := f.start("a", "users")
+		for _, step := range []struct {
+			what                     string
+			applied, failed, retries uint64 // since the start
+			wantWrites, wantFailed   uint64 // in the last minute
+		}{
+			{"100 writes succeed", 100, 0, 0, 100, 0},
+			{"2 writes fail, and 6 retries", 100, 8, 6, 102, 2},
+			{"10 more retries fail", 100, 18, 16, 102, 2},
+			{"2 retries succeed", 102, 18, 18, 102, 2},
+			{"1 of 3 writes fails", 104, 19, 18, 105, 3},
+		} {
+			users := instance.namespaces[0]
+			users.invalidations, users.retries = map[string]uint64{"applied": step.applied, "not-sent": step.failed}, step.retries
+			f.pass(reportInterval)
+			if got := instance.view().Total; got.Writes != step.wantWrites || got.FailedWrites != step.wantFailed {
+				t.Errorf("after %s: %d writes and %d failed, want %d and %d", step.what, got.Writes, got.FailedWrites, step.wantWrites, step.wantFailed)
+			}
 		}
 	})
 }

@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/totals"
 )
 
 // Traffic is the activity of the last minute. A count of zero is omitted.
 type Traffic struct {
-	Counts
+	totals.Counts
 	ReadsPerSecond  float64      `json:"readsPerSecond"`
 	LoadsPerSecond  float64      `json:"loadsPerSecond"`
 	WritesPerSecond float64      `json:"writesPerSecond"`

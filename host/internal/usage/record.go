@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/totals"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -40,18 +41,8 @@ func (c counts) plus(other counts) counts {
 }
 
 func countsOf(f figures.Figures) (c counts) {
-	for _, outcomes := range f.Reads {
-		for _, n := range outcomes {
-			c[reads] += n
-		}
-	}
-	c[writes] = f.Requests() - c[reads]
-	c[writes] -= min(c[writes], f.Retries)
-	for outcome, n := range f.Loads.Outcomes {
-		if outcome != "rejected" { // the loader was not called
-			c[loads] += n
-		}
-	}
+	t := totals.Of(f)
+	c[reads], c[writes], c[loads] = t.Reads, t.Writes, t.Loads
 	if l := f.Loader; l != nil {
 		c[cpuMicroseconds], c[sentBytes], c[receivedBytes] = uint64(l.CPUTime/time.Microsecond), l.SentBytes, l.ReceivedBytes
 	}

@@ -1,0 +1,83 @@
+// Package totals defines the totals that the admin page, top and the usage report show. It adds up
+// a namespace's counters, which are kept by metric label.
+package totals
+
+import "github.com/cocache/cocache/host/figures"
+
+// Counts are the events of one namespace in some period. All fields can be added across periods,
+// namespaces and instances. Instances of different releases exchange them as JSON.
+type Counts struct {
+	Reads         uint64 `json:"reads,omitempty"`
+	MemoryHits    uint64 `json:"memoryHits,omitempty"`
+	RedisHits     uint64 `json:"redisHits,omitempty"`
+	StaleReads    uint64 `json:"staleReads,omitempty"`
+	FailedReads   uint64 `json:"failedReads,omitempty"`
+	DegradedReads uint64 `json:"degradedReads,omitempty"` // bypassed Redis; a refused fill is normal and does not count
+	Loads         uint64 `json:"loads,omitempty"`         // for which the loader was called
+	FailedLoads   uint64 `json:"failedLoads,omitempty"`
+	Writes        uint64 `json:"writes,omitempty"`       // without the service's own retries
+	FailedWrites  uint64 `json:"failedWrites,omitempty"` // includes failed retries until Since limits it
+	// Limited counts what a rate limit, a full queue or a quota has rejected.
+	Limited uint64 `json:"limited,omitempty"`
+}
+
+// Of returns the totals of f.
+func Of(f figures.Figures) Counts {
+	loads := f.Loads.Outcomes
+	c := Counts{
+		MemoryHits:    sum(f.Reads["l2"]),
+		RedisHits:     sum(f.Reads["l1"]),
+		StaleReads:    sum(f.Reads["stale"]),
+		FailedReads:   f.Reads["none"]["error"],
+		DegradedReads: sum(f.DegradedReads) - f.DegradedReads["fill-refused"],
+		Loads:         sum(loads) - loads["rejected"],
+		FailedLoads:   loads["error"] + loads["timeout"] + loads["limit"],
+		Limited:       f.RateLimited + f.InflightLimited + loads["rejected"],
+	}
+	for _, outcomes := range f.Reads {
+		c.Reads += sum(outcomes)
+	}
+	for _, outcomes := range f.Writes {
+		c.Writes += sum(outcomes)
+		c.FailedWrites += outcomes["not-sent"] + outcomes["unknown"]
+	}
+	c.Writes -= min(c.Writes, f.Retries) // a retry is counted just before its outcome
+	if f.Storage != nil {
+		c.Limited += f.Storage.Refused
+	}
+	return c
+}
+
+func sum(counts map[string]uint64) (total uint64) {
+	for _, n := range counts {
+		total += n
+	}
+	return total
+}
+
+// Plus returns the sum of both.
+func (c Counts) Plus(other Counts) Counts {
+	others := other.fields()
+	for i, field := range c.fields() {
+		*field += *others[i]
+	}
+	return c
+}
+
+// Since returns the events after earlier. A decrease counts as no event.
+//
+// The counters do not say which failed writes were retries. Since therefore limits the failures to
+// the period's writes. That hides no failure, and is exact if all writes or no retries failed.
+func (c Counts) Since(earlier Counts) Counts {
+	before := earlier.fields()
+	for i, field := range c.fields() {
+		*field -= min(*field, *before[i])
+	}
+	c.FailedWrites = min(c.FailedWrites, c.Writes)
+	return c
+}
+
+func (c *Counts) fields() [11]*uint64 {
+	return [...]*uint64{&c.Reads, &c.MemoryHits, &c.RedisHits, &c.StaleReads, &c.FailedReads, &c.DegradedReads,
+		&c.Loads, &c.FailedLoads, &c.Writes, &c.FailedWrites, &c.Limited}
+}

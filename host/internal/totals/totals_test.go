@@ -1,0 +1,33 @@
+package totals
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/cocache/cocache/host/figures"
+)
+
+// The expected text has the field names that release 0.3.0 reads in another instance's report.
+func TestDefinitions(t *testing.T) {
+	c := Of(figures.Figures{
+		Reads: map[string]map[string]uint64{
+			"l2": {"value": 1000, "absent": 1}, "l1": {"value": 200}, "stale": {"value": 30}, "loader": {"value": 4}, "none": {"error": 5, "absent": 6},
+		},
+		DegradedReads: map[string]uint64{"redis-down": 7, "lease-wait": 1, "fill-refused": 100},
+		Loads:         figures.Loads{Outcomes: map[string]uint64{"value": 100, "canceled": 10, "error": 1, "timeout": 2, "limit": 4, "rejected": 8000}},
+		Writes:        map[string]map[string]uint64{"put": {"applied": 50, "refused": 20, "not-sent": 1}, "invalidate": {"applied": 9, "unknown": 2}},
+		Retries:       9,
+		RateLimited:   100, InflightLimited: 20, Storage: &figures.Storage{Refused: 3},
+	})
+	const want = `{"reads":1246,"memoryHits":1001,"redisHits":200,"staleReads":30,"failedReads":5,"degradedReads":8,` +
+		`"loads":117,"failedLoads":7,"writes":73,"failedWrites":3,"limited":8123}`
+	if text, err := json.Marshal(c); err != nil || string(text) != want {
+		t.Errorf("got %s, %v\nwant %s", text, err, want)
+	}
+	if got := (Counts{}).Plus(c).Plus(c).Since(c); got != c {
+		t.Errorf("0 + c + c - c = %+v, want %+v", got, c)
+	}
+	if got := c.Since(c.Plus(c)); got != (Counts{}) {
+		t.Errorf("a decrease counts as %+v", got)
+	}
+}
