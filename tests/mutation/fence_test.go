@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 )
 
 // fence is one file of fences/.
@@ -19,11 +18,14 @@ type fence struct {
 	catchers  []catcher
 	redundant string // why; empty: it is not
 	quick     bool
+	failsBy   []ending // what counts as caught besides a reported failure
+	header    string
 	patch     string
 	changes   []string // the files that the patch changes, from the root
 
-	overlay string        // set by prepare
-	took    time.Duration // set once it was left out
+	// Set by prepare.
+	patched     map[string]string // the text of each changed file
+	fingerprint string
 }
 
 // catcher is a test that fails without the fence.
@@ -36,6 +38,27 @@ type catcher struct {
 func (c catcher) name() string {
 	name, _, _ := strings.Cut(c.test, "/")
 	return name
+}
+
+// pattern is what -run takes for this test alone.
+func (c catcher) pattern() string {
+	parts := strings.Split(c.test, "/")
+	for i := range parts {
+		parts[i] = "^" + parts[i] + "$"
+	}
+	return strings.Join(parts, "/")
+}
+
+// catchersIn returns the tests that the fences name in one package.
+func catchersIn(pkg string, fences ...*fence) (catchers []catcher) {
+	for _, f := range fences {
+		for _, c := range f.catchers {
+			if c.pkg == pkg {
+				catchers = append(catchers, c)
+			}
+		}
+	}
+	return catchers
 }
 
 func readFences(t *testing.T) []*fence {
@@ -72,7 +95,7 @@ func parse(text string) (*fence, error) {
 	if !ok {
 		return nil, errors.New("no diff of a/ and b/ in it")
 	}
-	f := &fence{patch: "--- a/" + diff}
+	f := &fence{header: header, patch: "--- a/" + diff}
 	f.title, _, _ = strings.Cut(header, "\n")
 	f.keeps = invariant.FindAllString(header, -1)
 	for _, m := range trailer.FindAllStringSubmatch(header, -1) {
@@ -101,8 +124,13 @@ func (f *fence) set(key, value string) error {
 		f.redundant = value
 	case "Quick":
 		f.quick = value == "yes"
+	case "Fails-by":
+		if value != string(panicked) && value != string(timedOut) {
+			return fmt.Errorf("unknown value %q of Fails-by: want %s or %s", value, panicked, timedOut)
+		}
+		f.failsBy = append(f.failsBy, ending(value))
 	default:
-		return fmt.Errorf("%s: is none of Caught-by, Redundant and Quick", key)
+		return fmt.Errorf("%s: is none of Caught-by, Fails-by, Redundant and Quick", key)
 	}
 	return nil
 }

@@ -12,16 +12,23 @@
 //	Caught-by: ./runtime/cache TestPutDuringLoad
 //
 // Each Caught-by names a package and a test, or a subtest by its path, that must
-// fail without the fence; there may be several. Redundant: says why nothing goes wrong
-// without it, or which other promise it serves. Quick: yes makes it one of the few that
-// run with all tests; ./tests/run mutation runs every one and writes RESULTS.md.
+// fail without the fence; there may be several. The test must report the failure itself, unless
+// the patch has Fails-by: panic or Fails-by: timeout. Redundant: says why nothing goes wrong
+// without the fence, or which other promise it serves.
+//
+// Without flags, the suite runs the patches with Quick: yes, and those whose fingerprint differs
+// from the one in caught.txt. See "Mutation tests" in docs/contributing.md.
 package mutation
 
 import (
+	"context"
+	"errors"
 	"flag"
-	"os"
+	"fmt"
+	"maps"
+	"path/filepath"
 	"regexp"
-	"sync"
+	"slices"
 	"testing"
 	"time"
 
@@ -29,72 +36,144 @@ import (
 )
 
 var (
-	all   = flag.Bool("all", false, "TestFences: every fence, not only the quick ones")
-	only  = flag.String("only", "", "TestFences: the fences whose file name matches this regular expression")
-	write = flag.String("write", "", "TestFences: file to write the results to")
+	all         = flag.Bool("all", false, "TestFences: every fence")
+	onlyChanged = flag.Bool("changed", false, "TestFences: only the fences whose fingerprint differs from "+recordFile)
+	only        = flag.String("only", "", "TestFences: only the fences whose file name matches this regular expression")
+	write       = flag.String("write", "", "TestFences: file to write the results to; also updates "+recordFile)
+)
+
+const (
+	testTimeout    = time.Minute      // for one test without its fence
+	controlTimeout = 10 * time.Minute // for all named tests of a package, with every fence in place
 )
 
 // TestFences checks every patch, and runs the tests that are to catch those chosen.
 func TestFences(t *testing.T) {
 	prereq.Program(t, "git", "install the package git")
-	tree := tree{root: "../..", scratch: t.TempDir()}
-	var chosen []*fence
-	for _, f := range readFences(t) {
-		if err := tree.prepare(f); err != nil {
-			t.Errorf("%s: %v", f.file, err)
-		} else if f.chosen() {
-			chosen = append(chosen, f)
-		}
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
 	}
-	if len(chosen) == 0 || flag.NArg() > 0 {
+	recorded, err := readFile(".", recordFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tree, fences, caught := tree{root, t.TempDir()}, readFences(t), parseRecord(recorded)
+	filter := regexp.MustCompile(*only)
+	if flag.NArg() > 0 || !slices.ContainsFunc(fences, func(f *fence) bool { return filter.MatchString(f.file) }) {
 		t.Fatalf("-only %q %q: no fence has that in its file name", *only, flag.Args())
 	}
-	if err := tree.control(t.Context(), chosen); err != nil {
-		t.Fatal(err)
-	}
-	leaveOutEach(t, tree, chosen)
-	if t.Failed() {
-		return
-	}
-	t.Log("\n" + table(chosen))
-	if *write == "" {
-		return
-	}
-	if err := os.WriteFile(*write, []byte(summary(chosen)), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func (f *fence) chosen() bool {
-	if *only != "" {
-		return regexp.MustCompile(*only).MatchString(f.file)
-	}
-	return *all || f.quick
-}
-
-// atOnce is how many fences are left out at a time: each builds and runs tests.
-const atOnce = 2
-
-func leaveOutEach(t *testing.T, tree tree, fences []*fence) {
-	queue := make(chan *fence, len(fences))
+	shortRun := !*all && !*onlyChanged && *only == ""
+	var chosen []*fence
 	for _, f := range fences {
-		queue <- f
+		if err := tree.prepare(f); err != nil {
+			t.Errorf("%s: %v", f.file, err)
+			continue
+		}
+		leftOut := caught.current(f) && (*onlyChanged || shortRun && !f.quick)
+		if !leftOut && len(f.catchers) > 0 && filter.MatchString(f.file) {
+			chosen = append(chosen, f)
+			delete(caught, f.file) // so that -changed can continue an interrupted run
+		}
 	}
-	close(queue)
-	var workers sync.WaitGroup
-	for range atOnce {
-		workers.Go(func() {
-			for f := range queue {
-				began := time.Now()
-				err := tree.leaveOut(t.Context(), f)
-				f.took = time.Since(began)
-				if err != nil {
-					t.Errorf("%s: %v", f.file, err)
-				} else {
-					t.Logf("%s: %.1f s", f.file, f.took.Seconds())
-				}
+	save := func() {
+		if *write == "" {
+			return
+		}
+		if err := caught.save(*write, fences); err != nil {
+			t.Fatal(err)
+		}
+	}
+	save()
+	t.Logf("running %d of %d patches", len(chosen), len(fences))
+	previous := time.Now()
+	tree.leaveOutEach(t.Context(), chosen, func(f *fence, err error) {
+		switch {
+		case err == nil:
+			t.Logf("%s: %.1f s", f.file, time.Since(previous).Seconds())
+			caught[f.file] = f.fingerprint
+			save()
+		case shortRun && errors.Is(err, errSkipped): // in CI, the test fails instead
+			t.Logf("%s: %v", f.file, err)
+		default:
+			t.Errorf("%s: %v", f.file, err)
+		}
+		previous = time.Now()
+	})
+}
+
+// leaveOutEach runs the fences' tests, one package at a time. It reports each fence once: at its
+// first error, or when all of its tests have caught it.
+func (t tree) leaveOutEach(ctx context.Context, fences []*fence, report func(*fence, error)) {
+	byPackage, remaining := map[string][]*fence{}, map[*fence]int{}
+	for _, f := range fences {
+		for _, c := range f.catchers {
+			if !slices.Contains(byPackage[c.pkg], f) {
+				byPackage[c.pkg] = append(byPackage[c.pkg], f)
+				remaining[f]++
 			}
-		})
+		}
 	}
-	workers.Wait()
+	for _, pkg := range slices.Sorted(maps.Keys(byPackage)) {
+		s, setupErr := t.newSuite(ctx, pkg, byPackage[pkg])
+		for _, f := range byPackage[pkg] {
+			if remaining[f] == 0 {
+				continue
+			}
+			err := setupErr
+			if err == nil {
+				err = s.leaveOut(ctx, f)
+			} else {
+				setupErr = fmt.Errorf("not run, because of the error for %s above", pkg)
+			}
+			remaining[f]--
+			if err != nil || remaining[f] == 0 {
+				remaining[f] = 0
+				report(f, err)
+			}
+		}
+	}
+}
+
+// suite is the named tests of one package, which pass with every fence in place.
+type suite struct {
+	tree    tree
+	pkg     string
+	shared  binary
+	covered map[*fence]bool // by the shared binary
+	control string          // the output of the passing run
+}
+
+func (t tree) newSuite(ctx context.Context, pkg string, fences []*fence) (*suite, error) {
+	files, covered, err := t.combine(fences)
+	if err != nil {
+		return nil, err
+	}
+	catchers := catchersIn(pkg, fences...)
+	shared, err := t.build(ctx, "shared", catchers, files)
+	if err != nil {
+		return nil, fmt.Errorf("build the tests of %s with all their patches: %w", pkg, err)
+	}
+	control, err := shared.run(ctx, "", controlTimeout, catchers...)
+	if err != nil {
+		return nil, fmt.Errorf("tests of %s fail with every fence in place, mend them first: %w\n%s", pkg, err, excerpt(control))
+	}
+	return &suite{t, pkg, shared, covered, control}, nil
+}
+
+// leaveOut demands that every test which is to catch the fence's absence does.
+func (s *suite) leaveOut(ctx context.Context, f *fence) (err error) {
+	catchers, b := catchersIn(s.pkg, f), s.shared
+	if !s.covered[f] {
+		if b, err = s.tree.build(ctx, "single", catchers, f.patched); err != nil {
+			return err
+		}
+	}
+	for _, c := range catchers {
+		out, err := b.run(ctx, f.file, testTimeout, c)
+		if err := f.judge(c, s.control, out, err); err != nil {
+			return fmt.Errorf("%w\n%s", err, excerpt(out))
+		}
+	}
+	return nil
 }

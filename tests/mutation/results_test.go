@@ -2,48 +2,85 @@ package mutation
 
 import (
 	"fmt"
+	"os"
 	"runtime"
 	"strings"
+	"testing"
 	"time"
 )
 
-func summary(fences []*fence) string {
-	command := "./tests/run mutation"
-	if *only != "" {
-		command += " -only " + *only
+const recordFile = "caught.txt"
+
+// record maps each patch to its fingerprint in the run that last caught it.
+type record map[string]string
+
+func parseRecord(text string) record {
+	r := record{}
+	for line := range strings.Lines(text) {
+		if fields := strings.Fields(line); len(fields) == 2 {
+			r[fields[0]] = fields[1]
+		}
 	}
-	untested := 0
+	return r
+}
+
+// current reports whether the fence was caught, and its inputs have not changed since.
+func (r record) current(f *fence) bool { return r[f.file] != "" && r[f.file] == f.fingerprint }
+
+// format omits the patches that no longer exist.
+func (r record) format(fences []*fence) string {
+	var b strings.Builder
+	b.WriteString("# Written by ./tests/run mutation: each patch and its fingerprint when it was last caught.\n")
+	for _, f := range fences {
+		if r[f.file] != "" {
+			fmt.Fprintln(&b, f.file, r[f.file])
+		}
+	}
+	return b.String()
+}
+
+func (r record) save(report string, fences []*fence) error {
+	if err := os.WriteFile(recordFile, []byte(r.format(fences)), 0o644); err != nil {
+		return err
+	}
+	return os.WriteFile(report, []byte(r.summary(fences)), 0o644)
+}
+
+func (r record) summary(fences []*fence) string {
+	var caught, untested int
 	for _, f := range fences {
 		if len(f.catchers) == 0 {
 			untested++
+		} else if r.current(f) {
+			caught++
 		}
 	}
 	return fmt.Sprintf(`# Results
 
-%s; %d cores, shared with other work; %s, %s/%s. The command:
+Last updated on %s; %d cores, shared with other work; %s, %s/%s. The commands for all patches, and for those that have changed:
 
-    %s
+    ./tests/run mutation
+    ./tests/run mutation -changed
 
-%d mutations were caught. Each patch in [fences/](fences) removes one fence and names the tests that must then fail.
-Those tests pass without the patch. Another %d patches name no test and were not run; each says why its fence is redundant.
-`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, command, len(fences)-untested, untested)
+%d of %d mutations were caught. Each patch in [fences/](fences) removes one fence and names the tests that must then fail.
+Those tests pass without the patch. A patch counts only if it, the files that it changes and the files of its tests are unchanged since the run that [caught it](%s).
+Another %d patches name no test and were not run; each says why its fence is redundant.
+`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, caught, len(fences)-untested, recordFile, untested)
 }
 
-func table(fences []*fence) string {
-	var b strings.Builder
-	b.WriteString("| without the fence | caught by | seconds |\n|---|---|---|\n")
-	redundant := 0
-	for _, f := range fences {
-		var caught []string
-		for _, c := range f.catchers {
-			caught = append(caught, fmt.Sprintf("`%s` of %s", c.test, strings.TrimPrefix(c.pkg, "./")))
-		}
-		if f.redundant != "" {
-			redundant++
-			caught = append(caught, "redundant: "+f.redundant)
-		}
-		fmt.Fprintf(&b, "| [%s](fences/%s.patch) | %s | %.1f |\n", f.title, f.file, strings.Join(caught, "; "), f.took.Seconds())
+func TestSummaryCountsOnlyCurrentPatchesWithATest(t *testing.T) {
+	tested := []catcher{{"./runtime/cache", "TestPut"}}
+	fences := []*fence{
+		{file: "caught", fingerprint: "1", catchers: tested},
+		{file: "changed", fingerprint: "2", catchers: tested},
+		{file: "new", fingerprint: "3", catchers: tested},
+		{file: "redundant", fingerprint: "4", redundant: "why"},
 	}
-	fmt.Fprintf(&b, "\n%d fences, %d of them redundant.\n", len(fences), redundant)
-	return b.String()
+	r := parseRecord(record{"caught": "1", "changed": "0", "deleted": "5"}.format(fences))
+	if len(r) != 2 {
+		t.Errorf("record = %v, want the patches caught and changed", r)
+	}
+	if got := r.summary(fences); !strings.Contains(got, "\n1 of 3 mutations were caught") || !strings.Contains(got, "Another 1 ") {
+		t.Errorf("summary:\n%s", got)
+	}
 }

@@ -2,80 +2,103 @@ package mutation
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // tree is the source tree, which stays as it is: what a patch changes is changed in
-// a copy that the go command takes in its place.
+// a copy that the go command takes in its place. Both directories are absolute.
 type tree struct{ root, scratch string }
 
-// prepare applies the fence's patch and looks for the tests that it names.
+// prepare applies the fence's patch and looks for the tests that it names. The fingerprint covers
+// the patch, the files that it changes and the files that declare those tests.
 func (t tree) prepare(f *fence) error {
+	inputs := []string{f.header, f.patch}
 	for _, c := range f.catchers {
-		if !t.has(c) {
-			return fmt.Errorf("there is no %s in %s: name another test in Caught-by", c.name(), c.pkg)
-		}
-	}
-	dir, err := filepath.Abs(filepath.Join(t.scratch, f.file))
-	if err != nil {
-		return err
-	}
-	replace := map[string]string{}
-	for _, name := range f.changes {
-		original, err := filepath.Abs(filepath.Join(t.root, name))
+		source, err := t.declaringFile(c)
 		if err != nil {
 			return err
 		}
-		replace[original] = filepath.Join(dir, name)
-		if err := copyFile(original, replace[original]); err != nil {
+		inputs = append(inputs, source)
+	}
+	dir := filepath.Join(t.scratch, "patched", f.file)
+	for _, name := range f.changes {
+		source, err := readFile(t.root, name)
+		if err != nil {
+			return err
+		}
+		inputs = append(inputs, source)
+		if err := writeFile(dir, name, source); err != nil {
 			return err
 		}
 	}
 	if err := apply(dir, f.patch); err != nil {
 		return err
 	}
-	if f.chosen() {
-		if err := t.omitOtherTests(f, dir, replace); err != nil {
+	f.patched = map[string]string{}
+	for _, name := range f.changes {
+		source, err := readFile(dir, name)
+		if err != nil {
 			return err
 		}
+		f.patched[name] = source
 	}
-	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return err
-	}
-	f.overlay = filepath.Join(dir, "overlay.json")
-	return os.WriteFile(f.overlay, overlay, 0o644)
+	sum := sha256.Sum256([]byte(strings.Join(inputs, "\x00")))
+	f.fingerprint = fmt.Sprintf("%x", sum[:6])
+	return nil
 }
 
-// has reports whether a test is there.
-func (t tree) has(c catcher) bool {
-	files, _ := filepath.Glob(filepath.Join(t.root, c.pkg, "*_test.go")) // the pattern is good
-	for _, file := range files {
-		source, err := os.ReadFile(file)
-		if err == nil && strings.Contains(string(source), "\nfunc "+c.name()+"(") {
-			return true
+// declaringFile returns the text of the file that declares a test.
+func (t tree) declaringFile(c catcher) (string, error) {
+	files, err := t.sources(c.pkg, "*_test.go")
+	if err != nil {
+		return "", err
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if strings.Contains(files[name], "\nfunc "+c.name()+"(") {
+			return files[name], nil
 		}
 	}
-	return false
+	return "", fmt.Errorf("there is no %s in %s: name another test in Caught-by", c.name(), c.pkg)
 }
 
-func copyFile(from, to string) error {
-	content, err := os.ReadFile(from)
+// sources returns the files of a directory that match a pattern, by their paths from the root.
+func (t tree) sources(dir, pattern string) (map[string]string, error) {
+	matches, err := filepath.Glob(filepath.Join(t.root, dir, pattern))
 	if err != nil {
+		return nil, err
+	}
+	files := map[string]string{}
+	for _, match := range matches {
+		name := path.Join(dir, filepath.Base(match))
+		if files[name], err = readFile(t.root, name); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+func readFile(dir, name string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(dir, name))
+	return string(text), err
+}
+
+func writeFile(dir, name, text string) error {
+	file := filepath.Join(dir, name)
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(to, content, 0o644)
+	return os.WriteFile(file, []byte(text), 0o644)
 }
 
 // apply patches the copies in dir, which is no repository and asks for none above it.
@@ -89,75 +112,64 @@ func apply(dir, patch string) error {
 	return nil
 }
 
-// control runs the tests that are to catch something with every fence in place: red
-// then, they would prove nothing.
-func (t tree) control(ctx context.Context, fences []*fence) error {
-	tests := map[string][]string{} // by package
-	for _, f := range fences {
-		for _, c := range f.catchers {
-			tests[c.pkg] = append(tests[c.pkg], c.pattern())
+// binary is the test binary of a package.
+type binary struct{ file, dir string }
+
+// build compiles the catchers, which are in one package, with some files added or replaced. It
+// overwrites an earlier binary of the same name.
+func (t tree) build(ctx context.Context, name string, catchers []catcher, changes map[string]string) (binary, error) {
+	pkg, dir := catchers[0].pkg, filepath.Join(t.scratch, name)
+	files, err := t.sources(pkg, "*_test.go")
+	if err != nil {
+		return binary{}, err
+	}
+	for file, source := range files {
+		files[file] = omitOtherTests(source, catchers)
+	}
+	maps.Copy(files, changes)
+	replace := map[string]string{}
+	for file, source := range files {
+		replace[filepath.Join(t.root, file)] = filepath.Join(dir, file)
+		if err := writeFile(dir, file, source); err != nil {
+			return binary{}, err
 		}
 	}
-	for pkg, patterns := range tests {
-		// This run has the tests of many fences, so the budget of one does not apply.
-		if out, err := t.test(ctx, pkg, strings.Join(patterns, "|"), "-timeout", "10m"); err != nil {
-			return fmt.Errorf("tests of %s fail with every fence in place, mend them first: %w\n%s", pkg, err, tail(out))
-		}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return binary{}, err
 	}
-	return nil
-}
-
-// leaveOut demands that every test which is to catch the fence's absence does.
-func (t tree) leaveOut(ctx context.Context, f *fence) error {
-	for _, c := range f.catchers {
-		out, err := t.test(ctx, c.pkg, c.pattern(), "-count=1", "-overlay", f.overlay)
-		if err := c.judge(out, err); err != nil {
-			return fmt.Errorf("%w\n%s", err, tail(out))
-		}
+	if err := writeFile(dir, "overlay.json", string(overlay)); err != nil {
+		return binary{}, err
 	}
-	return nil
-}
-
-// budget is the time of one run; a test that hangs without the fence has caught it.
-const budget = "60s"
-
-func (t tree) test(ctx context.Context, pkg, pattern string, flags ...string) (out string, err error) {
-	arguments := slices.Concat([]string{"test", "-v", "-vet=off", "-timeout", budget, "-run", pattern}, raceFlags, flags, []string{pkg})
-	command := exec.CommandContext(ctx, "go", arguments...)
+	b := binary{filepath.Join(dir, path.Base(pkg)+".test"), filepath.Join(t.root, pkg)}
+	arguments := []string{"test", "-c", "-vet=off", "-overlay", filepath.Join(dir, "overlay.json"), "-o", b.file}
+	command := exec.CommandContext(ctx, "go", slices.Concat(arguments, raceFlags, []string{pkg})...)
 	command.Dir = t.root
+	if out, err := command.CombinedOutput(); err != nil {
+		return binary{}, fmt.Errorf("the patched code does not build: %w\n%s", err, excerpt(string(out)))
+	}
+	return b, nil
+}
+
+// run runs tests with the named patch switched on, or with none if the name is empty.
+func (b binary) run(ctx context.Context, patch string, timeout time.Duration, catchers ...catcher) (out string, err error) {
+	var patterns []string
+	for _, c := range catchers {
+		patterns = append(patterns, c.pattern())
+	}
+	command := exec.CommandContext(ctx, b.file, "-test.v", "-test.timeout", timeout.String(), "-test.run", strings.Join(patterns, "|"))
+	command.Dir = b.dir
+	command.Env = append(command.Environ(), switchVariable+"="+patch)
+	command.WaitDelay = time.Second // a test that crashes may leave a child that holds the output open
 	text, err := command.CombinedOutput()
 	return string(text), err
 }
 
-// pattern is what -run takes for this test alone.
-func (c catcher) pattern() string {
-	parts := strings.Split(c.test, "/")
-	for i := range parts {
-		parts[i] = "^" + parts[i] + "$"
-	}
-	return strings.Join(parts, "/")
-}
+var progressLine = regexp.MustCompile(`(?m)^ *(=== |--- PASS).*\n`)
 
-// judge says why a run without the fence does not show that the test catches it: it
-// must have begun and not have ended well, by a failure, a panic or for its time.
-func (c catcher) judge(out string, err error) error {
-	ended := regexp.MustCompile(`(?m)^--- (PASS|SKIP): ` + c.name() + ` `).FindStringSubmatch(out)
-	switch {
-	case strings.Contains(out, "[build failed]") || strings.Contains(out, "[setup failed]"):
-		return errors.New("the patched code does not build: mend the patch")
-	case !strings.Contains(out, "=== RUN   "+c.name()+"\n"):
-		return fmt.Errorf("%s did not run: %w", c.test, err)
-	case ended != nil && ended[1] == "SKIP":
-		return fmt.Errorf("%s was skipped: it needs what is not installed here", c.test)
-	case ended != nil || err == nil:
-		return fmt.Errorf("%s passes without the fence: nobody holds it; write the test that does", c.test)
-	default:
-		return nil
-	}
-}
-
-// tail is the end of an output, where the reason is.
-func tail(out string) string {
+// excerpt returns the start of an output, without the lines that only report progress.
+func excerpt(out string) string {
 	const most = 3000
-	return out[max(0, len(out)-most):]
+	out = progressLine.ReplaceAllString(out, "")
+	return out[:min(len(out), most)]
 }
