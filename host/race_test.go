@@ -6,10 +6,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"runtime/pprof"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"go.uber.org/goleak"
 
@@ -18,101 +20,121 @@ import (
 	"github.com/cocache/cocache/tests/capture"
 )
 
-// brief is long enough for a fault to show, and costs a test that much when there is none.
-const brief = 200 * time.Millisecond
+// staged runs a test on an open service in a synctest bubble. The service has no listener, because
+// synctest.Wait does not return while a goroutine waits for the network.
+func staged(t *testing.T, namespaces string, test func(*testing.T, *service)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &service{t: t, log: &capture.Buffer{}}
+		s.write(namespaces)
+		read := func() (*config.Config, error) {
+			cfg, err := s.read()
+			if err == nil {
+				cfg.Listen.HTTP.Address = ""
+			}
+			return cfg, err
+		}
+		cfg, err := read()
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.host = s.open(cfg, read)
+		defer func() {
+			if err := s.host.Close(); err != nil {
+				t.Error(err)
+			}
+		}()
+		test(t, s)
+	})
+}
+
+// begin serves a request of a staged service until it blocks. The channel then delivers the response.
+func (s *service) begin(ctx context.Context, method, path string, body io.Reader) <-chan *httptest.ResponseRecorder {
+	done := make(chan *httptest.ResponseRecorder, 1)
+	req := httptest.NewRequestWithContext(ctx, method, "http://localhost/v1/namespaces/"+path, body)
+	req.Header.Set("Content-Type", "application/json")
+	go func() {
+		response := httptest.NewRecorder()
+		defer func() {
+			// The handler aborts a request whose client has left.
+			if p := recover(); p != nil && p != http.ErrAbortHandler {
+				panic(p)
+			}
+			done <- response
+		}()
+		s.host.ServeHTTP(response, req)
+	}()
+	synctest.Wait()
+	if len(done) > 0 {
+		response := <-done
+		s.t.Fatalf("%s %s did not block: %d %s", method, path, response.Code, response.Body)
+	}
+	return done
+}
+
+// untilWaitingForReload waits until the named function is blocked by a running reload. A bubble
+// cannot show that, because synctest.Wait does not return while a goroutine waits for a mutex.
+func (s *service) untilWaitingForReload(function string) {
+	s.t.Helper()
+	s.until(func(string) bool {
+		var stacks strings.Builder
+		_ = pprof.Lookup("goroutine").WriteTo(&stacks, 2) // a Builder never fails
+		return slices.ContainsFunc(strings.Split(stacks.String(), "\n\n"), func(stack string) bool {
+			return strings.Contains(stack, " [sync.Mutex.Lock") && strings.Contains(stack, "/reload.(*Reloader)."+function+"(")
+		})
+	}, "Reloader."+function+" waits for the running reload")
+}
 
 // A loader that is replaced finds the namespaces that it may read until its last call ends,
 // also when the next configuration has them no more.
 func TestNeighboursStayForLoadsUnderWay(t *testing.T) {
-	asked, answer := make(chan struct{}), make(chan struct{})
-	origin := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		asked <- struct{}{}
-		<-answer
-	}))
-	defer origin.Close()
-	s := serve(t, strings.ReplaceAll(`
+	namespaces := `
   a:
     type: cache
     codec: string
     loader:
-      allow: { namespaces: [b], http: ["ORIGIN"], networks: ["127.0.0.0/8"] }
+      allow: { namespaces: [b] }
       limits: { timeout: 20s }
-      js: { isolation: trusted, inline: "export const load = async (key, ctx) => { await ctx.fetch('ORIGIN'); return ctx.get('b', key) }" }
-  b: `, "ORIGIN", origin.URL)+script("", "export const load = key => `of b`"))
-	var readers sync.WaitGroup
-	first, leave := context.WithCancel(t.Context())
-	readers.Go(func() {
-		req, err := http.NewRequestWithContext(first, http.MethodGet, "http://"+s.addr+"/v1/namespaces/a/keys/k", nil)
-		if err != nil {
-			t.Error(err)
-			return
+      js: { isolation: trusted, inline: "export const load = async (key, ctx) => { await ctx.sleep(1000); return ctx.get('b', key) }" }
+  b: ` + script("", "export const load = key => `of b`")
+	staged(t, namespaces, func(t *testing.T, s *service) {
+		ctx, leave := context.WithCancel(t.Context())
+		defer leave()
+		first := s.begin(ctx, http.MethodGet, "a/keys/k", nil)
+		s.mustReload("  a: " + script("", "export const load = key => `new`"))
+		second := s.begin(t.Context(), http.MethodGet, "a/keys/k", nil) // waits for the same load
+		leave()                                                         // the last request of the previous configuration
+		synctest.Wait()
+		if len(first) == 0 || len(second) > 0 {
+			t.Error("the first request must end while the load still runs")
 		}
-		if resp, err := http.DefaultClient.Do(req); err == nil {
-			resp.Body.Close()
-			t.Errorf("who has left is answered %d", resp.StatusCode)
+		if got := <-second; got.Code != http.StatusOK || got.Body.String() != "of b" {
+			t.Errorf("second request: %d %s, want the value of b", got.Code, got.Body)
 		}
 	})
-	<-asked
-	s.mustReload("  a: " + script("", "export const load = key => `new`"))
-	readers.Go(func() { s.wantBody("a", "k", "of b") }) // waits for the same load
-	time.Sleep(brief)
-	leave() // the last request of the configuration before
-	time.Sleep(brief)
-	close(answer)
-	readers.Wait()
-}
-
-// slowBody is a request's, which comes when the test says so.
-type slowBody struct {
-	wanted, sent chan struct{} // closed when the server asks for it, and by the test
-	once         sync.Once
-	text         io.Reader
-}
-
-func (b *slowBody) Read(p []byte) (int, error) {
-	b.once.Do(func() { close(b.wanted) })
-	<-b.sent
-	return b.text.Read(p)
 }
 
 // A request ends by the configuration that it began with, however many have come since.
 func TestReloadsWhileARequestIsUnderWay(t *testing.T) {
 	a := "  a: " + script("", "export const load = key => `of a`")
-	s := serve(t, a+"  b: { type: cache }\n")
-	const keys = `{"keys":["k"]}`
-	body := &slowBody{wanted: make(chan struct{}), sent: make(chan struct{}), text: strings.NewReader(keys)}
-	req, err := http.NewRequest(http.MethodPost, "http://"+s.addr+"/v1/namespaces/a/batch/get", body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	req.ContentLength = int64(len(keys))
-	req.Header.Set("Expect", "100-continue")
-	req.Header.Set("Content-Type", "application/json")
-	patient := &http.Transport{ExpectContinueTimeout: time.Minute}
-	defer patient.CloseIdleConnections()
-	var writer sync.WaitGroup
-	writer.Go(func() {
-		resp, err := patient.RoundTrip(req)
-		if err != nil {
+	staged(t, a+"  b: { type: cache }\n", func(t *testing.T, s *service) {
+		body, client := io.Pipe()
+		response := s.begin(t.Context(), http.MethodPost, "a/batch/get", body)
+		s.mustReload(a + "  b: { type: cache, ttl: 1m }\n")
+		s.mustReload("  b: { type: cache }\n")
+		synctest.Wait() // whatever the reloads can close is now closed
+		_, err := io.WriteString(client, `{"keys":["k"]}`)
+		if err := errors.Join(err, client.Close()); err != nil {
 			t.Error(err)
-			return
 		}
-		defer resp.Body.Close()
-		if text, err := io.ReadAll(resp.Body); err != nil || !strings.Contains(string(text), "of a") {
-			t.Errorf("the request is answered %d %s, %v", resp.StatusCode, text, err)
+		if got := <-response; !strings.Contains(got.Body.String(), "of a") {
+			t.Errorf("the request is answered %d %s", got.Code, got.Body)
 		}
 	})
-	<-body.wanted
-	s.mustReload(a + "  b: { type: cache, ttl: 1m }\n")
-	s.mustReload("  b: { type: cache }\n")
-	time.Sleep(brief)
-	close(body.sent)
-	writer.Wait()
 }
 
 // A reload that is under way when the service closes leaves nothing open.
 func TestCloseDuringAReload(t *testing.T) {
-	before := goleak.IgnoreCurrent()
+	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	s := &service{t: t, log: &capture.Buffer{}}
 	s.write("  a: { type: cache }\n")
 	cfg, err := s.read()
@@ -127,6 +149,8 @@ func TestCloseDuringAReload(t *testing.T) {
 	})
 	s.write("  a: { type: cache }\n  b: { type: cache }\n")
 	var both sync.WaitGroup
+	finish := sync.OnceFunc(func() { close(read); both.Wait() })
+	defer finish()
 	both.Go(func() { h.Reload(t.Context(), false) })
 	<-reading
 	both.Go(func() {
@@ -134,11 +158,9 @@ func TestCloseDuringAReload(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	time.Sleep(brief)
-	close(read)
-	both.Wait()
+	s.untilWaitingForReload("Wait")
+	finish()
 	if _, err := h.Reload(t.Context(), false); !errors.Is(err, host.ErrEnding) {
 		t.Errorf("a closed service reloads: %v", err)
 	}
-	goleak.VerifyNone(t, before)
 }

@@ -1,16 +1,13 @@
 package host_test
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/tests/capture"
 )
@@ -50,49 +47,63 @@ func TestWatch(t *testing.T) {
 
 // What changes while the service opens, or while another reload is under way, is not missed.
 func TestWatchMissesNothing(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "config.yaml")
-	write := func(answer string) {
-		t.Helper()
-		text := "version: 1\nwatch: true\nlisten: { http: { address: '127.0.0.1:0' } }\nnamespaces:\n  a: " + script("", "export const load = key => `"+answer+"`")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
+	// Each schedule starts with an open service, runs it, and ends with the answer "new" in the file.
+	// It can set afterRead, which the next reload calls once it has read the file.
+	type stage struct {
+		*service
+		rewrite   func()
+		afterRead atomic.Pointer[func()]
+	}
+	reload := func(s *stage) {
+		if _, err := s.host.Reload(s.t.Context(), false); err != nil {
+			s.t.Fatal(err)
 		}
 	}
-	write("1")
-	reading, slowly := make(chan struct{}), atomic.Bool{}
-	read := func() (*config.Config, error) {
-		cfg, err := config.Load(file, nil, nil)
-		if slowly.Swap(false) {
-			reading <- struct{}{}
-			<-reading
-		}
-		return cfg, err
-	}
-	cfg, err := read()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &service{t: t, log: &capture.Buffer{}}
-	h := s.open(cfg, read)
-	write("of the start")
-	s.run(h)
-	s.untilBody("a", "of the start")
-
-	slowly.Store(true)
-	var other sync.WaitGroup
-	other.Go(func() {
-		for { // until none is under way that has served the change before
-			if _, err := h.Reload(t.Context(), false); !errors.Is(err, host.ErrReloading) {
-				return
+	for name, schedule := range map[string]func(*stage){
+		"before the watcher starts": func(s *stage) {
+			s.rewrite()
+			s.run(s.host)
+		},
+		"a reload ends before the watcher looks": func(s *stage) {
+			s.afterRead.Store(&s.rewrite)
+			reload(s)
+			s.run(s.host)
+		},
+		"the watcher looks during a reload": func(s *stage) {
+			s.run(s.host)
+			s.afterRead.Store(new(func() {
+				s.rewrite()
+				s.untilWaitingForReload("reloadNext")
+			}))
+			reload(s)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "config.yaml")
+			write := func(answer string) {
+				text := "version: 1\nwatch: true\nlisten: { http: { address: '127.0.0.1:0' } }\nnamespaces:\n  a: " + script("", "export const load = key => `"+answer+"`")
+				if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
 			}
-		}
-	})
-	<-reading
-	write("of the reload")
-	time.Sleep(4 * 500 * time.Millisecond) // the watch has seen it
-	reading <- struct{}{}
-	other.Wait()
-	s.untilBody("a", "of the reload")
+			write("previous")
+			s := &stage{service: &service{t: t, log: &capture.Buffer{}}, rewrite: func() { write("new") }}
+			read := func() (*config.Config, error) {
+				cfg, err := config.Load(file, nil, nil)
+				if afterRead := s.afterRead.Swap(nil); afterRead != nil {
+					(*afterRead)()
+				}
+				return cfg, err
+			}
+			cfg, err := read()
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.host = s.open(cfg, read)
+			schedule(s)
+			s.untilBody("a", "new")
+		})
+	}
 }
 
 // untilBody reads ever new keys until a value is want.
