@@ -32,6 +32,7 @@ import (
 	"github.com/cocache/cocache/host/internal/operator"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/reload"
@@ -57,6 +58,7 @@ type Host struct {
 	systemd     *notify.Manager
 	listeners   *frontend.Listeners
 	backend     *backend.Backend
+	roster      *roster.Roster
 	deployments *deploy.Manager
 	logs        *tenantlog.Store
 	loaders     *loading.Opener
@@ -68,7 +70,6 @@ type Host struct {
 	purger      *purge.Purger
 	fileNames   *purge.Names
 	replication *replication.Consumers
-	roster      *roster.Roster
 	reloader    *reload.Reloader
 	operator    *operator.Operator
 	handlers    *frontend.Handlers
@@ -114,7 +115,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 
 // assemble creates and connects the parts of a service that has no namespaces yet.
 func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
-	log, started, m := o.Logger, time.Now(), metrics.New(o.Version)
+	log, m := o.Logger, metrics.New(o.Version)
 	h := &Host{log: log, reloadOn: o.ReloadOn, lifecycle: lifecycle.New(), systemd: notify.New(log)}
 	if h.listeners, err = frontend.Listen(cfg.Listen, log); err != nil {
 		return nil, err
@@ -122,8 +123,10 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	if h.backend, err = backend.Open(cfg, m, log); err != nil {
 		return nil, errors.Join(err, h.listeners.Shutdown(context.Background()))
 	}
-	h.deployments = deploy.NewManager(h.backend.Redis, log)
-	h.logs = tenantlog.NewStore(h.backend.Logs, h.deployments.InstanceName())
+	h.roster = roster.New(h.backend.Redis, o.Version)
+	self := h.roster.Self()
+	h.deployments = deploy.NewManager(h.backend.Redis, h.roster, log)
+	h.logs = tenantlog.NewStore(h.backend.Logs, self.Name())
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
@@ -144,24 +147,19 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()}
 	h.fileNames = purge.NewNames(h.purger, cfg, h.deployments, log)
 	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
-	hostName, id := h.deployments.Instance()
-	h.tenants.Init(tenants.Options{Configured: cfg.Tenants.Enabled(), Redis: h.backend.Redis, Embedded: cfg.Redis.Embedded(), Host: hostName, ID: id,
+	h.tenants.Init(tenants.Options{Configured: cfg.Tenants.Enabled(), Redis: h.backend.Redis, Embedded: cfg.Redis.Embedded(), Host: self.Host, ID: self.ID,
 		Registry: h.registry, Purger: h.purger, Usage: h.usage, Deployments: h.deployments, RulesChanged: h.replication.Refresh, Log: log})
-	h.roster = roster.New(h.backend.Redis, func() roster.Instance {
-		return roster.Instance{ID: id, Host: hostName, Version: o.Version, Started: started, ConfigDigest: h.reloader.Digest()}
-	})
-	h.deployments.Roster = h.roster
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Applied: h.roster.Changed})
-	h.operator = &operator.Operator{Version: o.Version, Started: started, Lifecycle: h.lifecycle, Backend: h.backend,
+		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
+	h.operator = &operator.Operator{Version: o.Version, Started: self.Started, Lifecycle: h.lifecycle, Backend: h.backend,
 		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, Region: h.region, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster,
 		Tenants: h.tenants, Figures: m.Figures}
-	var shared roster.Redis // the embedded store has no other instance to report to
+	var shared records.Redis // the embedded store has no other instance to report to
 	if !cfg.Redis.Embedded() {
 		shared = h.backend.Redis
 	}
-	h.operator.Fleet = fleet.New(shared, id, h.operator)
+	h.operator.Fleet = fleet.New(shared, self.ID, h.operator)
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 

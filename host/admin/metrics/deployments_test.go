@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -22,7 +23,7 @@ func (undeployed) Eval(context.Context, *l1.RecordScript, string, ...string) ([]
 
 // deployments returns the collector of a service with one deployable namespace.
 func deployments(t *testing.T) *deploy.Manager {
-	m := deploy.NewManager(undeployed{}, slog.New(slog.DiscardHandler))
+	m := deploy.NewManager(undeployed{}, roster.New(undeployed{}, ""), slog.New(slog.DiscardHandler))
 	t.Cleanup(m.Close)
 	m.SetMaxSeries(1)
 	cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Hour}, Deploy: config.Deploy{Dir: t.TempDir()}}

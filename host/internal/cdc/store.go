@@ -3,33 +3,29 @@ package cdc
 import (
 	"context"
 
-	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/host/internal/records"
 )
 
 var (
-	loadScript = l1.NewRecordScript("checkpoint-load", `return {redis.call('GET', KEYS[1]) or ''}`)
-	saveScript = l1.NewRecordScript("checkpoint-save", `redis.call('SET', KEYS[1], ARGV[1]) return {}`)
+	getCheckpoint = records.Getter("checkpoint-load")
+	setCheckpoint = records.Setter("checkpoint-save", 0)
 )
 
 // RedisStore keeps the checkpoint of a source.
-func RedisStore(client *l1.Client, s Source) Store {
-	return redisStore{client, "!replication:" + s.Name + ":" + s.Slot}
+func RedisStore(redis records.Redis, s Source) Store {
+	return redisStore{redis, records.Checkpoint.Key(s.Name, s.Slot)}
 }
 
 type redisStore struct {
-	client *l1.Client
-	key    string
+	redis records.Redis
+	key   string
 }
 
 func (s redisStore) Load(ctx context.Context) ([]byte, error) {
-	reply, err := s.client.Eval(ctx, loadScript, s.key)
-	if err != nil {
-		return nil, err
-	}
-	return []byte(reply[0]), nil
+	checkpoint, err := getCheckpoint(ctx, s.redis, s.key)
+	return []byte(checkpoint), err
 }
 
 func (s redisStore) Save(ctx context.Context, checkpoint []byte) error {
-	_, err := s.client.Eval(ctx, saveScript, s.key, string(checkpoint))
-	return err
+	return setCheckpoint(ctx, s.redis, s.key, string(checkpoint))
 }

@@ -7,19 +7,21 @@ import (
 	"crypto/rand"
 	"strings"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
-const (
+var (
 	// changedKey names the record that changed last, as "v1 ID NAMESPACE PREVIOUS-ID" with random IDs.
 	// Instances poll this one key often, and each record only once per heartbeat.
-	changedKey = "!deploy-changed"
+	changedKey = records.DeployChanged.Key()
 	// recentKey has the recent values of changedKey, one per line. It is read only when a poll has
 	// skipped a change. Earlier releases do not write it.
-	recentKey = "!deploy-recent"
-	// noNamespace is not a valid name, so instances ignore its changes.
-	noNamespace = "-"
+	recentKey = records.DeployRecent.Key()
 )
+
+// noNamespace is not a valid name, so instances ignore its changes.
+const noNamespace = "-"
 
 var (
 	announceScript = l1.NewRecordScript("deploy-announce", `
@@ -47,7 +49,7 @@ func parseChange(text string) change {
 
 // announce reports that a namespace's record has changed. If that fails, the other instances notice
 // the change at their next heartbeat.
-func announce(ctx context.Context, redis Redis, namespace string) {
+func announce(ctx context.Context, redis records.Redis, namespace string) {
 	if reply, err := redis.Eval(ctx, announceScript, changedKey, rand.Text(), namespace); err == nil {
 		_, _ = redis.Eval(ctx, rememberScript, recentKey, reply...)
 	}
@@ -55,7 +57,7 @@ func announce(ctx context.Context, redis Redis, namespace string) {
 
 // ForgetLastChange removes a purged namespace's name from the key of the last change, which never
 // expires. It announces a change of no namespace, because a missing key means that Redis lost data.
-func ForgetLastChange(ctx context.Context, redis Redis, purged func(namespace string) bool) error {
+func ForgetLastChange(ctx context.Context, redis records.Redis, purged func(namespace string) bool) error {
 	last, err := lastChange(ctx, redis)
 	if err == nil && purged(last.namespace) {
 		announce(ctx, redis, noNamespace)
@@ -63,14 +65,14 @@ func ForgetLastChange(ctx context.Context, redis Redis, purged func(namespace st
 	return err
 }
 
-func lastChange(ctx context.Context, redis Redis) (change, error) {
+func lastChange(ctx context.Context, redis records.Redis) (change, error) {
 	text, err := get(ctx, redis, changedKey)
 	return parseChange(text), err
 }
 
 // changedBetween returns the namespaces that changed after last, up to current. It reports false if
 // a change is unknown, which is also the case after Redis has lost data.
-func changedBetween(ctx context.Context, redis Redis, last, current change) (namespaces []string, complete bool) {
+func changedBetween(ctx context.Context, redis records.Redis, last, current change) (namespaces []string, complete bool) {
 	if current == last {
 		return nil, true
 	}

@@ -107,7 +107,7 @@ func (f fleet) prepare(changes ...func(*config.Config)) *instance {
 	for _, change := range changes {
 		change(i.cfg)
 	}
-	i.Manager = NewManager(i, discard)
+	i.Manager = NewManager(i, roster.New(i, ""), discard)
 	i.own = i.NewFollower(i.cfg, i.cfg.Namespaces[0], i)
 	f.Cleanup(i.Close)
 	return i

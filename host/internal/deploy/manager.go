@@ -8,16 +8,14 @@ package deploy
 
 import (
 	"context"
-	"crypto/rand"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
 )
 
@@ -47,10 +45,8 @@ type Runtime interface {
 // Manager is what an instance's followers share: it wakes them when their records change, and
 // routes API requests to them. It is safe for concurrent use.
 type Manager struct {
-	// Roster, if set before the first request, adds Status.Absent.
-	Roster *roster.Roster
-
-	redis    Redis
+	redis    records.Redis
+	roster   *roster.Roster
 	log      *slog.Logger
 	id, host string
 
@@ -71,20 +67,14 @@ type Manager struct {
 }
 
 // NewManager returns a manager that sends no commands until a follower is used.
-func NewManager(redis Redis, log *slog.Logger) *Manager {
-	host, _ := os.Hostname() // only a label
-	m := &Manager{redis: throttle(redis), log: log, id: strings.ToLower(rand.Text()[:10]), host: host,
+func NewManager(redis records.Redis, instances *roster.Roster, log *slog.Logger) *Manager {
+	self := instances.Self()
+	m := &Manager{redis: throttle(redis), roster: instances, log: log, id: self.ID, host: self.Host,
 		followers: map[string]*Follower{}, counters: newCounters(), pollDue: make(signal, 1), restoreDue: make(signal, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.pauses.start = time.Now()
 	return m
 }
-
-// InstanceName returns "host/ID", by which the list of deployments identifies this instance.
-func (m *Manager) InstanceName() string { return m.host + "/" + m.id }
-
-// Instance returns the two parts of InstanceName.
-func (m *Manager) Instance() (host, id string) { return m.host, m.id }
 
 func (m *Manager) add(f *Follower) {
 	m.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
 )
 
@@ -21,7 +22,7 @@ type Instance struct {
 }
 
 func (s store) reports() roster.Reports[Instance] {
-	return roster.Reports[Instance]{Redis: s.redis, Key: "!deploy-reports:" + s.namespace}
+	return roster.Reports[Instance]{Redis: s.redis, Key: records.DeployReports.Key(s.namespace)}
 }
 
 // instances returns the unexpired reports, with own in place of this instance's stored one.
@@ -37,13 +38,10 @@ func (s store) instances(ctx context.Context, own Instance) ([]Instance, error) 
 
 // absent finds instances that have probably missed the reload that added a namespace.
 func (m *Manager) absent(ctx context.Context, reporting []Instance) (names []string) {
-	if m.Roster == nil {
-		return nil
-	}
-	differing, _ := m.Roster.Differing(ctx) // only a hint
+	differing, _ := m.roster.Differing(ctx) // only a hint
 	for _, other := range differing {
 		if !slices.ContainsFunc(reporting, func(i Instance) bool { return i.ID == other.ID }) {
-			names = append(names, other.Host+"/"+other.ID)
+			names = append(names, other.Name())
 		}
 	}
 	return names

@@ -4,12 +4,13 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/roster"
 )
 
 func TestResignAddsTheNewKeyOnlyToAuthenticRecords(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
-	m := NewManager(f.redis, discard)
+	m := NewManager(f.redis, roster.New(f.redis, ""), discard)
 	defer m.Close()
 	for key, authentic := range map[string]bool{fleetKey: true, "another key": false} {
 		f.set(f.store().recordKey(), newSigner(namespace, config.Deploy{Key: key}).encode(record{Revision: 1}))
@@ -24,7 +25,7 @@ func TestResignAddsTheNewKeyOnlyToAuthenticRecords(t *testing.T) {
 
 func TestResignFailsUntilTheDiskCopyHasTheNewKey(t *testing.T) {
 	t.Parallel()
-	m := NewManager(newFleet(t).redis, discard)
+	m := NewManager(newFleet(t).redis, roster.New(nil, ""), discard)
 	defer m.Close()
 	dir := t.TempDir()
 	if err := newDisk(namespace, config.Deploy{Key: fleetKey, Dir: dir}).save(record{Revision: 1}, nil); err != nil {

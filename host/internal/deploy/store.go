@@ -7,13 +7,9 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
-
-// Redis runs a script on one key; *l1.Client implements it.
-type Redis interface {
-	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
-}
 
 const (
 	// uploadTTL removes an artifact whose deployment was never recorded.
@@ -23,9 +19,10 @@ const (
 )
 
 var (
-	getScript    = l1.NewRecordScript("deploy-get", `return {redis.call('GET', KEYS[1]) or ''}`)
-	deleteScript = l1.NewRecordScript("deploy-delete", `redis.call('DEL', KEYS[1]) return {}`)
-	chunkScript  = l1.NewRecordScript("deploy-download", `return {redis.call('GETRANGE', KEYS[1], ARGV[1], ARGV[2])}`)
+	get       = records.Getter("deploy-get")
+	deleteKey = records.Deleter("deploy-delete")
+
+	chunkScript = l1.NewRecordScript("deploy-download", `return {redis.call('GETRANGE', KEYS[1], ARGV[1], ARGV[2])}`)
 
 	swapScript = l1.NewRecordScript("deploy-swap", `
 if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return {} end
@@ -52,21 +49,12 @@ var errNoArtifact = errors.New("its artifact is neither in Redis nor on this ins
 
 // store is the part of Redis that holds one namespace's record, artifacts and instance reports.
 type store struct {
-	redis     Redis
+	redis     records.Redis
 	namespace string
 }
 
-func (s store) recordKey() string             { return s.namespace + "!deployments" }
-func (s store) artifactKey(sum string) string { return s.namespace + "!artifact:" + sum }
-
-// get returns "" for a missing key.
-func get(ctx context.Context, redis Redis, key string) (string, error) {
-	reply, err := redis.Eval(ctx, getScript, key)
-	if err != nil || len(reply) == 0 {
-		return "", err
-	}
-	return reply[0], nil
-}
+func (s store) recordKey() string             { return records.Deployments.Key(s.namespace) }
+func (s store) artifactKey(sum string) string { return records.Artifact.Key(s.namespace, sum) }
 
 // swapRecord replaces the record if it is still old, and then notifies the other instances.
 func (s store) swapRecord(ctx context.Context, old, next string) (bool, error) {
@@ -91,7 +79,7 @@ func (s store) keep(ctx context.Context, sum string) (bool, error) {
 }
 
 func (s store) deleteArtifact(ctx context.Context, sum string) error {
-	_, err := s.redis.Eval(ctx, deleteScript, s.artifactKey(sum))
+	_, err := deleteKey(ctx, s.redis, s.artifactKey(sum))
 	return err
 }
 

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -13,11 +14,11 @@ const maxCommands = 64
 // throttled is a Redis whose commands wait for a slot before their timeout starts. Urgent commands
 // have slots of their own, so that a deployment does not queue behind the syncs of all namespaces.
 type throttled struct {
-	redis           Redis
+	redis           records.Redis
 	routine, urgent chan struct{}
 }
 
-func throttle(redis Redis) Redis {
+func throttle(redis records.Redis) records.Redis {
 	return throttled{redis, make(chan struct{}, maxCommands), make(chan struct{}, maxCommands)}
 }
 

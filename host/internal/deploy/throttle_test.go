@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -27,7 +29,7 @@ func TestCommandsInFlightAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const commands = 3 * maxCommands
 		stalled := &stalledRedis{release: make(chan struct{})}
-		m := NewManager(stalled, nil)
+		m := NewManager(stalled, roster.New(stalled, ""), nil)
 		defer m.Close()
 		for range commands {
 			go func() { _, _ = m.redis.Eval(t.Context(), nil, "key") }()
@@ -46,7 +48,7 @@ func TestCommandsInFlightAreBounded(t *testing.T) {
 
 // stalledKey passes on all commands but those for one key, which wait until their context ends.
 type stalledKey struct {
-	Redis
+	records.Redis
 	key string
 }
 
@@ -60,10 +62,10 @@ func (r stalledKey) Eval(ctx context.Context, s *l1.RecordScript, key string, ar
 
 func TestDeploymentDoesNotQueueBehindSyncs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, running := NewManager(stalledKey{newFleet(t).redis, "stalled"}, discard), &instance{}
+		m, running := NewManager(stalledKey{newFleet(t).redis, "stalled"}, roster.New(nil, ""), discard), &instance{}
 		defer m.Close()
 		for range 2 * maxCommands {
-			go func() { _, _ = m.redis.Eval(m.ctx, getScript, "stalled") }()
+			go func() { _, _ = get(m.ctx, m.redis, "stalled") }()
 		}
 		synctest.Wait()
 		cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Hour}, Deploy: config.Deploy{Key: fleetKey, Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 1}}

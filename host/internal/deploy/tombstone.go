@@ -10,13 +10,15 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
-	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/host/internal/records"
 )
 
-var setScript = l1.NewRecordScript("deploy-set", `redis.call('SET', KEYS[1], ARGV[1]) return {}`)
+var set = records.Setter("deploy-set", 0)
 
 // tombstoneKey does not contain the name, which a purge also removes from Redis.
-func (s store) tombstoneKey() string { return "!purged:" + files.Sum([]byte(s.namespace))[:32] }
+func (s store) tombstoneKey() string {
+	return records.DeployTombstone.Key(files.Sum([]byte(s.namespace))[:32])
+}
 
 // tombstone returns the zero record unless there is an authentic one.
 func (s store) tombstone(ctx context.Context, signer signer) (record, error) {
@@ -42,10 +44,10 @@ func (h *History) Revoke(ctx context.Context) error {
 	}
 	tombstone := h.record.replaced(nil, nil)
 	tombstone.Revision = h.record.Revision + 1 // a fast clock must not outrank later deployments
-	if _, err := h.m.redis.Eval(ctx, setScript, h.store.tombstoneKey(), h.disk.signer.encode(tombstone)); err != nil {
+	if err := set(ctx, h.m.redis, h.store.tombstoneKey(), h.disk.signer.encode(tombstone)); err != nil {
 		return err
 	}
-	if _, err := h.m.redis.Eval(ctx, deleteScript, h.store.recordKey()); err != nil {
+	if _, err := deleteKey(ctx, h.m.redis, h.store.recordKey()); err != nil {
 		return err
 	}
 	announce(ctx, h.m.redis, h.store.namespace)

@@ -15,7 +15,6 @@ import (
 	"encoding/json"
 	"iter"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,13 +23,11 @@ import (
 
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/concurrent"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
-	"github.com/cocache/cocache/runtime/l1"
 )
 
 const (
-	// reportKey is followed by an instance's ID. It includes the version of the report's format.
-	reportKey      = "!activity:v1:"
 	reportInterval = 5 * time.Second
 	reportTTL      = 3 * reportInterval
 	windowLength   = time.Minute
@@ -43,8 +40,8 @@ const (
 )
 
 var (
-	writeScript = l1.NewRecordScript("activity-write", `redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2]) return {}`)
-	readScript  = l1.NewRecordScript("activity-read", `return {redis.call('GET', KEYS[1]) or ''}`)
+	writeReport = records.Setter("activity-write", reportTTL)
+	readReport  = records.Getter("activity-read")
 )
 
 // Health is the state of an instance.
@@ -133,7 +130,7 @@ func (n *namespaceReport) priority(now time.Time) int {
 
 // Monitor publishes this instance's report, and reads those of the others. It is safe for concurrent use.
 type Monitor struct {
-	redis  roster.Redis
+	redis  records.Redis
 	id     string
 	source Source
 
@@ -145,7 +142,7 @@ type Monitor struct {
 }
 
 // New returns the monitor of the instance with the given ID. Without redis, it publishes nothing.
-func New(redis roster.Redis, id string, source Source) *Monitor {
+func New(redis records.Redis, id string, source Source) *Monitor {
 	return &Monitor{redis: redis, id: id, source: source, window: window{sampled: time.Now()}}
 }
 
@@ -177,7 +174,7 @@ func (m *Monitor) publish(ctx context.Context) {
 		r.Namespaces, r.Omitted = r.Namespaces[:maxReported], len(r.Namespaces)-maxReported
 	}
 	if text, err := json.Marshal(r); err == nil { // only a time outside the years 0 to 9999 fails
-		_, _ = m.redis.Eval(ctx, writeScript, reportKey+m.id, string(text), strconv.FormatInt(reportTTL.Milliseconds(), 10)) // repeated at the next tick
+		_ = writeReport(ctx, m.redis, records.Activity.Key(m.id), string(text)) // repeated at the next tick
 	}
 }
 
@@ -245,8 +242,8 @@ func (m *Monitor) read(ctx context.Context) *Snapshot {
 		}
 	}
 	_ = concurrent.ForEach(others, func(i int) error { // the view marks an instance without a readable report
-		reply, err := m.redis.Eval(ctx, readScript, reportKey+members[i].ID)
-		if r := new(report); err == nil && len(reply) == 1 && json.Unmarshal([]byte(reply[0]), r) == nil && r.Seconds >= 1 {
+		text, err := readReport(ctx, m.redis, records.Activity.Key(members[i].ID))
+		if r := new(report); err == nil && json.Unmarshal([]byte(text), r) == nil && r.Seconds >= 1 {
 			s.reports[i] = r
 		}
 		return nil

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -26,10 +27,11 @@ type testFleet struct {
 	instances []*testInstance
 }
 
-func (f *testFleet) Eval(_ context.Context, script *l1.RecordScript, key string, args ...string) ([]string, error) {
+func (f *testFleet) Eval(_ context.Context, _ *l1.RecordScript, key string, args ...string) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.commands++; script == writeScript {
+	f.commands++
+	if len(args) > 0 {
 		f.values[key] = args[0]
 	}
 	return []string{f.values[key]}, nil
@@ -218,7 +220,7 @@ func TestIdleNamespacesCostNothingInRedis(t *testing.T) {
 		}
 		small.pass(70 * time.Second)
 		large.pass(70 * time.Second)
-		if key := reportKey + "a"; large.commands != small.commands || large.values[key] != small.values[key] {
+		if key := records.Activity.Key("a"); large.commands != small.commands || large.values[key] != small.values[key] {
 			t.Errorf("%d commands and %.200s, want %d and %s", large.commands, large.values[key], small.commands, small.values[key])
 		}
 	})
@@ -260,7 +262,7 @@ func TestMissingReportsAreMarked(t *testing.T) {
 		f.start("b")
 		a.namespaces[0].hits = 4
 		for _, stored := range []string{"", "{", "null", `{"seconds":0,"total":{"reads":1}}`, strings.Repeat("[", 100)} {
-			f.values[reportKey+"b"] = stored
+			f.values[records.Activity.Key("b")] = stored
 			time.Sleep(snapshotMaxAge)
 			if v := a.view(); v.Unreported != 1 || v.Instances[1].Traffic != nil || v.Total.Reads != 4 {
 				t.Errorf("with the report %q, the view is %+v", stored, v)

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -82,7 +83,7 @@ return {}`)
 // TakeScan counts a scan against the tenant's limit, or refuses it.
 func (n *Namespace) TakeScan(ctx context.Context, perMinute int) *problem.Problem {
 	limit := strconv.Itoa(perMinute)
-	reply, err := n.Redis.Eval(ctx, scanScript, "!scans:"+n.Tenant, limit)
+	reply, err := n.Redis.Eval(ctx, scanScript, records.ScanCount.Key(n.Tenant), limit)
 	if err != nil {
 		return problem.Of(ctx, &cache.ReadError{Err: err})
 	}

@@ -61,3 +61,11 @@ func (n Name) Sibling(local string) Name {
 func Prefix(tenant, id string) string {
 	return tenant + storageSeparator + id + storageSeparator
 }
+
+// CutStorage splits a Redis key after the storage name or the prefix that it starts with, if any.
+func CutStorage(key string) (name, rest string) {
+	if at := strings.IndexAny(key, ":!"); at >= 0 {
+		return key[:at], key[at:]
+	}
+	return key, ""
+}

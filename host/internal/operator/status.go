@@ -19,7 +19,7 @@ func (o *Operator) Status(ctx context.Context) admin.Status {
 		Version: o.Version, Started: o.Started, Readiness: o.readiness(redisErr, subscribed), Life: o.Lifecycle.Stage().String(),
 		Redis:         admin.Redis{Up: redisErr == nil, Embedded: view.Config.Redis.Embedded()},
 		Subscription:  admin.Subscription{Up: subscribed},
-		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since, Digest: o.Reloader.Digest()},
+		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since, Digest: o.Roster.Self().ConfigDigest},
 	}
 	if last := o.Reloader.Last(); last != nil {
 		status.Configuration.LastReload = &admin.Reload{At: last.At, OK: last.Err == nil, Errors: faultsOf(last.Err)}

@@ -7,16 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/runtime/entry"
 )
 
-const (
-	// purgeKey gets a new random value with each purge of deployments.
-	purgeKey = "!purges"
-	// revokeHeartbeats is how long a purge waits for the instances. A crashed one is listed for three.
-	revokeHeartbeats = 4
-)
+// revokeHeartbeats is how long a purge waits for the instances. A crashed one is listed for three.
+const revokeHeartbeats = 4
 
 // RunningError is a purge after which some instances still run deployed code, and may restore it.
 type RunningError struct{ Instances []string }
@@ -72,7 +69,7 @@ func (n *Names) revoke(ctx context.Context, name string) (running []string, err 
 	if err := history.Revoke(ctx); err != nil {
 		return nil, err
 	}
-	if _, err := n.purger.Redis.Eval(ctx, setScript, purgeKey, "v1 "+rand.Text()); err != nil {
+	if err := set(ctx, n.purger.Redis, records.LastPurge.Key(), "v1 "+rand.Text()); err != nil { // see followPurges
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, revokeHeartbeats*settings.heartbeat)
@@ -86,7 +83,7 @@ func (n *Names) followPurges(ctx context.Context) error {
 	if len(n.marks.byName) == 0 || n.purging > 0 {
 		return nil
 	}
-	last, err := n.get(ctx, purgeKey)
+	last, err := get(ctx, n.purger.Redis, records.LastPurge.Key())
 	if err != nil || last == n.lastPurge {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
@@ -36,7 +37,7 @@ func (f *fakeRuntime) Running() deploy.Release {
 // leaveDeployment leaves in Redis and on disk what a removed namespace with deployed code would.
 func leaveDeployment(t *testing.T, redis *l1.Client, cfg *config.Config, name string) {
 	t.Helper()
-	m := deploy.NewManager(redis, discard)
+	m := deploy.NewManager(redis, roster.New(redis, ""), discard)
 	defer m.Close()
 	m.NewFollower(cfg, config.Namespace{Name: name, Loader: &config.Loader{Deployable: true, Engine: config.JS}}, &fakeRuntime{}).Start()
 	if _, err := m.Deploy(t.Context(), deploy.Request{Namespace: name}, config.JS, []byte("code")); err != nil {
@@ -57,7 +58,7 @@ func TestPurgeCountsItsDirectoryDespiteAConcurrentPoll(t *testing.T) {
 			Deploy: config.Deploy{Key: "the fleet's key", Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 10},
 		}
 		leaveDeployment(t, redis, cfg, "users")
-		deployments := deploy.NewManager(redis, discard)
+		deployments := deploy.NewManager(redis, roster.New(redis, ""), discard)
 		defer deployments.Close()
 		names := NewNames(&Purger{Redis: redis, LogRedis: redis, Logs: tenantlog.NewStore(redis, "a")}, cfg, deployments, discard)
 		if err := names.Apply(t.Context(), cfg, func() error { return nil }); err != nil {

@@ -32,8 +32,6 @@ import (
 )
 
 const (
-	// listKey holds "v1" and the names, separated by spaces.
-	listKey = "!namespaces"
 	// pollInterval is how often work that Redis has refused is retried, and purges are looked for.
 	pollInterval = time.Second
 	// maxDecisions keeps a reload that adds thousands of namespaces within the command timeout.
@@ -41,8 +39,9 @@ const (
 )
 
 var (
-	getScript = l1.NewRecordScript("purge-get", `return {redis.call('GET', KEYS[1]) or ''}`)
-	setScript = l1.NewRecordScript("purge-set", `redis.call('SET', KEYS[1], ARGV[1]) return {}`)
+	get = records.Getter("purge-get")
+	set = records.Setter("purge-set", 0)
+
 	// listScript sets the list with the TTL in ARGV[2], unless that is empty or the list has had none.
 	listScript = l1.NewRecordScript("purge-list", `
 if ARGV[2] == '' or redis.call('PTTL', KEYS[1]) == -1 then
@@ -66,7 +65,7 @@ type Names struct {
 	marks     marks              // guarded by mu
 	arrivals  map[string]arrival // guarded by mu; those that are not decided yet
 	listDue   bool               // guarded by mu; the list in Redis must be written
-	lastPurge string             // guarded by mu; the value of purgeKey that the disk is up to date with
+	lastPurge string             // guarded by mu; the value of records.LastPurge that the disk is up to date with
 	purging   int                // guarded by mu; the purges that are running on this instance
 }
 
@@ -231,12 +230,13 @@ func (a arrival) continues(ctx context.Context, history *deploy.History, listed 
 	return history.RunsElsewhere(ctx)
 }
 
-// readList returns nil if there is no list. The embedded store needs none.
+// readList returns nil if there is no list, which is "v1" and the names, separated by spaces.
+// The embedded store needs none.
 func (n *Names) readList(ctx context.Context) (map[string]bool, error) {
 	if n.purger.embedded() {
 		return nil, nil
 	}
-	text, err := n.get(ctx, listKey)
+	text, err := get(ctx, n.purger.Redis, records.KnownNames.Key())
 	fields := strings.Fields(text)
 	if len(fields) == 0 || fields[0] != "v1" {
 		return nil, err
@@ -258,13 +258,8 @@ func (n *Names) writeList(ctx context.Context) {
 	if n.purger.deploySettings().Key == "" { // only a log can be inherited, and that expires
 		ttl = strconv.FormatInt(tenantlog.Retention.Milliseconds(), 10)
 	}
-	_, err := n.purger.Redis.Eval(ctx, listScript, listKey, strings.Join(list, " "), ttl)
+	_, err := n.purger.Redis.Eval(ctx, listScript, records.KnownNames.Key(), strings.Join(list, " "), ttl)
 	n.listDue = err != nil
-}
-
-func (n *Names) get(ctx context.Context, key string) (string, error) {
-	reply, err := n.purger.Redis.Eval(ctx, getScript, key)
-	return strings.Join(reply, ""), err
 }
 
 // Run retries what Redis has refused, and deletes the disk copies of namespaces that were purged

@@ -33,33 +33,18 @@ type Report struct {
 }
 
 func (r *Report) count(key string) {
-	_, rest := splitKey(key)
-	switch {
-	case strings.HasPrefix(key, "!logs:"):
+	switch _, kind := records.OwnerOf(key); kind {
+	case records.LoaderLog:
 		r.Logs++
-	case strings.HasPrefix(rest, ":"):
+	case records.Entry:
 		r.Entries++
-	case strings.HasPrefix(rest, "!tags:"):
+	case records.Tag:
 		r.Tags++
-	case strings.HasPrefix(rest, "!artifact:"):
+	case records.Artifact:
 		r.Deployments++
 	default:
 		r.Other++
 	}
-}
-
-// splitKey returns the storage name that a Redis key belongs to, or "" for a key of the service.
-// A namespace has the keys "NAME:KEY" and "NAME!…", which count toward its quota and of which rest
-// is the part after the name, and three keys of the form "!KIND:NAME".
-func splitKey(key string) (name, rest string) {
-	if at := strings.IndexAny(key, ":!"); at > 0 {
-		return key[:at], key[at:]
-	}
-	switch kind, name, _ := strings.Cut(key, ":"); kind {
-	case "!logs", "!storage", "!deploy-reports":
-		return name, ""
-	}
-	return "", ""
 }
 
 // Purger is safe for concurrent use once its exported fields are set and NewNames has been called for it.
@@ -123,7 +108,7 @@ func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
 		return r, err
 	}
 	owned := func(key string) bool {
-		name, _ := splitKey(key)
+		name, _ := records.OwnerOf(key)
 		return s.has(name)
 	}
 	err = p.Redis.DeleteKeys(ctx, s.prefix, owned, r.count)

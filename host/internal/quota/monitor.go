@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -112,7 +113,7 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) error {
 }
 
 func (m *Monitor) lease(ctx context.Context, id string, ttl time.Duration) (held bool, err error) {
-	holder, err := m.Redis.Eval(ctx, leaseScript, "!storage-scan", id, strconv.FormatInt(ttl.Milliseconds(), 10))
+	holder, err := m.Redis.Eval(ctx, leaseScript, records.StorageScan.Key(), id, strconv.FormatInt(ttl.Milliseconds(), 10))
 	return slices.Equal(holder, []string{id}), err
 }
 

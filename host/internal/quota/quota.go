@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -35,7 +36,7 @@ var (
 
 // Redis is the part of *l1.Client that quotas use.
 type Redis interface {
-	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
+	records.Redis
 	ScanStorage(ctx context.Context, namespaces []string, visit func(namespace string, keys []string), pause func() error) (map[string]int64, error)
 }
 
@@ -175,7 +176,7 @@ func (m *meter) update(ctx context.Context, op string, bytes int64, scanID strin
 	m.mu.Lock()
 	last := m.shared.used
 	m.mu.Unlock()
-	reply, err := m.redis.Eval(ctx, usageScript, "!storage:"+m.namespace, op, strconv.FormatInt(bytes, 10), strconv.FormatInt(last, 10), scanID)
+	reply, err := m.redis.Eval(ctx, usageScript, records.Storage.Key(m.namespace), op, strconv.FormatInt(bytes, 10), strconv.FormatInt(last, 10), scanID)
 	if err != nil {
 		return estimate{}, err
 	}

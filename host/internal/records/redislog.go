@@ -9,11 +9,6 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 )
 
-// Redis runs a script on one key; *l1.Client implements it.
-type Redis interface {
-	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
-}
-
 const (
 	firstVersion = "0" // active while no pointer exists, so that a flushed Redis needs no setup
 	movedPrefix  = "moved "
@@ -28,7 +23,8 @@ local size = redis.call('STRLEN', KEYS[1])
 if size ~= tonumber(ARGV[1]) or size > 0 and redis.call('GETRANGE', KEYS[1], -#ARGV[2], -1) ~= ARGV[2] then return {} end`
 
 var (
-	getScript     = l1.NewRecordScript("log-version", `return {redis.call('GET', KEYS[1]) or ''}`)
+	getVersion = Getter("log-version")
+
 	readScript    = l1.NewRecordScript("log-read", `return {redis.call('GETRANGE', KEYS[1], ARGV[1], ARGV[2]) or ''}`)
 	persistScript = l1.NewRecordScript("log-keep", `redis.call('PERSIST', KEYS[1]) return {}`)
 	expireScript  = l1.NewRecordScript("log-expire", `redis.call('PEXPIRE', KEYS[1], ARGV[1]) return {}`)
@@ -71,15 +67,11 @@ func (l *redisLog) versionKey(version string) string { return l.key + ":" + vers
 
 // eval returns the script's first result, or "".
 func (l *redisLog) eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) (string, error) {
-	reply, err := l.redis.Eval(ctx, s, key, args...)
-	if err != nil || len(reply) == 0 {
-		return "", err
-	}
-	return reply[0], nil
+	return firstResult(l.redis.Eval(ctx, s, key, args...))
 }
 
 func (l *redisLog) active(ctx context.Context) (string, error) {
-	version, err := l.eval(ctx, getScript, l.key)
+	version, err := getVersion(ctx, l.redis, l.key)
 	if err != nil {
 		return "", err
 	}

@@ -1,6 +1,6 @@
-// Package records has the storage that deployments and tenants share: signatures that make a
-// record in Redis or on disk trustworthy, the directory of the disk copies, and a log of records
-// that changes by compare-and-set.
+// Package records has the storage that the parts of a service share: the table of its Redis keys,
+// signatures that make a record in Redis or on disk trustworthy, the directory of the disk copies,
+// and a log of records that changes by compare-and-set.
 package records
 
 import (

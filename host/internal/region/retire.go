@@ -10,15 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
-const (
-	peersKey         = "!region:peers"
-	retireRetryDelay = time.Second
-)
+const retireRetryDelay = time.Second
 
 // peersScript adds the names in ARGV[1] to the list, removes the name ARGV[2], and returns the list.
 var peersScript = l1.NewRecordScript("region-peers", `
@@ -53,7 +51,7 @@ func (r *Region) retireAllBut(ctx context.Context, kept []string) {
 }
 
 func (r *Region) retireOnce(ctx context.Context, kept []string) error {
-	reply, err := r.opts.Redis.Eval(ctx, peersScript, peersKey, strings.Join(kept, " "), "")
+	reply, err := r.opts.Redis.Eval(ctx, peersScript, records.RegionPeers.Key(), strings.Join(kept, " "), "")
 	if err != nil {
 		return fmt.Errorf("update the list of peers: %w", err)
 	}
@@ -76,6 +74,6 @@ func (r *Region) retire(ctx context.Context, peer string) error {
 	if err := regionlog.NewFollower(r.followerOptions(peer)).Retire(ctx); err != nil {
 		return err
 	}
-	_, err := r.opts.Redis.Eval(ctx, peersScript, peersKey, "", peer)
+	_, err := r.opts.Redis.Eval(ctx, peersScript, records.RegionPeers.Key(), "", peer)
 	return err
 }

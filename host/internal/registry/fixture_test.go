@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/embedded"
@@ -39,7 +40,7 @@ func staged(t *testing.T, namespaces []string, test func(f fixture), changes ...
 		defer client.Close()
 		feed := channel.Open(client, channel.Options{Logger: log})
 		defer feed.Close()
-		deployments := deploy.NewManager(client, log)
+		deployments := deploy.NewManager(client, roster.New(client, ""), log)
 		deadline, expire := context.WithCancel(context.Background())
 		options := Options{Redis: client, Feed: feed, Loaders: loading.NewOpener(log, nil),
 			Deployments: deployments, Metrics: metrics.New(""), Log: log}

@@ -31,6 +31,7 @@ import (
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
@@ -45,6 +46,7 @@ type Options struct {
 	// Read reads the configuration again. If it is nil, a reload fails with ErrNoFile.
 	Read func() (*config.Config, error)
 
+	Roster      *roster.Roster
 	Registry    *registry.Registry
 	Names       *purge.Names
 	Backend     *backend.Backend
@@ -59,8 +61,6 @@ type Options struct {
 	Lifecycle   *lifecycle.Lifecycle
 	Systemd     *notify.Manager
 	Log         *slog.Logger
-	// Applied is called when Digest may have changed.
-	Applied func()
 }
 
 // Reloader is safe for concurrent use.
@@ -70,7 +70,6 @@ type Reloader struct {
 	running sync.Mutex                 // held for a whole reload
 	files   atomic.Pointer[fileStates] // written under running; as they were last read
 	last    atomic.Pointer[Attempt]    // written under running
-	digest  atomic.Value               // written under running; a string
 	step    atomic.Pointer[string]     // see SetStep
 }
 
@@ -124,17 +123,6 @@ func (r *Reloader) OnSignal(ctx context.Context, signals <-chan os.Signal) {
 
 // Last returns the latest reload that was not a dry run, or nil.
 func (r *Reloader) Last() *Attempt { return r.last.Load() }
-
-// Digest returns the digest of the active configuration, or "" before the start has finished.
-func (r *Reloader) Digest() string {
-	digest, _ := r.digest.Load().(string)
-	return digest
-}
-
-func (r *Reloader) setDigest(cfg *config.Config) {
-	r.digest.Store(cfg.Digest())
-	r.opts.Applied()
-}
 
 // Wait returns when no reload is running. After Lifecycle.Stop, no other one begins.
 func (r *Reloader) Wait() {
@@ -200,8 +188,8 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 	}
 	if len(changed) == 0 {
 		if !dryRun {
-			r.opts.Backend.UseCredentials(cfg.Redis) // the same values may now come from other files
-			r.setDigest(cfg)                         // or be written differently
+			r.opts.Backend.UseCredentials(cfg.Redis)    // the same values may now come from other files
+			r.opts.Roster.SetConfigDigest(cfg.Digest()) // or be written differently
 		}
 		return done, nil
 	}
@@ -250,6 +238,6 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	r.opts.Tenants.Apply(ctx, cfg)
 	r.opts.Replication.Apply(cfg)
 	r.opts.Region.Apply(cfg)
-	r.setDigest(cfg)
+	r.opts.Roster.SetConfigDigest(cfg.Digest())
 	return nil
 }

@@ -7,13 +7,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
-
-// Redis runs a script on one key; *l1.Client implements it.
-type Redis interface {
-	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
-}
 
 // ReportScript replaces one instance's line, drops expired lines and returns all reports. A line is
 // "v1 EXPIRY ID JSON", in a plain string because the documented ACL has no hash commands. The
@@ -37,7 +33,7 @@ return {}`)
 
 // Reports is a Redis key that holds one expiring report of type T per instance.
 type Reports[T any] struct {
-	Redis Redis
+	Redis records.Redis
 	Key   string
 }
 

@@ -1,4 +1,4 @@
-// Package roster lists the instances that share a Redis.
+// Package roster has the identity of this instance, and lists the instances that share its Redis.
 //
 // Each instance publishes a report that expires. The list is only informational: no guarantee
 // depends on it, so an instance that cannot publish its report just tries again later.
@@ -7,13 +7,17 @@ package roster
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"os"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/host/internal/records"
 )
 
 const (
-	rosterKey = "!instances"
-
 	reportInterval = 10 * time.Second
 	// reportTTL is how long an instance that was killed stays in the list.
 	reportTTL = 3 * reportInterval
@@ -33,21 +37,33 @@ type Instance struct {
 	Self bool `json:"self,omitempty"`
 }
 
+// Name returns "host/ID", by which logs and messages identify an instance.
+func (i Instance) Name() string { return i.Host + "/" + i.ID }
+
 // Roster publishes this instance's report and reads those of the others. It is safe for concurrent use.
 type Roster struct {
 	reports  Reports[Instance]
-	describe func() Instance
+	identity Instance // without ConfigDigest
+	digest   atomic.Value
 	changed  chan struct{}
 }
 
-// New returns a roster that calls describe for this instance's current report.
-func New(redis Redis, describe func() Instance) *Roster {
-	return &Roster{reports: Reports[Instance]{redis, rosterKey}, describe: describe, changed: make(chan struct{}, 1)}
+// New gives this instance a random ID. The version is that of the program.
+func New(redis records.Redis, version string) *Roster {
+	host, _ := os.Hostname() // only a label
+	return &Roster{reports: Reports[Instance]{redis, records.Instances.Key()}, changed: make(chan struct{}, 1),
+		identity: Instance{ID: strings.ToLower(rand.Text()[:10]), Host: host, Version: version, Started: time.Now()}}
+}
+
+func (r *Roster) describe() Instance {
+	self := r.identity
+	self.ConfigDigest, _ = r.digest.Load().(string)
+	return self
 }
 
 // Run keeps this instance in the list until ctx ends.
 func (r *Roster) Run(ctx context.Context) {
-	id := r.describe().ID
+	id := r.identity.ID
 	ticker := time.NewTicker(reportInterval)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
@@ -63,8 +79,9 @@ func (r *Roster) Run(ctx context.Context) {
 	_ = r.reports.Withdraw(ctx, id) // otherwise the report expires
 }
 
-// Changed has Run publish the report now. It does not wait.
-func (r *Roster) Changed() {
+// SetConfigDigest notes the active configuration, and has Run publish the report now. It does not wait.
+func (r *Roster) SetConfigDigest(digest string) {
+	r.digest.Store(digest)
 	select {
 	case r.changed <- struct{}{}:
 	default:

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -51,7 +52,7 @@ func (s *Store) Serve(ctx context.Context, namespace string, query url.Values) (
 
 // read returns the newest entries after cursor, at most limit of them.
 func (s *Store) read(ctx context.Context, namespace string, cursor uint64, limit int) (Page, error) {
-	reply, err := s.redis.Eval(ctx, readScript, redisKey(namespace), strconv.Itoa(ringBytes), strconv.FormatUint(cursor, 10))
+	reply, err := s.redis.Eval(ctx, readScript, records.LoaderLog.Key(namespace), strconv.Itoa(ringBytes), strconv.FormatUint(cursor, 10))
 	if err != nil {
 		return Page{}, err
 	}

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -39,7 +40,7 @@ var (
 	readSource string
 	readScript = l1.NewRecordScript("logs-read", readSource)
 
-	deleteScript = l1.NewRecordScript("logs-delete", `redis.call('DEL', KEYS[1]) return {}`)
+	deleteLog = records.Deleter("logs-delete")
 )
 
 // Entry is one log line or failed load. It is both the stored and the served format.
@@ -63,14 +64,9 @@ type Loader struct {
 	Trial   bool   `json:"trial,omitempty"`  // an upload that is being checked, and has no version yet
 }
 
-// Redis is the part of *l1.Client that a Store uses.
-type Redis interface {
-	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
-}
-
 // Store writes and reads the logs of all namespaces. It is safe for concurrent use.
 type Store struct {
-	redis    Redis
+	redis    records.Redis
 	instance string
 
 	flushing sync.Mutex // held while entries that have left buffers are being written
@@ -96,11 +92,9 @@ func (b *buffer) add(lines ...string) {
 }
 
 // NewStore returns a store whose entries name the given instance. Call Run to write them.
-func NewStore(redis Redis, instance string) *Store {
+func NewStore(redis records.Redis, instance string) *Store {
 	return &Store{redis: redis, instance: instance, buffers: map[string]*buffer{}}
 }
-
-func redisKey(namespace string) string { return "!logs:" + namespace }
 
 func (s *Store) encode(e Entry) string {
 	e.Time, e.Instance = time.Now().UTC(), s.instance
@@ -137,7 +131,7 @@ func (s *Store) Run(ctx context.Context) {
 
 // Delete removes a namespace's log from Redis.
 func (s *Store) Delete(ctx context.Context, namespace string) error {
-	_, err := s.redis.Eval(ctx, deleteScript, redisKey(namespace))
+	_, err := deleteLog(ctx, s.redis, records.LoaderLog.Key(namespace))
 	return err
 }
 
@@ -164,7 +158,7 @@ func (s *Store) flush(ctx context.Context) {
 			text = s.encode(Entry{Kind: "dropped", Level: "warn",
 				Message: fmt.Sprintf("%d entries were dropped because this instance's %d KiB log buffer was full", b.dropped, bufferBytes>>10)}) + text
 		}
-		_, err := s.redis.Eval(ctx, appendScript, redisKey(namespace), strconv.Itoa(ringBytes), strconv.FormatInt(Retention.Milliseconds(), 10), text)
+		_, err := s.redis.Eval(ctx, appendScript, records.LoaderLog.Key(namespace), strconv.Itoa(ringBytes), strconv.FormatInt(Retention.Milliseconds(), 10), text)
 		if failed, ok := errors.AsType[*l1.Error](err); ok && !failed.OutcomeUnknown { // a retry could repeat entries
 			s.requeue(namespace, b)
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -85,7 +86,7 @@ func TestCursorOutlivesTheLog(t *testing.T) {
 	s := newStore(t, l1.Options{})
 	s.add("ns", Entry{Kind: "log", Message: "before"})
 	cursor := flushAndRead(t, s, "").Cursor
-	if _, err := s.redis.Eval(t.Context(), l1.NewRecordScript("evict", "redis.call('DEL', KEYS[1]) return {}"), redisKey("ns")); err != nil {
+	if _, err := s.redis.Eval(t.Context(), l1.NewRecordScript("evict", "redis.call('DEL', KEYS[1]) return {}"), records.LoaderLog.Key("ns")); err != nil {
 		t.Fatal(err)
 	}
 	s.add("ns", Entry{Kind: "log", Message: "after"})

@@ -11,7 +11,6 @@ import (
 )
 
 const (
-	reportsKey     = "!tenant-reports"
 	reportInterval = 2 * time.Second
 	// reportTTL is how long a purge waits for an instance that was killed.
 	reportTTL = 3 * reportInterval
@@ -50,7 +49,7 @@ func (m *Manager) ownReport() report {
 }
 
 func (m *Manager) reportStore() roster.Reports[report] {
-	return roster.Reports[report]{Redis: m.opts.Redis, Key: reportsKey}
+	return roster.Reports[report]{Redis: m.opts.Redis, Key: records.TenantReports.Key()}
 }
 
 func (m *Manager) publishReports() {

@@ -17,7 +17,6 @@ import (
 )
 
 const (
-	logKey = "!tenants"
 	// logDir is below the directory of the disk copies. No namespace can have this name.
 	logDir = "_tenants"
 
@@ -95,7 +94,7 @@ func (s *store) configure(ctx context.Context, settings config.Deploy) error {
 	keys := newKeyring(records.Keys(settings))
 	s.keys.Store(&keys)
 	if s.redis, s.disk = nil, nil; s.client != nil {
-		s.redis = &replica{store: s, where: "Redis", slot: 0, log: records.InRedis(s.client, logKey)}
+		s.redis = &replica{store: s, where: "Redis", slot: 0, log: records.InRedis(s.client, records.TenantLog.Key())}
 	}
 	if dir := records.Dir(settings); dir != "" {
 		s.disk = &replica{store: s, where: "the disk copy", slot: 1, log: records.InDirectory(filepath.Join(dir, logDir))}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/totals"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -16,8 +17,8 @@ var (
 	//go:embed record.lua
 	addSource    string
 	addScript    = l1.NewRecordScript("usage-add", addSource)
-	getScript    = l1.NewRecordScript("usage-get", `return {redis.call('GET', KEYS[1]) or ''}`)
-	deleteScript = l1.NewRecordScript("usage-delete", `redis.call('DEL', KEYS[1]) return {}`)
+	getRecord    = records.Getter("usage-get")
+	deleteRecord = records.Deleter("usage-delete")
 )
 
 // The positions of the counts in a record. New ones may only be appended.

@@ -3,7 +3,6 @@ package usage
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
@@ -81,11 +80,11 @@ func (l *Ledger) read(ctx context.Context, key string) (record, error) {
 	if a != nil && l.collect(a, true) {
 		_ = l.flush(ctx, a) // a full Redis can still be read, and Run repeats the batch
 	}
-	reply, err := l.redis.Eval(ctx, getScript, key)
+	text, err := getRecord(ctx, l.redis, key)
 	if err != nil {
 		return record{}, err
 	}
-	return parseRecord(strings.Join(reply, ""))
+	return parseRecord(text)
 }
 
 func (c counts) usage(storageBytes int64) Usage {

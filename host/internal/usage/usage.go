@@ -19,6 +19,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -33,14 +34,9 @@ const (
 	maxConcurrentBatches = 32
 )
 
-// Redis runs a script on one key; *l1.Client implements it.
-type Redis interface {
-	Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error)
-}
-
 // Ledger holds what this instance has counted and Redis has not confirmed. It is safe for concurrent use.
 type Ledger struct {
-	redis    Redis
+	redis    records.Redis
 	storage  Storage
 	log      *slog.Logger
 	instance string
@@ -64,11 +60,11 @@ type account struct {
 }
 
 // New returns an empty ledger.
-func New(redis Redis, storage Storage, log *slog.Logger) *Ledger {
+func New(redis records.Redis, storage Storage, log *slog.Logger) *Ledger {
 	return &Ledger{redis: redis, storage: storage, log: log, instance: rand.Text()[:10], accounts: map[string]*account{}}
 }
 
-func recordKey(tenant, id string) string { return nsname.Prefix(tenant, id) + "!usage" }
+func recordKey(tenant, id string) string { return records.Usage.Key(nsname.Prefix(tenant, id)) }
 
 // Run writes batches until ctx ends.
 func (l *Ledger) Run(ctx context.Context) {
@@ -145,7 +141,7 @@ func (l *Ledger) flush(ctx context.Context, a *account) error {
 		var err error
 		switch {
 		case deleted:
-			_, err = l.redis.Eval(ctx, deleteScript, a.key)
+			_, err = deleteRecord(ctx, l.redis, a.key)
 		case batch != nil:
 			_, err = l.redis.Eval(ctx, addScript, a.key, batch...)
 		}
