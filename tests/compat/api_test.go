@@ -21,8 +21,16 @@ func TestGoAPI(t *testing.T) {
 	}
 }
 
+// compiledSource returns a release's source after its binary is built. A go command that ran
+// during that build would compile the same packages again.
+func compiledSource(t *testing.T, release released.Release) string {
+	t.Helper()
+	release.Binary(t)
+	return release.Source(t)
+}
+
 func compareAPI(t *testing.T, apidiff string, release released.Release) {
-	source := release.Source(t)
+	source := compiledSource(t, release)
 	for prefix, env := range map[string][]string{
 		module:               nil,
 		module + "/sdk/wasm": {"GOOS=wasip1", "GOARCH=wasm"}, // empty on other platforms

@@ -26,7 +26,7 @@ func TestInternalTypes(t *testing.T) {
 	current := expose(publicPackages(t, "../.."), handles)
 	for _, release := range released.All() {
 		t.Run(release.String(), func(t *testing.T) {
-			old := expose(publicPackages(t, release.Source(t)), handles)
+			old := expose(publicPackages(t, compiledSource(t, release)), handles)
 			wantSuperset(t, old.members, current.members)
 			if release != released.Last() {
 				return

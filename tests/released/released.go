@@ -88,22 +88,35 @@ func (r Release) Source(t testing.TB) string {
 func (r Release) Binary(t testing.TB) string {
 	t.Helper()
 	return r.cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOOS+"-"+runtime.GOARCH, func(path string) {
-		output(t, "go", "build", "-C", r.Source(t), "-buildvcs=false", "-pgo=off", "-race=false", "-o", path, "./cmd/cocache-run")
+		source := r.Source(t)
+		building.Lock()
+		defer building.Unlock()
+		output(t, "go", "build", "-C", source, "-buildvcs=false", "-pgo=off", "-race=false", "-o", path, "./cmd/cocache-run")
 	})
 }
+
+// building lets one release compile at a time. Concurrent go commands would each compile the
+// packages that they have in common.
+var building sync.Mutex
 
 // locks has a mutex for each cache entry, so that parallel tests create it only once.
 var locks sync.Map
 
 // cached returns the path of a cache entry. A missing entry is created at a
 // temporary path and then renamed, so concurrent test binaries never see part of one.
+// If the cache is not writable, the entry lasts only as long as the test.
 func (r Release) cached(t testing.TB, name string, create func(path string)) string {
 	t.Helper()
-	base, err := os.UserCacheDir()
-	dir := filepath.Join(base, "cocache-tests", r.commit)
-	if err != nil || os.MkdirAll(dir, 0o755) != nil {
-		dir = t.TempDir()
+	uncached := func() string {
+		path := filepath.Join(t.TempDir(), name)
+		create(path)
+		return path
 	}
+	base, err := os.UserCacheDir()
+	if err != nil {
+		return uncached()
+	}
+	dir := filepath.Join(base, "cocache-tests", r.commit)
 	path := filepath.Join(dir, name)
 	lock, _ := locks.LoadOrStore(path, new(sync.Mutex))
 	lock.(*sync.Mutex).Lock()
@@ -111,9 +124,10 @@ func (r Release) cached(t testing.TB, name string, create func(path string)) str
 	if exists(path) {
 		return path
 	}
+	_ = os.MkdirAll(dir, 0o755) // if it fails, so does MkdirTemp
 	staging, err := os.MkdirTemp(dir, "staging")
 	if err != nil {
-		t.Fatal(err)
+		return uncached()
 	}
 	defer func() { _ = os.RemoveAll(staging) }()
 	create(filepath.Join(staging, name))
