@@ -11,7 +11,7 @@ import (
 // authorize checks the request's token, and counts a failure. With allNamespaces, the token must
 // not be restricted to some of them.
 func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Problem {
-	refused := c.client.Authenticate(c.r.Context(), c.access, access.Bearer(c.r))
+	refused := c.client.Authenticate(c.Request.Context(), c.access, access.Bearer(c.Request))
 	if refused == nil {
 		refused = c.client.Authorize(scope)
 	}
@@ -23,12 +23,12 @@ func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Proble
 		refused = c.client.AuthorizeTenant(c.path.tenant)
 	}
 	if refused != nil {
-		c.metrics.AuthFailed(c.listener)
+		c.metrics.AuthFailed(c.listenerName)
 	}
 	return refused
 }
 
 // acquire returns a namespace that the token may see. It stays open until the request ends.
 func (c *call) acquire(name string) (*Namespace, *problem.Problem) {
-	return c.client.Acquire(c.r.Context(), c.service, name)
+	return c.client.Acquire(c.Request.Context(), c.service, name)
 }

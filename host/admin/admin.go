@@ -19,6 +19,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/httpapi/browser"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/problem"
@@ -137,25 +138,24 @@ func Probes(o Options) http.Handler {
 }
 
 func newPlane(o Options, routes map[place]methods, listener string) *plane {
-	if o.Logger == nil {
-		o.Logger = slog.Default()
-	}
-	return &plane{service: o.Service, metrics: o.Metrics, access: o.Access, log: o.Logger, listener: listener,
-		guard: browser.New(o.Loopback, o.Hosts), routes: routes}
+	log := cmp.Or(o.Logger, slog.Default())
+	return &plane{service: o.Service, metrics: o.Metrics, access: o.Access, log: log, listenerName: listener,
+		listener: request.Listener{Log: log, Observe: o.Metrics.Request}, guard: browser.New(o.Loopback, o.Hosts), routes: routes}
 }
 
 // plane is safe for concurrent use.
 type plane struct {
-	service  Service
-	metrics  *metrics.Metrics
-	access   *tenant.Access
-	guard    browser.Guard
-	log      *slog.Logger
-	listener string // in metrics
-	routes   map[place]methods
-	page     http.Handler // nil: none
-	level    Level        // nil: it stays
-	profiles bool         // whether it serves them
+	service      Service
+	metrics      *metrics.Metrics
+	access       *tenant.Access
+	guard        browser.Guard
+	log          *slog.Logger
+	listener     request.Listener
+	listenerName string // in metrics
+	routes       map[place]methods
+	page         http.Handler // nil: none
+	level        Level        // nil: it stays
+	profiles     bool         // whether it serves them
 
 	logs        *tenantlog.Store
 	tenants     *tenants.Manager                                     // may be nil
@@ -164,17 +164,9 @@ type plane struct {
 
 // ServeHTTP implements http.Handler.
 func (p *plane) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := &call{plane: p, w: w, r: r}
+	c := &call{plane: p}
+	c.Operation = "other"
 	c.client.Operator = true
 	defer c.client.Release()
-	defer c.count(time.Now()) // of who has gone too
-	if refused := c.serve(); refused != nil {
-		c.refuse(refused)
-	}
-}
-
-func (c *call) count(began time.Time) {
-	if c.status != 0 && (c.op.name != "" || c.op.run == nil) { // neither a probe nor the page
-		c.metrics.Request(cmp.Or(c.op.name, "other"), c.status, time.Since(began))
-	}
+	c.Run(&p.listener, w, r, c)
 }

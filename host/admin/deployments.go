@@ -13,7 +13,7 @@ import (
 func (c *call) listDeployments() *problem.Problem {
 	status, err := deploy.Status{}, deploy.ErrNotDeployable
 	if c.deployments != nil {
-		status, err = c.deployments(c.r.Context(), c.space.Name)
+		status, err = c.deployments(c.Request.Context(), c.space.Name)
 	}
 	if err != nil {
 		return c.deploymentsProblem(err)
@@ -37,5 +37,5 @@ func (c *call) deploymentsProblem(err error) *problem.Problem {
 	case errors.As(err, new(*deploy.UnavailableError)):
 		return &problem.Problem{Status: http.StatusServiceUnavailable, Code: "deployments-unavailable", Detail: err.Error(), RetryAfter: time.Second}
 	}
-	return problem.Of(c.r.Context(), err)
+	return problem.Of(c.Request.Context(), err)
 }

@@ -80,9 +80,9 @@ func (c *call) explain() *problem.Problem {
 	if c.space.Space == nil {
 		return c.wrongType("explain", "it stores no data; explain the key in its left namespace")
 	}
-	e, err := c.space.Space.Explain(c.r.Context(), c.Key)
+	e, err := c.space.Space.Explain(c.Request.Context(), c.Key)
 	if err != nil {
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	out := explained(c.client.NameOf(c.space.Name), c.keyAsAsked(), e)
 	addValidity(&out, e.Validity, &c.client)
@@ -101,7 +101,7 @@ func Explain(namespace string, key any, e explain.Explanation, client access.Vie
 
 // keyAsAsked repeats the key in the form in which it was named.
 func (c *call) keyAsAsked() any {
-	if utf8.ValidString(c.Key) && !strings.Contains(c.r.URL.EscapedPath(), "/keys-b64/") {
+	if utf8.ValidString(c.Key) && !strings.Contains(c.Request.URL.EscapedPath(), "/keys-b64/") {
 		return c.Key
 	}
 	return map[string]string{"b64": target.EncodeB64(c.Key)}

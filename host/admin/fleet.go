@@ -38,7 +38,7 @@ type fleetAnswer struct {
 }
 
 func (c *call) showFleet(service fleetService) *problem.Problem {
-	view := service.FleetView(c.r.Context(), fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"),
+	view := service.FleetView(c.Request.Context(), fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"),
 		NameOf: func(storage string) (string, bool) {
 			return c.client.NameOf(storage), c.client.SeesQualified(nsname.Parse(storage).String())
 		}})
@@ -74,9 +74,9 @@ func (c *call) invalidateKey(service fleetService) *problem.Problem {
 	if c.space.Derived == nil {
 		return c.wrongType("invalidate", "only a cache can reload its entries")
 	}
-	outcome, refused := service.InvalidateKey(c.r.Context(), c.space.Name, c.Key)
+	outcome, refused := service.InvalidateKey(c.Request.Context(), c.space.Name, c.Key)
 	if outcome.Err != nil {
-		refused = problem.Of(c.r.Context(), outcome.Err)
+		refused = problem.Of(c.Request.Context(), outcome.Err)
 	}
 	return c.answerUnless(keyInvalidation{outcome.Queued}, refused)
 }
@@ -92,7 +92,7 @@ func (c *call) rollback(service fleetService) *problem.Problem {
 		return problem.InvalidRequest("version must be the number of a deployment, or 0 for the configured loader")
 	}
 	req := deploy.Request{Namespace: c.space.Name, Token: c.client.Token().Principal(), Invalidate: c.flag("invalidate")}
-	live, err := service.Rollback(c.r.Context(), req, version)
+	live, err := service.Rollback(c.Request.Context(), req, version)
 	if err != nil {
 		return c.deploymentsProblem(err)
 	}

@@ -14,9 +14,9 @@ type instanceLister interface {
 
 // state adds the instances to the status. Probes and metrics omit them, which saves a Redis command.
 func (c *call) state() *problem.Problem {
-	status := c.visible(c.service.Status(c.r.Context()))
+	status := c.visible(c.service.Status(c.Request.Context()))
 	if lister, ok := c.service.(instanceLister); ok && c.client.SeesAll() && status.Redis.Up {
-		if instances := lister.Instances(c.r.Context()); instances != nil {
+		if instances := lister.Instances(c.Request.Context()); instances != nil {
 			status.Instances = &instances
 		}
 	}

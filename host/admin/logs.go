@@ -3,7 +3,7 @@ package admin
 import "github.com/cocache/cocache/host/problem"
 
 func (c *call) readLogs() *problem.Problem {
-	page, refused := c.logs.Serve(c.r.Context(), c.space.Name, c.query)
+	page, refused := c.logs.Serve(c.Request.Context(), c.space.Name, c.query)
 	if refused != nil {
 		return refused
 	}

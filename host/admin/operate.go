@@ -85,7 +85,7 @@ func (c *call) loader() *problem.Problem {
 }
 
 func (c *call) reload() *problem.Problem {
-	done, err := c.service.Reload(c.r.Context(), c.flag("dry-run"))
+	done, err := c.service.Reload(c.Request.Context(), c.flag("dry-run"))
 	var refused *RefusedError
 	switch {
 	case errors.Is(err, ErrReloading):
@@ -100,7 +100,7 @@ func (c *call) reload() *problem.Problem {
 		}
 		return p
 	case err != nil:
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	if done.Changed == nil {
 		done.Changed = []string{}
@@ -125,9 +125,9 @@ func (c *call) invalidateAll() *problem.Problem {
 	if c.space.Derived == nil {
 		return c.wrongType("invalidate-all", "only a cache can reload its entries")
 	}
-	n, err := c.space.Derived.InvalidateEverything(c.r.Context())
+	n, err := c.space.Derived.InvalidateEverything(c.Request.Context())
 	if err != nil {
-		p := problem.Of(c.r.Context(), err)
+		p := problem.Of(c.Request.Context(), err)
 		if _, scanFailed := errors.AsType[*cache.ReadError](err); scanFailed {
 			p.Detail += ": " + l1.Trouble(err)
 		}
@@ -150,10 +150,10 @@ func (c *call) logLevel() *problem.Problem {
 	if c.plane.level == nil {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "the log level of this service cannot be changed at run time"}
 	}
-	if kind, _, err := mime.ParseMediaType(c.r.Header.Get("Content-Type")); err != nil || kind != "application/json" {
+	if kind, _, err := mime.ParseMediaType(c.Request.Header.Get("Content-Type")); err != nil || kind != "application/json" {
 		return problem.UnsupportedMedia("send the header Content-Type: application/json")
 	}
-	text, err := io.ReadAll(http.MaxBytesReader(c.w, c.r.Body, maxBody))
+	text, err := io.ReadAll(http.MaxBytesReader(c.Unwrap(), c.Request.Body, maxBody))
 	if err != nil {
 		return problem.InvalidRequest("the request body is incomplete or larger than 1 KiB")
 	}

@@ -16,7 +16,7 @@ func (c *call) readyz() *problem.Problem {
 			return refused
 		}
 	}
-	now := c.service.Status(c.r.Context())
+	now := c.service.Status(c.Request.Context())
 	status := http.StatusOK
 	if now.Status == NotReady {
 		status = http.StatusServiceUnavailable
@@ -32,6 +32,6 @@ func (c *call) scrape() *problem.Problem {
 	if !c.client.SeesAll() {
 		sees = c.client.SeesQualified
 	}
-	c.metrics.Handler(sees).ServeHTTP(c.w, c.r)
+	c.metrics.Handler(sees).ServeHTTP(c, c.Request)
 	return nil
 }

@@ -17,7 +17,7 @@ const profilesPath = "/debug/pprof/"
 // Profiles describe the whole process, so they need a token with admin over all namespaces.
 // For other tokens they do not exist.
 func (c *call) serveProfile() *problem.Problem {
-	if refused := c.guard.Check(c.r); refused != nil {
+	if refused := c.guard.Check(c.Request); refused != nil {
 		return refused
 	}
 	if refused := c.parseQuery(); refused != nil {
@@ -29,12 +29,13 @@ func (c *call) serveProfile() *problem.Problem {
 		}
 		return refused
 	}
-	handler, pattern := http.DefaultServeMux.Handler(c.r)
+	handler, pattern := http.DefaultServeMux.Handler(c.Request)
 	if !strings.Contains(pattern, profilesPath) {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found",
 			Detail: "no such profile route; use GET, in a program that imports net/http/pprof"}
 	}
-	c.w.Header().Set("Cache-Control", "no-store")
-	handler.ServeHTTP(c.w, c.r)
+	c.Operation = "" // not counted
+	c.Header().Set("Cache-Control", "no-store")
+	handler.ServeHTTP(c, c.Request)
 	return nil
 }

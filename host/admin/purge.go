@@ -38,7 +38,7 @@ func (c *call) purge() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	ctx := c.r.Context()
+	ctx := c.Request.Context()
 	report, err := p.Purge(ctx, c.Namespace)
 	if starting, ok := errors.AsType[*problem.Problem](err); ok {
 		return starting
@@ -70,7 +70,7 @@ func (c *call) inherit() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	live, err := p.Inherit(c.r.Context(), c.Namespace)
+	live, err := p.Inherit(c.Request.Context(), c.Namespace)
 	if errors.Is(err, deploy.ErrNothingToInherit) || errors.Is(err, deploy.ErrConflict) {
 		return &problem.Problem{Status: http.StatusConflict, Code: "cannot-inherit", Detail: err.Error()}
 	} else if err != nil {

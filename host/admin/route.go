@@ -9,32 +9,36 @@ import (
 
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/regionlog"
 )
 
 // call is one request under way.
 type call struct {
 	*plane
-	w http.ResponseWriter
-	r *http.Request
+	request.Frame
 	target.Target
 	path   tenantPath
 	op     operation
 	query  url.Values
 	client access.Request[*Namespace]
 	space  *Namespace // nil above the namespaces
-	status int        // answered
-
-	receipt *regionlog.Receipt // nil unless it may write to a namespace
 }
 
-// serve answers, or says why not.
-func (c *call) serve() (refused *problem.Problem) {
-	if c.profiles && strings.HasPrefix(c.r.URL.Path, profilesPath) {
+// NamespaceForClient implements request.Handler.
+func (c *call) NamespaceForClient() string {
+	if c.space == nil {
+		return ""
+	}
+	return c.client.NameOf(c.space.Name)
+}
+
+// Serve answers, or says why not.
+func (c *call) Serve() (refused *problem.Problem) {
+	if c.profiles && strings.HasPrefix(c.Request.URL.Path, profilesPath) {
 		return c.serveProfile()
 	}
-	at, t, refused := locate(c.r.URL)
+	at, t, refused := locate(c.Request.URL)
 	if refused != nil {
 		return refused
 	}
@@ -45,19 +49,19 @@ func (c *call) serve() (refused *problem.Problem) {
 	if known == nil && c.page != nil && !strings.HasPrefix(string(at), string(root)) {
 		return c.showPage()
 	}
-	if refused = c.guard.Check(c.r); refused != nil {
+	if refused = c.guard.Check(c.Request); refused != nil {
 		return refused
 	}
 	if known == nil {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no such route"}
 	}
-	op, allowed := known[c.r.Method]
+	op, allowed := known[c.Request.Method]
 	if !allowed {
 		allow := strings.Join(slices.Sorted(maps.Keys(known)), ", ")
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed",
 			Detail: "the method is not allowed on this path; use " + allow, Allow: allow}
 	}
-	c.Target, c.op = t, op
+	c.Target, c.op, c.Operation = t, op, op.name
 	if refused = c.parseQuery(); refused != nil {
 		return refused
 	}
@@ -70,25 +74,28 @@ func (c *call) serve() (refused *problem.Problem) {
 	if refused != nil {
 		return refused
 	}
-	if c.space != nil && c.r.Method != http.MethodGet {
-		ctx, receipt := regionlog.WithReceipt(c.r.Context())
-		c.r, c.receipt = c.r.WithContext(ctx), receipt
+	if c.space != nil {
+		c.Acquired = c.space.Name
+		if c.Request.Method != http.MethodGet {
+			c.TrackWrites()
+		}
 	}
 	return op.run(c)
 }
 
 // showPage lets any site link to the page, which holds nothing that is secret.
 func (c *call) showPage() *problem.Problem {
-	if refused := c.guard.Check(&http.Request{Host: c.r.Host}); refused != nil {
+	if refused := c.guard.Check(&http.Request{Host: c.Request.Host}); refused != nil {
 		return refused
 	}
-	c.page.ServeHTTP(c.w, c.r)
+	c.Operation = "" // not counted
+	c.page.ServeHTTP(c, c.Request)
 	return nil
 }
 
 // parseQuery refuses a token in the URL wherever it stands: logs and histories keep URLs.
 func (c *call) parseQuery() *problem.Problem {
-	query, err := url.ParseQuery(c.r.URL.RawQuery)
+	query, err := url.ParseQuery(c.Request.URL.RawQuery)
 	switch {
 	case query.Has("token"):
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "token-in-url",

@@ -84,22 +84,22 @@ func locateTenant(path string) (place, tenantPath, bool) {
 }
 
 func (c *call) caller() tenants.Caller {
-	return tenants.Caller{Name: c.client.Token().Principal(), Address: c.r.RemoteAddr, Operator: c.client.SeesAll(),
+	return tenants.Caller{Name: c.client.Token().Principal(), Address: c.Request.RemoteAddr, Operator: c.client.SeesAll(),
 		Reauthorize: func() *problem.Problem { return c.authorize(c.op.scope, c.op.whole) }}
 }
 
 func (c *call) conditions() tenants.Conditions {
-	return tenants.Conditions{IfMatch: strings.Join(c.r.Header["If-Match"], ","), IfNoneMatch: strings.Join(c.r.Header["If-None-Match"], ",")}
+	return tenants.Conditions{IfMatch: strings.Join(c.Request.Header["If-Match"], ","), IfNoneMatch: strings.Join(c.Request.Header["If-None-Match"], ",")}
 }
 
 // tenantBody returns the request's body and media type.
 func (c *call) tenantBody() (content []byte, mediaType string, refused *problem.Problem) {
-	contentType, refused := body.Type(c.r)
+	contentType, refused := body.Type(c.Request)
 	if refused != nil {
 		return nil, "", refused
 	}
 	mediaType, _, _ = mime.ParseMediaType(contentType) // empty if there is none
-	content, refused = body.Read(c.w, c.r, tenants.MaxBodyBytes, problem.TooLarge("request-too-large", "the size of a body", tenants.MaxBodyBytes),
+	content, refused = body.Read(c.Unwrap(), c.Request, tenants.MaxBodyBytes, problem.TooLarge("request-too-large", "the size of a body", tenants.MaxBodyBytes),
 		func(int64) *problem.Problem { return nil })
 	return content, mediaType, refused
 }
@@ -117,20 +117,20 @@ func (c *call) listTenants() *problem.Problem {
 	if err != nil || limit < 1 || limit > maxTenantPage {
 		return problem.InvalidRequest("limit must be a number from 1 to " + strconv.Itoa(maxTenantPage))
 	}
-	return c.answerUnless(c.tenants.List(c.r.Context(), c.caller(), tenants.Query{After: c.query.Get("after"), Limit: limit,
+	return c.answerUnless(c.tenants.List(c.Request.Context(), c.caller(), tenants.Query{After: c.query.Get("after"), Limit: limit,
 		Search: c.query.Get("search"), Usage: c.flag("usage")}))
 }
 
 func (c *call) getTenant() *problem.Problem {
-	t, refused := c.tenants.Get(c.r.Context(), c.caller(), c.path.tenant)
+	t, refused := c.tenants.Get(c.Request.Context(), c.caller(), c.path.tenant)
 	if t.ETag != "" {
-		c.w.Header().Set("ETag", t.ETag)
+		c.Header().Set("ETag", t.ETag)
 	}
 	return c.answerUnless(t, refused)
 }
 
 func (c *call) tenantUsage() *problem.Problem {
-	return c.answerUnless(c.tenants.Usage(c.r.Context(), c.caller(), c.path.tenant))
+	return c.answerUnless(c.tenants.Usage(c.Request.Context(), c.caller(), c.path.tenant))
 }
 
 func (c *call) putTenant() *problem.Problem {
@@ -138,10 +138,10 @@ func (c *call) putTenant() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	applied, refused := c.tenants.Put(c.r.Context(), c.caller(), tenants.PutRequest{Name: c.path.tenant, Body: content,
+	applied, refused := c.tenants.Put(c.Request.Context(), c.caller(), tenants.PutRequest{Name: c.path.tenant, Body: content,
 		Conditions: c.conditions(), DryRun: c.flag("dry-run"), DropStores: strings.Split(c.query.Get("drop-stores"), ",")})
 	if applied.ETag != "" {
-		c.w.Header().Set("ETag", applied.ETag)
+		c.Header().Set("ETag", applied.ETag)
 	}
 	if applied.IsNew && !applied.DryRun {
 		return c.answerWith(http.StatusCreated, applied)
@@ -150,7 +150,7 @@ func (c *call) putTenant() *problem.Problem {
 }
 
 func (c *call) deleteTenant() *problem.Problem {
-	complete, refused := c.tenants.Delete(c.r.Context(), c.caller(), c.path.tenant, c.conditions())
+	complete, refused := c.tenants.Delete(c.Request.Context(), c.caller(), c.path.tenant, c.conditions())
 	if refused == nil && !complete {
 		return c.answerWith(http.StatusAccepted, tenants.Deletion{Deleting: true})
 	}
@@ -162,11 +162,11 @@ func (c *call) issueToken() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.answerUnless(c.tenants.IssueToken(c.r.Context(), c.caller(), c.path.tenant, content))
+	return c.answerUnless(c.tenants.IssueToken(c.Request.Context(), c.caller(), c.path.tenant, content))
 }
 
 func (c *call) revokeToken() *problem.Problem {
-	return c.answerUnless(nil, c.tenants.RevokeToken(c.r.Context(), c.caller(), c.path.tenant, c.path.name))
+	return c.answerUnless(nil, c.tenants.RevokeToken(c.Request.Context(), c.caller(), c.path.tenant, c.path.name))
 }
 
 func (c *call) putSecret() *problem.Problem {
@@ -177,35 +177,35 @@ func (c *call) putSecret() *problem.Problem {
 	// curl sends the form type by default. Storing its JSON body as the value would go unnoticed.
 	untyped := mediaType == "" || mediaType == "application/x-www-form-urlencoded"
 	structured := strings.HasSuffix(mediaType, "json") || strings.HasSuffix(mediaType, "yaml") || untyped && strings.HasPrefix(string(content), "{")
-	return c.answerUnless(nil, c.tenants.PutSecret(c.r.Context(), c.caller(), c.path.tenant, c.path.name, content, structured))
+	return c.answerUnless(nil, c.tenants.PutSecret(c.Request.Context(), c.caller(), c.path.tenant, c.path.name, content, structured))
 }
 
 func (c *call) deleteSecret() *problem.Problem {
-	return c.answerUnless(nil, c.tenants.DeleteSecret(c.r.Context(), c.caller(), c.path.tenant, c.path.name))
+	return c.answerUnless(nil, c.tenants.DeleteSecret(c.Request.Context(), c.caller(), c.path.tenant, c.path.name))
 }
 
 func (c *call) exportTenants() *problem.Problem {
-	write, refused := c.tenants.Export(c.r.Context(), c.caller())
+	write, refused := c.tenants.Export(c.Request.Context(), c.caller())
 	if refused != nil {
 		return refused
 	}
-	c.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	c.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	refused = c.answer(nil)
-	_ = write(c.w) // only the client's connection can fail, and an import notices the missing end
+	_ = write(c) // only the client's connection can fail, and an import notices the missing end
 	return refused
 }
 
 func (c *call) importTenants() *problem.Problem {
-	if _, refused := body.Type(c.r); refused != nil {
+	if _, refused := body.Type(c.Request); refused != nil {
 		return refused
 	}
 	options := tenants.ImportOptions{DryRun: c.flag("dry-run")}
 	if c.query.Has("tenants") {
 		options.Tenants = strings.Split(c.query.Get("tenants"), ",")
 	}
-	return c.answerUnless(c.tenants.Import(c.r.Context(), c.caller(), http.MaxBytesReader(c.w, c.r.Body, tenants.MaxImportBytes), options))
+	return c.answerUnless(c.tenants.Import(c.Request.Context(), c.caller(), http.MaxBytesReader(c.Unwrap(), c.Request.Body, tenants.MaxImportBytes), options))
 }
 
 func (c *call) discardUnreadableTenants() *problem.Problem {
-	return c.answerUnless(c.tenants.DiscardUnreadable(c.r.Context(), c.caller(), c.flag("force")))
+	return c.answerUnless(c.tenants.DiscardUnreadable(c.Request.Context(), c.caller(), c.flag("force")))
 }

@@ -34,14 +34,14 @@ func (c *call) verify() *problem.Problem {
 	if err != nil {
 		return problem.InvalidRequest(err.Error())
 	}
-	report, err := c.space.Verifier.Verify(c.r.Context(), o)
+	report, err := c.space.Verifier.Verify(c.Request.Context(), o)
 	switch {
 	case errors.Is(err, ErrVerifying):
 		return &problem.Problem{Status: http.StatusConflict, Code: "verify-in-progress", Detail: err.Error()}
 	case errors.Is(err, ErrEnding):
 		return problem.Draining()
 	case err != nil:
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	return c.answer(report)
 }

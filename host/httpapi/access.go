@@ -9,7 +9,7 @@ import (
 
 // authenticate finds the request's bearer token among tokens, and counts a failure.
 func (c *call) authenticate(tokens *tenant.Access) *problem.Problem {
-	refused := c.client.Authenticate(c.r.Context(), tokens, access.Bearer(c.r))
+	refused := c.client.Authenticate(c.Request.Context(), tokens, access.Bearer(c.Request))
 	if refused != nil {
 		c.stranger()
 	}
@@ -21,9 +21,9 @@ func (c *call) authorize() *problem.Problem {
 	if refused := c.client.Authorize(c.scope); refused != nil || c.Resource == target.Listing || c.Resource == target.RegionLog {
 		return refused
 	}
-	space, refused := c.client.Acquire(c.r.Context(), c.namespaces, c.Namespace)
+	space, refused := c.client.Acquire(c.Request.Context(), c.namespaces, c.Namespace)
 	if refused == nil {
-		c.space = space
+		c.space, c.Acquired = space, space.Name
 	}
 	return refused
 }
@@ -40,7 +40,7 @@ func (c *call) stillMay() *problem.Problem {
 // take counts keys against the namespace's rate limit.
 func (c *call) take(keys int) *problem.Problem {
 	if err := c.client.TakeKeys(c.space.Quota, keys); err != nil {
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	return nil
 }

@@ -30,10 +30,10 @@ func (c *call) batchGet() *problem.Problem {
 	if want != (cache.Want{}) {
 		found = c.readEach(bytesOf(keys), want)
 	} else {
-		found = c.space.Reader.GetAll(c.loading(), bytesOf(keys))
+		found = c.space.Reader.GetAll(c.LoadContext(), bytesOf(keys))
 	}
-	if err := c.r.Context().Err(); err != nil {
-		return problem.Of(c.r.Context(), err)
+	if err := c.Request.Context().Err(); err != nil {
+		return problem.Of(c.Request.Context(), err)
 	}
 	c.answerRead(keys, found, want)
 	return nil
@@ -44,7 +44,7 @@ const peeksPerBatch = 16
 
 // readEach reads the keys one by one, because GetAll takes no cache.Want.
 func (c *call) readEach(keys []string, want cache.Want) []cache.Item {
-	ctx := c.loading()
+	ctx := c.LoadContext()
 	items := make([]cache.Item, len(keys))
 	var taken atomic.Int64
 	queue := make(chan int, len(keys))
@@ -131,13 +131,13 @@ func unfit(v jsonform.Value) *problem.Problem {
 // startItems begins the answer of a batch, from here on a 200.
 func (c *call) startItems() *jsonform.Items {
 	c.start("application/json", "no-store")
-	return jsonform.Start(c.w)
+	return jsonform.Start(c)
 }
 
 // failed is the item of a key that was not done.
 func (c *call) failed(key jsonform.Name, p *problem.Problem) jsonform.Item {
 	if p.Cause != nil {
-		p.Log(c.r.Context(), c.log, c.request())
+		c.LogProblem(p)
 	}
 	return jsonform.Item{Key: key, Status: p.Status, Code: p.Code, Detail: p.Detail,
 		LoaderCode: p.LoaderCode, OutcomeUnknown: p.OutcomeUnknown}

@@ -48,7 +48,7 @@ func (c *call) listDeployments() *problem.Problem {
 	if c.deployments == nil {
 		return c.deploymentProblem(deploy.ErrNotDeployable)
 	}
-	status, err := c.deployments.Status(c.r.Context(), c.space.Name)
+	status, err := c.deployments.Status(c.Request.Context(), c.space.Name)
 	if err != nil {
 		return c.deploymentProblem(err)
 	}
@@ -65,7 +65,7 @@ func (c *call) deploy() *problem.Problem {
 	if err != nil {
 		return c.deploymentProblem(err)
 	}
-	engine, refused := artifactEngine(c.r)
+	engine, refused := artifactEngine(c.Request)
 	if refused != nil {
 		return refused
 	}
@@ -79,7 +79,7 @@ func (c *call) deploy() *problem.Problem {
 	if len(code) == 0 {
 		return problem.InvalidRequest("the request body is empty; send the script or the module")
 	}
-	d, err := c.deployments.Deploy(c.r.Context(), req, engine, code)
+	d, err := c.deployments.Deploy(c.Request.Context(), req, engine, code)
 	return c.deployed(req, d, err)
 }
 
@@ -110,7 +110,7 @@ func (c *call) rollback() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	d, err := c.deployments.Rollback(c.r.Context(), req, version)
+	d, err := c.deployments.Rollback(c.Request.Context(), req, version)
 	return c.deployed(req, d, err)
 }
 
@@ -166,7 +166,7 @@ func (c *call) deployed(req deploy.Request, d deploy.Deployment, err error) *pro
 	c.setHeader("Content-Type", "application/json")
 	c.setHeader("Cache-Control", "no-store")
 	c.head(status)
-	_ = json.NewEncoder(c.w).Encode(d) // fails only if the client is gone
+	_ = json.NewEncoder(c).Encode(d) // fails only if the client is gone
 	return nil
 }
 
@@ -191,7 +191,7 @@ func (c *call) deploymentProblem(err error) *problem.Problem {
 	case errors.Is(err, deploy.ErrConflict):
 		p.Code = "deployment-conflict"
 	default:
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	return p
 }

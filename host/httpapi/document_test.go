@@ -156,7 +156,7 @@ func (w *words) parameters(t *testing.T, path string, op operation, headers []st
 	if _, judged := op.does[condition.IfMatch]; judged && !op.reads {
 		names = append(names, "Cocache-Write-Id")
 	}
-	names = append(append(names, headers...), requestID)
+	names = append(append(names, headers...), "X-Request-Id")
 	var all []any
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		if w.Parameters[name] == nil {

@@ -12,22 +12,21 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"log/slog"
 	"net/http"
-	"runtime/debug"
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/browser"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/correlate"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/internal/tenantlog"
-	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/explain"
 )
@@ -87,7 +86,8 @@ func New(o Options) http.Handler {
 		namespaces: o.Namespaces, limits: o.Limits.WithDefaults(), fallback: o.Fallback, logs: o.Logs, deployments: o.Deployments, region: o.Region,
 		explanation: o.Explain,
 		guard:       browser.New(o.Loopback, o.Hosts), access: o.Access, latest: o.Latest, stranger: o.Failed,
-		starting: o.Starting, draining: o.Draining, log: o.Logger, observe: o.Observe, trace: o.Trace, table: table(),
+		starting: o.Starting, draining: o.Draining, table: table(),
+		listener: request.Listener{Log: cmp.Or(o.Logger, slog.Default()), Observe: o.Observe, Trace: request.NewTracer(o.Trace), Draining: o.Draining},
 	}
 	if a.untilStop = o.UntilStop; a.untilStop == nil {
 		a.untilStop = context.WithCancel
@@ -95,20 +95,11 @@ func New(o Options) http.Handler {
 	if a.draining == nil {
 		a.draining = func() bool { return false }
 	}
-	if a.log == nil {
-		a.log = slog.Default()
-	}
 	if a.latest == nil {
 		a.latest = func() *tenant.Access { return a.access }
 	}
 	if a.stranger == nil {
 		a.stranger = func() {}
-	}
-	if a.observe == nil {
-		a.observe = func(string, int, time.Duration) {}
-	}
-	if a.trace == nil {
-		a.trace = untraced
 	}
 	return a
 }
@@ -124,9 +115,7 @@ type api struct {
 	starting   bool
 	draining   func() bool
 	fallback   http.Handler
-	log        *slog.Logger
-	observe    func(operation string, status int, took time.Duration)
-	trace      func(r *http.Request, operation string) (*http.Request, func(Answer))
+	listener   request.Listener
 	table      map[target.Resource]map[string]operation // by method
 
 	deployments *deploy.Manager
@@ -137,49 +126,21 @@ type api struct {
 
 // ServeHTTP judges the path before anything else sees it.
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	began := time.Now()
 	where, unclear := target.Of(r.URL)
-	refused := unclear.Problem()
-	if refused == nil {
-		refused = a.guard.Check(r)
+	rejected := unclear.Problem()
+	if rejected == nil {
+		rejected = a.guard.Check(r)
 	}
-	if refused == nil && where.Resource == target.Probe && a.fallback != nil {
+	if rejected == nil && where.Resource == target.Probe && a.fallback != nil {
 		a.fallback.ServeHTTP(w, r)
 		return
 	}
-	c := &call{api: a, w: w, r: correlate.WithTrace(r), Target: where, status: http.StatusInternalServerError}
-	operation := c.name()
-	followed, ended := a.trace(c.r, operation)
-	c.r = followed
-	defer func() {
-		c.held.Release()
-		c.client.Release()
-		a.observe(operation, c.status, time.Since(began))
-		ended(c.answer(refused))
-	}()
-	c.nameRequest()
-	if refused == nil {
-		refused = c.guarded()
+	c := &call{api: a, Target: where, rejected: rejected}
+	c.Operation = "other"
+	if op, ok := a.table[where.Resource][r.Method]; ok {
+		c.Operation = op.name
 	}
-	if refused != nil {
-		c.refuse(refused)
-	}
-}
-
-// guarded serves, and makes an answer of a panic, which is a fault of ours and
-// must be seen in the log; one that comes after the answer began cuts it off.
-func (c *call) guarded() (refused *problem.Problem) {
-	begun := c.status
-	defer func() {
-		p := recover()
-		if p == nil {
-			return
-		}
-		c.log.Error("request panicked", "operation", c.name(), "panic", p, "stack", string(debug.Stack()))
-		if c.status != begun {
-			panic(http.ErrAbortHandler)
-		}
-		refused = &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "internal error; see the server log for details"}
-	}()
-	return c.serve()
+	defer c.client.Release()
+	defer c.held.Release()
+	c.Run(&a.listener, w, r, c)
 }

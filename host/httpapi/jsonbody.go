@@ -16,7 +16,7 @@ import (
 // can send any other across sites without being asked itself.
 func (c *call) jsonBody() (strictjson.Document, *problem.Problem) {
 	var none strictjson.Document
-	given, refused := body.Type(c.r)
+	given, refused := body.Type(c.Request)
 	if refused != nil {
 		return none, refused
 	}
@@ -34,7 +34,7 @@ func (c *call) jsonBody() (strictjson.Document, *problem.Problem) {
 
 // body reads the whole body, from who may still send it at its end.
 func (c *call) body(limit int64, over *problem.Problem) ([]byte, *problem.Problem) {
-	text, refused := body.Read(c.w, c.r, limit, over, c.hold)
+	text, refused := body.Read(c.Unwrap(), c.Request, limit, over, c.hold)
 	if refused == nil {
 		refused = c.stillMay()
 	}
@@ -44,14 +44,14 @@ func (c *call) body(limit int64, over *problem.Problem) ([]byte, *problem.Proble
 // hold takes room for so much of the body, until the request has been served.
 func (c *call) hold(bytes int64) *problem.Problem {
 	if err := c.held.Take(c.space.Inflight, bytes, c.limits.MaxInflightBytes); err != nil {
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	return nil
 }
 
 // noBody is body where one would mean nothing.
 func (c *call) noBody() *problem.Problem {
-	if refused := body.None(c.w, c.r); refused != nil {
+	if refused := body.None(c.Unwrap(), c.Request); refused != nil {
 		return refused
 	}
 	return c.stillMay()

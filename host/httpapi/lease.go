@@ -54,22 +54,22 @@ func (c *call) getOrLease() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	if want.Anew && c.r.Header.Get("Pragma") == "no-cache" { // fetch adds both; nobody asked for a reload
+	if want.Anew && c.Request.Header.Get("Pragma") == "no-cache" { // fetch adds both; nobody asked for a reload
 		want = withoutReload(want)
 	}
 	if want.Held || want.Anew {
 		return problem.InvalidRequest("a lease request does not support Cache-Control: no-cache or only-if-cached; use max-age=0 to skip L2")
 	}
-	options := cache.LeaseOptions{MaxAge: want.MaxAge, MaxStale: want.MaxStale, NoWait: httpguts.HeaderValuesContainsToken(c.r.Header["Prefer"], "wait=0")}
-	grant, err := c.space.Leases.GetOrLease(c.r.Context(), c.Key, options)
+	options := cache.LeaseOptions{MaxAge: want.MaxAge, MaxStale: want.MaxStale, NoWait: httpguts.HeaderValuesContainsToken(c.Request.Header["Prefer"], "wait=0")}
+	grant, err := c.space.Leases.GetOrLease(c.Request.Context(), c.Key, options)
 	found := grant.Lookup
 	if err == nil {
 		found, err = found.Content(c.space.CodecOf())
 	}
-	c.sight = sight{read: true, failed: err != nil, source: found.Source, kind: found.Kind}
+	c.RecordLookup(&found, err)
 	switch {
 	case err != nil:
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	case grant.Ticket != "":
 		c.writeGrant(http.StatusCreated, grantBody{Ticket: grant.Ticket, LeaseMs: grant.LeaseTTL.Milliseconds(), StaleIfError: grant.StaleIfError})
 	case grant.Held:
@@ -99,7 +99,7 @@ func (c *call) writeGrant(status int, body grantBody) {
 	c.setHeader("Content-Type", "application/json")
 	c.setHeader("Cache-Control", "no-store")
 	c.head(status)
-	_ = json.NewEncoder(c.w).Encode(body) // an undelivered lease expires
+	_ = json.NewEncoder(c).Encode(body) // an undelivered lease expires
 }
 
 // fill stores what the holder of a ticket has loaded.
@@ -121,8 +121,8 @@ func (c *call) fill() *problem.Problem {
 
 // loadResult reads the value or negative result of a fill.
 func (c *call) loadResult() (result loader.Result, refused *problem.Problem) {
-	if _, versioned := c.r.Header["Cocache-Version"]; versioned {
-		if result.Version, refused = condition.Version(c.r.Header); refused != nil {
+	if _, versioned := c.Request.Header["Cocache-Version"]; versioned {
+		if result.Version, refused = condition.Version(c.Request.Header); refused != nil {
 			return result, refused
 		}
 	}
@@ -155,7 +155,7 @@ func (c *call) release() *problem.Problem {
 }
 
 func (c *call) ticket() (string, *problem.Problem) {
-	if given := c.r.Header[ticketHeader]; len(given) == 1 {
+	if given := c.Request.Header[ticketHeader]; len(given) == 1 {
 		return given[0], nil
 	}
 	return "", &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-ticket",

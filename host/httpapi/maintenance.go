@@ -40,9 +40,9 @@ type entryDetails struct {
 }
 
 func (c *call) explain() *problem.Problem {
-	e, err := c.space.Maintenance.Space.Explain(c.r.Context(), c.Key)
+	e, err := c.space.Maintenance.Space.Explain(c.Request.Context(), c.Key)
 	if err != nil {
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	var details any
 	if c.space.Kind != directory.KindSets && e.L1.Unread == nil {
@@ -54,7 +54,7 @@ func (c *call) explain() *problem.Problem {
 
 // entryDetails returns nil if Redis cannot be read.
 func (c *call) entryDetails() any {
-	found, err := c.space.Maintenance.Entry(c.r.Context(), c.Key)
+	found, err := c.space.Maintenance.Entry(c.Request.Context(), c.Key)
 	if err != nil {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (c *call) entryDetails() any {
 		d.Value, d.ContentType, d.Status = valueInJSON(c.space.CodecOf(), found.Value), found.ContentType, found.Status
 	}
 	if !found.LoadedAt.IsZero() && c.deployments != nil {
-		d.Deployment = c.deployments.LiveAt(c.r.Context(), c.space.Name, found.LoadedAt)
+		d.Deployment = c.deployments.LiveAt(c.Request.Context(), c.space.Name, found.LoadedAt)
 	}
 	return d
 }
@@ -87,7 +87,7 @@ func (c *call) takeScan() *problem.Problem {
 	if refused := c.take(1); refused != nil {
 		return refused
 	}
-	return c.space.Maintenance.TakeScan(c.r.Context(), c.limits.MaxScansPerMinute)
+	return c.space.Maintenance.TakeScan(c.Request.Context(), c.limits.MaxScansPerMinute)
 }
 
 func (c *call) invalidateEverything() *problem.Problem {
@@ -97,13 +97,13 @@ func (c *call) invalidateEverything() *problem.Problem {
 	type derived interface { // both kinds of cache
 		InvalidateEverything(context.Context) (int, error)
 	}
-	n, err := c.space.Maintenance.Space.(derived).InvalidateEverything(c.r.Context())
+	n, err := c.space.Maintenance.Space.(derived).InvalidateEverything(c.Request.Context())
 	if err != nil {
-		p := problem.Of(c.r.Context(), err)
+		p := problem.Of(c.Request.Context(), err)
 		p.Detail = fmt.Sprintf("%s; %d entries were invalidated before the failure", p.Detail, n)
 		return p
 	}
-	c.log.Info("namespace invalidated", "namespace", c.space.Name, "token", c.client.Token().Principal(), "entries", n)
+	c.listener.Log.Info("namespace invalidated", "namespace", c.space.Name, "token", c.client.Token().Principal(), "entries", n)
 	c.writeJSON(map[string]int{"invalidated": n})
 	return nil
 }
@@ -121,16 +121,16 @@ func (c *call) verify() *problem.Problem {
 	if refused := c.takeScan(); refused != nil {
 		return refused
 	}
-	ctx, cancel := c.untilStop(c.r.Context())
+	ctx, cancel := c.untilStop(c.Request.Context())
 	defer cancel()
 	report, err := m.Verify(ctx, o)
 	switch {
 	case errors.Is(err, verify.ErrRunning):
 		return &problem.Problem{Status: http.StatusConflict, Code: "verify-in-progress", Detail: err.Error()}
-	case err != nil && ctx.Err() != nil && c.r.Context().Err() == nil:
+	case err != nil && ctx.Err() != nil && c.Request.Context().Err() == nil:
 		return problem.Draining()
 	case err != nil:
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	if failure := report.FirstFailure(); errors.As(failure, new(*l1.Error)) { // its text can have the operator's addresses
 		report.Error = l1.Trouble(failure)

@@ -1,11 +1,11 @@
 package httpapi
 
 import (
-	"context"
 	"net/http"
 	"slices"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -54,18 +54,17 @@ func (c *call) get() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	head := c.r.Method == http.MethodHead
+	head := c.Request.Method == http.MethodHead
 	if want.Anew && (head || c.space.Type().Sole() || !c.client.Token().May(tenant.Write)) {
 		want = withoutReload(want)
 	}
 	want.Held = want.Held || head
-	found, err := c.read(want)
-	c.sight = sight{read: true, failed: err != nil, source: found.Source, kind: found.Kind}
+	found, err := c.Lookup(c.space.Reader, c.Key, want)
 	if err != nil {
 		return c.readFault(err, want.Held)
 	}
 	if found.Source == cache.FromLoader { // the ID leads to the loader's log entries
-		c.setHeader(requestID, c.id())
+		c.setHeader(request.IDHeader, c.ID())
 	}
 	refused = missing(found, want)
 	if refused == nil {
@@ -82,19 +81,6 @@ func (c *call) get() *problem.Problem {
 func withoutReload(want cache.Want) cache.Want {
 	want.Anew, want.MaxAge = false, policy.Off
 	return want
-}
-
-// read tries L2 first, because only a read that may load needs a request ID.
-func (c *call) read(want cache.Want) (cache.Lookup, error) {
-	type localReader interface {
-		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
-	}
-	if local, ok := c.space.Reader.(localReader); ok && want == (cache.Want{}) {
-		if found, hit := local.AtHand(c.r.Context(), c.Key); hit {
-			return found, nil
-		}
-	}
-	return c.space.Reader.Read(c.loading(), c.Key, want)
 }
 
 // tell describes what was found: where, for how long, and in which version.

@@ -14,7 +14,7 @@ var regionLogOperation = operation{name: "region-log", reads: true, params: []st
 	scopes: []tenant.Scope{tenant.Replicate}}
 
 func (c *call) pullRegionLog() *problem.Problem {
-	batch, refused := c.region.Pull(c.r.Context(), c.query)
+	batch, refused := c.region.Pull(c.Request.Context(), c.query)
 	if refused == nil {
 		c.writeJSON(batch)
 	}
@@ -23,21 +23,21 @@ func (c *call) pullRegionLog() *problem.Problem {
 
 // wanted returns what the request's Cache-Control header asks for, after awaitPosition.
 func (c *call) wanted() (cache.Want, *problem.Problem) {
-	return c.awaitPosition(caching.Wanted(c.r.Header))
+	return c.awaitPosition(caching.Wanted(c.Request.Header))
 }
 
 // awaitPosition waits for the writes that the request names, if any, and makes the read see them.
 func (c *call) awaitPosition(want cache.Want) (cache.Want, *problem.Problem) {
-	lines := c.r.Header[region.PositionHeader]
+	lines := c.Request.Header[region.PositionHeader]
 	if lines == nil {
 		return want, nil
 	}
-	return region.Latest(want), c.region.Await(c.r.Context(), lines, region.Reader{Namespace: c.space.Name})
+	return region.Latest(want), c.region.Await(c.Request.Context(), lines, region.Reader{Namespace: c.space.Name})
 }
 
 // writeStatus turns 204 into 202 while a write's record for other regions is queued.
 func (c *call) writeStatus() int {
-	if c.receipt != nil && c.receipt.Queued() {
+	if c.WriteQueued() {
 		return http.StatusAccepted
 	}
 	return http.StatusNoContent

@@ -11,42 +11,40 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
-	"github.com/cocache/cocache/internal/regionlog"
 )
 
 // call is one request under way.
 type call struct {
 	*api
-	w http.ResponseWriter
-	r *http.Request
+	request.Frame
 	target.Target
-	query  url.Values
-	client access.Request[*directory.Namespace]
-	scope  tenant.Scope         // that the operation needs
-	space  *directory.Namespace // nil above the namespaces
-	status int                  // answered
-	named  string               // the request's id; empty until somebody needs it
-	texts  []string             // of the answer's headers, in one piece of memory
-	inline [8]string            // backs texts, and fits the headers of a value
-	sight  sight
-	held   tenant.Held // for its body
+	rejected *problem.Problem // for its path, host or site
+	query    url.Values
+	client   access.Request[*directory.Namespace]
+	scope    tenant.Scope         // that the operation needs
+	space    *directory.Namespace // nil above the namespaces
+	held     tenant.Held          // for its body
 
-	receipt *regionlog.Receipt // nil unless it may write in a region
+	headerValues [8]string // backs setHeader, and fits the headers of a value
 }
 
-// name is the operation's, for metrics.
-func (c *call) name() string {
-	if op, ok := c.table[c.Resource][c.r.Method]; ok {
-		return op.name
+// NamespaceForClient implements request.Handler.
+func (c *call) NamespaceForClient() string {
+	if c.space == nil {
+		return ""
 	}
-	return "other"
+	return c.Namespace
 }
 
-// serve answers, or says why not. Nothing depends on the namespace, or on what it is,
+// Serve answers, or says why not. Nothing depends on the namespace, or on what it is,
 // before the token was found to see it.
-func (c *call) serve() *problem.Problem {
+func (c *call) Serve() *problem.Problem {
+	if c.rejected != nil {
+		return c.rejected
+	}
 	if refused := c.parseQuery(); refused != nil {
 		return refused
 	}
@@ -75,8 +73,7 @@ func (c *call) serve() *problem.Problem {
 		}
 	}
 	if c.region != nil && !op.reads {
-		ctx, receipt := regionlog.WithReceipt(c.r.Context())
-		c.r, c.receipt = c.r.WithContext(ctx), receipt
+		c.TrackWrites()
 	}
 	return run(c)
 }
@@ -92,10 +89,10 @@ func unknownParameter(known []string) *problem.Problem {
 // parseQuery refuses a token in the URL wherever it stands: logs and histories
 // keep URLs.
 func (c *call) parseQuery() *problem.Problem {
-	if c.r.URL.RawQuery == "" {
+	if c.Request.URL.RawQuery == "" {
 		return nil
 	}
-	query, err := url.ParseQuery(c.r.URL.RawQuery)
+	query, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if query.Has("token") {
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "token-in-url",
 			Detail: "send the token in the Authorization header; replace this token, because URLs are often logged"}
@@ -116,18 +113,18 @@ func (c *call) parseQuery() *problem.Problem {
 func (c *call) route() (op operation, refused *problem.Problem) {
 	methods, known := c.table[c.Resource]
 	if !known {
-		return op, &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no such route" + target.SlashHint(c.r.URL.Path)}
+		return op, &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no such route" + target.SlashHint(c.Request.URL.Path)}
 	}
 	if c.Resource != target.OpenAPI { // the only resource that needs no token
 		if refused = c.authenticate(c.access); refused != nil {
 			return op, refused
 		}
 	}
-	op, allowed := methods[c.r.Method]
+	op, allowed := methods[c.Request.Method]
 	if !allowed {
 		allow := strings.Join(slices.Sorted(maps.Keys(methods)), ", ")
 		return op, &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed",
-			Detail: fmt.Sprintf("%.20s is not allowed; use %s", c.r.Method, allow), Allow: allow}
+			Detail: fmt.Sprintf("%.20s is not allowed; use %s", c.Request.Method, allow), Allow: allow}
 	}
 	if c.Resource == target.OpenAPI {
 		return op, nil

@@ -24,7 +24,7 @@ const maxSetMembers = "max-set-members"
 
 // sets are the namespace's, no older than the request wants them.
 func (c *call) sets() directory.Sets {
-	switch want := caching.Wanted(c.r.Header); {
+	switch want := caching.Wanted(c.Request.Header); {
 	case want.Anew:
 		return c.space.Sets.WithMaxAge(policy.Off)
 	case want.MaxAge != 0:
@@ -42,9 +42,9 @@ func (c *call) getSet() *problem.Problem {
 			return problem.InvalidRequest("limit must be a number from 1 to 10000")
 		}
 	}
-	page, err := c.sets().Page(c.r.Context(), c.Key, c.query.Get("cursor"), int(limit))
+	page, err := c.sets().Page(c.Request.Context(), c.Key, c.query.Get("cursor"), int(limit))
 	if err != nil {
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	}
 	if c.wantsNone() {
 		return c.noContent(http.StatusNotModified)
@@ -106,10 +106,10 @@ func (c *call) changeSet(do change) *problem.Problem {
 
 // getMember answers by the status alone.
 func (c *call) getMember() *problem.Problem {
-	held, err := c.sets().Contains(c.r.Context(), c.Key, c.Member)
+	held, err := c.sets().Contains(c.Request.Context(), c.Key, c.Member)
 	switch {
 	case err != nil:
-		return problem.Of(c.r.Context(), err)
+		return problem.Of(c.Request.Context(), err)
 	case !held:
 		return &problem.Problem{Status: http.StatusNotFound, Code: "member-not-found", Detail: "the member is not in the set"}
 	case c.wantsNone():
@@ -142,4 +142,6 @@ func (c *call) changeMember(do change) *problem.Problem {
 
 // wantsNone reports whether the request has If-None-Match: *, which matches anything that exists,
 // with or without an entity tag.
-func (c *call) wantsNone() bool { return slices.Equal(c.r.Header["If-None-Match"], []string{"*"}) }
+func (c *call) wantsNone() bool {
+	return slices.Equal(c.Request.Header["If-None-Match"], []string{"*"})
+}

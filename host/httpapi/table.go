@@ -131,7 +131,7 @@ func (c *call) choose(op operation) (handler, *problem.Problem) {
 	if op.run != nil {
 		return op.run, nil
 	}
-	given := condition.Of(c.r.Header, op.reads)
+	given := condition.Of(c.Request.Header, op.reads)
 	if run := op.does[given][c.space.Kind]; run != nil {
 		return run, nil
 	}

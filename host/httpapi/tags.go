@@ -36,7 +36,7 @@ func withTags(h handler) rows {
 // tags parses the Cocache-Tags header and any further lines. Each is a comma-separated list of
 // percent-encoded tags.
 func (c *call) tags(more ...string) (tags []string, refused *problem.Problem) {
-	for _, line := range slices.Concat(c.r.Header[tagsHeader], more) {
+	for _, line := range slices.Concat(c.Request.Header[tagsHeader], more) {
 		for element := range strings.SplitSeq(line, ",") {
 			tag, err := url.PathUnescape(strings.Trim(element, " \t"))
 			if err != nil {

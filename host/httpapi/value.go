@@ -18,12 +18,12 @@ import (
 // answerValue answers a GET or HEAD that found a value.
 func (c *call) answerValue(found *cache.Lookup) *problem.Problem {
 	if c.space.Kind == directory.KindStore {
-		if refused := checkTags(c.r.Header); refused != nil {
+		if refused := checkTags(c.Request.Header); refused != nil {
 			return refused
 		}
 	}
 	var plan respond.Plan
-	plan.Prepare(c.r, c.valueOf(found))
+	plan.Prepare(c.Request, c.valueOf(found))
 	switch {
 	case plan.Stored.Kind != httpvalue.Complete:
 		_, err := found.Content(c.space.CodecOf())
@@ -66,8 +66,7 @@ func (c *call) writeValue(plan *respond.Plan, found *cache.Lookup, cacheControl 
 	}
 	c.setHeader("Cache-Control", cacheControl)
 	c.setHeader("X-Content-Type-Options", "nosniff")
-	c.status = plan.Status
-	plan.Write(c.w)
+	plan.Write(c)
 }
 
 // isHarmless reports whether a header of a loader's response is sent on the key API. All tenants

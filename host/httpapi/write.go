@@ -28,7 +28,7 @@ func (c *call) put() *problem.Problem {
 }
 
 func (c *call) putIfNewer() *problem.Problem {
-	version, refused := condition.Version(c.r.Header)
+	version, refused := condition.Version(c.Request.Header)
 	if refused != nil {
 		return refused
 	}
@@ -49,7 +49,7 @@ func (c *call) putSole() *problem.Problem {
 }
 
 func (c *call) putIfMatch() *problem.Problem {
-	match, writeID, refused := condition.Match(c.r.Header)
+	match, writeID, refused := condition.Match(c.Request.Header)
 	if refused != nil {
 		return refused
 	}
@@ -69,7 +69,7 @@ func (c *call) value() ([]byte, cache.PutOptions, *problem.Problem) {
 }
 
 func (c *call) valueAndTags() ([]byte, cache.PutOptions, []string, *problem.Problem) {
-	given, refused := body.Type(c.r)
+	given, refused := body.Type(c.Request)
 	if refused != nil {
 		return nil, cache.PutOptions{}, nil, refused
 	}
@@ -122,7 +122,7 @@ func (c *call) invalidated(gone cache.Invalidation) *problem.Problem {
 }
 
 func (c *call) invalidateIfNewer() *problem.Problem {
-	version, refused := condition.Version(c.r.Header)
+	version, refused := condition.Version(c.Request.Header)
 	if refused != nil {
 		return refused
 	}
@@ -136,7 +136,7 @@ func (c *call) delete() *problem.Problem {
 }
 
 func (c *call) deleteIfNewer() *problem.Problem {
-	version, refused := condition.Version(c.r.Header)
+	version, refused := condition.Version(c.Request.Header)
 	if refused != nil {
 		return refused
 	}
@@ -145,7 +145,7 @@ func (c *call) deleteIfNewer() *problem.Problem {
 }
 
 func (c *call) deleteIfMatch() *problem.Problem {
-	match, writeID, refused := condition.Match(c.r.Header)
+	match, writeID, refused := condition.Match(c.Request.Header)
 	if refused != nil {
 		return refused
 	}
@@ -170,7 +170,7 @@ func (c *call) purge() *problem.Problem {
 
 // writing is the context of a write: once it was asked for in full, it is
 // carried out though the client goes away. Redis's own time limit bounds it.
-func (c *call) writing() context.Context { return context.WithoutCancel(c.r.Context()) }
+func (c *call) writing() context.Context { return context.WithoutCancel(c.Request.Context()) }
 
 // wrote answers a write.
 func (c *call) wrote(err error) *problem.Problem {

@@ -11,7 +11,7 @@ func (x *exchange) FromTrustedProxy() bool {
 	if len(x.TrustedProxies) == 0 {
 		return false
 	}
-	peer, _ := netip.ParseAddrPort(x.r.RemoteAddr) // invalid on a Unix socket, and then in no network
+	peer, _ := netip.ParseAddrPort(x.Request.RemoteAddr) // invalid on a Unix socket, and then in no network
 	return x.trusts(peer.Addr())
 }
 
@@ -22,12 +22,12 @@ func (g *gateway) trusts(addr netip.Addr) bool {
 // clientAddress returns the nearest address in the forwarding chain that is not a trusted proxy.
 // Whatever precedes it was written by the client.
 func (x *exchange) clientAddress() string {
-	peer, err := netip.ParseAddrPort(x.r.RemoteAddr)
+	peer, err := netip.ParseAddrPort(x.Request.RemoteAddr)
 	if err != nil {
-		return x.r.RemoteAddr
+		return x.Request.RemoteAddr
 	}
 	client := peer.Addr()
-	for _, hop := range slices.Backward(strings.Split(strings.Join(x.r.Header["X-Forwarded-For"], ","), ",")) {
+	for _, hop := range slices.Backward(strings.Split(strings.Join(x.Request.Header["X-Forwarded-For"], ","), ",")) {
 		previous, err := netip.ParseAddr(strings.TrimSpace(hop))
 		if err != nil || !x.trusts(client) {
 			break

@@ -18,7 +18,7 @@ func isPreflight(r *http.Request) bool {
 
 // servePreflight answers without asking the namespace. WriteHeader adds the headers.
 func (x *exchange) servePreflight() *problem.Problem {
-	if x.route.CORS.AllowedOrigin(x.r.Header.Get("Origin")) == "" {
+	if x.route.CORS.AllowedOrigin(x.Request.Header.Get("Origin")) == "" {
 		return &problem.Problem{Status: http.StatusForbidden, Code: "cross-origin", Detail: "this origin is not in the route's cors.origins"}
 	}
 	x.WriteHeader(http.StatusNoContent)
@@ -30,16 +30,16 @@ func (x *exchange) servePreflight() *problem.Problem {
 func (x *exchange) setCORSHeaders(h http.Header) {
 	maps.DeleteFunc(h, func(name string, _ []string) bool { return strings.HasPrefix(name, "Access-Control-") })
 	cors := x.route.CORS
-	allowed := cors.AllowedOrigin(x.r.Header.Get("Origin"))
+	allowed := cors.AllowedOrigin(x.Request.Header.Get("Origin"))
 	if allowed != "*" {
 		h["Vary"] = append(slices.Clip(h["Vary"]), "Origin")
 	}
 	switch {
 	case allowed == "":
 		return
-	case isPreflight(x.r):
-		h["Access-Control-Allow-Methods"] = x.r.Header["Access-Control-Request-Method"]
-		h["Access-Control-Allow-Headers"] = x.r.Header["Access-Control-Request-Headers"]
+	case isPreflight(x.Request):
+		h["Access-Control-Allow-Methods"] = x.Request.Header["Access-Control-Request-Method"]
+		h["Access-Control-Allow-Headers"] = x.Request.Header["Access-Control-Request-Headers"]
 		h.Set("Access-Control-Max-Age", preflightMaxAge)
 	case cors.Credentials: // browsers then take * for a header's name
 		h.Set("Access-Control-Expose-Headers", strings.Join(slices.Sorted(maps.Keys(h)), ", "))

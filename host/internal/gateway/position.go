@@ -5,7 +5,6 @@ import (
 
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -15,15 +14,14 @@ func (x *exchange) handlePosition() *problem.Problem {
 	if x.Region == nil {
 		return nil
 	}
-	if x.r.Method != http.MethodGet && x.r.Method != http.MethodHead {
-		ctx, receipt := regionlog.WithReceipt(x.r.Context())
-		x.r, x.receipt = x.r.WithContext(ctx), receipt
+	if x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead {
+		x.TrackWrites()
 		return nil
 	}
-	lines := x.r.Header[region.PositionHeader]
+	lines := x.Request.Header[region.PositionHeader]
 	if lines == nil {
 		return nil
 	}
 	x.want = region.Latest(cache.Want{})
-	return x.Region.Await(x.r.Context(), lines, region.Reader{Namespace: x.namespace.Name, Anonymous: true})
+	return x.Region.Await(x.Request.Context(), lines, region.Reader{Namespace: x.namespace.Name, Anonymous: true})
 }

@@ -12,19 +12,19 @@ import (
 	"github.com/cocache/cocache/host/problem"
 )
 
-// serve answers the request, or returns why it does not.
-func (x *exchange) serve() *problem.Problem {
+// Serve answers the request, or returns why it does not.
+func (x *exchange) Serve() *problem.Problem {
 	if x.Starting {
 		return problem.Starting()
 	}
 	if refused := x.findRoute(); refused != nil {
 		return refused
 	}
-	if x.route.CORS.Enabled() && isPreflight(x.r) {
+	if x.route.CORS.Enabled() && isPreflight(x.Request) {
 		return x.servePreflight()
 	}
-	if httpguts.HeaderValuesContainsToken(x.r.Header["Upgrade"], "h2c") {
-		delete(x.r.Header, "Upgrade") // an HTTP/2 tunnel to the origin would reach paths that have no route
+	if httpguts.HeaderValuesContainsToken(x.Request.Header["Upgrade"], "h2c") {
+		delete(x.Request.Header, "Upgrade") // an HTTP/2 tunnel to the origin would reach paths that have no route
 	}
 	if refused := x.acquire(); refused != nil {
 		return refused
@@ -36,18 +36,19 @@ func (x *exchange) serve() *problem.Problem {
 }
 
 func (x *exchange) findRoute() *problem.Problem {
-	if x.target = x.r.RequestURI; !strings.HasPrefix(x.target, "/") { // an absolute URL, "*" or CONNECT
-		x.target = x.r.URL.RequestURI()
+	x.target = x.Request.RequestURI
+	if !strings.HasPrefix(x.target, "/") { // an absolute URL, "*" or CONNECT
+		x.target = x.Request.URL.RequestURI()
 	}
 	path, _, _ := strings.Cut(x.target, "?")
 	switch {
-	case x.r.Method == http.MethodConnect || !strings.HasPrefix(path, "/") || strings.Contains(x.target, "#"):
+	case x.Request.Method == http.MethodConnect || !strings.HasPrefix(path, "/") || strings.Contains(x.target, "#"):
 		return problem.InvalidRequest("the request target must be a path with an optional query")
-	case routes.HasDotSegment(x.r.URL.Path):
+	case routes.HasDotSegment(x.Request.URL.Path):
 		return problem.InvalidRequest(`the path must not have a "." or ".." segment, not even between encoded slashes`)
 	}
 	var known bool
-	x.route, known = x.Router.Match(routes.NormalizeHost(x.r.Host), path, x.guard.AllowsHost(x.r.Host))
+	x.route, known = x.Router.Match(routes.NormalizeHost(x.Request.Host), path, x.guard.AllowsHost(x.Request.Host))
 	switch {
 	case !known:
 		return &problem.Problem{Status: http.StatusMisdirectedRequest, Code: "misdirected-host",
@@ -61,14 +62,14 @@ func (x *exchange) findRoute() *problem.Problem {
 // acquire opens the route's namespace and applies its rate limit. The route is the permission, so
 // the client is authenticated as in a service without tokens.
 func (x *exchange) acquire() (refused *problem.Problem) {
-	ctx := x.r.Context()
+	ctx := x.Request.Context()
 	if refused = x.client.Authenticate(ctx, nil, access.Credential{}); refused != nil {
 		return refused
 	}
 	if x.namespace, refused = x.client.Acquire(ctx, x.Namespaces, x.route.Namespace); refused != nil {
 		return refused
 	}
-	x.answer.Namespace = x.namespace.Name
+	x.Acquired = x.namespace.Name
 	if err := x.client.TakeKeys(x.namespace.Quota, 1); err != nil {
 		return problem.Of(ctx, err)
 	}
@@ -78,9 +79,9 @@ func (x *exchange) acquire() (refused *problem.Problem) {
 // serveNamespace answers from the acquired namespace.
 func (x *exchange) serveNamespace() *problem.Problem {
 	if proxy := httpcache.Of(x.namespace); proxy != nil {
-		return proxy.Serve(x, x.r, x.route.URLOf(x.target), &x.route.HTTP, x.want)
+		return proxy.Serve(x, x.Request, x.route.URLOf(x.target), &x.route.HTTP, x.want)
 	}
-	if x.r.Method != http.MethodGet && x.r.Method != http.MethodHead {
+	if x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead {
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: "this route is read-only; use GET or HEAD", Allow: "GET, HEAD"}
 	}
 	key := x.route.KeyOf(x.target)

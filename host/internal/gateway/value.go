@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -16,18 +15,16 @@ import (
 
 // serveValue answers with a key's value.
 func (x *exchange) serveValue(key string) *problem.Problem {
-	found, err := x.read(key)
+	found, err := x.Lookup(x.namespace.Reader, key, x.want)
 	if err != nil {
-		x.answer.Source, x.answer.Outcome = cache.FromNone.String(), "error"
-		return problem.OfRead(x.r.Context(), err, !x.namespace.Type().Sole())
+		return problem.OfRead(x.Request.Context(), err, !x.namespace.Type().Sole())
 	}
-	x.answer.Source, x.answer.Outcome = found.Source.String(), found.Kind.String()
 	x.setHeader("Cache-Status", caching.Status(found))
 	if found.Kind != cache.Value {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	}
 	var plan respond.Plan
-	plan.Prepare(x.r, respond.Value{Namespace: x.namespace, Key: key, Found: &found})
+	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: &found})
 	if plan.Stored.Get("Cache-Control") == "" {
 		x.setHeader("Cache-Control", caching.Control(x.namespace.CacheControl, found.TTL))
 	}
@@ -38,24 +35,11 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 	return nil
 }
 
-// read tries memory first, because only a read that may load needs a request ID.
-func (x *exchange) read(key string) (cache.Lookup, error) {
-	type localReader interface {
-		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
-	}
-	if local, ok := x.namespace.Reader.(localReader); ok && x.want == (cache.Want{}) {
-		if found, hit := local.AtHand(x.r.Context(), key); hit {
-			return found, nil
-		}
-	}
-	return x.namespace.Reader.Read(x.LoadContext(), key, x.want)
-}
-
 // serveSet answers with a set's members as a sorted JSON array. An absent set has none.
 func (x *exchange) serveSet(key string) *problem.Problem {
-	members, err := x.namespace.Sets.Members(x.r.Context(), key)
+	members, err := x.namespace.Sets.Members(x.Request.Context(), key)
 	if err != nil {
-		return problem.Of(x.r.Context(), err)
+		return problem.Of(x.Request.Context(), err)
 	}
 	names := make([]jsonform.Name, len(members))
 	for i, member := range slices.Sorted(slices.Values(members)) {
@@ -64,7 +48,7 @@ func (x *exchange) serveSet(key string) *problem.Problem {
 	x.setHeader("Content-Type", "application/json")
 	x.setHeader("Cache-Control", "no-store")
 	if err := json.NewEncoder(x).Encode(names); err != nil {
-		return problem.Of(x.r.Context(), err)
+		return problem.Of(x.Request.Context(), err)
 	}
 	return nil
 }

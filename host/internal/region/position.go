@@ -24,16 +24,6 @@ const (
 	maxWaits = 256
 )
 
-// SetPosition adds the position of the writes under a receipt, if there is one, to a response.
-func SetPosition(h http.Header, receipt *regionlog.Receipt) {
-	if receipt == nil {
-		return
-	}
-	if p, ok := receipt.Position(); ok {
-		h[PositionHeader] = []string{p.String()}
-	}
-}
-
 // Latest returns w for a read that has presented a position. The invalidation may not have reached
 // this instance's memory yet, and a stale copy predates the write.
 func Latest(w cache.Want) cache.Want {

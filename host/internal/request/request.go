@@ -1,0 +1,134 @@
+// Package request is the frame around every request of the three HTTP listeners: the key API, the
+// admin API and the proxy. A listener embeds a Frame in its own state of a request.
+//
+// The frame gives each request the same guarantees:
+//
+//   - It is counted once, and its span is ended, however the handler ends.
+//   - A refusal or a panic is logged and answered under the request's ID.
+//   - A response that fails after it has begun cuts the connection, so it cannot pass for a complete one.
+//   - The response to a write has the write's position in its region.
+//   - An anonymous client sees only the errors that anonymous.go lists.
+//
+// Hits pass through here, so the frame allocates nothing for them.
+package request
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/regionlog"
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+// Listener has what the requests of one listener share.
+type Listener struct {
+	Log *slog.Logger
+	// Observe counts a request. It may be nil.
+	Observe func(operation string, status int, took time.Duration)
+	// Trace starts a request's span. It may be nil.
+	Trace Tracer
+	// Draining reports that the process is about to end. Only then does a refusal close an HTTP/2
+	// connection, which other requests share. It may be nil.
+	Draining func() bool
+	// Anonymous means that the clients are the public, and that the responses are an application's.
+	// Errors are then redacted, and only errors have a request ID.
+	Anonymous bool
+}
+
+// Frame is one request, and also its http.ResponseWriter. It is not safe for concurrent use.
+// Every hit allocates the struct that embeds it, so its fields are packed.
+type Frame struct {
+	// Request is replaced whenever its context gains a value.
+	Request *http.Request
+	// Operation names the request in metrics, traces and logs. If it is empty, the request is not counted.
+	Operation string
+	// Acquired is the full name of the namespace that the request has acquired, for traces and logs.
+	Acquired string
+
+	listener *Listener
+	w        http.ResponseWriter
+	began    time.Duration      // since start
+	id       string             // empty until it is needed
+	receipt  *regionlog.Receipt // nil unless the request may write in a region
+	status   int16              // 0 until the response begins
+	counted  bool
+	backed   uint8 // how much of its backing array SetHeader has used
+	lookup   lookup
+}
+
+// Handler is a listener's state of one request. It embeds a Frame, and may wrap the methods that
+// write the response.
+type Handler interface {
+	http.ResponseWriter
+	// Serve answers the request, or returns why it does not.
+	Serve() *problem.Problem
+	// NamespaceForClient returns Frame.Acquired as the client names it, or "" to leave it out of errors.
+	NamespaceForClient() string
+}
+
+// start makes a request's duration cost two readings of the monotonic clock, and none of the wall clock.
+var start = time.Now()
+
+// Run serves r with h, which embeds f. Set f.Operation first. Run panics with http.ErrAbortHandler
+// to cut the connection.
+func (f *Frame) Run(l *Listener, w http.ResponseWriter, r *http.Request, h Handler) {
+	f.listener, f.w, f.began = l, w, time.Since(start)
+	span := f.startTrace(r)
+	var refused *problem.Problem
+	defer func() {
+		if f.status == 0 { // aborted before the response began
+			f.status = problem.StatusGone
+		}
+		f.Count()
+		if span != nil {
+			span.End(f.answer(refused))
+		}
+	}()
+	if !l.Anonymous {
+		f.echoID()
+	}
+	refused = f.serveRecovering(h)
+	switch {
+	case refused != nil:
+		f.refuse(h, refused)
+	case f.status == 0:
+		h.WriteHeader(http.StatusOK)
+	}
+}
+
+// Elapsed returns the time since the request arrived.
+func (f *Frame) Elapsed() time.Duration { return time.Since(start) - f.began }
+
+// Count counts the request, with its status and the time so far. Only the first call has an effect.
+// Run calls it last; a listener whose responses may be streams calls it when the response begins.
+func (f *Frame) Count() {
+	if !f.counted && f.Operation != "" && f.listener.Observe != nil {
+		f.listener.Observe(f.Operation, f.Status(), f.Elapsed())
+	}
+	f.counted = true
+}
+
+// Reader is the part of a namespace that Lookup needs.
+type Reader interface {
+	Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error)
+}
+
+// Lookup reads one key, and records the result. It tries memory first, because only a read that
+// may load needs a request ID.
+func (f *Frame) Lookup(from Reader, key string, want cache.Want) (cache.Lookup, error) {
+	type localReader interface {
+		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
+	}
+	if local, ok := from.(localReader); ok && want == (cache.Want{}) {
+		if found, hit := local.AtHand(f.Request.Context(), key); hit {
+			f.RecordLookup(&found, nil)
+			return found, nil
+		}
+	}
+	found, err := from.Read(f.LoadContext(), key, want)
+	f.RecordLookup(&found, err)
+	return found, err
+}
