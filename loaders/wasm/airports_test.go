@@ -1,4 +1,4 @@
-package wasm_test
+package wasm
 
 import (
 	"encoding/json"
@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -19,13 +18,10 @@ type airport struct {
 	Latitude, Longitude       float64
 }
 
-func open(t *testing.T) loader.BatchLoader {
+func openAirports(t *testing.T) loader.BatchLoader {
 	t.Helper()
-	module, err := os.ReadFile("../../examples/quickstart/wasm/airports.wasm")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, err := wasm.Open(t.Context(), wasm.Spec{
+	module := committed(t, "../../examples/quickstart/wasm/airports.wasm")
+	l, err := Open(t.Context(), Spec{
 		Name: "airports.wasm", Module: module, MaxMemory: 1 << 20,
 		Capabilities: capability.Set{Log: slog.New(slog.DiscardHandler)},
 	})
@@ -53,7 +49,7 @@ func codes(t *testing.T) []string {
 // TestEveryAirport runs the example in examples/quickstart/wasm, which cannot
 // hold a Go test beside its C source.
 func TestEveryAirport(t *testing.T) {
-	l, all := open(t), codes(t)
+	l, all := openAirports(t), codes(t)
 	if len(all) < 250 || !slices.IsSorted(all) {
 		t.Fatalf("%d codes, sorted %v", len(all), slices.IsSorted(all))
 	}
@@ -79,7 +75,7 @@ func TestEveryAirport(t *testing.T) {
 }
 
 func TestOneAirport(t *testing.T) {
-	l := open(t)
+	l := openAirports(t)
 	r, err := l.Load(t.Context(), loader.Request{Key: "zrh"})
 	want := `{"iata":"ZRH","name":"Zürich Airport","city":"Zürich","country":"CH","latitude":47.4647,"longitude":8.5492}`
 	if err != nil || string(r.Value) != want {

@@ -51,7 +51,13 @@ func TestGuestRust(t *testing.T) { loadertest.Run(t, opener(built(t, "rust"))) }
 // sources.
 func built(t testing.TB, language string) []byte {
 	t.Helper()
-	dir := filepath.Join("testdata", "guest-"+language)
+	return committed(t, filepath.Join("testdata", "guest-"+language, "guest.wasm"))
+}
+
+// committed reads a module, and fails if a source has changed since it was built.
+func committed(t testing.TB, path string) []byte {
+	t.Helper()
+	dir := filepath.Dir(path)
 	sums, err := os.ReadFile(filepath.Join(dir, "sources.sha256"))
 	if err != nil {
 		t.Fatal(err)
@@ -63,10 +69,10 @@ func built(t testing.TB, language string) []byte {
 			t.Fatal(err)
 		}
 		if now := sha256.Sum256(source); hex.EncodeToString(now[:]) != sum {
-			t.Fatalf("%s has changed since the module was built: run loaders/wasm/%s/build.sh", name, dir)
+			t.Fatalf("%s has changed since the module was built: run %s", name, filepath.Join("loaders/wasm", dir, "build.sh"))
 		}
 	}
-	module, err := os.ReadFile(filepath.Join(dir, "guest.wasm"))
+	module, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,19 +41,11 @@ var (
 func TestWalkthroughs(t *testing.T) {
 	prereq.Program(t, "curl", "install the package curl")
 	bin := t.TempDir()
-	shell := servicetest.Shell{Dir: root, Env: []string{"GOBIN=" + bin}}
-
-	// Only the README's first command needs the checkout.
-	const install = "go install ./cmd/cocache-run\n"
-	before, after, found := strings.Cut(servicetest.ReadFile(t, root+"/README.md"), install)
-	if !found {
-		t.Fatalf("the README does not contain %q", install)
-	}
-	shell.Run(t, "bash", "-c", install)
+	servicetest.Shell{Dir: root, Env: []string{"GOBIN=" + bin}}.Run(t, "bash", "-c", readmeCommand(t, readme(t), "go install "))
 
 	t.Run("README", func(t *testing.T) {
 		t.Parallel()
-		follow(t, freePorts(t)(before+after), t.TempDir(), bin)
+		followReadme(t, bin)
 	})
 	for _, name := range pages(t) {
 		page := servicetest.ReadFile(t, root+"/docs/"+name)
@@ -108,7 +100,7 @@ func follow(t *testing.T, page, dir, bin string, env ...string) {
 			expected = append(expected, "")
 		case "text":
 			expected[len(expected)-1] = body
-		case "go": // an excerpt; tests/install runs the complete program
+		case "go": // an excerpt of a program that followReadme or tests/install checks
 		default:
 			name := fileComment.FindStringSubmatch(body)
 			if name == nil {

@@ -46,7 +46,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -76,11 +75,6 @@ func buildAndRun(m *testing.M) int {
 	defer os.RemoveAll(binaries)
 	if err := servicetest.BuildTo(filepath.Join(binaries, "cocache-run"), raceFlags...); err != nil {
 		log.Print(err)
-		return 1
-	}
-	build := exec.Command("go", "build", "-C", sources, "-o", filepath.Join(binaries, "quickstart-origin"), "./examples/quickstart/origin")
-	if out, err := build.CombinedOutput(); err != nil {
-		log.Printf("build the origin: %v\n%s", err, out)
 		return 1
 	}
 	return m.Run()

@@ -1,0 +1,132 @@
+package newcomer
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+const (
+	maxReadmeLines   = 150
+	firstScreenLines = 30
+)
+
+func readme(t *testing.T) string { return servicetest.ReadFile(t, root+"/README.md") }
+
+func TestReadmeStartsWithItsCommands(t *testing.T) {
+	lines := strings.Split(strings.TrimSuffix(readme(t), "\n"), "\n")
+	if len(lines) > maxReadmeLines {
+		t.Errorf("the README has %d lines; the limit is %d", len(lines), maxReadmeLines)
+	}
+	screen := strings.Join(lines[:firstScreenLines], "\n")
+	wantOutput(t, screen, "examples/quickstart/config.yaml\ncurl \ncocache-run proxy \n./tests/run")
+}
+
+// readmeCommand returns the first command that contains a text. It is a line or a code span.
+func readmeCommand(t *testing.T, page, text string) string {
+	t.Helper()
+	command := regexp.MustCompile("[^`\n]*" + regexp.QuoteMeta(text) + "[^`\n]*").FindString(page)
+	if command == "" {
+		t.Fatalf("the README has no command with %q", text)
+	}
+	return command
+}
+
+// followReadme runs the README's commands as they are written, except for their ports.
+func followReadme(t *testing.T, bin string) {
+	free := freePorts(t)
+	page := free(readme(t))
+
+	quickstart := readmeCommand(t, page, "cocache-run examples/quickstart/")
+	startInTerminal(t, quickstart, free("127.0.0.1:8080"), free("PORT=8080"))
+
+	// The remaining blocks run in a second terminal, outside the checkout.
+	dir := t.TempDir()
+	validate := "```sh\n" + readmeCommand(t, page, "cocache-run validate ") + "\n```\n"
+	follow(t, strings.Replace(page, quickstart, "", 1)+validate, dir, bin)
+
+	source := servicetest.ReadFile(t, dir+"/greetings/main.go")
+	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
+		if block[1] == "go" && !strings.Contains(source, block[2]) {
+			t.Errorf("the Go template does not contain the README's excerpt:\n%s", block[2])
+		}
+	}
+
+	requests := startAPI(t, free("127.0.0.1:3000"))
+	proxy := free("127.0.0.1:8000")
+	startInTerminal(t, readmeCommand(t, page, "cocache-run proxy "), proxy)
+	for range 2 {
+		if r := servicetest.Do(t, proxy, "GET /products", ""); r.Body != "kettle" {
+			t.Errorf("the proxy answered %+v", r)
+		}
+	}
+	if n := requests.Load(); n != 1 {
+		t.Errorf("the API received %d requests for two reads, want 1", n)
+	}
+}
+
+// startAPI serves /products in place of the reader's API, and counts those requests.
+func startAPI(t *testing.T, address string) *atomic.Int32 {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	requests, mux := new(atomic.Int32), http.NewServeMux()
+	mux.HandleFunc("GET /products", func(w http.ResponseWriter, _ *http.Request) {
+		requests.Add(1)
+		_, _ = io.WriteString(w, "kettle")
+	})
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: mux}}
+	server.Start()
+	t.Cleanup(server.Close)
+	return requests
+}
+
+// startInTerminal runs a server's command in the checkout, and returns when the server answers at
+// the address. When the test ends, it interrupts the command as Ctrl-C does.
+func startInTerminal(t *testing.T, command, address string, env ...string) {
+	var output capture.Buffer
+	cmd := exec.Command("bash", "-c", command)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = root, &output, &output
+	cmd.Env = append(cmd.Environ(), env...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		_ = cmd.Wait() // go run reports an interrupt as a failure
+	}()
+	t.Cleanup(func() {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) // the group is empty if the command failed
+		defer time.AfterFunc(time.Minute, func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }).Stop()
+		<-exited
+		if !strings.Contains(output.String(), "stopped") {
+			t.Errorf("%s did not stop cleanly:\n%s", command, output.String())
+		}
+	})
+	// Only the test's timeout limits the wait, because the command may compile everything first.
+	for {
+		r, err := servicetest.Try(address, "GET /readyz", "")
+		if err == nil && r.Status != http.StatusServiceUnavailable {
+			return
+		}
+		select {
+		case <-exited:
+			t.Fatalf("%s exited before it was ready", command)
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
