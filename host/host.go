@@ -23,9 +23,9 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/deploy"
-	"github.com/cocache/cocache/host/internal/fleet"
 	"github.com/cocache/cocache/host/internal/frontend"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/memory"
@@ -53,7 +53,7 @@ type Host struct {
 	log      *slog.Logger
 	reloadOn <-chan os.Signal
 
-	// In the order of their creation. Each uses only those above it.
+	// In the order of their creation. Each is complete when it is created, and uses only those above it.
 	lifecycle   *lifecycle.Lifecycle
 	systemd     *notify.Manager
 	listeners   *frontend.Listeners
@@ -64,12 +64,13 @@ type Host struct {
 	loaders     *loading.Opener
 	storage     *quota.Monitor
 	usage       *usage.Ledger
+	catalog     *catalog.Catalog
 	region      *region.Region // nil without a region section
 	registry    *registry.Registry
-	tenants     *tenants.Manager // the registry reads it as its catalog
-	purger      *purge.Purger
-	fileNames   *purge.Names
 	replication *replication.Consumers
+	fileNames   *purge.Names
+	removals    *purge.Queue
+	tenants     *tenants.Manager
 	reloader    *reload.Reloader
 	operator    *operator.Operator
 	handlers    *frontend.Handlers
@@ -133,34 +134,32 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
 	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
-	h.tenants = new(tenants.Manager)
-	var catalog registry.Catalog
-	if cfg.Tenants.Enabled() {
-		catalog = h.tenants
-	}
-	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.tenants, UntilStop: h.lifecycle.UntilStop, Log: log})
-	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
-		Catalog: catalog, Region: h.region, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
-		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
-	h.storage.Quotas = h.registry.StorageQuotas
-	h.region.OnSweep(h.registry.ClearShared)
-	h.purger = &purge.Purger{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()}
-	h.fileNames = purge.NewNames(h.purger, cfg, h.deployments, log)
-	h.replication = replication.New(h.registry, h.backend.Redis, watermarks, log)
-	h.tenants.Init(tenants.Options{Configured: cfg.Tenants.Enabled(), Redis: h.backend.Redis, Embedded: cfg.Redis.Embedded(), Host: self.Host, ID: self.ID,
-		Registry: h.registry, Purger: h.purger, Usage: h.usage, Deployments: h.deployments, RulesChanged: h.replication.Refresh, Log: log})
-	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
-		Loaders: h.loaders, Deployments: h.deployments, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
-	h.operator = &operator.Operator{Version: o.Version, Started: self.Started, Lifecycle: h.lifecycle, Backend: h.backend,
-		Registry: h.registry, Reloader: h.reloader, Replication: h.replication, Region: h.region, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster,
-		Tenants: h.tenants, Figures: m.Figures}
-	var shared records.Redis // the embedded store has no other instance to report to
+	var shared records.Redis // the embedded store has no other instance to share with
 	if !cfg.Redis.Embedded() {
 		shared = h.backend.Redis
 	}
-	h.operator.Fleet = fleet.New(shared, self.ID, h.operator)
-	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Tenants: h.tenants, Deployments: h.deployments,
+	h.catalog = catalog.New(catalog.Options{Enabled: cfg.Tenants.Enabled(), Redis: shared, Log: log})
+	var definitions registry.Catalog
+	if cfg.Tenants.Enabled() {
+		definitions = h.catalog
+	}
+	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, UntilStop: h.lifecycle.UntilStop, Log: log})
+	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
+		Catalog: definitions, Region: h.region, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
+		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
+	h.storage.Quotas = h.registry.StorageQuotas
+	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
+	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()})
+	h.fileNames = purge.NewNames(purger, h.deployments, log)
+	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage, Redis: shared, Self: self, Log: log})
+	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Removals: h.removals, Usage: h.usage, Deployments: h.deployments, Log: log})
+	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
+		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
+		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
+	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
+		Replication: h.replication, Region: h.region, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster,
+		Catalog: h.catalog, Tenants: h.tenants, Figures: m.Figures}, shared)
+	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
 	m.Register(h.deployments)
@@ -230,6 +229,8 @@ func (h *Host) Close() error {
 	h.reloader.Wait() // it could start consumers and followers
 	h.region.Close()
 	h.tenants.Close()
+	h.removals.Close()
+	h.catalog.Close()
 	h.replication.Close()
 	h.deployments.Close()
 	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()))

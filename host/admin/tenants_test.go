@@ -9,8 +9,8 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/purge"
-	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/internal/usage"
 )
@@ -20,13 +20,13 @@ const tenantsPath = "/admin/v1/tenants"
 // noNamespaces stands in for the parts of a service in which no tenant's namespace is ever used.
 type noNamespaces struct{}
 
-func (noNamespaces) Refresh(string)                                              {}
-func (noNamespaces) AwaitClosed(context.Context, string) error                   { return nil }
-func (noNamespaces) CheckTenant(context.Context, string, *registry.Tenant) error { return nil }
-func (noNamespaces) PurgeLocal(purge.Selection) (int, error)                     { return 0, nil }
-func (noNamespaces) Delete(context.Context, string, string) error                { return nil }
+func (noNamespaces) AwaitClosed(context.Context, string) error                  { return nil }
+func (noNamespaces) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }
+func (noNamespaces) PurgeLocal(purge.Selection) (int, error)                    { return 0, nil }
+func (noNamespaces) LocalNames() []string                                       { return nil }
+func (noNamespaces) Delete(context.Context, string, string) error               { return nil }
 
-func (noNamespaces) Purge(context.Context, purge.Selection) (purge.Report, error) {
+func (noNamespaces) PurgeRedis(context.Context, purge.Selection) (purge.Report, error) {
 	return purge.Report{}, nil
 }
 
@@ -40,10 +40,14 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := new(tenants.Manager)
-	m.Init(tenants.Options{Embedded: true, Registry: noNamespaces{}, Purger: noNamespaces{}, Usage: noNamespaces{}, Log: slog.New(slog.DiscardHandler)})
-	m.Apply(t.Context(), cfg)
+	log := slog.New(slog.DiscardHandler)
+	all := catalog.New(catalog.Options{Enabled: true, Log: log})
+	defer all.Close()
+	removals := purge.NewQueue(purge.QueueOptions{Catalog: all, Registry: noNamespaces{}, Storage: noNamespaces{}, Usage: noNamespaces{}, Log: log})
+	defer removals.Close()
+	m := tenants.New(tenants.Options{Catalog: all, Registry: noNamespaces{}, Removals: removals, Usage: noNamespaces{}, Log: log})
 	defer m.Close()
+	all.Apply(t.Context(), cfg)
 	h := plane(newFake(), func(o *admin.Options) { o.Tenants = m })
 	_, _, text := outcome(t, ask(h, "GET", "/admin/v1/openapi.json", ""))
 	var doc document

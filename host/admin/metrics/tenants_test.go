@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/tenants"
 )
 
@@ -16,9 +17,10 @@ func tenantManager(t *testing.T) *tenants.Manager {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := new(tenants.Manager)
-	m.Init(tenants.Options{Embedded: true, Log: slog.New(slog.DiscardHandler)})
+	all := catalog.New(catalog.Options{Enabled: true, Log: slog.New(slog.DiscardHandler)})
+	t.Cleanup(all.Close)
+	all.Apply(t.Context(), cfg)
+	m := tenants.New(tenants.Options{Catalog: all})
 	t.Cleanup(m.Close)
-	m.Load(t.Context(), cfg)
 	return m
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/jwtauth"
 	"github.com/cocache/cocache/host/internal/lifecycle"
@@ -40,6 +41,7 @@ type Handlers struct {
 	Version     string
 	Registry    *registry.Registry
 	Operator    Operator
+	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
 	Deployments *deploy.Manager
 	Logs        *tenantlog.Store
@@ -105,7 +107,7 @@ func (h *Handlers) build(view *registry.View) *protocols {
 	cfg, starting := view.Config, view.Generation == 0
 	p := &protocols{view: view}
 	if cfg.Authenticates() {
-		sources := access.Sources{Tenants: h.Tenants}
+		sources := access.Sources{Tenants: h.Catalog}
 		if len(cfg.Auth.OIDC) > 0 {
 			p.jwts = h.verifier(cfg.Auth.OIDC)
 			sources.JWTs = p.jwts
@@ -139,7 +141,7 @@ func (h *Handlers) verifier(providers []jwtauth.Provider) *jwtauth.Verifier {
 	if previous := h.built.Load(); previous != nil && reflect.DeepEqual(previous.view.Config.Auth.OIDC, providers) {
 		return previous.jwts
 	}
-	return jwtauth.New(providers, h.Tenants, h.Log)
+	return jwtauth.New(providers, h.Catalog, h.Log)
 }
 
 // isLoopback reports whether a browser on this machine can reach a listener that is meant to be

@@ -23,7 +23,7 @@ func (h *Handlers) newGateway(view *registry.View) http.Handler {
 		h.Log.Error("the routes are invalid and are not served", "error", err)
 	}
 	return gateway.New(gateway.Options{
-		Router: routes.Router{Configured: configured, Tenants: h.Tenants}, Namespaces: view, Starting: view.Generation == 0,
+		Router: routes.Router{Configured: configured, Tenants: h.Catalog}, Namespaces: view, Starting: view.Generation == 0,
 		Loopback: isLoopback(listener.Listener), Hosts: listener.Hosts, TrustedProxies: listener.TrustedProxies,
 		Region: h.Region, AccessLog: listener.AccessLog, Log: h.Log, Observe: h.Metrics.Request, Trace: h.Tracer.Request,
 	})

@@ -63,7 +63,7 @@ func (o *Operator) Members(ctx context.Context) (members []fleet.Member, _ error
 func (o *Operator) FleetView(ctx context.Context, viewer fleet.Viewer) fleet.View {
 	nameOf := viewer.NameOf
 	viewer.NameOf = func(storage string) (string, bool) {
-		if name := nsname.Parse(storage); name.Tenant != "" && name.ID != o.Tenants.ID(name.Tenant) {
+		if name := nsname.Parse(storage); name.Tenant != "" && name.ID != o.Catalog.ID(name.Tenant) {
 			return "", false
 		}
 		return nameOf(storage)

@@ -6,16 +6,17 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
-	"time"
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/fleet"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/reload"
@@ -25,10 +26,8 @@ import (
 	"github.com/cocache/cocache/host/problem"
 )
 
-// Operator is safe for concurrent use once its exported fields, all required, are set.
-type Operator struct {
-	Version     string
-	Started     time.Time
+// Parts are what an Operator reports on. All are required, except Region.
+type Parts struct {
 	Lifecycle   *lifecycle.Lifecycle
 	Backend     *backend.Backend
 	Registry    *registry.Registry
@@ -37,12 +36,25 @@ type Operator struct {
 	Region      *region.Region
 	FileNames   *purge.Names
 	Deployments *deploy.Manager
+	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
 	Roster      *roster.Roster
-	Fleet       *fleet.Monitor
 	Figures     func(namespace string) figures.Figures
+}
+
+// Operator is safe for concurrent use.
+type Operator struct {
+	Parts
+	Fleet *fleet.Monitor
 
 	wasReady atomic.Bool // Redis and all subscriptions have been up at some time
+}
+
+// New returns the operator of a service. shared is the Redis of the fleet, or nil with the embedded store.
+func New(p Parts, shared records.Redis) *Operator {
+	o := &Operator{Parts: p}
+	o.Fleet = fleet.New(shared, p.Roster.Self().ID, o)
+	return o
 }
 
 // Service returns the admin service for the namespaces of a view.

@@ -3,9 +3,11 @@ package operator
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/l1"
@@ -13,13 +15,13 @@ import (
 
 // Status implements admin.Service. It probes Redis, which takes at most one command timeout.
 func (o *Operator) Status(ctx context.Context) admin.Status {
-	view := o.Registry.View()
+	view, self := o.Registry.View(), o.Roster.Self()
 	redisErr, subscribed := o.Backend.Redis.Probe(ctx), o.Backend.Feed.Up()
 	status := admin.Status{
-		Version: o.Version, Started: o.Started, Readiness: o.readiness(redisErr, subscribed), Life: o.Lifecycle.Stage().String(),
+		Version: self.Version, Started: self.Started, Readiness: o.readiness(redisErr, subscribed), Life: o.Lifecycle.Stage().String(),
 		Redis:         admin.Redis{Up: redisErr == nil, Embedded: view.Config.Redis.Embedded()},
 		Subscription:  admin.Subscription{Up: subscribed},
-		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since, Digest: o.Roster.Self().ConfigDigest},
+		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since, Digest: self.ConfigDigest},
 	}
 	if last := o.Reloader.Last(); last != nil {
 		status.Configuration.LastReload = &admin.Reload{At: last.At, OK: last.Err == nil, Errors: faultsOf(last.Err)}
@@ -56,22 +58,23 @@ func (o *Operator) readiness(redisErr error, subscribed bool) admin.Readiness {
 	case backlogErr != nil:
 		reason = "invalidations are pending: " + l1.Trouble(backlogErr)
 	}
-	unreadable, wrongKey := o.Tenants.Unreadable()
+	unreadable, wrongKey := o.Catalog.Unreadable()
 	switch {
 	case wrongKey:
-		return admin.Readiness{Status: admin.NotReady, Reason: unreadable}
-	case redisErr == nil && o.Tenants.Loading():
+		return admin.Readiness{Status: admin.NotReady, Reason: catalog.ErrWrongKey.Error()}
+	case redisErr == nil && o.Catalog.Loading():
 		return admin.Readiness{Status: admin.NotReady, Reason: "starting, reading the tenants"}
 	case redisErr == nil && !o.wasReady.Load() && o.Tenants.Rotating(): // a rolling restart must not go on to drop the old key
 		return admin.Readiness{Status: admin.NotReady, Reason: "starting, signing the tenants' deployments with the new key"}
 	case redisErr == nil && subscribed:
-		if o.wasReady.Store(true); backlogErr != nil {
+		o.wasReady.Store(true)
+		if backlogErr != nil {
 			break
 		}
-		if unreadable == "" {
+		if unreadable == 0 {
 			return admin.Readiness{Status: admin.Ready}
 		}
-		reason = unreadable
+		reason = fmt.Sprintf("%d of the tenants' records cannot be read; %s", unreadable, catalog.UnreadableRemedy)
 	case !o.wasReady.Load() && !l1.InPart(redisErr), o.Registry.View().Config.Readiness.RequireRedis:
 		return admin.Readiness{Status: admin.NotReady, Reason: reason}
 	}

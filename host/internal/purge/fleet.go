@@ -34,7 +34,12 @@ func (n *Names) Purge(ctx context.Context, name string) (Report, error) {
 		return Report{}, err
 	}
 	time.Sleep(tenantlog.FlushInterval) // other instances write the log entries that they have buffered
-	report, err := n.purger.Purge(ctx, Name(name))
+	directories, err := n.purger.PurgeLocal(Name(name))
+	if err != nil {
+		return Report{Directories: directories}, err
+	}
+	report, err := n.purger.PurgeRedis(ctx, Name(name))
+	report.Directories = directories
 	if err != nil {
 		return report, err
 	}

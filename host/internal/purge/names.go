@@ -77,9 +77,8 @@ type arrival struct {
 	mark       mark   // from before it arrived
 }
 
-// NewNames returns the names of an instance that is about to start with cfg.
-func NewNames(p *Purger, cfg *config.Config, deployments *deploy.Manager, log *slog.Logger) *Names {
-	p.configure(cfg)
+// NewNames returns the names of an instance that is about to start.
+func NewNames(p *Purger, deployments *deploy.Manager, log *slog.Logger) *Names {
 	return &Names{purger: p, deployments: deployments, log: log, arrivals: map[string]arrival{}}
 }
 

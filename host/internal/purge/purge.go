@@ -1,5 +1,6 @@
-// Package purge deletes what namespaces have stored, and keeps a namespace that reuses a name from
-// inheriting its predecessor's code and log.
+// Package purge deletes what namespaces have stored. A [Queue] does that for deleted tenants and their
+// dropped namespaces. [Names] does it for the namespaces of a configuration file, and keeps one that
+// reuses a name from inheriting its predecessor's code and log.
 //
 // A purge works on storage names, so a namespace need not be open or configured. It keeps no
 // progress of its own: after an error or a crash, the same call deletes the rest.
@@ -8,7 +9,9 @@ package purge
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +20,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/runtime/l1"
@@ -47,16 +51,27 @@ func (r *Report) count(key string) {
 	}
 }
 
-// Purger is safe for concurrent use once its exported fields are set and NewNames has been called for it.
-type Purger struct {
+// Options are the places where namespaces leave data.
+type Options struct {
 	Redis *l1.Client
 	// LogRedis holds the logs. It differs from Redis with the embedded store.
 	LogRedis *l1.Client
 	Logs     *tenantlog.Store
 	// CompiledDir has a subdirectory of compiled uploads per storage name. It may be "".
 	CompiledDir string
+}
 
-	settings atomic.Pointer[settings] // set by Names
+// Purger deletes data by storage name. It is safe for concurrent use.
+type Purger struct {
+	Options
+	settings atomic.Pointer[settings] // [Names.Apply] replaces them
+}
+
+// New returns the purger of an instance that is about to start with cfg.
+func New(cfg *config.Config, o Options) *Purger {
+	p := &Purger{Options: o}
+	p.configure(cfg)
+	return p
 }
 
 // settings are the parts of the configuration that a purge needs.
@@ -98,25 +113,21 @@ func (s Selection) has(name string) bool {
 	return s.prefix != "" && (name == s.prefix || !s.exact && strings.HasPrefix(name, s.prefix))
 }
 
-// Purge deletes the entries, tags, quota counters, deployments and logs of the selected namespaces
-// from Redis, and their files from this instance's disk. With an error, it reports what it has
-// deleted until then.
+func (s Selection) owns(key string) bool {
+	owner, _ := records.OwnerOf(key)
+	return s.has(owner)
+}
+
+// PurgeRedis deletes every key that the selected namespaces own according to records.Kinds. With an
+// error, it reports what it has deleted until then.
 //
-// An instance that still has such a namespace open may write new keys. [Names.Purge] allows for that.
-func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
-	if r.Directories, err = p.PurgeLocal(s); err != nil {
-		return r, err
-	}
-	owned := func(key string) bool {
-		name, _ := records.OwnerOf(key)
-		return s.has(name)
-	}
-	err = p.Redis.DeleteKeys(ctx, s.prefix, owned, r.count)
-	if err == nil {
-		err = p.Redis.DeleteKeys(ctx, "!", owned, r.count)
+// An instance that still has such a namespace open may write new keys. [Names.Purge] and [Queue] allow for that.
+func (p *Purger) PurgeRedis(ctx context.Context, s Selection) (r Report, err error) {
+	if err = p.Redis.DeleteKeys(ctx, s.prefix, s.owns, r.count); err == nil {
+		err = deleteServiceKeys(ctx, p.Redis, s, r.count)
 	}
 	if err == nil && p.embedded() {
-		err = p.LogRedis.DeleteKeys(ctx, "!", owned, r.count)
+		err = deleteServiceKeys(ctx, p.LogRedis, s, r.count)
 	}
 	if err == nil {
 		err = deploy.ForgetLastChange(ctx, p.Redis, s.has)
@@ -124,25 +135,67 @@ func (p *Purger) Purge(ctx context.Context, s Selection) (r Report, err error) {
 	return r, err
 }
 
-// PurgeLocal deletes only what this instance holds of the selected namespaces: their deployed and
+var deleteKey = records.Deleter("purge-delete")
+
+// deleteServiceKeys deletes the selected keys that start with "!". Only a prefix needs a scan.
+func deleteServiceKeys(ctx context.Context, redis *l1.Client, s Selection, deleted func(key string)) error {
+	if !s.exact {
+		return redis.DeleteKeys(ctx, "!", s.owns, deleted)
+	}
+	for _, kind := range records.Kinds {
+		if kind.Owner != records.Namespace || kind.StartsWithOwner() {
+			continue
+		}
+		key := kind.Key(s.prefix)
+		existed, err := deleteKey(ctx, redis, key)
+		if err != nil {
+			return err
+		}
+		if existed {
+			deleted(key)
+		}
+	}
+	return nil
+}
+
+// PurgeLocal deletes what this instance holds of the selected namespaces: their deployed and
 // compiled code on its disk, and their unwritten log entries. It returns the number of directories.
 func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
 	p.Logs.Discard(s.has)
-	dir := records.Dir(p.deploySettings())
-	for _, name := range deploy.Copies(dir, s.has) {
-		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
-			return directories, fmt.Errorf("delete deployed code: %w", err)
-		}
-		directories++
-	}
-	compiled, _ := os.ReadDir(p.CompiledDir) // it exists only after the first upload of a module
-	for _, e := range compiled {
-		if s.has(e.Name()) {
-			if err := os.RemoveAll(filepath.Join(p.CompiledDir, e.Name())); err != nil {
-				return directories, fmt.Errorf("delete compiled code: %w", err)
-			}
+	paths, err := p.directories(s.has)
+	for _, path := range paths {
+		if failure := os.RemoveAll(path); failure != nil {
+			err = errors.Join(err, fmt.Errorf("delete code: %w", failure))
+		} else {
 			directories++
 		}
 	}
-	return directories, nil
+	return directories, err
+}
+
+// LocalNames returns the storage names of the tenants' namespaces that have files on this instance's disk.
+func (p *Purger) LocalNames() (names []string) {
+	paths, _ := p.directories(func(name string) bool { return nsname.Parse(name).ID != "" }) // tried again at the next start
+	for _, path := range paths {
+		names = append(names, filepath.Base(path))
+	}
+	return names
+}
+
+// directories returns the paths of the deployed and compiled code of the matching namespaces.
+func (p *Purger) directories(match func(name string) bool) (paths []string, err error) {
+	deployed := records.Dir(p.deploySettings())
+	for _, dir := range []string{deployed, p.CompiledDir} {
+		entries, failure := os.ReadDir(dir)
+		if errors.Is(failure, fs.ErrPermission) { // a missing directory has no files
+			err = errors.Join(err, fmt.Errorf("list code: %w", failure))
+		}
+		for _, e := range entries {
+			// Other programs may keep directories beside the disk copies, but none with a tenant's ID.
+			if name := e.Name(); match(name) && (dir != deployed || nsname.Parse(name).ID != "" || deploy.HasCopy(dir, name)) {
+				paths = append(paths, filepath.Join(dir, name))
+			}
+		}
+	}
+	return paths, err
 }

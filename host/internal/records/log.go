@@ -33,6 +33,11 @@ type Position struct {
 	tail    string // the bytes before Offset
 }
 
+// Covers reports whether a reader at p has read up to another position.
+func (p Position) Covers(wanted Position) bool {
+	return p.Version == wanted.Version && p.Offset >= wanted.Offset
+}
+
 // Span locates the text of a line. The zero Span locates nothing.
 type Span struct{ Offset, Size int64 }
 

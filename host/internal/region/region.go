@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
@@ -93,7 +94,7 @@ func New(cfg *config.Config, o Options) *Region {
 	return r
 }
 
-// OnSweep sets the function that empties the memory of the shared caches. Call it before Apply.
+// OnSweep subscribes the function that empties the memory of the shared caches. Call it before Apply.
 func (r *Region) OnSweep(clearLocal func()) {
 	if r != nil {
 		r.swept = clearLocal
@@ -133,7 +134,7 @@ func (r *Region) Apply(cfg *config.Config) {
 	defer r.changing.Unlock()
 	r.stopRetiring() // it may concern a peer that has returned
 	previous := r.settings.Load()
-	next := &settings{Region: cfg.Region, anonymous: cfg.Auth.Anonymous, caches: SharedPolicies(cfg.Namespaces), peers: map[string]*peer{}}
+	next := &settings{Region: cfg.Region, anonymous: cfg.Auth.Anonymous, caches: catalog.SharedPolicies(cfg.Namespaces), peers: map[string]*peer{}}
 	for _, c := range cfg.Region.Peers {
 		p := previous.peers[c.Name]
 		if p == nil {

@@ -4,32 +4,19 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
-// Tenants describes the tenants without opening their namespaces; *tenants.Manager implements it.
+// Tenants describes the tenants without opening their namespaces; *catalog.Catalog implements it.
 type Tenants interface {
 	// Sync returns once this instance knows every change of a tenant that preceded the call.
 	Sync(ctx context.Context) error
-	// Shared returns a tenant's ID, or "" if there is no such tenant, and the SharedPolicies of its
-	// namespaces. The map is nil if this instance cannot use the tenant's definition.
+	// Shared returns a tenant's ID, or "" if there is no such tenant, and the catalog.SharedPolicies
+	// of its namespaces. The map is nil if this instance cannot use the tenant's definition.
 	Shared(tenant string) (id string, caches map[string]*policy.Policy)
-}
-
-// SharedPolicies returns the policy of each namespace by name, or nil for one that is not shared.
-func SharedPolicies(namespaces []config.Namespace) map[string]*policy.Policy {
-	all := make(map[string]*policy.Policy, len(namespaces))
-	for _, ns := range namespaces {
-		all[ns.Name] = nil
-		if shared, _ := ns.Shared(); shared {
-			all[ns.Name] = new(ns.Policy)
-		}
-	}
-	return all
 }
 
 // syncTenants runs between a pull and the application of its batch. A tenant or namespace that is

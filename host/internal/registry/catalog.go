@@ -2,40 +2,31 @@ package registry
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
 )
-
-// ErrNoTenant is a Catalog's answer for a tenant that does not exist, or is being deleted.
-var ErrNoTenant = errors.New("no such tenant")
 
 // defaultIdleTimeout applies if a Tenant has no IdleTimeout.
 const defaultIdleTimeout = 10 * time.Minute
 
-// Catalog provides the definitions of tenants. Its owner calls [Registry.Refresh] after each change.
+// Catalog provides the definitions of tenants; *catalog.Catalog implements it.
 type Catalog interface {
 	// Tenant returns the current definition under the plans of cfg. It is never called for an idle
-	// tenant. The text of an error other than ErrNoTenant is shown to the tenant's clients.
-	Tenant(ctx context.Context, cfg *config.Config, name string) (*Tenant, error)
+	// tenant. The text of an error other than catalog.ErrNoTenant is shown to the tenant's clients.
+	Tenant(cfg *config.Config, name string) (*catalog.Tenant, error)
 	// Replicated returns the names of the tenants that have invalidate-on rules.
 	Replicated() []string
-}
-
-// Tenant is a tenant's definition. The registry does not modify it.
-type Tenant struct {
-	ID          string
-	Namespaces  []config.Namespace // with local names
-	IdleTimeout time.Duration      // after which an unused namespace is closed
+	Subscribe(changed func(catalog.Change))
 }
 
 // definitions are a tenant's namespaces by local name. Their Name is the storage name.
 type definitions map[string]config.Namespace
 
-func (t *Tenant) definitions(name string) definitions {
+func definitionsOf(t *catalog.Tenant, name string) definitions {
 	owner, all := nsname.Name{Tenant: name, ID: t.ID}, definitions{}
 	for _, ns := range t.Namespaces {
 		local := ns.Name
@@ -70,8 +61,8 @@ func (all definitions) withInputs(names ...string) (definitions, bool) {
 
 // CheckTenant opens the loaders of a definition and closes them again. If one cannot run, the
 // error is a *loading.Error.
-func (r *Registry) CheckTenant(ctx context.Context, name string, t *Tenant) error {
-	all, cfg := t.definitions(name), r.View().Config
+func (r *Registry) CheckTenant(ctx context.Context, name string, t *catalog.Tenant) error {
+	all, cfg := definitionsOf(t, name), r.View().Config
 	namespaces := make([]config.Namespace, len(t.Namespaces))
 	for i, ns := range t.Namespaces {
 		namespaces[i] = all[ns.Name]
@@ -84,31 +75,31 @@ type tenantDefinitions struct{ registry *Registry }
 
 func (d tenantDefinitions) Config() *config.Config { return d.registry.View().Config }
 
-func (d tenantDefinitions) Namespace(ctx context.Context, storageName string) (config.Namespace, bool) {
+func (d tenantDefinitions) Namespace(_ context.Context, storageName string) (config.Namespace, bool) {
 	name := nsname.Parse(storageName)
 	if name.ID == "" {
 		return config.Namespace{}, false
 	}
-	t, err := d.registry.opts.Catalog.Tenant(ctx, d.Config(), name.Tenant)
+	t, err := d.registry.opts.Catalog.Tenant(d.Config(), name.Tenant)
 	if err != nil || t.ID != name.ID {
 		return config.Namespace{}, false
 	}
-	ns, ok := t.definitions(name.Tenant)[name.Local]
+	ns, ok := definitionsOf(t, name.Tenant)[name.Local]
 	return ns, ok
 }
 
 // ReplicatedNamespaces returns the tenants' namespaces that have invalidate-on rules, open or not,
 // under their storage names. It skips a broken tenant, whose namespaces serve nothing.
-func (r *Registry) ReplicatedNamespaces(ctx context.Context) (namespaces []config.Namespace) {
+func (r *Registry) ReplicatedNamespaces() (namespaces []config.Namespace) {
 	if r.opts.Catalog == nil {
 		return nil
 	}
 	for _, name := range slices.Sorted(slices.Values(r.opts.Catalog.Replicated())) {
-		t, err := r.opts.Catalog.Tenant(ctx, r.View().Config, name)
+		t, err := r.opts.Catalog.Tenant(r.View().Config, name)
 		if err != nil {
 			continue
 		}
-		all := t.definitions(name)
+		all := definitionsOf(t, name)
 		for _, ns := range t.Namespaces {
 			if ns.InvalidateOn != nil {
 				namespaces = append(namespaces, all[ns.Name])

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"context"
 	"strings"
 	"sync"
 	"testing"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/internal/usage"
@@ -16,21 +16,22 @@ import (
 
 const idleTimeout = 2 * time.Second
 
-// catalog implements Catalog with definitions that a test sets.
-type catalog struct {
+// fakeCatalog implements Catalog with definitions that a test sets.
+type fakeCatalog struct {
 	mu      sync.Mutex
-	tenants map[string]*Tenant
+	tenants map[string]*catalog.Tenant
 	errs    map[string]error
 	asked   map[string]int
 	// afterLookup is called once, between a lookup and its return.
 	afterLookup func()
+	subscriber  func(catalog.Change)
 }
 
-func newCatalog() *catalog {
-	return &catalog{tenants: map[string]*Tenant{}, errs: map[string]error{}, asked: map[string]int{}}
+func newCatalog() *fakeCatalog {
+	return &fakeCatalog{tenants: map[string]*catalog.Tenant{}, errs: map[string]error{}, asked: map[string]int{}}
 }
 
-func (c *catalog) Tenant(_ context.Context, _ *config.Config, name string) (*Tenant, error) {
+func (c *fakeCatalog) Tenant(_ *config.Config, name string) (*catalog.Tenant, error) {
 	c.mu.Lock()
 	t, err, pause := c.tenants[name], c.errs[name], c.afterLookup
 	c.asked[name]++
@@ -40,14 +41,20 @@ func (c *catalog) Tenant(_ context.Context, _ *config.Config, name string) (*Ten
 		pause()
 	}
 	if t == nil && err == nil {
-		err = ErrNoTenant
+		err = catalog.ErrNoTenant
 	}
 	return t, err
 }
 
-func (c *catalog) Replicated() []string { return nil }
+func (c *fakeCatalog) Replicated() []string { return nil }
 
-func (c *catalog) locked(fn func()) {
+func (c *fakeCatalog) Subscribe(changed func(catalog.Change)) { c.subscriber = changed }
+
+func (c *fakeCatalog) announce(name string) {
+	c.subscriber(catalog.Change{New: catalog.Record{Name: name}})
+}
+
+func (c *fakeCatalog) locked(fn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fn()
@@ -56,7 +63,7 @@ func (c *catalog) locked(fn func()) {
 // tenantFixture is a registry with a catalog.
 type tenantFixture struct {
 	fixture
-	catalog *catalog
+	catalog *fakeCatalog
 }
 
 func withTenants(t *testing.T, test func(f tenantFixture)) {
@@ -69,14 +76,14 @@ func withTenants(t *testing.T, test func(f tenantFixture)) {
 // define creates or replaces a tenant, given as "name" or "name id".
 func (f tenantFixture) define(tenant string, namespaces ...string) {
 	name, id, _ := strings.Cut(tenant, " ")
-	definition := &Tenant{ID: "id" + id, Namespaces: f.config(namespaces...).Namespaces, IdleTimeout: idleTimeout}
+	definition := &catalog.Tenant{ID: "id" + id, Namespaces: f.config(namespaces...).Namespaces, IdleTimeout: idleTimeout}
 	f.catalog.locked(func() { f.catalog.tenants[name] = definition })
-	f.Refresh(name)
+	f.catalog.announce(name)
 }
 
 func (f tenantFixture) delete(name string) {
 	f.catalog.locked(func() { delete(f.catalog.tenants, name) })
-	f.Refresh(name)
+	f.catalog.announce(name)
 }
 
 // pauseNextLookup holds the catalog's next answer back until resume is called.

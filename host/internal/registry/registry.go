@@ -83,6 +83,16 @@ type Registry struct {
 // New returns a registry without namespaces, whose view has generation 0 and the other settings
 // of cfg. When deadline ends, the work that closing a namespace waits for is canceled.
 func New(deadline context.Context, cfg *config.Config, o Options) *Registry {
+	r := newRegistry(deadline, cfg, o)
+	o.Region.OnSweep(r.clearShared)
+	if o.Catalog != nil {
+		o.Catalog.Subscribe(r.tenantChanged)
+	}
+	return r
+}
+
+// newRegistry returns the registry of a service or of one tenant.
+func newRegistry(deadline context.Context, cfg *config.Config, o Options) *Registry {
 	idle := make(chan struct{})
 	close(idle)
 	r := &Registry{opts: o, deadline: deadline, changeLock: make(chan struct{}, 1), readersIdle: idle}
@@ -124,8 +134,8 @@ func (r *Registry) BacklogError() error {
 	return nil
 }
 
-// ClearShared empties the L2 of every open cache that is shared between regions.
-func (r *Registry) ClearShared() {
+// clearShared empties the L2 of every open cache that is shared between regions.
+func (r *Registry) clearShared() {
 	for e := range r.everyEntry() {
 		v := e.active()
 		if shared, _ := v.config.Shared(); shared {

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
 )
 
@@ -58,7 +59,7 @@ type openEntries struct {
 
 func (r *Registry) newOpenTenant(name string) *openTenant {
 	name = strings.Clone(name) // it may be part of a large request
-	t := &openTenant{name: name, service: r, registry: New(r.deadline, r.View().Config, r.opts), idleTimeout: defaultIdleTimeout,
+	t := &openTenant{name: name, service: r, registry: newRegistry(r.deadline, r.View().Config, r.opts), idleTimeout: defaultIdleTimeout,
 		tasks: make(chan func(context.Context)), changed: make(chan struct{}, 1), done: make(chan struct{})}
 	t.registry.onDemand, t.registry.opts.Catalog = true, nil
 	// An entry in Redis may depend on a namespace that is no longer an input, and so is not kept open.
@@ -114,7 +115,7 @@ func (t *openTenant) run(ctx context.Context) error {
 		select {
 		case task := <-t.tasks:
 			task(ctx)
-			if !errors.Is(t.err, ErrNoTenant) {
+			if !errors.Is(t.err, catalog.ErrNoTenant) {
 				continue // also without namespaces, so that a refusal does not read the definition each time
 			}
 		case <-t.changed:
@@ -138,7 +139,7 @@ func (t *openTenant) entries() map[string]*entry { return t.published.Load().byN
 // open returns a namespace. If that is closed, it is opened together with its inputs.
 func (t *openTenant) open(ctx context.Context, name nsname.Name) (*entry, error) {
 	t.update(ctx)
-	if t.err != nil && !errors.Is(t.err, ErrNoTenant) {
+	if t.err != nil && !errors.Is(t.err, catalog.ErrNoTenant) {
 		return nil, t.err
 	}
 	if _, ok := t.defined[name.Local]; !ok || name.ID != "" && name.ID != t.id {
@@ -160,7 +161,7 @@ func (t *openTenant) update(ctx context.Context) {
 		return
 	}
 	t.applied = revision
-	t.readDefinition(ctx)
+	t.readDefinition()
 	var kept []string
 	for name := range t.entries() {
 		if t.canReplace(name) {
@@ -173,20 +174,20 @@ func (t *openTenant) update(ctx context.Context) {
 	}
 }
 
-func (t *openTenant) readDefinition(ctx context.Context) {
-	definition, err := t.service.opts.Catalog.Tenant(ctx, t.service.View().Config, t.name)
-	if t.id != "" && (errors.Is(err, ErrNoTenant) || err == nil && definition.ID != t.id) {
+func (t *openTenant) readDefinition() {
+	definition, err := t.service.opts.Catalog.Tenant(t.service.View().Config, t.name)
+	if t.id != "" && (errors.Is(err, catalog.ErrNoTenant) || err == nil && definition.ID != t.id) {
 		t.service.opts.Usage.Forget(t.name, t.id)
 		t.id = ""
 	}
 	if err != nil {
-		if !errors.Is(err, ErrNoTenant) && (t.err == nil || t.err.Error() != err.Error()) {
+		if !errors.Is(err, catalog.ErrNoTenant) && (t.err == nil || t.err.Error() != err.Error()) {
 			t.service.opts.Log.Warn("cannot use a tenant's definition", "tenant", t.name, "error", err)
 		}
 		t.defined, t.err, t.failedAt = nil, err, time.Now()
 		return
 	}
-	t.defined, t.id, t.err = definition.definitions(t.name), definition.ID, nil
+	t.defined, t.id, t.err = definitionsOf(definition, t.name), definition.ID, nil
 	t.idleTimeout = cmp.Or(definition.IdleTimeout, defaultIdleTimeout)
 }
 

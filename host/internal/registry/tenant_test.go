@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/quota"
@@ -359,7 +360,7 @@ func TestAcquiringAnOpenTenantDoesNotAllocate(t *testing.T) {
 
 func TestLagLimitsUseStorageNames(t *testing.T) {
 	limits := &config.LagLimits{Limits: []config.LagLimit{{Namespace: "users"}}}
-	all := (&Tenant{ID: "id", Namespaces: []config.Namespace{{Name: "pages", LagLimits: limits}}}).definitions("shop")
+	all := definitionsOf(&catalog.Tenant{ID: "id", Namespaces: []config.Namespace{{Name: "pages", LagLimits: limits}}}, "shop")
 	if got := all["pages"].LagLimits.Limits[0].Namespace; got != "shop~id~users" || limits.Limits[0].Namespace != "users" {
 		t.Errorf("the limit names %q, and the catalog's copy %q", got, limits.Limits[0].Namespace)
 	}

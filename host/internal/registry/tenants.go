@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
 )
 
@@ -60,7 +61,7 @@ func (r *Registry) startTenants(ctx context.Context) {
 }
 
 // useTenant returns a tenant, and starts its goroutine if it was idle. The tenant is registered
-// before it asks the catalog, so that it cannot miss a Refresh.
+// before it asks the catalog, so that it cannot miss a change.
 func (r *Registry) useTenant(name string) (*openTenant, error) {
 	o := &r.tenants
 	o.mu.Lock()
@@ -114,15 +115,15 @@ func (r *Registry) openEntry(ctx context.Context, name nsname.Name) (*entry, err
 	}
 }
 
-// Refresh reports that the catalog has changed or deleted a tenant. Requests that begin afterwards
-// get the new definition. It does not wait, and does nothing for an idle tenant.
-func (r *Registry) Refresh(tenant string) {
-	if t := r.tenants.find(tenant); t != nil {
+// tenantChanged makes requests that begin afterwards get the new definition. It does not wait, and
+// does nothing for an idle tenant.
+func (r *Registry) tenantChanged(c catalog.Change) {
+	if t := r.tenants.find(c.Tenant()); t != nil {
 		t.outdate()
 	}
 }
 
-// AwaitClosed waits until the namespaces that a tenant no longer has, as of the last Refresh, have
+// AwaitClosed waits until the namespaces that a tenant no longer has, as of its latest change, have
 // finished their requests and loads.
 func (r *Registry) AwaitClosed(ctx context.Context, tenant string) error {
 	t := r.tenants.find(tenant)

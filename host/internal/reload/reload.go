@@ -24,6 +24,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/memory"
@@ -54,6 +55,7 @@ type Options struct {
 	Loaders     *loading.Opener
 	LocalBudget *memshare.Budget
 	Deployments *deploy.Manager
+	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
 	Replication *replication.Consumers
 	Region      *region.Region
@@ -84,9 +86,9 @@ func New(o Options) *Reloader { return &Reloader{opts: o} }
 
 // Start applies the first configuration.
 func (r *Reloader) Start(cfg *config.Config) error {
-	r.files.Store(new(statFiles(cfg.Files)))              // before loaders are compiled, which can take long
-	r.opts.Tenants.Load(r.opts.Lifecycle.Stopping(), cfg) // the registry reads the tenants
-	cfg.Warnings = append(cfg.Warnings, r.opts.Tenants.Warnings(r.opts.Lifecycle.Stopping(), cfg)...)
+	r.files.Store(new(statFiles(cfg.Files)))               // before loaders are compiled, which can take long
+	r.opts.Catalog.Apply(r.opts.Lifecycle.Stopping(), cfg) // the registry reads the tenants
+	cfg.Warnings = append(cfg.Warnings, r.opts.Catalog.Warnings(r.opts.Lifecycle.Stopping(), cfg)...)
 	return r.apply(r.opts.Lifecycle.Stopping(), cfg)
 }
 
@@ -200,7 +202,7 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 		return done, err
 	}
 	done.Changed = changed
-	for _, w := range r.opts.Tenants.Warnings(ctx, cfg) {
+	for _, w := range r.opts.Catalog.Warnings(ctx, cfg) {
 		cfg.Warnings, done.Warnings = append(cfg.Warnings, w), append(done.Warnings, w.Path+": "+w.Message)
 	}
 	if dryRun {
@@ -235,7 +237,7 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	for _, w := range cfg.Warnings {
 		r.opts.Log.Warn("configuration warning", logAttrs(w)...)
 	}
-	r.opts.Tenants.Apply(ctx, cfg)
+	r.opts.Catalog.Apply(ctx, cfg)
 	r.opts.Replication.Apply(cfg)
 	r.opts.Region.Apply(cfg)
 	r.opts.Roster.SetConfigDigest(cfg.Digest())

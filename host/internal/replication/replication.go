@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/registry"
@@ -55,10 +56,15 @@ type Consumers struct {
 }
 
 // New returns a set without consumers.
-func New(namespaces *registry.Registry, redis *l1.Client, watermarks *cdc.Watermarks, log *slog.Logger) *Consumers {
+func New(namespaces *registry.Registry, tenants *catalog.Catalog, redis *l1.Client, watermarks *cdc.Watermarks, log *slog.Logger) *Consumers {
 	c := &Consumers{registry: namespaces, redis: redis, watermarks: watermarks, log: log, refreshDue: make(chan struct{}, 1)}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.refresher.Go(c.followTenants)
+	tenants.Subscribe(func(change catalog.Change) {
+		if change.Old.Replicated || change.New.Replicated {
+			c.refresh()
+		}
+	})
 	return c
 }
 
@@ -104,8 +110,8 @@ func (c *Consumers) Apply(cfg *config.Config) {
 	c.applyLocked()
 }
 
-// Refresh reports that a tenant's invalidate-on rules may have changed. It does not wait.
-func (c *Consumers) Refresh() {
+// refresh reports that a tenant's invalidate-on rules may have changed. It does not wait.
+func (c *Consumers) refresh() {
 	select {
 	case c.refreshDue <- struct{}{}:
 	default:
@@ -135,7 +141,7 @@ func (c *Consumers) applyLocked() {
 	}
 	cfg := new(*c.cfg)
 	if slices.ContainsFunc(cfg.Databases, func(d config.Database) bool { return d.Replication.Slot != "" }) {
-		cfg.Namespaces = slices.Concat(cfg.Namespaces, c.registry.ReplicatedNamespaces(c.ctx))
+		cfg.Namespaces = slices.Concat(cfg.Namespaces, c.registry.ReplicatedNamespaces())
 	}
 	var sources []cdc.Source
 	maxLags := map[string]time.Duration{}
@@ -177,7 +183,7 @@ func (c *Consumers) withCache(name string, use func(cdc.Cache) error) error {
 			return use(target)
 		}
 	}
-	c.Refresh() // the rules are outdated
+	c.refresh() // the rules are outdated
 	return errors.New("the namespace was removed, or cannot be opened")
 }
 

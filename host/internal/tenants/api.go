@@ -32,6 +32,8 @@ type Tenant struct {
 	Deleting bool `json:"deleting,omitempty"`
 	// Purging lists the removed namespaces whose data still exists.
 	Purging []string `json:"purging,omitempty"`
+	// Undeleted names the instances that cannot delete their files of the removed data. They keep trying.
+	Undeleted []string `json:"undeleted,omitempty"`
 	// Errors explain why the definition no longer fits its plan, on the instance that answers.
 	Errors  []problem.Fault `json:"errors,omitempty"`
 	Rollout Rollout         `json:"rollout,omitzero"`

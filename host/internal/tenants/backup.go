@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -19,24 +20,24 @@ import (
 const exportEnd = "end "
 
 // MaxImportBytes limits the body of an import.
-const MaxImportBytes = maxStoredBytes + 1<<20
+const MaxImportBytes = catalog.MaxStoredBytes + 1<<20
 
 // Export returns a function that writes the records of all tenants. They stay signed, and their
 // secrets encrypted.
 func (m *Manager) Export(ctx context.Context, c Caller) (write func(io.Writer) error, _ *problem.Problem) {
-	entries, refused := m.all(ctx, c, func(*entry) bool { return true })
+	entries, refused := m.all(ctx, c, func(*catalog.Entry) bool { return true })
 	if refused != nil {
 		return nil, refused
 	}
-	if n := m.store.unreadable.Load(); n > 0 {
-		return nil, refusal(http.StatusConflict, "conflict", "the export would lack %d records that this instance cannot read; %s", n, unreadableRemedy)
+	if n, _ := m.catalog.Unreadable(); n > 0 {
+		return nil, refusal(http.StatusConflict, "conflict", "the export would lack %d records that this instance cannot read; %s", n, catalog.UnreadableRemedy)
 	}
-	entries = slices.DeleteFunc(entries, func(e *entry) bool { return m.store.current(e) == nil })
+	entries = slices.DeleteFunc(entries, func(e *catalog.Entry) bool { return !m.catalog.IsCurrent(e) })
 	m.opts.Log.Info("tenants exported", "by", c.Name, "from", c.Address, "tenants", len(entries))
 	return func(to io.Writer) error {
 		w := bufio.NewWriter(to) // which keeps the first error for Flush
 		for _, e := range entries {
-			_, _ = w.WriteString(e.stored)
+			_, _ = w.WriteString(e.Stored)
 			_ = w.WriteByte('\n')
 		}
 		_, _ = fmt.Fprintf(w, "%s%d\n", exportEnd, len(entries))
@@ -58,7 +59,7 @@ func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o Impo
 		return result, refused
 	}
 	result.DryRun = o.DryRun
-	lines, err := readExport(export, *m.store.keys.Load())
+	lines, err := m.readExport(export)
 	if err != nil {
 		return result, problem.InvalidRequest(err.Error())
 	}
@@ -87,7 +88,7 @@ func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o Impo
 func selectTenants(lines, names []string) (selected []string, _ *problem.Problem) {
 	missing := slices.Clone(names)
 	for _, line := range lines {
-		if name := parse(line).Name; slices.Contains(missing, name) {
+		if name := catalog.Parse(line).Name; slices.Contains(missing, name) {
 			selected, missing = append(selected, line), slices.DeleteFunc(missing, func(other string) bool { return other == name })
 		}
 	}
@@ -98,7 +99,7 @@ func selectTenants(lines, names []string) (selected []string, _ *problem.Problem
 }
 
 // readExport returns the authentic records of a complete export.
-func readExport(export io.Reader, keys keyring) (lines []string, err error) {
+func (m *Manager) readExport(export io.Reader) (lines []string, err error) {
 	scanner := bufio.NewScanner(export)
 	scanner.Buffer(nil, MaxImportBytes)
 	for scanner.Scan() {
@@ -109,7 +110,7 @@ func readExport(export io.Reader, keys keyring) (lines []string, err error) {
 			}
 			return lines, nil
 		}
-		if _, err := keys.decode(line); err != nil {
+		if err := m.catalog.Verify(line); err != nil {
 			return nil, fmt.Errorf("line %d of the export is %w", len(lines)+1, err)
 		}
 		lines = append(lines, line)
@@ -118,22 +119,25 @@ func readExport(export io.Reader, keys keyring) (lines []string, err error) {
 }
 
 func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, total *Imported) *problem.Problem {
-	var created []record
+	var created []catalog.Record
 	var result Imported
-	refused := explain(m.store.commit(ctx, func() (_ []record, err error) {
+	refused := explain(m.catalog.Commit(ctx, func(t catalog.Turn) (_ []catalog.Record, err error) {
 		created, result = nil, Imported{}
 		for _, line := range lines {
-			switch r := parse(line); {
-			case r.Deleted || m.find(r.Name) != nil:
+			switch r := catalog.Parse(line); {
+			case r.Deleted || m.catalog.Find(r.Name) != nil:
 				result.Skipped++
-			case slices.ContainsFunc(r.Hosts, func(host string) bool { return m.store.hosts.owner(host) != nil }):
+			case slices.ContainsFunc(r.Hosts, func(host string) bool { return m.catalog.OwnerOfHost(host) != nil }):
 				result.Conflicts = append(result.Conflicts, r.Name)
 			default:
-				if result.Created = append(result.Created, r.Name); m.store.entries[r.ID] != nil {
+				// The record keeps its ID and revision, so that the tenant finds its data and a later copy
+				// still outranks it. Only a tenant that was deleted since the export gets a new ID.
+				result.Created = append(result.Created, r.Name)
+				if t.Entry(r.ID) != nil {
 					result.Revived = append(result.Revived, r.Name)
-				}
-				if r, err = m.revive(r); err != nil {
-					return nil, err
+					if r, err = m.catalog.WithNewID(r); err != nil {
+						return nil, err
+					}
 				}
 				created = append(created, r)
 			}
@@ -154,17 +158,4 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, tot
 		total.Conflicts = append(total.Conflicts, result.Conflicts...)
 	}
 	return refused
-}
-
-// revive keeps the ID and revision of an imported record, so that the tenant finds its data and a
-// later copy still outranks it. A tenant that was deleted since the export gets a new ID.
-func (m *Manager) revive(r record) (record, error) {
-	if m.store.entries[r.ID] == nil {
-		return r, nil
-	}
-	keys := m.store.keys.Load()
-	values, err := keys.decryptAll(r)
-	r.ID, r.Purge = newID(), nil
-	r.Secrets = keys.encryptAll(r, values)
-	return r, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
@@ -43,7 +44,7 @@ func limitExceeded(p *plan.Plan, what string, limit int) *problem.Problem {
 	return refusal(http.StatusConflict, "limit-exceeded", "plan %s allows %d %s", p.Name, limit, what)
 }
 
-// explain converts an error of the store.
+// explain converts an error of the catalog.
 func explain(err error) *problem.Problem {
 	if err == nil {
 		return nil
@@ -51,8 +52,15 @@ func explain(err error) *problem.Problem {
 	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		return p
 	}
-	if errors.Is(err, errStoreFull) {
+	switch {
+	case errors.Is(err, catalog.ErrFull):
 		return refusal(http.StatusConflict, "limit-exceeded", "%s", err)
+	case errors.Is(err, catalog.ErrWrongKey):
+		return refusal(http.StatusServiceUnavailable, "tenants-unavailable", "%s", err)
+	case errors.As(err, new(*catalog.UnreadableError)):
+		return refusal(http.StatusConflict, "conflict", "%s", err)
+	case errors.Is(err, catalog.ErrUnavailable):
+		return unavailable(err)
 	}
 	p := unavailable(err)
 	if failed, ok := errors.AsType[*l1.Error](err); ok && failed.OutcomeUnknown {
@@ -74,10 +82,10 @@ func unavailable(err error) *problem.Problem {
 // config returns the active configuration, or why tenants cannot be managed.
 func (m *Manager) config() (*config.Config, *problem.Problem) {
 	if m != nil {
-		if cfg := m.cfg.Load(); cfg != nil {
+		if cfg := m.catalog.Config(); cfg != nil {
 			return cfg, nil
 		}
-		if m.opts.Configured {
+		if m.catalog.Enabled() {
 			return nil, problem.Starting()
 		}
 	}
@@ -93,12 +101,12 @@ type change struct {
 	removal bool
 	// edit modifies the next revision of the record, whose ID is empty if the tenant does not exist.
 	// It returns false if there is nothing to write. It may be called several times.
-	edit func(r *record) (write bool, _ *problem.Problem)
+	edit func(t catalog.Turn, r *catalog.Record) (write bool, _ *problem.Problem)
 }
 
 // editExisting is a change.edit for a tenant that must exist.
-func editExisting(edit func(r *record) *problem.Problem) func(*record) (bool, *problem.Problem) {
-	return func(r *record) (bool, *problem.Problem) {
+func editExisting(edit func(r *catalog.Record) *problem.Problem) func(catalog.Turn, *catalog.Record) (bool, *problem.Problem) {
+	return func(_ catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
 		if r.ID == "" {
 			return false, access.NoTenant()
 		}
@@ -107,7 +115,7 @@ func editExisting(edit func(r *record) *problem.Problem) func(*record) (bool, *p
 }
 
 // apply commits a change, logs it, and returns the resulting record.
-func (m *Manager) apply(ctx context.Context, c change) (r record, _ *problem.Problem) {
+func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *problem.Problem) {
 	cfg, refused := m.config()
 	if refused != nil {
 		return r, refused
@@ -116,14 +124,15 @@ func (m *Manager) apply(ctx context.Context, c change) (r record, _ *problem.Pro
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTimeout)
 	defer cancel()
 	written := false
-	refused = explain(m.store.commit(ctx, func() ([]record, error) {
+	refused = explain(m.catalog.Commit(ctx, func(t catalog.Turn) ([]catalog.Record, error) {
 		if refused := c.caller.Reauthorize(); refused != nil {
 			return nil, refused
 		}
 		var refused *problem.Problem
-		r = m.latest(c.tenant).next()
-		if written, refused = c.edit(&r); written && refused == nil && !c.removal && !c.caller.Operator {
-			refused = r.countChange(cfg.Tenants.Plans[r.Plan])
+		r = m.latest(c.tenant).Next()
+		written, refused = c.edit(t, &r)
+		if written && refused == nil && !c.removal && !c.caller.Operator {
+			refused = countChange(&r, cfg.Tenants.Plans[r.Plan])
 		}
 		switch {
 		case refused != nil:
@@ -131,7 +140,7 @@ func (m *Manager) apply(ctx context.Context, c change) (r record, _ *problem.Pro
 		case !written:
 			return nil, nil
 		}
-		return append(m.displaced(r), r), nil
+		return append(displaced(t, r), r), nil
 	}))
 	attrs := []any{"tenant", c.tenant, "plan", r.Plan, "version", r.Version}
 	if c.subject != "" {
@@ -145,19 +154,19 @@ func (m *Manager) apply(ctx context.Context, c change) (r record, _ *problem.Pro
 }
 
 // latest returns the zero record for a tenant that does not exist.
-func (m *Manager) latest(name string) record {
-	if e := m.find(name); e != nil {
-		return e.record()
+func (m *Manager) latest(name string) catalog.Record {
+	if e := m.catalog.Find(name); e != nil {
+		return e.Record()
 	}
-	return record{}
+	return catalog.Record{}
 }
 
 // displaced returns the deletions of other tenants with the name of a deleted one, which would take
-// its place. They exist only after Redis has lost data (see claims).
-func (m *Manager) displaced(r record) (deletions []record) {
-	for _, e := range m.store.names.all(r.Name) {
-		if r.Deleted && e.id != r.ID {
-			deletions = append(deletions, e.record().deletion())
+// its place. They exist only after Redis has lost data.
+func displaced(t catalog.Turn, r catalog.Record) (deletions []catalog.Record) {
+	for _, e := range t.Namesakes(r.Name) {
+		if r.Deleted && e.ID != r.ID {
+			deletions = append(deletions, e.Record().Deletion())
 		}
 	}
 	return deletions
@@ -165,9 +174,8 @@ func (m *Manager) displaced(r record) (deletions []record) {
 
 // finish makes a committed change durable on this instance.
 func (m *Manager) finish(ctx context.Context) *problem.Problem {
-	notify(m.reportDue)
 	// With the embedded store, an outdated disk copy would undo the change at the next start.
-	if err := m.save(ctx); err != nil && m.opts.Redis == nil {
+	if err := m.catalog.Save(ctx); err != nil && !m.catalog.InRedis() {
 		p := refusal(http.StatusServiceUnavailable, "tenants-unavailable", "the change is in effect, but could not be saved to deploy.dir and may be lost at a restart")
 		p.OutcomeUnknown = new(true)
 		return p
@@ -187,12 +195,13 @@ func (m *Manager) audit(c Caller, action string, confirmed bool, attrs ...any) {
 
 // countChange applies the plan's limit on the tenant's own changes. Every instance reads each change,
 // so the count is in the record and holds for the whole fleet.
-func (r *record) countChange(p *plan.Plan) *problem.Problem {
-	elapsed := time.Since(timeOf(r.ChangesSince))
+func countChange(r *catalog.Record, p *plan.Plan) *problem.Problem {
+	elapsed := time.Since(catalog.TimeOf(r.ChangesSince))
 	if elapsed >= time.Minute || elapsed < -time.Minute {
 		r.Changes, r.ChangesSince = 0, time.Now().UnixMicro()
 	}
-	if r.Changes++; p != nil && r.Changes > p.Limits.ChangesPerMinute {
+	r.Changes++
+	if p != nil && r.Changes > p.Limits.ChangesPerMinute {
 		refused := refusal(http.StatusTooManyRequests, "rate-limited", "plan %s allows %d changes per minute", p.Name, p.Limits.ChangesPerMinute)
 		refused.RetryAfter = time.Minute - elapsed
 		return refused
@@ -201,8 +210,8 @@ func (r *record) countChange(p *plan.Plan) *problem.Problem {
 }
 
 // planOf returns the plan of an existing tenant.
-func (m *Manager) planOf(r record) (*plan.Plan, *problem.Problem) {
-	if p := m.cfg.Load().Tenants.Plans[r.Plan]; p != nil {
+func (m *Manager) planOf(r catalog.Record) (*plan.Plan, *problem.Problem) {
+	if p := m.catalog.Config().Tenants.Plans[r.Plan]; p != nil {
 		return p, nil
 	}
 	return nil, refusal(http.StatusConflict, "plan-not-found", "the tenant's plan %s is not in this instance's configuration", r.Plan)
@@ -211,10 +220,10 @@ func (m *Manager) planOf(r record) (*plan.Plan, *problem.Problem) {
 // Conditions are the If-Match and If-None-Match headers of a request.
 type Conditions struct{ IfMatch, IfNoneMatch string }
 
-func (c Conditions) check(r record) *problem.Problem {
+func (c Conditions) check(r catalog.Record) *problem.Problem {
 	matches := func(list string) bool {
 		for tag := range httpfield.EntityTags([]string{list}) {
-			if r.ID != "" && !tag.Weak && (tag.Opaque == "*" || tag.Opaque == r.etag()) {
+			if r.ID != "" && !tag.Weak && (tag.Opaque == "*" || tag.Opaque == etagOf(r)) {
 				return true
 			}
 		}
@@ -223,7 +232,7 @@ func (c Conditions) check(r record) *problem.Problem {
 	if c.IfMatch != "" && !matches(c.IfMatch) || matches(c.IfNoneMatch) {
 		p := refusal(http.StatusPreconditionFailed, "precondition-failed", "the tenant's current definition does not meet the condition; read it again")
 		if r.ID != "" {
-			p.CurrentETag = r.etag()
+			p.CurrentETag = etagOf(r)
 		}
 		return p
 	}
@@ -233,27 +242,17 @@ func (c Conditions) check(r record) *problem.Problem {
 // Delete deletes a tenant, and reports whether its data is gone. If not, the removal continues.
 func (m *Manager) Delete(ctx context.Context, c Caller, name string, conditions Conditions) (complete bool, _ *problem.Problem) {
 	var id string
-	_, refused := m.apply(ctx, change{action: "delete", tenant: name, caller: c, removal: true, edit: func(r *record) (bool, *problem.Problem) {
+	_, refused := m.apply(ctx, change{action: "delete", tenant: name, caller: c, removal: true, edit: func(t catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
 		if r.ID == "" {
-			if e := m.store.deleting(name); e != nil {
-				id = e.id
+			if e := t.Deleting(name); e != nil {
+				id = e.ID
 				return false, nil
 			}
 			return false, access.NoTenant()
 		}
 		refused := conditions.check(*r)
-		id, *r = r.ID, r.deletion()
+		id, *r = r.ID, r.Deletion()
 		return true, refused
 	}})
-	return refused == nil && m.awaitPurge(ctx, id), refused
-}
-
-// deleting returns a deleted tenant of that name whose data still exists, or nil. It needs the turn.
-func (s *store) deleting(name string) *entry {
-	for _, e := range s.purges {
-		if e.name == name && s.current(e) == nil {
-			return e
-		}
-	}
-	return nil
+	return refused == nil && m.opts.Removals.Await(ctx, id), refused
 }

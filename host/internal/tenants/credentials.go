@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -25,7 +26,7 @@ func (m *Manager) IssueToken(ctx context.Context, c Caller, name string, body []
 	if _, refused := m.config(); refused != nil {
 		return IssuedToken{}, refused
 	}
-	var t storedToken
+	var t catalog.Token
 	if refused := m.parse(ctx, body, "the token", func(r *field.Reader, root *document.Node) *problem.Problem {
 		t = readToken(r, root)
 		return nil
@@ -35,14 +36,14 @@ func (m *Manager) IssueToken(ctx context.Context, c Caller, name string, body []
 	value := tenant.NewToken()
 	digest := tenant.DigestOf(value)
 	t.SHA256 = digest[:]
-	_, refused := m.apply(ctx, change{action: "issue-token", tenant: name, subject: t.Name, caller: c, edit: editExisting(func(r *record) *problem.Problem {
+	_, refused := m.apply(ctx, change{action: "issue-token", tenant: name, subject: t.Name, caller: c, edit: editExisting(func(r *catalog.Record) *problem.Problem {
 		for _, namespace := range append(slices.Clone(t.Namespaces), t.DefaultNamespace) {
 			if _, exists := r.Namespaces[namespace]; !exists && namespace != "" {
 				return invalid("the token", []problem.Fault{{Path: "namespaces", Message: "the tenant has no namespace " + namespace}})
 			}
 		}
-		r.Tokens = slices.DeleteFunc(r.Tokens, func(t storedToken) bool { return t.Expires != 0 && time.Now().After(timeOf(t.Expires)) })
-		if slices.ContainsFunc(r.Tokens, func(other storedToken) bool { return other.Name == t.Name }) {
+		r.Tokens = slices.DeleteFunc(r.Tokens, func(t catalog.Token) bool { return t.Expires != 0 && time.Now().After(catalog.TimeOf(t.Expires)) })
+		if slices.ContainsFunc(r.Tokens, func(other catalog.Token) bool { return other.Name == t.Name }) {
 			return refusal(http.StatusConflict, "token-exists", "the tenant already has a token %s; revoke it, or use another name", t.Name)
 		}
 		p, refused := m.planOf(*r)
@@ -56,16 +57,16 @@ func (m *Manager) IssueToken(ctx context.Context, c Caller, name string, body []
 	if refused != nil {
 		return IssuedToken{}, refused
 	}
-	return IssuedToken{Value: value, Token: t.describe()}, nil
+	return IssuedToken{Value: value, Token: describeToken(t)}, nil
 }
 
 // readToken reads the fields that a token has in the configuration, with a name in place of the digest.
-func readToken(r *field.Reader, root *document.Node) storedToken {
+func readToken(r *field.Reader, root *document.Node) catalog.Token {
 	tokens := make([]tenant.Token, 1)
 	t, fields := &tokens[0], access.Tokens(&tokens, nil).Entries()[0].Fields
 	*fields.Find("sha256") = field.Field{Name: "name", Required: true, Doc: access.Names.Rule, Value: field.Text(&t.Name)}
 	if r.Section(root, fields); r.Err() != nil {
-		return storedToken{}
+		return catalog.Token{}
 	}
 	access.Names.Check(r, document.Entry{Name: t.Name, Value: root.Get("name")})
 	if len(t.Scopes) == 0 {
@@ -87,7 +88,7 @@ func readToken(r *field.Reader, root *document.Node) storedToken {
 	}
 	slices.Sort(t.Scopes)
 	slices.Sort(t.Namespaces)
-	stored := storedToken{Name: t.Name, Scopes: slices.Compact(t.Scopes), Namespaces: slices.Compact(t.Namespaces), DefaultNamespace: t.DefaultNamespace}
+	stored := catalog.Token{Name: t.Name, Scopes: slices.Compact(t.Scopes), Namespaces: slices.Compact(t.Namespaces), DefaultNamespace: t.DefaultNamespace}
 	if at := root.Get("expires"); at != nil {
 		if stored.Expires = t.Expires.UnixMicro(); t.Expires.Before(time.Now()) {
 			r.Fail(at, "is in the past")
@@ -98,9 +99,9 @@ func readToken(r *field.Reader, root *document.Node) storedToken {
 
 // RevokeToken removes a token.
 func (m *Manager) RevokeToken(ctx context.Context, c Caller, name, token string) *problem.Problem {
-	_, refused := m.apply(ctx, change{action: "revoke-token", tenant: name, subject: token, caller: c, removal: true, edit: editExisting(func(r *record) *problem.Problem {
+	_, refused := m.apply(ctx, change{action: "revoke-token", tenant: name, subject: token, caller: c, removal: true, edit: editExisting(func(r *catalog.Record) *problem.Problem {
 		before := len(r.Tokens)
-		if r.Tokens = slices.DeleteFunc(r.Tokens, func(t storedToken) bool { return t.Name == token }); len(r.Tokens) == before {
+		if r.Tokens = slices.DeleteFunc(r.Tokens, func(t catalog.Token) bool { return t.Name == token }); len(r.Tokens) == before {
 			return refusal(http.StatusNotFound, "token-not-found", "no such token")
 		}
 		return nil
@@ -132,15 +133,12 @@ func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, 
 	case value == "" || !utf8.ValidString(value) || strings.Contains(value, "\x00"):
 		return problem.InvalidRequest("a secret must be UTF-8 text that is not empty and has no NUL byte")
 	}
-	_, refused := m.apply(ctx, change{action: "put-secret", tenant: name, subject: secret, caller: c, edit: editExisting(func(r *record) *problem.Problem {
+	_, refused := m.apply(ctx, change{action: "put-secret", tenant: name, subject: secret, caller: c, edit: editExisting(func(r *catalog.Record) *problem.Problem {
 		p, refused := m.planOf(*r)
 		if _, exists := r.Secrets[secret]; refused == nil && !exists && len(r.Secrets) >= p.Limits.Secrets {
 			refused = limitExceeded(p, "secrets", p.Limits.Secrets)
 		}
-		if r.Secrets == nil {
-			r.Secrets = map[string]storedSecret{}
-		}
-		r.Secrets[secret] = storedSecret{Updated: r.Revision, Sealed: m.store.keys.Load().encrypt(r.ID, secret, value)}
+		m.catalog.SetSecret(r, secret, value)
 		return refused
 	})})
 	return refused
@@ -148,7 +146,7 @@ func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, 
 
 // DeleteSecret removes a secret.
 func (m *Manager) DeleteSecret(ctx context.Context, c Caller, name, secret string) *problem.Problem {
-	_, refused := m.apply(ctx, change{action: "delete-secret", tenant: name, subject: secret, caller: c, removal: true, edit: editExisting(func(r *record) *problem.Problem {
+	_, refused := m.apply(ctx, change{action: "delete-secret", tenant: name, subject: secret, caller: c, removal: true, edit: editExisting(func(r *catalog.Record) *problem.Problem {
 		if _, exists := r.Secrets[secret]; !exists {
 			return refusal(http.StatusNotFound, "secret-not-found", "no such secret")
 		}

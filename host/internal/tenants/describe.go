@@ -11,138 +11,141 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/problem"
 )
 
-// etag identifies the definition. Tokens and secrets do not change it.
-func (r record) etag() string {
+// etagOf identifies the definition. Tokens and secrets do not change it.
+func etagOf(r catalog.Record) string {
 	digest := sha256.Sum256(fmt.Appendf(nil, "%s\n%d\n%s\n%s", r.ID, r.Version, r.Plan, r.Definition))
 	return fmt.Sprintf(`"%d-%x"`, r.Version, digest[:8])
 }
 
-func (r record) describe() Tenant {
-	t := Tenant{Name: r.Name, ID: r.ID, Version: r.Version, Created: timeOf(r.Created), Updated: timeOf(r.Updated), UpdatedBy: r.UpdatedBy,
+func describe(r catalog.Record) Tenant {
+	t := Tenant{Name: r.Name, ID: r.ID, Version: r.Version, Created: catalog.TimeOf(r.Created), Updated: catalog.TimeOf(r.Updated), UpdatedBy: r.UpdatedBy,
 		Tokens: []Token{}, Secrets: []Secret{}, Deleting: r.Deleted, Purging: r.Purge}
 	if !r.Deleted {
 		_ = json.Unmarshal(r.Definition, &t.Definition) // it was valid when it was stored
-		t.Plan, t.ETag = r.Plan, r.etag()
+		t.Plan, t.ETag = r.Plan, etagOf(r)
 	}
 	for _, token := range r.Tokens {
-		t.Tokens = append(t.Tokens, token.describe())
+		t.Tokens = append(t.Tokens, describeToken(token))
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Secrets)) {
-		t.Secrets = append(t.Secrets, Secret{Name: name, Updated: timeOf(r.Secrets[name].Updated)})
+		t.Secrets = append(t.Secrets, Secret{Name: name, Updated: catalog.TimeOf(r.Secrets[name].Updated)})
 	}
 	return t
 }
 
-func (t storedToken) describe() Token {
+func describeToken(t catalog.Token) Token {
 	return Token{Name: t.Name, Scopes: t.Scopes, Namespaces: t.Namespaces, DefaultNamespace: t.DefaultNamespace,
-		Expires: timeOf(t.Expires), Created: timeOf(t.Issued)}
+		Expires: catalog.TimeOf(t.Expires), Created: catalog.TimeOf(t.Issued)}
 }
 
 // inspect runs task in the turn, after reading the latest changes. While Redis is unreachable, task
 // sees the records that this instance serves.
-func (m *Manager) inspect(ctx context.Context, c Caller, task func()) *problem.Problem {
+func (m *Manager) inspect(ctx context.Context, c Caller, task func(catalog.Turn)) *problem.Problem {
 	if _, refused := m.config(); refused != nil {
 		return refused
 	}
-	return explain(m.store.inTurn(ctx, func() error {
-		_ = m.store.sync(ctx) // the poll reports failures
-		if refused := cmp.Or(c.Reauthorize(), m.store.checkKey()); refused != nil {
-			return refused
-		}
-		task()
-		return nil
-	}))
+	_ = m.catalog.Refresh(ctx) // the poll reports failures
+	if refused := c.Reauthorize(); refused != nil {
+		return refused
+	}
+	if _, wrongKey := m.catalog.Unreadable(); wrongKey {
+		return explain(catalog.ErrWrongKey)
+	}
+	return explain(m.catalog.View(ctx, task))
 }
 
-// endOf returns the position in Redis that includes the latest revision of a record.
-func (m *Manager) endOf(ctx context.Context, id string) (end records.Position) {
-	_ = m.store.inTurn(ctx, func() error { // if ctx has ended, nobody reads the result
-		end = m.store.endOf(m.store.entries[id])
-		return nil
-	})
-	return end
+// addProgress adds which instances have the latest revision of a tenant, and which cannot finish its removals.
+func (m *Manager) addProgress(ctx context.Context, t *Tenant) {
+	var end records.Position
+	_ = m.catalog.View(ctx, func(turn catalog.Turn) { end = turn.End(turn.Entry(t.ID)) }) // if ctx has ended, nobody reads the result
+	reports, err := m.opts.Removals.Reports(ctx)
+	t.Rollout = Rollout{Complete: err == nil}
+	for _, r := range reports {
+		current := r.Applied.Covers(end)
+		t.Rollout.Instances = append(t.Rollout.Instances, Instance{ID: r.ID, Host: r.Host, Current: current})
+		t.Rollout.Complete = t.Rollout.Complete && current
+		if slices.Contains(r.FilesRemain, t.ID) {
+			t.Undeleted = append(t.Undeleted, r.Host+"/"+r.ID)
+		}
+	}
 }
 
 // Get describes a tenant, also while it is being deleted.
 func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *problem.Problem) {
-	var e *entry
-	if refused := m.inspect(ctx, c, func() { e = cmp.Or(m.find(name), m.store.deleting(name)) }); refused != nil || e == nil {
+	var e *catalog.Entry
+	if refused := m.inspect(ctx, c, func(t catalog.Turn) { e = cmp.Or(m.catalog.Find(name), t.Deleting(name)) }); refused != nil || e == nil {
 		return Tenant{}, cmp.Or(refused, access.NoTenant())
 	}
-	r := e.record()
-	t := r.describe()
+	r := e.Record()
+	t := describe(r)
 	if !r.Deleted {
-		_, t.Errors = m.read(m.cfg.Load(), r)
+		t.Errors = m.catalog.Faults(m.catalog.Config(), r)
 	}
-	t.Rollout = m.rollout(ctx, m.endOf(ctx, r.ID))
+	m.addProgress(ctx, &t)
 	return t, nil
 }
 
 // Usage returns what a tenant has used on all instances.
 func (m *Manager) Usage(ctx context.Context, c Caller, name string) (usage.Report, *problem.Problem) {
-	var e *entry
-	if refused := m.inspect(ctx, c, func() { e = m.find(name) }); refused != nil || e == nil {
+	var e *catalog.Entry
+	if refused := m.inspect(ctx, c, func(catalog.Turn) { e = m.catalog.Find(name) }); refused != nil || e == nil {
 		return usage.Report{}, cmp.Or(refused, access.NoTenant())
 	}
-	report, err := m.opts.Usage.Report(ctx, name, e.id, e.use().namespaces)
+	report, err := m.opts.Usage.Report(ctx, name, e.ID, e.Record().NamespaceNames())
 	return report, unavailable(err)
 }
 
 // all returns the tenants that match, in order, with those that are being deleted.
-func (m *Manager) all(ctx context.Context, c Caller, matches func(*entry) bool) (entries []*entry, _ *problem.Problem) {
-	refused := m.inspect(ctx, c, func() {
-		for _, e := range m.store.entries {
-			if e.name != "" && matches(e) {
+func (m *Manager) all(ctx context.Context, c Caller, matches func(*catalog.Entry) bool) (entries []*catalog.Entry, _ *problem.Problem) {
+	refused := m.inspect(ctx, c, func(t catalog.Turn) {
+		for e := range t.Entries() {
+			if e.Name != "" && matches(e) {
 				entries = append(entries, e)
 			}
 		}
 	})
-	entries = slices.DeleteFunc(entries, func(e *entry) bool {
-		owner := m.find(e.name)
-		return owner != nil && owner.id != e.id
+	entries = slices.DeleteFunc(entries, func(e *catalog.Entry) bool {
+		owner := m.catalog.Find(e.Name)
+		return owner != nil && owner.ID != e.ID
 	})
-	slices.SortFunc(entries, func(a, b *entry) int { return cmp.Compare(a.name, b.name) })
-	return slices.CompactFunc(entries, func(a, b *entry) bool { return a.name == b.name }), refused
-}
-
-// ID returns the ID of the tenant that has a name now, or "".
-func (m *Manager) ID(name string) string {
-	if e := m.find(name); e != nil {
-		return e.id
-	}
-	return ""
+	slices.SortFunc(entries, func(a, b *catalog.Entry) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(entries, func(a, b *catalog.Entry) bool { return a.Name == b.Name }), refused
 }
 
 // List returns one page of the tenants.
 func (m *Manager) List(ctx context.Context, c Caller, q Query) (Page, *problem.Problem) {
 	search := strings.ToLower(strings.TrimSpace(q.Search))
-	ofHost := m.store.hosts.owner(search)
-	entries, refused := m.all(ctx, c, func(e *entry) bool { return strings.Contains(e.name, search) || ofHost != nil && e.id == ofHost.id })
+	ofHost := m.catalog.OwnerOfHost(search)
+	entries, refused := m.all(ctx, c, func(e *catalog.Entry) bool {
+		return strings.Contains(e.Name, search) || ofHost != nil && e.ID == ofHost.ID
+	})
 	page := Page{Tenants: []Summary{}, Total: len(entries)}
-	entries = slices.DeleteFunc(entries, func(e *entry) bool { return e.name <= q.After })
+	entries = slices.DeleteFunc(entries, func(e *catalog.Entry) bool { return e.Name <= q.After })
 	if len(entries) > q.Limit {
-		entries, page.Next = entries[:q.Limit], entries[q.Limit-1].name
+		entries, page.Next = entries[:q.Limit], entries[q.Limit-1].Name
 	}
 	for _, e := range entries {
-		r := e.record()
+		r := e.Record()
 		var faults []problem.Fault
 		if !r.Deleted {
-			_, faults = m.read(m.cfg.Load(), r)
+			faults = m.catalog.Faults(m.catalog.Config(), r)
 		}
 		var counters *Counters
 		if q.Usage && !r.Deleted {
 			u, err := m.opts.Usage.Report(ctx, r.Name, r.ID, nil)
-			if q.Usage = err == nil; q.Usage { // after a failure, the other tenants would only repeat the timeout
+			q.Usage = err == nil // after a failure, the other tenants would only repeat the timeout
+			if q.Usage {
 				counters = &Counters{Reads: u.Reads, Writes: u.Writes, Loads: u.Loads, CPUSeconds: u.CPUSeconds, EgressBytes: u.EgressBytes}
 			}
 		}
-		page.Tenants = append(page.Tenants, Summary{Name: r.Name, Plan: r.Plan, Version: r.Version, Namespaces: append([]string{}, r.namespaceNames()...),
-			Created: timeOf(r.Created), Updated: timeOf(r.Updated), Deleting: r.Deleted, Errors: faults, Hosts: r.Hosts, Usage: counters})
+		page.Tenants = append(page.Tenants, Summary{Name: r.Name, Plan: r.Plan, Version: r.Version, Namespaces: append([]string{}, r.NamespaceNames()...),
+			Created: catalog.TimeOf(r.Created), Updated: catalog.TimeOf(r.Updated), Deleting: r.Deleted, Errors: faults, Hosts: r.Hosts, Usage: counters})
 	}
 	return page, refused
 }

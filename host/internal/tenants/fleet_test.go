@@ -3,6 +3,7 @@ package tenants
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"os"
@@ -16,8 +17,10 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/purge"
-	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -26,6 +29,7 @@ import (
 )
 
 const (
+	logKey    = "!tenants"
 	firstKey  = "key: the-first-key-of-the-fleet"
 	twoCaches = `{"plan": "basic", "namespaces": {"users": {"loader": {"deployable": true}}, "orders": {}}}`
 	oneCache  = `{"plan": "basic", "namespaces": {"users": {"loader": {"deployable": true}}}}`
@@ -113,6 +117,7 @@ func (f *fleet) takePurged() (purged []purge.Selection) {
 // instance is a manager with its own connection, registry and disk.
 type instance struct {
 	*Manager
+	*catalog.Catalog
 	f   *fleet
 	dir string
 
@@ -120,7 +125,8 @@ type instance struct {
 	purgeFails  atomic.Bool
 	commands    atomic.Int64
 	localPurges atomic.Int64
-	closing     atomic.Pointer[chan struct{}] // AwaitClosed waits for it
+	closing     sync.Map    // a channel that AwaitClosed waits for, by tenant
+	readOnly    atomic.Bool // the files cannot be deleted
 	// beforeWrite runs once, before the next command that has more than the arguments of a read or a report.
 	beforeWrite atomic.Pointer[func()]
 }
@@ -141,18 +147,30 @@ func (f *fleet) start() *instance { return f.startIn(f.TempDir(), firstKey, fals
 
 func (f *fleet) startIn(dir, keys string, embedded bool) *instance {
 	f.count++
-	i := &instance{Manager: new(Manager), f: f, dir: dir}
-	i.Init(Options{Redis: i, Embedded: embedded, Host: "host", ID: fmt.Sprintf("i%03d", f.count), Registry: i, Purger: i, Deployments: i, Usage: noUsage{},
-		RulesChanged: func() {}, Log: discard})
+	i := &instance{f: f, dir: dir}
+	var redis records.Redis = i
+	if embedded {
+		redis = nil
+	}
+	i.Catalog = catalog.New(catalog.Options{Enabled: true, Redis: redis, Log: discard})
+	removals := purge.NewQueue(purge.QueueOptions{Catalog: i.Catalog, Registry: i, Storage: i, Usage: noUsage{}, Redis: redis,
+		Self: roster.Instance{Host: "host", ID: fmt.Sprintf("i%03d", f.count)}, Log: discard})
+	i.Manager = New(Options{Catalog: i.Catalog, Registry: i, Removals: removals, Deployments: i, Usage: noUsage{}, Log: discard})
 	i.Apply(f.Context(), f.config(dir, keys, hostsPlan))
 	f.Cleanup(i.Close)
 	synctest.Wait()
 	return i
 }
 
+func (i *instance) Close() {
+	i.Manager.Close()
+	i.opts.Removals.Close()
+	i.Catalog.Close()
+}
+
 func (i *instance) restart() *instance {
 	i.Close()
-	return i.f.startIn(i.dir, firstKey, i.opts.Embedded)
+	return i.f.startIn(i.dir, firstKey, !i.InRedis())
 }
 
 func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
@@ -171,23 +189,21 @@ func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, arg
 	return i.f.redis.Eval(ctx, s, key, args...)
 }
 
-func (*instance) Refresh(string) {}
-
 func (*instance) Resign(context.Context, config.Deploy, string) error { return nil }
 
-func (*instance) CheckTenant(context.Context, string, *registry.Tenant) error { return nil }
+func (*instance) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }
 
-func (i *instance) AwaitClosed(ctx context.Context, _ string) error {
-	if closed := i.closing.Load(); closed != nil {
+func (i *instance) AwaitClosed(ctx context.Context, tenant string) error {
+	if closed, ok := i.closing.Load(tenant); ok {
 		select {
-		case <-*closed:
+		case <-closed.(chan struct{}):
 		case <-ctx.Done():
 		}
 	}
 	return ctx.Err()
 }
 
-func (i *instance) Purge(_ context.Context, s purge.Selection) (purge.Report, error) {
+func (i *instance) PurgeRedis(_ context.Context, s purge.Selection) (purge.Report, error) {
 	if i.purgeFails.Load() {
 		return purge.Report{}, l1.ErrAway
 	}
@@ -198,9 +214,14 @@ func (i *instance) Purge(_ context.Context, s purge.Selection) (purge.Report, er
 }
 
 func (i *instance) PurgeLocal(purge.Selection) (int, error) {
+	if i.readOnly.Load() {
+		return 0, fs.ErrPermission
+	}
 	i.localPurges.Add(1)
 	return 0, nil
 }
+
+func (*instance) LocalNames() []string { return nil }
 
 type noUsage struct{}
 
@@ -256,7 +277,7 @@ func (i *instance) putSecret(name, value string) {
 // secret returns what the loader of the tenant's namespace users would get.
 func (i *instance) secret(name string) string {
 	i.f.Helper()
-	t, err := i.Tenant(i.f.Context(), i.cfg.Load(), name)
+	t, err := i.Tenant(i.Config(), name)
 	if err != nil {
 		i.f.Fatal(err)
 	}
@@ -277,7 +298,7 @@ func (i *instance) has(name string) bool {
 
 func (i *instance) disk() string {
 	i.f.Helper()
-	content, err := os.ReadFile(filepath.Join(i.dir, logDir, "log"))
+	content, err := os.ReadFile(filepath.Join(i.dir, "_tenants", "log"))
 	if err != nil {
 		i.f.Fatal(err)
 	}

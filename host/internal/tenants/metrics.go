@@ -28,11 +28,12 @@ func (m *Manager) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector. There are no series without a tenants section.
 func (m *Manager) Collect(out chan<- prometheus.Metric) {
-	if m.cfg.Load() == nil {
+	if m.catalog.Config() == nil {
 		return
 	}
-	out <- prometheus.MustNewConstMetric(tenantsDesc, prometheus.GaugeValue, float64(m.store.count.Load()))
-	out <- prometheus.MustNewConstMetric(unreadableDesc, prometheus.GaugeValue, float64(m.store.unreadable.Load()))
-	out <- prometheus.MustNewConstMetric(syncAgeDesc, prometheus.GaugeValue, time.Since(time.Unix(0, m.synced.Load())).Seconds())
+	unreadable, _ := m.catalog.Unreadable()
+	out <- prometheus.MustNewConstMetric(tenantsDesc, prometheus.GaugeValue, float64(m.catalog.Count()))
+	out <- prometheus.MustNewConstMetric(unreadableDesc, prometheus.GaugeValue, float64(unreadable))
+	out <- prometheus.MustNewConstMetric(syncAgeDesc, prometheus.GaugeValue, time.Since(m.catalog.SyncedAt()).Seconds())
 	m.changes.Collect(out)
 }

@@ -18,7 +18,7 @@ func TestPurgeWaitsUntilEveryInstanceHasClosedTheTenant(t *testing.T) {
 		token := a.issue("shop", "ci")
 		f.settle()
 		closed := make(chan struct{})
-		b.closing.Store(&closed)
+		b.closing.Store("shop", closed)
 		if a.delete("shop") || len(f.takePurged()) > 0 {
 			f.Fatal("the data was purged while an instance could still write")
 		}
@@ -51,7 +51,7 @@ func TestDeletionResumesAfterACrash(t *testing.T) {
 		a.offline.Store(true) // its report stays, as after a crash
 		a.Close()
 		b := f.start()
-		time.Sleep(reportTTL)
+		time.Sleep(6 * time.Second) // until the report has expired
 		f.settle()
 		_, refused := b.Get(f.Context(), operator, "shop")
 		if f.wantCode(refused, "tenant-not-found"); len(f.takePurged()) != 1 {
@@ -75,6 +75,80 @@ func TestDroppedNamespaceIsPurgedBeforeItsNameIsUsedAgain(t *testing.T) {
 		f.settle()
 		if got := f.takePurged(); !slices.Equal(got, []purge.Selection{purge.Name(nsname.Prefix("shop", id) + "orders")}) {
 			f.Errorf("purged %v", got)
+		}
+	})
+}
+
+func TestOneTenantsRequestsDoNotDelayAnotherDeletion(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a, b := f.start(), f.start()
+		a.put("slow", oneCache)
+		id := a.put("shop", oneCache).ID
+		f.settle()
+		for _, i := range []*instance{a, b} {
+			i.closing.Store("slow", make(chan struct{}))
+		}
+		if a.delete("slow") {
+			f.Fatal("the deletion is complete while the tenant has requests")
+		}
+		began := time.Now()
+		if !a.delete("shop") || time.Since(began) > time.Second {
+			f.Errorf("the other deletion is incomplete, or took %s", time.Since(began))
+		}
+		if got := f.takePurged(); !slices.Equal(got, []purge.Selection{purge.Prefix(nsname.Prefix("shop", id))}) {
+			f.Errorf("purged %v", got)
+		}
+	})
+}
+
+func TestDeletionIsIncompleteUntilEveryInstanceHasDeletedItsFiles(t *testing.T) {
+	for stuck, name := range []string{"first instance", "second instance"} {
+		t.Run(name, func(t *testing.T) {
+			inFleet(t, func(f *fleet) {
+				all := []*instance{f.start(), f.start()}
+				a := all[0]
+				a.put("shop", oneCache)
+				f.settle()
+				all[stuck].readOnly.Store(true)
+				began := time.Now()
+				if a.delete("shop") || time.Since(began) > time.Second {
+					f.Fatalf("the deletion is complete, or its answer took %s", time.Since(began))
+				}
+				time.Sleep(time.Minute)
+				got, _ := a.Get(f.Context(), operator, "shop")
+				if scans := len(f.takePurged()); !got.Deleting || len(got.Undeleted) != 1 || scans != 1 {
+					f.Errorf("after %d scans: %+v", scans, got)
+				}
+				all[stuck].readOnly.Store(false)
+				f.settle()
+				_, refused := a.Get(f.Context(), operator, "shop")
+				f.wantCode(refused, "tenant-not-found")
+				if all[stuck].localPurges.Load() == 0 {
+					f.Error("the files were not deleted")
+				}
+			})
+		})
+	}
+}
+
+// Release 0.3.0 reads only one position, which must not pass an unfinished removal.
+func TestSettledPositionWaitsForEveryRemoval(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.put("shop", oneCache)
+		settled := func() bool {
+			f.settle()
+			reports, err := a.opts.Removals.Reports(f.Context())
+			return err == nil && reports[0].Settled == a.Position()
+		}
+		a.readOnly.Store(true)
+		a.delete("shop")
+		if settled() {
+			f.Error("the position has passed a removal whose files remain")
+		}
+		a.readOnly.Store(false)
+		if !settled() {
+			f.Error("the position does not advance")
 		}
 	})
 }

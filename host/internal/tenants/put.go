@@ -13,8 +13,8 @@ import (
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/plan"
-	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -27,7 +27,7 @@ const (
 )
 
 // readOnlyFields are ignored in a definition, so that a response can be edited and sent back.
-var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging errors rollout changed dryRun dropped warnings")
+var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted errors rollout changed dryRun dropped warnings")
 
 // PutRequest creates or replaces a tenant.
 type PutRequest struct {
@@ -41,9 +41,9 @@ type PutRequest struct {
 
 // proposal is a valid definition.
 type proposal struct {
-	record   // only the plan, the definition and what is derived from it
-	own      *config.Config
-	warnings []problem.Fault
+	catalog.Record // only the plan, the definition and what is derived from it
+	own            *config.Config
+	warnings       []problem.Fault
 }
 
 // Put creates or replaces a tenant, or changes nothing.
@@ -55,13 +55,10 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if !access.Names.Pattern.MatchString(req.Name) {
 		return Applied{}, problem.InvalidRequest("invalid tenant name; use " + access.Names.Rule)
 	}
-	if err := m.store.inTurn(ctx, func() error { return m.store.sync(ctx) }); err != nil {
-		return Applied{}, unavailable(err)
+	if err := m.catalog.Refresh(ctx); err != nil {
+		return Applied{}, explain(err)
 	}
-	if refused = m.store.checkKey(); refused != nil {
-		return Applied{}, refused
-	}
-	before, id := m.latest(req.Name), newID()
+	before, id := m.latest(req.Name), catalog.NewID()
 	var next proposal
 	if refused = m.parse(ctx, req.Body, "the definition", func(r *field.Reader, root *document.Node) *problem.Problem {
 		return m.propose(cfg, c, req.Name, before, r, root, &next)
@@ -78,22 +75,24 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if before.ID == "" {
 		action = "create"
 	}
-	r, refused := m.apply(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(r *record) (bool, *problem.Problem) {
+	r, refused := m.apply(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(_ catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
 		if refused := req.check(*r); refused != nil {
 			return false, refused
 		}
 		if r.Plan != before.Plan && r.Plan != next.Plan {
 			return false, refusal(http.StatusConflict, "conflict", "the tenant's plan was changed or the tenant was deleted meanwhile; send the request again")
 		}
-		if result.IsNew = r.ID == ""; result.IsNew {
+		result.IsNew = r.ID == ""
+		if result.IsNew {
 			r.ID, r.Name, r.Created = id, req.Name, r.Revision
 		}
 		var refused *problem.Problem
-		if result.Dropped, refused = m.checkReplacement(*r, next.record, req.DropStores); refused != nil {
+		if result.Dropped, refused = m.checkReplacement(*r, next.Record, req.DropStores); refused != nil {
 			return false, refused
 		}
-		if result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition); result.Changed {
-			r.define(next.record)
+		result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition)
+		if result.Changed {
+			r.Define(next.Record)
 			r.Purge, r.Version, r.Updated, r.UpdatedBy = append(r.Purge, result.Dropped...), r.Version+1, r.Revision, c.Name
 		}
 		return result.Changed && !req.DryRun, nil
@@ -101,13 +100,14 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if refused != nil {
 		return Applied{}, refused
 	}
-	if len(result.Dropped) > 0 && !req.DryRun && m.awaitPurge(ctx, r.ID) {
+	if len(result.Dropped) > 0 && !req.DryRun && m.opts.Removals.Await(ctx, r.ID) {
 		r.Purge = nil
 	}
-	if result.Tenant = r.describe(); req.DryRun { // it describes nothing that exists
+	result.Tenant = describe(r)
+	if req.DryRun { // it describes nothing that exists
 		result.ID, result.ETag, result.Purging = before.ID, "", nil
 	} else {
-		result.Rollout = m.rollout(ctx, m.endOf(ctx, r.ID))
+		m.addProgress(ctx, &result.Tenant)
 	}
 	return result, nil
 }
@@ -127,13 +127,13 @@ func (m *Manager) parse(ctx context.Context, body []byte, what string, read func
 		}
 	}
 	if faults := r.List(); len(faults) > 0 {
-		return invalid(what, faultsOf(faults))
+		return invalid(what, catalog.FaultsOf(faults))
 	}
 	return nil
 }
 
 // propose reads a definition into next. before is the tenant's record, if it has one.
-func (m *Manager) propose(cfg *config.Config, c Caller, name string, before record, r *field.Reader, root *document.Node, next *proposal) *problem.Problem {
+func (m *Manager) propose(cfg *config.Config, c Caller, name string, before catalog.Record, r *field.Reader, root *document.Node, next *proposal) *problem.Problem {
 	later := field.Value{Read: func(*field.Reader, *document.Node) {}}
 	next.Plan = before.Plan
 	root = root.WithoutExtensions()
@@ -159,22 +159,22 @@ func (m *Manager) propose(cfg *config.Config, c Caller, name string, before reco
 	if next.Definition = plan.JSON(definition); len(next.Definition) > MaxBodyBytes {
 		return problem.TooLarge("request-too-large", "the size of a definition as JSON", MaxBodyBytes)
 	}
-	secrets, err := m.store.keys.Load().decryptAll(before)
+	secrets, err := m.catalog.Secrets(before)
 	if p == nil || err != nil {
 		return explain(err)
 	}
 	next.own = cfg.ReadTenant(plan.Screen{Plan: p, Reader: r, Tenant: name, Strict: true}, definition, secrets)
 	next.derive()
-	next.warnings = faultsOf(slices.DeleteFunc(r.Warnings.List(), func(w config.Fault) bool { return w.Line == 0 || strings.HasSuffix(w.Path, ".value") }))
+	next.warnings = catalog.FaultsOf(slices.DeleteFunc(r.Warnings.List(), func(w config.Fault) bool { return w.Line == 0 || strings.HasSuffix(w.Path, ".value") }))
 	return nil
 }
 
 func (p *proposal) derive() {
-	p.Namespaces = map[string]kind{}
+	p.Namespaces = map[string]catalog.Kind{}
 	for _, ns := range p.own.Namespaces {
-		k := kind(ns.Type())
-		if k.isStore() {
-			k += kind(" with codec " + ns.Policy.Codec)
+		k := catalog.Kind(ns.Type())
+		if k.IsStore() {
+			k += catalog.Kind(" with codec " + ns.Policy.Codec)
 		}
 		p.Namespaces[ns.Name], p.Replicated = k, p.Replicated || ns.InvalidateOn != nil
 	}
@@ -191,22 +191,22 @@ func (m *Manager) compile(ctx context.Context, name, id string, p proposal) *pro
 	if len(withCode) == 0 {
 		return nil
 	}
-	err := m.opts.Registry.CheckTenant(ctx, name, &registry.Tenant{ID: id, Namespaces: withCode})
+	err := m.opts.Registry.CheckTenant(ctx, name, &catalog.Tenant{ID: id, Namespaces: withCode})
 	if failed, ok := errors.AsType[*config.Error](err); ok {
-		return invalid("the definition", faultsOf(failed.Faults))
+		return invalid("the definition", catalog.FaultsOf(failed.Faults))
 	}
 	return explain(err)
 }
 
 // checkReplacement returns the namespaces that next drops, or why it cannot replace r.
-func (m *Manager) checkReplacement(r, next record, confirmed []string) (dropped []string, _ *problem.Problem) {
+func (m *Manager) checkReplacement(r, next catalog.Record, confirmed []string) (dropped []string, _ *problem.Problem) {
 	for _, host := range next.Hosts {
-		owner := m.store.hosts.owner(host)
-		if owner != nil && owner.id != r.ID || slices.ContainsFunc(m.cfg.Load().Routes, func(route config.Route) bool { return routes.NormalizeHost(route.Host) == host }) {
+		owner := m.catalog.OwnerOfHost(host)
+		if owner != nil && owner.ID != r.ID || slices.ContainsFunc(m.catalog.Config().Routes, func(route config.Route) bool { return routes.NormalizeHost(route.Host) == host }) {
 			return nil, refusal(http.StatusConflict, "host-taken", "the host %s is already in use", host)
 		}
 	}
-	for _, name := range next.namespaceNames() {
+	for _, name := range next.NamespaceNames() {
 		if was, exists := r.Namespaces[name]; exists && was != next.Namespaces[name] {
 			return nil, refusal(http.StatusConflict, "type-changed", "namespace %s is a %s and cannot become a %s; remove it first, or use a new name", name, was, next.Namespaces[name])
 		}
@@ -215,11 +215,12 @@ func (m *Manager) checkReplacement(r, next record, confirmed []string) (dropped 
 		}
 	}
 	var unconfirmed []string
-	for _, name := range r.namespaceNames() {
+	for _, name := range r.NamespaceNames() {
 		if _, kept := next.Namespaces[name]; kept {
 			continue
 		}
-		if dropped = append(dropped, name); r.Namespaces[name].isStore() && !slices.Contains(confirmed, name) {
+		dropped = append(dropped, name)
+		if r.Namespaces[name].IsStore() && !slices.Contains(confirmed, name) {
 			unconfirmed = append(unconfirmed, name)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/tenant"
@@ -241,7 +242,7 @@ func TestTornAndForgedLinesAreIgnored(t *testing.T) {
 		a.put("shop", oneCache)
 		a.Close()
 		line := a.disk()
-		if err := os.WriteFile(filepath.Join(a.dir, logDir, "log"), []byte(line+line[:len(line)/2]), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(a.dir, "_tenants", "log"), []byte(line+line[:len(line)/2]), 0o600); err != nil {
 			f.Fatal(err)
 		}
 		f.restore(map[string]string{logKey + ":0": strings.ReplaceAll(line, `"shop"`, `"evil"`)})
@@ -265,16 +266,16 @@ func TestCompactionBoundsTheLogs(t *testing.T) {
 			[]*instance{a, b, shared}[n%3].putSecret("shop", fmt.Sprint(large, n))
 			if n%5 == 0 { // a change during the next compaction, if it comes before the next secret
 				a.beforeWrite.Store(new(func() { b.put(fmt.Sprint("t", n), oneCache) }))
-				time.Sleep(pollInterval)
+				time.Sleep(catalog.PollInterval)
 			}
 		}
 		f.settle()
-		if redis, disk := len(f.content()), len(a.disk()); max(redis, disk) > minCompactBytes+2*maxSecretBytes {
+		if redis, disk := len(f.content()), len(a.disk()); max(redis, disk) > 256<<10+2*maxSecretBytes {
 			f.Errorf("the logs have %d and %d bytes", redis, disk)
 		}
 		for _, i := range []*instance{a, b, shared, f.start(), f.startIn(a.dir, firstKey, true)} {
-			if i.secret("shop") != large+"49" || i.store.count.Load() != b.store.count.Load() {
-				f.Errorf("an instance has %d of %d tenants, or an old secret", i.store.count.Load(), b.store.count.Load())
+			if i.secret("shop") != large+"49" || i.Count() != b.Count() {
+				f.Errorf("an instance has %d of %d tenants, or an old secret", i.Count(), b.Count())
 			}
 		}
 	})
@@ -315,7 +316,7 @@ func TestRandomLossesConverge(t *testing.T) {
 					if slices.ContainsFunc(revoked, func(d tenant.Digest) bool { return i.Token(d) != nil }) {
 						f.Error("a revoked token is valid")
 					}
-					if i.find("shop").stored != instances[0].find("shop").stored {
+					if i.Find("shop").Stored != instances[0].Find("shop").Stored {
 						f.Error("the instances disagree")
 					}
 				}

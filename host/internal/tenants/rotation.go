@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -21,25 +21,15 @@ type Deployments interface {
 
 // Check refuses a configuration whose keys cannot read the existing records.
 func (m *Manager) Check(ctx context.Context, cfg *config.Config) error {
-	active := m.cfg.Load()
+	active := m.catalog.Config()
 	if active == nil {
 		return nil
 	}
-	refuse := func(path, message string) error {
-		return &config.Error{Files: cfg.Files, Faults: []config.Fault{{Path: path, Message: message}}}
-	}
 	if old := active.Deploy.PreviousKey; m.isRotating(active.Deploy) && old != cfg.Deploy.PreviousKey && old != cfg.Deploy.Key {
-		return refuse("deploy.previous-key", `is still needed for the tenants' deployments; wait for the log line "signed the tenants' deployments with the new key"`)
+		return &config.Error{Files: cfg.Files, Faults: []config.Fault{{Path: "deploy.previous-key",
+			Message: `is still needed for the tenants' deployments; wait for the log line "signed the tenants' deployments with the new key"`}}}
 	}
-	keys := newKeyring(records.Keys(cfg.Deploy))
-	return m.store.inTurn(ctx, func() error {
-		for _, e := range m.store.entries {
-			if !keys.opens(e.stored) {
-				return refuse("deploy.key", "the tenants' records need the key that is being replaced; set it as deploy.previous-key until every instance has the new key")
-			}
-		}
-		return nil
-	})
+	return m.catalog.CheckKeys(ctx, cfg)
 }
 
 // isRotating reports whether deployments may lack the signature of the current key.
@@ -50,7 +40,7 @@ func (m *Manager) isRotating(settings config.Deploy) bool {
 
 // Rotating reports whether the tenants' deployments may still need deploy.previous-key.
 func (m *Manager) Rotating() bool {
-	cfg := m.cfg.Load()
+	cfg := m.catalog.Config()
 	return cfg != nil && m.isRotating(cfg.Deploy)
 }
 
@@ -62,8 +52,8 @@ func (m *Manager) resigner() func() {
 		failures  notice.Notice
 	)
 	return func() {
-		settings := m.cfg.Load().Deploy
-		if !m.isRotating(settings) || m.Loading() || m.store.wrongKey.Load() {
+		settings := m.catalog.Config().Deploy
+		if _, wrongKey := m.catalog.Unreadable(); !m.isRotating(settings) || m.catalog.Loading() || wrongKey {
 			listedFor = config.Deploy{}
 			return
 		}
@@ -97,10 +87,11 @@ func (m *Manager) resigner() func() {
 
 // storageNames returns all namespaces, because one that is not deployable now may have a history.
 func (m *Manager) storageNames() (names []string, _ error) {
-	entries, err := m.store.snapshot(m.ctx)
+	var entries []*catalog.Entry
+	err := m.catalog.View(m.ctx, func(t catalog.Turn) { entries = slices.Collect(t.Entries()) })
 	for _, e := range entries {
-		for name := range e.record().Namespaces {
-			names = append(names, nsname.Name{Tenant: e.name, ID: e.id, Local: name}.Storage())
+		for name := range e.Record().Namespaces {
+			names = append(names, nsname.Name{Tenant: e.Name, ID: e.ID, Local: name}.Storage())
 		}
 	}
 	return names, err

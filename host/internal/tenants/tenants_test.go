@@ -133,7 +133,8 @@ func TestKeyRotationCoversSecrets(t *testing.T) {
 			f.Error("a reload may drop the only key of the records")
 		}
 		stranger := f.startIn(f.TempDir(), newKey, false)
-		if stranger.Close(); stranger.has("shop") || stranger.store.unreadable.Load() != 1 {
+		stranger.Close()
+		if n, _ := stranger.Unreadable(); stranger.has("shop") || n != 1 {
 			f.Error("an instance with another key does not report the record")
 		}
 		for _, keys := range []string{newKey + ", previous-" + firstKey, newKey} {
@@ -164,17 +165,6 @@ func TestKeyRotationCoversSecrets(t *testing.T) {
 	})
 }
 
-func TestSecretIsBoundToItsTenantAndName(t *testing.T) {
-	t.Parallel()
-	keys := newKeyring([]records.Key{records.NewKey("key")})
-	secret := storedSecret{Sealed: keys.encrypt("id", "name", "value")}
-	for _, c := range []struct{ id, name, want string }{{"id", "name", "value"}, {"other", "name", ""}, {"id", "other", ""}} {
-		if values, _ := keys.decryptAll(record{ID: c.id, Secrets: map[string]storedSecret{c.name: secret}}); values[c.name] != c.want {
-			t.Errorf("%+v: got %q", c, values)
-		}
-	}
-}
-
 func TestWithdrawnGrantAffectsOnlyItsTenant(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a := f.start()
@@ -183,7 +173,7 @@ func TestWithdrawnGrantAffectsOnlyItsTenant(t *testing.T) {
 		token := a.issue("shop", "ci")
 		cfg := f.config(a.dir, firstKey, "{}")
 		a.Apply(f.Context(), cfg)
-		if _, err := a.Tenant(f.Context(), cfg, "shop"); err == nil || !strings.Contains(err.Error(), "routes.host: plan basic does not grant") {
+		if _, err := a.Tenant(cfg, "shop"); err == nil || !strings.Contains(err.Error(), "routes.host: plan basic does not grant") {
 			f.Errorf("got %v", err)
 		}
 		if got, _ := a.Get(f.Context(), operator, "shop"); len(got.Errors) != 1 || a.Token(token) == nil || a.secret("bank") != "" {
@@ -215,7 +205,7 @@ func TestExportAndImport(t *testing.T) {
 		text := export.String()
 		for _, bad := range []string{"", text[:strings.LastIndex(text, exportEnd)], strings.Replace(text, `"read"`, `"admin"`, 1), text + text} {
 			_, refused := empty.Import(f.Context(), operator, strings.NewReader(bad), ImportOptions{})
-			if f.wantCode(refused, "invalid-request"); empty.store.count.Load() != 0 {
+			if f.wantCode(refused, "invalid-request"); empty.Count() != 0 {
 				f.Fatal("an invalid export was imported in part")
 			}
 		}
@@ -260,7 +250,7 @@ func TestIdleTenantsCostNoCommands(t *testing.T) {
 		idleCommands := func() int64 {
 			f.settle()
 			before := a.commands.Load()
-			time.Sleep(2 * reportInterval)
+			time.Sleep(4 * time.Second)
 			f.settle()
 			return a.commands.Load() - before
 		}
@@ -272,21 +262,4 @@ func TestIdleTenantsCostNoCommands(t *testing.T) {
 			f.Errorf("%d commands with 100 tenants, %d with none", many, few)
 		}
 	})
-}
-
-func TestTokenLookupDoesNotAllocate(t *testing.T) {
-	f := &fleet{T: t}
-	m := new(Manager)
-	i := &instance{Manager: m, f: f}
-	m.Init(Options{Embedded: true, Registry: i, Log: discard})
-	m.cfg.Store(f.config(t.TempDir(), firstKey, "{}"))
-	digest := tenant.DigestOf("token")
-	r := record{ID: "id", Name: "shop", Tokens: []storedToken{{SHA256: digest[:]}}}
-	stored, err := newKeyring([]records.Key{records.NewKey("key")}).encode(r)
-	if m.store.install(stored, r); err != nil || m.Token(digest) == nil {
-		t.Fatal("the token is unknown", err)
-	}
-	if n := testing.AllocsPerRun(100, func() { m.Token(digest) }); n != 0 {
-		t.Errorf("%v allocations", n)
-	}
 }

@@ -24,7 +24,7 @@ func TestInstanceThatMissedARotationServesAndWritesNothing(t *testing.T) {
 		before := f.snapshot()[logKey+":0"]
 		stale = stale.restart()
 		f.wantCode(stale.tryPut(operator, "shop", twoCaches), "tenants-unavailable")
-		_, refused := stale.DiscardUnreadable(f.Context(), operator, false)
+		_, refused := stale.Manager.DiscardUnreadable(f.Context(), operator, false)
 		f.wantCode(refused, "confirmation-required")
 		f.settle()
 		if _, all := stale.Unreadable(); !all || stale.Token(token) != nil || f.snapshot()[logKey+":0"] != before {
@@ -37,16 +37,14 @@ func TestStrayRecordBlocksOnlyItsTenantUntilItIsDiscarded(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a, b := f.start(), f.start()
 		a.put("shop", oneCache)
-		stray, err := newKeyring([]records.Key{records.NewKey("stray")}).encode(record{ID: "stray", Name: "shop"})
-		if err != nil {
-			f.Fatal(err)
-		}
+		const body = `{"id":"stray","name":"shop"}`
+		stray := records.Signer{Magic: "cocache-tenant", Format: "1", Keys: []records.Key{records.NewKey("stray")}}.Sign(body) + "\t" + body
 		f.restore(map[string]string{logKey + ":0": f.snapshot()[logKey+":0"] + stray + "\n"})
 		b.put("bank", oneCache)
 		f.wantCode(b.tryPut(operator, "shop", twoCaches), "conflict")
 		_, refused := b.Export(f.Context(), operator)
 		f.wantCode(refused, "conflict")
-		got, refused := a.DiscardUnreadable(f.Context(), operator, false)
+		got, refused := a.Manager.DiscardUnreadable(f.Context(), operator, false)
 		f.must(refused)
 		b.put("shop", twoCaches)
 		_, refused = b.Export(f.Context(), operator)
@@ -64,7 +62,7 @@ func TestForcedDiscardStartsAfresh(t *testing.T) {
 				a.put("shop", oneCache)
 				a = a.restart()
 				f.wantCode(a.tryPut(operator, "bank", oneCache), "tenants-unavailable")
-				_, refused := a.DiscardUnreadable(f.Context(), operator, true)
+				_, refused := a.Manager.DiscardUnreadable(f.Context(), operator, true)
 				f.must(refused)
 				if a.put("bank", oneCache); !a.restart().has("bank") {
 					f.Error("the new tenant is lost")

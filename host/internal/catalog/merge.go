@@ -1,4 +1,4 @@
-package tenants
+package catalog
 
 import (
 	"maps"
@@ -16,17 +16,17 @@ import (
 //     restored it, or an instance that missed the removal may have written it.
 //
 // A token or secret that only the earlier copy has is dropped, because it may have been removed.
-func merge(later, earlier record) (_ record, changed bool) {
+func merge(later, earlier Record) (_ Record, changed bool) {
 	r, loser := later, earlier
 	switch {
 	case earlier.Deleted && !later.Deleted:
 		r, loser, changed = earlier, later, true
 	case !later.Deleted && earlier.Updated > later.Updated:
-		r.define(earlier)
+		r.Define(earlier)
 		r.Version, r.Updated, r.UpdatedBy, r.Purge = earlier.Version, earlier.Updated, earlier.UpdatedBy, earlier.Purge
 		loser, changed = later, true
 	}
-	r.Tokens = slices.DeleteFunc(slices.Clone(r.Tokens), func(t storedToken) bool {
+	r.Tokens = slices.DeleteFunc(slices.Clone(r.Tokens), func(t Token) bool {
 		revoked := t.Issued <= earlier.Revision && !slices.Contains(digestsOf(earlier), t.digest())
 		changed = changed || revoked
 		return revoked
@@ -43,7 +43,7 @@ func merge(later, earlier record) (_ record, changed bool) {
 	if r.Name == "" && !loser.Deleted {
 		r.Name, changed = loser.Name, true
 	}
-	for _, name := range loser.namespaceNames() {
+	for _, name := range loser.NamespaceNames() {
 		if _, kept := r.Namespaces[name]; !kept && !slices.Contains(r.Purge, name) {
 			r.Purge, changed = append(slices.Clone(r.Purge), name), true
 		}

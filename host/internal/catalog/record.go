@@ -1,4 +1,4 @@
-package tenants
+package catalog
 
 import (
 	"crypto/rand"
@@ -11,9 +11,9 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 )
 
-// record is everything that is stored of one tenant. The ID of a deleted tenant remains, so that an
+// Record is everything that is stored of one tenant. The ID of a deleted tenant remains, so that an
 // older copy cannot bring the tenant back. Times are Unix microseconds.
-type record struct {
+type Record struct {
 	ID string `json:"id"` // random; it must be the first field (see idOf)
 	// Revision orders the copies of the record. A change advances it to at least the current time,
 	// so that it outranks earlier changes which its instance has never seen.
@@ -31,24 +31,26 @@ type record struct {
 	Definition json.RawMessage `json:"def,omitempty"` // namespaces and routes, as they were written
 
 	// These are derived from Definition, which is parsed only when the tenant is used.
-	Namespaces map[string]kind `json:"ns,omitempty"`
+	Namespaces map[string]Kind `json:"ns,omitempty"`
 	Hosts      []string        `json:"hosts,omitempty"`
 	Replicated bool            `json:"replicated,omitempty"` // it has invalidate-on rules
 
-	Tokens  []storedToken           `json:"tokens,omitempty"`
-	Secrets map[string]storedSecret `json:"secrets,omitempty"`
+	Tokens  []Token           `json:"tokens,omitempty"`
+	Secrets map[string]Secret `json:"secrets,omitempty"`
 
 	// Changes counts the tenant's own changes in the minute that began at ChangesSince.
 	Changes      int   `json:"changes,omitempty"`
 	ChangesSince int64 `json:"since,omitempty"`
 }
 
-// kind is what cannot change while a namespace has data: its type and, in a store, its codec.
-type kind string
+// Kind is what cannot change while a namespace has data: its type and, in a store, its codec.
+type Kind string
 
-func (k kind) isStore() bool { return strings.Contains(string(k), "store") }
+// IsStore reports whether Redis has the only copy of the data.
+func (k Kind) IsStore() bool { return strings.Contains(string(k), "store") }
 
-type storedToken struct {
+// Token is one of a tenant's tokens. Only its digest is stored.
+type Token struct {
 	Name             string         `json:"name"`
 	SHA256           []byte         `json:"sha256"`
 	Scopes           []tenant.Scope `json:"scopes"`
@@ -58,43 +60,47 @@ type storedToken struct {
 	Issued           int64          `json:"issued"` // the revision that added it
 }
 
-func (t storedToken) digest() (d tenant.Digest) {
+func (t Token) digest() (d tenant.Digest) {
 	copy(d[:], t.SHA256)
 	return d
 }
 
-type storedSecret struct {
+// Secret is an encrypted value.
+type Secret struct {
 	Updated int64             `json:"updated"`
 	Sealed  map[string][]byte `json:"sealed"` // by key ID
 }
 
-func newID() string { return strings.ToLower(rand.Text()[:12]) }
+// NewID returns the ID for a new tenant.
+func NewID() string { return strings.ToLower(rand.Text()[:12]) }
 
-func timeOf(microseconds int64) time.Time {
+// TimeOf converts a time of a record. 0 is the zero time.
+func TimeOf(microseconds int64) time.Time {
 	if microseconds == 0 {
 		return time.Time{}
 	}
 	return time.UnixMicro(microseconds).UTC()
 }
 
-// next returns a copy of r with a new revision, which the caller may modify.
-func (r record) next() record {
+// Next returns a copy of r with a new revision, which the caller may modify.
+func (r Record) Next() Record {
 	r.Revision = max(r.Revision+1, time.Now().UnixMicro())
 	r.Purge, r.Tokens, r.Secrets = slices.Clone(r.Purge), slices.Clone(r.Tokens), maps.Clone(r.Secrets)
 	return r
 }
 
-// define takes the plan and the definition of another record, with what is derived from them.
-func (r *record) define(from record) {
+// Define takes the plan and the definition of another record, with what is derived from them.
+func (r *Record) Define(from Record) {
 	r.Plan, r.Definition, r.Namespaces, r.Hosts, r.Replicated = from.Plan, from.Definition, from.Namespaces, from.Hosts, from.Replicated
 }
 
-func (r record) namespaceNames() []string { return slices.Sorted(maps.Keys(r.Namespaces)) }
+// NamespaceNames returns the local names in order.
+func (r Record) NamespaceNames() []string { return slices.Sorted(maps.Keys(r.Namespaces)) }
 
-// needsPurge reports whether data of the tenant is waiting to be removed.
-func (r record) needsPurge() bool { return len(r.Purge) > 0 || r.Deleted && r.Name != "" }
+// NeedsPurge reports whether data of the tenant is waiting to be removed.
+func (r Record) NeedsPurge() bool { return len(r.Purge) > 0 || r.Deleted && r.Name != "" }
 
-// deletion returns the record that deletes the tenant.
-func (r record) deletion() record {
-	return record{ID: r.ID, Revision: r.next().Revision, Name: r.Name, Deleted: true, Purge: slices.Concat(r.Purge, r.namespaceNames())}
+// Deletion returns the record that deletes the tenant.
+func (r Record) Deletion() Record {
+	return Record{ID: r.ID, Revision: r.Next().Revision, Name: r.Name, Deleted: true, Purge: slices.Concat(r.Purge, r.NamespaceNames())}
 }

@@ -1,4 +1,4 @@
-package tenants
+package catalog
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/host/config"
@@ -20,11 +19,16 @@ const (
 	// logDir is below the directory of the disk copies. No namespace can have this name.
 	logDir = "_tenants"
 
-	// maxStoredBytes keeps the log, which may be twice as large, within the size of a Redis string.
-	maxStoredBytes = 200 << 20
+	// MaxStoredBytes keeps the log, which may be twice as large, within the size of a Redis string.
+	MaxStoredBytes = 200 << 20
 )
 
-var errStoreFull = fmt.Errorf("all tenants' records together must not exceed %d MiB", maxStoredBytes>>20)
+// Errors of a change. Neither has written anything.
+var (
+	ErrFull = fmt.Errorf("all tenants' records together must not exceed %d MiB", MaxStoredBytes>>20)
+	// ErrUnavailable wraps a failure to read the latest records, whatever the outcome of the failed command.
+	ErrUnavailable = errors.New("read the tenants' records")
+)
 
 // store holds all records in memory, and keeps their copies in Redis and on disk up to date.
 type store struct {
@@ -33,15 +37,17 @@ type store struct {
 	log    *slog.Logger
 	keys   atomic.Pointer[keyring]
 	// installed is called in the turn when lookups find a new revision. It must not block.
-	installed func(old, r record)
+	installed func(replaced *Entry, c Change)
+	// advanced is called in the turn when position has changed. It must not block.
+	advanced func()
 
 	// turn is a mutex whose wait can be canceled. It is held during I/O, and no lookup takes it.
 	// It guards the fields below it, up to mu.
 	turn        chan struct{}
 	settings    config.Deploy
 	redis, disk *replica // either may be nil
-	entries     map[string]*entry
-	purges      map[string]*entry // those whose records need a purge
+	entries     map[string]*Entry
+	purges      map[string]*Entry // those whose records need a purge
 	storedBytes int64
 	keyProven   bool // the authoritative replica has had a record that this instance can read
 
@@ -49,20 +55,15 @@ type store struct {
 	wrongKey   atomic.Bool  // see noteUnreadable
 	count      atomic.Int64 // of tenants
 	unreadable atomic.Int64 // records in the authoritative replica
-
-	mu      sync.Mutex
-	changes changes // guarded by mu
+	// position is how far the instance has followed Redis. installed has seen every revision before it.
+	position atomic.Pointer[records.Position]
 }
 
-// changes are what the instance has to act on after it has merged records.
-type changes struct {
-	removals []record         // records that need a purge
-	position records.Position // in Redis, after these changes
-}
-
-func newStore(client records.Redis, log *slog.Logger, installed func(old, r record)) *store {
-	return &store{client: client, log: log, installed: installed, turn: make(chan struct{}, 1),
-		entries: map[string]*entry{}, purges: map[string]*entry{}}
+func newStore(client records.Redis, log *slog.Logger, installed func(*Entry, Change), advanced func()) *store {
+	s := &store{client: client, log: log, installed: installed, advanced: advanced, turn: make(chan struct{}, 1),
+		entries: map[string]*Entry{}, purges: map[string]*Entry{}}
+	s.position.Store(new(records.Position))
+	return s
 }
 
 // inTurn runs task while it has the turn.
@@ -77,7 +78,7 @@ func (s *store) inTurn(ctx context.Context, task func() error) error {
 }
 
 // snapshot returns the current entries.
-func (s *store) snapshot(ctx context.Context) (entries []*entry, err error) {
+func (s *store) snapshot(ctx context.Context) (entries []*Entry, err error) {
 	err = s.inTurn(ctx, func() error {
 		entries = slices.Collect(maps.Values(s.entries))
 		return nil
@@ -93,15 +94,16 @@ func (s *store) configure(ctx context.Context, settings config.Deploy) error {
 	s.settings = settings
 	keys := newKeyring(records.Keys(settings))
 	s.keys.Store(&keys)
-	if s.redis, s.disk = nil, nil; s.client != nil {
+	s.redis, s.disk = nil, nil
+	if s.client != nil {
 		s.redis = &replica{store: s, where: "Redis", slot: 0, log: records.InRedis(s.client, records.TenantLog.Key())}
 	}
 	if dir := records.Dir(settings); dir != "" {
 		s.disk = &replica{store: s, where: "the disk copy", slot: 1, log: records.InDirectory(filepath.Join(dir, logDir))}
 	}
 	for _, e := range s.entries {
-		if keys.isOutdated(e.stored) {
-			s.accept(e.stored, e.record())
+		if keys.isOutdated(e.Stored) {
+			s.accept(e.Stored, e.Record())
 		}
 	}
 	if s.disk == nil {
@@ -111,12 +113,12 @@ func (s *store) configure(ctx context.Context, settings config.Deploy) error {
 }
 
 // accept merges an authentic copy of a record into memory, and returns the resulting entry.
-func (s *store) accept(stored string, r record) *entry {
+func (s *store) accept(stored string, r Record) *Entry {
 	rewrite := false
-	if known := s.entries[r.ID]; known != nil && known.stored != stored {
-		other := known.record()
-		if other.Revision > r.Revision || other.Revision == r.Revision && known.stored > stored {
-			stored, r, other = known.stored, other, r
+	if known := s.entries[r.ID]; known != nil && known.Stored != stored {
+		other := known.Record()
+		if other.Revision > r.Revision || other.Revision == r.Revision && known.Stored > stored {
+			stored, r, other = known.Stored, other, r
 		}
 		r, rewrite = merge(r, other)
 	}
@@ -128,7 +130,7 @@ func (s *store) accept(stored string, r record) *entry {
 		text, err := keys.encode(r)
 		if err != nil { // unreachable while a record's secrets use the keys that sign it
 			s.log.Error("cannot rewrite a tenant's record", "tenant", r.Name, "error", err)
-			text, r = stored, parse(stored)
+			text, r = stored, Parse(stored)
 		}
 		stored = text
 	}
@@ -136,44 +138,32 @@ func (s *store) accept(stored string, r record) *entry {
 }
 
 // install makes a revision the current one, and notes that the replicas lack it.
-func (s *store) install(stored string, r record) *entry {
-	var old record
-	e := &entry{id: r.ID, name: r.Name, plan: r.Plan, created: r.Created}
-	if known := s.entries[r.ID]; known != nil {
-		if known.stored == stored {
+func (s *store) install(stored string, r Record) *Entry {
+	var old Record
+	e := &Entry{ID: r.ID, Name: r.Name, Plan: r.Plan, created: r.Created}
+	known := s.entries[r.ID]
+	if known != nil {
+		if known.Stored == stored {
 			return known
 		}
-		old, e.copies = known.record(), known.copies
-		s.storedBytes -= int64(len(known.stored))
+		old, e.copies = known.Record(), known.copies
+		s.storedBytes -= int64(len(known.Stored))
 	}
-	e.stored = strings.Clone(stored) // or it would keep a whole chunk of the log
-	s.entries[e.id] = e
+	e.Stored = strings.Clone(stored) // or it would keep a whole chunk of the log
+	s.entries[e.ID] = e
 	s.installs.Add(1)
 	s.storedBytes += int64(len(stored))
 	s.count.Add(int64(len(namesOf(r)) - len(namesOf(old))))
-	if delete(s.purges, e.id); r.needsPurge() {
-		s.purges[e.id] = e
+	delete(s.purges, e.ID)
+	if r.NeedsPurge() {
+		s.purges[e.ID] = e
 	}
 	for _, replica := range []*replica{s.redis, s.disk} {
-		replica.lacks(e.id)
+		replica.lacks(e.ID)
 	}
 	s.replace(old, r, e)
-	s.installed(old, r)
-	if r.needsPurge() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.changes.removals = append(s.changes.removals, r)
-	}
+	s.installed(known, Change{Old: old, New: r})
 	return e
-}
-
-// takeChanges returns the changes since its last call.
-func (s *store) takeChanges() changes {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	taken := s.changes
-	s.changes = changes{position: taken.position}
-	return taken
 }
 
 // sync exchanges changes with Redis. It needs the turn.
@@ -188,17 +178,28 @@ func (s *store) sync(ctx context.Context) error {
 	return err
 }
 
-func (s *store) notePosition() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.changes.position = s.redis.log.Position()
+// refresh is sync for a caller that must see the latest records. It needs the turn.
+func (s *store) refresh(ctx context.Context) error {
+	if err := s.sync(ctx); err != nil {
+		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	return s.checkKey()
 }
 
-// position returns how far the instance has followed Redis.
-func (s *store) position() records.Position {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.changes.position
+func (s *store) notePosition() {
+	if at := s.redis.log.Position(); at != *s.position.Load() {
+		s.position.Store(&at)
+		s.advanced()
+	}
+}
+
+// endOf returns the position in Redis after the line of an entry. It needs the turn.
+func (s *store) endOf(e *Entry) records.Position {
+	if s.redis == nil {
+		return records.Position{}
+	}
+	line := e.copies[s.redis.slot]
+	return records.Position{Version: s.redis.log.Position().Version, Offset: line.Offset + line.Size}
 }
 
 // save brings the disk copy up to date. Callers that wait for the turn share one write.
@@ -220,21 +221,18 @@ func (s *store) save(ctx context.Context) error {
 
 // commit writes the records that propose returns, if no instance has changed any record in between.
 // Otherwise it calls propose again. propose runs in the turn and sees the latest records.
-func (s *store) commit(ctx context.Context, propose func() ([]record, error)) error {
+func (s *store) commit(ctx context.Context, propose func() ([]Record, error)) error {
 	return s.inTurn(ctx, func() error {
 		for {
-			if err := s.sync(ctx); err != nil {
-				return unavailable(err) // whatever the outcome of the failed command
-			}
-			if refused := s.checkKey(); refused != nil {
-				return refused
+			if err := s.refresh(ctx); err != nil {
+				return err
 			}
 			proposed, err := propose()
 			if err != nil || len(proposed) == 0 {
 				return err
 			}
-			if refused := s.checkReadable(proposed); refused != nil {
-				return refused
+			if err := s.checkReadable(proposed); err != nil {
+				return err
 			}
 			if err := s.write(ctx, proposed); !errors.Is(err, records.ErrConflict) {
 				return err
@@ -243,7 +241,7 @@ func (s *store) commit(ctx context.Context, propose func() ([]record, error)) er
 	})
 }
 
-func (s *store) write(ctx context.Context, proposed []record) error {
+func (s *store) write(ctx context.Context, proposed []Record) error {
 	var w records.Write
 	growth := 0
 	for _, r := range proposed {
@@ -253,13 +251,13 @@ func (s *store) write(ctx context.Context, proposed []record) error {
 		}
 		w.Texts, growth = append(w.Texts, stored), growth+len(stored)
 		if known := s.entries[r.ID]; known != nil {
-			growth -= len(known.stored)
+			growth -= len(known.Stored)
 			w.Erase = s.redis.withCopy(w.Erase, known)
-			w.Urgent = r.Deleted || len(r.Tokens) < len(known.record().Tokens) || len(stored) < len(known.stored)
+			w.Urgent = r.Deleted || len(r.Tokens) < len(known.Record().Tokens) || len(stored) < len(known.Stored)
 		}
 	}
-	if !w.Urgent && s.storedBytes+int64(growth) > maxStoredBytes {
-		return errStoreFull
+	if !w.Urgent && s.storedBytes+int64(growth) > MaxStoredBytes {
+		return ErrFull
 	}
 	var spans []records.Span
 	if s.redis != nil {

@@ -1,4 +1,4 @@
-package tenants
+package catalog
 
 import (
 	"crypto/aes"
@@ -23,7 +23,7 @@ func newKeyring(keys []records.Key) keyring {
 }
 
 // encode returns the stored form of r, with its secrets encrypted under the same keys that sign it.
-func (k keyring) encode(r record) (string, error) {
+func (k keyring) encode(r Record) (string, error) {
 	values, err := k.decryptAll(r)
 	if err != nil {
 		return "", err
@@ -40,19 +40,19 @@ func (k keyring) encode(r record) (string, error) {
 }
 
 // decode returns an authentic record, or an error of records.Signer.Verify.
-func (k keyring) decode(stored string) (r record, err error) {
+func (k keyring) decode(stored string) (r Record, err error) {
 	header, body, _ := strings.Cut(stored, "\t")
 	if _, err := k.Verify(header, body); err != nil {
-		return record{}, err
+		return Record{}, err
 	}
 	if json.Unmarshal([]byte(body), &r) != nil || r.ID == "" {
-		return record{}, records.ErrCorrupt
+		return Record{}, records.ErrCorrupt
 	}
 	return r, nil
 }
 
-// parse is decode for a text that has been authenticated before.
-func parse(stored string) (r record) {
+// Parse decodes a stored record that has been authenticated before.
+func Parse(stored string) (r Record) {
 	_, body, _ := strings.Cut(stored, "\t")
 	_ = json.Unmarshal([]byte(body), &r) // it has been decoded or encoded
 	return r
@@ -107,15 +107,15 @@ func (k keyring) encrypt(tenantID, name, value string) map[string][]byte {
 }
 
 // encryptAll returns the secrets of r with the given values.
-func (k keyring) encryptAll(r record, values map[string]string) map[string]storedSecret {
-	secrets := make(map[string]storedSecret, len(values))
+func (k keyring) encryptAll(r Record, values map[string]string) map[string]Secret {
+	secrets := make(map[string]Secret, len(values))
 	for name, value := range values {
-		secrets[name] = storedSecret{Updated: r.Secrets[name].Updated, Sealed: k.encrypt(r.ID, name, value)}
+		secrets[name] = Secret{Updated: r.Secrets[name].Updated, Sealed: k.encrypt(r.ID, name, value)}
 	}
 	return secrets
 }
 
-func (k keyring) decryptAll(r record) (map[string]string, error) {
+func (k keyring) decryptAll(r Record) (map[string]string, error) {
 	values := make(map[string]string, len(r.Secrets))
 	for name, secret := range r.Secrets {
 		for _, key := range k.Keys {
@@ -131,4 +131,32 @@ func (k keyring) decryptAll(r record) (map[string]string, error) {
 		}
 	}
 	return values, nil
+}
+
+// Verify checks that a stored record is authentic. Its errors are those of records.Signer.Verify.
+func (c *Catalog) Verify(stored string) error {
+	_, err := c.store.keys.Load().decode(stored)
+	return err
+}
+
+// Secrets returns the values of a record's secrets by name.
+func (c *Catalog) Secrets(r Record) (map[string]string, error) {
+	return c.store.keys.Load().decryptAll(r)
+}
+
+// SetSecret encrypts a value into the next revision of a record.
+func (c *Catalog) SetSecret(r *Record, name, value string) {
+	if r.Secrets == nil {
+		r.Secrets = map[string]Secret{}
+	}
+	r.Secrets[name] = Secret{Updated: r.Revision, Sealed: c.store.keys.Load().encrypt(r.ID, name, value)}
+}
+
+// WithNewID returns a record as that of a new tenant, which inherits no data.
+func (c *Catalog) WithNewID(r Record) (Record, error) {
+	keys := c.store.keys.Load()
+	values, err := keys.decryptAll(r)
+	r.ID, r.Purge = NewID(), nil
+	r.Secrets = keys.encryptAll(r, values)
+	return r, err
 }

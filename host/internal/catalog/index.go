@@ -1,4 +1,4 @@
-package tenants
+package catalog
 
 import (
 	"cmp"
@@ -10,18 +10,17 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 )
 
-// entry is one revision of a record in memory. An idle tenant has little more than its stored text.
-type entry struct {
-	id, name string
-	plan     string
+// Entry is one revision of a record in memory. An idle tenant has little more than its stored text.
+// The exported fields never change.
+type Entry struct {
+	ID, Name string
+	Plan     string
+	Stored   string // the signed record
 	created  int64
-	stored   string
 
 	copies [2]records.Span // where each replica has a revision of it; guarded by the store's turn
 
-	used   atomic.Pointer[usedEntry] // set at the first use
-	routes atomic.Pointer[compiledRoutes]
-	shared atomic.Pointer[sharedCaches]
+	used atomic.Pointer[usedEntry] // set at the first use
 }
 
 // usedEntry is what requests need of a tenant.
@@ -30,21 +29,22 @@ type usedEntry struct {
 	tokens     map[tenant.Digest]*tenant.Token
 }
 
-func (e *entry) record() record { return parse(e.stored) }
+// Record decodes the entry. The caller may modify the result.
+func (e *Entry) Record() Record { return Parse(e.Stored) }
 
-func (e *entry) use() *usedEntry {
+func (e *Entry) use() *usedEntry {
 	if u := e.used.Load(); u != nil {
 		return u
 	}
-	r := e.record()
-	u := &usedEntry{namespaces: r.namespaceNames(), tokens: make(map[tenant.Digest]*tenant.Token, len(r.Tokens))}
+	r := e.Record()
+	u := &usedEntry{namespaces: r.NamespaceNames(), tokens: make(map[tenant.Digest]*tenant.Token, len(r.Tokens))}
 	for _, t := range r.Tokens {
 		reach := u.namespaces
 		if len(t.Namespaces) > 0 {
 			reach = slices.DeleteFunc(t.Namespaces, func(name string) bool { return r.Namespaces[name] == "" })
 		}
 		u.tokens[t.digest()] = &tenant.Token{Name: t.Name, Tenant: r.Name, Scopes: t.Scopes, Namespaces: reach,
-			DefaultNamespace: t.DefaultNamespace, Expires: timeOf(t.Expires)}
+			DefaultNamespace: t.DefaultNamespace, Expires: TimeOf(t.Expires)}
 	}
 	e.used.Store(u)
 	return u
@@ -58,7 +58,7 @@ type claims[K comparable] struct{ m sync.Map }
 
 // claim is an immutable list, ordered by age.
 type claim struct {
-	entry *entry
+	entry *Entry
 	next  *claim
 }
 
@@ -69,14 +69,14 @@ func (c *claims[K]) first(key K) *claim {
 }
 
 // owner returns nil if nobody claims the key.
-func (c *claims[K]) owner(key K) *entry {
+func (c *claims[K]) owner(key K) *Entry {
 	if first := c.first(key); first != nil {
 		return first.entry
 	}
 	return nil
 }
 
-func (c *claims[K]) all(key K) (entries []*entry) {
+func (c *claims[K]) all(key K) (entries []*Entry) {
 	for at := c.first(key); at != nil; at = at.next {
 		entries = append(entries, at.entry)
 	}
@@ -84,12 +84,12 @@ func (c *claims[K]) all(key K) (entries []*entry) {
 }
 
 // set replaces the claim of the tenant with the given ID. A nil entry withdraws it.
-func (c *claims[K]) set(key K, id string, e *entry) {
-	entries := slices.DeleteFunc(c.all(key), func(other *entry) bool { return other.id == id })
+func (c *claims[K]) set(key K, id string, e *Entry) {
+	entries := slices.DeleteFunc(c.all(key), func(other *Entry) bool { return other.ID == id })
 	if e != nil {
 		entries = append(entries, e)
 	}
-	slices.SortFunc(entries, func(a, b *entry) int { return cmp.Or(cmp.Compare(b.created, a.created), cmp.Compare(b.id, a.id)) })
+	slices.SortFunc(entries, func(a, b *Entry) int { return cmp.Or(cmp.Compare(b.created, a.created), cmp.Compare(b.ID, a.ID)) })
 	var first *claim
 	for _, e := range entries {
 		first = &claim{e, first}
@@ -102,13 +102,13 @@ func (c *claims[K]) set(key K, id string, e *entry) {
 }
 
 // replace moves a tenant from its old keys to its new ones. A key that it keeps is never unclaimed.
-func (c *claims[K]) replace(old, keys []K, e *entry) {
+func (c *claims[K]) replace(old, keys []K, e *Entry) {
 	for _, key := range keys {
-		c.set(key, e.id, e)
+		c.set(key, e.ID, e)
 	}
 	for _, key := range old {
 		if !slices.Contains(keys, key) {
-			c.set(key, e.id, nil)
+			c.set(key, e.ID, nil)
 		}
 	}
 }
@@ -120,7 +120,7 @@ type index struct {
 	replicated   sync.Map // the names of the tenants that have invalidate-on rules, by ID
 }
 
-func (x *index) replace(old, r record, e *entry) {
+func (x *index) replace(old, r Record, e *Entry) {
 	x.tokens.replace(digestsOf(old), digestsOf(r), e)
 	x.hosts.replace(old.Hosts, r.Hosts, e)
 	x.names.replace(namesOf(old), namesOf(r), e)
@@ -132,23 +132,23 @@ func (x *index) replace(old, r record, e *entry) {
 }
 
 // current returns the latest revision of e's tenant, or nil if the name belongs to nobody or to another.
-func (x *index) current(e *entry) *entry {
+func (x *index) current(e *Entry) *Entry {
 	if e != nil {
-		if owner := x.names.owner(e.name); owner != nil && owner.id == e.id {
+		if owner := x.names.owner(e.Name); owner != nil && owner.ID == e.ID {
 			return owner
 		}
 	}
 	return nil
 }
 
-func namesOf(r record) []string {
+func namesOf(r Record) []string {
 	if r.Deleted || r.Name == "" {
 		return nil
 	}
 	return []string{r.Name}
 }
 
-func digestsOf(r record) []tenant.Digest {
+func digestsOf(r Record) []tenant.Digest {
 	digests := make([]tenant.Digest, len(r.Tokens))
 	for i, t := range r.Tokens {
 		digests[i] = t.digest()

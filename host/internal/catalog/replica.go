@@ -1,4 +1,4 @@
-package tenants
+package catalog
 
 import (
 	"context"
@@ -43,16 +43,17 @@ func (r *replica) lacks(id string) {
 	r.missing[id] = struct{}{}
 }
 
-func (r *replica) has(e *entry, at records.Span) {
+func (r *replica) has(e *Entry, at records.Span) {
 	e.copies[r.slot] = at
 	r.keyProven = r.keyProven || r == r.authority()
-	if delete(r.missing, e.id); len(r.missing) == 0 {
+	delete(r.missing, e.ID)
+	if len(r.missing) == 0 {
 		r.missing = nil // a map never shrinks
 	}
 }
 
 // withCopy appends the place of the entry's line, if the replica is not nil and has one.
-func (r *replica) withCopy(spans []records.Span, e *entry) []records.Span {
+func (r *replica) withCopy(spans []records.Span, e *Entry) []records.Span {
 	if r == nil || e.copies[r.slot].Size == 0 {
 		return spans
 	}
@@ -86,7 +87,7 @@ func (r *replica) pull(ctx context.Context) error {
 			r.obsolete, damaged = append(r.obsolete, at), damaged+1
 		case err != nil:
 			r.foreign, cause = r.foreign+1, err
-			r.foreignNames[parse(stored).Name] = true
+			r.foreignNames[Parse(stored).Name] = true
 		}
 	})
 	if damaged > 0 {
@@ -114,7 +115,7 @@ func (r *replica) restart() {
 
 func (r *replica) read(stored string, at records.Span) error {
 	e := r.entries[idOf(stored)]
-	if e == nil || e.stored != stored {
+	if e == nil || e.Stored != stored {
 		record, err := r.keys.Load().decode(stored)
 		if err != nil {
 			return err
@@ -124,8 +125,9 @@ func (r *replica) read(stored string, at records.Span) error {
 	if r.rereading {
 		r.obsolete = r.withCopy(r.obsolete, e)
 	}
-	if r.has(e, at); e.stored != stored {
-		r.lacks(e.id)
+	r.has(e, at)
+	if e.Stored != stored {
+		r.lacks(e.ID)
 	}
 	return nil
 }
@@ -133,11 +135,11 @@ func (r *replica) read(stored string, at records.Span) error {
 func (r *replica) push(ctx context.Context) error {
 	for !r.isCurrent() {
 		w, size := records.Write{Urgent: true}, 0
-		var batch []*entry
+		var batch []*Entry
 		for id := range r.missing {
 			e := r.entries[id]
-			batch, w.Texts, w.Erase = append(batch, e), append(w.Texts, e.stored), r.withCopy(w.Erase, e)
-			if size += len(e.stored); size >= records.ChunkBytes {
+			batch, w.Texts, w.Erase = append(batch, e), append(w.Texts, e.Stored), r.withCopy(w.Erase, e)
+			if size += len(e.Stored); size >= records.ChunkBytes {
 				break
 			}
 		}
@@ -152,7 +154,8 @@ func (r *replica) push(ctx context.Context) error {
 		for i, e := range batch {
 			r.has(e, spans[i])
 		}
-		if r.written = true; last {
+		r.written = true
+		if last {
 			r.obsolete = nil
 		}
 	}
@@ -173,7 +176,7 @@ func (r *replica) compact(ctx context.Context) error {
 // rewrite replaces the log with the entries in memory. It gives up if other writers keep it busy.
 func (r *replica) rewrite(ctx context.Context) error {
 	r.written = false
-	draft, copied := r.log.Draft(), make(map[string]*entry, len(r.entries))
+	draft, copied := r.log.Draft(), make(map[string]*Entry, len(r.entries))
 	for range compactAttempts {
 		if err := r.copyTo(ctx, draft, copied); err != nil {
 			draft.Discard(ctx)
@@ -195,15 +198,15 @@ func (r *replica) rewrite(ctx context.Context) error {
 }
 
 // copyTo appends the entries that are not in copied yet.
-func (r *replica) copyTo(ctx context.Context, draft *records.Log, copied map[string]*entry) error {
+func (r *replica) copyTo(ctx context.Context, draft *records.Log, copied map[string]*Entry) error {
 	var w records.Write
 	size := 0
 	for id, e := range r.entries {
 		if copied[id] == e {
 			continue
 		}
-		copied[id], w.Texts = e, append(w.Texts, e.stored)
-		if size += len(e.stored); size >= records.ChunkBytes {
+		copied[id], w.Texts = e, append(w.Texts, e.Stored)
+		if size += len(e.Stored); size >= records.ChunkBytes {
 			if _, err := draft.Append(ctx, w); err != nil {
 				return err
 			}

@@ -1,0 +1,169 @@
+package catalog
+
+// This file parses the definitions of tenants. The registry, the routes and the regions share one
+// result per revision and configuration, which is released when the tenant is idle.
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// ErrNoTenant means that a tenant does not exist, or is being deleted.
+var ErrNoTenant = errors.New("no such tenant")
+
+// Tenant is a tenant's definition under its plan. It must not be modified.
+type Tenant struct {
+	ID          string
+	Namespaces  []config.Namespace // with local names
+	IdleTimeout time.Duration      // after which an unused namespace is closed
+}
+
+// definitions are those that were parsed under one configuration. A reload replaces them as a whole,
+// so no tenant keeps an earlier configuration in memory.
+type definitions struct {
+	cfg    *config.Config
+	parsed sync.Map // *definition by *Entry
+}
+
+// definition is immutable, except for used.
+type definition struct {
+	tenant *Tenant // nil if err is set
+	err    error
+	routes *routes.Set // empty if err is set
+	shared map[string]*policy.Policy
+	used   atomic.Bool // since the last releaseIdle
+}
+
+// definitionOf parses an entry under the configuration of all, unless that has been done.
+func (c *Catalog) definitionOf(all *definitions, e *Entry) *definition {
+	found, ok := all.parsed.Load(e)
+	if !ok {
+		found, _ = all.parsed.LoadOrStore(e, c.parse(all.cfg, e))
+	}
+	d := found.(*definition)
+	if !d.used.Load() { // concurrent hits must not contend
+		d.used.Store(true)
+	}
+	return d
+}
+
+// releaseIdle forgets the definitions that were not used since its last call.
+func (all *definitions) releaseIdle() {
+	for e, d := range all.parsed.Range {
+		if !d.(*definition).used.Swap(false) {
+			all.parsed.Delete(e)
+		}
+	}
+}
+
+func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
+	d := &definition{routes: new(routes.Set)}
+	own, faults := c.read(cfg, e.Record())
+	if len(faults) > 0 {
+		d.err = fmt.Errorf("the definition of tenant %s is no longer valid: %s", e.Name, faults[0])
+		return d
+	}
+	d.tenant = &Tenant{ID: e.ID, Namespaces: own.Namespaces, IdleTimeout: cfg.Tenants.IdleTimeout}
+	if cfg.Region.Name != "" {
+		d.shared = SharedPolicies(own.Namespaces)
+	}
+	for i, route := range own.Routes {
+		own.Routes[i].Namespace = nsname.Name{Tenant: e.Name, ID: e.ID, Local: route.Namespace}.Storage()
+	}
+	if set, err := routes.Compile(own.Routes); err == nil { // read has checked them
+		d.routes = set
+	}
+	return d
+}
+
+// Tenant returns a tenant's definition under the plans of cfg. The text of an error other than
+// ErrNoTenant may be shown to the tenant's clients.
+func (c *Catalog) Tenant(cfg *config.Config, name string) (*Tenant, error) {
+	e := c.Find(name)
+	if e == nil {
+		return nil, ErrNoTenant
+	}
+	all := c.active.Load()
+	if all.cfg != cfg { // a reload reaches the registry first
+		all = &definitions{cfg: cfg}
+	}
+	d := c.definitionOf(all, e)
+	return d.tenant, d.err
+}
+
+// Routes implements routes.Source.
+func (c *Catalog) Routes(host string) *routes.Set {
+	if e := c.store.current(c.OwnerOfHost(host)); e != nil && c.serving() {
+		return c.definitionOf(c.active.Load(), e).routes
+	}
+	return nil
+}
+
+// Shared implements region.Tenants.
+func (c *Catalog) Shared(name string) (id string, caches map[string]*policy.Policy) {
+	if e := c.Find(name); e != nil {
+		return e.ID, c.definitionOf(c.active.Load(), e).shared
+	}
+	return "", nil
+}
+
+// SharedPolicies returns the policy of each namespace by name, or nil for one that regions do not share.
+func SharedPolicies(namespaces []config.Namespace) map[string]*policy.Policy {
+	all := make(map[string]*policy.Policy, len(namespaces))
+	for _, ns := range namespaces {
+		all[ns.Name] = nil
+		if shared, _ := ns.Shared(); shared {
+			all[ns.Name] = new(ns.Policy)
+		}
+	}
+	return all
+}
+
+// Faults returns why a stored definition does not fit the plans of cfg.
+func (c *Catalog) Faults(cfg *config.Config, r Record) []problem.Fault {
+	_, faults := c.read(cfg, r)
+	return faults
+}
+
+// read parses a stored definition under the current version of its plan.
+func (c *Catalog) read(cfg *config.Config, r Record) (*config.Config, []problem.Fault) {
+	p := cfg.Tenants.Plans[r.Plan]
+	if p == nil {
+		return nil, []problem.Fault{{Path: "plan", Message: "this instance has no plan " + r.Plan}}
+	}
+	secrets, err := c.Secrets(r)
+	if err != nil {
+		return nil, []problem.Fault{{Message: err.Error()}}
+	}
+	reader := field.NewReader(nil)
+	var own *config.Config
+	if root := plan.Parse(r.Definition, reader.Faults); root != nil {
+		own = cfg.ReadTenant(plan.Screen{Plan: p, Reader: reader, Tenant: r.Name}, root, secrets)
+	}
+	faults := FaultsOf(reader.List())
+	for i := range faults {
+		faults[i].Line, faults[i].Column = 0, 0 // nobody has seen the stored text
+	}
+	return own, faults
+}
+
+// FaultsOf converts faults for a tenant. It leaves out file names, which are the operator's, and excerpts.
+func FaultsOf(list []config.Fault) []problem.Fault {
+	faults := make([]problem.Fault, len(list))
+	for i, f := range list {
+		faults[i] = problem.Fault{Line: f.Line, Column: f.Column, Path: f.Path, Message: strings.ReplaceAll(f.Message, plan.Place, "the plan")}
+	}
+	return faults
+}

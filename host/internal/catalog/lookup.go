@@ -1,0 +1,60 @@
+package catalog
+
+// This file has the lookups of requests, which take no lock.
+
+import "github.com/cocache/cocache/host/tenant"
+
+// serving is false until the records have been loaded, and with the wrong key, because the disk copy
+// alone may lack a revocation.
+func (c *Catalog) serving() bool { return c.active.Load() != nil && !c.store.wrongKey.Load() }
+
+// Find returns nil for a tenant that does not exist or is not served.
+func (c *Catalog) Find(name string) *Entry {
+	if !c.serving() {
+		return nil
+	}
+	return c.store.names.owner(name)
+}
+
+// ID returns the ID of the tenant that has a name now, or "".
+func (c *Catalog) ID(name string) string {
+	if e := c.Find(name); e != nil {
+		return e.ID
+	}
+	return ""
+}
+
+// IsCurrent reports whether the tenant of an entry still exists and owns its name.
+func (c *Catalog) IsCurrent(e *Entry) bool { return c.store.current(e) != nil }
+
+// OwnerOfHost returns the tenant whose routes name a normalized host or wildcard, or nil.
+func (c *Catalog) OwnerOfHost(host string) *Entry { return c.store.hosts.owner(host) }
+
+// Token implements access.Tenants.
+func (c *Catalog) Token(digest tenant.Digest) *tenant.Token {
+	if !c.serving() {
+		return nil
+	}
+	if e := c.store.current(c.store.tokens.owner(digest)); e != nil {
+		return e.use().tokens[digest]
+	}
+	return nil
+}
+
+// Namespaces implements access.Tenants.
+func (c *Catalog) Namespaces(name string) (names []string, exists bool) {
+	if e := c.Find(name); e != nil {
+		return e.use().namespaces, true
+	}
+	return nil, false
+}
+
+// Replicated returns the names of the tenants that have invalidate-on rules.
+func (c *Catalog) Replicated() (names []string) {
+	if c.serving() {
+		for _, name := range c.store.replicated.Range {
+			names = append(names, name.(string))
+		}
+	}
+	return names
+}

@@ -1,0 +1,300 @@
+package purge
+
+// This file removes the data of deleted tenants and dropped namespaces:
+//
+//  1. The change lists them in the tenant's record.
+//  2. Every instance closes them, and then deletes its files (local.go). It reports both (reports.go).
+//  3. When all have closed them, the first instance of the list deletes their keys from Redis.
+//  4. When the files of all are gone too, it removes them from the record.
+//
+// Each step is repeated until it succeeds, and only the record says what remains to be done. Each
+// tenant takes the steps on its own goroutines, so that none waits for another.
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/runtime/notice"
+)
+
+const (
+	// checkInterval is how often the reports of the instances are read while a removal waits for them.
+	checkInterval = 100 * time.Millisecond
+	// retryDelay is the pause after a step has failed.
+	retryDelay = time.Second
+	// maxScans limits the tenants whose keys are deleted at the same time.
+	maxScans = 8
+	// maxAwait is how long a request waits for the removal that it has caused.
+	maxAwait = 10 * time.Second
+)
+
+// Registry runs the tenants' namespaces; *registry.Registry implements it.
+type Registry interface {
+	AwaitClosed(ctx context.Context, tenant string) error
+}
+
+// Storage holds the data of namespaces; *Purger implements it.
+type Storage interface {
+	PurgeRedis(ctx context.Context, s Selection) (Report, error)
+	PurgeLocal(s Selection) (directories int, err error)
+	LocalNames() []string
+}
+
+// Usage accounts for what tenants use; *usage.Ledger implements it.
+type Usage interface {
+	Delete(ctx context.Context, tenant, id string) error
+}
+
+// QueueOptions are the parts of a service that removals depend on.
+type QueueOptions struct {
+	Catalog  *catalog.Catalog
+	Registry Registry // it must have subscribed to the catalog
+	Storage  Storage
+	Usage    Usage
+	Redis    records.Redis // for the reports, if the catalog is in Redis
+	Self     roster.Instance
+	Log      *slog.Logger
+}
+
+// Queue removes what the tenants' records list for removal. It is safe for concurrent use.
+type Queue struct {
+	opts                QueueOptions
+	checkDue, reportDue chan struct{}
+	scans               chan struct{} // slots for step 3
+	failures            notice.Notice
+
+	mu      sync.Mutex
+	local   map[string]*localRemoval      // guarded by mu; the unfinished ones, by tenant ID
+	purging map[string]context.CancelFunc // guarded by mu; the tenants in steps 3 and 4, by ID
+	purged  map[string]*catalog.Entry     // guarded by mu; the revisions that wait between steps 3 and 4
+	seen    records.Position              // guarded by mu; see Progress
+	settled records.Position              // guarded by mu; see Progress
+
+	ctx    context.Context
+	cancel context.CancelFunc // called under mu
+	tasks  sync.WaitGroup
+}
+
+// NewQueue returns a running queue. It must be created before the catalog is loaded, and closed
+// before the catalog.
+func NewQueue(o QueueOptions) *Queue {
+	q := &Queue{opts: o, checkDue: make(chan struct{}, 1), reportDue: make(chan struct{}, 1), scans: make(chan struct{}, maxScans),
+		local: map[string]*localRemoval{}, purging: map[string]context.CancelFunc{}, purged: map[string]*catalog.Entry{}}
+	q.ctx, q.cancel = context.WithCancel(context.Background())
+	if !o.Catalog.Enabled() {
+		return q
+	}
+	o.Catalog.Subscribe(q.changed)
+	o.Catalog.WatchPosition(q.progressed)
+	q.tasks.Go(func() { q.every(checkInterval, q.checkDue, q.check) })
+	q.tasks.Go(q.removeLeftovers)
+	if o.Catalog.InRedis() {
+		q.tasks.Go(q.publishReports)
+	}
+	return q
+}
+
+// Close stops the removals. Another instance, or the next start, continues them.
+func (q *Queue) Close() {
+	q.mu.Lock()
+	q.cancel()
+	q.mu.Unlock()
+	q.tasks.Wait()
+}
+
+// every runs task now, then periodically and whenever due is notified, until Close.
+func (q *Queue) every(interval time.Duration, due <-chan struct{}, task func()) {
+	for q.ctx.Err() == nil {
+		task()
+		q.pause(interval, due)
+	}
+}
+
+// pause waits for a duration, a notification or Close.
+func (q *Queue) pause(d time.Duration, due <-chan struct{}) {
+	select {
+	case <-q.ctx.Done():
+	case <-time.After(d):
+	case <-due:
+	}
+}
+
+func notify(due chan<- struct{}) {
+	select {
+	case due <- struct{}{}:
+	default:
+	}
+}
+
+// progressed has this instance report at once, and look for the next steps.
+func (q *Queue) progressed() {
+	notify(q.reportDue)
+	notify(q.checkDue)
+}
+
+// selectionsOf returns the data that a record wants removed.
+func selectionsOf(r catalog.Record) (all []Selection) {
+	if r.Deleted {
+		return []Selection{Prefix(nsname.Prefix(r.Name, r.ID))}
+	}
+	for _, name := range r.Purge {
+		all = append(all, Name(nsname.Name{Tenant: r.Name, ID: r.ID, Local: name}.Storage()))
+	}
+	return all
+}
+
+// changed starts step 2 for a new revision.
+func (q *Queue) changed(c catalog.Change) {
+	if c.New.NeedsPurge() {
+		q.removeLocally(c.New.Name, c.New.ID, selectionsOf(c.New)...)
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	delete(q.purged, c.New.ID)
+	finished := slices.ContainsFunc(c.Old.Purge, func(name string) bool { return !slices.Contains(c.New.Purge, name) })
+	if cancel := q.purging[c.New.ID]; cancel != nil && finished {
+		cancel() // another instance was faster, and the names may be used again
+	}
+}
+
+// check starts steps 3 and 4 for the removals that are ready, if this instance is the first of the list.
+func (q *Queue) check() {
+	q.noteSeen()
+	waiting := map[*catalog.Entry]records.Position{}
+	_ = q.opts.Catalog.View(q.ctx, func(t catalog.Turn) { // fails only after Close
+		if t.Published() {
+			for e := range t.Removals() {
+				waiting[e] = t.End(e)
+			}
+		}
+	})
+	if len(waiting) == 0 {
+		return
+	}
+	reports, err := q.Reports(q.ctx)
+	if err != nil || reports[0].ID != q.opts.Self.ID { // the Redis client logs its errors
+		return
+	}
+	for e, end := range waiting {
+		if reached := leastStage(reports, e.ID, end); reached > closing {
+			q.startPurge(e, reached)
+		}
+	}
+}
+
+// startPurge runs purge in the background, unless it is running or has nothing to do.
+func (q *Queue) startPurge(e *catalog.Entry, reached stage) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.ctx.Err() != nil || q.purging[e.ID] != nil || reached == filesRemain && q.purged[e.ID] == e {
+		return
+	}
+	ctx, cancel := context.WithCancel(q.ctx)
+	q.purging[e.ID] = cancel
+	q.tasks.Go(func() {
+		defer cancel()
+		if err := q.purge(ctx, e, reached); err != nil && ctx.Err() == nil {
+			if q.failures.Due() {
+				q.opts.Log.Warn("failed to delete a tenant's data; retrying", "tenant", e.Name, "error", err)
+			}
+			q.pause(retryDelay, nil)
+		}
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		delete(q.purging, e.ID)
+	})
+}
+
+// purge takes step 3 and, if no instance has files, step 4.
+func (q *Queue) purge(ctx context.Context, e *catalog.Entry, reached stage) error {
+	select {
+	case q.scans <- struct{}{}:
+		defer func() { <-q.scans }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	// The wait may have been long, and a name that has been used again must not be purged.
+	if current, err := q.isCurrent(ctx, e); err != nil || !current {
+		return err
+	}
+	r, entries := e.Record(), 0
+	if r.Deleted {
+		if err := q.opts.Usage.Delete(ctx, r.Name, r.ID); err != nil {
+			return err
+		}
+	}
+	for _, selection := range selectionsOf(r) {
+		report, err := q.opts.Storage.PurgeRedis(ctx, selection)
+		if err != nil {
+			return err
+		}
+		entries += report.Entries
+	}
+	if reached == filesRemain {
+		q.mu.Lock()
+		q.purged[e.ID] = e
+		q.mu.Unlock()
+		q.opts.Log.Warn("deleted a tenant's data from Redis, but an instance cannot delete its files", "tenant", r.Name, "entries", entries)
+		return nil
+	}
+	if err := q.complete(r); err != nil {
+		return err
+	}
+	q.opts.Log.Info("deleted a tenant's data", "tenant", r.Name, "namespaces", r.Purge, "entries", entries)
+	return nil
+}
+
+// isCurrent reports whether Redis has no later revision than e.
+func (q *Queue) isCurrent(ctx context.Context, e *catalog.Entry) (current bool, err error) {
+	if err := q.opts.Catalog.Refresh(ctx); err != nil {
+		return false, err
+	}
+	err = q.opts.Catalog.View(ctx, func(t catalog.Turn) { current = t.Entry(e.ID) == e })
+	return current, err
+}
+
+// complete is step 4. The record keeps what was listed after the purged revision.
+func (q *Queue) complete(purged catalog.Record) error {
+	return q.opts.Catalog.Commit(q.ctx, func(t catalog.Turn) ([]catalog.Record, error) {
+		r := t.Entry(purged.ID).Record().Next()
+		if r.Deleted != purged.Deleted || !r.NeedsPurge() {
+			return nil, nil
+		}
+		r.Purge = slices.DeleteFunc(r.Purge, func(name string) bool { return slices.Contains(purged.Purge, name) })
+		if r.Deleted {
+			r.Name, r.Purge = "", nil
+		}
+		return []catalog.Record{r}, nil
+	})
+}
+
+// Await reports whether the removed data of the tenant with an ID is gone within maxAwait. It does not
+// wait for an instance that cannot delete its files. It waits for the instances to save the final
+// record, since the previous one has the removed names.
+func (q *Queue) Await(ctx context.Context, id string) (gone bool) {
+	ctx, cancel := context.WithTimeout(ctx, maxAwait)
+	defer cancel()
+	for notify(q.checkDue); ctx.Err() == nil && q.ctx.Err() == nil; q.pause(reportPause, nil) {
+		var end records.Position
+		if q.opts.Catalog.View(ctx, func(t catalog.Turn) { gone, end = !t.Entry(id).Record().NeedsPurge(), t.End(t.Entry(id)) }) != nil {
+			break
+		}
+		reports, err := q.Reports(ctx)
+		reached := leastStage(reports, id, end)
+		if gone && (err != nil || reached == done) {
+			_ = q.opts.Catalog.Save(ctx) // a failure is logged and retried
+			return true
+		}
+		if err == nil && reached == filesRemain {
+			return false
+		}
+	}
+	return gone
+}

@@ -1,0 +1,122 @@
+package purge
+
+// This file tells the instances how far each of them has followed the changes and removals of tenants.
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/roster"
+)
+
+const (
+	reportInterval = 2 * time.Second
+	// reportTTL is how long a removal waits for an instance that was killed.
+	reportTTL = 3 * reportInterval
+	// reportPause limits the reports of an instance that sees many changes.
+	reportPause = 20 * time.Millisecond
+	// withdrawTimeout bounds the delay that an unreachable Redis adds to a shutdown.
+	withdrawTimeout = 200 * time.Millisecond
+)
+
+// stage is how far an instance has got with one tenant's removal.
+type stage int
+
+const (
+	closing     stage = iota // the instance may still write the tenant's keys
+	filesRemain              // it has closed the namespaces, but has failed to delete their files
+	done
+)
+
+// Progress is the report of one instance. Its positions are in the log of the tenants' records.
+type Progress struct {
+	ID      string           `json:"id"`
+	Host    string           `json:"host"`
+	Applied records.Position `json:"applied"`
+	// Seen is the position up to which the instance has also saved the records, and has finished
+	// all removals except those of the tenants in Closing and FilesRemain.
+	Seen        records.Position `json:"seen,omitzero"`
+	Closing     []string         `json:"closing,omitempty"`
+	FilesRemain []string         `json:"filesRemain,omitempty"`
+	// Settled is like Seen without exceptions. Release 0.3.0 writes and reads only this.
+	Settled records.Position `json:"settled"`
+}
+
+// stageOf returns the stage of a tenant's removal, whose record ends at a position.
+func (p Progress) stageOf(id string, end records.Position) stage {
+	switch {
+	case !p.Seen.Covers(end) && !p.Settled.Covers(end), slices.Contains(p.Closing, id):
+		return closing
+	case slices.Contains(p.FilesRemain, id):
+		return filesRemain
+	}
+	return done
+}
+
+func leastStage(reports []Progress, id string, end records.Position) stage {
+	least := done
+	for _, p := range reports {
+		least = min(least, p.stageOf(id, end))
+	}
+	return least
+}
+
+// noteSeen saves the records, and advances Progress.Seen.
+func (q *Queue) noteSeen() {
+	position := q.opts.Catalog.Position()
+	q.mu.Lock()
+	advanced := position != q.seen
+	q.mu.Unlock()
+	if !advanced {
+		return
+	}
+	_ = q.opts.Catalog.Save(q.ctx) // a failure is logged, and the catalog retries it
+	q.mu.Lock()
+	q.seen = position
+	q.mu.Unlock()
+	notify(q.reportDue)
+}
+
+func (q *Queue) ownReport() Progress {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.local) == 0 {
+		q.settled = q.seen
+	}
+	p := Progress{ID: q.opts.Self.ID, Host: q.opts.Self.Host, Applied: q.opts.Catalog.Position(), Seen: q.seen, Settled: q.settled}
+	for id, removal := range q.local {
+		if removal.stage == closing {
+			p.Closing = append(p.Closing, id)
+		} else {
+			p.FilesRemain = append(p.FilesRemain, id)
+		}
+	}
+	return p
+}
+
+func (q *Queue) reportStore() roster.Reports[Progress] {
+	return roster.Reports[Progress]{Redis: q.opts.Redis, Key: records.TenantReports.Key()}
+}
+
+func (q *Queue) publishReports() {
+	q.every(reportInterval, q.reportDue, func() {
+		_ = q.reportStore().Publish(q.ctx, q.opts.Self.ID, q.ownReport(), reportTTL) // repeated at the next tick
+		q.pause(reportPause, nil)
+	})
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx), withdrawTimeout)
+	defer cancel()
+	_ = q.reportStore().Withdraw(ctx, q.opts.Self.ID) // otherwise the report expires
+}
+
+// Reports returns the progress of the instances, in order. It includes this one even with an error.
+func (q *Queue) Reports(ctx context.Context) (all []Progress, err error) {
+	if q.opts.Catalog.InRedis() {
+		all, err = q.reportStore().Read(ctx)
+	}
+	all = append(slices.DeleteFunc(all, func(p Progress) bool { return p.ID == q.opts.Self.ID }), q.ownReport())
+	slices.SortFunc(all, func(a, b Progress) int { return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID)) })
+	return all, err
+}
