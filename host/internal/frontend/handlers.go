@@ -128,12 +128,20 @@ func (h *Handlers) build(view *registry.View) *protocols {
 		Namespaces: view, Access: p.tokens, Limits: limits, Starting: starting,
 		Loopback: isLoopback(cfg.Listen.HTTP), Hosts: cfg.Listen.HTTP.Hosts,
 		Deployments: h.Deployments, Logs: h.Logs, Region: h.Region, Fallback: admin.Probes(adminOptions),
-		Logger: h.Log, Observe: h.Metrics.Request, Trace: h.Tracer.Request, Explain: admin.Explain, UntilStop: h.Lifecycle.UntilStop,
+		Logger: h.Log, Observe: h.Metrics.Request, Trace: h.traceRequest(), Explain: admin.Explain, UntilStop: h.Lifecycle.UntilStop,
 		Latest:   func() *tenant.Access { return h.active().tokens },
 		Failed:   func() { h.Metrics.AuthFailed("http") },
 		Draining: func() bool { return h.Lifecycle.Stage() == lifecycle.Draining },
 	})
 	return p
+}
+
+// traceRequest returns nil without a tracer, which saves each request from describing its result.
+func (h *Handlers) traceRequest() func(*http.Request, string) (*http.Request, func(httpapi.Answer)) {
+	if h.Tracer == nil {
+		return nil
+	}
+	return h.Tracer.Request
 }
 
 // verifier keeps the previous verifier, with its keys and verified JWTs, unless the providers have changed.

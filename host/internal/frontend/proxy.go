@@ -25,6 +25,6 @@ func (h *Handlers) newGateway(view *registry.View) http.Handler {
 	return gateway.New(gateway.Options{
 		Router: routes.Router{Configured: configured, Tenants: h.Catalog}, Namespaces: view, Starting: view.Generation == 0,
 		Loopback: isLoopback(listener.Listener), Hosts: listener.Hosts, TrustedProxies: listener.TrustedProxies,
-		Region: h.Region, AccessLog: listener.AccessLog, Log: h.Log, Observe: h.Metrics.Request, Trace: h.Tracer.Request,
+		Region: h.Region, AccessLog: listener.AccessLog, Log: h.Log, Observe: h.Metrics.Request, Trace: h.traceRequest(),
 	})
 }

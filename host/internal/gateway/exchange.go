@@ -54,7 +54,7 @@ func (x *exchange) WriteHeader(status int) {
 
 func (x *exchange) Write(p []byte) (int, error) {
 	x.WriteHeader(http.StatusOK)
-	n, err := x.Frame.Write(p)
+	n, err := x.Unwrap().Write(p)
 	x.bodyBytes += int64(n)
 	return n, err
 }

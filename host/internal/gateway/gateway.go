@@ -26,7 +26,7 @@ import (
 // operation names these requests in metrics, traces and logs.
 const operation = "route"
 
-// Options of the handler. The functions and Log are required.
+// Options of the handler. Observe and Log are required.
 type Options struct {
 	Router     routes.Router
 	Namespaces directory.Directory
@@ -43,7 +43,7 @@ type Options struct {
 	Log *slog.Logger
 	// Observe is called once per request, with the time until its response began.
 	Observe func(operation string, status int, took time.Duration)
-	// Trace starts a request's span, and returns the function that ends it.
+	// Trace starts a request's span, and returns the function that ends it. It may be nil.
 	Trace func(r *http.Request, operation string) (*http.Request, func(httpapi.Answer))
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/cocache/cocache/host/internal/gateway"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/host/telemetry/tracing"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/explain"
 )
@@ -71,14 +70,18 @@ var listenerNames = []string{"api", "admin", "proxy"}
 
 func newListener(tb testing.TB, name string) listener {
 	tb.Helper()
+	return newTracedListener(tb, name, nil)
+}
+
+func newTracedListener(tb testing.TB, name string, trace func(*http.Request, string) (*http.Request, func(httpapi.Answer))) listener {
+	tb.Helper()
 	l := listener{source: &source{}, metrics: metrics.New("test"), log: &bytes.Buffer{}}
 	log := slog.New(slog.NewTextHandler(l.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	spaces := namespaces[*directory.Namespace]{&directory.Namespace{Name: "n", Offer: directory.OfCache(l.source)}}
-	var tracer *tracing.Tracer // as in a service without traces
 	switch name {
 	case "api":
 		l.path, l.operation = "/v1/namespaces/n/keys/k", "get"
-		l.Handler = httpapi.New(httpapi.Options{Namespaces: spaces, Logger: log, Observe: l.metrics.Request, Trace: tracer.Request})
+		l.Handler = httpapi.New(httpapi.Options{Namespaces: spaces, Logger: log, Observe: l.metrics.Request, Trace: trace})
 	case "admin":
 		l.path, l.operation = "/admin/v1/namespaces/n/keys/k/explain", "admin-explain"
 		spaces := namespaces[*admin.Namespace]{&admin.Namespace{Name: "n", Space: l.source}}
@@ -90,7 +93,7 @@ func newListener(tb testing.TB, name string) listener {
 			tb.Fatal(err)
 		}
 		l.Handler = gateway.New(gateway.Options{Router: routes.Router{Configured: set}, Namespaces: spaces,
-			Log: log, Observe: l.metrics.Request, Trace: tracer.Request})
+			Log: log, Observe: l.metrics.Request, Trace: trace})
 	}
 	return l
 }

@@ -118,17 +118,17 @@ type Reader interface {
 
 // Lookup reads one key, and records the result. It tries memory first, because only a read that
 // may load needs a request ID.
-func (f *Frame) Lookup(from Reader, key string, want cache.Want) (cache.Lookup, error) {
+func (f *Frame) Lookup(from Reader, key string, want cache.Want) (found cache.Lookup, err error) {
 	type localReader interface {
 		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
 	}
+	hit := false
 	if local, ok := from.(localReader); ok && want == (cache.Want{}) {
-		if found, hit := local.AtHand(f.Request.Context(), key); hit {
-			f.RecordLookup(&found, nil)
-			return found, nil
-		}
+		found, hit = local.AtHand(f.Request.Context(), key)
 	}
-	found, err := from.Read(f.LoadContext(), key, want)
+	if !hit {
+		found, err = from.Read(f.LoadContext(), key, want)
+	}
 	f.RecordLookup(&found, err)
 	return found, err
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/host/httpapi"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/cache"
@@ -123,6 +124,25 @@ func TestTraceContextReachesTheNamespace(t *testing.T) {
 			t.Errorf("traceparent %q", got)
 		}
 	})
+}
+
+func TestSpanGetsTheResult(t *testing.T) {
+	for _, name := range []string{"api", "proxy"} {
+		var ended []httpapi.Answer
+		l := newTracedListener(t, name, func(r *http.Request, _ string) (*http.Request, func(httpapi.Answer)) {
+			return r, func(a httpapi.Answer) { ended = append(ended, a) }
+		})
+		l.serve(l.request(t.Context()))
+		l.failWith(&cache.NotNewerError{}) // a route hides this code from its client only
+		l.serve(l.request(t.Context()))
+		want := []httpapi.Answer{
+			{Status: 200, Namespace: "n", Source: "l2", Outcome: "value"},
+			{Status: 409, Code: "version-not-newer", Namespace: "n", Source: "none", Outcome: "error"},
+		}
+		if !slices.Equal(ended, want) {
+			t.Errorf("%s: %+v", name, ended)
+		}
+	}
 }
 
 func TestAnonymousClientsSeeOnlyListedErrors(t *testing.T) {
