@@ -33,6 +33,21 @@ func TestImports(t *testing.T) {
 	}
 }
 
+// A name that is repeated, or whose package is gone, would misstate the order.
+func TestEveryNameInTiersIsUsed(t *testing.T) {
+	used := map[string]bool{}
+	for pkg := range packages(t) {
+		name, _ := tierOf(pkg)
+		used[name] = true
+	}
+	for name := range strings.FieldsSeq(strings.Join(tiers, " ")) {
+		if !used[name] {
+			t.Errorf("%s is listed twice, or is no package: remove it from tiers_test.go", name)
+		}
+		delete(used, name)
+	}
+}
+
 // packages returns the imports and doc comments of the module's files, tests aside, by package and file name.
 func packages(t *testing.T) map[string]map[string]*ast.File {
 	found := map[string]map[string]*ast.File{}

@@ -78,7 +78,7 @@ var tiers = []string{
 	"host/internal/operator",
 	"host",
 	"host/author",
-	"cmd/cocache-run examples/...",
+	"cmd/cocache-run",
 	"tests/...",
 }
 
