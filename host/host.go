@@ -149,8 +149,9 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.storage.Quotas = h.registry.StorageQuotas
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
-	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, CompiledDir: h.loaders.UploadCacheDir()})
-	h.fileNames = purge.NewNames(purger, h.deployments, log)
+	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
+		CompiledDir: h.loaders.UploadCacheDir()})
+	h.fileNames = purge.NewNames(purger, log)
 	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage, Redis: shared, Self: self, Log: log})
 	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Removals: h.removals, Usage: h.usage, Deployments: h.deployments, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
@@ -228,7 +229,6 @@ func (h *Host) Close() error {
 	err := h.stopListening()
 	h.reloader.Wait() // it could start consumers and followers
 	h.region.Close()
-	h.tenants.Close()
 	h.removals.Close()
 	h.catalog.Close()
 	h.replication.Close()

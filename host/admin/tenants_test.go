@@ -46,7 +46,6 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 	removals := purge.NewQueue(purge.QueueOptions{Catalog: all, Registry: noNamespaces{}, Storage: noNamespaces{}, Usage: noNamespaces{}, Log: log})
 	defer removals.Close()
 	m := tenants.New(tenants.Options{Catalog: all, Registry: noNamespaces{}, Removals: removals, Usage: noNamespaces{}, Log: log})
-	defer m.Close()
 	all.Apply(t.Context(), cfg)
 	h := plane(newFake(), func(o *admin.Options) { o.Tenants = m })
 	_, _, text := outcome(t, ask(h, "GET", "/admin/v1/openapi.json", ""))

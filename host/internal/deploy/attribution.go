@@ -20,7 +20,7 @@ func (m *Manager) LiveAt(ctx context.Context, namespace string, t time.Time) *At
 	if err != nil {
 		return nil
 	}
-	if _, err := f.read(urgently(ctx)); err != nil {
+	if err := f.refresh(ctx); err != nil {
 		return nil
 	}
 	return f.known().liveAt(t)

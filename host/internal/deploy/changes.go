@@ -13,7 +13,7 @@ import (
 
 var (
 	// changedKey names the record that changed last, as "v1 ID NAMESPACE PREVIOUS-ID" with random IDs.
-	// Instances poll this one key often, and each record only once per heartbeat.
+	// Instances poll this one key often, and each record at most once per heartbeat.
 	changedKey = records.DeployChanged.Key()
 	// recentKey has the recent values of changedKey, one per line. It is read only when a poll has
 	// skipped a change. Earlier releases do not write it.
@@ -47,12 +47,13 @@ func parseChange(text string) change {
 	return change{id: text}
 }
 
-// announce reports that a namespace's record has changed. If that fails, the other instances notice
-// the change at their next heartbeat.
-func announce(ctx context.Context, redis records.Redis, namespace string) {
-	if reply, err := redis.Eval(ctx, announceScript, changedKey, rand.Text(), namespace); err == nil {
-		_, _ = redis.Eval(ctx, rememberScript, recentKey, reply...)
+// announce makes the followers of a namespace sync now, and at each heartbeat for watchTime.
+func announce(ctx context.Context, redis records.Redis, namespace string) error {
+	reply, err := redis.Eval(ctx, announceScript, changedKey, rand.Text(), namespace)
+	if err == nil {
+		_, _ = redis.Eval(ctx, rememberScript, recentKey, reply...) // a poll that misses the line syncs all namespaces
 	}
+	return err
 }
 
 // ForgetLastChange removes a purged namespace's name from the key of the last change, which never
@@ -60,7 +61,7 @@ func announce(ctx context.Context, redis records.Redis, namespace string) {
 func ForgetLastChange(ctx context.Context, redis records.Redis, purged func(namespace string) bool) error {
 	last, err := lastChange(ctx, redis)
 	if err == nil && purged(last.namespace) {
-		announce(ctx, redis, noNamespace)
+		err = announce(ctx, redis, noNamespace)
 	}
 	return err
 }

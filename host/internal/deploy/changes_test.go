@@ -1,13 +1,8 @@
 package deploy
 
 import (
-	"context"
 	"slices"
 	"testing"
-	"testing/synctest"
-	"time"
-
-	"github.com/cocache/cocache/host/config"
 )
 
 func TestChangesBetweenTwoPolls(t *testing.T) {
@@ -24,7 +19,9 @@ func TestChangesBetweenTwoPolls(t *testing.T) {
 	}
 	announceAll := func(namespaces ...string) {
 		for _, name := range namespaces {
-			announce(t.Context(), f.redis, name)
+			if err := announce(t.Context(), f.redis, name); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 	announceAll("first")
@@ -51,44 +48,4 @@ func TestChangesBetweenTwoPolls(t *testing.T) {
 	f.set(recentKey, "v1 X a Y\nv1 Y a X\n")
 	f.set(changedKey, "v1 Z a X")
 	want("a cycle")
-}
-
-// closedNamespaces implements Definitions.
-type closedNamespaces struct{ cfg *config.Config }
-
-func (c closedNamespaces) Config() *config.Config { return c.cfg }
-
-func (c closedNamespaces) Namespace(_ context.Context, name string) (config.Namespace, bool) {
-	if len(c.cfg.Namespaces) == 0 || c.cfg.Namespaces[0].Name != name {
-		return config.Namespace{}, false
-	}
-	return c.cfg.Namespaces[0], true
-}
-
-func TestClosedNamespaceIsRestoredUnlessItWasDeleted(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f := newFleet(t)
-		a := f.start()
-		a.deploy("code", false)
-		a.Close()
-
-		deleted := f.prepare(diskOf(a))
-		deleted.cfg.Namespaces = nil
-		f.loseData("code")
-		deleted.RestoreClosed(closedNamespaces{deleted.cfg})
-		if time.Sleep(time.Second); f.get(f.store().recordKey()) != "" {
-			t.Error("the record of a deleted namespace was restored")
-		}
-
-		closed := f.prepare(diskOf(a))
-		closed.RestoreClosed(closedNamespaces{closed.cfg})
-		for _, when := range []string{"before the start", "later"} {
-			time.Sleep(2 * restoreRest)
-			if got := f.prepare().own.Resolve(t.Context()); string(got.Code) != "code" {
-				t.Errorf("after a loss %s, an instance without a disk copy gets %q, %v", when, got.Code, got.Err)
-			}
-			f.loseData("code")
-		}
-	})
 }

@@ -1,15 +1,19 @@
 package deploy
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
 )
 
@@ -75,7 +79,9 @@ func (d disk) save(r record, code []byte) error {
 	if sum := r.live().SHA256; code != nil && d.artifact(sum) == nil {
 		errs = append(errs, records.WriteFile(d.dir, sum+artifactSuffix, code))
 	}
-	errs = append(errs, records.WriteFile(d.dir, recordFile, []byte(d.signer.encode(r))))
+	if text := d.signer.encode(r); text != d.text() { // most saves follow an opening or a reload
+		errs = append(errs, records.WriteFile(d.dir, recordFile, []byte(text)))
+	}
 	entries, err := os.ReadDir(d.dir)
 	for _, e := range entries {
 		if sum, ok := strings.CutSuffix(e.Name(), artifactSuffix); ok && !r.uses(sum) {
@@ -85,22 +91,89 @@ func (d disk) save(r record, code []byte) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// Copies returns the matching namespaces that have a disk copy in dir.
-func Copies(dir string, match func(namespace string) bool) (namespaces []string) {
-	entries, _ := os.ReadDir(dir) // it exists only after the first deployment
+// text returns the stored record, or "" if it cannot be read.
+func (d disk) text() string {
+	if d.dir == "" {
+		return ""
+	}
+	stored, _ := os.ReadFile(filepath.Join(d.dir, recordFile)) // most namespaces have no copy here
+	return string(stored)
+}
+
+// resign adds the missing signatures to an authentic record.
+func (d disk) resign() error {
+	if signed, needed := d.signer.resign(d.text()); needed {
+		return records.WriteFile(d.dir, recordFile, []byte(signed))
+	}
+	return nil
+}
+
+// subdirectories returns the names of the possible disk copies. There are none before the first deployment.
+func subdirectories(dir string) (names []string, err error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return nil, nil
+	}
 	for _, e := range entries {
-		if match(e.Name()) && HasCopy(dir, e.Name()) {
-			namespaces = append(namespaces, e.Name())
+		if !e.Type().IsRegular() {
+			names = append(names, e.Name())
 		}
 	}
-	return namespaces
+	return names, err
+}
+
+// Copies returns the matching namespaces that have a disk copy in dir.
+func Copies(dir string, match func(namespace string) bool) []string {
+	names, _ := subdirectories(dir) // nothing can run from a directory that cannot be read
+	return slices.DeleteFunc(names, func(name string) bool { return !match(name) || !HasCopy(dir, name) })
+}
+
+// RemoveCopies deletes the matching namespaces' disk copies in dir, and returns their number. After an
+// error, the same call deletes the rest.
+//
+// It first waits for the work on those namespaces that has begun. If they are closed and no longer
+// defined, the manager therefore never writes their records again, to the disk or to Redis.
+func (m *Manager) RemoveCopies(dir string, match func(namespace string) bool) (removed int, err error) {
+	busy := m.queue.turns.names() // before the listing, because a job may be about to create its directory
+	names, err := subdirectories(dir)
+	for _, name := range slices.DeleteFunc(append(names, busy...), func(name string) bool { return !match(name) }) {
+		release, _ := m.queue.turns.take(context.Background(), name) // it fails only if the context ends
+		found, failure := removeCopy(dir, name)
+		release()
+		if found && failure == nil {
+			removed++
+		}
+		err = errors.Join(err, failure)
+	}
+	if err != nil {
+		return removed, fmt.Errorf("delete deployed code: %w", err)
+	}
+	return removed, nil
+}
+
+func removeCopy(dir, namespace string) (found bool, err error) {
+	if found, err = isCopy(dir, namespace); !found {
+		return false, err
+	}
+	return true, os.RemoveAll(filepath.Join(dir, namespace))
 }
 
 // HasCopy reports whether a namespace has a subdirectory of dir with only a disk copy's files.
 // Other programs may keep their own directories there.
 func HasCopy(dir, namespace string) bool {
+	found, _ := isCopy(dir, namespace) // an unreadable copy is of no use
+	return found
+}
+
+func isCopy(dir, namespace string) (bool, error) {
 	entries, err := os.ReadDir(filepath.Join(dir, namespace))
-	return dir != "" && err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+	if dir == "" || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return false, nil
+	}
+	if nsname.Parse(namespace).ID != "" { // no other program uses a name with a tenant's ID
+		return true, nil
+	}
+	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		return e.Name() != recordFile && !strings.HasSuffix(e.Name(), artifactSuffix) && !strings.HasPrefix(e.Name(), records.TempPrefix)
-	})
+	}), err
 }

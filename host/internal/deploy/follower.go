@@ -11,22 +11,15 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
-	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
-const (
-	// missedReports is the number of heartbeats after which a silent instance is no longer listed.
-	missedReports = 3
-	// withdrawTimeout bounds the removal of a report at shutdown.
-	withdrawTimeout = time.Second
-)
-
-// Follower keeps one namespace at its live version. One goroutine syncs with Redis and another
-// activates code, so that a slow compilation does not interrupt the instance's reports.
+// Follower keeps one open namespace at its live version. It has no goroutine: the manager's queue
+// syncs it.
 //
 // Its owner calls Resolve, serves the result, and then calls Start. Calls of Start, Configure and
 // Stop must not overlap.
@@ -34,23 +27,31 @@ type Follower struct {
 	m       *Manager
 	runtime Runtime
 	name    string
+	tenant  string // empty for a configured namespace
 	log     *slog.Logger
 	store   store
 
 	// Set by Start.
 	startedAt time.Duration // as in pauseDetector; 0 if Redis was unreachable
+	number    int64         // spreads the turns of resting followers
+	ctx       context.Context
 	cancel    context.CancelFunc
 
-	settings      atomic.Pointer[settings]
-	syncDue       signal
-	activationDue signal
-	uploadSlot    chan struct{}
-	attempts      rateLimiter
-	recordNotice  notice.Notice
+	// Used only in the namespace's turn.
+	saved   savedCopy
+	resting bool // the last report said so
+
+	settings     atomic.Pointer[settings]
+	watch        watch
+	uploadSlot   chan struct{}
+	attempts     rateLimiter
+	recordNotice notice.Notice
+	diskNotice   notice.Notice
 
 	mu      sync.Mutex
 	state   state         // guarded by mu
 	changed chan struct{} // guarded by mu; closed and replaced when state is updated
+	timer   *time.Timer   // guarded by mu; for the next sync
 }
 
 // settings are the parts of a follower that a reload can change.
@@ -63,22 +64,17 @@ type settings struct {
 }
 
 type state struct {
-	record    record        // the latest authentic copy
-	readAt    time.Duration // when the last read that Redis answered began
-	recordErr error         // why the record in Redis cannot be used
-
-	activationErr  error
-	failedRevision uint64 // the revision that activationErr belongs to
+	record     record        // the latest authentic copy
+	readAt     time.Duration // when the last read that Redis answered began
+	recordErr  error         // why the record in Redis cannot be used
+	activation activation
 }
-
-// failed reports whether the last attempt to activate the current record failed.
-func (s state) failed() bool { return s.activationErr != nil && s.failedRevision == s.record.Revision }
 
 // NewFollower returns a follower for a deployable namespace of cfg. One that is never started
 // needs no Stop.
 func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime Runtime) *Follower {
-	f := &Follower{m: m, runtime: runtime, name: ns.Name, log: m.log.With("namespace", ns.Name), store: store{m.redis, ns.Name},
-		syncDue: make(signal, 1), activationDue: make(signal, 1), uploadSlot: make(chan struct{}, 1), changed: make(chan struct{})}
+	f := &Follower{m: m, runtime: runtime, name: ns.Name, tenant: nsname.Parse(ns.Name).Tenant, log: m.log.With("namespace", ns.Name),
+		store: store{m.redis, ns.Name}, uploadSlot: make(chan struct{}, 1), changed: make(chan struct{})}
 	f.Configure(cfg, ns)
 	if m.holdError(f.name) != nil {
 		return f
@@ -96,7 +92,7 @@ func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime R
 func (f *Follower) Configure(cfg *config.Config, ns config.Namespace) {
 	f.settings.Store(&settings{Deploy: cfg.Deploy, heartbeat: cfg.Redis.Heartbeat, historyBytes: historyBytes(cfg, ns),
 		disk: newDisk(f.name, cfg.Deploy), hasConfigured: ns.Loader.Engine != ""})
-	f.syncDue.notify()
+	f.wake(routine)
 }
 
 // Resolve returns the release that the namespace must start with, from Redis or the disk.
@@ -105,6 +101,9 @@ func (f *Follower) Resolve(ctx context.Context) Release {
 	f.m.pauses.offline.Store(errors.As(err, new(*l1.Error)))
 	r := f.known()
 	if err != nil && len(r.History) == 0 {
+		if errors.Is(err, errCorrupt) {
+			f.askForRepair(ctx)
+		}
 		return Release{Err: unknownVersion(err)}
 	}
 	return f.release(ctx, r)
@@ -128,17 +127,49 @@ func (f *Follower) Start() {
 	if !f.m.pauses.offline.Load() {
 		f.startedAt = f.m.pauses.now()
 	}
-	var ctx context.Context
-	ctx, f.cancel = context.WithCancel(f.m.ctx)
+	f.ctx, f.cancel = context.WithCancel(f.m.ctx)
+	f.watch.begin(f.m.pauses.now()) // a deployment may have been announced just before
 	f.m.add(f)
-	f.m.start(func() { f.syncLoop(ctx) })
-	f.m.start(func() { f.activationLoop(urgently(ctx)) })
+	f.wake(routine)
 }
 
 // Stop ends following and withdraws this instance's report. It does not wait; Manager.Close does.
 func (f *Follower) Stop() {
 	f.m.remove(f)
 	f.cancel()
+	f.schedule(0)
+	f.m.enqueue(f.name, routine)
+}
+
+// wake queues a sync, unless the follower has not been started or has been stopped.
+func (f *Follower) wake(p priority) {
+	if current, _ := f.m.follower(f.name); current == f {
+		f.m.enqueue(f.name, p)
+	}
+}
+
+// schedule replaces the timer for the next sync. A failed activation is retried earlier, and a
+// stopped follower gets no timer.
+func (f *Follower) schedule(wait time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.timer != nil {
+		f.timer.Stop()
+	}
+	if f.state.failed() && !f.state.activation.running {
+		wait = min(wait, time.Until(f.state.activation.retryAt))
+	}
+	if f.ctx.Err() == nil {
+		f.timer = time.AfterFunc(wait, func() { f.wake(routine) })
+	}
+}
+
+// owner names whose code the namespace runs: its tenant, or the configured namespace itself.
+func (f *Follower) owner() string {
+	if f.tenant == "" {
+		return f.name
+	}
+	return f.tenant + "/"
 }
 
 func (f *Follower) update(change func(*state)) {
@@ -205,69 +236,13 @@ func (f *Follower) read(ctx context.Context) (stored storedRecord, err error) {
 	return stored, err
 }
 
-func (f *Follower) syncLoop(ctx context.Context) {
-	for {
-		heartbeat := f.settings.Load().heartbeat
-		select {
-		case <-f.syncDue:
-		case <-time.After(heartbeat):
-		case <-ctx.Done():
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawTimeout)
-			defer cancel()
-			_ = f.store.reports().Withdraw(ctx, f.m.id) // otherwise the report expires
-			return
-		}
-		err := f.sync(ctx)
-		if _, ofRedis := errors.AsType[*l1.Error](err); err != nil && !ofRedis && f.recordNotice.Due() { // l1 logs its own errors
-			f.log.Error("cannot use the deployment record in Redis; keeping the current loader", "error", err)
-		}
-		if f.m.holdError(f.name) == nil { // a report would tell others that the namespace never ended
-			_ = f.store.reports().Publish(ctx, f.m.id, f.instance(), missedReports*heartbeat) // repeated at the next heartbeat
-		}
+// refresh is read for a request. It has the follower act on a record that is new to it.
+func (f *Follower) refresh(ctx context.Context) error {
+	before := f.known().Revision
+	_, err := f.read(ctx)
+	if f.known().Revision != before {
+		f.wake(urgent)
 	}
-}
-
-// sync reads the record and restores what Redis has lost. It leaves alone a record that another
-// key or a newer release may be able to read.
-func (f *Follower) sync(ctx context.Context) error {
-	stored, err := f.read(ctx)
-	f.activationDue.notify()
-	r := f.known()
-	if r.Revision == 0 || err != nil && !errors.Is(err, errCorrupt) {
-		return err
-	}
-	if stored.revision == r.Revision && stored.signedByAll {
-		return f.restoreArtifact(ctx, r.live())
-	}
-	for _, d := range r.History {
-		if err := f.restoreArtifact(ctx, d); err != nil {
-			return err
-		}
-	}
-	swapped, err := f.store.swapRecord(ctx, stored.text, f.settings.Load().disk.signer.encode(r))
-	if swapped && stored.revision != r.Revision && len(r.History) > 0 {
-		f.m.counters.restores.Inc()
-		f.log.Warn("restored a missing, outdated or damaged deployment record in Redis", "version", r.live().Version)
-	}
-	return err
-}
-
-// restoreArtifact uploads the artifact of d if Redis lacks it and this instance has it.
-func (f *Follower) restoreArtifact(ctx context.Context, d Deployment) error {
-	if d.SHA256 == "" {
-		return nil
-	}
-	if exists, err := f.store.keep(ctx, d.SHA256); exists || err != nil {
-		return err
-	}
-	code := f.localArtifact(d)
-	if code == nil {
-		return nil
-	}
-	if err := f.store.upload(ctx, d.SHA256, code); err != nil {
-		return err
-	}
-	_, err := f.store.keep(ctx, d.SHA256)
 	return err
 }
 
@@ -300,96 +275,14 @@ func (f *Follower) artifact(ctx context.Context, d Deployment) ([]byte, error) {
 	return code, err
 }
 
-// behind reports whether the instance should run something else than it does.
-func (f *Follower) behind(s state) bool {
-	running := f.runtime.Running()
-	live := s.record.live()
-	if s.record.Revision == 0 {
-		// Only an instance that could not tell at its start falls back to the configured loader.
-		return running.Version == 0 && running.Err != nil && s.readAt > 0 && s.recordErr == nil
-	}
-	return running.Err != nil || running.Version != live.Version || running.SHA256 != live.SHA256 || running.Generation < s.record.Generation
-}
-
-func (f *Follower) activationLoop(ctx context.Context) {
-	var (
-		backoff child.Backoff
-		retry   <-chan time.Time // non-nil while waiting to retry a failed activation
-		saved   savedCopy
-	)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-f.activationDue:
-		case <-retry:
-			retry = nil
-		}
-		s, _ := f.snapshot()
-		if !s.failed() {
-			backoff, retry = child.Backoff{}, nil
-		}
-		behind := f.behind(s)
-		if retry != nil || !behind && !s.failed() && saved == f.copyOf(s.record, true) {
-			continue
-		}
-		release := f.release(ctx, s.record)
-		if c := f.copyOf(s.record, release.Err == nil); c != saved {
-			saved = c
-			f.save(s.record, release.Code)
-		}
-		if err := f.activate(ctx, s, release, behind); err != nil {
-			retry = time.After(backoff.Ended(0))
-		}
-	}
-}
-
-// savedCopy identifies what was last written to the disk.
-type savedCopy struct {
-	revision uint64
-	settings *settings
-	complete bool // with the artifact
-}
-
-func (f *Follower) copyOf(r record, complete bool) savedCopy {
-	return savedCopy{r.Revision, f.settings.Load(), complete}
-}
-
-func (f *Follower) save(r record, code []byte) {
-	if r.Revision == 0 {
-		return
-	}
-	if err := f.settings.Load().disk.save(r, code); err != nil {
-		f.log.Warn("cannot keep a disk copy of the deployment; it is lost if Redis loses its data while all instances restart", "error", err)
-	}
-}
-
-// activate switches to release if the instance is behind, and publishes the outcome.
-func (f *Follower) activate(ctx context.Context, before state, release Release, behind bool) (err error) {
-	if behind {
-		if err = release.Err; err == nil {
-			err = f.runtime.Activate(ctx, release)
-		}
-		switch {
-		case err == nil:
-			f.log.Info("deployment is live on this instance", "version", release.Version, "sha256", release.SHA256)
-		case ctx.Err() == nil && !before.failed():
-			f.log.Error("cannot run the deployed version; retrying", "version", release.Version, "error", loader.Clean(err.Error()))
-		}
-	}
-	f.update(func(s *state) { s.activationErr, s.failedRevision = err, before.record.Revision })
-	f.syncDue.notify() // to report it
-	return err
-}
-
 // instance is this instance's report.
 func (f *Follower) instance() Instance {
 	s, _ := f.snapshot()
 	running := f.runtime.Running()
-	i := Instance{ID: f.m.id, Host: f.m.host, Version: running.Version, SHA256: running.SHA256, Seen: time.Now().UTC().Truncate(time.Second)}
+	i := Instance{ID: f.m.id, Host: f.m.host, Version: running.Version, SHA256: running.SHA256, Seen: seenNow()}
 	err := cmp.Or(s.recordErr, running.Err)
 	if s.failed() {
-		err = s.activationErr
+		err = s.activation.err
 	}
 	if err != nil {
 		i.Error = loader.Clean(err.Error())

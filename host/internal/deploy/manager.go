@@ -4,6 +4,10 @@
 // record with its history, which changes by compare-and-set. Every instance follows the record,
 // keeps a copy on disk, reports what it runs, and writes its copy back if Redis has an older one
 // or none. Compiling and running the code is up to a Runtime.
+//
+// One queue does that work for open and closed namespaces (sync.go). Its jobs come from announced
+// changes (changes.go), from each follower's timer (rest.go), and from passes over all of the
+// tenants' namespaces (passes.go).
 package deploy
 
 import (
@@ -15,12 +19,17 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
 )
 
-// pollInterval is how often an instance looks for changes. It bounds the delay of a rollout.
-const pollInterval = 200 * time.Millisecond
+const (
+	// pollInterval is how often an instance looks for changes. It bounds the delay of a rollout.
+	pollInterval = 200 * time.Millisecond
+	// withdrawTimeout bounds the removal of the reports at shutdown.
+	withdrawTimeout = time.Second
+)
 
 // Release is what a namespace runs. The zero Release is the configured loader before any deployment.
 type Release struct {
@@ -42,7 +51,7 @@ type Runtime interface {
 	Running() Release
 }
 
-// Manager is what an instance's followers share: it wakes them when their records change, and
+// Manager is what an instance's followers share: it syncs them when their records change, and
 // routes API requests to them. It is safe for concurrent use.
 type Manager struct {
 	redis    records.Redis
@@ -53,31 +62,49 @@ type Manager struct {
 	mu        sync.Mutex
 	followers map[string]*Follower // guarded by mu; those that are started and not stopped
 
+	queue             *queue
+	uploads, rollouts turns // by Follower.owner; for the compiler
+
+	tenantFollowers atomic.Int64 // how many of followers belong to tenants
+	tenantStarts    atomic.Int64 // how many such followers were ever started
+	mayRest         atomic.Bool
+	watch           watch // for all followers
+
+	stopRotation atomic.Pointer[context.CancelFunc]
+	resigned     atomic.Pointer[config.Deploy] // whose keys have signed the tenants' deployments
+
 	held      sync.Map // the reason by namespace; see Hold
 	maxSeries atomic.Int64
 	pauses    pauseDetector
 	counters  counters
 
-	ctx        context.Context
-	cancel     context.CancelFunc
-	polling    sync.Once
-	pollDue    signal
-	restoreDue signal // Redis may have lost records
-	tasks      sync.WaitGroup
+	ctx             context.Context
+	cancel          context.CancelFunc
+	withdrawing     context.Context // ends withdrawTimeout after ctx
+	stopWithdrawing context.CancelFunc
+	polling         sync.Once
+	pollDue         signal
+	restoreDue      signal // Redis may have lost records
+	tasks           sync.WaitGroup
 }
 
 // NewManager returns a manager that sends no commands until a follower is used.
 func NewManager(redis records.Redis, instances *roster.Roster, log *slog.Logger) *Manager {
 	self := instances.Self()
-	m := &Manager{redis: throttle(redis), roster: instances, log: log, id: self.ID, host: self.Host,
+	m := &Manager{redis: redis, queue: newQueue(), roster: instances, log: log, id: self.ID, host: self.Host,
 		followers: map[string]*Follower{}, counters: newCounters(), pollDue: make(signal, 1), restoreDue: make(signal, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
+	m.withdrawing, m.stopWithdrawing = context.WithCancel(context.Background())
 	m.pauses.start = time.Now()
 	return m
 }
 
 func (m *Manager) add(f *Follower) {
 	m.mu.Lock()
+	if f.tenant != "" {
+		m.tenantFollowers.Add(1)
+		f.number = m.tenantStarts.Add(1)
+	}
 	m.followers[f.name] = f
 	m.mu.Unlock()
 	m.startPolling()
@@ -103,6 +130,9 @@ func (m *Manager) start(task func()) {
 func (m *Manager) remove(f *Follower) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if f.tenant != "" {
+		m.tenantFollowers.Add(-1)
+	}
 	delete(m.followers, f.name)
 }
 
@@ -112,7 +142,13 @@ func (m *Manager) Close() {
 	m.mu.Lock()
 	m.cancel()
 	m.mu.Unlock()
+	defer m.stopWithdrawing()
+	defer time.AfterFunc(withdrawTimeout, m.stopWithdrawing).Stop()
+	for _, f := range m.allFollowers() {
+		m.enqueue(f.name, routine)
+	}
 	m.tasks.Wait()
+	m.queue.close()
 }
 
 // every runs task periodically, and also when due is notified.
@@ -135,13 +171,13 @@ func (m *Manager) every(interval time.Duration, due signal, task func()) {
 func (m *Manager) poller() func() {
 	var last change
 	return func() {
-		current, err := lastChange(urgently(m.ctx), m.redis)
+		current, err := lastChange(m.ctx, m.redis)
 		m.detectPause() // first, because a pause can be the cause of err
 		wasOffline := m.pauses.offline.Swap(err != nil)
 		if err != nil {
 			return
 		}
-		changed, complete := changedBetween(urgently(m.ctx), m.redis, last, current)
+		changed, complete := changedBetween(m.ctx, m.redis, last, current)
 		if !complete {
 			m.restoreDue.notify()
 		}
@@ -150,16 +186,19 @@ func (m *Manager) poller() func() {
 		}
 		for _, namespace := range changed {
 			if f, err := m.follower(namespace); err == nil {
-				f.syncDue.notify()
+				f.watch.begin(m.pauses.now())
+				f.wake(urgent)
 			}
 		}
 		last = current
 	}
 }
 
+// syncAll also ends every rest, because an announcement may have been missed.
 func (m *Manager) syncAll() {
+	m.watch.begin(m.pauses.now())
 	for _, f := range m.allFollowers() {
-		f.syncDue.notify()
+		f.wake(routine)
 	}
 }
 
@@ -185,5 +224,15 @@ func (s signal) notify() {
 	select {
 	case s <- struct{}{}:
 	default:
+	}
+}
+
+// wait returns false if ctx ends before a notification.
+func (s signal) wait(ctx context.Context) bool {
+	select {
+	case <-s:
+		return true
+	case <-ctx.Done():
+		return false
 	}
 }

@@ -281,8 +281,8 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 	if _, err := a.Deploy(t.Context(), Request{Namespace: namespace}, config.JS, []byte("two")); !errors.Is(err, errNewerFormat) {
 		t.Errorf("deploy: %v", err)
 	}
-	follower, _ := a.follower(namespace)
-	if err := follower.sync(t.Context()); !errors.Is(err, errNewerFormat) || f.get(f.store().recordKey()) != newer || a.running().Version != 1 {
+	stored, err := a.own.read(t.Context())
+	if err := a.own.restore(t.Context(), stored, err); !errors.Is(err, errNewerFormat) || f.get(f.store().recordKey()) != newer || a.running().Version != 1 {
 		t.Errorf("sync: %v, version %d", err, a.running().Version)
 	}
 }

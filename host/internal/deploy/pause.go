@@ -27,12 +27,10 @@ func (p *pauseDetector) now() time.Duration { return time.Since(p.start) }
 func (p *pauseDetector) reset()             { p.tick.Store(int64(p.now())) }
 
 // resume records that a pause ends now, unless there is no way to catch up.
-func (p *pauseDetector) resume() bool {
-	if p.offline.Load() {
-		return false
+func (p *pauseDetector) resume() {
+	if !p.offline.Load() {
+		p.resumed.Store(int64(p.now()))
 	}
-	p.resumed.Store(int64(p.now()))
-	return true
 }
 
 // detectPause returns the current time and the end of the last pause.
@@ -40,8 +38,8 @@ func (m *Manager) detectPause() (now, resumed time.Duration) {
 	p := &m.pauses
 	now = p.now()
 	gap := now - time.Duration(p.tick.Load())
-	if gap > minPause && p.resume() {
-		m.syncAll()
+	if gap > minPause {
+		p.resume()
 	}
 	if gap > pauseTick/2 { // most requests only read
 		p.tick.Store(int64(now))
@@ -63,6 +61,9 @@ func (f *Follower) CatchUp(ctx context.Context) bool {
 		return s.readAt >= resumed && (f.runtime.Running().Generation >= s.record.Generation || s.failed())
 	}
 	if s, _ := f.snapshot(); !caughtUp(s) { // a timer costs more than a hit
+		if s.readAt < resumed {
+			f.wake(urgent)
+		}
 		ctx, cancel := context.WithTimeout(ctx, resumed+maxCatchUp-now)
 		defer cancel()
 		defer context.AfterFunc(f.m.ctx, cancel)()

@@ -148,6 +148,15 @@ func (s signer) encode(r record) string {
 	return s.Sign(string(body)) + "\n" + string(body)
 }
 
+// resign returns an authentic record with the signatures of all keys, if it lacks one.
+func (s signer) resign(stored string) (signed string, needed bool) {
+	header, body, _ := strings.Cut(stored, "\n")
+	if signedByAll, err := s.Verify(header, body); err != nil || signedByAll {
+		return "", false
+	}
+	return s.Sign(body) + "\n" + body, true
+}
+
 // decode returns an authentic record, and whether every key has signed it.
 func (s signer) decode(stored string) (r record, signedByAll bool, err error) {
 	header, body, _ := strings.Cut(stored, "\n")

@@ -21,17 +21,43 @@ type Instance struct {
 	Seen    time.Time `json:"seen"`
 }
 
-func (s store) reports() roster.Reports[Instance] {
-	return roster.Reports[Instance]{Redis: s.redis, Key: records.DeployReports.Key(s.namespace)}
+// missedReports is the number of heartbeats after which a silent instance is no longer listed.
+const missedReports = 3
+
+// report is the stored form of an Instance.
+type report struct {
+	Instance
+	// Resting marks a report that is not renewed at each heartbeat. Earlier releases ignore it.
+	Resting bool `json:"resting,omitempty"`
 }
 
-// instances returns the unexpired reports, with own in place of this instance's stored one.
-func (s store) instances(ctx context.Context, own Instance) ([]Instance, error) {
-	all, err := s.reports().Read(ctx)
+func seenNow() time.Time { return time.Now().UTC().Truncate(time.Second) }
+
+func (s store) reports() roster.Reports[report] {
+	return roster.Reports[report]{Redis: s.redis, Key: records.DeployReports.Key(s.namespace)}
+}
+
+// instances returns this instance's current report, and those of the others that are still running.
+func (f *Follower) instances(ctx context.Context) ([]Instance, error) {
+	reports, err := f.store.reports().Read(ctx)
+	var present []presence
+	if err == nil && slices.ContainsFunc(reports, func(r report) bool { return r.Resting }) {
+		present, err = f.m.presences().Read(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
-	all = append(slices.DeleteFunc(all, func(i Instance) bool { return i.ID == own.ID }), own)
+	all := []Instance{f.instance()}
+	for _, r := range reports {
+		at := slices.IndexFunc(present, func(p presence) bool { return p.ID == r.ID })
+		if r.ID == f.m.id || r.Resting && at < 0 {
+			continue
+		}
+		if r.Resting {
+			r.Seen = present[at].Seen
+		}
+		all = append(all, r.Instance)
+	}
 	slices.SortFunc(all, func(a, b Instance) int { return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID)) })
 	return all, nil
 }

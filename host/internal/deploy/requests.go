@@ -79,11 +79,10 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 	if err != nil {
 		return Status{}, err
 	}
-	ctx = urgently(ctx)
-	if _, err := f.read(ctx); errors.As(err, new(*l1.Error)) { // other errors appear in this instance's report
+	if err := f.refresh(ctx); errors.As(err, new(*l1.Error)) { // other errors appear in this instance's report
 		return Status{}, &UnavailableError{err}
 	}
-	instances, err := f.store.instances(ctx, f.instance())
+	instances, err := f.instances(ctx)
 	if err != nil {
 		return Status{}, &UnavailableError{err}
 	}
@@ -105,7 +104,7 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 		m.counters.attempt(outcomeLimited)
 		return Deployment{}, err
 	}
-	d, err := f.submit(urgently(ctx), req, candidate)
+	d, err := f.submit(ctx, req, candidate)
 	log := f.log.With("token", req.Token)
 	switch {
 	case errors.As(err, new(*RejectedError)), errors.Is(err, ErrNoVersion):
@@ -127,7 +126,7 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 }
 
 func (f *Follower) submit(ctx context.Context, req Request, candidate func(context.Context, *Follower) (Release, error)) (Deployment, error) {
-	select { // one at a time, so that a tenant cannot fill the queue of the compiler
+	select { // one at a time, so that a rollback sees the deployment before it
 	case f.uploadSlot <- struct{}{}:
 		defer func() { <-f.uploadSlot }()
 	case <-ctx.Done():
@@ -137,7 +136,7 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	if err != nil {
 		return Deployment{}, err
 	}
-	switch err := f.runtime.Check(ctx, release, req.Try); {
+	switch err := f.check(ctx, release, req.Try); {
 	case ctx.Err() != nil:
 		return Deployment{}, context.Cause(ctx)
 	case errors.Is(err, loader.ErrHostResources):
@@ -159,9 +158,19 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	return r.live(), nil
 }
 
+// check takes one of a tenant's uploads at a time, so that another tenant finds a free compiler.
+func (f *Follower) check(ctx context.Context, release Release, keys []string) error {
+	done, err := f.m.uploads.take(ctx, f.owner())
+	if err != nil {
+		return err
+	}
+	defer done()
+	return f.runtime.Check(ctx, release, keys)
+}
+
 // awaitActivation waits until this instance runs the record that it has just written, or has failed to.
 func (f *Follower) awaitActivation(ctx context.Context) {
-	f.activationDue.notify()
+	f.wake(urgent)
 	f.m.pollDue.notify() // which keeps the next poll from having to look up several changes
 	ctx, cancel := context.WithTimeout(ctx, maxActivationWait)
 	defer cancel()
@@ -172,6 +181,11 @@ func (f *Follower) awaitActivation(ctx context.Context) {
 func (f *Follower) commit(ctx context.Context, release Release) (record, error) {
 	if release.Code != nil {
 		if err := f.store.upload(ctx, release.SHA256, release.Code); err != nil {
+			return record{}, &UnavailableError{err}
+		}
+	}
+	if f.tenant != "" { // resting followers would miss the deployment if only the later announcement failed
+		if err := announce(ctx, f.m.redis, f.name); err != nil {
 			return record{}, &UnavailableError{err}
 		}
 	}

@@ -62,7 +62,7 @@ func (s store) swapRecord(ctx context.Context, old, next string) (bool, error) {
 	if err != nil || len(reply) == 0 {
 		return false, err
 	}
-	announce(ctx, s.redis, s.namespace)
+	_ = announce(ctx, s.redis, s.namespace) // otherwise they notice at their next heartbeat
 	return true, nil
 }
 

@@ -67,7 +67,7 @@ func (h *History) RunsElsewhere(ctx context.Context) (bool, error) {
 	if err != nil || len(first) == 0 {
 		return false, err
 	}
-	announce(ctx, h.m.redis, h.store.namespace) // makes the followers report at once
+	_ = announce(ctx, h.m.redis, h.store.namespace) // makes the followers report before their next heartbeat
 	for {
 		if err := sleep(ctx, reportPoll); err != nil {
 			return false, err
@@ -125,7 +125,6 @@ func (m *Manager) Inherit(ctx context.Context, namespace string) (Deployment, er
 	if err != nil {
 		return Deployment{}, err
 	}
-	ctx = urgently(ctx)
 	stored, err := f.readForUpdate(ctx)
 	if err != nil {
 		return Deployment{}, err
@@ -154,7 +153,7 @@ func (m *Manager) Hold(namespace string, reason *l1.Error) { m.held.Store(namesp
 func (m *Manager) Release(namespace string) {
 	if _, held := m.held.LoadAndDelete(namespace); held {
 		if f, err := m.follower(namespace); err == nil {
-			f.syncDue.notify()
+			f.wake(urgent)
 		}
 	}
 }

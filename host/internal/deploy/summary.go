@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-
-	"github.com/cocache/cocache/host/internal/nsname"
 )
 
 // maxSurveyed limits the namespaces whose reports Reporters reads.
@@ -24,11 +22,13 @@ func (m *Manager) Live(namespace string) (_ Deployment, problem string) {
 // Reporters returns the instances that report on the first deployable namespaces of the configuration,
 // with repetitions. Release 0.2.0 is not in the roster, so this is the only sign of its instances.
 func (m *Manager) Reporters(ctx context.Context) (all []Instance) {
-	followers := slices.DeleteFunc(m.allFollowers(), func(f *Follower) bool { return nsname.Parse(f.name).Tenant != "" })
+	followers := slices.DeleteFunc(m.allFollowers(), func(f *Follower) bool { return f.tenant != "" })
 	slices.SortFunc(followers, func(a, b *Follower) int { return strings.Compare(a.name, b.name) })
 	for _, f := range followers[:min(len(followers), maxSurveyed)] {
-		reports, _ := f.store.reports().Read(urgently(ctx)) // only a hint
-		all = append(all, reports...)
+		reports, _ := f.store.reports().Read(ctx) // only a hint
+		for _, r := range reports {
+			all = append(all, r.Instance)
+		}
 	}
 	return all
 }

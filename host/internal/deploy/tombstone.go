@@ -50,7 +50,7 @@ func (h *History) Revoke(ctx context.Context) error {
 	if _, err := deleteKey(ctx, h.m.redis, h.store.recordKey()); err != nil {
 		return err
 	}
-	announce(ctx, h.m.redis, h.store.namespace)
+	_ = announce(ctx, h.m.redis, h.store.namespace) // otherwise the followers notice at their next heartbeat
 	return nil
 }
 
@@ -63,7 +63,7 @@ func (h *History) AwaitRevoked(ctx context.Context) (running []string, err error
 			return nil, err
 		}
 		running = nil
-		for _, i := range slices.DeleteFunc(instances, func(i Instance) bool { return i.SHA256 == "" }) {
+		for _, i := range slices.DeleteFunc(instances, func(i report) bool { return i.SHA256 == "" }) {
 			running = append(running, i.Host+"/"+i.ID)
 		}
 		if len(running) == 0 || sleep(ctx, reportPoll) != nil {

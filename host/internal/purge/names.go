@@ -78,8 +78,8 @@ type arrival struct {
 }
 
 // NewNames returns the names of an instance that is about to start.
-func NewNames(p *Purger, deployments *deploy.Manager, log *slog.Logger) *Names {
-	return &Names{purger: p, deployments: deployments, log: log, arrivals: map[string]arrival{}}
+func NewNames(p *Purger, log *slog.Logger) *Names {
+	return &Names{purger: p, deployments: p.Deployments, log: log, arrivals: map[string]arrival{}}
 }
 
 // Apply calls open, which makes cfg the active configuration. Before that, it separates the

@@ -55,8 +55,9 @@ func (r *Report) count(key string) {
 type Options struct {
 	Redis *l1.Client
 	// LogRedis holds the logs. It differs from Redis with the embedded store.
-	LogRedis *l1.Client
-	Logs     *tenantlog.Store
+	LogRedis    *l1.Client
+	Logs        *tenantlog.Store
+	Deployments *deploy.Manager
 	// CompiledDir has a subdirectory of compiled uploads per storage name. It may be "".
 	CompiledDir string
 }
@@ -162,40 +163,35 @@ func deleteServiceKeys(ctx context.Context, redis *l1.Client, s Selection, delet
 // compiled code on its disk, and their unwritten log entries. It returns the number of directories.
 func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
 	p.Logs.Discard(s.has)
-	paths, err := p.directories(s.has)
-	for _, path := range paths {
-		if failure := os.RemoveAll(path); failure != nil {
-			err = errors.Join(err, fmt.Errorf("delete code: %w", failure))
+	directories, deployedErr := p.Deployments.RemoveCopies(records.Dir(p.deploySettings()), s.has)
+	compiled, err := p.compiled(s.has)
+	for _, name := range compiled {
+		if failure := os.RemoveAll(filepath.Join(p.CompiledDir, name)); failure != nil {
+			err = errors.Join(err, fmt.Errorf("delete compiled code: %w", failure))
 		} else {
 			directories++
 		}
 	}
-	return directories, err
+	return directories, errors.Join(deployedErr, err)
 }
 
 // LocalNames returns the storage names of the tenants' namespaces that have files on this instance's disk.
-func (p *Purger) LocalNames() (names []string) {
-	paths, _ := p.directories(func(name string) bool { return nsname.Parse(name).ID != "" }) // tried again at the next start
-	for _, path := range paths {
-		names = append(names, filepath.Base(path))
-	}
-	return names
+func (p *Purger) LocalNames() []string {
+	ofTenant := func(name string) bool { return nsname.Parse(name).ID != "" }
+	compiled, _ := p.compiled(ofTenant) // tried again at the next start
+	return append(deploy.Copies(records.Dir(p.deploySettings()), ofTenant), compiled...)
 }
 
-// directories returns the paths of the deployed and compiled code of the matching namespaces.
-func (p *Purger) directories(match func(name string) bool) (paths []string, err error) {
-	deployed := records.Dir(p.deploySettings())
-	for _, dir := range []string{deployed, p.CompiledDir} {
-		entries, failure := os.ReadDir(dir)
-		if errors.Is(failure, fs.ErrPermission) { // a missing directory has no files
-			err = errors.Join(err, fmt.Errorf("list code: %w", failure))
-		}
-		for _, e := range entries {
-			// Other programs may keep directories beside the disk copies, but none with a tenant's ID.
-			if name := e.Name(); match(name) && (dir != deployed || nsname.Parse(name).ID != "" || deploy.HasCopy(dir, name)) {
-				paths = append(paths, filepath.Join(dir, name))
-			}
+// compiled returns the matching namespaces that have a directory of compiled code.
+func (p *Purger) compiled(match func(name string) bool) (names []string, _ error) {
+	entries, err := os.ReadDir(p.CompiledDir)
+	if errors.Is(err, fs.ErrPermission) { // a missing directory has no files
+		return nil, fmt.Errorf("list compiled code: %w", err)
+	}
+	for _, e := range entries {
+		if match(e.Name()) {
+			names = append(names, e.Name())
 		}
 	}
-	return paths, err
+	return names, nil
 }

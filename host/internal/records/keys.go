@@ -40,6 +40,7 @@ var (
 
 	DeployChanged    = Kind{"!deploy-changed", Service}
 	DeployRecent     = Kind{"!deploy-recent", Service}
+	DeployInstances  = Kind{"!deploy-instances", Service}
 	DeployTombstone  = Kind{"!purged:{digest}", Service}
 	TenantLog        = Kind{"!tenants", Service}
 	TenantLogVersion = Kind{"!tenants:{version}", Service}
@@ -59,7 +60,7 @@ var (
 
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Deployments, Artifact, DeployReports, LoaderLog, Storage, Usage,
-		DeployChanged, DeployRecent, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, StorageScan, ScanCount,
+		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, StorageScan, ScanCount,
 		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionLog, RegionCursor}
 )
 

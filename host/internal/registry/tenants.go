@@ -57,7 +57,7 @@ func (o *openTenants) stop() (wait func() error) {
 // startTenants starts what an instance needs for all tenants together. The caller holds changeLock.
 func (r *Registry) startTenants(ctx context.Context) {
 	r.tenants.leavePulse = r.joinFleetPulse(ctx)
-	r.opts.Deployments.RestoreClosed(tenantDefinitions{r})
+	r.opts.Deployments.ServeTenants(tenantDefinitions{r})
 }
 
 // useTenant returns a tenant, and starts its goroutine if it was idle. The tenant is registered

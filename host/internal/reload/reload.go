@@ -238,6 +238,7 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 		r.opts.Log.Warn("configuration warning", logAttrs(w)...)
 	}
 	r.opts.Catalog.Apply(ctx, cfg)
+	r.opts.Tenants.RotateKeys()
 	r.opts.Replication.Apply(cfg)
 	r.opts.Region.Apply(cfg)
 	r.opts.Roster.SetConfigDigest(cfg.Digest())

@@ -14,22 +14,25 @@ import (
 // ReportScript replaces one instance's line, drops expired lines and returns all reports. A line is
 // "v1 EXPIRY ID JSON", in a plain string because the documented ACL has no hash commands. The
 // arguments are the ID, the TTL in milliseconds, and the JSON or "" to withdraw. An empty ID only reads.
+// A write returns one element if it has replaced an unexpired line.
 var ReportScript = l1.NewRecordScript("deploy-report", `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local lines, reports, last = {}, {}, now
+local lines, reports, replaced, last = {}, {}, {}, now
 local function add(expiry, id, report)
   lines[#lines + 1] = 'v1 ' .. expiry .. ' ' .. id .. ' ' .. report
   reports[#reports + 1] = report
   last = math.max(last, tonumber(expiry))
 end
 for expiry, id, report in string.gmatch(redis.call('GET', KEYS[1]) or '', 'v1 (%d+) (%w+) ([^\n]+)') do
-  if tonumber(expiry) > now and id ~= ARGV[1] then add(expiry, id, report) end
+  if tonumber(expiry) > now then
+    if id == ARGV[1] then replaced = {id} else add(expiry, id, report) end
+  end
 end
 if ARGV[1] == '' then return reports end
 if ARGV[3] ~= '' then add(string.format('%.0f', now + ARGV[2]), ARGV[1], ARGV[3]) end
 redis.call('SET', KEYS[1], table.concat(lines, '\n'), 'PX', string.format('%.0f', last - now + 1))
-return {}`)
+return replaced`)
 
 // Reports is a Redis key that holds one expiring report of type T per instance.
 type Reports[T any] struct {
@@ -39,12 +42,18 @@ type Reports[T any] struct {
 
 // Publish replaces the report of an instance, whose ID must be alphanumeric.
 func (r Reports[T]) Publish(ctx context.Context, id string, report T, ttl time.Duration) error {
+	_, err := r.Renew(ctx, id, report, ttl)
+	return err
+}
+
+// Renew is like Publish, and also tells whether Redis still had the instance's previous report.
+func (r Reports[T]) Renew(ctx context.Context, id string, report T, ttl time.Duration) (existed bool, err error) {
 	text, err := json.Marshal(report)
 	if err != nil {
-		return fmt.Errorf("encode report: %w", err)
+		return false, fmt.Errorf("encode report: %w", err)
 	}
-	_, err = r.Redis.Eval(ctx, ReportScript, r.Key, id, strconv.FormatInt(ttl.Milliseconds(), 10), string(text))
-	return err
+	replaced, err := r.Redis.Eval(ctx, ReportScript, r.Key, id, strconv.FormatInt(ttl.Milliseconds(), 10), string(text))
+	return len(replaced) > 0, err
 }
 
 // Withdraw removes the report of an instance before it expires.

@@ -155,7 +155,7 @@ func (f *fleet) startIn(dir, keys string, embedded bool) *instance {
 	i.Catalog = catalog.New(catalog.Options{Enabled: true, Redis: redis, Log: discard})
 	removals := purge.NewQueue(purge.QueueOptions{Catalog: i.Catalog, Registry: i, Storage: i, Usage: noUsage{}, Redis: redis,
 		Self: roster.Instance{Host: "host", ID: fmt.Sprintf("i%03d", f.count)}, Log: discard})
-	i.Manager = New(Options{Catalog: i.Catalog, Registry: i, Removals: removals, Deployments: i, Usage: noUsage{}, Log: discard})
+	i.Manager = New(Options{Catalog: i.Catalog, Registry: i, Removals: removals, Deployments: new(slowRotation), Usage: noUsage{}, Log: discard})
 	i.Apply(f.Context(), f.config(dir, keys, hostsPlan))
 	f.Cleanup(i.Close)
 	synctest.Wait()
@@ -163,7 +163,6 @@ func (f *fleet) startIn(dir, keys string, embedded bool) *instance {
 }
 
 func (i *instance) Close() {
-	i.Manager.Close()
 	i.opts.Removals.Close()
 	i.Catalog.Close()
 }
@@ -189,7 +188,21 @@ func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, arg
 	return i.f.redis.Eval(ctx, s, key, args...)
 }
 
-func (*instance) Resign(context.Context, config.Deploy, string) error { return nil }
+func (i *instance) Apply(ctx context.Context, cfg *config.Config) {
+	i.Catalog.Apply(ctx, cfg)
+	i.RotateKeys()
+}
+
+// slowRotation signs the deployments a millisecond after it is asked to.
+type slowRotation struct{ began time.Time }
+
+func (r *slowRotation) Rotate(config.Deploy, func(context.Context) ([]string, error)) {
+	r.began = time.Now()
+}
+
+func (r *slowRotation) Rotating(settings config.Deploy) bool {
+	return settings.PreviousKey != "" && time.Since(r.began) < time.Millisecond
+}
 
 func (*instance) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }
 

@@ -7,13 +7,9 @@ package tenants
 import (
 	"context"
 	"log/slog"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/usage"
@@ -45,35 +41,9 @@ type Manager struct {
 	catalog *catalog.Catalog
 	parsers chan struct{} // slots for reading request bodies
 	changes *prometheus.CounterVec
-
-	resigned atomic.Pointer[config.Deploy] // whose keys have signed all deployments
-	ctx      context.Context
-	cancel   context.CancelFunc
-	tasks    sync.WaitGroup
 }
 
-// New returns the API of a catalog. The caller must close it.
+// New returns the API of a catalog.
 func New(o Options) *Manager {
-	m := &Manager{opts: o, catalog: o.Catalog, parsers: make(chan struct{}, maxParsers), changes: newChangeCounter()}
-	m.ctx, m.cancel = context.WithCancel(context.Background())
-	if m.catalog.Enabled() {
-		m.tasks.Go(func() {
-			for resign := m.resigner(); m.ctx.Err() == nil; {
-				if m.catalog.Config() != nil {
-					resign()
-				}
-				select {
-				case <-m.ctx.Done():
-				case <-time.After(catalog.PollInterval):
-				}
-			}
-		})
-	}
-	return m
-}
-
-// Close stops a rotation of keys.
-func (m *Manager) Close() {
-	m.cancel()
-	m.tasks.Wait()
+	return &Manager{opts: o, catalog: o.Catalog, parsers: make(chan struct{}, maxParsers), changes: newChangeCounter()}
 }

@@ -1,0 +1,129 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/cocache/cocache/host/config"
+)
+
+func TestQueueIsBoundedAndRunsUrgentJobsFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q, finish := newQueue(), make(chan struct{})
+		begun := make(chan int, 4*workers)
+		add := func(n int, p priority) {
+			q.merge(fmt.Sprint(n), p, func() {
+				begun <- n
+				<-finish
+			})
+		}
+		for n := range 3 * workers {
+			add(n, routine)
+		}
+		synctest.Wait()
+		if len(begun) != workers {
+			t.Errorf("%d jobs are running, want %d", len(begun), workers)
+		}
+		for len(begun) > 0 {
+			<-begun
+		}
+		add(3*workers-1, urgent)
+		finish <- struct{}{}
+		if n := <-begun; n != 3*workers-1 {
+			t.Errorf("job %d ran before the urgent one", n)
+		}
+		close(finish)
+		q.close()
+		if len(begun) != 2*workers-1 {
+			t.Errorf("%d further jobs ran, want %d", len(begun), 2*workers-1)
+		}
+	})
+}
+
+func TestSlowNamespaceIsSyncedOnceMoreAndBlocksNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q, finish := newQueue(), make(chan struct{})
+		var slow, other atomic.Int64
+		for range 2 * workers {
+			q.merge("slow", urgent, func() {
+				slow.Add(1)
+				<-finish
+			})
+			synctest.Wait()
+		}
+		q.merge("other", routine, func() { other.Add(1) })
+		synctest.Wait()
+		if slow.Load() != 1 || other.Load() != 1 {
+			t.Errorf("%d slow jobs and %d others have begun, want one of each", slow.Load(), other.Load())
+		}
+		close(finish)
+		q.close()
+		if slow.Load() != 2 || len(q.turns.names()) > 0 {
+			t.Errorf("%d slow jobs ran, and %v still have a turn", slow.Load(), q.turns.names())
+		}
+	})
+}
+
+// compilingLoader needs one of a few compilers. The code "slow" keeps it until the context ends.
+type compilingLoader struct {
+	instance
+	compilers chan struct{}
+}
+
+func (l *compilingLoader) Check(ctx context.Context, r Release, _ []string) error {
+	select {
+	case l.compilers <- struct{}{}:
+		defer func() { <-l.compilers }()
+	case <-ctx.Done():
+	}
+	if string(r.Code) == "slow" {
+		<-ctx.Done()
+	}
+	return ctx.Err()
+}
+
+func (l *compilingLoader) Activate(ctx context.Context, r Release) error {
+	if err := l.Check(ctx, r, nil); err != nil {
+		return err
+	}
+	return l.instance.Activate(ctx, r)
+}
+
+func TestSlowCompilationsDelayNeitherReportsNorOtherTenants(t *testing.T) {
+	for _, slowAtUpload := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFleet(t)
+			a, b, compilers := f.startHost(0), f.startHost(0), make(chan struct{}, 2)
+			var slow []string
+			for i := range workers + 1 {
+				slow = append(slow, fmt.Sprint("slow~id~ns", i))
+			}
+			const other = "other~id~ns"
+			for _, name := range append(slices.Clone(slow), other) {
+				a.open(name, &instance{})
+				ns, _ := b.Namespace(t.Context(), name)
+				b.NewFollower(b.cfg, ns, &compilingLoader{compilers: compilers}).Start()
+			}
+			uploader := a
+			if slowAtUpload {
+				uploader = b
+			}
+			for _, name := range slow {
+				go func() { _, _ = uploader.Deploy(t.Context(), Request{Namespace: name}, config.Wasm, []byte("slow")) }()
+			}
+			wait(2 * missedReports * heartbeat)
+			if n := a.listed(slow[0]); n != 2 || len(compilers) == 0 {
+				t.Errorf("%d instances report during %d compilations, want 2", n, len(compilers))
+			}
+			go func() { _, _ = b.Deploy(t.Context(), Request{Namespace: other}, config.Wasm, []byte("quick")) }()
+			synctest.Wait()
+			if follower, _ := b.follower(other); string(follower.runtime.Running().Code) != "quick" {
+				t.Errorf("slow at upload = %v: another tenant's deployment waits", slowAtUpload)
+			}
+		})
+	}
+}
