@@ -17,10 +17,6 @@ import (
 
 const (
 	tick = 250 * time.Millisecond
-	// idleSync is how often an instance reads the estimate of a namespace that it does not write to.
-	idleSync = 2 * time.Second
-	// routineScan is the age at which a measurement is repeated even far below the limit.
-	routineScan = 30 * time.Second
 	// minRest is the shortest pause between two scans in the whole fleet. A longer scan is followed
 	// by a pause of its own length.
 	minRest = time.Second
@@ -61,12 +57,14 @@ func (m *Monitor) Run(ctx context.Context) {
 			}
 		}
 	})
+	nextRoutine := time.Now().Add(routineScan)
 	for sleep(ctx, tick) {
-		quotas := m.Quotas()
-		if !m.requests.pending() && !slices.ContainsFunc(quotas, (*Quota).scanDue) {
-			continue
+		routine := !time.Now().Before(nextRoutine)
+		done, err := m.scan(ctx, dueQuotas(ctx, m.Quotas(), routine))
+		if routine && done {
+			nextRoutine = time.Now().Add(routineScan)
 		}
-		if err := m.scan(ctx, quotas); err != nil && ctx.Err() == nil && !l1.Away(err) && m.failures.Due() {
+		if err != nil && ctx.Err() == nil && !l1.Away(err) && m.failures.Due() {
 			m.Log.Warn("failed to measure storage; quotas use the previous estimate", "error", err)
 		}
 	}
@@ -75,25 +73,18 @@ func (m *Monitor) Run(ctx context.Context) {
 func (q *Quota) reportDue() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.unreported > 0 || q.refusedAt.After(q.syncedAt) || time.Since(q.syncedAt) >= idleSync
+	return q.unreported > 0 || q.refusedAt.After(q.syncedAt) || q.syncedAt.IsZero()
 }
 
-// scanDue reports whether the estimate is old, or close enough to the limit that deleted, expired
-// and overwritten keys matter.
-func (q *Quota) scanDue() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	e := q.shared
-	age := time.Since(e.measuredAt)
-	nearLimit := q.refusedAt.After(e.measuredAt) || e.unconfirmed > max(q.maxBytes-e.used, 0)
-	return age >= routineScan || nearLimit && age >= minRest
-}
-
-// scan measures the namespaces, unless another instance is scanning or has just done so.
-func (m *Monitor) scan(ctx context.Context, quotas []*Quota) error {
+// scan measures the given and the requested namespaces. It returns false if it fails, or if another
+// instance is scanning or has just done so.
+func (m *Monitor) scan(ctx context.Context, quotas []*Quota) (done bool, _ error) {
+	if len(quotas) == 0 && !m.requests.pending() {
+		return true, nil
+	}
 	id := rand.Text()
 	if held, err := m.lease(ctx, id, leaseTTL); !held {
-		return err
+		return false, err
 	}
 	quotas, finish := m.withRequested(quotas)
 	defer finish()
@@ -109,7 +100,7 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) error {
 	stop()
 	renewer.Wait()
 	_, _ = m.lease(ctx, id, max(minRest, time.Since(began))) // on failure the lease expires by itself
-	return err
+	return err == nil, err
 }
 
 func (m *Monitor) lease(ctx context.Context, id string, ttl time.Duration) (held bool, err error) {
@@ -122,7 +113,7 @@ func (m *Monitor) measure(ctx context.Context, id string, quotas []*Quota) error
 	names := make([]string, len(quotas))
 	for i, q := range quotas {
 		names[i] = q.namespace
-		q.report(ctx) // or the scan and a later report would both count these bytes
+		q.Flush(ctx) // or the scan and a later report would both count these bytes
 		if _, err := q.update(ctx, "begin", 0, id); err != nil {
 			return err
 		}

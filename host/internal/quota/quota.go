@@ -5,7 +5,8 @@
 // by one instance replaces the estimate with what is really stored.
 //
 // An instance admits at most one step (1/32 of the quota) and one write before it must report them
-// and read the new estimate. That bounds the overshoot at any write rate.
+// and read the new estimate. That bounds the overshoot at any write rate. It also reads the estimate
+// before the first write after a pause, so an idle namespace needs no polling.
 package quota
 
 import (
@@ -24,6 +25,8 @@ import (
 
 const (
 	steps = 32
+	// maxEstimateAge is how long after it was read an estimate may decide a write or a scan.
+	maxEstimateAge = 2 * time.Second
 	// retryDelay is how long writes do not wait for a report after one has failed.
 	retryDelay = time.Second
 )
@@ -53,9 +56,6 @@ type Quota struct {
 	// CleanUp frees the space of those keys that can never be served again, and returns their number.
 	// It must be set before a Monitor sees the Quota. If it is nil, nothing is freed.
 	CleanUp func(ctx context.Context, keys []string) (int, error)
-	// ReadFirst makes the first write wait for the estimate. A namespace that is closed and opened
-	// again would otherwise get a free write each time. It must be set before the first use.
-	ReadFirst bool
 
 	maxBytes int64
 	*meter
@@ -65,6 +65,7 @@ type Quota struct {
 type meter struct {
 	redis     Redis
 	namespace string
+	openedAt  time.Time
 
 	mu          sync.Mutex // guards the fields below
 	shared      estimate
@@ -89,11 +90,12 @@ func New(redis Redis, namespace string, maxBytes int64, previous *Quota) *Quota 
 	if previous != nil {
 		return &Quota{maxBytes: maxBytes, meter: previous.meter}
 	}
-	return &Quota{maxBytes: maxBytes, meter: &meter{redis: redis, namespace: namespace}}
+	return &Quota{maxBytes: maxBytes, meter: &meter{redis: redis, namespace: namespace, openedAt: time.Now()}}
 }
 
-// Reserve admits a write that adds the given number of bytes, or returns an *ExceededError. Once per
-// step it waits for Redis. While the estimate is unreachable, it decides by the last one that it read.
+// Reserve admits a write that adds the given number of bytes, or returns an *ExceededError. It waits
+// for Redis once per step, and after a pause. While the estimate is unreachable, it decides by the
+// last one that it read.
 func (q *Quota) Reserve(bytes int64) error {
 	for {
 		decided, err := q.tryReserve(bytes)
@@ -107,18 +109,23 @@ func (q *Quota) Reserve(bytes int64) error {
 func (q *Quota) tryReserve(bytes int64) (decided bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.outdatedLocked() {
+		return false, nil
+	}
 	if used := q.shared.used + q.unreported; used+bytes > q.maxBytes {
 		q.refused, q.refusedAt = q.refused+1, time.Now()
 		return true, &ExceededError{MaxBytes: q.maxBytes, UsedBytes: used, NeededBytes: bytes}
-	}
-	if q.ReadFirst && q.syncedAt.IsZero() && time.Since(q.failedAt) >= retryDelay {
-		return false, nil
 	}
 	if q.unreported > q.maxBytes/steps && time.Since(q.failedAt) >= retryDelay {
 		return false, nil
 	}
 	q.unreported += bytes
 	return true, nil
+}
+
+// outdatedLocked reports whether the estimate must be read before it is used.
+func (m *meter) outdatedLocked() bool {
+	return time.Since(m.syncedAt) >= maxEstimateAge && time.Since(m.failedAt) >= retryDelay
 }
 
 // Flush reports the bytes that were admitted since the last report. q may be nil.

@@ -151,13 +151,13 @@ func TestOneInstanceScansAtATime(t *testing.T) {
 	monitor, quotas, scans := &Monitor{Redis: redis}, []*Quota{New(redis, "ns", 1000, nil)}, 0
 	redis.scan = func() int64 {
 		if scans++; scans == 1 {
-			if err := monitor.scan(t.Context(), quotas); err != nil {
-				t.Error(err)
+			if done, err := monitor.scan(t.Context(), quotas); done || err != nil {
+				t.Errorf("the second scan: done = %v, error %v", done, err)
 			}
 		}
 		return 0
 	}
-	if err := monitor.scan(t.Context(), quotas); err != nil || scans != 1 {
+	if done, err := monitor.scan(t.Context(), quotas); !done || err != nil || scans != 1 {
 		t.Errorf("%d scans, error %v", scans, err)
 	}
 }

@@ -139,7 +139,6 @@ func (e *entry) setQuotas(ns config.Namespace) {
 		return
 	}
 	e.storage = quota.New(e.registry.opts.Redis, e.name, ns.Storage.MaxBytes, e.storage)
-	e.storage.ReadFirst = e.registry.onDemand
 }
 
 // figures returns the namespace's statistics. Its loaders have accounts of their own.
