@@ -22,7 +22,7 @@ func Address(t testing.TB) string {
 // Socket returns the path of a Unix socket. The test fails if anything connects to it.
 func Socket(t testing.TB) string {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "decoy") //nolint:usetesting // t.TempDir can exceed the 107 bytes of a socket's path
+	dir, err := os.MkdirTemp("", "decoy") // t.TempDir can exceed the 107 bytes of a socket's path
 	if err != nil {
 		t.Fatal(err)
 	}
