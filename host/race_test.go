@@ -115,12 +115,12 @@ func TestNeighboursStayForLoadsUnderWay(t *testing.T) {
 
 // A request ends by the configuration that it began with, however many have come since.
 func TestReloadsWhileARequestIsUnderWay(t *testing.T) {
-	a := "  a: " + script("", "export const load = key => `of a`")
-	staged(t, a+"  b: { type: cache }\n", func(t *testing.T, s *service) {
+	const code, b = "export const load = key => `of a`", "  b: { type: cache }\n"
+	staged(t, "  a: "+script("", code)+b, func(t *testing.T, s *service) {
 		body, client := io.Pipe()
 		response := s.begin(t.Context(), http.MethodPost, "a/batch/get", body)
-		s.mustReload(a + "  b: { type: cache, ttl: 1m }\n")
-		s.mustReload("  b: { type: cache }\n")
+		s.mustReload("  a: " + script("ttl: 1m,", code) + b) // a new version with the same loader
+		s.mustReload(b)
 		synctest.Wait() // whatever the reloads can close is now closed
 		_, err := io.WriteString(client, `{"keys":["k"]}`)
 		if err := errors.Join(err, client.Close()); err != nil {

@@ -43,7 +43,7 @@ var (
 )
 
 const (
-	testTimeout    = time.Minute      // for one test without its fence
+	testTimeout    = 2 * time.Minute  // for one test without its fence; longer than servicetest.Eventually waits
 	controlTimeout = 10 * time.Minute // for all named tests of a package, with every fence in place
 )
 
