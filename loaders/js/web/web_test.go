@@ -54,6 +54,10 @@ func TestPlatform(t *testing.T) {
 		{`JSON.parse('"' + "[".repeat(2000) + '"').length`, "2000"}, {`JSON.parse("[" .repeat(900) + "]".repeat(900)).length`, "1"},
 		{`new RegExp("\\p{L}", "u").test("ë")`, "true"}, {`RegExp("\\P{L}").test("P{L}")`, "true"}, {`new RegExp("\\\\p{2}").test("\\pp")`, "true"},
 		{`[new RegExp("a") instanceof RegExp, /a/ instanceof RegExp, /a/.constructor === RegExp, "abc".split(/b/).length, new (class R extends RegExp {})("x").test("x")]`, "true,true,true,2,true"},
+		{`new URLSearchParams({"\ud835x": "1", y: "2", "\ud83dx": "3"})`, "%EF%BF%BDx=3&y=2"},
+		{`crypto.getRandomValues(new Float16Array(2))`, "throws TypeMismatchError"}, {`crypto.getRandomValues(new BigInt64Array(2)).length`, "2"},
+		{`(t => structuredClone(0, {transfer: [t.readable, t]}))(new TransformStream())`, "throws DataCloneError"},
+		{`(t => structuredClone(0, {transfer: [t, t.writable]}))(new TransformStream())`, "throws DataCloneError"},
 		{`Object.keys(globalThis).length`, "0"}, {`(() => { globalThis.URL = 5; return URL + typeof URLSearchParams })()`, "5function"},
 	}
 	for _, tt := range tests {

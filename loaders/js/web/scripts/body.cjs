@@ -89,6 +89,17 @@ function take(body) {
 }
 
 /**
+ * Like take, for content that goes to another body. That body gets a stream of its own.
+ * @param {Body} body
+ * @returns {Content}
+ */
+function move(body) {
+  const content = take(body);
+  if (content.stream) content.stream = content.stream.pipeThrough(new (require("./streams.cjs").TransformStream)());
+  return content;
+}
+
+/**
  * Returns content that can be read independently of the body.
  * @param {Body} body
  * @returns {Content}
@@ -180,4 +191,4 @@ class Body {
  */
 const invoke = (body, method) => Reflect.apply(Body.prototype[method], body, []);
 
-module.exports = { Body, bufferOf, contentOf, extract, handOver, invoke, isNull, read, take, tee };
+module.exports = { Body, bufferOf, contentOf, extract, handOver, invoke, isNull, move, read, tee };

@@ -121,8 +121,13 @@ function structuredClone(root, options = undefined) {
 function cloneAndTransfer(root, transferList, sender) {
   /** @type {Map<unknown, Transfer>} */
   const transfers = new Map();
+  const listed = new Set();
   for (const item of transferList ?? []) {
-    if (transfers.has(item)) throw exception("structuredClone: the transfer option lists an object twice");
+    const sides = tagOf(item) === "TransformStream" ? [Object(item).readable, Object(item).writable] : [];
+    for (const object of [item, ...sides]) {
+      if (listed.has(object)) throw exception("structuredClone: the transfer option lists an object twice");
+      listed.add(object);
+    }
     const transfer = sender && item === sender ? undefined : prepareTransfer(item);
     if (!transfer) throw exception(`structuredClone: cannot transfer this ${tagOf(item)}; only buffers, ports and streams that are not detached or locked can be transferred`);
     transfers.set(item, transfer);

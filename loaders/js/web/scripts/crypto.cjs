@@ -18,7 +18,7 @@ class Crypto {
   /** @param {unknown} array */
   getRandomValues(array) {
     if (!ArrayBuffer.isView(array)) throw new TypeError("crypto.getRandomValues: expected a typed array");
-    if (array instanceof DataView || array instanceof Float32Array || array instanceof Float64Array) {
+    if ([DataView, Float16Array, Float32Array, Float64Array].some((type) => array instanceof type)) {
       throw exception("TypeMismatchError", "expected a typed array of integers");
     }
     if (array.byteLength > maxRandomBytes) {

@@ -16,25 +16,34 @@ const legacyCodes = [
   ["DATA_CLONE_ERR", "DataCloneError"],
 ];
 
-class DOMException extends Error {
-  #message;
-  #name;
+/** @type {WeakMap<object, {message: string, name: string}>} */
+const states = new WeakMap();
 
+/** @param {object} exception */
+function stateOf(exception) {
+  const state = states.get(exception);
+  if (!state) throw new TypeError("the receiver must be a DOMException");
+  return state;
+}
+
+// Instances are errors, but the class itself must not inherit from Error.
+class DOMException {
   constructor(message = "", name = "Error") {
-    super();
-    this.#message = `${message}`;
-    this.#name = `${name}`;
+    const error = Reflect.construct(Error, [], new.target);
+    states.set(error, { message: `${message}`, name: `${name}` });
+    return error;
   }
 
-  get name() { return this.#name; }
-  get message() { return this.#message; }
+  get name() { return stateOf(this).name; }
+  get message() { return stateOf(this).message; }
 
   get code() {
-    const own = this.#name;
+    const own = stateOf(this).name;
     return legacyCodes.findIndex(([, name]) => name === own) + 1;
   }
 }
 
+Object.setPrototypeOf(DOMException.prototype, Error.prototype);
 for (const member of ["name", "message", "code"]) Object.defineProperty(DOMException.prototype, member, { enumerable: true });
 Object.defineProperty(DOMException.prototype, Symbol.toStringTag, { value: "DOMException", configurable: true });
 defineConstants(DOMException, legacyCodes.map(([constant], i) => [constant, i + 1]));

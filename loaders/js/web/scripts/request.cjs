@@ -6,7 +6,7 @@
  * }}
  */
 const native = require("native");
-const { Body, bufferOf, contentOf, extract, isNull, read, take, tee } = require("./body.cjs");
+const { Body, bufferOf, contentOf, extract, isNull, move, read, tee } = require("./body.cjs");
 const { Headers } = require("./headers.cjs");
 
 /**
@@ -109,7 +109,7 @@ class Request extends Body {
     if (["GET", "HEAD"].includes(options.method) && (body != null || source && !isNull(contentOf(source)))) {
       throw new TypeError(`Request: a ${options.method} request cannot have a body`);
     }
-    super(init[clonedContent] ?? (source && body == null ? take(source) : extractBody(body, init)), headers);
+    super(init[clonedContent] ?? (source && body == null ? move(source) : extractBody(body, init)), headers);
     this.#url = url;
     this.#options = options;
     this.#keepalive = Boolean(init.keepalive ?? source?.keepalive);

@@ -18,6 +18,12 @@ const native = require("native");
 /** @param {unknown} value */
 const text = (value) => native.wellFormed(`${value}`);
 
+/**
+ * Names that differ only in lone surrogates become one name, which keeps the last value.
+ * @param {object} object
+ */
+const recordOf = (object) => new Map(Object.entries(object).map(([name, value]) => [text(name), value]));
+
 /** @param {string} query */
 const parseQuery = (query) => native.parseForm(query[0] === "?" ? query.slice(1) : query);
 
@@ -53,7 +59,7 @@ class URLSearchParams {
       this.#pairs = parseQuery(`${init ?? ""}`);
       return;
     }
-    for (const entry of object[Symbol.iterator] ? object : Object.entries(object)) {
+    for (const entry of object[Symbol.iterator] ? object : recordOf(object)) {
       const pair = typeof entry === "string" ? [] : [...entry];
       if (pair.length !== 2) throw new TypeError("URLSearchParams: each entry must be a [name, value] pair");
       this.#pairs.push([text(pair[0]), text(pair[1])]);
