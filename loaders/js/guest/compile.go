@@ -14,6 +14,7 @@ import (
 	"github.com/dop251/goja/parser"
 	"github.com/evanw/esbuild/pkg/api"
 
+	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -203,10 +204,14 @@ func parseCode(name, code string, mapping []byte) (*ast.Program, error) {
 }
 
 func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
+	if strings.Contains(code, "eval(") {
+		code = surrogates.RewriteCode("", code, "")
+	}
 	tree, err := parseCode(name, code, mapping)
 	if err != nil {
 		return nil, err
 	}
+	surrogates.RewriteLiterals(tree)
 	if err := fixNewTarget(tree); err != nil {
 		return nil, engineError(name, err)
 	}

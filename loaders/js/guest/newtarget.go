@@ -7,6 +7,8 @@ import (
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/parser"
+
+	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 )
 
 const (
@@ -22,7 +24,7 @@ func fixNewTarget(tree *ast.Program) (err error) {
 		return nil
 	}
 	inClass := map[*ast.FunctionLiteral]bool{}
-	inspectTree(tree.Body, func(node any) bool {
+	syntaxtree.Inspect(tree.Body, func(node any) bool {
 		switch n := node.(type) {
 		case *ast.MethodDefinition:
 			inClass[n.Body] = true
@@ -54,7 +56,7 @@ func replaceNewTarget(v reflect.Value) (found bool) {
 		}
 	case reflect.Struct:
 		for f, value := range v.Fields() {
-			found = isSyntax(f) && replaceNewTarget(value) || found
+			found = syntaxtree.IsSyntax(f) && replaceNewTarget(value) || found
 		}
 	}
 	return found

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"reflect"
 	"regexp"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/dop251/goja/token"
 	"github.com/dop251/goja/unistring"
 
+	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -63,8 +63,8 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 		return nil, err
 	}
 	s := globalScan{file: tree.File, declared: map[string]bool{"arguments": true}, silenced: map[fileVariable]bool{}}
-	inspectTree(tree.Body, s.collectDeclarations)
-	inspectTree(tree.Body, s.collectUses)
+	syntaxtree.Inspect(tree.Body, s.collectDeclarations)
+	syntaxtree.Inspect(tree.Body, s.collectUses)
 	return s.warnings(), nil
 }
 
@@ -100,7 +100,7 @@ func (s *globalScan) collectDeclarations(node any) bool {
 	case *ast.AssignExpression:
 		target = n.Left
 	}
-	inspectTree(target, s.declare)
+	syntaxtree.Inspect(target, s.declare)
 	return true
 }
 
@@ -159,9 +159,9 @@ func (s *globalScan) conditional(condition ast.Node, branches ...ast.Node) {
 		return
 	}
 	before := s.tests
-	inspectTree(condition, s.collectUses)
+	syntaxtree.Inspect(condition, s.collectUses)
 	if s.tests == before {
-		inspectTree(branches, s.collectUses)
+		syntaxtree.Inspect(branches, s.collectUses)
 	}
 }
 
@@ -228,32 +228,4 @@ func (s *globalScan) warnings() []string {
 		}
 	}
 	return truncateDiagnostics(lines)
-}
-
-// inspectTree calls visit for each node under root, and skips the children of a node for
-// which it returns false. It uses reflection because goja has no visitor.
-func inspectTree(root any, visit func(node any) bool) { inspectValue(reflect.ValueOf(root), visit) }
-
-// isSyntax excludes DeclarationList, which repeats nodes of a function's body.
-func isSyntax(f reflect.StructField) bool { return f.IsExported() && f.Name != "DeclarationList" }
-
-func inspectValue(v reflect.Value, visit func(node any) bool) {
-	switch v.Kind() {
-	case reflect.Interface:
-		inspectValue(v.Elem(), visit)
-	case reflect.Pointer:
-		if !v.IsNil() && visit(v.Interface()) {
-			inspectValue(v.Elem(), visit)
-		}
-	case reflect.Slice:
-		for i := range v.Len() {
-			inspectValue(v.Index(i), visit)
-		}
-	case reflect.Struct:
-		for f, value := range v.Fields() {
-			if isSyntax(f) {
-				inspectValue(value, visit)
-			}
-		}
-	}
 }

@@ -82,8 +82,11 @@ func parts() []part {
 
 		// Language features that the engine lacks.
 		{name: "define"},
+		{name: "constructor"},
+		{name: "patterns", globals: []string{"RegExp"}, natives: patternNatives, triggers: []string{"RegExp", ".source", ".compile"}, detect: mayRewriteLiterals},
+		{name: "stringpatterns", natives: stringPatternNatives, triggers: []string{"match", "search"}},
+		{name: "eval", globals: []string{"Function"}, natives: evalNatives, detect: mayCompileCode},
 		{name: "regexp", natives: regexpNatives, triggers: []string{"hasIndices", "unicodeSets"}, detect: mayUseNewFlags},
-		{name: "regexpsource", triggers: []string{"RegExp", ".source"}},
 		{name: "unicodesets"},
 		{name: "fromasync", triggers: []string{"fromAsync"}},
 		{name: "log10", triggers: []string{"log10"}},

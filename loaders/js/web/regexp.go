@@ -1,7 +1,6 @@
 package web
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,15 +38,7 @@ func (r *Realm) groupLocator(c goja.FunctionCall) goja.Value {
 		options |= byFlag[flag]
 	}
 	unicode := options&regexp2.Unicode != 0
-	var source strings.Builder
-	for _, char := range r.newSubject(c.Argument(0), unicode).chars {
-		if utf16.IsSurrogate(char) { // which UTF-8 cannot carry
-			fmt.Fprintf(&source, `\u%04x`, char)
-		} else {
-			source.WriteRune(char)
-		}
-	}
-	pattern, err := regexp2.Compile(source.String(), options)
+	pattern, err := regexp2.Compile(r.rewritePattern(c.Argument(0), c.Argument(1)).String(), options)
 	if err != nil {
 		panic(r.newError("SyntaxError", "%v", err))
 	}

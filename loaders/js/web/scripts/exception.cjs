@@ -29,7 +29,8 @@ function stateOf(exception) {
 // Instances are errors, but the class itself must not inherit from Error.
 class DOMException {
   constructor(message = "", name = "Error") {
-    const error = Reflect.construct(Error, [], new.target);
+    /** @type {DOMException} */
+    const error = Object(Reflect.construct(Error, [], new.target));
     states.set(error, { message: `${message}`, name: `${name}` });
     return error;
   }

@@ -33,6 +33,15 @@ export const load = suite({
     return [constants, reason.code === DOMException.ABORT_ERR, reason.ABORT_ERR, Object.hasOwn(reason, "name"), Object.hasOwn(reason, "message"),
       new DOMException("m", "constructor").code, `${new DOMException("m", "DataCloneError")}`, await errors(() => DOMException.prototype.code)]
   },
+  "the class of DOMException": () => {
+    class Custom extends DOMException {}
+    const error = new Custom("m", "AbortError")
+    return [Object.getPrototypeOf(DOMException) === Error, error instanceof Custom, error instanceof Error, error.code, typeof error.stack]
+  },
+  "a request takes over a stream": (base) => Promise.all(["text", new Blob(["stream"]).stream()].map(async (body) => {
+    const first = new Request(base, { method: "POST", body, duplex: "half" }), stream = first.body, second = new Request(first)
+    return [second.body === stream, first.body === stream, stream.locked, first.bodyUsed, second.bodyUsed, await second.text()]
+  })),
   "trusted events": () => {
     const controller = new AbortController(), seen = [new Event("a").isTrusted]
     controller.signal.onabort = (event) => seen.push(event.isTrusted)
@@ -60,6 +69,7 @@ export const load = suite({
   "a stream from a string": () => collect(ReadableStream.from("a😀")),
   "labels of encodings": () => errors(...["\u00a0utf-8", "utf-8\v", "\u2028utf-8", "utf-8\u2029", " \t\n\f\rUTF-8 "].map((label) => () => new TextDecoder(label))),
   "RegExp source": () => [new RegExp("a/b").source, `${new RegExp("/[/]\\/", "g")}`, /[/]/.source, new RegExp("\\\\u002f").source, structuredClone(new RegExp("/")).source],
+  "match indices of surrogates": () => [/a([\ud800-\udbff][\udc00-\udfff])/d.exec("ba😀").indices, /(?<e>😀|🌀)/d.exec("a🌀").indices.groups.e, /😀(b)/du.exec("😀b").indices],
   "Blob arguments": async () => [new Blob([], { type: null }).type, await errors(() => new Blob([], 123), () => new Blob(null), () => new File([]))],
   "decompression before the input closes": () => Promise.all(["gzip", "deflate", "deflate-raw"].map(async (format) => {
     const packed = await new Response(new Blob(["abc"]).stream().pipeThrough(new CompressionStream(format))).arrayBuffer()
