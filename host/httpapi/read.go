@@ -59,8 +59,8 @@ func (c *call) get() *problem.Problem {
 		want = withoutReload(want)
 	}
 	want.Held = want.Held || head
-	found, err := c.Lookup(c.space.Reader, c.Key, want)
-	if err != nil {
+	var found cache.Lookup
+	if err := c.Lookup(c.space.Reader, c.Key, want, &found); err != nil {
 		return c.readFault(err, want.Held)
 	}
 	if found.Source == cache.FromLoader { // the ID leads to the loader's log entries

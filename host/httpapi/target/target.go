@@ -176,6 +176,9 @@ func split(parts []string, escaped string) ([]string, *Error) {
 	if rest == "" {
 		return nil, nil
 	}
+	if !strings.Contains(rest, "%") { // most paths have nothing to decode
+		return slices.AppendSeq(parts, strings.SplitSeq(rest, "/")), nil
+	}
 	for part := range strings.SplitSeq(rest, "/") {
 		decoded, err := url.PathUnescape(part)
 		if err != nil {

@@ -15,8 +15,8 @@ import (
 
 // serveValue answers with a key's value.
 func (x *exchange) serveValue(key string) *problem.Problem {
-	found, err := x.Lookup(x.namespace.Reader, key, x.want)
-	if err != nil {
+	var found cache.Lookup
+	if err := x.Lookup(x.namespace.Reader, key, x.want, &found); err != nil {
 		return problem.OfRead(x.Request.Context(), err, !x.namespace.Type().Sole())
 	}
 	x.setHeader("Cache-Status", caching.Status(found))

@@ -1,19 +1,11 @@
+//go:build !race
+
 package request_test
 
 import (
 	"net/http"
 	"testing"
 )
-
-// discard is a ResponseWriter that allocates nothing.
-type discard struct {
-	header http.Header
-	status int
-}
-
-func (d *discard) Header() http.Header       { return d.header }
-func (d *discard) WriteHeader(status int)    { d.status = status }
-func (*discard) Write(p []byte) (int, error) { return len(p), nil }
 
 // hitOf returns a function that reads a value from memory through a listener.
 func hitOf(tb testing.TB, name string) func() {

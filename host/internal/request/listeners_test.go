@@ -133,6 +133,16 @@ func (l listener) expectCounted(t *testing.T, status string) {
 	}
 }
 
+// discard is a ResponseWriter that allocates nothing.
+type discard struct {
+	header http.Header
+	status int
+}
+
+func (d *discard) Header() http.Header       { return d.header }
+func (d *discard) WriteHeader(status int)    { d.status = status }
+func (*discard) Write(p []byte) (int, error) { return len(p), nil }
+
 func problemOf(t *testing.T, w *httptest.ResponseRecorder) (body problem.Body) {
 	t.Helper()
 	if err := json.Unmarshal(w.Body.Bytes(), &body); err != nil || body.Code == "" || body.Status != w.Code {

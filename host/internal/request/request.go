@@ -116,19 +116,19 @@ type Reader interface {
 	Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error)
 }
 
-// Lookup reads one key, and records the result. It tries memory first, because only a read that
-// may load needs a request ID.
-func (f *Frame) Lookup(from Reader, key string, want cache.Want) (found cache.Lookup, err error) {
+// Lookup reads one key into found, and records the result. It tries memory first, because only
+// a read that may load needs a request ID.
+func (f *Frame) Lookup(from Reader, key string, want cache.Want, found *cache.Lookup) (err error) {
 	type localReader interface {
 		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
 	}
 	hit := false
 	if local, ok := from.(localReader); ok && want == (cache.Want{}) {
-		found, hit = local.AtHand(f.Request.Context(), key)
+		*found, hit = local.AtHand(f.Request.Context(), key)
 	}
 	if !hit {
-		found, err = from.Read(f.LoadContext(), key, want)
+		*found, err = from.Read(f.LoadContext(), key, want)
 	}
-	f.RecordLookup(&found, err)
-	return found, err
+	f.RecordLookup(found, err)
+	return err
 }

@@ -9,7 +9,7 @@ import (
 
 // NormalizeHost returns a Host header as routes name it: in lower case, without a port or a final dot.
 func NormalizeHost(host string) string {
-	if colon := strings.LastIndexByte(host, ':'); colon > strings.LastIndexByte(host, ']') {
+	if colon := strings.LastIndexByte(host, ':'); colon >= 0 && !strings.Contains(host[colon:], "]") {
 		host = host[:colon]
 	}
 	return strings.ToLower(strings.TrimSuffix(host, "."))
