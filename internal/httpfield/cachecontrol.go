@@ -13,11 +13,7 @@ const MaxSeconds = 1 << 31
 // Directives yields the name and the argument of each directive, as Directive returns them.
 func Directives(lines []string) iter.Seq2[string, string] {
 	return func(yield func(name, argument string) bool) {
-		for member := range Members(lines) {
-			if !yield(Directive(member)) {
-				return
-			}
-		}
+		split(lines, true, func(member string) bool { return yield(Directive(member)) }) // a nested range would allocate
 	}
 }
 

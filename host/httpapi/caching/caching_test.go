@@ -114,3 +114,16 @@ func TestWanted(t *testing.T) {
 		t.Errorf("without a header: %+v", got)
 	}
 }
+
+// Hits call both functions. The one allocation is the header that Control returns.
+func TestParsingDoesNotAllocate(t *testing.T) {
+	header := http.Header{"Cache-Control": {"max-age=5, max-stale"}}
+	allocations := testing.AllocsPerRun(10, func() {
+		if Wanted(header).MaxAge != 5*time.Second || Control("public, max-age=60", time.Hour) != "public, max-age=60" {
+			t.Error("wrong result")
+		}
+	})
+	if allocations > 1 {
+		t.Errorf("%v allocations, want at most 1", allocations)
+	}
+}
