@@ -23,6 +23,7 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/dlclark/regexp2/v2/syntax"
 )
@@ -49,7 +50,7 @@ func MayOccur(text string) bool {
 	if strings.Contains(text, `\u`) && escapedSurrogate.MatchString(text) {
 		return true
 	}
-	return strings.ContainsFunc(text, func(c rune) bool { return c >= '\ufffd' })
+	return strings.ContainsFunc(text, func(c rune) bool { return c >= utf8.RuneError })
 }
 
 // Rewrite returns an equivalent pattern with the same groups. It returns false if the
@@ -57,9 +58,6 @@ func MayOccur(text string) bool {
 func Rewrite(pattern []uint16, unicode bool) (string, bool) {
 	terms := scan(pattern, unicode)
 	plain := join(terms)
-	if strings.HasPrefix(plain, marker) {
-		return "", false
-	}
 	if !replaceAffected(terms, unicode) || !valid(plain, unicode) {
 		return "", false
 	}
@@ -106,13 +104,19 @@ func valid(pattern string, unicode bool) bool {
 	return err == nil
 }
 
+// ambiguous reports whether a character is U+FFFD after the conversion to UTF-8.
+func ambiguous(c rune) bool { return utf16.IsSurrogate(c) || c == utf8.RuneError }
+
 // replaceAffected changes the text of the terms that regexp2 could get wrong, and reports
 // whether there were any.
 func replaceAffected(terms []term, unicode bool) (replaced bool) {
-	// These are the distinct terms that contain U+FFFD after the conversion to UTF-8.
+	if !slices.ContainsFunc(terms, func(t term) bool { return t.hasBound(utf16.IsSurrogate) }) {
+		return false
+	}
+	// These are the distinct terms that regexp2 could confuse with each other.
 	all, negated := map[string]bool{}, map[string]bool{}
 	for _, t := range terms {
-		if t.hasBound(func(c rune) bool { return utf16.IsSurrogate(c) || c == '\ufffd' }) {
+		if t.hasBound(ambiguous) {
 			all[t.text] = true
 			if t.negated {
 				negated[t.text] = true
@@ -120,7 +124,7 @@ func replaceAffected(terms []term, unicode bool) (replaced bool) {
 		}
 	}
 	for i, t := range terms {
-		if !t.hasBound(utf16.IsSurrogate) {
+		if !t.hasBound(ambiguous) {
 			continue
 		}
 		// A large class is correct if regexp2 has no other class to confuse it with.
@@ -145,6 +149,9 @@ func (t term) replacement(unicode bool) string {
 		inside := span{max(s.first, firstSurrogate), min(s.last, lastSurrogate)}
 		inside.write(&surrogates, true)
 		span{inside.first + shadowOffset, inside.last + shadowOffset}.write(&surrogates, true)
+		if s.last == utf8.RuneError { // otherwise a range that ends here looks like one that ends at U+DFFF
+			span{s.last + shadowOffset, s.last + shadowOffset}.write(&surrogates, true)
+		}
 	}
 	// regexp2's inline u option allows \u{…}. Surrogates have no case, so i would only cost time.
 	group := "(?u-i:[" + surrogates.String() + padding + "])"

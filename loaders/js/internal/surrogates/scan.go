@@ -39,6 +39,8 @@ type scanner struct {
 	text    strings.Builder // of the current term
 }
 
+// scan returns no terms for a pattern with a kind of group that regexp2 has and JavaScript lacks.
+// That includes a pattern that is already rewritten.
 func scan(pattern []uint16, unicode bool) []term {
 	// Without a named group, \k<a> is ordinary text. The first pass finds out whether there is one.
 	terms, named := scanTerms(pattern, unicode, false)
@@ -58,6 +60,10 @@ func scanTerms(pattern []uint16, unicode, namedReferences bool) (terms []term, n
 		case s.accept("(?<"):
 			namedGroups = true
 			s.name()
+		case s.accept("(?"):
+			if !s.groupKind() {
+				return nil, false
+			}
 		case namedReferences && s.accept(`\k<`):
 			s.name()
 		default:
@@ -103,6 +109,17 @@ func (s *scanner) takeThrough(delimiter uint16) string {
 		return s.take(len(s.rest))
 	}
 	return s.take(end + 1)
+}
+
+// groupKind consumes the start of a lookahead or a plain group after "(?". It returns false for anything else.
+func (s *scanner) groupKind() bool {
+	if s.accept("=") || s.accept("!") {
+		return true
+	}
+	for len(s.rest) > 0 && strings.ContainsRune("ims-", rune(s.rest[0])) {
+		s.take(1)
+	}
+	return s.accept(":")
 }
 
 // name consumes a group's name, in which surrogates are not characters to match.

@@ -31,7 +31,7 @@ func TestUnaffectedPatternsStay(t *testing.T) {
 	}{
 		{`\w+@[^\x00-\x7f]`, false}, {`[\u0080-\uffff][\ud7ff\ue000]\ufffd`, false}, {`\\ud800`, false}, {`\u{d800}`, false},
 		{`[\x00-\x1f\ud800-\udfff]+`, false}, {`[^\ud800-\udfff]+a[^\ud800-\udfff]`, false},
-		{`(?<\ud835\udc9c>a)\k<\ud835\udc9c>`, false}, {`😀[😀-😎]\ud83d\ude00`, true},
+		{`(?#\udc00)`, false}, {`(?x)\udc00`, false}, {`(?<\ud835\udc9c>a)\k<\ud835\udc9c>`, false}, {`😀[😀-😎]\ud83d\ude00`, true},
 	} {
 		if rewritten, ok := surrogates.Rewrite(units(test.pattern), test.unicode); ok {
 			t.Errorf("%s became %s", test.pattern, rewritten)

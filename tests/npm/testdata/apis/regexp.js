@@ -9,6 +9,7 @@ export const load = suite({
     /😀.😁/.test("😀 😁"), /😀.😁/.test("😀 😀"), /\ud83d{2}/.test("\ud83d\ud83d"), /\ud83d{2}/.test("\ufffd\ufffd"), "a🌀b😀".search(/😀|🌀/),
     /\\😀/.test("\\😀"), /\😀/.test("😀"), /[😀]/.exec("😁")[0].length, /(?<=[\ud800-\udbff])[\udc00-\udfff]/.exec("a😀").index,
   ],
+  "ranges that end at U+FFFD": () => [/^[\ud800-\udfff][\ud800-\ufffd]/, /^[\ud800-\udfff](?:[\ud800-\udfff]|[\ue000-\ufffd])/].map((r) => r.test("\ud800\ue000")),
   "source": () => [/😀[/]\//gi, new RegExp("😀/\n\\\n[/]"), new RegExp(/😀+/, "u"), structuredClone(/😀|🌀/y)].map((r) => [r.source, r.flags, `${r}`]),
   "new flags": () => [new RegExp(/^😀+$/, "u").test("😀😀"), new RegExp(/^😀+$/u, "").test("😀😀"), new RegExp(/[\ud800-\udbff][\udc00-\udfff]/u, "").test("😀")],
   "objects as patterns": () => {
