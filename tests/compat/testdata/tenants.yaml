@@ -17,6 +17,7 @@ namespaces:
     loader: { deployable: true, js: { inline: 'export const load = () => "configured"' } }
   talkative:
     tags: true
+    lease-ttl: 10m # a ticket must outlast the compilations of a busy machine
     loader:
       js: { inline: 'export const load = (key) => { console.warn("loading " + key); throw new Error("no row " + key) }' }
   metered: { type: store, storage: { max-bytes: 64KiB } }
