@@ -39,9 +39,18 @@ func compareAPI(t *testing.T, apidiff string, release released.Release) {
 		servicetest.Shell{Dir: source, Env: env}.Run(t, apidiff, "-m", "-w", exports, prefix)
 		report := servicetest.Shell{Dir: "../..", Env: env}.Run(t, apidiff, "-m", "-incompatible", exports, prefix)
 		for change := range strings.Lines(report) {
-			if !strings.HasPrefix(change, "- ./tests/") && !strings.HasPrefix(change, "- package "+module+"/tests/") {
+			inTests := strings.HasPrefix(change, "- ./tests/") || strings.HasPrefix(change, "- package "+module+"/tests/")
+			if !inTests && !removesExampleCommand(t, source, change) {
 				t.Errorf("incompatible change %s", change)
 			}
 		}
 	}
+}
+
+// removesExampleCommand reports whether a change is the removal of a main package below examples/.
+// apidiff lists such a package although no program can import it.
+func removesExampleCommand(t *testing.T, source, change string) bool {
+	dir, inExamples := strings.CutPrefix(strings.TrimSpace(change), "- package "+module+"/examples/")
+	dir, removed := strings.CutSuffix(dir, ": removed")
+	return inExamples && removed && servicetest.Shell{Dir: source}.Run(t, "go", "list", "-f", "{{.Name}}", "./examples/"+dir) == "main\n"
 }
