@@ -7,6 +7,7 @@
 //     another route's is rejected.
 //   - Clients are anonymous, so they cannot force a load, and their errors are redacted.
 //   - No timeout or size limit applies to a request as a whole, because responses may be streams.
+//     A tenant's streams end with their route.
 package gateway
 
 import (

@@ -19,6 +19,8 @@ import (
 // forward sends the request to the origin and streams the response. reason is the fwd parameter of
 // Cache-Status (RFC 9211).
 func (x *exchange) forward(ctx context.Context, reason string) error {
+	ctx, cancel := x.w.RelayContext(ctx)
+	defer cancel()
 	if x.r.ContentLength != 0 { // the origin may answer before it has read the body
 		_ = http.NewResponseController(x.w).EnableFullDuplex() // HTTP/2 always is
 	}
@@ -83,6 +85,8 @@ func (x *exchange) validate(ctx context.Context, m *match) error {
 }
 
 func (x *exchange) relayResponse(ctx context.Context, reason string, resp *httploader.Response) error {
+	ctx, cancel := x.w.RelayContext(ctx)
+	defer cancel()
 	defer resp.Close()
 	resp.CloseWith(ctx)
 	if x.r.Method == http.MethodHead {

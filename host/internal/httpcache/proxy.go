@@ -68,6 +68,8 @@ type Client interface {
 	FromTrustedProxy() bool
 	// LoadContext returns the context for a read that may load. A hit does not call it.
 	LoadContext() context.Context
+	// RelayContext returns the context for relaying a response, which may be a stream without an end.
+	RelayContext(ctx context.Context) (context.Context, context.CancelFunc)
 }
 
 // exchange is one client's request.

@@ -181,6 +181,10 @@ type client struct {
 	leave   func()
 }
 
+func (*client) RelayContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithCancel(ctx)
+}
+
 func (c *client) FromTrustedProxy() bool       { return c.trusted }
 func (c *client) LoadContext() context.Context { return c.ctx }
 
