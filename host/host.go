@@ -147,7 +147,6 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
-	h.storage.Quotas = h.registry.StorageQuotas
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
 		CompiledDir: h.loaders.UploadCacheDir()})
@@ -208,7 +207,7 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.reloader.WatchFiles(ctx) })
 	tasks.Go(func() { h.roster.Run(ctx) })
 	tasks.Go(func() { h.logs.Run(ctx) })
-	tasks.Go(func() { h.storage.Run(ctx) })
+	tasks.Go(func() { h.storage.Run(ctx, h.registry.StorageQuotas) })
 	tasks.Go(func() { h.usage.Run(ctx) })
 	tasks.Go(func() { h.fileNames.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })

@@ -47,12 +47,13 @@ func (t oneTenant) path(below ...string) string {
 
 // tenantState has the parts of the API's responses that the commands use.
 type tenantState struct {
-	Version  uint64          `json:"version"`
-	Changed  bool            `json:"changed"`
-	Deleting bool            `json:"deleting"`
-	Dropped  []string        `json:"dropped"`
-	Warnings []problem.Fault `json:"warnings"`
-	Rollout  struct {
+	Version   uint64          `json:"version"`
+	Changed   bool            `json:"changed"`
+	Deleting  bool            `json:"deleting"`
+	Undeleted []string        `json:"undeleted"`
+	Dropped   []string        `json:"dropped"`
+	Warnings  []problem.Fault `json:"warnings"`
+	Rollout   struct {
 		Complete  bool `json:"complete"`
 		Instances []struct {
 			ID      string `json:"id"`
@@ -61,6 +62,9 @@ type tenantState struct {
 		} `json:"instances"`
 	} `json:"rollout"`
 }
+
+// errFilesRemain is an obstacle that only the operator can remove, so it is not worth waiting for.
+var errFilesRemain = errors.New("its files cannot be deleted")
 
 // await reads the tenant until obstacle returns nil, and returns its last error after the timeout.
 func (t oneTenant) await(ctx context.Context, api *apiClient, timeout time.Duration, obstacle func(tenantState, error) error) error {
@@ -73,8 +77,9 @@ func (t oneTenant) await(ctx context.Context, api *apiClient, timeout time.Durat
 		if ctx.Err() != nil {
 			return last
 		}
-		if last = obstacle(state, err); last == nil {
-			return nil
+		last = obstacle(state, err)
+		if last == nil || errors.Is(last, errFilesRemain) {
+			return last
 		}
 		select {
 		case <-ctx.Done():
@@ -204,6 +209,8 @@ func deletionObstacle(state tenantState, err error) error {
 		return nil
 	case err != nil:
 		return err
+	case len(state.Undeleted) > 0:
+		return fmt.Errorf("%w from %q; check the log and deploy.dir there", errFilesRemain, state.Undeleted)
 	}
 	return errors.New("some of its data is left")
 }

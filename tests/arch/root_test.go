@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -49,6 +50,26 @@ func TestHostOnlyWiresItsParts(t *testing.T) {
 			}
 			return true
 		})
+	}
+}
+
+// A part is complete when its constructor returns, so the root sets none of its fields.
+func TestHostSetsNoFieldOfAPart(t *testing.T) {
+	positions := token.NewFileSet()
+	file, err := parser.ParseFile(positions, "../../host/host.go", nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for n := range ast.Preorder(file) {
+		assignment, ok := n.(*ast.AssignStmt)
+		if !ok {
+			continue
+		}
+		for _, target := range assignment.Lhs {
+			if field, ok := target.(*ast.SelectorExpr); ok && types.ExprString(field.X) != "h" {
+				t.Errorf("%s: pass %s to the constructor", positions.Position(target.Pos()), types.ExprString(target))
+			}
+		}
 	}
 }
 

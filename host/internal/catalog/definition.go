@@ -91,15 +91,21 @@ func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
 // Tenant returns a tenant's definition under the plans of cfg. The text of an error other than
 // ErrNoTenant may be shown to the tenant's clients.
 func (c *Catalog) Tenant(cfg *config.Config, name string) (*Tenant, error) {
+	e, all := c.Find(name), c.active.Load()
+	if e == nil || all.cfg != cfg { // a reload reaches the registry first
+		return c.Peek(cfg, name)
+	}
+	d := c.definitionOf(all, e)
+	return d.tenant, d.err
+}
+
+// Peek is like Tenant, but does not keep the result in memory. It suits a pass over idle tenants.
+func (c *Catalog) Peek(cfg *config.Config, name string) (*Tenant, error) {
 	e := c.Find(name)
 	if e == nil {
 		return nil, ErrNoTenant
 	}
-	all := c.active.Load()
-	if all.cfg != cfg { // a reload reaches the registry first
-		all = &definitions{cfg: cfg}
-	}
-	d := c.definitionOf(all, e)
+	d := c.parse(cfg, e)
 	return d.tenant, d.err
 }
 

@@ -36,21 +36,19 @@ var (
 // Monitor keeps the estimates of an instance's quotas current. Without quotas it sends no commands.
 type Monitor struct {
 	Redis Redis
-	// Quotas returns those of the open namespaces.
-	Quotas func() []*Quota
-	Log    *slog.Logger
+	Log   *slog.Logger
 
 	failures notice.Notice
 	requests scanRequests
 }
 
-// Run reports usage and takes part in scans until ctx ends.
-func (m *Monitor) Run(ctx context.Context) {
+// Run reports usage and takes part in scans until ctx ends. quotas returns those of the open namespaces.
+func (m *Monitor) Run(ctx context.Context, quotas func() []*Quota) {
 	var reporter sync.WaitGroup
 	defer reporter.Wait()
 	reporter.Go(func() {
 		for ok := true; ok; ok = sleep(ctx, tick) {
-			for _, q := range m.Quotas() {
+			for _, q := range quotas() {
 				if q.reportDue() {
 					q.report(ctx)
 				}
@@ -60,7 +58,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	nextRoutine := time.Now().Add(routineScan)
 	for sleep(ctx, tick) {
 		routine := !time.Now().Before(nextRoutine)
-		done, err := m.scan(ctx, dueQuotas(ctx, m.Quotas(), routine))
+		done, err := m.scan(ctx, dueQuotas(ctx, quotas(), routine))
 		if routine && done {
 			nextRoutine = time.Now().Add(routineScan)
 		}

@@ -77,8 +77,8 @@ func TestIdleNamespacesTakeTurnsInTheScans(t *testing.T) {
 				quotas = append(quotas, New(redis, name, limit, nil))
 			}
 			growing = quotas[0]
-			m := &Monitor{Redis: redis, Quotas: func() []*Quota { return slices.Clone(quotas) }, Log: slog.New(slog.DiscardHandler)}
-			go m.Run(t.Context())
+			m := &Monitor{Redis: redis, Log: slog.New(slog.DiscardHandler)}
+			go m.Run(t.Context(), func() []*Quota { return slices.Clone(quotas) })
 			time.Sleep(routineScan / 2)
 		}
 		time.Sleep(rounds * routineScan)

@@ -18,6 +18,8 @@ type Catalog interface {
 	// Tenant returns the current definition under the plans of cfg. It is never called for an idle
 	// tenant. The text of an error other than catalog.ErrNoTenant is shown to the tenant's clients.
 	Tenant(cfg *config.Config, name string) (*catalog.Tenant, error)
+	// Peek is Tenant for one that may be idle, and stays so.
+	Peek(cfg *config.Config, name string) (*catalog.Tenant, error)
 	// Replicated returns the names of the tenants that have invalidate-on rules.
 	Replicated() []string
 	Subscribe(changed func(catalog.Change))
@@ -80,7 +82,7 @@ func (d tenantDefinitions) Namespace(_ context.Context, storageName string) (con
 	if name.ID == "" {
 		return config.Namespace{}, false
 	}
-	t, err := d.registry.opts.Catalog.Tenant(d.Config(), name.Tenant)
+	t, err := d.registry.opts.Catalog.Peek(d.Config(), name.Tenant)
 	if err != nil || t.ID != name.ID {
 		return config.Namespace{}, false
 	}

@@ -46,6 +46,10 @@ func (c *fakeCatalog) Tenant(_ *config.Config, name string) (*catalog.Tenant, er
 	return t, err
 }
 
+func (c *fakeCatalog) Peek(cfg *config.Config, name string) (*catalog.Tenant, error) {
+	return c.Tenant(cfg, name)
+}
+
 func (c *fakeCatalog) Replicated() []string { return nil }
 
 func (c *fakeCatalog) Subscribe(changed func(catalog.Change)) { c.subscriber = changed }
