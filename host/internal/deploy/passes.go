@@ -33,8 +33,11 @@ func (m *Manager) ServeTenants(definitions Definitions) {
 	m.startPolling()
 	m.start(func() { m.attend(heartbeat) })
 	m.start(func() {
-		for ok := true; ok && m.restoreDue.wait(m.ctx); ok = sleep(m.ctx, restorePause) == nil {
+		for m.restoreDue.wait(m.ctx) {
 			m.restoreCopies(definitions)
+			if sleep(m.ctx, restorePause) != nil {
+				return
+			}
 		}
 	})
 }

@@ -28,7 +28,7 @@ listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" } }
 redis: { addresses: [%q] }
 auth: { tokens: { operator: { sha256: [%x], scopes: [admin] } } }
 deploy: { key: 0123456789abcdef0123456789abcdef, dir: %q }
-tenants: { plans: { basic: { allow: { http: [%q], networks: [127.0.0.0/8] } } } }
+tenants: { idle-timeout: 1h, plans: { basic: { allow: { http: [%q], networks: [127.0.0.0/8] } } } }
 `
 )
 
