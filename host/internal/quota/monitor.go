@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	_ "embed"
 	"log/slog"
+	mathrand "math/rand/v2"
 	"slices"
 	"strconv"
 	"sync"
@@ -40,6 +41,7 @@ type Monitor struct {
 
 	failures notice.Notice
 	requests scanRequests
+	nextScan time.Time // belongs to Run
 }
 
 // Run reports usage and takes part in scans until ctx ends. quotas returns those of the open namespaces.
@@ -56,7 +58,7 @@ func (m *Monitor) Run(ctx context.Context, quotas func() []*Quota) {
 		}
 	})
 	nextRoutine := time.Now().Add(routineScan)
-	for sleep(ctx, tick) {
+	for sleep(ctx, tick/2+mathrand.N(tick/2)) { // at fixed intervals, the same instances would always ask first
 		routine := !time.Now().Before(nextRoutine)
 		done, err := m.scan(ctx, dueQuotas(ctx, quotas(), routine))
 		if routine && done {
@@ -80,6 +82,9 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) (done bool, _ error
 	if len(quotas) == 0 && !m.requests.pending() {
 		return true, nil
 	}
+	if time.Now().Before(m.nextScan) {
+		return false, nil
+	}
 	id := rand.Text()
 	if held, err := m.lease(ctx, id, leaseTTL); !held {
 		return false, err
@@ -97,7 +102,9 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) (done bool, _ error
 	err := m.measure(ctx, id, quotas)
 	stop()
 	renewer.Wait()
-	_, _ = m.lease(ctx, id, max(minRest, time.Since(began))) // on failure the lease expires by itself
+	rest := max(minRest, time.Since(began))
+	_, _ = m.lease(ctx, id, rest)            // on failure the lease expires by itself
+	m.nextScan = time.Now().Add(rest + tick) // every other instance asks for the lease before then
 	return err == nil, err
 }
 

@@ -102,3 +102,30 @@ func TestIdleNamespacesTakeTurnsInTheScans(t *testing.T) {
 		}
 	})
 }
+
+func TestFullNamespaceOnOneInstanceLeavesScansToAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const limit = 3200
+		redis := &recordedScans{stagedRedis: newRedis(t), sizes: map[string]int64{"first": limit, "second": limit}, measured: map[string]int{}}
+		var quotas []*Quota
+		for _, name := range []string{"first", "second"} {
+			q, m := New(redis, name, limit, nil), &Monitor{Redis: redis, Log: slog.New(slog.DiscardHandler)}
+			quotas = append(quotas, q)
+			go m.Run(t.Context(), func() []*Quota { return []*Quota{q} })
+			time.Sleep(tick / 3)
+		}
+		for range 10 {
+			_, measured := redis.during(func() {
+				for range 50 {
+					for _, q := range quotas {
+						_ = q.Reserve(limit) // refused, which makes a scan due
+					}
+					time.Sleep(minRest / 10)
+				}
+			})
+			if measured["first"] == 0 || measured["second"] == 0 {
+				t.Fatalf("scans in 5 s: %v", measured)
+			}
+		}
+	})
+}
