@@ -1,36 +1,39 @@
 package gateway
 
 import (
-	"context"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/routes"
 )
 
-// routeCheckInterval bounds how long a relayed response outlasts its tenant's route.
+// routeCheckInterval bounds how long a stream outlasts its tenant's route.
 const routeCheckInterval = 500 * time.Millisecond
 
-// RelayContext implements httpcache.Client. The context ends when a tenant's route no longer leads
-// this request to its namespace: the tenant was deleted, has removed the route, or has lost a grant.
-// Otherwise a stream would keep a removed tenant's origin in front of its visitors for ever.
-func (x *exchange) RelayContext(ctx context.Context) (context.Context, context.CancelFunc) {
+// WatchStream implements httpcache.Client. It ends a tenant's stream when its route no longer leads
+// to its namespace: the tenant was deleted, has changed the route, or has lost a grant. Otherwise a
+// removed tenant's origin could reach its visitors for ever.
+func (x *exchange) WatchStream(end func()) (stop func()) {
 	namespace := x.route.Namespace
 	if nsname.Parse(namespace).Tenant == "" { // a reload lets running requests finish
-		return ctx, func() {}
+		return func() {}
 	}
 	router, host := x.Router, routes.NormalizeHost(x.Request.Host)
 	path, _, _ := strings.Cut(x.target, "?")
-	ctx, cancel := context.WithCancel(ctx)
+	var stopped atomic.Bool
 	var check func()
 	check = func() {
 		if route, _ := router.Match(host, path, false); route == nil || route.Namespace != namespace {
-			cancel()
-		} else if ctx.Err() == nil {
+			end()
+		} else if !stopped.Load() {
 			time.AfterFunc(routeCheckInterval, check)
 		}
 	}
 	first := time.AfterFunc(routeCheckInterval, check)
-	return ctx, func() { first.Stop(); cancel() }
+	return func() {
+		stopped.Store(true)
+		first.Stop()
+	}
 }

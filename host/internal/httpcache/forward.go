@@ -19,8 +19,6 @@ import (
 // forward sends the request to the origin and streams the response. reason is the fwd parameter of
 // Cache-Status (RFC 9211).
 func (x *exchange) forward(ctx context.Context, reason string) error {
-	ctx, cancel := x.w.RelayContext(ctx)
-	defer cancel()
 	if x.r.ContentLength != 0 { // the origin may answer before it has read the body
 		_ = http.NewResponseController(x.w).EnableFullDuplex() // HTTP/2 always is
 	}
@@ -85,8 +83,6 @@ func (x *exchange) validate(ctx context.Context, m *match) error {
 }
 
 func (x *exchange) relayResponse(ctx context.Context, reason string, resp *httploader.Response) error {
-	ctx, cancel := x.w.RelayContext(ctx)
-	defer cancel()
 	defer resp.Close()
 	resp.CloseWith(ctx)
 	if x.r.Method == http.MethodHead {
@@ -103,8 +99,12 @@ func (headBody) Read([]byte) (int, error) { return 0, io.EOF }
 // relay streams the response that send returns. ReverseProxy takes care of hop-by-hop headers,
 // flushing, trailers, informational responses and upgrades.
 func (x *exchange) relay(ctx context.Context, reason string, send func(*http.Request) (*httploader.Response, error)) (failure error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	var resp *httploader.Response
+	stopWatching := func() {}
 	defer func() {
+		stopWatching()
 		if resp != nil {
 			resp.Close()
 		}
@@ -114,6 +114,10 @@ func (x *exchange) relay(ctx context.Context, reason string, send func(*http.Req
 		Transport: roundTripper(func(out *http.Request) (_ *http.Response, err error) {
 			if resp, err = send(out); err != nil {
 				return nil, err
+			}
+			if resp.ContentLength < 0 || resp.StatusCode == http.StatusSwitchingProtocols {
+				resp.CloseWith(ctx)
+				stopWatching = x.w.WatchStream(cancel)
 			}
 			resp.Header["Cache-Status"] = append(resp.Header["Cache-Status"], cacheStatus(reason, resp.StatusCode))
 			return resp.Response, nil

@@ -68,8 +68,9 @@ type Client interface {
 	FromTrustedProxy() bool
 	// LoadContext returns the context for a read that may load. A hit does not call it.
 	LoadContext() context.Context
-	// RelayContext returns the context for relaying a response, which may be a stream without an end.
-	RelayContext(ctx context.Context) (context.Context, context.CancelFunc)
+	// WatchStream is called when a response of unknown length or an upgrade begins. The listener may
+	// call end from any goroutine, to cut it off. stop is called when the response has ended.
+	WatchStream(end func()) (stop func())
 }
 
 // exchange is one client's request.

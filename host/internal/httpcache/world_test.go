@@ -181,12 +181,9 @@ type client struct {
 	leave   func()
 }
 
-func (*client) RelayContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithCancel(ctx)
-}
-
-func (c *client) FromTrustedProxy() bool       { return c.trusted }
-func (c *client) LoadContext() context.Context { return c.ctx }
+func (*client) WatchStream(func()) (stop func()) { return func() {} }
+func (c *client) FromTrustedProxy() bool         { return c.trusted }
+func (c *client) LoadContext() context.Context   { return c.ctx }
 
 // start sends a request such as "GET /a", and returns when it has finished or is waiting.
 func (i *instance) start(request string, headers ...string) *client {
