@@ -136,7 +136,7 @@ func (c *apiClient) failure(ctx context.Context, err error) error {
 	case "not-found": // probably the service's other listener
 		return fmt.Errorf("%w; %s", err, c.addressHint(err))
 	case "unauthorized":
-		return fmt.Errorf("%w; pass one with --token-file or %s", err, c.tokenVariable)
+		return fmt.Errorf("%w; pass a valid one with --token-file or %s", err, c.tokenVariable)
 	case "config-invalid":
 		return &exit{exitConfig, err}
 	}

@@ -210,7 +210,7 @@ func deletionObstacle(state tenantState, err error) error {
 	case err != nil:
 		return err
 	case len(state.Undeleted) > 0:
-		return fmt.Errorf("%w from %q; check the log and deploy.dir there", errFilesRemain, state.Undeleted)
+		return fmt.Errorf("%w on instance %q; check its log and deploy.dir", errFilesRemain, strings.Join(state.Undeleted, ", "))
 	}
 	return errors.New("some of its data is left")
 }

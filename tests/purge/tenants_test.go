@@ -53,9 +53,17 @@ func (i *instance) wantStatus(r servicetest.Response, status int) {
 }
 
 // startStreams starts an origin whose responses and upgraded connections stay open until their client leaves.
-func startStreams(t *testing.T) string {
+// It sends a value on posted for each POST request.
+func startStreams(t *testing.T, posted chan<- struct{}) string {
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Upgrade") == "" {
+		if r.Method == http.MethodPost { // a response of known length, which repeats the request's body as it arrives
+			posted <- struct{}{}
+			_ = http.NewResponseController(w).EnableFullDuplex()
+			w.Header().Set("Content-Length", r.Header.Get("Content-Length"))
+			_, _ = io.CopyN(w, r.Body, 1)
+			_ = http.NewResponseController(w).Flush()
+			_, _ = io.Copy(w, r.Body)
+		} else if r.Header.Get("Upgrade") == "" {
 			w.Header().Set("Content-Type", "text/event-stream")
 			_ = http.NewResponseController(w).Flush()
 			<-r.Context().Done()
@@ -80,8 +88,7 @@ const (
 	webSocket   = "Connection: Upgrade\r\nUpgrade: websocket\r\n"
 )
 
-// openStream returns a connection through a tenant's route, once the response has begun.
-func (i *instance) openStream(tenant, headers string) net.Conn {
+func (i *instance) dial() net.Conn {
 	i.t.Helper()
 	conn, err := new(net.Dialer).DialContext(i.t.Context(), "tcp", i.Proxy)
 	if err != nil {
@@ -89,6 +96,13 @@ func (i *instance) openStream(tenant, headers string) net.Conn {
 	}
 	i.t.Cleanup(func() { _ = conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(time.Minute))
+	return conn
+}
+
+// openStream returns a connection through a tenant's route, once the response has begun.
+func (i *instance) openStream(tenant, headers string) net.Conn {
+	i.t.Helper()
+	conn := i.dial()
 	_, _ = fmt.Fprintf(conn, "GET /events HTTP/1.1\r\nHost: %s.example.com\r\n%s\r\n", tenant, headers)
 	if status, err := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(status, " 200 ") && !strings.Contains(status, " 101 ") {
 		i.t.Fatalf("the stream began with %q: %v", status, err)
@@ -106,7 +120,8 @@ func wantEcho(t *testing.T, socket net.Conn) {
 
 func TestStreamsEndWithTheirRoute(t *testing.T) {
 	t.Parallel()
-	origin := startStreams(t)
+	posted := make(chan struct{}, 1)
+	origin := startStreams(t, posted)
 	f := newFleet(t, servicetest.Build(t), "standalone")
 	a, b := f.startWithTenants(t, origin), f.startWithTenants(t, origin)
 	streams := map[string][]net.Conn{}
@@ -116,6 +131,9 @@ func TestStreamsEndWithTheirRoute(t *testing.T) {
 			streams[tenant] = append(streams[tenant], b.openStream(tenant, headers))
 		}
 	}
+	upload := b.dial()
+	_, _ = io.WriteString(upload, "POST / HTTP/1.1\r\nHost: rerouted.example.com\r\nContent-Length: 4\r\nConnection: close\r\n\r\npi")
+	<-posted
 
 	a.wantStatus(a.tenant("DELETE", "deleted", ""), http.StatusNoContent)
 	a.wantStatus(a.tenant("PUT", "rerouted", siteOf("rerouted", origin, "/other")), http.StatusOK)
@@ -130,6 +148,10 @@ func TestStreamsEndWithTheirRoute(t *testing.T) {
 		}
 	}
 	wantEcho(t, streams["kept"][0])
+	_, _ = io.WriteString(upload, "ng")
+	if response, err := io.ReadAll(upload); !strings.HasSuffix(string(response), "ping") {
+		t.Errorf("an ordinary request did not outlast its route: %q, %v", response, err)
+	}
 	if keys := f.keys(t, "deleted~"); len(keys) > 0 {
 		t.Errorf("the deleted tenant has the keys %q", keys)
 	}
@@ -149,7 +171,7 @@ func (i *instance) setWritable(writable bool) {
 
 func TestFilesOfADeletedTenantGoOnceTheirDirectoryIsWritable(t *testing.T) {
 	t.Parallel()
-	origin := startStreams(t)
+	origin := startStreams(t, nil)
 	f := newFleet(t, servicetest.Build(t), "standalone")
 	a, b := f.startWithTenants(t, origin), f.startWithTenants(t, origin)
 	t.Cleanup(func() { b.setWritable(true) })
@@ -192,4 +214,25 @@ func TestFilesOfADeletedTenantGoOnceTheirDirectoryIsWritable(t *testing.T) {
 		b.Process = b.shell().Start(t, f.binary, "config.yaml")
 	}
 	servicetest.Eventually(t, "the files are gone", func() bool { return len(b.files("stopped~")) == 0 })
+}
+
+func TestInstanceThatMissedADropDoesNotBringItsCodeBack(t *testing.T) {
+	t.Parallel()
+	const withBilling = "{plan: basic, namespaces: {billing: {loader: {deployable: true}}}}"
+	origin := startStreams(t, nil)
+	f := newFleet(t, servicetest.Build(t), "standalone")
+	a, b := f.startWithTenants(t, origin), f.startWithTenants(t, origin)
+	b.wantStatus(b.tenant("PUT", "shop", withBilling), http.StatusCreated)
+	b.must("POST shop%2Fbilling/deployments", deployedCode, "Content-Type: text/javascript")
+	b.awaitDiskCopy()
+	b.stop()
+	a.wantStatus(a.tenant("PUT", "shop", "{}"), http.StatusOK)
+	servicetest.Eventually(t, "the name is free", func() bool { return a.tenant("PUT", "shop", withBilling).Status == http.StatusOK })
+
+	b.Process = b.shell().Start(t, f.binary, "config.yaml")
+	for _, i := range []*instance{b, a} {
+		if history := i.must("GET shop%2Fbilling/deployments", ""); !strings.Contains(history, `"deployments":[]`) {
+			t.Fatalf("the new namespace has the history %s", history)
+		}
+	}
 }

@@ -20,7 +20,5 @@ func tenantManager(t *testing.T) *tenants.Manager {
 	all := catalog.New(catalog.Options{Enabled: true, Log: slog.New(slog.DiscardHandler)})
 	t.Cleanup(all.Close)
 	all.Apply(t.Context(), cfg)
-	m := tenants.New(tenants.Options{Catalog: all})
-	t.Cleanup(m.Close)
-	return m
+	return tenants.New(tenants.Options{Catalog: all})
 }

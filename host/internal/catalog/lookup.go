@@ -2,7 +2,12 @@ package catalog
 
 // This file has the lookups of requests, which take no lock.
 
-import "github.com/cocache/cocache/host/tenant"
+import (
+	"time"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/tenant"
+)
 
 // serving is false until the records have been loaded, and with the wrong key, because the disk copy
 // alone may lack a revocation.
@@ -47,6 +52,15 @@ func (c *Catalog) Namespaces(name string) (names []string, exists bool) {
 		return e.use().namespaces, true
 	}
 	return nil, false
+}
+
+// Added returns when a namespace was added to its tenant, or the zero time if the tenant began with it.
+// Data under its storage name from before that time belongs to a dropped namespace.
+func (c *Catalog) Added(name nsname.Name) time.Time {
+	if e := c.Find(name.Tenant); e != nil && e.ID == name.ID {
+		return TimeOf(e.Record().Added[name.Local])
+	}
+	return time.Time{}
 }
 
 // Replicated returns the names of the tenants that have invalidate-on rules.

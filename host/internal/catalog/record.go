@@ -35,6 +35,10 @@ type Record struct {
 	Hosts      []string        `json:"hosts,omitempty"`
 	Replicated bool            `json:"replicated,omitempty"` // it has invalidate-on rules
 
+	// Added has the revision that added each namespace, except for those that the tenant began with.
+	// Release 0.3.0 ignores it, and drops it when it writes the record.
+	Added map[string]int64 `json:"added,omitempty"`
+
 	Tokens  []Token           `json:"tokens,omitempty"`
 	Secrets map[string]Secret `json:"secrets,omitempty"`
 
@@ -92,6 +96,20 @@ func (r Record) Next() Record {
 // Define takes the plan and the definition of another record, with what is derived from them.
 func (r *Record) Define(from Record) {
 	r.Plan, r.Definition, r.Namespaces, r.Hosts, r.Replicated = from.Plan, from.Definition, from.Namespaces, from.Hosts, from.Replicated
+	r.Added = from.Added
+}
+
+// Redefine is Define for a change of the tenant. It notes which namespaces are new.
+func (r *Record) Redefine(next Record) {
+	next.Added = map[string]int64{}
+	for name := range next.Namespaces {
+		if at, wasAdded := r.Added[name]; wasAdded {
+			next.Added[name] = at
+		} else if r.Version > 0 && r.Namespaces[name] == "" {
+			next.Added[name] = r.Revision
+		}
+	}
+	r.Define(next)
 }
 
 // NamespaceNames returns the local names in order.

@@ -81,9 +81,10 @@ func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime R
 	}
 	disk := f.settings.Load().disk
 	records.RemoveTempFiles(disk.dir)
-	var err error
-	if f.state.record, err = disk.record(); err != nil {
+	if saved, err := disk.record(); err != nil {
 		f.log.Warn("ignoring the disk copy of the deployment record", "error", err)
+	} else if saved.Revision >= m.firstRevision(f.name) {
+		f.state.record = saved
 	}
 	return f
 }

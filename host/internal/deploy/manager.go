@@ -65,8 +65,9 @@ type Manager struct {
 	queue             *queue
 	uploads, rollouts turns // by Follower.owner; for the compiler
 
-	tenantFollowers atomic.Int64 // how many of followers belong to tenants
-	tenantStarts    atomic.Int64 // how many such followers were ever started
+	definitions     atomic.Pointer[Definitions] // nil until ServeTenants
+	tenantFollowers atomic.Int64                // how many of followers belong to tenants
+	tenantStarts    atomic.Int64                // how many such followers were ever started
 	mayRest         atomic.Bool
 	watch           watch // for all followers
 

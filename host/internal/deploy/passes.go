@@ -23,11 +23,14 @@ type Definitions interface {
 	Config() *config.Config
 	// Namespace returns the one with the given storage name, if it still exists.
 	Namespace(ctx context.Context, name string) (config.Namespace, bool)
+	// Added returns when the storage name was given to its namespace, or the zero time if it had no earlier one.
+	Added(name string) time.Time
 }
 
 // ServeTenants makes the manager write the tenants' disk copies back whenever Redis may have lost
 // data, and lets the followers of idle tenants rest. It may be called once.
 func (m *Manager) ServeTenants(definitions Definitions) {
+	m.definitions.Store(&definitions)
 	heartbeat := definitions.Config().Redis.Heartbeat
 	m.restoreDue.notify() // it may have happened before the start
 	m.startPolling()
@@ -40,6 +43,15 @@ func (m *Manager) ServeTenants(definitions Definitions) {
 			}
 		}
 	})
+}
+
+// firstRevision returns the lowest revision that a namespace's record can have. A disk copy with a lower
+// one is of a dropped namespace with the same name, whose removal this instance has missed.
+func (m *Manager) firstRevision(namespace string) uint64 {
+	if definitions := m.definitions.Load(); definitions != nil {
+		return uint64(max(0, (*definitions).Added(namespace).UnixMilli()))
+	}
+	return 0
 }
 
 func (m *Manager) restoreCopies(definitions Definitions) {

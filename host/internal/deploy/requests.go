@@ -196,6 +196,7 @@ func (f *Follower) commit(ctx context.Context, release Release) (record, error) 
 		}
 		settings, old := f.settings.Load(), f.known()
 		next := old.with(release.Deployment, settings.MaxHistory).trimmed(settings.historyBytes)
+		next.Revision = max(next.Revision, f.m.firstRevision(f.name)) // this instance's clock may be behind
 		swapped, err := f.store.swapRecord(ctx, stored.text, settings.disk.signer.encode(next))
 		if failure, ok := errors.AsType[*l1.Error](err); ok && failure.OutcomeUnknown {
 			err = errors.Join(err, ErrOutcomeUnknown)

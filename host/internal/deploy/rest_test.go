@@ -59,8 +59,8 @@ func TestIdleNamespacesCauseFewCommands(t *testing.T) {
 			quotas = append(quotas, quota.New(f.redis, s.namespace, 1<<20, nil))
 		}
 		f.startHost(namespaces)
-		monitor := &quota.Monitor{Redis: f.redis, Quotas: func() []*quota.Quota { return slices.Clone(quotas) }, Log: discard}
-		go monitor.Run(t.Context())
+		monitor := &quota.Monitor{Redis: f.redis, Log: discard}
+		go monitor.Run(t.Context(), func() []*quota.Quota { return slices.Clone(quotas) })
 		wait(watchTime + heartbeat)
 		before := commandCount(t, server)
 		wait(window)

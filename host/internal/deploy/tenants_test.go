@@ -60,6 +60,8 @@ func (f fleet) startHost(n int, changes ...func(*config.Config)) *host {
 	return h
 }
 
+func (*host) Added(string) time.Time { return time.Time{} }
+
 func (h *host) Config() *config.Config { return h.cfg }
 
 func (h *host) Namespace(_ context.Context, name string) (config.Namespace, bool) {

@@ -15,6 +15,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/catalog"
@@ -69,6 +70,7 @@ type Queue struct {
 	checkDue, reportDue chan struct{}
 	scans               chan struct{} // slots for step 3
 	failures            notice.Notice
+	latest              atomic.Pointer[[]Progress] // the reports that check has read last
 
 	mu      sync.Mutex
 	local   map[string]*localRemoval      // guarded by mu; the unfinished ones, by tenant ID
@@ -179,7 +181,11 @@ func (q *Queue) check() {
 		return
 	}
 	reports, err := q.Reports(q.ctx)
-	if err != nil || reports[0].ID != q.opts.Self.ID { // the Redis client logs its errors
+	if err != nil { // the Redis client logs it
+		return
+	}
+	q.latest.Store(&reports)
+	if reports[0].ID != q.opts.Self.ID {
 		return
 	}
 	for e, end := range waiting {
@@ -286,14 +292,13 @@ func (q *Queue) Await(ctx context.Context, id string) (gone bool) {
 		if q.opts.Catalog.View(ctx, func(t catalog.Turn) { gone, end = !t.Entry(id).Record().NeedsPurge(), t.End(t.Entry(id)) }) != nil {
 			break
 		}
-		reports, err := q.Reports(ctx)
-		reached := leastStage(reports, id, end)
-		if gone && (err != nil || reached == done) {
+		if !gone { // waiting requests share the reports of check
+			if reports := q.latest.Load(); reports != nil && leastStage(*reports, id, end) == filesRemain {
+				return false
+			}
+		} else if reports, err := q.Reports(ctx); err != nil || leastStage(reports, id, end) > closing {
 			_ = q.opts.Catalog.Save(ctx) // a failure is logged and retried
 			return true
-		}
-		if err == nil && reached == filesRemain {
-			return false
 		}
 	}
 	return gone

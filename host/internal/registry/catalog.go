@@ -22,6 +22,8 @@ type Catalog interface {
 	Peek(cfg *config.Config, name string) (*catalog.Tenant, error)
 	// Replicated returns the names of the tenants that have invalidate-on rules.
 	Replicated() []string
+	// Added returns when a namespace was added to its tenant, or the zero time.
+	Added(name nsname.Name) time.Time
 	Subscribe(changed func(catalog.Change))
 }
 
@@ -76,6 +78,10 @@ func (r *Registry) CheckTenant(ctx context.Context, name string, t *catalog.Tena
 type tenantDefinitions struct{ registry *Registry }
 
 func (d tenantDefinitions) Config() *config.Config { return d.registry.View().Config }
+
+func (d tenantDefinitions) Added(storageName string) time.Time {
+	return d.registry.opts.Catalog.Added(nsname.Parse(storageName))
+}
 
 func (d tenantDefinitions) Namespace(_ context.Context, storageName string) (config.Namespace, bool) {
 	name := nsname.Parse(storageName)

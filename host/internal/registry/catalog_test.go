@@ -50,6 +50,8 @@ func (c *fakeCatalog) Peek(cfg *config.Config, name string) (*catalog.Tenant, er
 	return c.Tenant(cfg, name)
 }
 
+func (*fakeCatalog) Added(nsname.Name) time.Time { return time.Time{} }
+
 func (c *fakeCatalog) Replicated() []string { return nil }
 
 func (c *fakeCatalog) Subscribe(changed func(catalog.Change)) { c.subscriber = changed }

@@ -254,5 +254,10 @@ func (m *Manager) Delete(ctx context.Context, c Caller, name string, conditions 
 		id, *r = r.ID, r.Deletion()
 		return true, refused
 	}})
-	return refused == nil && m.opts.Removals.Await(ctx, id), refused
+	if refused != nil || !m.opts.Removals.Await(ctx, id) {
+		return false, refused
+	}
+	var earlier *catalog.Entry // a deleted tenant of the same name may have left files
+	err := m.catalog.View(ctx, func(t catalog.Turn) { earlier = t.Deleting(name) })
+	return err == nil && (earlier == nil || m.opts.Removals.Await(ctx, earlier.ID)), nil
 }

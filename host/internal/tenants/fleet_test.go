@@ -126,7 +126,8 @@ type instance struct {
 	commands    atomic.Int64
 	localPurges atomic.Int64
 	closing     sync.Map    // a channel that AwaitClosed waits for, by tenant
-	readOnly    atomic.Bool // the files cannot be deleted
+	readOnly    atomic.Bool // no files can be deleted
+	undeletable atomic.Pointer[purge.Selection]
 	// beforeWrite runs once, before the next command that has more than the arguments of a read or a report.
 	beforeWrite atomic.Pointer[func()]
 }
@@ -226,8 +227,8 @@ func (i *instance) PurgeRedis(_ context.Context, s purge.Selection) (purge.Repor
 	return purge.Report{}, nil
 }
 
-func (i *instance) PurgeLocal(purge.Selection) (int, error) {
-	if i.readOnly.Load() {
+func (i *instance) PurgeLocal(s purge.Selection) (int, error) {
+	if stuck := i.undeletable.Load(); i.readOnly.Load() || stuck != nil && *stuck == s {
 		return 0, fs.ErrPermission
 	}
 	i.localPurges.Add(1)

@@ -152,3 +152,16 @@ func TestSettledPositionWaitsForEveryRemoval(t *testing.T) {
 		}
 	})
 }
+
+func TestDeletionIncludesWhatAnEarlierTenantOfTheNameHasLeft(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		first := a.put("shop", oneCache).ID
+		a.undeletable.Store(new(purge.Prefix(nsname.Prefix("shop", first))))
+		a.delete("shop")
+		a.put("shop", oneCache)
+		if a.delete("shop") {
+			f.Error("the deletion is complete while files of that name remain")
+		}
+	})
+}

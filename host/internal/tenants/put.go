@@ -92,7 +92,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		}
 		result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition)
 		if result.Changed {
-			r.Define(next.Record)
+			r.Redefine(next.Record)
 			r.Purge, r.Version, r.Updated, r.UpdatedBy = append(r.Purge, result.Dropped...), r.Version+1, r.Revision, c.Name
 		}
 		return result.Changed && !req.DryRun, nil
@@ -211,7 +211,7 @@ func (m *Manager) checkReplacement(r, next catalog.Record, confirmed []string) (
 			return nil, refusal(http.StatusConflict, "type-changed", "namespace %s is a %s and cannot become a %s; remove it first, or use a new name", name, was, next.Namespaces[name])
 		}
 		if slices.Contains(r.Purge, name) {
-			return nil, refusal(http.StatusConflict, "namespace-deleting", "the data of the removed namespace %s is still being deleted; try again later", name)
+			return nil, refusal(http.StatusConflict, "namespace-deleting", "the data of the removed namespace %s is still being deleted; try again later, unless the tenant lists an instance as undeleted", name)
 		}
 	}
 	var unconfirmed []string
