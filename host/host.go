@@ -59,12 +59,12 @@ type Host struct {
 	listeners   *frontend.Listeners
 	backend     *backend.Backend
 	roster      *roster.Roster
+	catalog     *catalog.Catalog
 	deployments *deploy.Manager
 	logs        *tenantlog.Store
 	loaders     *loading.Opener
 	storage     *quota.Monitor
 	usage       *usage.Ledger
-	catalog     *catalog.Catalog
 	region      *region.Region // nil without a region section
 	registry    *registry.Registry
 	replication *replication.Consumers
@@ -126,6 +126,11 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	}
 	h.roster = roster.New(h.backend.Redis, o.Version)
 	self := h.roster.Self()
+	var shared records.Redis // the embedded store has no other instance to share with
+	if !cfg.Redis.Embedded() {
+		shared = h.backend.Redis
+	}
+	h.catalog = catalog.New(catalog.Options{Enabled: cfg.Tenants.Enabled(), Redis: shared, Log: log})
 	h.deployments = deploy.NewManager(h.backend.Redis, h.roster, log)
 	h.logs = tenantlog.NewStore(h.backend.Logs, self.Name())
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
@@ -134,11 +139,6 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
 	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
-	var shared records.Redis // the embedded store has no other instance to share with
-	if !cfg.Redis.Embedded() {
-		shared = h.backend.Redis
-	}
-	h.catalog = catalog.New(catalog.Options{Enabled: cfg.Tenants.Enabled(), Redis: shared, Log: log})
 	var definitions registry.Catalog
 	if cfg.Tenants.Enabled() {
 		definitions = h.catalog
