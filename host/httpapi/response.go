@@ -28,7 +28,7 @@ func (c *call) write(text []byte) {
 	c.Header().Set("Content-Length", strconv.Itoa(len(text)))
 	c.start("application/json", "no-store")
 	if c.Request.Method != http.MethodHead {
-		c.Write(text)
+		_, _ = c.Write(text) // the client may have gone
 	}
 }
 

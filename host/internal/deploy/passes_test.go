@@ -159,3 +159,26 @@ func TestRotationSignsEveryAuthenticCopy(t *testing.T) {
 		}
 	})
 }
+
+func TestDiskCopyCountsOnlyForTheNamespaceThatWroteIt(t *testing.T) {
+	inFleet(t, func(t *testing.T, f fleet) {
+		h, name := f.startHost(1), tenantNamespace(0)
+		reopenWithout := func(code string) string {
+			wait(time.Second)
+			h.close(name)
+			synctest.Wait()
+			f.lose(name, code)
+			h.open(name, &instance{})
+			return h.code(name)
+		}
+		h.deploy(name, "dropped")
+		h.added.Store(name, time.Now().Add(time.Hour)) // by an instance whose clock is ahead
+		if got := reopenWithout("dropped"); got != "" {
+			t.Errorf("the new namespace runs %q", got)
+		}
+		h.deploy(name, "own")
+		if got := reopenWithout("own"); got != "own" {
+			t.Errorf("after a loss in Redis, the namespace runs %q", got)
+		}
+	})
+}

@@ -38,6 +38,7 @@ type host struct {
 	cfg     *config.Config
 	loaders map[string]*instance // the Runtime of each open namespace
 	removed sync.Map             // the names that are no longer defined
+	added   sync.Map             // the result of Added by name
 	// before is called with each script that the host sends, and can delay or fail it.
 	before atomic.Pointer[func(s *l1.RecordScript, key string) error]
 }
@@ -60,7 +61,11 @@ func (f fleet) startHost(n int, changes ...func(*config.Config)) *host {
 	return h
 }
 
-func (*host) Added(string) time.Time { return time.Time{} }
+func (h *host) Added(name string) time.Time {
+	found, _ := h.added.Load(name)
+	at, _ := found.(time.Time)
+	return at
+}
 
 func (h *host) Config() *config.Config { return h.cfg }
 
