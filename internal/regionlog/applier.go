@@ -150,7 +150,7 @@ func (a *applier) closeIdle(ctx context.Context, idle time.Duration) {
 	})
 }
 
-// apply carries out the changes of keys and tags.
+// apply carries out the changes of keys, tags and prefixes.
 func (t Target) apply(ctx context.Context, ns *l1.Namespace, w *namespaceWork) error {
 	keys, floors := map[Kind][]string{}, w.floors
 	for key, kind := range w.removals {
@@ -174,7 +174,13 @@ func (t Target) apply(ctx context.Context, ns *l1.Namespace, w *namespaceWork) e
 	if err != nil {
 		return err
 	}
-	return cmp.Or(ns.InvalidateTags(ctx, slices.Collect(maps.Keys(w.tags)))...)
+	if err := cmp.Or(ns.InvalidateTags(ctx, slices.Collect(maps.Keys(w.tags)))...); err != nil {
+		return err
+	}
+	if t.Policy == nil { // the scan never changes a store's data
+		return ns.InvalidatePrefixes(ctx, w.prefixes, policy.Default().TombstoneTTL)
+	}
+	return ns.InvalidatePrefixes(ctx, w.prefixes, t.remains(Evict).TombstoneTTL)
 }
 
 // remove applies an Invalidate, Evict or Purge.

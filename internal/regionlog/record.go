@@ -19,12 +19,13 @@ const (
 	Floor      Kind = 4 // drop values below the version, and make it the keys' floor
 	Tags       Kind = 5 // invalidate the tags
 	Everything Kind = 6 // invalidate the whole namespace
+	Prefixes   Kind = 7 // invalidate the prefixes, which are in the stored form of package invalidation
 )
 
 // Change is a write to one namespace.
 type Change struct {
 	Kind    Kind
-	Keys    []string // or tags; none for Everything
+	Keys    []string // or tags or prefixes; none for Everything
 	Version uint64   // of a Floor
 	Put     bool     // the write stored values; this is not recorded
 }
@@ -76,7 +77,7 @@ func decode(record []byte) (namespace string, c Change, err error) {
 	if end < 2 || crc32.ChecksumIEEE(record[:end]) != binary.BigEndian.Uint32(record[end:]) {
 		return "", Change{}, errCorrupt
 	}
-	if c.Kind = Kind(record[1]); c.Kind < Invalidate || c.Kind > Everything {
+	if c.Kind = Kind(record[1]); c.Kind < Invalidate || c.Kind > Prefixes {
 		return "", Change{}, fmt.Errorf("the record has the unknown kind %d", c.Kind)
 	}
 	namespace, rest, ok := cutText(record[2:end])

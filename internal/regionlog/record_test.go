@@ -53,7 +53,7 @@ func TestDamagedRecordsAreRejected(t *testing.T) {
 	record := encode("n", Change{Kind: Tags, Keys: []string{"a", "b"}})[0]
 	damaged := []string{
 		withChecksum([]byte("\x02\x01\x01n\x00\x01a")),   // a later version
-		withChecksum([]byte("\x01\x07\x01n\x00\x01a")),   // a later kind
+		withChecksum([]byte("\x01\x08\x01n\x00\x01a")),   // a later kind
 		withChecksum([]byte("\x01\x01\x03n:k\x00\x01a")), // leads into another namespace
 		withChecksum([]byte("\x01\x04\x01n\x00\x01a")),   // a floor without a version
 		withChecksum([]byte("\x01\x01\x01n\x00")),        // no keys

@@ -8,6 +8,7 @@ type namespaceWork struct {
 	removals   map[string]Kind   // by key; the strongest of Invalidate, Evict and Purge
 	floors     map[string]uint64 // by key; only those after the key's last purge
 	tags       map[string]bool
+	prefixes   []string
 	everything bool
 }
 
@@ -33,6 +34,8 @@ func (w *namespaceWork) add(c Change) {
 		switch c.Kind {
 		case Tags:
 			w.tags[key] = true
+		case Prefixes:
+			w.prefixes = append(w.prefixes, key)
 		case Floor:
 			w.floors[key] = max(w.floors[key], c.Version)
 		case Purge:

@@ -25,7 +25,11 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	} else if flight, ok := c.strict.Look(key); ok {
 		seen.Flight = &flight
 	}
-	held, err := c.l1.Inspect(ctx, key, c.policy.Limits.MaxValueBytes)
+	var held l1.Holding
+	prefixes, err := c.tiers.CurrentPrefixes(ctx)
+	if err == nil {
+		held, err = c.l1.Inspect(ctx, key, c.policy.Limits.MaxValueBytes)
+	}
 	if c.inGrace(held) {
 		held.Kind = l1.Expired
 		periods := c.rules.Grace(&held.Entry.Body)
@@ -39,6 +43,7 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	seen.L1, seen.Unread = held, err
 	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, r.stamp), CircuitOpen: c.breaker.Left(key)}
 	c.verifier.Explain(ctx, &seen)
+	explainPrefix(prefixes, key, &seen)
 	return c.explainLag(explain.Of(seen)), nil
 }
 

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/keylock"
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -73,6 +75,10 @@ func (k *Keyspace) existing(ctx context.Context, keys []string, match func(key s
 	keys = slices.DeleteFunc(keys, func(key string) bool {
 		return !match(key) || c.checkKey(key) != nil || c.pending.Find(key) != nil
 	})
+	prefixes, err := c.tiers.CurrentPrefixes(ctx)
+	if err != nil {
+		return nil, &ReadError{err}
+	}
 	summaries, err := k.l1.Summarize(ctx, keys)
 	if err != nil {
 		return nil, &ReadError{err}
@@ -88,21 +94,24 @@ func (k *Keyspace) existing(ctx context.Context, keys []string, match func(key s
 		case s.Kind != l1.Hit || !c.rules.Reads(s.Codec):
 		case s.Format >= entry.Extended:
 			unverified = append(unverified, keys[i])
-		case !olderFormatsInvalid:
+		case !olderFormatsInvalid && !prefixes.Obsoletes(keys[i], ""):
 			found = append(found, keys[i])
 		}
 	}
-	valid, err := k.verified(ctx, unverified)
+	valid, err := k.verified(ctx, prefixes, unverified)
 	return append(found, valid...), err
 }
 
-// verified reads whole entries, and returns the keys of those that no tag, dependency or
-// generation has invalidated.
-func (k *Keyspace) verified(ctx context.Context, keys []string) (valid []string, err error) {
+// verified reads whole entries, and returns the keys of those that no tag, dependency,
+// prefix or generation has invalidated.
+func (k *Keyspace) verified(ctx context.Context, prefixes *invalidation.Record, keys []string) (valid []string, err error) {
 	c := k.cache
 	ask := l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes, MaxBatchBytes: max(c.policy.Limits.MaxBatchBytes, c.policy.Limits.MaxValueBytes)}
 	for len(keys) > 0 {
 		replies := k.l1.ReadAll(ctx, keys, ask)
+		for i := range replies {
+			witness.ApplyRecord(prefixes, keys[i], &replies[i])
+		}
 		c.verifier.Verify(ctx, replies)
 		var deferred []string
 		for i := range replies {
@@ -129,7 +138,7 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 		return false, err
 	}
 	valid := true
-	if c.policy.Tags { // the script cannot tell that a tag has invalidated the value
+	if prefixes, _ := c.tiers.Prefixes.Known(); c.policy.Tags || prefixes.Latest(key).ID != "" { // the script cannot tell that a tag or prefix has invalidated the value
 		current, _, err := k.read(ctx, key)
 		valid = current.Exists || err != nil
 	}

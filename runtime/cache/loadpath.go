@@ -14,7 +14,7 @@ package cache
 // on are the invariants in docs/internals/invariants.md.
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
-// (expired values), protect.go (backoff and circuit breaker), turns.go (batches that
+// (expired values), prefixes.go (invalidated prefixes), protect.go (backoff and circuit breaker), turns.go (batches that
 // wait for slots), previous.go (revalidation by the loader) and lag.go (max-lag).
 
 import (
@@ -23,6 +23,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
@@ -52,6 +53,7 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 // is awaited, so two batches that lead each other's keys cannot deadlock.
 func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 	c.tiers.Subscribe(ctx)
+	c.syncPrefixes(ctx, reads[0].latest, loaderCallOf(ctx))
 	parent, arrival, now := loaderCallOf(ctx), flight.Now(), stamp.Now()
 	for i := range reads {
 		reads[i].since = now
@@ -59,8 +61,13 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 	c.joinFlights(ctx, parent, parent.start(), reads, items)
 	for i := range reads {
 		r, after := &reads[i], parent.start()
-		for !r.answered {
-			if res := r.wait(ctx); r.seat.Leads || r.accepts(res) {
+		for checkInputs := r.latest; !r.answered; {
+			res := r.wait(ctx)
+			accepted := r.seat.Leads || r.accepts(res)
+			if accepted && checkInputs {
+				accepted, checkInputs = !r.inputsInvalidated(ctx, &res), false
+			}
+			if accepted {
 				r.basis = res.basis
 				r.answer(items, res.Item)
 				break
@@ -157,7 +164,11 @@ func (c *Cache) sendFastReads(ctx context.Context, reads []read) {
 	var keys []string
 	for i := range reads {
 		r := &reads[i]
-		if r.fastSent = r.seat.Leads && r.takeStamp(); !r.fastSent {
+		r.fastSent = r.seat.Leads && r.takeStamp()
+		if r.fastSent {
+			r.prefixes, r.fastSent = c.tiers.Prefixes.Known() // I34
+		}
+		if !r.fastSent {
 			continue
 		}
 		r.markSent(now)
@@ -189,7 +200,7 @@ func (r *read) awaitFastRead(ctx context.Context, room *budget, item *Item) (hit
 		return false
 	}
 	reading, err := r.fast.Reading(r.policy.Limits.MaxValueBytes)
-	if r.rules.Classify(&reading) != l1.Hit || r.verifier.Applies(&reading.Entry) {
+	if r.rules.Classify(&reading) != l1.Hit || r.verifier.Applies(&reading.Entry) || r.prefixes.Obsoletes(r.key, reading.Entry.Validity.Mark.ID()) {
 		item.Err = err
 		return false
 	}
@@ -245,9 +256,17 @@ func (c *Cache) loadMissing(missing []*load) {
 
 // readL1 runs the read script in one round trip.
 func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
+	prefixes, err := c.tiers.Prefixes.Get(ctx) // after the stamps, and before the read (I34)
 	first, now := loads[0], c.l2.Now()
 	for _, l := range loads {
 		l.markSent(now)
+		l.mark = c.markOf(prefixes, l.key)
+		if err != nil {
+			l.readFailed(err)
+		}
+	}
+	if err != nil {
+		return
 	}
 	ask := l1.Ask{LeaseTTL: c.policy.LeaseTTL, MaxValueBytes: c.policy.Limits.MaxValueBytes}
 	switch {
@@ -267,6 +286,9 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 		replies = c.l1.ReadAll(ctx, keysOf(loads), ask)
 	} else {
 		replies[0].Reading, replies[0].Err = c.l1.Read(ctx, first.key, ask)
+	}
+	for i := range replies {
+		witness.ApplyRecord(prefixes, loads[i].key, &replies[i])
 	}
 	c.verifier.Verify(ctx, replies)
 	for i, reply := range replies {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -87,6 +88,7 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 // fetchOne translates a caller's options and sends its key down the load path.
 func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want, own loader.Loader, items []Item) {
 	if w.Held {
+		c.syncPrefixes(ctx, w.MaxAge != 0, loaderCallOf(ctx))
 		items[0] = c.peek(ctx, key)
 		return
 	}
@@ -145,9 +147,14 @@ func (c *Cache) readVerified(ctx context.Context, key string, grace time.Duratio
 	if limit := c.lagging(); limit != nil {
 		return nil, limit.err()
 	}
+	prefixes, err := c.tiers.CurrentPrefixes(ctx)
+	if err != nil {
+		return nil, err
+	}
 	replies := make([]l1.Outcome, 1)
 	reply := &replies[0]
 	reply.Reading, reply.Err = c.l1.Read(ctx, key, l1.Ask{Grace: grace, MaxValueBytes: c.policy.Limits.MaxValueBytes})
+	witness.ApplyRecord(prefixes, key, reply)
 	c.verifier.Verify(ctx, replies)
 	return &reply.Reading, reply.Err
 }

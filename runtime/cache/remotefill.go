@@ -83,6 +83,11 @@ func (r *Remote) fill(l *load) error {
 		l.release(ctx, loads)
 		return errLeaseEnded
 	}
+	// After a failure to read the record, the entry is stored and no reader accepts it (I34).
+	if prefixes, _ := l.tiers.CurrentPrefixes(ctx); prefixes.Obsoletes(l.key, l.mark.ID()) {
+		l.release(ctx, loads)
+		return errLeaseEnded
+	}
 	// The stamp does not cover the client's load. The first bump of Write outdates it,
 	// so the result cannot enter L2 (I12).
 	l.tiers.Write([]string{l.key}, func() []error {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/limiter"
@@ -51,6 +52,8 @@ type read struct {
 	seq      int        // the flight's sequence number of the last L1 read
 	since    stamp.Time // when the stamp was taken; for a waiter, when it arrived
 	basis    basis      // of the result
+
+	prefixes *invalidation.Record // the pending ones, as known before the fast read
 }
 
 func (r *read) answer(items []Item, item Item) { items[r.index], r.answered = item, true }
@@ -86,7 +89,8 @@ type load struct {
 	step step
 
 	// Set by the L1 read.
-	missed    bool // the last read found nothing
+	missed    bool       // the last read found nothing
+	mark      entry.Mark // for the result
 	leaseWait leaseWait
 	token     entry.Token
 	leased    bool        // token has been neither used nor released

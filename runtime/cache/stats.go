@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/coherence"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -43,6 +44,7 @@ const (
 	OpReplace
 	OpClear
 	OpInvalidateTag
+	OpInvalidatePrefix
 	opWords
 )
 
@@ -50,8 +52,8 @@ func (o Op) String() string { return opNames[o] }
 
 // opsOf are the writes that a namespace of each type has.
 var opsOf = map[policy.Type][]Op{
-	policy.Cache:          {OpPut, OpInvalidate},
-	policy.VersionedCache: {OpPut, OpInvalidate, OpEvict, OpPurge},
+	policy.Cache:          {OpPut, OpInvalidate, OpInvalidatePrefix},
+	policy.VersionedCache: {OpPut, OpInvalidate, OpEvict, OpPurge, OpInvalidatePrefix},
 	policy.Store:          {OpPut, OpDelete},
 	policy.VersionedStore: {OpPut, OpDelete, OpPurge},
 	policy.SetStore:       {OpAdd, OpRemove, OpReplace, OpClear},
@@ -61,7 +63,7 @@ var opsOf = map[policy.Type][]Op{
 var answersOf = [Sources][]Kind{FromNone: {Absent, Unpopulated}, FromL2: {Value, Absent, Unpopulated}, FromL1: {Value, Absent},
 	FromLoader: {Value, Absent}, FromStale: {Value}}
 
-var opNames = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear", "invalidate-tag"}
+var opNames = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear", "invalidate-tag", "invalidate-prefix"}
 
 const (
 	kinds   = int(Unpopulated) + 1
@@ -121,11 +123,8 @@ func (c *counts) write(op Op, done bool, err error) {
 	}
 }
 
-func (c *counts) retry(tag bool, err error) {
-	op := OpInvalidate
-	if tag {
-		op = OpInvalidateTag
-	}
+func (c *counts) retry(target coherence.Target, err error) {
+	op := [...]Op{coherence.Key: OpInvalidate, coherence.Tag: OpInvalidateTag, coherence.Prefix: OpInvalidatePrefix}[target]
 	c.retries.Add(1) // first, so that Stats never takes a retry for a caller's write
 	c.write(op, err == nil, err)
 }

@@ -110,6 +110,11 @@ func (k *Keyspace) tryUpdate(ctx context.Context, key string, seen l1.Revision, 
 		return false, "", err
 	}
 	if swap.Value != nil {
+		if change.Action == Modify && old != nil { // if a prefix is invalidated meanwhile, so is the result
+			swap.Value.Body.Validity.Mark = old.Validity.Mark
+		} else {
+			c.markPut(ctx, key, swap.Value)
+		}
 		if err := NewWriter(c).Admit(ctx, key, *swap.Value); err != nil {
 			if change.Action == Replace && !c.policy.Type.Sole() { // as after a refused put, the old value is outdated
 				err = cmp.Or(c.invalidateAll(ctx, []string{key}, refusedPut)[0].Err, err)

@@ -21,6 +21,7 @@ import (
 type basis struct {
 	inL1      bool        // L1 holds the result, or holds nothing and the result says so
 	writeID   entry.Token // of the entry in L1; zero without one
+	mark      entry.Mark  // of that entry
 	witnesses []entry.Witness
 	guard     *stamp.Guard // over witnesses; nil without any
 	untracked error        // why witnesses is incomplete
@@ -29,7 +30,7 @@ type basis struct {
 func (r *read) basisOf(e *entry.Entry) basis {
 	witnesses := e.Validity.Witnesses.List()
 	r.tagUse.observe(len(witnesses) > 0)
-	return basis{inL1: true, writeID: e.WriteID, witnesses: witnesses, guard: r.tiers.Registry.Guard(r.since, witnesses)}
+	return basis{inL1: true, writeID: e.WriteID, mark: e.Validity.Mark, witnesses: witnesses, guard: r.tiers.Registry.Guard(r.since, witnesses)}
 }
 
 // maxReclaims limits the attempts to replace an obsolete entry that keeps changing.
@@ -41,7 +42,7 @@ func (l *load) routeObsolete(obsolete *l1.Reading) {
 	case l.mode == modePeek:
 		l.finish(Lookup{Kind: Unpopulated}, nil)
 	case l.source() == nil:
-		l.basis.writeID = obsolete.Entry.WriteID // it stays obsolete until a write replaces it
+		l.basis.writeID, l.basis.mark = obsolete.Entry.WriteID, l.mark // it stays obsolete until a write replaces it
 		l.finish(l.storeMiss(Lookup{Kind: Unpopulated}), nil)
 	case l.reclaims == maxReclaims:
 		l.bypass(LeaseWait)
@@ -135,7 +136,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 	found, inL1 := &item.Lookup, r.basis.inL1 && item.Err == nil
 	input, ttl := entry.Witness{Namespace: r.tiers.Self.Name, Name: r.key, ID: found.Digest, Generation: r.rules.Generation}, found.TTL
 	if input.ID == "" && r.basis.writeID != (entry.Token{}) {
-		input.ID = string(r.basis.writeID[:])
+		input.ID, input.Mark = string(r.basis.writeID[:]), r.basis.mark
 	}
 	if !inL1 {
 		ttl = found.LocalTTL
@@ -149,6 +150,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 // track attaches tags and dependencies to a loaded result.
 func (l *load) track(tags []string, deps witness.Dependencies) {
 	l.value.Renews = l.mode != modeReload // a forced reload counts as an invalidation (I26)
+	l.markResult()
 	if !l.policy.Tags {
 		if len(tags) > 0 && l.notices.untracked.Due() {
 			l.log.Warn("loader returned tags, which are ignored because the namespace does not set tags: true")

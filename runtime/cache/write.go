@@ -67,6 +67,7 @@ func (c *Cache) sendPuts(ctx context.Context, all []l1.KeyFill, errs []error) {
 	if len(fills) == 0 {
 		return
 	}
+	c.markPuts(ctx, fills)
 	logged := c.tiers.Logging(regionlog.Change{Kind: regionlog.Invalidate, Keys: keys, Put: true})
 	put := func() []error { return c.l1.PutAll(logged.Behind(ctx), fills) }
 	for j, err := range c.tiers.Write(keys, func() []error { return c.tiers.Supersede(keys, put) }) {

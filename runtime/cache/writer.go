@@ -71,6 +71,7 @@ func (w Writer) PutIfNewer(ctx context.Context, in VersionedL1, key string, valu
 	if err := witness.Identify(ctx, w.cache.tagL1, &fill); err != nil {
 		return w.cache.tagsNotCreated(err)
 	}
+	w.cache.markPut(ctx, key, &fill)
 	sole := w.cache.policy.Type.Sole()
 	return w.ifNewer(ctx, key, OpPut, version, func(ctx context.Context) (uint64, error) {
 		return in.PutIfNewer(ctx, key, fill, !sole, sole)

@@ -384,7 +384,7 @@ func (s *Subscriber) message(channel, text string) {
 	}
 	s.mu.Unlock()
 	switch {
-	case sub == nil:
+	case sub == nil, errors.Is(err, frame.ErrLegacyReset):
 	case err != nil:
 		if !errors.Is(err, frame.ErrReset) && s.unreadable.Due() {
 			s.opts.Logger.Warn("invalid message on the invalidation channel; clearing the namespace's local cache", "channel", channel, "error", err)

@@ -35,6 +35,7 @@ func writeError(err error) error {
 // keyErrors summarizes the failures of a batch in a message of bounded length.
 type keyErrors struct {
 	noun  string // what the batch consists of; "key" if empty
+	nouns string // its plural
 	first error
 	count int
 }
@@ -47,7 +48,7 @@ func (e *keyErrors) add(key string, err error) {
 
 func (e *keyErrors) err() error {
 	if e.count > 1 {
-		return fmt.Errorf("%w (%d %ss failed)", e.first, e.count, cmp.Or(e.noun, "key"))
+		return fmt.Errorf("%w (%d %s failed)", e.first, e.count, cmp.Or(e.nouns, "keys"))
 	}
 	return e.first
 }

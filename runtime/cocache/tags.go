@@ -74,7 +74,7 @@ func (c *Cache[V]) InvalidateTags(ctx context.Context, tags ...string) error {
 	if c.client.closed.Load() {
 		return ErrClosed
 	}
-	failed := keyErrors{noun: "tag"}
+	failed := keyErrors{noun: "tag", nouns: "tags"}
 	for i, outcome := range c.cache.InvalidateTags(ctx, tags) {
 		if outcome.Err != nil {
 			failed.add(tags[i], writeError(outcome.Err))

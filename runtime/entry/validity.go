@@ -14,6 +14,8 @@ type Validity struct {
 	Generation uint64
 	// Witnesses must all hold for the entry to be valid.
 	Witnesses Witnesses
+	// Mark names the pending invalidation of a prefix that the writer knew, if there was one.
+	Mark Mark
 }
 
 // Format 3 starts the payload with flags (1 byte), the generation (8) and the length of
@@ -29,7 +31,7 @@ func (b Body) extensionSize() int {
 	if b.Format() != Extended {
 		return 0
 	}
-	return extensionHeader + len(b.Validity.Witnesses)
+	return extensionHeader + len(b.Validity.Mark) + len(b.Validity.Witnesses)
 }
 
 func (b Body) extension() string {
@@ -44,8 +46,8 @@ func (b Body) extension() string {
 		flags |= flagTracked
 	}
 	header := binary.BigEndian.AppendUint64([]byte{flags}, b.Validity.Generation)
-	header = binary.BigEndian.AppendUint32(header, uint32(len(b.Validity.Witnesses)))
-	return string(header) + string(b.Validity.Witnesses)
+	header = binary.BigEndian.AppendUint32(header, uint32(len(b.Validity.Mark)+len(b.Validity.Witnesses)))
+	return string(header) + string(b.Validity.Mark) + string(b.Validity.Witnesses)
 }
 
 func (e *Entry) decodeExtended(s string) error {
@@ -57,7 +59,8 @@ func (e *Entry) decodeExtended(s string) error {
 	if s = s[extensionHeader:]; size > uint64(len(s)) || !Witnesses(s[:size]).each(func(Witness) {}) {
 		return fmt.Errorf("%w: invalid witness list", ErrForeign)
 	}
-	e.Validity.Witnesses, s = Witnesses(s[:size]), s[size:]
+	e.Validity.Mark = leadingMark(s[:size])
+	e.Validity.Witnesses, s = Witnesses(s[len(e.Validity.Mark):size]), s[size:]
 	switch {
 	case flags&flagCompressed == 0:
 		e.Payload = s
@@ -79,6 +82,8 @@ type Witness struct {
 	ID string
 	// Generation is that of the key's namespace when the key was read. It is 0 for a tag.
 	Generation uint64
+	// Mark is that of the key's entry.
+	Mark Mark
 }
 
 // Witnesses is an encoded list. Each item is a kind ('T' for a tag, 'K' for a key) and
@@ -103,6 +108,7 @@ func EncodeWitnesses(list []Witness) Witnesses {
 		if kind == 'G' {
 			b = binary.AppendUvarint(b, w.Generation)
 		}
+		b = append(b, w.Mark...)
 	}
 	return Witnesses(b)
 }
@@ -116,27 +122,37 @@ func (ws Witnesses) List() (list []Witness) {
 // each visits the witnesses and reports whether the list is well formed.
 func (ws Witnesses) each(visit func(Witness)) bool {
 	for s := string(ws); s != ""; {
-		kind := s[0]
-		if kind != 'T' && kind != 'K' && kind != 'G' {
+		w, rest, ok := cutWitness(s)
+		if !ok {
 			return false
 		}
-		w := Witness{Tag: kind == 'T'}
-		s = s[1:]
-		for _, field := range [...]*string{&w.Namespace, &w.Name, &w.ID} {
-			size, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen32)]))
-			if n <= 0 || size > uint64(len(s)-n) {
-				return false
-			}
-			*field, s = s[n:n+int(size)], s[n+int(size):]
-		}
-		if kind == 'G' {
-			generation, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen64)]))
-			if n <= 0 {
-				return false
-			}
-			w.Generation, s = generation, s[n:]
-		}
+		w.Mark = leadingMark(rest)
+		s = rest[len(w.Mark):]
 		visit(w)
 	}
 	return true
+}
+
+// cutWitness decodes the first item of a list that is not empty.
+func cutWitness(s string) (w Witness, rest string, ok bool) {
+	kind := s[0]
+	if kind != 'T' && kind != 'K' && kind != 'G' {
+		return w, "", false
+	}
+	w.Tag, s = kind == 'T', s[1:]
+	for _, field := range [...]*string{&w.Namespace, &w.Name, &w.ID} {
+		size, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen32)]))
+		if n <= 0 || size > uint64(len(s)-n) {
+			return w, "", false
+		}
+		*field, s = s[n:n+int(size)], s[n+int(size):]
+	}
+	if kind == 'G' {
+		generation, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen64)]))
+		if n <= 0 {
+			return w, "", false
+		}
+		w.Generation, s = generation, s[n:]
+	}
+	return w, s, true
 }

@@ -7,6 +7,9 @@ type Validity struct {
 	Witnesses []Witness
 	// Obsolete says why reads treat the entry as a miss. It is empty for a valid entry.
 	Obsolete Cause
+	// Prefix is the invalidated prefix if Obsolete is ByPrefix. It is shorter than the one that was
+	// asked for if several were merged.
+	Prefix string
 }
 
 // Cause is why an entry is obsolete.
@@ -16,6 +19,7 @@ const (
 	ByWitness    Cause = "witness"    // a tag or dependency has changed
 	ByGeneration Cause = "generation" // an earlier deployment of the loader wrote it
 	ByUntracked  Cause = "untracked"  // its writer did not record tags
+	ByPrefix     Cause = "prefix"     // a prefix of its key was invalidated
 )
 
 // Witness is a tag or a key that an entry depends on.
@@ -45,5 +49,6 @@ func (v *Validity) Has(state WitnessState) bool {
 var pastObsolete = map[Cause]Next{
 	ByWitness:    {"loader", "a tag or dependency of the entry has changed; a read takes the lease and calls the loader"},
 	ByGeneration: {"loader", "an earlier deployment of the loader wrote the entry; a read takes the lease and calls the loader"},
+	ByPrefix:     {"loader", "a prefix of the key was invalidated; a read takes the lease and calls the loader"},
 	ByUntracked:  {"loader", "an instance without tags: true wrote the entry; a read takes the lease and calls the loader"},
 }

@@ -35,6 +35,7 @@ const (
 const (
 	kindKeys         = 0
 	kindAnnouncement = 1
+	kindLegacyReset  = 2 // of version 2
 )
 
 // Sizes: version, kind, sender, number, count; of an announcement flags, since and
@@ -55,6 +56,8 @@ var (
 	ErrBad = errors.New("bad invalidation frame")
 	// ErrReset: the message says that anything may have changed.
 	ErrReset = fmt.Errorf("%w: a reset", ErrBad)
+	// ErrLegacyReset is an ErrReset that a receiver may ignore if it applies invalidations of prefixes.
+	ErrLegacyReset = fmt.Errorf("%w for earlier releases", ErrReset)
 )
 
 // Frame says which keys changed, or what its sender has published so far.
@@ -106,6 +109,12 @@ func AppendReset(b []byte, sender entry.NodeID, number uint64) []byte {
 	return appendHeader(b, versionReset, kindKeys, Frame{Sender: sender, Number: number}, 0, 0)
 }
 
+// AppendLegacyReset encodes a frame that resets the namespace only in releases that do not know
+// invalidations of prefixes.
+func AppendLegacyReset(b []byte, sender entry.NodeID) []byte {
+	return appendHeader(b, versionReset, kindLegacyReset, Frame{Sender: sender}, 0, 0)
+}
+
 func appendAnnouncement(b []byte, f Frame) []byte {
 	a := f.Announcement
 	b = appendHeader(b, Version, kindAnnouncement, f, len(a.Unpublished), MaxSpans)
@@ -144,6 +153,9 @@ func Decode(message string) (Frame, error) {
 	switch version := message[0]; version {
 	case Version:
 	case versionReset:
+		if message[1] == kindLegacyReset && len(message) == headerSize {
+			return Frame{}, ErrLegacyReset
+		}
 		return Frame{}, ErrReset
 	default:
 		return Frame{}, bad("version %d", version)

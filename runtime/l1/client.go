@@ -88,6 +88,7 @@ type Client struct {
 	broadcaster *broadcast.Broadcaster
 	orphans     *orphan.Releaser
 	recent      *failover.Memory // nil if the server cannot fail over
+	sweeper     *sweeper
 	compressor  codec.Compressor
 }
 
@@ -134,6 +135,7 @@ func Open(opts Options) *Client {
 	c.broadcaster = broadcast.Start(c.redis, c.broadcastOptions())
 	c.orphans = &orphan.Releaser{Client: c.redis, Timeout: opts.CommandTimeout}
 	c.monitorFailovers()
+	c.startSweeper()
 	return c
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/broadcast"
@@ -33,6 +34,8 @@ type Namespace struct {
 	hitRate   readbatch.HitRate
 	reader    *readbatch.Reader
 	calls     coalesce.Group[script.Call, script.Reply]
+	additions coalesce.Group[[]invalidation.Prefix, struct{}]
+	adding    chan struct{} // holds one while a batch of additions is sent
 }
 
 // Namespace opens a namespace. The empty tag in its keys makes Redis Cluster
@@ -44,6 +47,7 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 		tokens: entry.NewTokens(node),
 		prefix: c.entryPrefix(name),
 		recent: c.recent.NewLog(),
+		adding: make(chan struct{}, 1),
 		bulk:   c.redis.NewBulkLimiter(),
 	}
 	n.publisher = c.broadcaster.NewPublisher(name, node, n.bulk)

@@ -69,7 +69,7 @@ func (s *Stream) AppendBehind(ctx context.Context, value string) (_ context.Cont
 
 // InvalidateCopies is Invalidate for a namespace of unknown type. It never changes a store's data.
 func (n *Namespace) InvalidateCopies(ctx context.Context, keys []string, tombstoneTTL time.Duration) []error {
-	return n.invalidateWith(ctx, keys, script.InvalidateCopies, milliseconds(tombstoneTTL))
+	return n.invalidateWith(ctx, keys, script.InvalidateCopies, milliseconds(tombstoneTTL), "")
 }
 
 // Full reports whether Redis refused a command for lack of memory.

@@ -249,6 +249,20 @@ func (t *Tier) Reset() {
 	t.copies.InvalidateAll()
 }
 
+// InvalidateMatching drops the copies whose keys match, and outdates every stamp. It visits all copies.
+func (t *Tier) InvalidateMatching(match func(key string) bool) {
+	t.stamps.BumpAll()
+	t.resetting.Lock()
+	defer t.resetting.Unlock()
+	if copies := t.copies.cache.Load(); copies != nil {
+		for key := range copies.Keys() {
+			if match(key) {
+				copies.Invalidate(key)
+			}
+		}
+	}
+}
+
 // Stats are the tier's figures.
 type Stats struct {
 	Entries int

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/frame"
 )
 
@@ -38,6 +39,8 @@ type Queue struct {
 	keys  map[string]*Failure // guarded by mu
 	dirty *Failure            // guarded by mu; see MarkDirty
 	runs  bool                // guarded by mu; somebody works the queue
+
+	prefixes map[string]invalidation.Prefix // guarded by mu; those among keys
 }
 
 // Failure is one failed invalidation; its identity tells it from a later one of
@@ -53,14 +56,15 @@ type Failure struct {
 // LastTry reports whether no attempt follows the next.
 func (f *Failure) LastTry() bool { return f.final }
 
-// Find is the key's failure, or else the marker of a dirty namespace; nil without either.
+// Find is the key's failure, or else a marker if the namespace is dirty or a queued prefix matches
+// the key; nil without any.
 func (q *Queue) Find(key string) *Failure {
 	if q.count.Load() == 0 {
 		return nil
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return cmp.Or(q.keys[key], q.dirty)
+	return cmp.Or(q.keys[key], q.dirty, q.prefixMarkerLocked(key))
 }
 
 // Add queues the key anew; false when the queue is full (see MarkDirty). start is true
@@ -68,7 +72,7 @@ func (q *Queue) Find(key string) *Failure {
 func (q *Queue) Add(key string) (queued, start bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if _, again := q.keys[key]; !again && len(q.keys) >= MaxKeys {
+	if _, again := q.keys[key]; !again && (len(q.keys) >= MaxKeys || !q.admitPrefixLocked(key)) {
 		return false, false
 	}
 	if q.keys == nil {
@@ -90,6 +94,7 @@ func (q *Queue) Settle(f *Failure) {
 	defer q.mu.Unlock()
 	if q.keys[f.Key] == f {
 		delete(q.keys, f.Key)
+		delete(q.prefixes, f.Key)
 	}
 	q.recountLocked()
 }
@@ -148,6 +153,7 @@ func (q *Queue) Failed(failures []*Failure) (given []*Failure) {
 			given = append(given, f)
 		case q.keys[f.Key] == f:
 			delete(q.keys, f.Key)
+			delete(q.prefixes, f.Key)
 			given = append(given, f)
 		}
 	}
@@ -180,7 +186,7 @@ func (q *Queue) Abandon() (keys int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	keys = q.Len()
-	q.keys, q.dirty = nil, nil
+	q.keys, q.dirty, q.prefixes = nil, nil, nil
 	q.count.Store(0)
 	q.runs = false
 	return keys

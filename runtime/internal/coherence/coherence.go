@@ -48,8 +48,18 @@ type Options struct {
 	Registry *witness.Registry
 	Log      *slog.Logger
 	// OnRetry receives the outcome of each retried invalidation that was sent.
-	OnRetry func(tag bool, err error)
+	OnRetry func(target Target, err error)
 }
+
+// Target is what an invalidation names.
+type Target uint8
+
+// The targets.
+const (
+	Key Target = iota
+	Tag
+	Prefix
+)
 
 // Namespace is what one process keeps of an open namespace. It outlives configuration
 // reloads, and is safe for concurrent use.
@@ -61,6 +71,8 @@ type Namespace struct {
 	Retrier *backlog.Retrier
 	Self    *witness.Namespace // in Registry; nil without TagL1
 	Counts  stats.Invalidations
+
+	Prefixes *witness.Prefixes // nil for a store, and if L1 does not support them
 
 	rules       atomic.Pointer[entryrules.Rules]  // the latest
 	sharing     atomic.Pointer[regionlog.Sharing] // nil without a region
@@ -76,8 +88,9 @@ func New(o Options, rules *entryrules.Rules) *Namespace {
 	n.L2 = l2.New(boundsOf(rules.Policy.Local), n.Stamps)
 	n.Retrier = backlog.New(&n.Pending, n.retry, o.Log)
 	n.rules.Store(rules)
+	n.Prefixes = n.newPrefixes()
 	if o.TagL1 != nil {
-		n.Self = &witness.Namespace{Name: o.TagL1.Name(), Stamps: n.Stamps, Pending: &n.Pending, Subscribe: n.Subscribe, Reliance: n.reliance}
+		n.Self = &witness.Namespace{Name: o.TagL1.Name(), Stamps: n.Stamps, Pending: &n.Pending, Prefixes: n.Prefixes, Subscribe: n.Subscribe, Reliance: n.reliance}
 		n.Self.Generation.Store(rules.Generation)
 	}
 	return n

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
@@ -48,6 +49,7 @@ func (n *Namespace) repeat(ctx context.Context, writes []failover.Write, sweep b
 	for batch := range slices.Chunk(writes, frame.MaxKeys) {
 		var keys, tags, tagKeys, queuedTags, records []string
 		var puts []entry.Witness
+		var prefixes []invalidation.Prefix
 		for _, w := range batch {
 			switch w.Kind {
 			case failover.Tag:
@@ -55,13 +57,15 @@ func (n *Namespace) repeat(ctx context.Context, writes []failover.Write, sweep b
 			case failover.Put:
 				puts = append(puts, entry.Witness{Namespace: n.TagL1.Name(), Name: w.Key, ID: string(w.ID[:])})
 			case failover.Floor:
-				n.sendAgain(false, []string{w.Key}, []string{w.Key}, func() []error {
+				n.sendAgain(Key, []string{w.Key}, []string{w.Key}, func() []error {
 					_, _, err := in.DropIfNewer(ctx, w.Key, w.Version, remains)
 					if err != nil {
 						again = append(again, w)
 					}
 					return []error{err}
 				})
+			case failover.Prefix:
+				prefixes = append(prefixes, invalidation.ParsePrefix(w.Key))
 			case failover.Note:
 				records = append(records, w.Key)
 			default:
@@ -73,21 +77,24 @@ func (n *Namespace) repeat(ctx context.Context, writes []failover.Write, sweep b
 				keys = append(keys, puts[i].Name)
 			}
 		}
-		n.sendAgain(true, tagKeys, queuedTags, func() []error { return n.TagL1.InvalidateTags(ctx, tags) })
-		n.sendAgain(false, keys, keys, func() []error { return n.L1.Invalidate(ctx, keys, remains) })
+		n.sendAgain(Tag, tagKeys, queuedTags, func() []error { return n.TagL1.InvalidateTags(ctx, tags) })
+		n.sendAgain(Key, keys, keys, func() []error { return n.L1.Invalidate(ctx, keys, remains) })
+		prefixes = invalidation.Merge(prefixes)
+		prefixKeys, queuedPrefixes := PrefixKeys(prefixes)
+		n.sendAgain(Prefix, prefixKeys, queuedPrefixes, func() []error { return n.SendPrefixes(ctx, prefixes) })
 		_, _ = n.loggingAgain(records).Commit(ctx) // it queues what fails
 	}
 	return again
 }
 
-// sendAgain sends invalidations of keys or tags, and queues those that fail. The two lists name
+// sendAgain sends invalidations, and queues those that fail. The two lists name
 // them as frames and as the queue do.
-func (n *Namespace) sendAgain(tags bool, frameKeys, queueKeys []string, send func() []error) {
+func (n *Namespace) sendAgain(target Target, frameKeys, queueKeys []string, send func() []error) {
 	if len(frameKeys) == 0 {
 		return
 	}
 	n.Write(frameKeys, func() []error {
-		errs := n.resent(tags, frameKeys, send())
+		errs := n.resent(target, frameKeys, send())
 		for i, err := range errs {
 			if err != nil {
 				n.Retrier.Add(queueKeys[i])

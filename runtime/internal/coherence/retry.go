@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/frame"
@@ -20,10 +21,13 @@ func (n *Namespace) retry(ctx context.Context, failures []*pending.Failure) []er
 		return []error{n.retryNamespace(ctx, failures[0])}
 	}
 	var keys, tags, tagKeys []string
-	var keysAt, tagsAt []int
+	var prefixes []invalidation.Prefix
+	var keysAt, tagsAt, prefixesAt []int
 	for i, f := range failures {
 		if tag, ok := witness.QueuedTag(f.Key); ok {
 			tags, tagKeys, tagsAt = append(tags, tag), append(tagKeys, l1.TagFrameKey(tag)), append(tagsAt, i)
+		} else if prefix, ok := invalidation.QueuedPrefix(f.Key); ok {
+			prefixes, prefixesAt = append(prefixes, prefix), append(prefixesAt, i)
 		} else if !isRecord(f) {
 			keys, keysAt = append(keys, f.Key), append(keysAt, i)
 		}
@@ -41,7 +45,16 @@ func (n *Namespace) retry(ctx context.Context, failures []*pending.Failure) []er
 		settle(keys, keysAt, n.resend(ctx, keys, n.rules.Load().Remains()))
 	}
 	if len(tags) > 0 {
-		settle(tagKeys, tagsAt, n.resent(true, tagKeys, n.TagL1.InvalidateTags(ctx, tags)))
+		settle(tagKeys, tagsAt, n.resent(Tag, tagKeys, n.TagL1.InvalidateTags(ctx, tags)))
+	}
+	if len(prefixes) > 0 {
+		frameKeys, _ := PrefixKeys(prefixes)
+		results := n.resent(Prefix, frameKeys, n.SendPrefixes(ctx, prefixes))
+		n.Prefixes.Changed() // before reads return to L1
+		settle(frameKeys, prefixesAt, results)
+		if results[0] == nil {
+			n.dropPrefixes(prefixes)
+		}
 	}
 	n.retryRecords(ctx, failures, errs)
 	return errs
@@ -79,7 +92,7 @@ func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure)
 
 // resend invalidates keys in L1 and returns one error per key.
 func (n *Namespace) resend(ctx context.Context, keys []string, remains l1.Remains) []error {
-	return n.resent(false, keys, n.L1.Invalidate(ctx, keys, remains))
+	return n.resent(Key, keys, n.L1.Invalidate(ctx, keys, remains))
 }
 
 // floorsOnly is for values that may have been invalidated long ago, and so must leave no stale copy.
@@ -87,13 +100,13 @@ func (n *Namespace) floorsOnly() l1.Remains {
 	return l1.Remains{TombstoneTTL: n.rules.Load().Remains().TombstoneTTL}
 }
 
-// resent records the outcome of a retry of keys or tags, and returns errs.
-func (n *Namespace) resent(tags bool, keys []string, errs []error) []error {
+// resent records the outcome of a retry, and returns errs.
+func (n *Namespace) resent(target Target, keys []string, errs []error) []error {
 	for i, err := range errs {
 		if l1.Away(err) { // nothing was sent
 			continue
 		}
-		n.OnRetry(tags, err)
+		n.OnRetry(target, err)
 		n.noteIfUnconfirmed(keys[i], err)
 		if err == nil {
 			n.Counts.Sent.Add(1)

@@ -3,6 +3,7 @@ package coherence
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/runtime/channel"
@@ -40,6 +41,8 @@ func (n *Namespace) Join(ctx context.Context, lazy bool) error {
 			return err
 		}
 		n.Log.Warn("Redis is not accepting writes yet", "error", err)
+	} else if !n.dormant.Load() {
+		_, _ = n.Prefixes.Get(ctx) // saves the first read a round trip
 	}
 	return nil
 }
@@ -82,10 +85,8 @@ type handler struct{ n *Namespace }
 // Changed invalidates the keys of a frame. It skips this node's frames, because Write has already
 // invalidated their keys after the script, unless the outcome of that write was unknown.
 func (h handler) Changed(f frame.Frame) {
-	for _, key := range f.Keys {
-		if f.Sender != h.n.Node || h.n.unconfirmed.has(key) {
-			h.n.L2.Invalidate(key)
-		}
+	if f.Sender != h.n.Node || slices.ContainsFunc(f.Keys, h.n.unconfirmed.has) {
+		h.n.invalidateLocal(f.Keys)
 	}
 	if f.Sender != h.n.Node && len(f.Keys) > 0 { // last, so that a counted frame has taken effect
 		h.n.Counts.Received.Add(1)
@@ -93,6 +94,10 @@ func (h handler) Changed(f frame.Frame) {
 }
 
 func (h handler) Reset(cause channel.Cause) {
+	if cause == channel.Subscribed || cause == channel.Heartbeat {
+		h.n.Prefixes.SetListening(cause == channel.Subscribed)
+	}
+	h.n.Prefixes.Changed()
 	if !h.n.dormant.Load() { // see Subscribe
 		h.n.Reset(cause)
 	}

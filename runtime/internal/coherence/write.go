@@ -18,12 +18,6 @@ func (n *Namespace) Write(keys []string, send func() []error) []error {
 	return errs
 }
 
-func (n *Namespace) invalidateLocal(keys []string) {
-	for _, key := range keys {
-		n.L2.Invalidate(key)
-	}
-}
-
 // Supersede sends an unconditional write. Where it succeeds, it settles the pending
 // invalidations that were queued before it was sent (I13).
 func (n *Namespace) Supersede(keys []string, send func() []error) []error {

@@ -17,6 +17,7 @@ const (
 	Floor                  // drop a value below the version, and make the version the floor
 	Tag                    // invalidate the tag
 	Note                   // only the writer understands the key, such as a record of the region log
+	Prefix                 // invalidate the prefix, which Key has in its stored form
 )
 
 // Write is an acknowledged change of a cache.
@@ -39,14 +40,14 @@ const recordBytes = 104
 func (r *record) size() int { return recordBytes + len(r.Key) }
 
 // compact reduces records, which are in the order of their acknowledgement, to one write for each
-// tag, and at most one floor and one other write for each key. None is a Purge. Notes come last,
-// in their order.
+// tag, and at most one floor and one other write for each key. None is a Purge. Notes and prefixes
+// come last, in their order.
 func compact(records []record) []Write {
 	values, floors, tags := map[string]record{}, map[string]uint64{}, map[string]bool{}
 	var notes []Write
 	for _, r := range records {
 		switch r.Kind {
-		case Note:
+		case Note, Prefix:
 			notes = append(notes, r.Write)
 			continue
 		case Tag:

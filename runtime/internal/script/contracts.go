@@ -61,8 +61,11 @@ var (
 		[]string{"not-after", "channel", "frame", "stale-ttl", "tombstone-ttl"},
 		Replies{TagLate: now, TagDone: now})
 	InvalidateCopies = New("invalidate-copies", lua.InvalidateCopies,
-		[]string{"not-after", "channel", "frame", "tombstone-ttl"},
+		[]string{"not-after", "channel", "frame", "tombstone-ttl", "mark"},
 		Replies{TagLate: now, TagDone: now})
+	Prefixes = New("prefixes", lua.Prefixes,
+		[]string{"not-after", "channel", "frame", "revision", "record", "keep"},
+		Replies{TagLate: now, TagDone: now, TagConflict: {"now", "record"}})
 	Delete = New("delete", lua.Delete,
 		[]string{"not-after", "channel", "frame"},
 		Replies{TagLate: now, TagDone: {"now", "existed"}})

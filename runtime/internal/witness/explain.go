@@ -50,7 +50,7 @@ func (v *Verifier) explainWitnesses(ctx context.Context, witnesses []entry.Witne
 		switch {
 		case v.Registry.Pending(witnesses[i : i+1]):
 			state = explain.Queued
-		case err == l1.ErrWitnessChanged, v.Registry.Superseded(w):
+		case err == l1.ErrWitnessChanged, v.Registry.Superseded(w), v.CheckPrefixes(ctx, witnesses[i:i+1], false) == l1.ErrWitnessChanged:
 			state = explain.Changed
 		case err == l1.ErrWitnessRenewed:
 			state = explain.Renewed

@@ -59,6 +59,7 @@ func (in *Inputs) Add(ttl time.Duration, inL1 bool, witnesses ...entry.Witness) 
 			return
 		}
 		w.Namespace, w.Name, w.ID = strings.Clone(w.Namespace), strings.Clone(w.Name), strings.Clone(w.ID) // do not retain the input's value
+		w.Mark = entry.Mark(strings.Clone(string(w.Mark)))
 		in.deps.Witnesses, in.seen[w] = append(in.deps.Witnesses, w), true
 	}
 }

@@ -22,6 +22,7 @@ type Namespace struct {
 	Name     string
 	Stamps   *stamp.Table
 	Pending  *pending.Queue
+	Prefixes *Prefixes            // nil for a store
 	Reliance func() time.Duration // how long its invalidation channel can be trusted
 
 	Subscribe func(context.Context) // subscribes to that channel, if that was put off

@@ -60,6 +60,10 @@ func (v *Verifier) Verify(ctx context.Context, replies []l1.Outcome) {
 			reject(&replies[i], ErrPending)
 		default:
 			v.Registry.Subscribe(ctx, witnesses) // before the check, so that no later invalidation is missed (I25)
+			if err := v.CheckPrefixes(ctx, witnesses, false); err != nil {
+				reject(&replies[i], err)
+				continue
+			}
 			lists, at = append(lists, witnesses), append(at, i)
 		}
 	}

@@ -1,0 +1,75 @@
+package coherence
+
+// This file applies invalidations of prefixes to L2, and sends them to L1 (I34).
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/runtime/internal/witness"
+)
+
+// prefixL1 is what prefixes add to L1.
+type prefixL1 interface {
+	witness.RecordReader
+	InvalidatePrefixes(ctx context.Context, stored []string, tombstoneTTL time.Duration) error
+}
+
+// newPrefixes returns nil for a store, which no invalidation of a prefix affects.
+func (n *Namespace) newPrefixes() *witness.Prefixes {
+	in, ok := n.L1.(prefixL1)
+	if !ok || n.TagL1 == nil || n.Policy().Type.Sole() {
+		return nil
+	}
+	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.dropPrefixes}
+}
+
+// CurrentPrefixes returns the pending prefix invalidations for a caller that has not subscribed.
+func (n *Namespace) CurrentPrefixes(ctx context.Context) (*invalidation.Record, error) {
+	if n.dormant.Load() {
+		return n.Prefixes.Fetch(ctx)
+	}
+	return n.Prefixes.Get(ctx)
+}
+
+// SendPrefixes invalidates prefixes in L1. It needs n.Prefixes.
+func (n *Namespace) SendPrefixes(ctx context.Context, prefixes []invalidation.Prefix) []error {
+	err := n.L1.(prefixL1).InvalidatePrefixes(ctx, invalidation.Strings(prefixes), n.floorsOnly().TombstoneTTL)
+	return slices.Repeat([]error{err}, len(prefixes))
+}
+
+// PrefixKeys returns the names of prefixes in frames and in the retry queue.
+func PrefixKeys(prefixes []invalidation.Prefix) (frameKeys, queueKeys []string) {
+	for _, p := range prefixes {
+		frameKeys, queueKeys = append(frameKeys, p.FrameKey()), append(queueKeys, p.QueueKey())
+	}
+	return frameKeys, queueKeys
+}
+
+// invalidateLocal applies the keys of a frame to L2.
+func (n *Namespace) invalidateLocal(keys []string) {
+	var prefixes []invalidation.Prefix
+	for _, key := range keys {
+		n.L2.Invalidate(key)
+		if stored, ok := strings.CutPrefix(key, invalidation.RecordFrameKey); ok {
+			n.Prefixes.Changed()
+			if stored != "" {
+				prefixes = append(prefixes, invalidation.ParsePrefix(stored))
+			}
+		}
+	}
+	if len(prefixes) > 0 {
+		n.dropPrefixes(prefixes)
+	}
+}
+
+// dropPrefixes removes the matching entries from L2. It outdates all stamps, because a stripe does not
+// tell which keys its running loads and its dependents have.
+func (n *Namespace) dropPrefixes(prefixes []invalidation.Prefix) {
+	n.L2.InvalidateMatching(func(key string) bool {
+		return slices.ContainsFunc(prefixes, func(p invalidation.Prefix) bool { return p.Matches(key) })
+	})
+}

@@ -1,0 +1,137 @@
+package l1
+
+// This file reads and changes a namespace's record of pending prefix invalidations (I34).
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/runtime/internal/broadcast"
+	"github.com/cocache/cocache/runtime/internal/failover"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
+	"github.com/cocache/cocache/runtime/internal/script"
+	"github.com/cocache/cocache/runtime/internal/transport"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/redis/rueidis"
+)
+
+// emptyRecordTTL is how long a record stays after its scan, so that writers can tell the scan from an eviction.
+const emptyRecordTTL = 10 * time.Minute
+
+func (c *Client) recordKey(namespace string) string {
+	return c.opts.KeyPrefix + "{}" + namespace + "!prefixes"
+}
+
+// InvalidatePrefixes records an invalidation of prefixes, tells every instance, and leaves the
+// entries to a background scan. Package cache calls it, with the prefixes in their stored form;
+// applications need not. The scan leaves versions as floors for tombstoneTTL.
+func (n *Namespace) InvalidatePrefixes(ctx context.Context, stored []string, tombstoneTTL time.Duration) error {
+	if len(stored) == 0 {
+		return nil
+	}
+	prefixes := make([]invalidation.Prefix, len(stored))
+	for i, p := range stored {
+		prefixes[i] = invalidation.ParsePrefix(p)
+	}
+	// Concurrent calls share one change of the record, because they would conflict with each other.
+	b, index := n.additions.Join(prefixes, true)
+	if index == 0 {
+		n.adding <- struct{}{}
+		defer func() { <-n.adding }()
+		n.additions.Send(b, func(requests [][]invalidation.Prefix) ([]struct{}, []error) {
+			return nil, []error{n.addPrefixes(context.WithoutCancel(ctx), slices.Concat(requests...), tombstoneTTL)}
+		})
+	}
+	<-b.Done
+	return b.Errs[0]
+}
+
+func (n *Namespace) addPrefixes(ctx context.Context, prefixes []invalidation.Prefix, tombstoneTTL time.Duration) error {
+	prefixes = invalidation.Merge(prefixes)
+	frameKeys := make([]string, len(prefixes))
+	for i, p := range prefixes {
+		frameKeys[i] = p.FrameKey()
+	}
+	sent := time.Now()
+	record, err := n.changeRecord(ctx, frameKeys, func(r *invalidation.Record) *invalidation.Record { return r.With(prefixes, tombstoneTTL) })
+	if err != nil {
+		return err
+	}
+	for _, p := range prefixes {
+		n.recent.Add(sent, failover.Write{Kind: failover.Prefix, Key: string(p)})
+	}
+	n.client.sweeper.follow(n.name, record, prefixes)
+	return n.client.sweeper.list(ctx, n.name)
+}
+
+// maxRecordAttempts limits the attempts to change a record that other instances keep changing.
+const maxRecordAttempts = 64
+
+// changeRecord replaces the record by compare-and-set, and returns the new one.
+func (n *Namespace) changeRecord(ctx context.Context, frameKeys []string, change func(*invalidation.Record) *invalidation.Record) (*invalidation.Record, error) {
+	stored, err := n.client.readRecord(ctx, n.name)
+	for attempt := 0; err == nil && attempt < maxRecordAttempts; attempt++ {
+		next, keep := change(invalidation.Decode(stored)), policy.Forever
+		if next.Lineage == "" { // it has been evicted, and there is nothing to add
+			return next, nil
+		}
+		if len(next.Pending) == 0 {
+			keep = emptyRecordTTL
+		}
+		revision := stored[:min(len(stored), invalidation.RevisionSize)]
+		call := script.Prefixes.Call([]string{n.client.recordKey(n.name)}, revision, next.Encode(), ttl(keep))
+		replies, errs := n.publisher.Write(ctx, broadcast.Write{Call: call, FrameKeys: frameKeys})
+		if errs[0] != nil || replies[0].Tag == script.TagDone {
+			return next, errs[0]
+		}
+		stored, err = replies[0].Text(0), replies[0].Err()
+		if attempt > 0 { // lets the competitors fall out of step
+			backoff.Sleep(ctx, rand.N(time.Duration(attempt)*100*time.Microsecond))
+			stored, err = n.client.readRecord(ctx, n.name)
+		}
+	}
+	if err == nil {
+		err = failure(script.Prefixes.Name, errContended)
+	}
+	return nil, err
+}
+
+var errContended = errors.New("other instances kept changing the namespace's pending prefixes")
+
+// PendingPrefixes returns the stored record of any namespace's pending prefix invalidations, or "".
+// Package cache calls it; applications need not.
+func (n *Namespace) PendingPrefixes(ctx context.Context, namespace string) (string, error) {
+	stored, err := n.client.readRecord(ctx, namespace)
+	if len(invalidation.Decode(stored).Pending) > 0 { // its writer may have stopped before it asked for a scan
+		n.client.sweeper.notice(namespace)
+	}
+	return stored, err
+}
+
+func (c *Client) readRecord(ctx context.Context, namespace string) (string, error) {
+	stored, errs := transport.Do(ctx, c.redis, 0, []recordRead{recordRead(c.recordKey(namespace))}, sendRecordReads)
+	return stored[0], errs[0]
+}
+
+// recordRead is the command that reads a record.
+type recordRead string
+
+func (recordRead) Op() string     { return script.Prefixes.Name }
+func (r recordRead) Key() string  { return string(r) }
+func (recordRead) ReadOnly() bool { return true }
+
+func sendRecordReads(ctx context.Context, conn *transport.Conn, reads []recordRead) ([]string, []error) {
+	stored, errs := make([]string, len(reads)), make([]error, len(reads))
+	for i, key := range reads {
+		stored[i], errs[i] = conn.Do(ctx, conn.B().Get().Key(string(key)).Build()).ToString()
+		if rueidis.IsRedisNil(errs[i]) || rediserr.Classify(errs[i]).WrongType {
+			stored[i], errs[i] = "", nil
+		}
+	}
+	return stored, errs
+}
