@@ -75,6 +75,11 @@ type TagInvalidator interface {
 	InvalidateTags(ctx context.Context, tags []string) []cache.Invalidation
 }
 
+// PrefixInvalidator invalidates entries by the start of their keys.
+type PrefixInvalidator interface {
+	InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation
+}
+
 // Sequencer orders the puts of a key by their versions.
 type Sequencer interface {
 	PutIfNewer(ctx context.Context, key string, value []byte, version uint64, o cache.PutOptions) error
@@ -159,7 +164,8 @@ type Offer struct {
 	Reader      Reader
 	Invalidator Invalidator
 	Sequencer   Sequencer
-	Tags        TagInvalidator // of a cache or versioned cache that implements it
+	Tags        TagInvalidator    // of a cache or versioned cache that implements it
+	Prefixes    PrefixInvalidator // of a cache or versioned cache that implements it
 
 	Cache          Cache
 	VersionedCache VersionedCache
@@ -174,13 +180,15 @@ func (o Offer) Type() policy.Type { return types[o.Kind] }
 // OfCache offers a namespace of type cache.
 func OfCache(c Cache) Offer {
 	tags, _ := c.(TagInvalidator)
-	return Offer{Kind: KindCache, Reader: c, Invalidator: c, Tags: tags, Cache: c}
+	prefixes, _ := c.(PrefixInvalidator)
+	return Offer{Kind: KindCache, Reader: c, Invalidator: c, Tags: tags, Prefixes: prefixes, Cache: c}
 }
 
 // OfVersionedCache offers a namespace of type versioned-cache.
 func OfVersionedCache(c VersionedCache) Offer {
 	tags, _ := c.(TagInvalidator)
-	return Offer{Kind: KindVersionedCache, Reader: c, Invalidator: c, Tags: tags, Sequencer: c, VersionedCache: c}
+	prefixes, _ := c.(PrefixInvalidator)
+	return Offer{Kind: KindVersionedCache, Reader: c, Invalidator: c, Tags: tags, Prefixes: prefixes, Sequencer: c, VersionedCache: c}
 }
 
 // OfStore offers a namespace of type store.

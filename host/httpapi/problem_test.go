@@ -50,6 +50,7 @@ var faults = []struct {
 	{&cache.InvalidError{What: "key", Limit: "limits.max-key-bytes", Value: "4096", Text: "long"}, 400, "invalid-key", "map[]", ""},
 	{&cache.InvalidError{What: "value", Limit: "limits.max-value-bytes", Value: "9", Text: "long"}, 413, "value-too-large", "map[limit:limits.max-value-bytes value:9]", ""},
 	{&cache.InvalidError{What: "value", Text: "bad"}, 400, "invalid-value", "map[]", ""},
+	{&cache.InvalidError{What: "prefix", Limit: "limits.max-key-bytes", Value: "4096", Text: "long"}, 400, "invalid-prefix", "map[]", ""},
 	{&cache.InvalidError{What: "ttl", Text: "bad"}, 400, "invalid-ttl", "map[]", ""},
 	{&cache.InvalidError{What: "content-type", Text: "bad"}, 415, "unsupported-media-type", "map[]", ""},
 	{&tenant.LimitedError{PerSecond: 9, RetryAfter: time.Millisecond}, 429, "rate-limited", "map[]", "1"},

@@ -203,6 +203,8 @@ func invalidFault(e *cache.InvalidError) *Problem {
 		p.Code = "invalid-version"
 	case "tag":
 		p.Code = "invalid-tag"
+	case "prefix":
+		p.Code = "invalid-prefix"
 	case "ticket":
 		p.Code = "invalid-ticket"
 	case "cursor":

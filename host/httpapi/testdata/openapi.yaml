@@ -371,7 +371,7 @@ problem:
   description: |
     The request failed. Error codes by status:
 
-    - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, invalid-tag, invalid-ticket, invalid-position, precondition-unsupported, token-in-url
+    - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, invalid-tag, invalid-prefix, invalid-ticket, invalid-position, precondition-unsupported, token-in-url
     - 401 unauthorized
     - 403 forbidden, cross-origin
     - 404 key-not-found, member-not-found, namespace-not-found, not-found

@@ -101,7 +101,7 @@ type URLs struct {
 	loader *httploader.Loader
 }
 
-// URLs returns the namespace's cache, with an InvalidateAll that understands hosts.
+// URLs returns the namespace's cache, with invalidations that understand hosts.
 func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader} }
 
 // InvalidateAll accepts any spelling of a host, and invalidates a path without a host on all hosts.

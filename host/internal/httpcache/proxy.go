@@ -44,15 +44,15 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 	}
 }
 
-// Attach makes a Proxy the Reader and the Invalidator of ns. c is the namespace's cache, opened with o after Configure.
-// The Logger, Failed and LoadFailed of o must be set.
+// Attach makes a Proxy the Reader, the Invalidator and the Prefixes of ns. c is the namespace's cache,
+// opened with o after Configure. The Logger, Failed and LoadFailed of o must be set.
 func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cache.Options) {
 	p := &Proxy{cache: c, loader: l, namespace: ns, policy: c.Policy(), log: o.Logger.With("namespace", ns.Name),
 		failed: func(ctx context.Context, key string, err error) {
 			o.Failed(err)
 			o.LoadFailed(ctx, key, err)
 		}}
-	ns.Reader, ns.Invalidator = p, p
+	ns.Reader, ns.Invalidator, ns.Prefixes = p, p, p
 }
 
 // Of returns the Proxy of a namespace, or nil if it has no http loader.

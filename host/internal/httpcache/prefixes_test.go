@@ -1,0 +1,94 @@
+package httpcache_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+func (i *instance) invalidatePrefix(prefix string) {
+	i.w.Helper()
+	if err := i.InvalidatePrefixes(context.Background(), []string{prefix})[0].Err; err != nil {
+		i.w.Fatal(err)
+	}
+}
+
+func TestPrefixInvalidatesURLsAndTheirVariants(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		read := func(inside string) {
+			for _, language := range []string{"de", "en"} {
+				a.get("/products?page=2", inside+language, "Accept-Language: "+language)
+				a.get("/products/1", inside+language, "Accept-Language: "+language)
+				a.get("/old/products", "v1"+language, "Accept-Language: "+language)
+			}
+		}
+		w.originEchoes("v1", "Accept-Language", cacheable, "Vary: Accept-Language")
+		read("v1")
+		w.originEchoes("v2", "Accept-Language", cacheable, "Vary: Accept-Language")
+		a.invalidatePrefix("/products")
+		read("v2")
+	})
+}
+
+func TestPrefixWithPassHost(t *testing.T) {
+	urls := []string{"shop.example/p/1", "shop.example/q/p/1", "blog.example/p/1"}
+	for prefix, invalidated := range map[string][]string{
+		"/p/":                 {urls[0], urls[2]},
+		"/P/":                 nil,
+		"Shop.Example:443/p/": {urls[0]},
+		"SHOP.example":        {urls[0], urls[1]},
+	} {
+		t.Run(prefix, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.config.PassHost = true
+				a := w.instance()
+				a.options.PassHost = true
+				get := func(url, body string) {
+					host, path, _ := strings.Cut(url, "/")
+					a.get("/"+path, body, "Host: "+host)
+				}
+				w.originSends(200, "v1", cacheable)
+				for _, url := range urls {
+					get(url, "v1")
+				}
+				w.originSends(200, "v2", cacheable)
+				a.invalidatePrefix(prefix)
+				for _, url := range urls {
+					if slices.Contains(invalidated, url) {
+						get(url, "v2")
+					} else {
+						get(url, "v1")
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestPrefixThatNoURLCanHaveIsRefused(t *testing.T) {
+	bubble(t, func(w *world) {
+		for passHost, refused := range map[bool][]string{
+			false: {"", "products", "shop.example/p", "https://shop.example/p", "/a b", "/a#b"},
+			true:  {"", "https://shop.example/p", "https:", "shop example", "/a b", "/a#b"},
+		} {
+			w.config.PassHost = passHost
+			outcomes := w.instance().InvalidatePrefixes(context.Background(), append(refused, "/valid"))
+			for i, prefix := range refused {
+				if invalid, ok := errors.AsType[*cache.InvalidError](outcomes[i].Err); !ok || invalid.What != "prefix" {
+					w.Errorf("pass-host %t, prefix %q: got %v, want an invalid prefix", passHost, prefix, outcomes[i].Err)
+				}
+			}
+			if err := outcomes[0].Err; err == nil || !strings.Contains(err.Error(), "invalidate-all") {
+				w.Errorf("the error for an empty prefix does not name invalidate-all: %v", err)
+			}
+			if err := outcomes[len(refused)].Err; err != nil {
+				w.Errorf("pass-host %t: the valid prefix failed: %v", passHost, err)
+			}
+		}
+	})
+}
