@@ -87,6 +87,9 @@ func explained(e admin.Explanation) string {
 	text.line("l1", shared(e.L1)...)
 	text.holder("lease", e.L1.Lease)
 	text.holder("refresh", e.L1.Refresh)
+	if e.L1.Prefix != nil {
+		text.line("prefix", quotedName(e.L1.Prefix)+" was invalidated")
+	}
 	text.witnesses("tag", e.Tags)
 	text.witnesses("depends on", e.Dependencies)
 	if e.Backoff != nil {

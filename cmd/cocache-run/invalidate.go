@@ -16,19 +16,48 @@ import (
 
 type invalidateCommand struct {
 	Namespace string   `arg:"" help:"Namespace of type cache, versioned-cache or join."`
-	Keys      []string `arg:"" name:"key" sep:"none" help:"Keys to invalidate."`
+	Keys      []string `arg:"" name:"key" sep:"none" help:"Keys to invalidate, or prefixes with --prefix."`
+	Prefix    bool     `help:"Invalidate every key that starts with one of the arguments. A prefix is text, not a pattern. Not for a join."`
 	B64       bool     `name:"b64" help:"The keys are in unpadded base64url."`
 	tenantAPI
 }
 
-// Run invalidates the keys in one batch.
+// Run invalidates the keys or prefixes in one batch.
 func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient) (err error) {
 	for n := 0; i.B64 && n < len(i.Keys); n++ {
 		if i.Keys[n], err = keyFromB64(i.Keys[n]); err != nil {
 			return err
 		}
 	}
-	return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
+	if i.Prefix {
+		return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-prefixes", "prefixes", i.Keys), "prefixes")
+	}
+	hint := i.patternHint(ctx, api) // first, because the invalidation removes the entries
+	err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
+	if err == nil && hint != "" {
+		_, _ = fmt.Fprintln(io.err, hint)
+	}
+	return err
+}
+
+// patternHint returns advice for the first key that ends in * and has no cached value, or "". A key
+// that cannot be read, for example without the read scope, gets the advice too.
+func (i invalidateCommand) patternHint(ctx context.Context, api *apiClient) string {
+	for _, key := range i.Keys {
+		prefix := strings.TrimRight(key, "*")
+		if prefix == key || i.B64 {
+			continue
+		}
+		peek := request{method: http.MethodGet, path: client.Key(i.Namespace, key), header: http.Header{"Cache-Control": {"only-if-cached"}}}
+		if _, _, err := api.read(ctx, peek); err == nil {
+			continue
+		}
+		if prefix == "" {
+			return fmt.Sprintf("hint: %q is one key, not a pattern; to invalidate every key, use invalidate-all", key)
+		}
+		return fmt.Sprintf("hint: %q is one key, not a pattern; to invalidate every key that starts with %q, use --prefix without the *", key, prefix)
+	}
+	return ""
 }
 
 type invalidateTag struct {
@@ -42,7 +71,7 @@ func (i invalidateTag) Run(ctx context.Context, io *streams, api *apiClient) err
 	return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-tags", "tags", i.Tags), "tags")
 }
 
-// batchRequest posts a list of keys or tags to batch/{operation}.
+// batchRequest posts a list of keys, tags or prefixes to batch/{operation}.
 func batchRequest(namespace, operation, field string, list []string) request {
 	names := make([]jsonform.Name, len(list))
 	for n, name := range list {
@@ -53,11 +82,12 @@ func batchRequest(namespace, operation, field string, list []string) request {
 		header: contentType("application/json"), body: bytes.NewReader(body)}
 }
 
-// invalidations is the response of batch/invalidate and batch/invalidate-tags, with its position header.
+// invalidations is the response to a batch of keys, tags or prefixes, with its position header.
 type invalidations struct {
 	Items []struct {
 		Key            json.RawMessage `json:"key,omitempty"`
 		Tag            json.RawMessage `json:"tag,omitempty"`
+		Prefix         json.RawMessage `json:"prefix,omitempty"`
 		Status         int             `json:"status"`
 		Code           string          `json:"code,omitempty"`
 		Detail         string          `json:"detail,omitempty"`
@@ -66,7 +96,7 @@ type invalidations struct {
 	Position string `json:"position,omitempty"`
 }
 
-// readableName quotes a key or tag as other commands do. The service's JSON escapes &, < and >.
+// readableName quotes a key, tag or prefix as other commands do. The service's JSON escapes &, < and >.
 func readableName(name json.RawMessage) string {
 	var text string
 	if json.Unmarshal(name, &text) != nil {
@@ -75,7 +105,7 @@ func readableName(name json.RawMessage) string {
 	return strconv.Quote(text)
 }
 
-// invalidate sends a batch, and fails unless each of its keys or tags was invalidated or queued.
+// invalidate sends a batch, and fails unless each of its items was invalidated or queued.
 func (c *apiClient) invalidate(ctx context.Context, io *streams, r request, what string) error {
 	response, body, err := c.read(ctx, r)
 	if err != nil {
@@ -95,7 +125,7 @@ func (c *apiClient) invalidate(ctx context.Context, io *streams, r request, what
 			result = fmt.Sprintf("%s (%s)", item.Detail, item.Code)
 			failed++
 		}
-		text.WriteString(escapeControls(fmt.Sprintf("%s%s: %s\n", readableName(item.Key), readableName(item.Tag), result)))
+		text.WriteString(escapeControls(fmt.Sprintf("%s%s%s: %s\n", readableName(item.Key), readableName(item.Tag), readableName(item.Prefix), result)))
 	}
 	if c.json {
 		err = writeJSON(io.out, outcomes)

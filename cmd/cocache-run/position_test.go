@@ -22,7 +22,7 @@ func TestWritesPrintTheirPosition(t *testing.T) {
 			_, _ = io.WriteString(w, `{"items":[{"key":"7","status":204}]}`)
 		}))
 		t.Cleanup(server.Close)
-		for _, command := range []string{"put users 7 1", "invalidate users 7", "invalidate-tag users team"} {
+		for _, command := range []string{"put users 7 1", "invalidate users 7", "invalidate users --prefix 7", "invalidate-tag users team"} {
 			for flag, want := range map[string]string{"": "\nposition: eu:17-3\n", "--json": `"position": "eu:17-3"`} {
 				code, stdout, stderr := call(t, "", strings.Fields(command+" --address "+server.URL+" "+flag)...)
 				switch {

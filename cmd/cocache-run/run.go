@@ -46,7 +46,7 @@ type commands struct {
 
 	Get        getCommand        `cmd:"" help:"Read a key through the cache and print its value."`
 	Put        putCommand        `cmd:"" help:"Store a value under a key."`
-	Invalidate invalidateCommand `cmd:"" help:"Invalidate keys, in Redis and in every instance."`
+	Invalidate invalidateCommand `cmd:"" help:"Invalidate keys or key prefixes, in Redis and in every instance."`
 	Warm       warmCommand       `cmd:"" help:"Load a list of keys into the cache, and report how many were stored."`
 
 	Explain       explain        `cmd:"" help:"Show a key's state in each cache tier of a running service, and what the next read would do."`

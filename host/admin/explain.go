@@ -64,7 +64,8 @@ type ExplainedL1 struct {
 
 	ExpiredFor any    `json:"expiredFor,omitempty"`
 	GraceLeft  any    `json:"graceLeft,omitempty"` // how much longer an expired value may be served
-	Obsolete   string `json:"obsolete,omitempty"`  // why reads treat the entry as a miss: witness, generation or untracked
+	Obsolete   string `json:"obsolete,omitempty"`  // why reads treat the entry as a miss: witness, prefix, generation or untracked
+	Prefix     any    `json:"prefix,omitempty"`    // the invalidated prefix that made the entry obsolete: text, or {"b64": "…"}
 }
 
 // Holder is the instance that may load.

@@ -33,6 +33,9 @@ func addValidity(out *Explanation, v *explain.Validity, client access.Viewer) {
 		*list = append(*list, shown)
 	}
 	out.L1.Obsolete = string(v.Obsolete)
+	if v.Prefix != "" {
+		out.L1.Prefix = jsonform.NameOf(v.Prefix)
+	}
 	if tags != nil {
 		out.Tags = &tags
 	}

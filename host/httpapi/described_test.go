@@ -142,7 +142,7 @@ func TestWhatIsDescribedIsServed(t *testing.T) {
 	}
 	h, _, _ := tenants(&fake{})
 	for path, item := range doc.Paths.Map() {
-		path = strings.NewReplacer("{namespace}", "mine", "{key}", "aw", "{tag}", "dA", "{member}", "bQ").Replace(path)
+		path = strings.NewReplacer("{namespace}", "mine", "{key}", "aw", "{tag}", "dA", "{prefix}", "cA", "{member}", "bQ").Replace(path)
 		var allowed []string
 		for method := range item.Operations() {
 			allowed = append(allowed, method)

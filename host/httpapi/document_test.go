@@ -95,9 +95,9 @@ func (w *words) operation(t *testing.T, r target.Resource, path, method string, 
 	if method == "HEAD" && op.name != "head" {
 		id += "-head"
 	}
-	for _, collection := range []string{"keys-b64", "sets-b64", "members-b64", "tags-b64"} {
-		if strings.Contains(path, collection) {
-			id += "-" + strings.TrimSuffix(collection, "s-b64") + "-b64"
+	for _, name := range []string{"key", "set", "member", "tag", "prefix"} {
+		if strings.Contains(path, name+"s-b64") || strings.Contains(path, name+"es-b64") {
+			id += "-" + name + "-b64"
 		}
 	}
 	o := object{"operationId": id, "summary": said.Summary, "responses": answers(method, said.Responses)}

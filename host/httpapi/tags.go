@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -102,31 +104,39 @@ func (c *call) invalidateTag() *problem.Problem {
 	return c.invalidated(c.space.Tags.InvalidateTags(c.writing(), []string{c.Key})[0])
 }
 
-// tagItem is one tag's part of the response to batch/invalidate-tags.
-type tagItem struct {
-	Tag            jsonform.Name `json:"tag"`
-	Status         int           `json:"status"`
-	Code           string        `json:"code,omitempty"`
-	Detail         string        `json:"detail,omitempty"`
-	OutcomeUnknown *bool         `json:"outcomeUnknown,omitempty"`
+// groupItem is the part of a batch's response for one tag or one prefix.
+type groupItem struct {
+	Tag            *jsonform.Name `json:"tag,omitempty"`
+	Prefix         *jsonform.Name `json:"prefix,omitempty"`
+	Status         int            `json:"status"`
+	Code           string         `json:"code,omitempty"`
+	Detail         string         `json:"detail,omitempty"`
+	OutcomeUnknown *bool          `json:"outcomeUnknown,omitempty"`
 }
 
 func (c *call) batchInvalidateTags() *problem.Problem {
-	tags, refused := c.readNames("tags", c.perBatch(), nothingElse)
+	return c.invalidateGroups("tags", c.space.Tags.InvalidateTags, func(tag *jsonform.Name) groupItem { return groupItem{Tag: tag} })
+}
+
+// invalidateGroups serves a batch of the tags or prefixes in a field of the body. itemOf returns an
+// item that has only its name.
+func (c *call) invalidateGroups(field string, invalidate func(context.Context, []string) []cache.Invalidation, itemOf func(*jsonform.Name) groupItem) *problem.Problem {
+	names, refused := c.readNames(field, c.perBatch(), nothingElse)
 	if refused == nil {
-		refused = c.take(len(tags))
+		refused = c.take(len(names))
 	}
 	if refused != nil {
 		return refused
 	}
-	items := make([]tagItem, len(tags))
-	for i, outcome := range c.space.Tags.InvalidateTags(c.writing(), bytesOf(tags)) {
-		item := c.written(tags[i], outcome.Err)
+	items := make([]groupItem, len(names))
+	for i, outcome := range invalidate(c.writing(), bytesOf(names)) {
+		item, result := itemOf(&names[i]), c.written(names[i], outcome.Err)
+		item.Status, item.Code, item.Detail, item.OutcomeUnknown = result.Status, result.Code, result.Detail, result.OutcomeUnknown
 		if outcome.Queued {
 			item.Status = http.StatusAccepted
 		}
-		items[i] = tagItem{tags[i], item.Status, item.Code, item.Detail, item.OutcomeUnknown}
+		items[i] = item
 	}
-	c.writeJSON(map[string][]tagItem{"items": items})
+	c.writeJSON(map[string][]groupItem{"items": items})
 	return nil
 }

@@ -38,10 +38,13 @@ func templates(path string, shape []string) []string {
 		return templates(path+"/"+shape[0], shape[1:])
 	}
 	name := "/{key}"
-	if shape[0] == "members" {
+	switch shape[0] {
+	case "members":
 		name = "/{member}"
-	} else if shape[0] == "tags" {
+	case "tags":
 		name = "/{tag}"
+	case "prefixes":
+		name = "/{prefix}"
 	}
 	return append(templates(path+"/"+shape[0]+name, shape[2:]), templates(path+"/"+shape[0]+"-b64"+name, shape[2:])...)
 }

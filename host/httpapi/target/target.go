@@ -20,40 +20,42 @@ import (
 type Resource uint8
 
 const (
-	Nothing             Resource = iota
-	Probe                        // /livez, /readyz, /metrics
-	OpenAPI                      // /v1/openapi.json
-	Listing                      // /v1/namespaces
-	Namespace                    // /v1/namespaces/{ns}; the others are below it
-	Stats                        // stats
-	Key                          // keys/{k}
-	Evict                        // keys/{k}/evict
-	Purge                        // keys/{k}/purge
-	BatchGet                     // batch/get
-	BatchPut                     // batch/put
-	BatchInvalidate              // batch/invalidate
-	Set                          // sets/{k}
-	SetAdd                       // sets/{k}/add
-	SetRemove                    // sets/{k}/remove
-	Member                       // sets/{k}/members/{m}
-	Lease                        // keys/{k}/lease
-	Fill                         // keys/{k}/fill
-	Release                      // keys/{k}/release
-	Logs                         // logs
-	Deployments                  // deployments
-	Rollback                     // deployments/rollback
-	Tag                          // tags/{t}; the tag is in Target.Key
-	BatchInvalidateTags          // batch/invalidate-tags
-	RegionLog                    // /v1/region/log
-	Explain                      // keys/{k}/explain
-	InvalidateAll                // invalidate-all
-	Verify                       // verify
+	Nothing                 Resource = iota
+	Probe                            // /livez, /readyz, /metrics
+	OpenAPI                          // /v1/openapi.json
+	Listing                          // /v1/namespaces
+	Namespace                        // /v1/namespaces/{ns}; the others are below it
+	Stats                            // stats
+	Key                              // keys/{k}
+	Evict                            // keys/{k}/evict
+	Purge                            // keys/{k}/purge
+	BatchGet                         // batch/get
+	BatchPut                         // batch/put
+	BatchInvalidate                  // batch/invalidate
+	Set                              // sets/{k}
+	SetAdd                           // sets/{k}/add
+	SetRemove                        // sets/{k}/remove
+	Member                           // sets/{k}/members/{m}
+	Lease                            // keys/{k}/lease
+	Fill                             // keys/{k}/fill
+	Release                          // keys/{k}/release
+	Logs                             // logs
+	Deployments                      // deployments
+	Rollback                         // deployments/rollback
+	Tag                              // tags/{t}; the tag is in Target.Key
+	BatchInvalidateTags              // batch/invalidate-tags
+	RegionLog                        // /v1/region/log
+	Explain                          // keys/{k}/explain
+	InvalidateAll                    // invalidate-all
+	Verify                           // verify
+	Prefix                           // prefixes/{p}; the prefix is in Target.Key
+	BatchInvalidatePrefixes          // batch/invalidate-prefixes
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
 func (r Resource) NamesKey() bool {
 	switch r {
-	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member, Lease, Fill, Release, Tag, Explain:
+	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member, Lease, Fill, Release, Tag, Explain, Prefix:
 		return true
 	}
 	return false
@@ -62,28 +64,30 @@ func (r Resource) NamesKey() bool {
 // inNamespace finds a resource by the parts of its path below the namespace, where *
 // is a key or a member.
 var inNamespace = map[[4]string]Resource{
-	{"stats"}:                     Stats,
-	{"logs"}:                      Logs,
-	{"deployments"}:               Deployments,
-	{"deployments", "rollback"}:   Rollback,
-	{"keys", "*"}:                 Key,
-	{"keys", "*", "evict"}:        Evict,
-	{"keys", "*", "purge"}:        Purge,
-	{"keys", "*", "lease"}:        Lease,
-	{"keys", "*", "fill"}:         Fill,
-	{"keys", "*", "release"}:      Release,
-	{"keys", "*", "explain"}:      Explain,
-	{"invalidate-all"}:            InvalidateAll,
-	{"verify"}:                    Verify,
-	{"batch", "get"}:              BatchGet,
-	{"batch", "put"}:              BatchPut,
-	{"batch", "invalidate"}:       BatchInvalidate,
-	{"tags", "*"}:                 Tag,
-	{"batch", "invalidate-tags"}:  BatchInvalidateTags,
-	{"sets", "*"}:                 Set,
-	{"sets", "*", "add"}:          SetAdd,
-	{"sets", "*", "remove"}:       SetRemove,
-	{"sets", "*", "members", "*"}: Member,
+	{"stats"}:                        Stats,
+	{"logs"}:                         Logs,
+	{"deployments"}:                  Deployments,
+	{"deployments", "rollback"}:      Rollback,
+	{"keys", "*"}:                    Key,
+	{"keys", "*", "evict"}:           Evict,
+	{"keys", "*", "purge"}:           Purge,
+	{"keys", "*", "lease"}:           Lease,
+	{"keys", "*", "fill"}:            Fill,
+	{"keys", "*", "release"}:         Release,
+	{"keys", "*", "explain"}:         Explain,
+	{"invalidate-all"}:               InvalidateAll,
+	{"verify"}:                       Verify,
+	{"batch", "get"}:                 BatchGet,
+	{"batch", "put"}:                 BatchPut,
+	{"batch", "invalidate"}:          BatchInvalidate,
+	{"tags", "*"}:                    Tag,
+	{"batch", "invalidate-tags"}:     BatchInvalidateTags,
+	{"prefixes", "*"}:                Prefix,
+	{"batch", "invalidate-prefixes"}: BatchInvalidatePrefixes,
+	{"sets", "*"}:                    Set,
+	{"sets", "*", "add"}:             SetAdd,
+	{"sets", "*", "remove"}:          SetRemove,
+	{"sets", "*", "members", "*"}:    Member,
 }
 
 // Where parts stand in a path.
@@ -107,12 +111,12 @@ type Error struct {
 	Key  bool // the fault is a key's or a member's
 	Text string
 
-	tag bool // the name at fault is a tag
+	resource Resource // that the path names
 }
 
 // of notes which resource the path names.
 func (e *Error) of(r Resource) *Error {
-	e.tag = e.Key && r == Tag
+	e.resource = r
 	return e
 }
 
@@ -121,8 +125,10 @@ func (e *Error) Problem() *problem.Problem {
 	switch {
 	case e == nil:
 		return nil
-	case e.tag:
+	case e.Key && e.resource == Tag:
 		return problem.InvalidTag(e.Text)
+	case e.Key && e.resource == Prefix:
+		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-prefix", Detail: e.Text}
 	case e.Key:
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-key", Detail: e.Text}
 	}
@@ -221,7 +227,7 @@ func resourceOf(parts []string) Resource {
 // isName reports whether a key or a member belongs at a place of the path.
 func isName(parts []string, at int) bool {
 	switch parts[at-1] {
-	case "keys", "keys-b64", "sets", "sets-b64", "tags", "tags-b64":
+	case "keys", "keys-b64", "sets", "sets-b64", "tags", "tags-b64", "prefixes", "prefixes-b64":
 		return at == keyAt
 	case "members", "members-b64":
 		return at == memberAt
@@ -236,6 +242,8 @@ func checkClean(parts []string, found Resource) *Error {
 	switch {
 	case at < 0:
 		return nil
+	case found == Prefix && at == keyAt && parts[at] == "":
+		return &Error{Key: true, Text: "the prefix is empty; use invalidate-all for the whole namespace, and write a slash in a prefix as %2F"}
 	case found > Namespace && isName(parts, at):
 		collection := strings.TrimSuffix(parts[at-1], "-b64")
 		return &Error{Key: true, Text: "an empty name, . or .. cannot be a path segment; encode it as base64url under " + collection + "-b64"}
@@ -256,6 +264,9 @@ func SlashHint(path string) string {
 	}
 	if len(parts) > keyAt+1 && strings.HasPrefix(path, "/v1/namespaces/") && parts[keyAt-1] == "tags" {
 		return "; write a slash in a tag as %2F"
+	}
+	if len(parts) > keyAt+1 && strings.HasPrefix(path, "/v1/namespaces/") && parts[keyAt-1] == "prefixes" {
+		return "; write a slash in a prefix as %2F"
 	}
 	return ""
 }

@@ -160,6 +160,12 @@ operations:
     responses:
       "202": { description: The invalidation is queued and will be retried until Redis accepts it }
       "204": { description: "Done, whether any entry had the tag or not", headers: *position }
+  invalidate-prefix:
+    summary: Invalidate every entry whose key starts with a prefix
+    description: "The prefix is text, not a pattern. Values that depend on those entries are invalidated too."
+    responses:
+      "202": { description: The invalidation is queued and will be retried until Redis accepts it }
+      "204": { description: "Done, whether any key had the prefix or not", headers: *position }
   evict:
     summary: Evict a value and keep its version
     responses:
@@ -285,6 +291,19 @@ operations:
               type: object
               required: [items]
               properties: { items: { type: array, items: { $ref: "#/components/schemas/TagItem" } } }
+  batch-invalidate-prefixes:
+    summary: Invalidate many prefixes
+    body: { application/json: { schema: { type: object, additionalProperties: false, required: [prefixes], properties: { prefixes: { $ref: "#/components/schemas/Names" } } } } }
+    responses:
+      "200":
+        description: One item per prefix, in request order, with the status of a single invalidation
+        headers: *position
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [items]
+              properties: { items: { type: array, items: { $ref: "#/components/schemas/PrefixItem" } } }
 
   set-get:
     summary: Read a page of a set
@@ -342,6 +361,8 @@ parameters:
   member-b64: { in: path, description: "base64url without padding; = for the empty member", schema: { type: string, pattern: "^(=|[A-Za-z0-9_-]+)$" } }
   tag: { in: path, description: "At most 256 bytes; percent-encoded, including slashes", schema: { type: string, minLength: 1 } }
   tag-b64: { in: path, description: base64url without padding, schema: { type: string, pattern: "^[A-Za-z0-9_-]+$" } }
+  prefix: { in: path, description: "The start of the keys; percent-encoded, including slashes", schema: { type: string, minLength: 1 } }
+  prefix-b64: { in: path, description: base64url without padding, schema: { type: string, pattern: "^[A-Za-z0-9_-]+$" } }
   Cocache-Tags: { in: header, description: "Up to 4,096 tags of at most 256 bytes, separated by commas. Write a comma in a tag as %2C and a percent sign as %25. Requires tags: true", schema: { type: string } }
   ttl: { in: query, description: "Time to live; defaults to the namespace's ttl", schema: { $ref: "#/components/schemas/TTL" } }
   tags: { in: query, description: "The body starts with a line of tags in the syntax of Cocache-Tags, and the value follows its line feed. For lists that are too long for a header", schema: { type: string, enum: [body] } }
@@ -401,7 +422,7 @@ components:
     ETag: { description: "Identifies the value's content. In a store it identifies one write, so writing the same bytes again changes it", schema: { type: string } }
   schemas:
     Name:
-      description: A key, a member or a tag. Responses use the same form as the request, except that an integer becomes the string of its digits
+      description: A key, a member, a tag or a prefix. Responses use the same form as the request, except that an integer becomes the string of its digits
       oneOf:
         - { type: string }
         - { type: integer }
@@ -496,6 +517,15 @@ components:
       required: [tag, status]
       properties:
         tag: { $ref: "#/components/schemas/Name" }
+        status: { type: integer }
+        code: { type: string }
+        detail: { type: string }
+        outcomeUnknown: { type: boolean }
+    PrefixItem:
+      type: object
+      required: [prefix, status]
+      properties:
+        prefix: { $ref: "#/components/schemas/Name" }
         status: { type: integer }
         code: { type: string }
         detail: { type: string }

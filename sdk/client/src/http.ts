@@ -81,7 +81,7 @@ export class Http {
 }
 
 /** Returns the path of a key or tag. */
-export function pathOf(collection: "keys" | "tags", name: string): string {
+export function pathOf(collection: "keys" | "tags" | "prefixes", name: string): string {
   if (typeof name !== "string") throw new TypeError(`${collection} must be strings, got ${typeof name}`)
   // URL parsers remove these path segments.
   if (["", ".", ".."].includes(name)) return `${collection}-b64/${btoa(name).replaceAll("=", "") || "="}`

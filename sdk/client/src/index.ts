@@ -83,6 +83,11 @@ export class Cocache {
     await this.#invalidate(pathOf("tags", tag), options).finally(() => this.#flights.forget())
   }
 
+  /** Like {@link invalidate}, for every key that starts with the prefix. The prefix is text, not a pattern. */
+  async invalidatePrefix(prefix: string, options?: WriteOptions): Promise<void> {
+    await this.#invalidate(pathOf("prefixes", prefix), options).finally(() => this.#flights.forget())
+  }
+
   async #invalidate(path: string, options: WriteOptions | undefined): Promise<void> {
     const { error, headers } = await this.#http.delete(path)
     if (error) throw error

@@ -61,6 +61,21 @@ test("tags invalidate cached values and running loads", async () => {
   assert.deepEqual(overtaken, { value: "second", ttlMs: 0 })
 })
 
+test("a prefix invalidates cached values and running loads", async () => {
+  const client = new Cocache({ ...options, namespace: "tagged" })
+  await client.getOrLoad("js/é*/1", () => "first")
+  await client.getOrLoad("js/é/1", () => "outside")
+  await client.invalidatePrefix("js/é*")
+  const overtaken = await client.getOrLoadEntry("js/é*/1", async () => {
+    await client.invalidatePrefix("js/é*")
+    return "second"
+  })
+  assert.equal(overtaken.value, "second")
+  assert.equal(await client.getOrLoad("js/é*/1", () => "third"), "third")
+  assert.equal(await client.getOrLoad("js/é/1", noLoad), "outside")
+  await assert.rejects(client.invalidatePrefix(""), /invalidate-all/)
+})
+
 test("a result with a thousand long tags is cached, and one beyond the limit is only returned", async () => {
   const errors = []
   const tagged = new Cocache({ ...options, namespace: "tagged", onError: (error) => errors.push(error) })

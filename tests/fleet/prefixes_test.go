@@ -1,0 +1,72 @@
+package fleet_test
+
+import (
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+func (f *fleet) testPrefixes(t *testing.T) {
+	for _, test := range []struct{ request, body, response string }{
+		{"DELETE plain/prefixes/p%2F*", "", "204"},
+		{"DELETE plain/prefixes-b64/cC8q", "", "204"},
+		{"POST plain/batch/invalidate-prefixes", `{"prefixes":["p/*",{"b64":"_w"},""]}`,
+			`{"items":[{"prefix":"p/*","status":204},{"prefix":{"b64":"_w"},"status":204},{"prefix":"","status":400,"code":"invalid-prefix"`},
+	} {
+		const inside, outside = "plain/keys/p%2F*1", "plain/keys/p%2F1"
+		for _, path := range []string{inside, outside} {
+			expect(t, f.a, "PUT "+path, "1", "204")
+			expect(t, f.b, "GET "+path, "", "200 1", latest)
+		}
+		expect(t, f.a, test.request, test.body, test.response)
+		expect(t, f.a, "GET "+inside, "", `"key-not-found"`)
+		servicetest.Eventually(t, "the other instance follows "+test.request, func() bool {
+			return strings.Contains(send(t, f.b, "GET "+inside, "").Body, `"key-not-found"`)
+		})
+		expect(t, f.b, "GET "+outside, "", "200 1", latest)
+	}
+	wantCounted(t, f.a, `cocache_writes_total{cocache_namespace="plain",op="invalidate-prefix",outcome="applied"}`)
+
+	expect(t, f.a, "PUT versioned/keys/prefixed.1", "1", "204", "Cocache-Version: 5")
+	expect(t, f.a, "DELETE versioned/prefixes/prefixed.", "", "204")
+	expect(t, f.a, "GET versioned/keys/prefixed.1", "", `"key-not-found"`)
+}
+
+func (f *fleet) testPrefixErrors(t *testing.T) {
+	for _, test := range []struct{ request, body, code, detail string }{
+		{"DELETE plain/prefixes/", "", "invalid-prefix", "invalidate-all"},
+		{"DELETE plain/prefixes-b64/=", "", "invalid-prefix", "invalidate-all"},
+		{"DELETE plain/prefixes-b64/!", "", "invalid-prefix", "base64url"},
+		{"DELETE plain/prefixes/" + strings.Repeat("p", 5000), "", "invalid-prefix", ""},
+		{"DELETE plain/prefixes/a/b", "", "not-found", "%2F"},
+		{"DELETE plain/prefixes//a/", "", "invalid-request", "%2F"},
+		{"DELETE store/prefixes/p", "", "wrong-type", "store"},
+		{"DELETE join/prefixes/p", "", "wrong-type", "join"},
+		{"POST store/batch/invalidate-prefixes", `{"prefixes":["p"]}`, "wrong-type", "store"},
+		{"POST plain/batch/invalidate-prefixes", `{"keys":["p"]}`, "invalid-request", "expected prefixes"},
+	} {
+		wantContains(t, test.request, send(t, f.a, test.request, test.body).Body, `"code":"`+test.code+`"`, test.detail)
+	}
+}
+
+func (f *fleet) testPrefixCommands(t *testing.T) {
+	invalidate := func(args ...string) string {
+		out, err := exec.CommandContext(t.Context(), f.binary, append([]string{"invalidate", "--address", f.a.HTTP, "plain"}, args...)...).CombinedOutput()
+		return fmt.Sprint(string(out), err)
+	}
+	expect(t, f.a, "PUT plain/keys/cli.1", "1", "204")
+	expect(t, f.a, "PUT plain/keys/cli.*", "1", "204")
+	if out := invalidate("cli.*", "cli.missing"); strings.Contains(out, "hint") {
+		t.Errorf("a cached key got a hint: %s", out)
+	}
+	wantContains(t, "a pattern", invalidate("cli.*"), `starts with "cli.", use --prefix`)
+	wantContains(t, "a lone *", invalidate("*"), "use invalidate-all")
+	expect(t, f.a, "GET plain/keys/cli.1", "", "200 1")
+
+	wantContains(t, "--prefix", invalidate("--prefix", "cli."), `"cli.": invalidated`)
+	expect(t, f.a, "GET plain/keys/cli.1", "", `"key-not-found"`)
+	wantContains(t, "an empty prefix", invalidate("--prefix", ""), "invalidate-all", "1 of 1 prefixes were not invalidated", "exit status 1")
+}
