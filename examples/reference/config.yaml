@@ -348,6 +348,7 @@ namespaces:                                  # namespaces by name; required unle
       #   table: public.users                # table name, case-sensitive (default schema: public)
       #   key: "{id}"                        # key to invalidate for a changed row, with column names in braces
       #   tag: "org:{org_id}"                # tag to invalidate instead of a key; requires tags: true
+      #   prefix: "org:{org_id}:"            # invalidate every key that starts with this text, instead of one key
     ## writes | deletes | off: what invalidates the key in other regions (default: writes; deletes with redis-compat and no loader)
     # cross-region: off
     ttl: 10m                                 # time to live of a value, or forever (the default for stores)

@@ -14,6 +14,7 @@ func TestCommonMistakesGetOneMessage(t *testing.T) {
 	}
 	const (
 		sql   = "sql: {database: db, query: 'select $1', key: '{id}', tags: ['org:{$1}']}"
+		keyed = "sql: {database: db, query: 'select $1', key: 'u:{org}:{id}.json'}"
 		http  = "http: {origin: 'http://127.0.0.1:3000'}"
 		proxy = "listen: {proxy: {address: '127.0.0.1:8000'}}\n"
 	)
@@ -30,16 +31,20 @@ func TestCommonMistakesGetOneMessage(t *testing.T) {
 		cache + "include: *":                                                      "must be quoted",
 		cache + "include: &":                                                      "must be quoted",
 
-		ruled(sql, "key: 'user:{id}'"):     "loader.sql.key gives",
-		ruled(sql, "tag: 'orgs:{org_id}'"): "loader.sql.tags",
-		ruled(http, "key: 'p/{id}'"):       "are paths",
-		cache + proxy:                      "no routes",
+		ruled(sql, "key: 'user:{id}'"):                                  "loader.sql.key gives",
+		ruled(sql, "tag: 'orgs:{org_id}'"):                              "loader.sql.tags",
+		ruled(http, "key: 'p/{id}'"):                                    "are paths",
+		ruled(keyed, "prefix: 'org:{id}:'"):                             "loader.sql.key gives",
+		ruled(http, "prefix: 'p/{id}/'"):                                "are paths",
+		cache + proxy:                                                   "no routes",
 		cache + proxy + "routes: [{ path: /users/{id}, namespace: a }]": "must be quoted",
 		cache + proxy + "routes:\n  - { path: /users/{id} }":            "must be quoted",
 
-		ruled(sql, "key: '{user_id}'"):    "",
-		ruled(sql, "tag: 'org:{org_id}'"): "",
-		ruled(http, "key: '/p/{id}'"):     "",
+		ruled(sql, "key: '{user_id}'"):     "",
+		ruled(sql, "tag: 'org:{org_id}'"):  "",
+		ruled(keyed, "prefix: 'u:{org}:'"): "",
+		ruled(http, "prefix: '/p/{id}/'"):  "",
+		ruled(http, "key: '/p/{id}'"):      "",
 		ruled(http, "key: 'a.test/{id}'") + proxy + "routes: [{path: /, namespace: a, pass-host: true}]": "",
 
 		"namespaces: {a: {local: {max-bytes: 64B}}}":      "",

@@ -13,11 +13,12 @@ import (
 // InvalidateOn lists the tables whose changes invalidate a namespace's entries.
 type InvalidateOn struct{ Rules []InvalidationRule }
 
-// InvalidationRule maps each changed row of a table to a key or a tag.
+// InvalidationRule maps each changed row of a table to a key, a tag or a key prefix.
 type InvalidationRule struct {
 	Database string // has Replication
 	Table    string
-	Key, Tag string // templates such as "org:{org_id}"; exactly one is set
+	// Key, Tag and Prefix are templates such as "org:{org_id}". Exactly one is set.
+	Key, Tag, Prefix string
 	// At is the rule's position, for errors that only the database can reveal.
 	At Fault
 }
@@ -40,11 +41,12 @@ func (rule *InvalidationRule) value(r *reader) field.Value {
 		_, err := rowkey.ParseTable(text)
 		return text, err
 	}
-	return field.Choice([]string{"key", "tag"}, field.Section{
+	return field.Choice([]string{"key", "tag", "prefix"}, field.Section{
 		{Name: "database", Required: true, Doc: "name of a database that has a replication section", Example: "main", Value: field.Text(&rule.Database)},
 		{Name: "table", Required: true, Doc: "table name, case-sensitive (default schema: public)", Example: "public.users", Value: field.Checked(&rule.Table, field.AnyText, table)},
 		{Name: "key", Doc: "key to invalidate for a changed row, with column names in braces", Example: "{id}", Value: templates.One(&rule.Key)},
 		{Name: "tag", Doc: "tag to invalidate instead of a key; requires tags: true", Example: "org:{org_id}", Value: templates.One(&rule.Tag)},
+		{Name: "prefix", Doc: "invalidate every key that starts with this text, instead of one key", Example: "org:{org_id}:", Value: templates.One(&rule.Prefix)},
 	}).Then(func(_ *field.Reader, n *document.Node) {
 		rule.At = document.Place(n.At, n.Path)
 		if at := n.Get("database"); at != nil && !r.Failed(at) {

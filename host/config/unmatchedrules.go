@@ -8,8 +8,8 @@ import (
 	"github.com/cocache/cocache/internal/keytemplate"
 )
 
-// warnUnmatchedRules warns about invalidate-on rules that name keys or tags which a built-in loader
-// does not produce. It runs after the routes have been checked.
+// warnUnmatchedRules warns about invalidate-on rules that name keys, tags or prefixes which a built-in
+// loader does not produce. It runs after the routes have been checked.
 func (r *reader) warnUnmatchedRules(c *Config) {
 	for _, ns := range c.Namespaces {
 		list := r.namespaces.Get(ns.Name, "invalidate-on")
@@ -17,8 +17,12 @@ func (r *reader) warnUnmatchedRules(c *Config) {
 			continue
 		}
 		for i, rule := range ns.InvalidateOn.Rules {
-			if at := list.Items[i].Get("key"); at != nil {
-				if why := unmatchedKey(ns.Loader, rule.Key); why != "" {
+			at, keys := list.Items[i].Get("key"), rule.Key
+			if at == nil {
+				at, keys = list.Items[i].Get("prefix"), rule.Prefix+"{rest of the key}"
+			}
+			if at != nil {
+				if why := unmatchedKey(ns.Loader, keys); why != "" {
 					r.Warn(at, "matches no entry, because %s", why)
 				}
 			} else if at := list.Items[i].Get("tag"); at != nil && ns.Policy.Tags && unmatchedTag(ns.Loader, rule.Tag) {

@@ -16,7 +16,7 @@ import (
 
 const (
 	tenantsConfig = `  unused: {}
-auth: { tokens: { operator: { sha256: [%x], scopes: [admin, read], namespaces: ["*"] } } }
+auth: { tokens: { operator: { sha256: [%x], scopes: [admin, read, write], namespaces: ["*"] } } }
 deploy: { key: 0123456789abcdef, dir: state }
 tenants:
   idle-timeout: 200ms

@@ -53,15 +53,21 @@ func TestPathInvalidatesAllHosts(t *testing.T) {
 
 func TestRuleInvalidatesAllHosts(t *testing.T) {
 	t.Parallel()
+	t.Run("key", func(t *testing.T) { testRuleInvalidates(t, `key: "/users/{id}"`, "/users/7") })
+	t.Run("prefix", func(t *testing.T) { testRuleInvalidates(t, `prefix: "/users/{id}/"`, "/users/7/orders?page=2") })
+}
+
+func testRuleInvalidates(t *testing.T, rule, path string) {
+	t.Parallel()
 	pg := pgtest.Start(t, "wal_level=logical")
 	pg.Exec(t, schema)
 	var version atomic.Int32
 	site := inFrontOf(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, version.Load()) })
-	site = strings.Replace(site, "loader:", `ttl: 10m, invalidate-on: [{ database: main, table: users, key: "/users/{id}" }], loader:`, 1)
+	site = strings.Replace(site, "loader:", "ttl: 10m, invalidate-on: [{ database: main, table: users, "+rule+" }], loader:", 1)
 	in := start(t, listeners+embedded+database(pg)+site+"routes: [{ path: /, namespace: site, pass-host: true }]")
 	for want := range 3 { // a new slot invalidates everything once, which could explain one round
 		servicetest.Eventually(t, "the new response is cached", func() bool {
-			r := servicetest.Do(t, in.proxy, "GET /users/7", "")
+			r := servicetest.Do(t, in.proxy, "GET "+path, "")
 			return isHit(r) && r.Body == strconv.Itoa(want)
 		})
 		version.Add(1)

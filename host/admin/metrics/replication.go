@@ -15,6 +15,7 @@ type Replication struct {
 	LagUnknown         bool // reported as +Inf
 	LagBytes           uint64
 	Keys, Tags, Sweeps uint64
+	Prefixes           uint64
 }
 
 // Replication adds the series of the databases that current returns at each scrape.
@@ -34,7 +35,7 @@ var (
 	replicationLagBytes = prometheus.NewDesc("cocache_replication_lag_bytes",
 		"Amount of WAL whose invalidations are not confirmed.", []string{"database"}, nil)
 	replicationInvalidations = prometheus.NewDesc("cocache_replication_invalidations_total",
-		"Keys, tags and whole namespaces that this instance invalidated for the database's changes.", []string{"database", "kind"}, nil)
+		"Keys, tags, prefixes and whole namespaces that this instance invalidated for the database's changes.", []string{"database", "kind"}, nil)
 )
 
 func (replicationCollector) Describe(out chan<- *prometheus.Desc) {
@@ -53,7 +54,7 @@ func (c replicationCollector) Collect(out chan<- prometheus.Metric) {
 		}
 		out <- prometheus.MustNewConstMetric(replicationLag, prometheus.GaugeValue, lag, r.Database)
 		out <- prometheus.MustNewConstMetric(replicationLagBytes, prometheus.GaugeValue, float64(r.LagBytes), r.Database)
-		for kind, n := range map[string]uint64{"key": r.Keys, "tag": r.Tags, "namespace": r.Sweeps} {
+		for kind, n := range map[string]uint64{"key": r.Keys, "tag": r.Tags, "prefix": r.Prefixes, "namespace": r.Sweeps} {
 			out <- prometheus.MustNewConstMetric(replicationInvalidations, prometheus.CounterValue, float64(n), r.Database, kind)
 		}
 	}

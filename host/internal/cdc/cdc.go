@@ -2,8 +2,8 @@
 //
 // Every instance runs a [Consumer] for each database. It watches the replication slot, and starts a
 // session when the slot is free; a slot admits one connection, so no other election is needed. In a
-// session, a receiver decodes transactions into keys and tags, and an applier invalidates them.
-// Three rules keep the cache correct:
+// session, a receiver decodes transactions into keys, tags and prefixes, and an applier invalidates
+// them. Three rules keep the cache correct:
 //
 //   - A transaction is applied only when new snapshots can see it. Otherwise a load could store the
 //     old row after the invalidation.
@@ -31,12 +31,22 @@ type Source struct {
 	Rules       []Rule
 }
 
-// Rule invalidates a key or a tag for each changed row of a table.
+// Kind is what a rule's template builds.
+type Kind uint8
+
+// The kinds of rules.
+const (
+	Key Kind = iota
+	Tag
+	Prefix // of keys
+)
+
+// Rule invalidates a key, a tag or a prefix for each changed row of a table.
 type Rule struct {
 	Namespace string
 	Table     rowkey.Table
 	Template  keytemplate.Template
-	Tag       bool // the template builds a tag instead of a key
+	Kind      Kind
 	// OfTenant marks a rule that the operator did not write. If it cannot work, that stops its
 	// namespace's watermark, but does not count as a problem or as lag of the database.
 	OfTenant bool
@@ -46,6 +56,7 @@ type Rule struct {
 type Cache interface {
 	InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation
 	InvalidateTags(ctx context.Context, tags []string) []cache.Invalidation
+	InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation
 	InvalidateEverything(ctx context.Context) (keys int, err error)
 }
 

@@ -7,24 +7,35 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/cocache/cocache/runtime/cache"
 )
 
 const (
-	// maxTargets and maxTargetBytes bound the keys and tags that are collected for one namespace.
-	// Beyond either, the namespace is swept.
+	// maxTargets and maxTargetBytes bound the keys, tags and prefixes that are collected for one
+	// namespace. Beyond either, the namespace is swept.
 	maxTargets     = 50_000
 	maxTargetBytes = 4 << 20
-	// batchSize is the number of keys or tags in one call to a cache.
+	// batchSize is the number of targets in one call to a cache.
 	batchSize = 512
+	// maxPrefixBytes is the length to which a prefix is cut. Otherwise one long value in a row would
+	// give an invalid prefix, and so cause a sweep.
+	maxPrefixBytes = 256
 )
 
-// target is a key or a tag.
+// target is a key, a tag or a prefix.
 type target struct {
 	name string
-	tag  bool
+	kind Kind
+}
+
+func newTarget(kind Kind, name string) target {
+	if kind == Prefix && len(name) > maxPrefixBytes {
+		name = strings.Clone(name[:maxPrefixBytes])
+	}
+	return target{name, kind}
 }
 
 // invalidations are those of one namespace.
@@ -37,7 +48,7 @@ type invalidations struct {
 // changes are invalidations by namespace.
 type changes map[string]*invalidations
 
-var tooMany = fmt.Sprintf("more than %d keys and tags, or %d MiB of them, changed at once", maxTargets, maxTargetBytes>>20)
+var tooMany = fmt.Sprintf("more than %d keys, tags and prefixes, or %d MiB of them, changed at once", maxTargets, maxTargetBytes>>20)
 
 func (c changes) add(namespace string, t target) {
 	in := c[namespace]
@@ -106,44 +117,52 @@ func (c *Consumer) invalidate(ctx context.Context, all changes) error {
 
 func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string, in *invalidations) error {
 	if in.sweep != "" {
-		entries, err := to.InvalidateEverything(ctx)
-		if err != nil {
-			return err
-		}
-		c.sweeps.Add(1)
-		c.boundedLog.Info("invalidated the whole namespace", "namespace", namespace, "entries", entries, "reason", in.sweep)
-		return nil
+		return c.invalidateNamespace(ctx, to, namespace, in.sweep)
 	}
-	var keys, tags []string
+	names := map[Kind][]string{}
 	for t := range in.targets {
-		if t.tag {
-			tags = append(tags, t.name)
-		} else {
-			keys = append(keys, t.name)
-		}
+		names[t.kind] = append(names[t.kind], t.name)
 	}
-	if err := inBatches(ctx, keys, to.InvalidateAll); err != nil {
+	if err := inBatches(ctx, Key, names[Key], to.InvalidateAll); err != nil {
 		return err
 	}
-	c.keys.Add(uint64(len(keys)))
-	if err := inBatches(ctx, tags, to.InvalidateTags); err != nil {
+	c.keys.Add(uint64(len(names[Key])))
+	if err := inBatches(ctx, Tag, names[Tag], to.InvalidateTags); err != nil {
 		return err
 	}
-	c.tags.Add(uint64(len(tags)))
+	c.tags.Add(uint64(len(names[Tag])))
+	err := inBatches(ctx, Prefix, names[Prefix], to.InvalidatePrefixes)
+	if errors.As(err, new(*cache.InvalidError)) {
+		return c.invalidateNamespace(ctx, to, namespace, "a changed row has an empty or invalid prefix")
+	}
+	if err == nil {
+		c.prefixes.Add(uint64(len(names[Prefix])))
+	}
+	return err
+}
+
+func (c *Consumer) invalidateNamespace(ctx context.Context, to Cache, namespace, reason string) error {
+	entries, err := to.InvalidateEverything(ctx)
+	if err != nil {
+		return err
+	}
+	c.sweeps.Add(1)
+	c.boundedLog.Info("invalidated the whole namespace", "namespace", namespace, "entries", entries, "reason", reason)
 	return nil
 }
 
 // errQueued is a failure, because the cache's retry queue does not survive a crash.
 var errQueued = errors.New("the invalidation did not reach Redis")
 
-func inBatches(ctx context.Context, names []string, invalidate func(context.Context, []string) []cache.Invalidation) error {
+func inBatches(ctx context.Context, kind Kind, names []string, invalidate func(context.Context, []string) []cache.Invalidation) error {
 	for batch := range slices.Chunk(names, batchSize) {
 		for _, outcome := range invalidate(ctx, batch) {
 			if outcome.Queued {
 				return errQueued
 			}
 			// No entry can have an invalid key or tag, such as one that is too long.
-			if outcome.Err != nil && !errors.As(outcome.Err, new(*cache.InvalidError)) {
+			// An invalid prefix, such as the empty one, can match entries.
+			if outcome.Err != nil && (kind == Prefix || !errors.As(outcome.Err, new(*cache.InvalidError))) {
 				return outcome.Err
 			}
 		}

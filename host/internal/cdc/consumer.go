@@ -52,8 +52,8 @@ type Status struct {
 	LagUnknown bool
 	// LagBytes is the amount of WAL that is not confirmed.
 	LagBytes uint64
-	// Keys, Tags and Sweeps count this Consumer's invalidations.
-	Keys, Tags, Sweeps uint64
+	// Keys, Tags, Prefixes and Sweeps count this Consumer's invalidations.
+	Keys, Tags, Prefixes, Sweeps uint64
 }
 
 // Up reports whether some instance applies every rule.
@@ -78,8 +78,8 @@ type Consumer struct {
 	watermarks map[string]*cache.Watermark     // by namespace
 	excused    atomic.Pointer[map[string]bool] // the tenants' namespaces whose tables are not published
 
-	keys, tags, sweeps atomic.Uint64
-	status             atomic.Pointer[Status] // without the lag and the counters
+	keys, tags, prefixes, sweeps atomic.Uint64
+	status                       atomic.Pointer[Status] // without the lag and the counters
 }
 
 // Start runs a Consumer until Close. It retries after every failure.
@@ -112,7 +112,7 @@ func (c *Consumer) Settled() <-chan struct{} { return c.settled }
 func (c *Consumer) Status() Status {
 	s := *c.status.Load()
 	s.Lag, s.LagUnknown = c.lag()
-	s.Keys, s.Tags, s.Sweeps = c.keys.Load(), c.tags.Load(), c.sweeps.Load()
+	s.Keys, s.Tags, s.Prefixes, s.Sweeps = c.keys.Load(), c.tags.Load(), c.prefixes.Load(), c.sweeps.Load()
 	return s
 }
 

@@ -124,8 +124,8 @@ func (d *decoder) addOldRow(b binding, row *pglogrepl.TupleData) {
 	}
 }
 
-// addRow records the row's key or tag. A row with NULL in one of the template's columns has none.
-// An update omits large values that it did not change, so these are taken from the old row.
+// addRow records the row's key, tag or prefix. A row with NULL in one of the template's columns has
+// none. An update omits large values that it did not change, so these are taken from the old row.
 func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
 	values := make([][]byte, len(b.columns))
 	for i, at := range b.columns {
@@ -147,12 +147,12 @@ func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
 			return
 		}
 	}
-	d.open.changes.add(b.Namespace, target{b.Template.Expand(values), b.Tag})
+	d.open.changes.add(b.Namespace, newTarget(b.Kind, b.Template.Expand(values)))
 	if len(b.padded) > 0 { // queries return char(n) with its padding, but applications omit it
 		for _, i := range b.padded {
 			values[i] = bytes.TrimRight(values[i], " ")
 		}
-		d.open.changes.add(b.Namespace, target{b.Template.Expand(values), b.Tag})
+		d.open.changes.add(b.Namespace, newTarget(b.Kind, b.Template.Expand(values)))
 	}
 }
 

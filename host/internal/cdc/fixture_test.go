@@ -42,7 +42,7 @@ type fixture struct {
 	marks  int
 
 	mu         sync.Mutex
-	applied    []string           // "namespace key k", "namespace tag t" or "namespace all"
+	applied    []string           // "namespace key k", "namespace tag t", "namespace prefix p" or "namespace all"
 	outcome    cache.Invalidation // of every invalidation, which is applied only if this is zero
 	refused    int                // calls with another outcome
 	checkpoint []byte
@@ -51,7 +51,7 @@ type fixture struct {
 
 var databases atomic.Int32
 
-// newFixture creates the schema and publishes its tables. A rule is "namespace table key|tag template".
+// newFixture creates the schema and publishes its tables. A rule is "namespace table key|tag|prefix template".
 func newFixture(t *testing.T, server *pgtest.Server, schema string, rules ...string) *fixture {
 	return newFixtureWith(t, server, "", schema, rules...)
 }
@@ -84,7 +84,8 @@ func (f *fixture) setRules(rules ...string) {
 		f.check(err)
 		template, err := keytemplate.Parse(parts[3])
 		f.check(err)
-		f.source.Rules = append(f.source.Rules, Rule{Namespace: parts[0], Table: table, Template: template, Tag: parts[2] == "tag"})
+		kind := map[string]Kind{"key": Key, "tag": Tag, "prefix": Prefix}[parts[2]]
+		f.source.Rules = append(f.source.Rules, Rule{Namespace: parts[0], Table: table, Template: template, Kind: kind})
 	}
 }
 
@@ -247,6 +248,18 @@ func (r recorder) InvalidateAll(_ context.Context, keys []string) []cache.Invali
 
 func (r recorder) InvalidateTags(_ context.Context, tags []string) []cache.Invalidation {
 	return r.record(" tag ", tags)
+}
+
+// InvalidatePrefixes refuses the empty prefix, as a cache does.
+func (r recorder) InvalidatePrefixes(_ context.Context, prefixes []string) (outcomes []cache.Invalidation) {
+	for _, prefix := range prefixes {
+		if prefix == "" {
+			outcomes = append(outcomes, cache.Invalidation{Err: &cache.InvalidError{What: "prefix"}})
+		} else {
+			outcomes = append(outcomes, r.record(" prefix ", []string{prefix})...)
+		}
+	}
+	return outcomes
 }
 
 func (r recorder) InvalidateEverything(context.Context) (int, error) {

@@ -43,6 +43,18 @@ func TestRows(t *testing.T) {
 		f.expect("update users set org = null", "u tag org:20")
 	})
 
+	t.Run("prefixes", func(t *testing.T) {
+		f := newFixture(t, server, "create table dirs (id int primary key, path text); alter table dirs replica identity full;", "u dirs prefix {path}")
+		c := f.start()
+		f.expect("insert into dirs values (1, '/a/'), (2, null)", "u prefix /a/")
+		f.expect("update dirs set path = '/b*' where id = 1", "u prefix /a/", "u prefix /b*")
+		f.expect("insert into dirs values (3, repeat('x', 5000))", "u prefix "+strings.Repeat("x", maxPrefixBytes))
+		f.expect("insert into dirs values (4, '')", "u all")
+		if s := c.Status(); s.Prefixes != 4 {
+			t.Errorf("%d prefixes are counted, want 4", s.Prefixes)
+		}
+	})
+
 	t.Run("text forms ignore the database's defaults", func(t *testing.T) {
 		f := newFixture(t, server, `create table "Odd.name" (at timestamptz, b bytea, s text, primary key (at, b, s));`, `u "Odd.name" key {at}|{b}|{s}`)
 		f.exec(fmt.Sprintf("alter database %s set timezone = 'Asia/Tokyo'; alter database %[1]s set datestyle = German; alter database %[1]s set bytea_output = escape", f.source.Name))

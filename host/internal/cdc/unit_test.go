@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/jackc/pglogrepl"
 )
 
@@ -55,6 +56,23 @@ func TestCheckpointContinues(t *testing.T) {
 	}
 	if !c.continues("a", slot{confirmed: 90, walEnd: 200}) {
 		t.Error("a slot that repeats changes has a gap")
+	}
+}
+
+// A changed fingerprint causes a sweep, so those of keys and tags must be the ones that releases store.
+func TestFingerprintsByKind(t *testing.T) {
+	template, err := keytemplate.Parse("org:{id}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	of := func(kind Kind) string {
+		return new(catalog).fingerprints(Source{Rules: []Rule{{Namespace: "n", Template: template, Kind: kind}}})["n"]
+	}
+	if key, tag := of(Key), of(Tag); key != "584b2af403eb36470966fb3056a77582" || tag != "d80015a39933078edbd7c7f1fe15ca4f" {
+		t.Errorf("a key rule has the fingerprint %s, and a tag rule %s", key, tag)
+	}
+	if prefix := of(Prefix); prefix == of(Key) || prefix == of(Tag) {
+		t.Error("a prefix rule has the fingerprint of another kind")
 	}
 }
 

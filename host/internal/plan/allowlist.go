@@ -24,7 +24,7 @@ var namespaceFields = allow(`
 	loader.limits.max-http-requests loader.limits.max-http-bytes
 	loader.sql.query loader.sql.result loader.sql.key loader.sql.tags loader.sql.batch-query
 	loader.http.default-ttl loader.http.pass-ttl loader.http.keep
-	invalidate-on.table invalidate-on.key invalidate-on.tag`,
+	invalidate-on.table invalidate-on.key invalidate-on.tag invalidate-on.prefix`,
 	map[string]*grant{"loader.allow.http": origins, "loader.http.origin": origins,
 		"loader.allow.databases": databases, "loader.sql.database": databases, "invalidate-on.database": databases})
 

@@ -85,13 +85,24 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 			}
 			// Package config has checked the syntax of both.
 			table, _ := rowkey.ParseTable(rule.Table)
-			template, _ := keytemplate.Parse(cmp.Or(rule.Key, rule.Tag))
-			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Tag: rule.Tag != "",
+			kind, text := templateOf(rule)
+			template, _ := keytemplate.Parse(text)
+			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Kind: kind,
 				OfTenant: nsname.Parse(ns.Name).Tenant != ""})
 			positions = append(positions, rule.At)
 		}
 	}
 	return s, positions
+}
+
+func templateOf(rule config.InvalidationRule) (cdc.Kind, string) {
+	switch {
+	case rule.Tag != "":
+		return cdc.Tag, rule.Tag
+	case rule.Prefix != "":
+		return cdc.Prefix, rule.Prefix
+	}
+	return cdc.Key, rule.Key
 }
 
 func (c *Consumers) running() []replica {
@@ -241,7 +252,7 @@ func (c *Consumers) Metrics() (all []metrics.Replication) {
 	for _, r := range c.running() {
 		s := r.Status()
 		all = append(all, metrics.Replication{Database: r.source.Name, Up: s.Up(), Consumer: s.State == cdc.Streaming,
-			Lag: s.Lag, LagUnknown: s.LagUnknown, LagBytes: s.LagBytes, Keys: s.Keys, Tags: s.Tags, Sweeps: s.Sweeps})
+			Lag: s.Lag, LagUnknown: s.LagUnknown, LagBytes: s.LagBytes, Keys: s.Keys, Tags: s.Tags, Prefixes: s.Prefixes, Sweeps: s.Sweeps})
 	}
 	return all
 }

@@ -9,6 +9,7 @@ namespaces:
     invalidate-on:
       - { database: main, table: public.users, key: "{id}" }
       - { database: main, table: '"Billing"."plans.v2"', tag: "org:{org_id}" }
+      - { database: main, table: orgs, prefix: "org:{id}:" }
   prices:
     type: versioned-cache
     invalidate-on: { database: main, table: prices, key: all }

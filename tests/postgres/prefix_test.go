@@ -1,0 +1,51 @@
+//go:build linux
+
+package postgres_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+// testPrefixRule follows a tenant's prefix rule from a commit to the keys of two instances.
+func testPrefixRule(t *testing.T, binary string) {
+	const definition = `{"plan": "basic", "namespaces": {"files": {"codec": "string",
+		"invalidate-on": [{"database": "main", "table": "folders", "prefix": "{path}"}]}}}`
+	const keys = "/v1/namespaces/shop%2Ffiles/keys/"
+	f := newFleet(t, binary, fmt.Sprintf(tenantsConfig, sha256.Sum256([]byte("operator"))))
+	f.pg.Exec(t, "create table folders (path text primary key); create publication cocache for table folders")
+	p := f.start()
+	if r := servicetest.Do(t, p.Admin, "PUT /admin/v1/tenants/shop", definition, operator); r.Status != http.StatusCreated {
+		t.Fatalf("create the tenant: %d %s", r.Status, r.Body)
+	}
+	servicetest.Eventually(t, "the rule is applied", func() bool { return strings.Contains(f.redis.Do(t, "EVAL", checkpoints, "0"), "shop~") })
+	other := f.start()
+	await := func(key string, status int) {
+		t.Helper()
+		for _, instance := range []*servicetest.Process{p, other} {
+			servicetest.Eventually(t, fmt.Sprint(key, " has the status ", status), func() bool {
+				return servicetest.Do(t, instance.HTTP, "GET "+keys+key, "", operator).Status == status
+			})
+		}
+	}
+	for _, key := range []string{"a:1", "a:2", "ab:1"} {
+		r := servicetest.Do(t, p.HTTP, "PUT "+keys+key, "old", operator, "Content-Type: text/plain")
+		if r.Status != http.StatusNoContent {
+			t.Fatalf("put %s: %d %s", key, r.Status, r.Body)
+		}
+		await(key, http.StatusOK)
+	}
+
+	f.pg.Exec(t, "insert into folders values ('a:')")
+	await("a:1", http.StatusNotFound)
+	await("a:2", http.StatusNotFound)
+	await("ab:1", http.StatusOK)
+
+	f.pg.Exec(t, "insert into folders values ('')")
+	await("ab:1", http.StatusNotFound)
+}
