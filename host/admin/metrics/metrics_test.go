@@ -77,7 +77,7 @@ func TestNamesAndHelp(t *testing.T) {
 	f := one(t)
 	m.Watch("n", func() figures.Figures { return f })
 	m.State(func() metrics.State {
-		return metrics.State{Ready: true, Generation: 7, LastSuccessful: time.UnixMilli(1500)}
+		return metrics.State{Ready: true, PendingSweeps: 3, Generation: 7, LastSuccessful: time.UnixMilli(1500)}
 	})
 	m.Request("get", 200, time.Second)
 	m.Command("get", "ok")
@@ -105,6 +105,7 @@ func TestNamesAndHelp(t *testing.T) {
 		`cocache_auth_failures_total{listener="http"}`:                                         1,
 		`cocache_auth_failures_total{listener="admin"}`:                                        0,
 		`cocache_redis_script_duration_seconds_bucket{script="read",le="0.001"}`:               1,
+		`cocache_redis_pending_sweeps`:                                                         3,
 		`cocache_redis_errors_total{kind="timeout"}`:                                           1,
 		`cocache_ready`:                                        1,
 		`cocache_config_generation`:                            7,

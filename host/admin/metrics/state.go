@@ -11,6 +11,7 @@ type State struct {
 	Ready          bool // /readyz would say 200
 	RedisUp        bool // Redis ran a script
 	SubscriptionUp bool // every invalidation channel is confirmed
+	PendingSweeps  int  // namespaces of the fleet that wait for the background scan of Redis
 
 	Generation     int       // of the configuration that runs
 	ConfigDigest   string    // of that configuration; empty while the service starts
@@ -32,6 +33,8 @@ var stateSeries = []struct {
 }{
 	{stateDesc("cocache_ready", "1 if the instance is ready to receive traffic."), func(s State) float64 { return number(s.Ready) }},
 	{stateDesc("cocache_redis_up", "1 if Redis is reachable and accepts writes."), func(s State) float64 { return number(s.RedisUp) }},
+	{stateDesc("cocache_redis_pending_sweeps", "Namespaces of the fleet whose invalidated prefixes wait for the background scan of Redis."),
+		func(s State) float64 { return float64(s.PendingSweeps) }},
 	{stateDesc("cocache_subscription_up", "1 if the instance is subscribed to all of its invalidation channels."), func(s State) float64 { return number(s.SubscriptionUp) }},
 	{stateDesc("cocache_config_generation", "Generation of the active configuration. Each reload that changes it adds 1."),
 		func(s State) float64 { return float64(s.Generation) }},

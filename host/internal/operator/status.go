@@ -36,7 +36,11 @@ func (o *Operator) Instances(ctx context.Context) []roster.Instance {
 }
 
 // Metrics returns the part of the status that is exported as metrics.
-func (o *Operator) Metrics() metrics.State { return o.Status(context.Background()).Metrics() }
+func (o *Operator) Metrics() metrics.State {
+	state := o.Status(context.Background()).Metrics()
+	state.PendingSweeps = o.Backend.Redis.PendingSweeps()
+	return state
+}
 
 // readiness asks for traffic once Redis has run a script and all subscriptions are confirmed.
 // Losing Redis later, or a part of a cluster at any time, only degrades the service, unless
