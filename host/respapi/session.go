@@ -180,7 +180,7 @@ func (s *Server) command(name []byte) *command {
 	if string(name) == "GET" || string(name) == "get" { // saves the lookup for the most common command
 		return s.get
 	}
-	var lower [16]byte // longer than any
+	var lower [24]byte // longer than any
 	if len(name) > len(lower) {
 		return s.commands[other]
 	}

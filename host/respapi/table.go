@@ -88,7 +88,7 @@ func commands() map[string]*command {
 	}
 	list = append(list, keyCommands()...)
 	list = append(list, leaseCommands()...)
-	list = append(list, tagCommands()...)
+	list = append(list, invalidateCommands()...)
 	list = append(list, setCommands()...)
 	list = append(list, sessionCommands()...)
 	table := map[string]*command{other: {name: other}}
@@ -151,7 +151,7 @@ func (cmd *command) offered(kind directory.Kind) bool {
 // refusal is why a type does not have the command.
 func (cmd *command) refusal(kind directory.Kind) error {
 	versioned := kind == directory.KindVersionedCache || kind == directory.KindVersionedStore
-	if versioned && cmd.scope == tenant.Write && cmd.group != "set" && cmd.group != "lease" && cmd.group != "tag" {
+	if versioned && cmd.scope == tenant.Write && cmd.group != "set" && cmd.group != "lease" && cmd.group != "tag" && cmd.group != "prefix" {
 		return errVersion
 	}
 	if cmd.group == "set" {

@@ -26,6 +26,9 @@ var (
 		{"with one's own", "shop", "TAG.INVALIDATE shop:vault {bank}:vault", hidden},
 		{"the same tag in one's own namespace", "shop", "TAG.INVALIDATE shop:vault", ":1\r\n"},
 		{"a reader", "shop.reader", "TAG.INVALIDATE shop:vault", "-NOPERM"},
+		{"PREFIX.INVALIDATE", "shop", "PREFIX.INVALIDATE {bank}:tag", hidden},
+		{"the same prefix in one's own namespace", "shop", "PREFIX.INVALIDATE shop:tag", ":1\r\n"},
+		{"a reader invalidates a prefix", "shop.reader", "PREFIX.INVALIDATE shop:tag", "-NOPERM"},
 	}
 )
 
