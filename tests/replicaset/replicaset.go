@@ -1,5 +1,5 @@
 // Package replicaset imitates a Redis primary with an asynchronous replica, for tests in a synctest
-// bubble. It copies only strings and streams, and its INFO has only the fields that describe replication.
+// bubble. It copies only strings, sets and streams, and its INFO has only the fields that describe replication.
 package replicaset
 
 import (
@@ -32,6 +32,7 @@ type Snapshot struct {
 	history int // the primary's position in Set.servers, plus one
 	offset  int64
 	values  map[string]string
+	sets    map[string][]string
 	streams map[string][]miniredis.StreamEntry
 	expiry  map[string]time.Time
 }
@@ -72,7 +73,12 @@ func (s *Set) Snapshot() Snapshot {
 	snapshot := Snapshot{history: len(s.servers), offset: s.offset, values: map[string]string{}, expiry: map[string]time.Time{}}
 	s.mu.Unlock()
 	snapshot.streams = map[string][]miniredis.StreamEntry{}
+	snapshot.sets = map[string][]string{}
 	for _, key := range redis.Keys() {
+		if members, err := redis.Members(key); err == nil {
+			snapshot.sets[key] = members
+			continue
+		}
 		if entries, err := redis.Stream(key); err == nil {
 			snapshot.streams[key] = slices.Clone(entries)
 			continue
@@ -112,6 +118,9 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
 			}
 		}
 	}
+	for key, members := range data.sets {
+		_, _ = redis.SetAdd(key, members...) // fails only on a key of another type
+	}
 	for key, entries := range data.streams {
 		for _, e := range entries {
 			_, _ = redis.XAdd(key, e.ID, e.Values) // fails only for IDs that are out of order
@@ -128,7 +137,7 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
 	s.servers = append(s.servers, redis)
 	id := len(s.servers)
 	identity := fmt.Sprintf("run_id:%d\r\naof_enabled:0\r\nrdb_last_load_keys_loaded:%d\r\nrole:master\r\n"+
-		"master_replid:%[1]d\r\nmaster_replid2:%[3]d\r\nsecond_repl_offset:%d\r\n", id, len(data.values)+len(data.streams), parent, nextOffset)
+		"master_replid:%[1]d\r\nmaster_replid2:%[3]d\r\nsecond_repl_offset:%d\r\n", id, len(data.values)+len(data.sets)+len(data.streams), parent, nextOffset)
 	redis.Server().SetPreHook(func(peer *server.Peer, command string, _ ...string) (answered bool) {
 		s.mu.Lock()
 		s.offset++
