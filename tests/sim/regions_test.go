@@ -14,7 +14,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -30,13 +29,7 @@ func TestRegionSeeds(t *testing.T) {
 		"write: key", "write: tag", "write: put", "write: version", "write: everything", "write: queued", "write: repeated",
 		"gap", "two followers", "read after a position", "read within the lag", "old value beyond the lag", "untouched key stayed cached",
 	}}
-	suite.run(t, func(seed uint64) (tally, string) {
-		h := playRegions(seed)
-		if h.violation == "" {
-			return h.tally, ""
-		}
-		return h.tally, h.violation + "\n" + strings.Join(h.events, "\n")
-	})
+	suite.run(t, func(seed uint64) (tally, string) { return playRegions(seed, withoutPrefixes).result() })
 }
 
 const (
@@ -65,6 +58,10 @@ type mark struct{ learned, applied time.Time }
 // step is one operation of a client of the region.
 func (g *region) step(r *rand.Rand) {
 	key := pick(r, regionKeys...)
+	if g.prefixes && r.IntN(4) == 0 {
+		g.changeByPrefix(r, "prefix", key)
+		return
+	}
 	switch n := r.IntN(20); {
 	case n < 11:
 		g.instance(r).read(pick(r, regionNamespaces...), key, r.IntN(2) == 0)
@@ -111,6 +108,9 @@ func (g *region) change(r *rand.Rand, kind, namespace, key string, write func(co
 		g.note("%s changed %s to %d by %s: queued %t, %v", i.name, row, version, kind, receipt.Queued(), err)
 		// A crash takes the queue with it, so a client must then repeat a queued write too.
 		if err == nil && (!g.crashes || !receipt.Queued() && !i.dead.Load()) {
+			if kind == stoppingWrite {
+				g.crash(slices.Index(g.instances, i))
+			}
 			break
 		}
 		g.count("write: repeated")

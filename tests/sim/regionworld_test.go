@@ -66,9 +66,9 @@ type regionInstance struct {
 	close        func()
 }
 
-func playRegions(seed uint64) *regionHistory {
+func playRegions(seed uint64, prefixes bool) *regionHistory {
 	h := &regionHistory{rowLocks: map[string]chan struct{}{},
-		failoverHistory: &failoverHistory{dice: dice{seed: seed}, began: time.Now(), source: map[string]int{}, tally: tally{}}}
+		failoverHistory: &failoverHistory{dice: dice{seed: seed}, began: time.Now(), source: map[string]int{}, tally: tally{}, prefixes: prefixes}}
 	r := h.dice.roll("region plan")
 	h.maxRecords, h.crashes, h.undefined, h.realWait = pick(r, 2, 1000, 1000), r.IntN(2) == 0, r.IntN(4) == 0, r.IntN(20) == 0
 	h.swept = h.maxRecords < 1000
@@ -95,6 +95,9 @@ func playRegions(seed uint64) *regionHistory {
 	first.instances[0].read("rows", untouchedKey, false)
 	for range 2 + r.IntN(2) {
 		h.burst(r)
+		if prefixes && h.crashes && r.IntN(2) == 0 {
+			pick(r, h.regions...).changeByPrefix(r, stoppingWrite, pick(r, regionKeys...))
+		}
 		pick(r, h.regions...).fault(r)
 	}
 	h.burst(r)
@@ -105,6 +108,9 @@ func playRegions(seed uint64) *regionHistory {
 		for _, i := range g.instances {
 			i.checkFinalState()
 		}
+	}
+	if prefixes {
+		h.checkAfterSweeps()
 	}
 	switch {
 	case h.swept:

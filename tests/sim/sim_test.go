@@ -12,6 +12,7 @@
 //	go test ./tests/sim -seed 17 -seeds 1 -v   one, with all that happens
 //
 // TestTagSeeds, TestFailoverSeeds and TestRegionSeeds play histories of their own.
+// The TestPrefix tests add prefix invalidations to each of these three.
 //
 // The seed also decides of what type its namespaces are, unless -type does.
 //

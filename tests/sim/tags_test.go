@@ -26,17 +26,18 @@ var requiredTagEvents = []string{
 
 func TestTagSeeds(t *testing.T) {
 	suite := historySuite{title: "Tags, dependencies and expired values", share: 2, required: requiredTagEvents}
-	suite.run(t, func(seed uint64) (tally, string) {
-		h := playTags(seed)
-		if h.violation != "" {
-			return h.tally, h.violation + "\n" + strings.Join(h.events, "\n")
-		}
+	suite.run(t, func(seed uint64) (tally, string) { return playTags(seed, withoutPrefixes).result() })
+}
+
+func (h *tagHistory) result() (events tally, violation string) {
+	if h.violation == "" {
 		return h.tally, ""
-	})
+	}
+	return h.tally, h.violation + "\n" + strings.Join(h.events, "\n")
 }
 
 // facts are versions of source data, by the name under which a writer invalidates them:
-// "base/a" for a key and "base#x" for a tag.
+// "base/a" for a key, "base#x" for a tag and "base^a" for a prefix.
 type facts map[string]int
 
 // merge keeps the oldest version of each fact.
@@ -59,8 +60,8 @@ type invalidation struct {
 	fact      string
 	version   int
 	instance  int
-	at        time.Time
-	confirmed bool // by Redis; otherwise it is queued on its instance
+	began, at time.Time // the call and its return
+	confirmed bool      // by Redis; otherwise it is queued on its instance
 }
 
 // answer is a successful read.
@@ -91,7 +92,8 @@ func (h *tagHistory) outcomeOf(found cache.Lookup) outcome {
 }
 
 // judge checks an answer against the invalidations that returned before its read began.
-func (h *tagHistory) judge(a answer) {
+func (i *tagInstance) judge(a answer) {
+	h := i.tagHistory
 	result, p := h.outcomeOf(a.Lookup), h.policies[a.namespace]
 	staleCopy := a.Source == cache.FromStale && a.Grace == cache.NoGrace
 	h.note("instance %d read %s/%s since %v: %v from %v %v", a.instance, a.namespace, a.key, a.began.Sub(h.began), result.facts, a.Source, a.Grace)
@@ -116,7 +118,13 @@ func (h *tagHistory) judge(a answer) {
 			continue
 		}
 		local := a.Source == cache.FromL2 || a.Joined && !a.fresh
+		prefix := strings.Contains(inv.fact, prefixMark)
+		if prefix { // until an instance gets the frame, it may serve either tier
+			local = !a.fresh && i.started.Before(inv.at)
+		}
 		switch {
+		case prefix && h.awaitsRestore(inv, a):
+			h.count("old value after an evicted record")
 		case inv.instance == a.instance:
 			h.violate("instance %d served %s at version %d after its own invalidation", a.instance, inv.fact, version)
 		case inv.confirmed && !local:

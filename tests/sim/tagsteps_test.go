@@ -23,6 +23,10 @@ const flagFact = flagsNS + "/flag"
 // step performs one random action.
 func (i *tagInstance) step(r *rand.Rand, keys []string) {
 	namespace, key := pick(r, baseNS, derivedNS), pick(r, keys...)
+	if i.prefixes && r.IntN(4) == 0 {
+		i.prefixStep(r, namespace, key, keys)
+		return
+	}
 	switch n := r.IntN(40); {
 	case n < 13:
 		i.read("get", namespace, key, cache.Want{})
@@ -51,7 +55,7 @@ func (i *tagInstance) step(r *rand.Rand, keys []string) {
 	case n < 36:
 		i.evict(r)
 	case n < 37:
-		if freed, _ := i.keyspaces[namespace].CleanUp(ctx, tagKeys); freed > 0 { // it may fail like any other command
+		if freed, _ := i.keyspaces[namespace].CleanUp(ctx, i.keys); freed > 0 { // it may fail like any other command
 			i.note("instance %d freed %d entries of %s", i.number, freed, namespace)
 			i.count("dead entry freed")
 		}
@@ -103,9 +107,10 @@ func (i *tagInstance) change(kind, fact string, invalidate func() cache.Invalida
 	version := i.source[fact]
 	i.mu.Unlock()
 	i.note("instance %d changes %s to %d", i.number, fact, version)
+	began := time.Now()
 	result := invalidate()
 	i.note("instance %d invalidated %s: %+v", i.number, fact, result)
-	if result.Err != nil { // only a store's write can fail, and then it promises nothing
+	if result.Err != nil { // a failed write promises nothing
 		return
 	}
 	i.count("invalidated: " + kind)
@@ -114,7 +119,7 @@ func (i *tagInstance) change(kind, fact string, invalidate func() cache.Invalida
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.invalidations = append(i.invalidations, invalidation{fact, version, i.number, time.Now(), !result.Queued})
+	i.invalidations = append(i.invalidations, invalidation{fact, version, i.number, began, time.Now(), !result.Queued})
 }
 
 func (i *tagInstance) put(r *rand.Rand, key string) cache.Invalidation {
@@ -144,6 +149,10 @@ func (h *tagHistory) readSource(r *rand.Rand, namespace, key string) (f facts, t
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	f = facts{namespace + "/" + key: h.source[namespace+"/"+key]}
+	for n := 1; h.prefixes && n <= len(key); n++ {
+		fact := namespace + prefixMark + key[:n]
+		f[fact] = h.source[fact]
+	}
 	for _, tag := range tagNames {
 		if fact := namespace + "#" + tag; r.IntN(2) == 0 {
 			f[fact], tags = h.source[fact], append(tags, tag)
@@ -205,13 +214,13 @@ func (l tagLoader) Load(ctx context.Context, req loader.Request) (loader.Result,
 func (l tagLoader) readInputs(ctx context.Context, r *rand.Rand, key string, f facts) error {
 	var items []cache.Item
 	if r.IntN(2) == 0 {
-		items = l.caches[baseNS].GetAll(ctx, tagKeys[:1+r.IntN(2)])
+		items = l.caches[baseNS].GetAll(ctx, l.keys[:1+r.IntN(2)])
 	} else {
 		input := l.caches[baseNS]
-		if key != tagKeys[0] && r.IntN(2) == 0 {
+		if key != l.keys[0] && r.IntN(2) == 0 {
 			input = l.caches[derivedNS]
 		}
-		found, err := input.Get(ctx, tagKeys[0])
+		found, err := input.Get(ctx, l.keys[0])
 		if err == cache.ErrRecursion { // the key is in this loader call's batch
 			return nil
 		}

@@ -38,6 +38,12 @@ type tagHistory struct {
 	policies  map[string]policy.Policy
 	timeout   time.Duration // of a command
 	faulty    bool          // messages can be late or lost
+	batches   bool          // loaders take batches
+	prefixes  bool          // writers also invalidate prefixes
+	keys      []string
+	// A history with prefixes has writers that stop, or evictions of pending prefixes. Only the
+	// writer can restore an evicted record.
+	writersStop bool
 	// localBound is how long another instance may serve a value from memory after its invalidation.
 	localBound time.Duration
 	writer     chan struct{} // serializes writers, as a source's row locks would
@@ -47,7 +53,8 @@ type tagHistory struct {
 
 	mu            sync.Mutex
 	source        facts
-	originDown    time.Time // until
+	originDown    time.Time   // until
+	evictions     []time.Time // of records of pending prefixes
 	outcomes      []outcome
 	invalidations []invalidation
 	rolls         map[string]int
@@ -58,19 +65,21 @@ type tagHistory struct {
 
 type tagInstance struct {
 	*tagHistory
-	number int
-	wire   *wire.Wire
-	client *l1.Client
-	feed   *channel.Subscriber
-	caches map[string]*cache.Cache
-	flags  *store.Store
+	number  int
+	started time.Time
+	visitor bool // it starts during the history, and its messages are never late
+	wire    *wire.Wire
+	client  *l1.Client
+	feed    *channel.Subscriber
+	caches  map[string]*cache.Cache
+	flags   *store.Store
 
 	keyspaces map[string]*cache.Keyspace
 }
 
-func playTags(seed uint64) *tagHistory {
+func playTags(seed uint64, prefixes bool) *tagHistory {
 	h := &tagHistory{dice: dice{seed: seed}, began: time.Now(), redis: miniredis.NewMiniRedis(), writer: make(chan struct{}, 1),
-		source: facts{}, rolls: map[string]int{}, tally: tally{}}
+		source: facts{}, rolls: map[string]int{}, tally: tally{}, prefixes: prefixes, keys: tagKeys}
 	h.redis.ClockTTL(true)
 	defer h.redis.Close()
 	r := h.dice.roll("tag plan")
@@ -80,14 +89,17 @@ func playTags(seed uint64) *tagHistory {
 	if h.faulty { // a load without a subscription, then its degraded entry; or a lost frame
 		h.localBound = 4*tagHeartbeat + 12*h.timeout + 2*tagLoadTimeout
 	}
-	batches := r.IntN(2) == 0
+	h.batches = r.IntN(2) == 0
+	if prefixes {
+		h.keys, h.writersStop = nestedKeys, r.IntN(2) == 0
+	}
 	for number := range 2 + r.IntN(2) {
-		h.instances = append(h.instances, h.start(number, batches))
+		h.instances = append(h.instances, h.start(number, false))
 	}
 	time.Sleep(5 * tagHeartbeat) // until L2 entries get their full lifetime
 	for range 3 + r.IntN(3) {
 		time.Sleep(duration(r, pick(r, time.Second, 3*time.Second, 12*time.Second)))
-		apart, keys := pick(r, 2*time.Millisecond, 20*time.Millisecond, 400*time.Millisecond), tagKeys[:1+r.IntN(len(tagKeys))]
+		apart, keys := pick(r, 2*time.Millisecond, 20*time.Millisecond, 400*time.Millisecond), h.keys[:1+r.IntN(len(h.keys))]
 		for range 3 + r.IntN(10) {
 			time.Sleep(duration(r, apart))
 			i, step := pick(r, h.instances...), rand.New(rand.NewPCG(r.Uint64(), 0))
@@ -98,16 +110,26 @@ func playTags(seed uint64) *tagHistory {
 	h.tasks.Wait()
 	time.Sleep(h.localBound + 5*time.Second)
 	h.settled.Store(true)
-	for _, i := range h.instances {
-		for _, namespace := range []string{derivedNS, baseNS} {
-			i.getAll(namespace, tagKeys)
+	h.readAll()
+	if prefixes {
+		if left := awaitSweeps(h.redis); left != "" {
+			h.violate("%s was never swept", left)
 		}
+		h.readAll()
 	}
 	for _, i := range h.instances {
 		i.close()
 	}
 	time.Sleep(patience) // until what is still on a wire has arrived
 	return h
+}
+
+func (h *tagHistory) readAll() {
+	for _, i := range h.instances {
+		for _, namespace := range []string{derivedNS, baseNS} {
+			i.getAll(namespace, h.keys)
+		}
+	}
 }
 
 const tagLoadTimeout = 2 * time.Second
@@ -139,9 +161,10 @@ func newTagPolicy(r *rand.Rand) policy.Policy {
 	return p
 }
 
-func (h *tagHistory) start(number int, batches bool) *tagInstance {
+func (h *tagHistory) start(number int, visitor bool) *tagInstance {
 	log := slog.New(slog.DiscardHandler)
-	i := &tagInstance{tagHistory: h, number: number, caches: map[string]*cache.Cache{}, keyspaces: map[string]*cache.Keyspace{}}
+	i := &tagInstance{tagHistory: h, number: number, started: time.Now(), visitor: visitor,
+		caches: map[string]*cache.Cache{}, keyspaces: map[string]*cache.Keyspace{}}
 	i.wire = wire.New(func(context.Context) (net.Conn, error) { return h.redis.Dial() })
 	i.wire.Judged(i)
 	i.client = l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: h.timeout,
@@ -156,7 +179,7 @@ func (h *tagHistory) start(number int, batches bool) *tagInstance {
 			o.Policy.Codec = policy.String
 			i.flags, err = store.New(ctx, in, o) //nolint:staticcheck // the history needs its own transport
 		} else {
-			o.L1, o.Loader = in, i.loader(name, batches)
+			o.L1, o.Loader = in, i.loader(name, h.batches)
 			i.caches[name], err = cache.New(ctx, o) //nolint:staticcheck // likewise
 		}
 		if err != nil {
@@ -193,7 +216,7 @@ func (i *tagInstance) roll(kind string) *rand.Rand {
 
 func (i *tagInstance) delay(r *rand.Rand) time.Duration {
 	switch n := r.IntN(200); {
-	case n == 0 && i.faulty && !i.healed.Load():
+	case n == 0 && i.faulty && !i.visitor && !i.healed.Load():
 		return duration(r, i.timeout*3/2)
 	case n < 40:
 		return duration(r, 20*time.Millisecond)
@@ -228,6 +251,9 @@ func (h *tagHistory) evict(r *rand.Rand) {
 	key, kind := pick(r, keys...), "entry"
 	switch {
 	case strings.Contains(key, flagsNS):
+		return
+	case isSweepState(key):
+		h.evictSweepState(key)
 		return
 	case strings.HasSuffix(key, "!tags:"):
 		kind = "journal"

@@ -33,13 +33,14 @@ func TestFailoverSeeds(t *testing.T) {
 		"failover: without INFO", "failover: silent", "write: key", "write: tag", "write: put", "write: version", "write: everything",
 		"write: forced reload", "write: queued", "old value before the repair", "untouched key stayed cached",
 	}}
-	suite.run(t, func(seed uint64) (tally, string) {
-		h := playFailovers(seed)
-		if h.violation == "" {
-			return h.tally, ""
-		}
-		return h.tally, h.violation + "\n" + strings.Join(h.events, "\n")
-	})
+	suite.run(t, func(seed uint64) (tally, string) { return playFailovers(seed, withoutPrefixes).result() })
+}
+
+func (h *failoverHistory) result() (events tally, violation string) {
+	if h.violation == "" {
+		return h.tally, ""
+	}
+	return h.tally, h.violation + "\n" + strings.Join(h.events, "\n")
 }
 
 const (
@@ -55,6 +56,7 @@ type failoverHistory struct {
 	began     time.Time
 	redis     *replicaset.Set
 	hideInfo  bool
+	prefixes  bool // writers also invalidate prefixes
 	instances []*failoverInstance
 	writer    chan struct{} // serializes writers, as a source's row locks would
 	tasks     sync.WaitGroup
@@ -81,8 +83,8 @@ type failoverInstance struct {
 	store     *store.Store
 }
 
-func playFailovers(seed uint64) *failoverHistory {
-	h := &failoverHistory{dice: dice{seed: seed}, began: time.Now(), writer: make(chan struct{}, 1), source: map[string]int{}, tally: tally{}}
+func playFailovers(seed uint64, prefixes bool) *failoverHistory {
+	h := &failoverHistory{dice: dice{seed: seed}, began: time.Now(), writer: make(chan struct{}, 1), source: map[string]int{}, tally: tally{}, prefixes: prefixes}
 	r := h.dice.roll("failover plan")
 	h.hideInfo = r.IntN(5) == 0
 	h.redis = replicaset.New(h.hideInfo)
@@ -98,7 +100,17 @@ func playFailovers(seed uint64) *failoverHistory {
 	time.Sleep(2 * time.Second)
 	for range 1 + r.IntN(3) {
 		h.burst(r)
+		if prefixes {
+			first.readAll() // so that the replica has entries to bring back
+		}
+		if prefixes && r.IntN(2) == 0 {
+			h.writeAndStop(r, p)
+		}
 		h.failOver(r)
+		if prefixes && r.IntN(3) == 0 {
+			h.instances = append(h.instances, h.start(len(h.instances), p))
+			h.count("instance started later")
+		}
 		h.burst(r)
 	}
 	h.tasks.Wait()
@@ -106,6 +118,9 @@ func playFailovers(seed uint64) *failoverHistory {
 	time.Sleep(2 * repairBound)
 	for _, i := range h.instances {
 		i.readAll()
+	}
+	if prefixes {
+		h.readAfterSweeps()
 	}
 	if found, err := first.store.Get(ctx, "k"); storeErr == nil && (err != nil || found.Value != "last") {
 		h.violate("the store has %q, %v", found.Value, err)
@@ -252,6 +267,11 @@ func (l failoverLoader) Load(_ context.Context, req loader.Request) (loader.Resu
 
 func (i *failoverInstance) step(r *rand.Rand) {
 	key := pick(r, failoverKeys...)
+	if i.prefixes && r.IntN(4) == 0 {
+		namespace := pick(r, regionNamespaces...)
+		i.change("prefix", namespace+"/"+key, func(int) cache.Invalidation { return i.invalidatePrefix(namespace, key) })
+		return
+	}
 	invalidate := func(c *cache.Cache) cache.Invalidation { return c.InvalidateAll(ctx, []string{key})[0] }
 	switch n := r.IntN(40); {
 	case n < 14:
@@ -320,10 +340,14 @@ func (i *failoverInstance) readAll() {
 	}
 }
 
+func (i *failoverInstance) reader(namespace string) cache.Reader {
+	return map[string]cache.Reader{"rows": i.rows, "pushed": i.pushed, "versioned": i.versioned}[namespace]
+}
+
 // read judges the answer against the invalidations that returned before it began.
 func (i *failoverInstance) read(namespace, key string) {
 	began := time.Now()
-	found, err := map[string]cache.Reader{"rows": i.rows, "pushed": i.pushed, "versioned": i.versioned}[namespace].Get(ctx, key)
+	found, err := i.reader(namespace).Get(ctx, key)
 	if err != nil || found.Kind != cache.Value {
 		return
 	}
