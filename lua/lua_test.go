@@ -16,7 +16,7 @@ var scripts = map[string]string{
 	"transfer": Transfer, "delete": Delete, "put-if-match": PutIfMatch, "put-if-newer": PutIfNewer, "drop-if-newer": DropIfNewer,
 	"set-read": SetRead, "set-add": SetAdd, "set-remove": SetRemove, "set-replace": SetReplace,
 	"witness": Witness, "tag": Tag, "journal": Journal, "retain": Retain, "expire": Expire, "outline": Outline, "discard": Discard,
-	"swap": Swap, "classify": Classify, "invalidate-copies": InvalidateCopies,
+	"swap": Swap, "classify": Classify, "invalidate-copies": InvalidateCopies, "prefixes": Prefixes,
 }
 
 func TestEveryFileIsEmbeddedUnderItsVerb(t *testing.T) {

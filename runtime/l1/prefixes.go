@@ -106,6 +106,7 @@ var errContended = errors.New("other instances kept changing the namespace's pen
 // PendingPrefixes returns the stored record of any namespace's pending prefix invalidations, or "".
 // Package cache calls it; applications need not.
 func (n *Namespace) PendingPrefixes(ctx context.Context, namespace string) (string, error) {
+	n.client.sweeper.hasCaches.Store(true)
 	stored, err := n.client.readRecord(ctx, namespace)
 	if len(invalidation.Decode(stored).Pending) > 0 { // its writer may have stopped before it asked for a scan
 		n.client.sweeper.notice(namespace)

@@ -31,6 +31,7 @@ const (
 
 // sweepsScript adds a namespace to the set of those that wait for a scan, removes one, or returns all.
 var sweepsScript = NewRecordScript("sweeps", `
+if type(redis.pcall('SCARD', KEYS[1])) == 'table' then redis.call('DEL', KEYS[1]) end -- not a set
 if ARGV[1] == 'list' then return redis.call('SMEMBERS', KEYS[1]) end
 redis.call('SREM', KEYS[1], ARGV[2]) -- after this write, a full Redis accepts the next
 if ARGV[1] == 'add' then redis.call('SADD', KEYS[1], ARGV[2]) end
@@ -45,6 +46,8 @@ type sweeper struct {
 	waiting  atomic.Int64 // the size of the set, when it was last read
 	scanning atomic.Bool
 	failures notice.Notice
+
+	hasCaches atomic.Bool // a client without any does not look for work
 
 	mu      sync.Mutex
 	noticed map[string]bool        // guarded by mu; namespaces to add to the set
@@ -77,6 +80,9 @@ func (s *sweeper) run(ctx context.Context) {
 			select {
 			case <-s.wake:
 			case <-time.After(idleSweepInterval):
+				if !s.hasCaches.Load() {
+					continue
+				}
 			case <-ctx.Done():
 			}
 		}

@@ -213,7 +213,7 @@ var reads = []claim{
 		a.beginAll(keys...).want(strings.TrimSpace(strings.Repeat("v ", len(keys))))
 		for _, i := range []*instance{a, looks} {
 			for _, verb := range i.sent() {
-				if !slices.Contains([]string{"read", "reclaim", "fill", "publish", "probe"}, verb) {
+				if !slices.Contains([]string{"read", "get", "reclaim", "fill", "publish", "probe"}, verb) {
 					w.Errorf("a reader sent %q", verb)
 				}
 			}

@@ -1,0 +1,87 @@
+package invalidation
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestMatches(t *testing.T) {
+	for _, c := range []struct {
+		prefix Prefix
+		key    string
+		want   bool
+	}{
+		{KeyPrefix("a*"), "a*b", true},
+		{KeyPrefix("a*"), "ab", false},
+		{KeyPrefix("/a"), "example.com/a", false},
+		{PathPrefix("/a"), "example.com/a/1", true},
+		{PathPrefix("/a"), "/a", true},
+		{PathPrefix("/a"), "example.com/b/a", false},
+		{KeyPrefix(strings.Repeat("a", MaxPrefixBytes) + "b"), strings.Repeat("a", MaxPrefixBytes+1), true},
+		{ParsePrefix("of a later kind"), "", true},
+	} {
+		if got := c.prefix.Matches(c.key); got != c.want {
+			t.Errorf("%q matches %q: %v", c.prefix, c.key, got)
+		}
+	}
+}
+
+// Whatever is merged, an entry stays obsolete from the invalidation of its key on.
+func TestRecordNeverRevivesAnEntry(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	text := func(length int) string {
+		b := []byte("/")
+		for range length {
+			b = append(b, "abcdef"[random.IntN(6)])
+		}
+		return string(b)
+	}
+	record, obsolete, full := new(Record), map[[2]string]bool{}, false
+	for range 600 {
+		prefix := text(3 + random.IntN(3))
+		key := prefix + "/1"
+		obsolete[[2]string{key, record.Latest(key).ID}] = true
+		prefixOf := []func(string) Prefix{KeyPrefix, PathPrefix}[random.IntN(2)]
+		record = record.With([]Prefix{prefixOf(prefix)}, time.Minute)
+		if len(record.Pending) > MaxPrefixes {
+			t.Fatalf("%d prefixes", len(record.Pending))
+		}
+		full = full || len(record.Pending) == MaxPrefixes
+		for entry := range obsolete {
+			if !record.Obsoletes(entry[0], entry[1]) {
+				t.Fatalf("%q is valid after the invalidation of %q", entry[0], prefix)
+			}
+		}
+	}
+	if !full || record.Obsoletes("other", "") {
+		t.Errorf("reached the limit: %v; prefixes: %q", full, record.Prefixes())
+	}
+}
+
+func TestStoredRecord(t *testing.T) {
+	id := func(c string) string { return strings.Repeat(c, IDSize) }
+	stored := "\x01" + id("r") + id("l") + "\x00\x00\x00\x00\x00\x00\x03\xe8" + id("1") + "\x00\x03ka/" + id("2") + "\x00\x03p/b"
+	want := &Record{id("l"), time.Second, []Pending{{id("1"), KeyPrefix("a/")}, {id("2"), PathPrefix("/b")}}}
+	if got := Decode(stored); !reflect.DeepEqual(got, want) || want.Encode()[RevisionSize:] != stored[RevisionSize:] {
+		t.Errorf("decoded %+v", got)
+	}
+	for _, unreadable := range []string{"\x02" + stored[1:], stored[:len(stored)-1], "x"} {
+		if got := Decode(unreadable).Prefixes(); !slices.Equal(got, []Prefix{Everything}) {
+			t.Errorf("%q invalidates %q", unreadable, got)
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(new(Record).With([]Prefix{KeyPrefix("a"), PathPrefix("/b")}, time.Hour).Encode())
+	f.Fuzz(func(t *testing.T, stored string) {
+		record := Decode(stored).With([]Prefix{KeyPrefix("k")}, time.Second)
+		if again := Decode(record.Encode()); !reflect.DeepEqual(again, record) {
+			t.Errorf("%+v became %+v", record, again)
+		}
+	})
+}

@@ -1,0 +1,340 @@
+package cache_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/explain"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// prefixStage adds the operations on prefixes to a stage.
+type prefixStage struct {
+	tagStage
+	in *l1.Namespace
+}
+
+func (s prefixStage) PendingPrefixes(ctx context.Context, namespace string) (string, error) {
+	return s.in.PendingPrefixes(ctx, namespace)
+}
+
+func (s prefixStage) InvalidatePrefixes(ctx context.Context, stored []string, tombstoneTTL time.Duration) error {
+	if err := s.fault("invalidate prefixes"); err != nil {
+		return err
+	}
+	return s.in.InvalidatePrefixes(ctx, stored, tombstoneTTL)
+}
+
+func withPrefixes(o *cache.Options) {
+	st := o.L1.(*stage)
+	in := st.VersionedL1.(*l1.Namespace)
+	o.L1 = prefixStage{tagStage{st, in}, in}
+}
+
+// lateFeed confirms the subscription, and then delivers nothing.
+type lateFeed struct{ silentFeed }
+
+func (lateFeed) Add(_ context.Context, _ string, _ entry.NodeID, h channel.Handler) error {
+	h.Reset(channel.Subscribed)
+	return nil
+}
+
+func hearingLate(o *cache.Options) { o.Feed, o.Policy.Local.Disabled = lateFeed{}, true }
+
+// holdScans takes the fleet's lease, so that invalidations stay pending until scan is called.
+func (w *world) holdScans() (scan func()) {
+	w.command("SET", "cocache:{}!sweep-lease", "test")
+	return func() {
+		w.deleteRecord("!sweep-lease")
+		time.Sleep(3 * time.Second)
+		if pending := w.pendingPrefixes(); len(pending) > 0 {
+			w.t.Errorf("pending after the scan: %q", pending)
+		}
+	}
+}
+
+func (w *world) deleteRecord(key string) { w.command("DEL", "cocache:{}"+key) }
+
+func (w *world) pendingPrefixes() []invalidation.Prefix {
+	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: w.log})
+	defer client.Close()
+	stored, err := client.Namespace("n", entry.NewNodeID()).PendingPrefixes(ctx, "n")
+	succeed(w.t, err)
+	return invalidation.Decode(stored).Prefixes()
+}
+
+// invalidatePrefix also waits for the frame.
+func (i *instance) invalidatePrefix(t *testing.T, prefix string) {
+	t.Helper()
+	if outcome := i.InvalidatePrefixes(ctx, []string{prefix})[0]; outcome != (cache.Invalidation{}) {
+		t.Errorf("invalidate prefix %q: %+v", prefix, outcome)
+	}
+	synctest.Wait()
+}
+
+// cacheOld caches the keys as "old" in the instances, and then changes them to "new" in the source.
+func (w *world) cacheOld(keys []string, instances ...*instance) {
+	for _, key := range keys {
+		w.source.set(key, "old")
+		for _, i := range instances {
+			i.get(w.t, key)
+		}
+		w.source.set(key, "new")
+	}
+}
+
+func (i *instance) wantFrom(t *testing.T, key, value string, source cache.Source) {
+	t.Helper()
+	if found := i.get(t, key); found.Value != value || found.Source != source {
+		t.Errorf("%q is %q from %s, want %q from %s", key, found.Value, found.Source, value, source)
+	}
+}
+
+func TestPrefixTakesEffectBeforeItsScan(t *testing.T) {
+	for _, fastReads := range []bool{false, true} {
+		bubble(t, func(w *world) {
+			t := w.t
+			a, b := w.instance(withPrefixes), w.instance(withPrefixes)
+			a.stage.glances, b.stage.glances = fastReads, fastReads
+			scan := w.holdScans()
+			w.cacheOld([]string{"p*[1", "p*[2", "p*[3", "p*[4", "p*[5", "pq"}, a, b)
+			a.invalidatePrefix(t, "p*[")
+
+			a.wantFrom(t, "p*[1", "new", cache.FromLoader)
+			b.wantFrom(t, "p*[1", "new", cache.FromL1)
+			b.wantFrom(t, "p*[2", "new", cache.FromLoader)
+			b.wantFrom(t, "pq", "old", cache.FromL2)
+			later := w.instance(withPrefixes)
+			later.wantFrom(t, "p*[3", "new", cache.FromLoader)
+			later.wantFrom(t, "pq", "old", cache.FromL1)
+			succeed(t, b.Put(ctx, "p*[4", []byte("put"), cache.PutOptions{}))
+			later.wantFrom(t, "p*[4", "put", cache.FromL1)
+			e, err := b.Explain(ctx, "p*[5")
+			if succeed(t, err); e.Validity == nil || e.Validity.Obsolete != explain.ByPrefix || e.Validity.Prefix != "p*[" {
+				t.Errorf("explained as %+v", e.Validity)
+			}
+
+			scan()
+			for key, want := range map[string]string{"p*[1": "Vnew", "p*[4": "Vput", "p*[5": "", "pq": "Vold"} {
+				w.wantRaw(key, want)
+			}
+			b.wantFrom(t, "pq", "old", cache.FromL2)
+		})
+	}
+}
+
+func TestRepeatedPrefixInvalidatesAgain(t *testing.T) {
+	for _, second := range []string{"p", "p/", "p/1"} {
+		bubble(t, func(w *world) {
+			a := w.instance(withPrefixes)
+			w.holdScans()
+			a.invalidatePrefix(w.t, "p/")
+			w.cacheOld([]string{"p/1"}, a)
+			a.invalidatePrefix(w.t, second)
+			a.wantFrom(w.t, "p/1", "new", cache.FromLoader)
+		})
+	}
+}
+
+func TestPrefixFencesRunningLoads(t *testing.T) {
+	for _, scanned := range []bool{false, true} {
+		bubble(t, func(w *world) {
+			patient := func(o *cache.Options) { o.Policy.Loads.Timeout, o.Policy.LeaseTTL = 20*time.Second, 30*time.Second }
+			a, b := w.instance(withPrefixes), w.instance(withPrefixes, patient)
+			scan := w.holdScans()
+			w.source.set("p/1", "old")
+			release := w.source.hold("p/1")
+			var load sync.WaitGroup
+			load.Go(func() { b.get(w.t, "p/1") })
+			synctest.Wait()
+			w.source.set("p/1", "new")
+			a.invalidatePrefix(w.t, "p/")
+			if scanned {
+				scan()
+			}
+			release()
+			load.Wait()
+			b.wantFrom(w.t, "p/1", "new", cache.FromLoader)
+		})
+	}
+}
+
+// The scan removes the entry and its invalidation while the reply to a read is on its way.
+func TestRecordIsReadBeforeTheEntry(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, b := w.instance(withPrefixes), w.instance(withPrefixes)
+		scan := w.holdScans()
+		w.cacheOld([]string{"p/1"}, a)
+		a.invalidatePrefix(w.t, "p/")
+		b.stage.stageAfter("read", scan)
+		b.wantFrom(w.t, "p/1", "new", cache.FromLoader)
+	})
+}
+
+func TestPrefixReachesDependents(t *testing.T) {
+	for _, scanned := range []bool{false, true} {
+		bubble(t, func(w *world) {
+			a, b := w.pair(withPrefixes), w.pair(withPrefixes)
+			scan := w.holdScans()
+			w.cacheOld([]string{"p/1", "q"}, a.derived, b.derived)
+			a.input.invalidatePrefix(w.t, "p/")
+			if scanned {
+				scan()
+			}
+			b.derived.wantFrom(w.t, "p/1", "of new", cache.FromLoader)
+			a.derived.wantFrom(w.t, "p/1", "of new", cache.FromL1)
+			a.derived.wantFrom(w.t, "q", "of old", cache.FromL1)
+		})
+	}
+}
+
+func TestPrefixEndsStaleCopiesAndGracePeriods(t *testing.T) {
+	bubble(t, func(w *world) {
+		lenient := func(o *cache.Options) {
+			o.Policy.TTL, o.Policy.StaleTTL, o.Policy.StaleIfError = 10*time.Second, 5*time.Second, time.Hour
+		}
+		a, b := w.instance(withPrefixes, lenient), w.instance(withPrefixes, lenient)
+		w.holdScans()
+		w.cacheOld([]string{"p/expired"}, a)
+		time.Sleep(11 * time.Second)
+		w.cacheOld([]string{"p/stale"}, a)
+		succeed(w.t, a.Invalidate(ctx, "p/stale"))
+		a.invalidatePrefix(w.t, "p/")
+
+		w.source.fail("p/expired", loader.Failf("down"))
+		if found, err := b.Get(ctx, "p/expired"); err == nil {
+			w.t.Errorf("served %+v", found)
+		}
+		time.AfterFunc(100*time.Millisecond, w.source.hold("p/stale"))
+		var load sync.WaitGroup
+		load.Go(func() { a.get(w.t, "p/stale") })
+		synctest.Wait()
+		b.wantFrom(w.t, "p/stale", "new", cache.FromL1)
+		load.Wait()
+	})
+}
+
+func TestPrefixEndsRemoteLeases(t *testing.T) {
+	bubble(t, func(w *world) {
+		open := func() *lessor {
+			i := w.instance(withPrefixes, func(o *cache.Options) { o.Loader = nil })
+			return &lessor{i, w.t, cache.NewRemote(i.Cache, i.stage.VersionedL1.(cache.RemoteL1), nil)}
+		}
+		a, b := open(), open()
+		w.holdScans()
+		early := a.ticket("p/1")
+		a.invalidatePrefix(w.t, "p/")
+		wantErrorType[*cache.FillRefusedError](w.t, b.fill("p/1", early, "old"))
+		b.mustFill("p/1", a.ticket("p/1"), "new")
+		a.wantFrom(w.t, "p/1", "new", cache.FromL1)
+	})
+}
+
+func TestLatestReadChecksPrefixesInRedis(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, b, c := w.instance(withPrefixes), w.instance(withPrefixes, hearingLate), w.pair(withPrefixes, hearingLate)
+		w.holdScans()
+		w.cacheOld([]string{"p/1"}, b)
+		w.cacheOld([]string{"p/2"}, c.derived)
+		a.invalidatePrefix(w.t, "p/")
+		if found, err := b.Read(ctx, "p/1", cache.Want{MaxAge: policy.Off}); found.Value != "new" {
+			w.t.Errorf("read %+v, %v", found, err)
+		}
+		if found, err := c.derived.Read(ctx, "p/2", cache.Want{MaxAge: policy.Off}); found.Value != "of new" {
+			w.t.Errorf("read the dependent as %+v, %v", found, err)
+		}
+	})
+}
+
+func TestAnotherInstanceTakesOverTheScan(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance(withPrefixes, hearingLate)
+		w.cacheOld([]string{"p/1"}, a)
+		writer := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: w.log})
+		succeed(w.t, writer.Namespace("n", entry.NewNodeID()).InvalidatePrefixes(ctx, []string{string(invalidation.KeyPrefix("p/"))}, 0))
+		writer.Close()
+		time.Sleep(65 * time.Second)
+		w.wantRaw("p/1", "")
+		if pending := w.pendingPrefixes(); len(pending) > 0 {
+			w.t.Errorf("pending: %q", pending)
+		}
+	})
+}
+
+func TestEvictedRecordIsStoredAgain(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance(withPrefixes)
+		scan := w.holdScans()
+		w.cacheOld([]string{"p/1"}, a)
+		a.invalidatePrefix(w.t, "p/")
+		w.deleteRecord("n!prefixes")
+		w.deleteRecord("!sweeps")
+		scan()
+		w.wantRaw("p/1", "")
+	})
+}
+
+func TestFailedPrefixIsQueued(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, b := w.instance(withPrefixes), w.instance(withPrefixes)
+		w.holdScans()
+		w.cacheOld([]string{"p/1", "p/2", "q"}, a, b)
+		a.stage.breakOff("invalidate prefixes", refusedByRedis)
+		if outcome := a.InvalidatePrefixes(ctx, []string{"p/"})[0]; !outcome.Queued {
+			w.t.Errorf("not queued: %+v", outcome)
+		}
+		succeed(w.t, a.Invalidate(ctx, "p/2")) // which must not settle the prefix
+		a.expect(w.t, "p/1", "new", cache.PendingInvalidation)
+		a.expect(w.t, "q", "old", cache.NotDegraded)
+		a.stage.breakOff("invalidate prefixes", nil)
+		time.Sleep(recovery)
+		b.expect(w.t, "p/1", "new", cache.NotDegraded)
+		a.expect(w.t, "p/1", "new", cache.NotDegraded)
+	})
+}
+
+func TestConcurrentPrefixesBeyondTheLimitAreMerged(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, b := w.instance(withPrefixes), w.instance(withPrefixes)
+		w.holdScans()
+		var keys []string
+		for i := range invalidation.MaxPrefixes + 30 {
+			keys = append(keys, fmt.Sprintf("p/%03d", i))
+		}
+		w.cacheOld(append(keys, "q"), a)
+		var writers sync.WaitGroup
+		for i, key := range keys {
+			writers.Go(func() {
+				if outcome := []*instance{a, b}[i%2].InvalidatePrefixes(ctx, []string{key})[0]; outcome != (cache.Invalidation{}) {
+					w.t.Errorf("%s: %+v", key, outcome)
+				}
+			})
+		}
+		writers.Wait()
+		later := w.instance(withPrefixes)
+		for _, key := range keys {
+			later.wantFrom(w.t, key, "new", cache.FromLoader)
+		}
+		later.wantFrom(w.t, "q", "old", cache.FromL1)
+	})
+}
+
+func TestEmptyPrefixIsRefused(t *testing.T) {
+	bubble(t, func(w *world) {
+		outcomes := w.instance(withPrefixes).InvalidatePrefixes(ctx, []string{"", "p"})
+		if err := outcomes[0].Err; err == nil || !strings.Contains(err.Error(), "invalidate-all") || outcomes[1].Err != nil {
+			w.t.Errorf("outcomes: %+v", outcomes)
+		}
+	})
+}
