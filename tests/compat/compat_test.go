@@ -37,6 +37,7 @@ func testRelease(t *testing.T, release released.Release, current string) {
 	old := release.Binary(t)
 	parallel(t, "examples", func(t *testing.T) { testReleasedExamples(t, release, current) })
 	parallel(t, "exit codes", func(t *testing.T) { testExitCodes(t, old) })
+	parallel(t, "prefixes", func(t *testing.T) { testFleetWithPrefixes(t, release, current) })
 
 	surfaces := map[string]func(*testing.T, string) surface{
 		"command line": commandLine, "config fields": configFields, "network": networkSurface,
