@@ -338,3 +338,46 @@ func TestEmptyPrefixIsRefused(t *testing.T) {
 		}
 	})
 }
+
+// A purge deletes the record of a closed namespace, which must not look like an eviction.
+func TestRecordOfAClosedNamespaceIsNotStoredAgain(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance(withPrefixes)
+		w.holdScans()
+		a.invalidatePrefix(w.t, "p/")
+		succeed(w.t, a.Close(ctx))
+		w.deleteRecord("n!prefixes")
+		time.Sleep(3 * time.Second)
+		if pending := w.pendingPrefixes(); len(pending) > 0 {
+			w.t.Errorf("pending: %q", pending)
+		}
+	})
+}
+
+// The input has expired, so its next load takes a lease that keeps its lineage.
+func TestLoadUnderAPrefixIsNoRenewal(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.pair(withPrefixes, func(o *cache.Options) { o.Policy.TTL = 10 * time.Second })
+		lenient := a.derived.Policy()
+		lenient.StaleIfError = time.Hour
+		failing := false
+		derived, err := cache.New(ctx, cache.Options{Name: "derived", Instead: a.derived.Cache, Policy: lenient, Logger: w.log,
+			Loader: loader.Func(func(ctx context.Context, req loader.Request) (loader.Result, error) {
+				if failing {
+					return loader.Result{}, loader.Failf("down")
+				}
+				return a.load(ctx, req)
+			})})
+		succeed(w.t, err)
+		scan := w.holdScans()
+		w.cacheOld([]string{"p/1"}, &instance{Cache: derived})
+		time.Sleep(11 * time.Second)
+		a.input.invalidatePrefix(w.t, "p/")
+		a.input.wantFrom(w.t, "p/1", "new", cache.FromLoader)
+		scan()
+		failing = true
+		if found, err := derived.Get(ctx, "p/1"); err == nil {
+			w.t.Errorf("served %+v", found)
+		}
+	})
+}

@@ -18,7 +18,10 @@ func (n *Namespace) Channel() string { return n.publisher.Channel }
 func (n *Namespace) Join(ctx context.Context) error { return n.publisher.Join(ctx) }
 
 // Leave announces that this node will publish nothing more in the namespace.
-func (n *Namespace) Leave(ctx context.Context) { n.publisher.Leave(ctx) }
+func (n *Namespace) Leave(ctx context.Context) {
+	n.client.sweeper.forget(n.name)
+	n.publisher.Leave(ctx)
+}
 
 // Tell makes every other instance drop its local entry for a key. A forced reload needs it, because
 // a fill publishes nothing.

@@ -189,6 +189,13 @@ func (s *sweeper) follow(name string, record *invalidation.Record, prefixes []in
 	s.signal()
 }
 
+// forget stops watching a namespace that has closed, because a purge may delete its record.
+func (s *sweeper) forget(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.own, name)
+}
+
 // notice has a namespace added to the set, if it is not there.
 func (s *sweeper) notice(name string) {
 	s.mu.Lock()
