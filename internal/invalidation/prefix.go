@@ -50,7 +50,7 @@ func (p Prefix) Text() string { return string(p[1:]) }
 // Matches reports whether p selects a key.
 func (p Prefix) Matches(key string) bool {
 	if p[:1] == ofPath {
-		key = key[max(strings.IndexByte(key, '/'), 0):]
+		key = pathOf(key)
 	}
 	return strings.HasPrefix(key, p.Text())
 }
@@ -60,22 +60,56 @@ func (p Prefix) Covers(other Prefix) bool {
 	return p == Everything || strings.HasPrefix(string(other), string(p))
 }
 
-// Merge returns at most MaxPrefixes prefixes that select every key that the given ones do. While
-// there are too many, it replaces the two most similar ones with what they have in common.
+// Merge returns at most MaxPrefixes sorted prefixes that select every key that the given ones do. If
+// there are too many, it replaces the most similar ones with what they have in common.
 func Merge(prefixes []Prefix) []Prefix {
-	merged := withoutCovered(slices.Sorted(slices.Values(prefixes)))
-	for len(merged) > MaxPrefixes {
-		var at, longest int
-		for i := range merged[1:] {
-			if length := commonLength(merged[i], merged[i+1]); length > longest {
-				at, longest = i, length
-			}
-		}
-		merged[at] = merged[at][:longest]
-		merged = withoutCovered(merged)
+	sorted := withoutCovered(slices.Sorted(slices.Values(prefixes)))
+	excess := len(sorted) - MaxPrefixes
+	if excess <= 0 {
+		return sorted
 	}
-	return merged
+	common := make([]int, len(sorted)-1) // the length that each prefix shares with the next
+	for i := range common {
+		common[i] = commonLength(sorted[i], sorted[i+1])
+	}
+	// All neighbors that share more than this are joined, and as many as necessary that share just this.
+	longestFirst := slices.SortedFunc(slices.Values(common), func(a, b int) int { return b - a })
+	least := longestFirst[excess-1]
+	ties := excess - slices.Index(longestFirst, least)
+	merged := []Prefix{sorted[0]}
+	for i, length := range common {
+		if length < least || length == least && ties == 0 {
+			merged = append(merged, sorted[i+1])
+			continue
+		}
+		if length == least {
+			ties--
+		}
+		last := &merged[len(merged)-1]
+		*last = (*last)[:min(len(*last), length)]
+	}
+	slices.Sort(merged)
+	return withoutCovered(merged)
 }
+
+// Matcher returns a function that reports whether a merged form of the prefixes selects a key. It
+// takes logarithmic time.
+func Matcher(prefixes []Prefix) func(key string) bool {
+	texts := map[Prefix][]string{}
+	for _, p := range Merge(prefixes) {
+		texts[p[:1]] = append(texts[p[:1]], p.Text())
+	}
+	keys, paths := texts[ofKey], texts[ofPath]
+	return func(key string) bool { return startsWithAny(key, keys) || startsWithAny(pathOf(key), paths) }
+}
+
+// startsWithAny needs sorted texts of which none starts with another.
+func startsWithAny(key string, texts []string) bool {
+	at, found := slices.BinarySearch(texts, key)
+	return found || at > 0 && strings.HasPrefix(key, texts[at-1])
+}
+
+func pathOf(key string) string { return key[max(strings.IndexByte(key, '/'), 0):] }
 
 // withoutCovered filters a sorted list in place. There, a prefix directly precedes those that it covers.
 func withoutCovered(sorted []Prefix) []Prefix {
@@ -105,7 +139,7 @@ func Strings(prefixes []Prefix) []string {
 }
 
 // RecordFrameKey is the key under which a frame says that the namespace's record has changed. A real
-// key that starts with the same bytes is harmless, since a frame only evicts.
+// key that starts with the same bytes only evicts more of its own namespace from L2.
 const RecordFrameKey = "\x00prefix:"
 
 // FrameKey returns the key under which frames name p.

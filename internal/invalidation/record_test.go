@@ -1,6 +1,7 @@
 package invalidation
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -24,7 +25,7 @@ func TestMatches(t *testing.T) {
 		{KeyPrefix(strings.Repeat("a", MaxPrefixBytes) + "b"), strings.Repeat("a", MaxPrefixBytes+1), true},
 		{ParsePrefix("of a later kind"), "", true},
 	} {
-		if got := c.prefix.Matches(c.key); got != c.want {
+		if got := c.prefix.Matches(c.key); got != c.want || Matcher([]Prefix{c.prefix, KeyPrefix("A"), PathPrefix("/z")})(c.key) != c.want {
 			t.Errorf("%q matches %q: %v", c.prefix, c.key, got)
 		}
 	}
@@ -59,6 +60,23 @@ func TestRecordNeverRevivesAnEntry(t *testing.T) {
 	}
 	if !full || record.Obsoletes("other", "") {
 		t.Errorf("reached the limit: %v; prefixes: %q", full, record.Prefixes())
+	}
+}
+
+func TestMergeShortensOnlyTheMostSimilarPrefixes(t *testing.T) {
+	prefixes := []Prefix{KeyPrefix("user:1"), PathPrefix("/a")}
+	for i := range 5000 {
+		prefixes = append(prefixes, KeyPrefix(fmt.Sprintf("product:%04d:", i)))
+	}
+	merged := Merge(prefixes)
+	matches := Matcher(merged)
+	for _, p := range prefixes {
+		if !matches(p.Text()) {
+			t.Fatalf("%q was dropped", p)
+		}
+	}
+	if len(merged) > MaxPrefixes || matches("user:2") || matches("product:5000:") || matches("/b") {
+		t.Errorf("merged into %q", merged)
 	}
 }
 

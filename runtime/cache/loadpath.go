@@ -53,10 +53,10 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 // is awaited, so two batches that lead each other's keys cannot deadlock.
 func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 	c.tiers.Subscribe(ctx)
-	c.syncPrefixes(ctx, reads[0].latest, loaderCallOf(ctx))
+	syncErr := c.syncPrefixes(ctx, reads[0].latest, loaderCallOf(ctx))
 	parent, arrival, now := loaderCallOf(ctx), flight.Now(), stamp.Now()
 	for i := range reads {
-		reads[i].since = now
+		reads[i].since, reads[i].syncErr = now, syncErr
 	}
 	c.joinFlights(ctx, parent, parent.start(), reads, items)
 	for i := range reads {
@@ -256,7 +256,7 @@ func (c *Cache) loadMissing(missing []*load) {
 
 // readL1 runs the read script in one round trip.
 func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
-	prefixes, err := c.tiers.Prefixes.Get(ctx) // after the stamps, and before the read (I34)
+	prefixes, err := loads[0].pendingPrefixes(ctx) // after the stamps, and before the read (I34)
 	first, now := loads[0], c.l2.Now()
 	for _, l := range loads {
 		l.markSent(now)

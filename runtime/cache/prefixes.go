@@ -104,6 +104,14 @@ func (c *Cache) markPut(ctx context.Context, key string, fill *l1.Fill) {
 	fill.Body.Validity.Mark = c.markOf(record, key)
 }
 
+// removeIfObsolete does for one key what the scan will do. A put of the same version would be refused
+// while the obsolete value is there. After a failure, that refusal is the only harm.
+func (c *Cache) removeIfObsolete(ctx context.Context, key string) {
+	if reading, err := c.readVerified(ctx, key, 0); err == nil && reading.Kind == l1.Obsolete {
+		c.l1.Invalidate(ctx, []string{key}, l1.Remains{TombstoneTTL: c.rules.Remains().TombstoneTTL})
+	}
+}
+
 // markResult marks a loaded result. A marked result is no renewal, because the entry that it
 // replaces may be obsolete (I26).
 func (l *load) markResult() {
@@ -113,10 +121,19 @@ func (l *load) markResult() {
 
 // syncPrefixes reads the record from Redis for callers that must not miss an invalidation whose frame
 // is still on its way: reads of the latest value (I17), and loaders whose inputs are not tracked.
-func (c *Cache) syncPrefixes(ctx context.Context, latest bool, call *loaderCall) {
+func (c *Cache) syncPrefixes(ctx context.Context, latest bool, call *loaderCall) (err error) {
 	if latest || call != nil && call.inputs == nil {
-		_, _ = c.tiers.Prefixes.Fetch(ctx) // after a failure, the read of L1 tries again
+		_, err = c.tiers.Prefixes.Fetch(ctx)
 	}
+	return err
+}
+
+// pendingPrefixes returns the record for a read of L1. It does not wait for an unresponsive Redis twice.
+func (r *read) pendingPrefixes(ctx context.Context) (*invalidation.Record, error) {
+	if r.syncErr != nil {
+		return nil, r.syncErr
+	}
+	return r.tiers.Prefixes.Get(ctx)
 }
 
 // inputsInvalidated is syncPrefixes for the inputs of a cached result, which are known only now.

@@ -381,3 +381,23 @@ func TestLoadUnderAPrefixIsNoRenewal(t *testing.T) {
 		}
 	})
 }
+
+func TestPrefixKeepsTheVersionAsAFloor(t *testing.T) {
+	bubble(t, func(w *world) {
+		o, _ := w.options(withPrefixes)
+		in := o.L1.(prefixStage).in
+		a, err := cache.NewVersioned(ctx, in, o)
+		w.closing(a, err)
+		scan := w.holdScans()
+		for _, key := range []string{"p/pending", "p/scanned"} {
+			succeed(w.t, a.PutIfNewer(ctx, key, []byte("old"), 5, cache.PutOptions{}))
+		}
+		succeed(w.t, a.InvalidatePrefixes(ctx, []string{"p/"})[0].Err)
+		for _, key := range []string{"p/pending", "p/scanned"} {
+			wantErrorType[*cache.NotNewerError](w.t, a.PutIfNewer(ctx, key, []byte("older"), 4, cache.PutOptions{}))
+			succeed(w.t, a.PutIfNewer(ctx, key, []byte("new"), 5, cache.PutOptions{}))
+			scan()
+			w.wantRaw(key, "Vnew")
+		}
+	})
+}

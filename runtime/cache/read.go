@@ -88,8 +88,7 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 // fetchOne translates a caller's options and sends its key down the load path.
 func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want, own loader.Loader, items []Item) {
 	if w.Held {
-		c.syncPrefixes(ctx, w.MaxAge != 0, loaderCallOf(ctx))
-		items[0] = c.peek(ctx, key)
+		items[0] = c.peek(ctx, key, w.MaxAge != 0)
 		return
 	}
 	reads := []read{{Cache: c, key: key, callerLoader: own, maxStale: w.MaxStale, latest: w.MaxAge != 0 || w.Anew}}
@@ -105,12 +104,13 @@ func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want,
 }
 
 // peek reads L1 without a flight, so that it never waits for a load.
-func (c *Cache) peek(ctx context.Context, key string) Item {
+func (c *Cache) peek(ctx context.Context, key string, latest bool) Item {
 	if err := c.checkKey(key); err != nil {
 		return Item{Err: err}
 	}
 	c.tiers.Subscribe(ctx)
 	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
+	reads[0].syncErr = c.syncPrefixes(ctx, latest, loaderCallOf(ctx))
 	c.sendFastReads(ctx, reads)
 	if item := (Item{}); reads[0].awaitFastRead(ctx, new(unlimited), &item) { // saves allocating a load
 		reads[0].recordInput(loaderCallOf(ctx), &item)

@@ -94,12 +94,12 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 	}
 	defer c.tasks.Done()
 	c.tiers.Subscribe(ctx)
-	c.syncPrefixes(ctx, o.MaxAge != 0, nil)
 
 	// There is no flight, because a flight would share its lease among its callers.
 	began := time.Now()
 	l := &load{read: read{Cache: c, key: key, callerLoader: clientLoader{}, maxStale: o.MaxStale}, ctx: ctx}
 	l.fresh = o.MaxAge != 0 || o.MaxStale == policy.Off
+	l.syncErr = c.syncPrefixes(ctx, o.MaxAge != 0, nil)
 	if !l.divertIfLagging() {
 		r.readOrLease(l, o.NoWait)
 	}

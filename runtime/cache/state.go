@@ -54,6 +54,7 @@ type read struct {
 	basis    basis      // of the result
 
 	prefixes *invalidation.Record // the pending ones, as known before the fast read
+	syncErr  error                // of syncPrefixes
 }
 
 func (r *read) answer(items []Item, item Item) { items[r.index], r.answered = item, true }

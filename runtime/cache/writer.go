@@ -72,6 +72,9 @@ func (w Writer) PutIfNewer(ctx context.Context, in VersionedL1, key string, valu
 		return w.cache.tagsNotCreated(err)
 	}
 	w.cache.markPut(ctx, key, &fill)
+	if fill.Body.Validity.Mark != "" {
+		w.cache.removeIfObsolete(ctx, key)
+	}
 	sole := w.cache.policy.Type.Sole()
 	return w.ifNewer(ctx, key, OpPut, version, func(ctx context.Context) (uint64, error) {
 		return in.PutIfNewer(ctx, key, fill, !sole, sole)

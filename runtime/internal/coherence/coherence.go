@@ -80,6 +80,8 @@ type Namespace struct {
 	lostWrites  atomic.Bool                       // the reason for the queued sweep, if there is one
 	unconfirmed unconfirmedWrites
 	lastWrites  atomic.Pointer[[stamp.Stripes]atomic.Int64] // 32 KiB, allocated by the first write
+
+	searchRepaid atomic.Int64 // the l2.Instant at which dropPrefixes has its whole burst again
 }
 
 // New returns a Namespace that has yet to Join.

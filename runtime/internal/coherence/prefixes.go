@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/internal/witness"
+	"github.com/cocache/cocache/runtime/l2"
 )
 
 // prefixL1 is what prefixes add to L1.
@@ -24,7 +25,7 @@ func (n *Namespace) newPrefixes() *witness.Prefixes {
 	if !ok || n.TagL1 == nil || n.Policy().Type.Sole() {
 		return nil
 	}
-	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.dropPrefixes}
+	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.Stamps.BumpAll}
 }
 
 // CurrentPrefixes returns the pending prefix invalidations for a caller that has not subscribed.
@@ -66,10 +67,23 @@ func (n *Namespace) invalidateLocal(keys []string) {
 	}
 }
 
+// A search of L2 for prefixes runs on the goroutine that delivers the frames of all namespaces. Each
+// namespace may use 1/searchShare of the time for that, and up to searchBurst at once.
+const (
+	searchShare = 50
+	searchBurst = 50 * time.Millisecond
+)
+
 // dropPrefixes removes the matching entries from L2. It outdates all stamps, because a stripe does not
-// tell which keys its running loads and its dependents have.
+// tell which keys its running loads and its dependents have. A namespace that has used up its time
+// loses all entries instead, which leaves little for the next frames to visit.
 func (n *Namespace) dropPrefixes(prefixes []invalidation.Prefix) {
-	n.L2.InvalidateMatching(func(key string) bool {
-		return slices.ContainsFunc(prefixes, func(p invalidation.Prefix) bool { return p.Matches(key) })
-	})
+	began := n.L2.Now()
+	repaid := max(l2.Instant(n.searchRepaid.Load()), began)
+	if repaid.Sub(began) > searchShare*searchBurst {
+		n.L2.Reset()
+		return
+	}
+	n.L2.InvalidateMatching(invalidation.Matcher(prefixes))
+	n.searchRepaid.Store(int64(repaid.Add(searchShare * n.L2.Now().Sub(began))))
 }

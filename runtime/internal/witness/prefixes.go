@@ -29,8 +29,9 @@ type RecordReader interface {
 type Prefixes struct {
 	Namespace string
 	L1        RecordReader
-	// Learned receives the prefixes that a read of the record has newly found. It must not call back.
-	Learned func([]invalidation.Prefix)
+	// Learned is called when a read of the record finds a new invalidation, perhaps before its frame.
+	// It must outdate the reads that have used the previous record, and must not call back.
+	Learned func()
 
 	changes   atomic.Uint64 // counts the reasons to read the record again
 	listening atomic.Bool
@@ -117,8 +118,8 @@ func (p *Prefixes) read(ctx context.Context) (*invalidation.Record, error) {
 	}
 	if next.read > old.read {
 		p.known.Store(next)
-		if learned := next.record.Without(old.record).Prefixes(); len(learned) > 0 {
-			p.Learned(learned)
+		if len(next.record.Without(old.record).Pending) > 0 {
+			p.Learned()
 		}
 	}
 	return next.record, nil
