@@ -1,10 +1,6 @@
-// Package invalidation describes invalidations of key prefixes, and the record in which a namespace
-// keeps them until a scan has removed their entries. It does no I/O.
-// docs/internals/prefixes.md explains the protocol.
 package invalidation
 
 import (
-	"crypto/rand"
 	"slices"
 	"strings"
 )
@@ -144,15 +140,3 @@ const RecordFrameKey = "\x00prefix:"
 
 // FrameKey returns the key under which frames name p.
 func (p Prefix) FrameKey() string { return RecordFrameKey + string(p) }
-
-// queueMarker is random and never leaves the process, so no client's key starts with it.
-var queueMarker = rand.Text()
-
-// QueueKey returns the key under which p waits in the retry queue.
-func (p Prefix) QueueKey() string { return queueMarker + string(p) }
-
-// QueuedPrefix is the inverse of QueueKey. It reports false for any other key.
-func QueuedPrefix(key string) (Prefix, bool) {
-	stored, ok := strings.CutPrefix(key, queueMarker)
-	return Prefix(stored), ok
-}

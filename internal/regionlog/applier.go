@@ -1,13 +1,14 @@
 package regionlog
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/l1"
@@ -16,7 +17,7 @@ import (
 )
 
 const (
-	concurrency = 32 // of namespaces, and of the floors of one
+	concurrency = 32 // of namespaces
 	// The applier keeps publishing as the same node in a namespace while that has changes, within
 	// these limits. Each node costs the subscribers some memory.
 	maxIdle = time.Minute
@@ -63,7 +64,7 @@ func (a *applier) apply(ctx context.Context, w work) error {
 	targets, whole := map[string]Target{}, map[string]Target{}
 	for name, changes := range w {
 		if t, ok := a.resolve(name); ok {
-			if targets[name] = t; changes.everything {
+			if targets[name] = t; changes.HasEverything() {
 				whole[t.Storage] = t
 			}
 		}
@@ -106,7 +107,11 @@ func (a *applier) sweep(ctx context.Context, prefix string, targets map[string]T
 		}
 		return forEach(page, func(name string, keys []string) error {
 			// The values may have been invalidated long ago, so they leave no stale copies.
-			return targets[name].remove(ctx, a.redis.Namespace(name, a.sweepNode), keys, Evict)
+			var evictions invalidation.Set
+			for _, key := range keys {
+				evictions.Add(invalidation.Invalidation{Kind: invalidation.KindEvict, Name: key})
+			}
+			return targets[name].apply(ctx, a.redis.Namespace(name, a.sweepNode), &evictions)
 		})
 	})
 	if err != nil {
@@ -150,65 +155,41 @@ func (a *applier) closeIdle(ctx context.Context, idle time.Duration) {
 	})
 }
 
-// apply carries out the changes of keys, tags and prefixes.
-func (t Target) apply(ctx context.Context, ns *l1.Namespace, w *namespaceWork) error {
-	keys, floors := map[Kind][]string{}, w.floors
-	for key, kind := range w.removals {
-		keys[kind] = append(keys[kind], key)
-	}
-	if t.Policy == nil || !t.Policy.Type.Versioned() {
-		keys[Invalidate], floors = slices.AppendSeq(keys[Invalidate], maps.Keys(floors)), nil
-	}
-	for kind, keys := range keys {
-		if err := t.remove(ctx, ns, keys, kind); err != nil {
-			return err
-		}
-	}
-	err := forEach(floors, func(key string, version uint64) error {
-		_, _, err := ns.DropIfNewer(ctx, key, version, t.remains(Invalidate))
-		if l1.Full(err) { // Only a key that holds nothing needs memory, so just the floor is lost.
-			return nil
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := cmp.Or(ns.InvalidateTags(ctx, slices.Collect(maps.Keys(w.tags)))...); err != nil {
-		return err
-	}
-	if t.Policy == nil { // the scan never changes a store's data
-		return ns.InvalidatePrefixes(ctx, w.prefixes, policy.Default().TombstoneTTL)
-	}
-	return ns.InvalidatePrefixes(ctx, w.prefixes, t.remains(Evict).TombstoneTTL)
-}
-
-// remove applies an Invalidate, Evict or Purge.
-func (t Target) remove(ctx context.Context, ns *l1.Namespace, keys []string, kind Kind) error {
-	for batch := range slices.Chunk(keys, frame.MaxKeys) {
-		var errs []error
-		if t.Policy == nil {
-			errs = ns.InvalidateCopies(ctx, batch, policy.Default().TombstoneTTL)
-		} else {
-			errs = ns.Invalidate(ctx, batch, t.remains(kind))
-		}
-		if err := cmp.Or(errs...); err != nil {
-			return err
+// apply sends a namespace's invalidations, and stops at the first batch that fails.
+func (t Target) apply(ctx context.Context, ns *l1.Namespace, set *invalidation.Set) error {
+	to := t.invalidator(ns)
+	for _, batch := range set.Batches(frame.MaxKeys) {
+		for _, err := range to.Send(ctx, batch) {
+			// Only the floor of a key that holds nothing needs memory, so just that floor is lost.
+			lostFloor := batch.Kind() == invalidation.KindFloor && l1.Full(err)
+			if err != nil && !lostFloor {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// remains returns what a removal leaves behind under the target's policy.
-func (t Target) remains(kind Kind) (r l1.Remains) {
+// invalidator returns how ns is invalidated under the target's policy.
+func (t Target) invalidator(ns *l1.Namespace) invalidator.Namespace {
+	to := invalidator.Namespace{Keys: ns, Tags: ns, Prefixes: ns}
+	if t.Policy == nil { // the scan for a prefix never changes a store's data either
+		to.Keys, to.Remains.TombstoneTTL = copiesOnly{ns}, policy.Default().TombstoneTTL
+		return to
+	}
 	p := t.Policy.WithDefaults()
-	if kind == Invalidate {
-		r.StaleTTL = max(p.StaleTTL, 0)
+	to.Remains.StaleTTL = max(p.StaleTTL, 0)
+	if p.Type.Versioned() {
+		to.Floors, to.Remains.TombstoneTTL = ns, p.TombstoneTTL
 	}
-	if kind != Purge && p.Type.Versioned() {
-		r.TombstoneTTL = p.TombstoneTTL
-	}
-	return r
+	return to
+}
+
+// copiesOnly removes the keys of a namespace that may be a store.
+type copiesOnly struct{ ns *l1.Namespace }
+
+func (c copiesOnly) Invalidate(ctx context.Context, keys []string, _ l1.Remains) []error {
+	return c.ns.InvalidateCopies(ctx, keys, policy.Default().TombstoneTTL)
 }
 
 // forEach calls fn concurrently and returns the first error. It starts no further calls after that.

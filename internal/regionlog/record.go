@@ -6,27 +6,18 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strings"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
-// Kind says how other regions apply a change. The numbers are stored.
-type Kind uint8
-
-// The kinds.
-const (
-	Invalidate Kind = 1 // invalidate the keys
-	Evict      Kind = 2 // likewise, and leave no stale copies
-	Purge      Kind = 3 // likewise, and forget the keys' versions
-	Floor      Kind = 4 // drop values below the version, and make it the keys' floor
-	Tags       Kind = 5 // invalidate the tags
-	Everything Kind = 6 // invalidate the whole namespace
-	Prefixes   Kind = 7 // invalidate the prefixes, which are in the stored form of package invalidation
-)
+// Kind is an invalidation.Kind. It says how other regions apply a change.
+type Kind invalidation.Kind
 
 // Change is a write to one namespace.
 type Change struct {
 	Kind    Kind
-	Keys    []string // or tags or prefixes; none for Everything
-	Version uint64   // of a Floor
+	Keys    []string // or tags or prefixes; none for KindEverything
+	Version uint64   // of a floor
 	Put     bool     // the write stored values; this is not recorded
 }
 
@@ -48,7 +39,7 @@ func encode(namespace string, c Change) (records []string) {
 	for _, key := range c.Keys {
 		size := binary.MaxVarintLen16 + len(key) + checksumSize
 		if header+size > maxRecordBytes {
-			return encode(namespace, Change{Kind: Everything})
+			return encode(namespace, Change{Kind: invalidation.KindEverything})
 		}
 		if len(b) > header && len(b)+size > packedBytes {
 			records, b = append(records, withChecksum(b)), b[:header]
@@ -77,7 +68,8 @@ func decode(record []byte) (namespace string, c Change, err error) {
 	if end < 2 || crc32.ChecksumIEEE(record[:end]) != binary.BigEndian.Uint32(record[end:]) {
 		return "", Change{}, errCorrupt
 	}
-	if c.Kind = Kind(record[1]); c.Kind < Invalidate || c.Kind > Prefixes {
+	c.Kind = Kind(record[1])
+	if !invalidation.Kind(c.Kind).Known() {
 		return "", Change{}, fmt.Errorf("the record has the unknown kind %d", c.Kind)
 	}
 	namespace, rest, ok := cutText(record[2:end])
@@ -93,7 +85,7 @@ func decode(record []byte) (namespace string, c Change, err error) {
 		}
 		c.Keys = append(c.Keys, key)
 	}
-	if (c.Kind == Everything) != (len(c.Keys) == 0) || (c.Kind == Floor) != (c.Version > 0) {
+	if (c.Kind == invalidation.KindEverything) != (len(c.Keys) == 0) || (c.Kind == invalidation.KindFloor) != (c.Version > 0) {
 		return "", Change{}, errCorrupt
 	}
 	return namespace, c, nil

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 // Other releases read these bytes.
 func TestStoredFormats(t *testing.T) {
-	records := encode("shop/users", Change{Kind: Floor, Keys: []string{"a", "bc"}, Version: 300})
+	records := encode("shop/users", Change{Kind: invalidation.KindFloor, Keys: []string{"a", "bc"}, Version: 300})
 	if want := "\x01\x04\x0ashop/users\xac\x02\x01a\x02bc"; len(records) != 1 || records[0] != withChecksum([]byte(want)) {
 		t.Errorf("records = %q, want %q and its checksum", records, want)
 	}
@@ -32,7 +34,7 @@ func TestRecordsAreBounded(t *testing.T) {
 		keys = append(keys, fmt.Sprint("key-", i))
 	}
 	var decoded []string
-	for i, record := range encode("n", Change{Kind: Invalidate, Keys: keys}) {
+	for i, record := range encode("n", Change{Kind: invalidation.KindKey, Keys: keys}) {
 		_, c, err := decode([]byte(record))
 		if err != nil || len(record) > maxRecordBytes || len(record) > packedBytes && len(c.Keys) > 1 {
 			t.Fatalf("record %d has %d bytes and %d keys: %v", i, len(record), len(c.Keys), err)
@@ -43,14 +45,14 @@ func TestRecordsAreBounded(t *testing.T) {
 		t.Errorf("decoded %d of %d keys", len(decoded), len(keys))
 	}
 
-	records := encode("n", Change{Kind: Invalidate, Keys: []string{"a", strings.Repeat("k", maxRecordBytes)}})
-	if _, c, err := decode([]byte(records[0])); len(records) != 1 || err != nil || c.Kind != Everything {
+	records := encode("n", Change{Kind: invalidation.KindKey, Keys: []string{"a", strings.Repeat("k", maxRecordBytes)}})
+	if _, c, err := decode([]byte(records[0])); len(records) != 1 || err != nil || c.Kind != invalidation.KindEverything {
 		t.Errorf("a key that fits no record gave %d records of kind %d: %v", len(records), c.Kind, err)
 	}
 }
 
 func TestDamagedRecordsAreRejected(t *testing.T) {
-	record := encode("n", Change{Kind: Tags, Keys: []string{"a", "b"}})[0]
+	record := encode("n", Change{Kind: invalidation.KindTag, Keys: []string{"a", "b"}})[0]
 	damaged := []string{
 		withChecksum([]byte("\x02\x01\x01n\x00\x01a")),   // a later version
 		withChecksum([]byte("\x01\x08\x01n\x00\x01a")),   // a later kind
@@ -69,7 +71,7 @@ func TestDamagedRecordsAreRejected(t *testing.T) {
 }
 
 func FuzzRecord(f *testing.F) {
-	for _, c := range []Change{{Kind: Everything}, {Kind: Floor, Keys: []string{"k"}, Version: 7}, {Kind: Purge, Keys: []string{"a", ""}}} {
+	for _, c := range []Change{{Kind: invalidation.KindEverything}, {Kind: invalidation.KindFloor, Keys: []string{"k"}, Version: 7}, {Kind: invalidation.KindPurge, Keys: []string{"a", ""}}} {
 		record := encode("shop/users", c)[0]
 		f.Add([]byte(record[:len(record)-checksumSize]))
 	}

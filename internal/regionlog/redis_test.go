@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/embedded"
@@ -80,7 +81,7 @@ func TestRegionsOnEveryKindOfServer(t *testing.T) {
 			check(t, versionedThere.PutIfNewer(ctx, "old", []byte("v"), 1, cache.PutOptions{}))
 			afterFill()
 
-			floors := regionlog.Change{Kind: regionlog.Floor, Keys: []string{"old", "missing"}, Version: 2}
+			floors := regionlog.Change{Kind: invalidation.KindFloor, Keys: []string{"old", "missing"}, Version: 2}
 			catchUp(t, f, (&regionlog.Sharing{Log: eu.log, Name: "versioned"}).Prepare(floors).Send)
 			if found, err := versionedThere.Read(ctx, "old", cache.Want{MaxAge: policy.Off}); err != nil || found.Kind == cache.Value {
 				t.Errorf("a version below the floor is still there: %v", err)
@@ -168,7 +169,7 @@ func BenchmarkBacklog(b *testing.B) {
 	sharing := regionlog.Sharing{Log: eu.log, Name: "other"}
 	var records []string
 	for i := range 100_000 {
-		records = append(records, sharing.Prepare(regionlog.Change{Kind: regionlog.Invalidate, Keys: []string{fmt.Sprint("key-", i)}}).Records...)
+		records = append(records, sharing.Prepare(regionlog.Change{Kind: invalidation.KindKey, Keys: []string{fmt.Sprint("key-", i)}}).Records...)
 	}
 	us.open("other")
 	f := us.follow(eu.log)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/l1"
@@ -48,7 +49,7 @@ func (c *Cache) finishSweep(ctx context.Context) error {
 	if err := c.resetEverywhere(ctx); err != nil {
 		return err
 	}
-	if _, err := c.tiers.Logging(regionlog.Change{Kind: regionlog.Everything}).Commit(ctx); err != nil {
+	if _, err := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindEverything}).Commit(ctx); err != nil {
 		return notLogged(OpInvalidate, err)
 	}
 	return nil

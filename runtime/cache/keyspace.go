@@ -143,7 +143,7 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 		valid = current.Exists || err != nil
 	}
 	var outcome Invalidation
-	logged := c.tiers.Logging(regionlog.Change{Kind: regionlog.Purge, Keys: keys})
+	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindPurge, Keys: keys})
 	c.tiers.Write(keys, func() []error {
 		errs := c.tiers.Supersede(keys, func() []error {
 			existed, err = k.l1.Delete(logged.Behind(ctx), key)

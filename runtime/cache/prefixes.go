@@ -50,7 +50,7 @@ func (c *Cache) invalidatePrefixes(ctx context.Context, texts []string, prefixOf
 	}
 	prefixes = invalidation.Merge(prefixes)
 	frameKeys, queueKeys := coherence.PrefixKeys(prefixes)
-	logged := c.tiers.Logging(regionlog.Change{Kind: regionlog.Prefixes, Keys: invalidation.Strings(prefixes)})
+	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindPrefix, Keys: invalidation.Strings(prefixes)})
 	var outcome Invalidation // one command sends all prefixes
 	c.tiers.Write(frameKeys, func() []error {
 		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tiers.SendPrefixes(ctx, prefixes) })

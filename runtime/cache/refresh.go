@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -136,7 +137,7 @@ func (l *load) publishReload(ctx context.Context) {
 	l.Lookup.LocalTTL = 0
 	l.publish(ctx, "could not publish the invalidation after a forced reload")
 	// A reader gets its value even if the append has to be queued.
-	_, _ = l.tiers.Logging(regionlog.Change{Kind: regionlog.Invalidate, Keys: []string{l.key}}).Commit(ctx)
+	_, _ = l.tiers.Logging(regionlog.Change{Kind: invalidation.KindKey, Keys: []string{l.key}}).Commit(ctx)
 }
 
 // publish invalidates the key in the L2 of other instances, which a fill alone does not.

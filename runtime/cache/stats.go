@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/flight"
-	"github.com/cocache/cocache/runtime/internal/coherence"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -123,8 +123,14 @@ func (c *counts) write(op Op, done bool, err error) {
 	}
 }
 
-func (c *counts) retry(target coherence.Target, err error) {
-	op := [...]Op{coherence.Key: OpInvalidate, coherence.Tag: OpInvalidateTag, coherence.Prefix: OpInvalidatePrefix}[target]
+func (c *counts) retry(kind invalidation.Kind, err error) {
+	op := OpInvalidate
+	switch kind {
+	case invalidation.KindTag:
+		op = OpInvalidateTag
+	case invalidation.KindPrefix:
+		op = OpInvalidatePrefix
+	}
 	c.retries.Add(1) // first, so that Stats never takes a retry for a caller's write
 	c.write(op, err == nil, err)
 }

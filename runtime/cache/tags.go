@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/witness"
@@ -122,9 +123,9 @@ func (c *Cache) InvalidateTags(ctx context.Context, tags []string) []Invalidatio
 	}
 	queueKeys := make([]string, len(valid))
 	for j, tag := range valid {
-		queueKeys[j] = witness.QueueKey(tag)
+		queueKeys[j] = invalidation.Tag(tag).QueueKey()
 	}
-	logged := c.tiers.Logging(regionlog.Change{Kind: regionlog.Tags, Keys: valid})
+	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindTag, Keys: valid})
 	c.tiers.Write(frameKeys, func() []error {
 		ctx := logged.Behind(ctx)
 		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tagL1.InvalidateTags(ctx, valid) })

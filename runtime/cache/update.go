@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -58,11 +59,11 @@ func (c Change) deletes() bool {
 func (c Change) shared() regionlog.Change {
 	switch {
 	case c.deletes():
-		return regionlog.Change{Kind: regionlog.Purge}
+		return regionlog.Change{Kind: invalidation.KindPurge}
 	case c.Action == Expire:
 		return regionlog.Change{}
 	}
-	return regionlog.Change{Kind: regionlog.Invalidate, Put: true}
+	return regionlog.Change{Kind: invalidation.KindKey, Put: true}
 }
 
 // Update atomically reads a key and applies the change that decide returns. If another write gets in

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/internal/coherence"
@@ -68,7 +69,7 @@ func (c *Cache) sendPuts(ctx context.Context, all []l1.KeyFill, errs []error) {
 		return
 	}
 	c.markPuts(ctx, fills)
-	logged := c.tiers.Logging(regionlog.Change{Kind: regionlog.Invalidate, Keys: keys, Put: true})
+	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindKey, Keys: keys, Put: true})
 	put := func() []error { return c.l1.PutAll(logged.Behind(ctx), fills) }
 	for j, err := range c.tiers.Write(keys, func() []error { return c.tiers.Supersede(keys, put) }) {
 		errs[at[j]] = c.written(OpPut, err)
@@ -165,7 +166,7 @@ func (c *Cache) invalidateAll(ctx context.Context, keys []string, why reason) []
 	}
 	var logged coherence.Logged
 	if why != partOfSweep {
-		logged = c.tiers.Logging(regionlog.Change{Kind: regionlog.Invalidate, Keys: valid, Put: why == refusedPut})
+		logged = c.tiers.Logging(regionlog.Change{Kind: invalidation.KindKey, Keys: valid, Put: why == refusedPut})
 	}
 	c.tiers.Write(valid, func() []error {
 		ctx := logged.Behind(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/internal/coherence"
 	"github.com/cocache/cocache/runtime/internal/witness"
@@ -29,12 +30,12 @@ func (w Writer) TTL(asked time.Duration) (time.Duration, error) { return w.cache
 // came of it. done says whether the write was carried out; it was not if the key's state
 // did not let it.
 func (w Writer) Write(ctx context.Context, key string, op Op, run func(context.Context) (done bool, err error)) error {
-	kind := regionlog.Invalidate
+	var kind regionlog.Kind = invalidation.KindKey
 	switch op {
 	case OpEvict:
-		kind = regionlog.Evict
+		kind = invalidation.KindEvict
 	case OpDelete, OpPurge:
-		kind = regionlog.Purge
+		kind = invalidation.KindPurge
 	}
 	return w.cache.change(ctx, key, op, regionlog.Change{Kind: kind, Put: op == OpPut}, run)
 }
@@ -96,7 +97,7 @@ func (w Writer) DropIfNewer(ctx context.Context, in VersionedL1, op Op, key stri
 // ifNewer runs a write that answers the key's version when that is no older.
 func (w Writer) ifNewer(ctx context.Context, key string, op Op, version uint64, run func(context.Context) (current uint64, err error)) error {
 	var current uint64
-	err := w.cache.change(ctx, key, op, regionlog.Change{Kind: regionlog.Floor, Version: version, Put: op == OpPut}, func(ctx context.Context) (done bool, err error) {
+	err := w.cache.change(ctx, key, op, regionlog.Change{Kind: invalidation.KindFloor, Version: version, Put: op == OpPut}, func(ctx context.Context) (done bool, err error) {
 		current, err = run(ctx)
 		return current == 0, err
 	})
@@ -127,7 +128,7 @@ func (c *Cache) change(ctx context.Context, key string, op Op, shared regionlog.
 	}
 	c.tiers.Write([]string{key}, func() []error {
 		ctx := ctx
-		if shared.Kind == regionlog.Floor { // any other write may turn out not to need a record
+		if shared.Kind == invalidation.KindFloor { // any other write may turn out not to need a record
 			ctx = logged.Behind(ctx)
 		}
 		done, err = run(ctx) // which settles no failed invalidation: it may have left an older load alone
@@ -138,7 +139,7 @@ func (c *Cache) change(ctx context.Context, key string, op Op, shared regionlog.
 	} else if err := c.written(op, err); err != nil {
 		return err
 	}
-	if !done && shared.Kind != regionlog.Floor {
+	if !done && shared.Kind != invalidation.KindFloor {
 		return nil
 	}
 	return c.commit(ctx, op, logged).Err

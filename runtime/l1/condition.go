@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
@@ -93,7 +94,7 @@ func (n *Namespace) writeOne(ctx context.Context, s *script.Script, key string, 
 func (n *Namespace) writeVersion(ctx context.Context, s *script.Script, key string, version uint64, args ...string) (script.Reply, error) {
 	sent := time.Now()
 	r, err := n.writeOne(ctx, s, key, args...)
-	n.remember(sent, err, failover.Write{Kind: failover.Floor, Key: key, Version: version})
+	n.remember(sent, err, failover.Write{Kind: invalidation.KindFloor, Key: key, Version: version})
 	return r, err
 }
 
@@ -102,7 +103,7 @@ func (n *Namespace) writeVersion(ctx context.Context, s *script.Script, key stri
 func (n *Namespace) Delete(ctx context.Context, key string) (existed bool, err error) {
 	sent := time.Now()
 	r, err := n.writeOne(ctx, script.Delete, key)
-	n.remember(sent, err, failover.Write{Kind: failover.Purge, Key: key})
+	n.remember(sent, err, failover.Write{Kind: invalidation.KindPurge, Key: key})
 	return yes(r, err)
 }
 
@@ -111,7 +112,7 @@ func (n *Namespace) Delete(ctx context.Context, key string) (existed bool, err e
 func (n *Namespace) Evict(ctx context.Context, key string, tombstoneTTL time.Duration) error {
 	sent := time.Now()
 	_, err := n.writeOne(ctx, script.Invalidate, key, "0", milliseconds(tombstoneTTL))
-	n.remember(sent, err, failover.Write{Kind: failover.Invalidate, Key: key})
+	n.remember(sent, err, failover.Write{Kind: invalidation.KindKey, Key: key})
 	return err
 }
 

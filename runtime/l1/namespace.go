@@ -238,7 +238,7 @@ func (n *Namespace) invalidate(ctx context.Context, keys []string, size int, s *
 	_, failures := n.publisher.Write(ctx, writes...)
 	for i, err := range failures {
 		for _, key := range writes[i].FrameKeys {
-			n.remember(sent, err, failover.Write{Kind: failover.Invalidate, Key: key})
+			n.remember(sent, err, failover.Write{Kind: invalidation.KindKey, Key: key})
 			errs = append(errs, err)
 		}
 	}

@@ -63,7 +63,7 @@ func (n *Namespace) addPrefixes(ctx context.Context, prefixes []invalidation.Pre
 		return err
 	}
 	for _, p := range prefixes {
-		n.recent.Add(sent, failover.Write{Kind: failover.Prefix, Key: string(p)})
+		n.recent.Add(sent, failover.Write{Kind: invalidation.KindPrefix, Key: string(p)})
 	}
 	n.client.sweeper.follow(n.name, record, prefixes)
 	return n.client.sweeper.list(ctx, n.name)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
@@ -37,7 +38,7 @@ type Swap struct {
 // nothing and returns that revision.
 func (n *Namespace) Swap(ctx context.Context, key string, s Swap, sealed bool) (applied bool, actual Revision, err error) {
 	var e written
-	sent, write := time.Now(), failover.Write{Kind: failover.Invalidate, Key: key}
+	sent, write := time.Now(), failover.Write{Kind: invalidation.KindKey, Key: key}
 	if s.Value != nil {
 		write.Kind, write.ID = failover.Put, n.tokens.Next()
 		if e, err = n.encode(*s.Value, write.ID, sealed); err != nil {

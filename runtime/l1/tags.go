@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/internal/broadcast"
 	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
@@ -17,7 +18,7 @@ const tagMargin = time.Minute
 
 // TagFrameKey returns the key under which invalidation frames name a tag. A real key with
 // the same bytes is harmless, since a frame only evicts.
-func TagFrameKey(tag string) string { return "\x00tag:" + tag }
+func TagFrameKey(tag string) string { return invalidation.Tag(tag).FrameKey() }
 
 func (c *Client) tagKey(namespace, tag string) string { return c.entryPrefix(namespace+"!tags") + tag }
 
@@ -53,7 +54,7 @@ func (n *Namespace) InvalidateTags(ctx context.Context, tags []string) (errs []e
 			continue
 		}
 		for i, err := range n.deleteTags(ctx, tags) {
-			n.remember(sent, err, failover.Write{Kind: failover.Tag, Key: tags[i]})
+			n.remember(sent, err, failover.Write{Kind: invalidation.KindTag, Key: tags[i]})
 			errs = append(errs, err)
 		}
 	}

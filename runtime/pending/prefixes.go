@@ -18,8 +18,8 @@ func (q *Queue) prefixMarkerLocked(key string) *Failure {
 // admitPrefixLocked notes a new key that stands for a prefix. Every read compares its key with all
 // of those, so it reports false beyond a small number.
 func (q *Queue) admitPrefixLocked(key string) bool {
-	p, isPrefix := invalidation.QueuedPrefix(key)
-	if !isPrefix {
+	in := invalidation.FromQueueKey(key)
+	if in.Kind != invalidation.KindPrefix {
 		return true
 	}
 	if len(q.prefixes) == invalidation.MaxPrefixes {
@@ -28,6 +28,6 @@ func (q *Queue) admitPrefixLocked(key string) bool {
 	if q.prefixes == nil {
 		q.prefixes = map[string]invalidation.Prefix{}
 	}
-	q.prefixes[key] = p
+	q.prefixes[key] = invalidation.Prefix(in.Name)
 	return true
 }

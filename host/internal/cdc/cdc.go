@@ -17,6 +17,7 @@ import (
 	"context"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -31,22 +32,12 @@ type Source struct {
 	Rules       []Rule
 }
 
-// Kind is what a rule's template builds.
-type Kind uint8
-
-// The kinds of rules.
-const (
-	Key Kind = iota
-	Tag
-	Prefix // of keys
-)
-
 // Rule invalidates a key, a tag or a prefix for each changed row of a table.
 type Rule struct {
 	Namespace string
 	Table     rowkey.Table
 	Template  keytemplate.Template
-	Kind      Kind
+	Kind      invalidation.Kind // what the template builds: KindKey, KindTag or KindPrefix
 	// OfTenant marks a rule that the operator did not write. If it cannot work, that stops its
 	// namespace's watermark, but does not count as a problem or as lag of the database.
 	OfTenant bool

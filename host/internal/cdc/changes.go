@@ -7,9 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
+	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -20,29 +21,21 @@ const (
 	maxTargetBytes = 4 << 20
 	// batchSize is the number of targets in one call to a cache.
 	batchSize = 512
-	// maxPrefixBytes is the length to which a prefix is cut. Otherwise one long value in a row would
-	// give an invalid prefix, and so cause a sweep.
-	maxPrefixBytes = 256
 )
 
-// target is a key, a tag or a prefix.
-type target struct {
-	name string
-	kind Kind
-}
-
-func newTarget(kind Kind, name string) target {
-	if kind == Prefix && len(name) > maxPrefixBytes {
-		name = strings.Clone(name[:maxPrefixBytes])
+// invalidationOf returns the rule's invalidation for the values of its template's columns.
+func (r *Rule) invalidationOf(values [][]byte) invalidation.Invalidation {
+	name := r.Template.Expand(values)
+	if r.Kind == invalidation.KindPrefix {
+		return invalidation.KeyPrefix(name).Invalidation()
 	}
-	return target{name, kind}
+	return invalidation.Invalidation{Kind: r.Kind, Name: name}
 }
 
 // invalidations are those of one namespace.
 type invalidations struct {
-	targets map[target]struct{}
-	bytes   int
-	sweep   string // why the whole namespace is invalidated; empty if only the targets are
+	invalidation.Set
+	reason string // why the set has everything; empty if a row's prefix is the reason
 }
 
 // changes are invalidations by namespace.
@@ -50,22 +43,28 @@ type changes map[string]*invalidations
 
 var tooMany = fmt.Sprintf("more than %d keys, tags and prefixes, or %d MiB of them, changed at once", maxTargets, maxTargetBytes>>20)
 
-func (c changes) add(namespace string, t target) {
-	in := c[namespace]
-	if in == nil {
-		in = &invalidations{targets: map[target]struct{}{}}
-		c[namespace] = in
+const invalidPrefix = "a changed row has an empty or invalid prefix"
+
+func (c changes) of(namespace string) *invalidations {
+	if c[namespace] == nil {
+		c[namespace] = new(invalidations)
 	}
-	if _, known := in.targets[t]; known || in.sweep != "" {
-		return
-	}
-	in.targets[t] = struct{}{}
-	if in.bytes += len(t.name); len(in.targets) > maxTargets || in.bytes > maxTargetBytes {
+	return c[namespace]
+}
+
+func (c changes) add(namespace string, in invalidation.Invalidation) {
+	set := c.of(namespace)
+	set.Add(in)
+	if count, bytes := set.Size(); count > maxTargets || bytes > maxTargetBytes {
 		c.sweep(namespace, tooMany)
 	}
 }
 
-func (c changes) sweep(namespace, reason string) { c[namespace] = &invalidations{sweep: reason} }
+func (c changes) sweep(namespace, reason string) {
+	set := c.of(namespace)
+	set.Add(invalidation.Everything.Invalidation())
+	set.reason = reason
+}
 
 func (c changes) sweepAll(namespaces []string, reason string) {
 	for _, namespace := range namespaces {
@@ -74,12 +73,12 @@ func (c changes) sweepAll(namespaces []string, reason string) {
 }
 
 func (c changes) merge(other changes) {
-	for namespace, in := range other {
-		if in.sweep != "" {
-			c.sweep(namespace, in.sweep)
+	for namespace, set := range other {
+		if set.reason != "" {
+			c.sweep(namespace, set.reason)
 		}
-		for t := range in.targets {
-			c.add(namespace, t)
+		for in := range set.All() {
+			c.add(namespace, in)
 		}
 	}
 }
@@ -87,8 +86,9 @@ func (c changes) merge(other changes) {
 // size estimates the memory in use, in bytes.
 func (c changes) size() (bytes int) {
 	const perNamespace, perTarget = 512, 64
-	for _, in := range c {
-		bytes += perNamespace + in.bytes + perTarget*len(in.targets)
+	for _, set := range c {
+		count, names := set.Size()
+		bytes += perNamespace + names + perTarget*count
 	}
 	return bytes
 }
@@ -105,7 +105,7 @@ func (c *Consumer) invalidate(ctx context.Context, all changes) error {
 				errs[i] = fmt.Errorf("invalidate in namespace %s: %w", namespace, err)
 			}
 		}
-		if all[namespace].sweep != "" {
+		if all[namespace].HasEverything() {
 			sweeps.Go(apply)
 		} else if apply(); errs[i] != nil {
 			break
@@ -115,30 +115,42 @@ func (c *Consumer) invalidate(ctx context.Context, all changes) error {
 	return cmp.Or(errs...)
 }
 
-func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string, in *invalidations) error {
-	if in.sweep != "" {
-		return c.invalidateNamespace(ctx, to, namespace, in.sweep)
+func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string, set *invalidations) error {
+	if set.HasEverything() {
+		return c.invalidateNamespace(ctx, to, namespace, cmp.Or(set.reason, invalidPrefix))
 	}
-	names := map[Kind][]string{}
-	for t := range in.targets {
-		names[t.kind] = append(names[t.kind], t.name)
+	for _, batch := range set.Batches(batchSize) {
+		outcomes, counter := c.send(ctx, to, batch)
+		for _, outcome := range outcomes {
+			// No entry can have an invalid key or tag, such as one that is too long. An invalid
+			// prefix can match entries.
+			err := failureOf(outcome)
+			invalid := errors.As(err, new(*cache.InvalidError))
+			if invalid && batch.Kind() == invalidation.KindPrefix {
+				return c.invalidateNamespace(ctx, to, namespace, invalidPrefix)
+			}
+			if err != nil && !invalid {
+				return err
+			}
+		}
+		counter.Add(uint64(len(batch)))
 	}
-	if err := inBatches(ctx, Key, names[Key], to.InvalidateAll); err != nil {
-		return err
+	return nil
+}
+
+// send invalidates a batch. It also returns the counter of the batch's kind.
+func (c *Consumer) send(ctx context.Context, to Cache, b invalidation.Batch) ([]cache.Invalidation, *atomic.Uint64) {
+	names := b.Names()
+	switch b.Kind() {
+	case invalidation.KindTag:
+		return to.InvalidateTags(ctx, names), &c.tags
+	case invalidation.KindPrefix:
+		for i, stored := range names {
+			names[i] = invalidation.Prefix(stored).Text()
+		}
+		return to.InvalidatePrefixes(ctx, names), &c.prefixes
 	}
-	c.keys.Add(uint64(len(names[Key])))
-	if err := inBatches(ctx, Tag, names[Tag], to.InvalidateTags); err != nil {
-		return err
-	}
-	c.tags.Add(uint64(len(names[Tag])))
-	err := inBatches(ctx, Prefix, names[Prefix], to.InvalidatePrefixes)
-	if errors.As(err, new(*cache.InvalidError)) {
-		return c.invalidateNamespace(ctx, to, namespace, "a changed row has an empty or invalid prefix")
-	}
-	if err == nil {
-		c.prefixes.Add(uint64(len(names[Prefix])))
-	}
-	return err
+	return to.InvalidateAll(ctx, names), &c.keys
 }
 
 func (c *Consumer) invalidateNamespace(ctx context.Context, to Cache, namespace, reason string) error {
@@ -154,18 +166,9 @@ func (c *Consumer) invalidateNamespace(ctx context.Context, to Cache, namespace,
 // errQueued is a failure, because the cache's retry queue does not survive a crash.
 var errQueued = errors.New("the invalidation did not reach Redis")
 
-func inBatches(ctx context.Context, kind Kind, names []string, invalidate func(context.Context, []string) []cache.Invalidation) error {
-	for batch := range slices.Chunk(names, batchSize) {
-		for _, outcome := range invalidate(ctx, batch) {
-			if outcome.Queued {
-				return errQueued
-			}
-			// No entry can have an invalid key or tag, such as one that is too long.
-			// An invalid prefix, such as the empty one, can match entries.
-			if outcome.Err != nil && (kind == Prefix || !errors.As(outcome.Err, new(*cache.InvalidError))) {
-				return outcome.Err
-			}
-		}
+func failureOf(outcome cache.Invalidation) error {
+	if outcome.Queued {
+		return errQueued
 	}
-	return nil
+	return outcome.Err
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/jackc/pglogrepl"
 )
 
@@ -37,9 +38,9 @@ func (c *catalog) fingerprints(s Source) fingerprints {
 	all := fingerprints{}
 	for i, rule := range s.Rules {
 		t := c.tables[rule.Table]
-		state := fmt.Appendf(nil, "%s %q %q %t %d %t %d %d %d", all[rule.Namespace], rule.Table, rule.Template, rule.Kind == Tag,
+		state := fmt.Appendf(nil, "%s %q %q %t %d %t %d %d %d", all[rule.Namespace], rule.Table, rule.Template, rule.Kind == invalidation.KindTag,
 			c.publication.OID, c.publication.AllActions, t.OID, t.Membership, len(c.ruleProblems(s, &s.Rules[i])))
-		if rule.Kind == Prefix { // a suffix, so that other rules keep the fingerprints in stored checkpoints
+		if rule.Kind == invalidation.KindPrefix { // a suffix, so that other rules keep the fingerprints in stored checkpoints
 			state = append(state, " prefix"...)
 		}
 		all[rule.Namespace] = fmt.Sprintf("%.16x", sha256.Sum256(state))

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/tests/capture"
@@ -84,7 +85,7 @@ func (f *fixture) setRules(rules ...string) {
 		f.check(err)
 		template, err := keytemplate.Parse(parts[3])
 		f.check(err)
-		kind := map[string]Kind{"key": Key, "tag": Tag, "prefix": Prefix}[parts[2]]
+		kind := map[string]invalidation.Kind{"key": invalidation.KindKey, "tag": invalidation.KindTag, "prefix": invalidation.KindPrefix}[parts[2]]
 		f.source.Rules = append(f.source.Rules, Rule{Namespace: parts[0], Table: table, Template: template, Kind: kind})
 	}
 }

@@ -2,10 +2,12 @@ package cdc
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keytemplate"
 )
 
@@ -44,7 +46,7 @@ func FuzzDecode(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	rules := []Rule{{Namespace: "users", Table: rowkey.Table{Schema: "public", Name: "users"}, Template: template}}
+	rules := []Rule{{Namespace: "users", Table: rowkey.Table{Schema: "public", Name: "users"}, Template: template, Kind: invalidation.KindKey}}
 	f.Fuzz(func(t *testing.T, stream string) {
 		d := decoder{rules: rules, catalog: &catalog{}, bindings: map[uint32][]binding{}}
 		for message := range strings.SplitSeq(stream, "|") {
@@ -62,7 +64,7 @@ func FuzzDecode(f *testing.F) {
 				t.Fatal(err)
 			}
 		}
-		if _, ok := committed.changes["users"].targets[target{name: "7:Ada"}]; !ok {
+		if !slices.Contains(slices.Collect(committed.changes["users"].All()), invalidation.Invalidation{Kind: invalidation.KindKey, Name: "7:Ada"}) {
 			t.Fatalf("the next insert invalidates %+v", committed.changes["users"])
 		}
 	})

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 const (
@@ -48,7 +50,7 @@ func TestRows(t *testing.T) {
 		c := f.start()
 		f.expect("insert into dirs values (1, '/a/'), (2, null)", "u prefix /a/")
 		f.expect("update dirs set path = '/b*' where id = 1", "u prefix /a/", "u prefix /b*")
-		f.expect("insert into dirs values (3, repeat('x', 5000))", "u prefix "+strings.Repeat("x", maxPrefixBytes))
+		f.expect("insert into dirs values (3, repeat('x', 5000))", "u prefix "+strings.Repeat("x", invalidation.MaxPrefixBytes))
 		f.expect("insert into dirs values (4, '')", "u all")
 		if s := c.Status(); s.Prefixes != 4 {
 			t.Errorf("%d prefixes are counted, want 4", s.Prefixes)

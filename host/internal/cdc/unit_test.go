@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/jackc/pglogrepl"
 )
@@ -31,15 +32,15 @@ func TestQueueIsBounded(t *testing.T) {
 			t.Fatal("the queue does not fill")
 		}
 		c := changes{}
-		c.add("ns", target{name: fmt.Sprint(i, strings.Repeat("k", 1<<20))})
+		c.add("ns", invalidation.Invalidation{Kind: invalidation.KindKey, Name: fmt.Sprint(i, strings.Repeat("k", 1<<20))})
 		q.push(&transaction{xids: []uint32{uint32(10 + i)}, changes: c, end: pglogrepl.LSN(100 + i)})
 	}
 	q.push(&transaction{end: 500})
-	if taken := q.take(snapshot{xmax: 100, running: []int64{11}}); taken["ns"].sweep == "" || q.full() || q.position() != 100 {
-		t.Errorf("sweep %q, full %v, position %d; want a sweep, free space and the position before the running transaction", taken["ns"].sweep, q.full(), q.position())
+	if taken := q.take(snapshot{xmax: 100, running: []int64{11}}); taken["ns"].reason == "" || q.full() || q.position() != 100 {
+		t.Errorf("sweep %q, full %v, position %d; want a sweep, free space and the position before the running transaction", taken["ns"].reason, q.full(), q.position())
 	}
-	if taken := q.take(snapshot{xmax: 100}); len(taken["ns"].targets) != 1 || q.position() != 500 {
-		t.Errorf("%d targets, position %d; want 1 and 500", len(taken["ns"].targets), q.position())
+	if count, _ := q.take(snapshot{xmax: 100})["ns"].Size(); count != 1 || q.position() != 500 {
+		t.Errorf("%d targets, position %d; want 1 and 500", count, q.position())
 	}
 }
 
@@ -65,13 +66,13 @@ func TestFingerprintsByKind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := func(kind Kind) string {
+	of := func(kind invalidation.Kind) string {
 		return new(catalog).fingerprints(Source{Rules: []Rule{{Namespace: "n", Template: template, Kind: kind}}})["n"]
 	}
-	if key, tag := of(Key), of(Tag); key != "584b2af403eb36470966fb3056a77582" || tag != "d80015a39933078edbd7c7f1fe15ca4f" {
+	if key, tag := of(invalidation.KindKey), of(invalidation.KindTag); key != "584b2af403eb36470966fb3056a77582" || tag != "d80015a39933078edbd7c7f1fe15ca4f" {
 		t.Errorf("a key rule has the fingerprint %s, and a tag rule %s", key, tag)
 	}
-	if prefix := of(Prefix); prefix == of(Key) || prefix == of(Tag) {
+	if prefix := of(invalidation.KindPrefix); prefix == of(invalidation.KindKey) || prefix == of(invalidation.KindTag) {
 		t.Error("a prefix rule has the fingerprint of another kind")
 	}
 }

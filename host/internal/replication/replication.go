@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/rowkey"
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
@@ -95,14 +96,14 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 	return s, positions
 }
 
-func templateOf(rule config.InvalidationRule) (cdc.Kind, string) {
+func templateOf(rule config.InvalidationRule) (invalidation.Kind, string) {
 	switch {
 	case rule.Tag != "":
-		return cdc.Tag, rule.Tag
+		return invalidation.KindTag, rule.Tag
 	case rule.Prefix != "":
-		return cdc.Prefix, rule.Prefix
+		return invalidation.KindPrefix, rule.Prefix
 	}
-	return cdc.Key, rule.Key
+	return invalidation.KindKey, rule.Key
 }
 
 func (c *Consumers) running() []replica {

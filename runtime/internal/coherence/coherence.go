@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
@@ -16,7 +18,6 @@ import (
 	"github.com/cocache/cocache/runtime/internal/entryrules"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/internal/witness"
-	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/pending"
 	"github.com/cocache/cocache/runtime/policy"
@@ -28,7 +29,7 @@ type L1 interface {
 	Channel() string
 	Join(ctx context.Context) error
 	Leave(ctx context.Context)
-	Invalidate(ctx context.Context, keys []string, remains l1.Remains) []error
+	invalidator.Keys
 	EachKey(ctx context.Context, visit func(keys []string) error) error
 	TellReset(ctx context.Context) error
 }
@@ -36,7 +37,7 @@ type L1 interface {
 // TagL1 is what tags add to L1.
 type TagL1 interface {
 	Name() string
-	InvalidateTags(ctx context.Context, tags []string) []error
+	invalidator.Tags
 }
 
 // Options configure a Namespace. Only TagL1 may be nil.
@@ -48,18 +49,8 @@ type Options struct {
 	Registry *witness.Registry
 	Log      *slog.Logger
 	// OnRetry receives the outcome of each retried invalidation that was sent.
-	OnRetry func(target Target, err error)
+	OnRetry func(kind invalidation.Kind, err error)
 }
-
-// Target is what an invalidation names.
-type Target uint8
-
-// The targets.
-const (
-	Key Target = iota
-	Tag
-	Prefix
-)
 
 // Namespace is what one process keeps of an open namespace. It outlives configuration
 // reloads, and is safe for concurrent use.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l2"
 )
@@ -16,7 +17,7 @@ import (
 // prefixL1 is what prefixes add to L1.
 type prefixL1 interface {
 	witness.RecordReader
-	InvalidatePrefixes(ctx context.Context, stored []string, tombstoneTTL time.Duration) error
+	invalidator.Prefixes
 }
 
 // newPrefixes returns nil for a store, which no invalidation of a prefix affects.
@@ -45,7 +46,7 @@ func (n *Namespace) SendPrefixes(ctx context.Context, prefixes []invalidation.Pr
 // PrefixKeys returns the names of prefixes in frames and in the retry queue.
 func PrefixKeys(prefixes []invalidation.Prefix) (frameKeys, queueKeys []string) {
 	for _, p := range prefixes {
-		frameKeys, queueKeys = append(frameKeys, p.FrameKey()), append(queueKeys, p.QueueKey())
+		frameKeys, queueKeys = append(frameKeys, p.FrameKey()), append(queueKeys, p.Invalidation().QueueKey())
 	}
 	return frameKeys, queueKeys
 }

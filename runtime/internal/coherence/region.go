@@ -4,19 +4,17 @@ package coherence
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/internal/failover"
-	"github.com/cocache/cocache/runtime/pending"
 )
 
-// recordPrefix marks the records in the retry queue. It is random and never leaves the process, so
-// no client's key starts with it, and a queued record keeps no read away from L1.
-var recordPrefix = rand.Text()
+// kindRecord marks the records in the retry queue, where they keep no read away from L1. It sorts
+// after the kinds of invalidations, so a write is retried before its record.
+const kindRecord = failover.Note
 
 // errNotQueued means that an append failed for good.
 var errNotQueued = errors.New("the namespace closed before the write was appended to the region log")
@@ -87,7 +85,7 @@ func (l Logged) send(ctx context.Context) error {
 func (l Logged) enqueue(ctx context.Context) bool {
 	regionlog.ReportQueued(ctx)
 	for _, record := range l.Records {
-		if !l.n.Retrier.Add(recordPrefix + record) {
+		if !l.n.Retrier.Add(invalidation.Invalidation{Kind: kindRecord, Name: record}.QueueKey()) {
 			return false
 		}
 	}
@@ -102,23 +100,4 @@ func (n *Namespace) loggingAgain(records []string) Logged {
 		return Logged{}
 	}
 	return Logged{s.Log.Again(records), n, time.Now()}
-}
-
-func isRecord(f *pending.Failure) bool { return strings.HasPrefix(f.Key, recordPrefix) }
-
-// retryRecords appends the queued records among failures, and sets their errors.
-func (n *Namespace) retryRecords(ctx context.Context, failures []*pending.Failure, errs []error) {
-	var records []string
-	var at []int
-	for i, f := range failures {
-		if isRecord(f) {
-			records, at = append(records, f.Key[len(recordPrefix):]), append(at, i)
-		}
-	}
-	err := n.loggingAgain(records).send(ctx)
-	for _, i := range at {
-		if errs[i] = err; err == nil {
-			n.Pending.Settle(failures[i])
-		}
-	}
 }

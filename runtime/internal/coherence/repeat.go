@@ -6,12 +6,11 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/failover"
-	"github.com/cocache/cocache/runtime/internal/witness"
-	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 )
 
@@ -19,7 +18,7 @@ import (
 type repeatingL1 interface {
 	RecentWrites() *failover.Log
 	CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error
-	DropIfNewer(ctx context.Context, key string, version uint64, remains l1.Remains) (existed bool, current uint64, err error)
+	invalidator.Floors
 }
 
 // recentWrites returns nil where nothing is repeated. That includes stores: a deletion could
@@ -45,61 +44,53 @@ func (n *Namespace) repeat(ctx context.Context, writes []failover.Write, sweep b
 		n.Retrier.AddNamespace()
 		n.Reset(channel.Manual) // after queueing, like the second bump of a write
 	}
-	in, remains := n.L1.(repeatingL1), n.floorsOnly()
-	for batch := range slices.Chunk(writes, frame.MaxKeys) {
-		var keys, tags, tagKeys, queuedTags, records []string
-		var puts []entry.Witness
-		var prefixes []invalidation.Prefix
-		for _, w := range batch {
-			switch w.Kind {
-			case failover.Tag:
-				tags, tagKeys, queuedTags = append(tags, w.Key), append(tagKeys, l1.TagFrameKey(w.Key)), append(queuedTags, witness.QueueKey(w.Key))
-			case failover.Put:
-				puts = append(puts, entry.Witness{Namespace: n.TagL1.Name(), Name: w.Key, ID: string(w.ID[:])})
-			case failover.Floor:
-				n.sendAgain(Key, []string{w.Key}, []string{w.Key}, func() []error {
-					_, _, err := in.DropIfNewer(ctx, w.Key, w.Version, remains)
-					if err != nil {
-						again = append(again, w)
-					}
-					return []error{err}
-				})
-			case failover.Prefix:
-				prefixes = append(prefixes, invalidation.ParsePrefix(w.Key))
-			case failover.Note:
-				records = append(records, w.Key)
-			default:
-				keys = append(keys, w.Key)
-			}
+	for some := range slices.Chunk(writes, frame.MaxKeys) {
+		lost, records := n.findLost(ctx, some)
+		for _, batch := range lost.Batches(frame.MaxKeys) {
+			again = append(again, n.repeatBatch(ctx, batch)...)
 		}
-		for i, err := range in.CheckWitnesses(ctx, puts) {
-			if err != nil {
-				keys = append(keys, puts[i].Name)
-			}
-		}
-		n.sendAgain(Tag, tagKeys, queuedTags, func() []error { return n.TagL1.InvalidateTags(ctx, tags) })
-		n.sendAgain(Key, keys, keys, func() []error { return n.L1.Invalidate(ctx, keys, remains) })
-		prefixes = invalidation.Merge(prefixes)
-		prefixKeys, queuedPrefixes := PrefixKeys(prefixes)
-		n.sendAgain(Prefix, prefixKeys, queuedPrefixes, func() []error { return n.SendPrefixes(ctx, prefixes) })
 		_, _ = n.loggingAgain(records).Commit(ctx) // it queues what fails
 	}
 	return again
 }
 
-// sendAgain sends invalidations, and queues those that fail. The two lists name
-// them as frames and as the queue do.
-func (n *Namespace) sendAgain(target Target, frameKeys, queueKeys []string, send func() []error) {
-	if len(frameKeys) == 0 {
-		return
+// findLost returns the invalidations and the records of the region log that repeat writes. It leaves
+// out the puts that Redis still has.
+func (n *Namespace) findLost(ctx context.Context, writes []failover.Write) (lost *invalidation.Set, records []string) {
+	lost = new(invalidation.Set)
+	var puts []entry.Witness
+	for _, w := range writes {
+		switch w.Kind {
+		case failover.Put:
+			puts = append(puts, entry.Witness{Namespace: n.TagL1.Name(), Name: w.Key, ID: string(w.ID[:])})
+		case failover.Note:
+			records = append(records, w.Key)
+		default:
+			lost.Add(w.Invalidation())
+		}
 	}
-	n.Write(frameKeys, func() []error {
-		errs := n.resent(target, frameKeys, send())
+	for i, err := range n.L1.(repeatingL1).CheckWitnesses(ctx, puts) {
+		if err != nil {
+			lost.Add(invalidation.Invalidation{Kind: invalidation.KindKey, Name: puts[i].Name})
+		}
+	}
+	return lost, records
+}
+
+// repeatBatch sends invalidations and queues those that fail. It returns the floors among those.
+func (n *Namespace) repeatBatch(ctx context.Context, b invalidation.Batch) (floors []failover.Write) {
+	n.Write(b.FrameKeys(), func() []error {
+		errs := n.resend(ctx, b, n.floorsOnly())
 		for i, err := range errs {
-			if err != nil {
-				n.Retrier.Add(queueKeys[i])
+			if err == nil {
+				continue
+			}
+			n.Retrier.Add(b[i].QueueKey())
+			if b.Kind() == invalidation.KindFloor {
+				floors = append(floors, failover.WriteOf(b[i]))
 			}
 		}
 		return errs
 	})
+	return floors
 }

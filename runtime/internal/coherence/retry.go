@@ -3,13 +3,14 @@ package coherence
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/frame"
-	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/pending"
 )
@@ -20,43 +21,38 @@ func (n *Namespace) retry(ctx context.Context, failures []*pending.Failure) []er
 	if failures[0].WholeNamespace() {
 		return []error{n.retryNamespace(ctx, failures[0])}
 	}
-	var keys, tags, tagKeys []string
-	var prefixes []invalidation.Prefix
-	var keysAt, tagsAt, prefixesAt []int
+	batches, indexes := map[invalidation.Kind]invalidation.Batch{}, map[invalidation.Kind][]int{}
 	for i, f := range failures {
-		if tag, ok := witness.QueuedTag(f.Key); ok {
-			tags, tagKeys, tagsAt = append(tags, tag), append(tagKeys, l1.TagFrameKey(tag)), append(tagsAt, i)
-		} else if prefix, ok := invalidation.QueuedPrefix(f.Key); ok {
-			prefixes, prefixesAt = append(prefixes, prefix), append(prefixesAt, i)
-		} else if !isRecord(f) {
-			keys, keysAt = append(keys, f.Key), append(keysAt, i)
-		}
+		in := invalidation.FromQueueKey(f.Key)
+		batches[in.Kind], indexes[in.Kind] = append(batches[in.Kind], in), append(indexes[in.Kind], i)
 	}
 	errs := make([]error, len(failures))
-	settle := func(keys []string, at []int, results []error) {
-		for j, err := range results {
-			if errs[at[j]] = err; err == nil {
-				n.Pending.Settle(failures[at[j]])
-				n.L2.Invalidate(keys[j])
+	for _, kind := range slices.Sorted(maps.Keys(batches)) {
+		var done invalidation.Batch
+		for j, err := range n.retryBatch(ctx, batches[kind]) {
+			i := indexes[kind][j]
+			errs[i] = err
+			if err == nil {
+				n.Pending.Settle(failures[i])
+				done = append(done, batches[kind][j])
 			}
 		}
-	}
-	if len(keys) > 0 {
-		settle(keys, keysAt, n.resend(ctx, keys, n.rules.Load().Remains()))
-	}
-	if len(tags) > 0 {
-		settle(tagKeys, tagsAt, n.resent(Tag, tagKeys, n.TagL1.InvalidateTags(ctx, tags)))
-	}
-	if len(prefixes) > 0 {
-		frameKeys, _ := PrefixKeys(prefixes)
-		results := n.resent(Prefix, frameKeys, n.SendPrefixes(ctx, prefixes))
-		n.Prefixes.Changed() // before reads return to L1
-		settle(frameKeys, prefixesAt, results)
-		if results[0] == nil {
-			n.dropPrefixes(prefixes)
+		if kind != kindRecord {
+			n.invalidateLocal(done.FrameKeys())
 		}
 	}
-	n.retryRecords(ctx, failures, errs)
+	return errs
+}
+
+// retryBatch sends queued invalidations or records, and returns one error for each.
+func (n *Namespace) retryBatch(ctx context.Context, b invalidation.Batch) []error {
+	if b.Kind() == kindRecord {
+		return slices.Repeat([]error{n.loggingAgain(b.Names()).send(ctx)}, len(b))
+	}
+	errs := n.resend(ctx, b, n.rules.Load().Remains())
+	if b.Kind() == invalidation.KindPrefix {
+		n.Prefixes.Changed() // before reads return to L1
+	}
 	return errs
 }
 
@@ -64,7 +60,11 @@ func (n *Namespace) retry(ctx context.Context, failures []*pending.Failure) []er
 // failure the scan is repeated.
 func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure) error {
 	err := n.L1.EachKey(ctx, func(keys []string) error {
-		for batch := range slices.Chunk(keys, frame.MaxKeys) {
+		var set invalidation.Set
+		for _, key := range keys {
+			set.Add(invalidation.Invalidation{Kind: invalidation.KindKey, Name: key})
+		}
+		for _, batch := range set.Batches(frame.MaxKeys) {
 			if err := cmp.Or(n.resend(ctx, batch, n.floorsOnly())...); err != nil {
 				return err
 			}
@@ -75,7 +75,7 @@ func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure)
 		err = n.L1.TellReset(ctx)
 	}
 	if err == nil { // the queue or Redis may have lost records of the region log too
-		err = n.Logging(regionlog.Change{Kind: regionlog.Everything}).send(ctx)
+		err = n.Logging(regionlog.Change{Kind: invalidation.KindEverything}).send(ctx)
 	}
 	if err != nil {
 		return err
@@ -90,23 +90,23 @@ func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure)
 	return nil
 }
 
-// resend invalidates keys in L1 and returns one error per key.
-func (n *Namespace) resend(ctx context.Context, keys []string, remains l1.Remains) []error {
-	return n.resent(Key, keys, n.L1.Invalidate(ctx, keys, remains))
-}
-
 // floorsOnly is for values that may have been invalidated long ago, and so must leave no stale copy.
 func (n *Namespace) floorsOnly() l1.Remains {
 	return l1.Remains{TombstoneTTL: n.rules.Load().Remains().TombstoneTTL}
 }
 
-// resent records the outcome of a retry, and returns errs.
-func (n *Namespace) resent(target Target, keys []string, errs []error) []error {
+// resend sends invalidations that have failed or were lost, records the outcomes, and returns one
+// error for each.
+func (n *Namespace) resend(ctx context.Context, b invalidation.Batch, remains l1.Remains) []error {
+	to := invalidator.Namespace{Keys: n.L1, Tags: n.TagL1, Remains: remains}
+	to.Floors, _ = n.L1.(invalidator.Floors)
+	to.Prefixes, _ = n.L1.(invalidator.Prefixes)
+	errs, keys := to.Send(ctx, b), b.FrameKeys()
 	for i, err := range errs {
 		if l1.Away(err) { // nothing was sent
 			continue
 		}
-		n.OnRetry(target, err)
+		n.OnRetry(b.Kind(), err)
 		n.noteIfUnconfirmed(keys[i], err)
 		if err == nil {
 			n.Counts.Sent.Add(1)

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 )
 
@@ -31,18 +32,18 @@ func TestLateAcknowledgementIsRepeated(t *testing.T) {
 		time.Sleep(time.Second)
 		m.markLost(time.Time{}, false)
 		time.Sleep(time.Second)
-		l.Add(before, Write{Key: "sent to the old primary"})
-		l.Add(time.Now(), Write{Key: "sent to the new one"})
-		if got, want := due(), []Write{{Key: "sent to the old primary"}}; !slices.Equal(got, want) {
+		l.Add(before, Write{Kind: invalidation.KindKey, Key: "sent to the old primary"})
+		l.Add(time.Now(), Write{Kind: invalidation.KindKey, Key: "sent to the new one"})
+		if got, want := due(), []Write{{Kind: invalidation.KindKey, Key: "sent to the old primary"}}; !slices.Equal(got, want) {
 			t.Errorf("repeated %v, want %v", got, want)
 		}
 	})
 }
 
 func TestPutHidesOnlyTheWritesBeforeIt(t *testing.T) {
-	invalidation, put := Write{Kind: Invalidate, Key: "k"}, Write{Kind: Put, Key: "k", ID: entry.Token{1}}
-	for sent, want := range map[int]Write{1: invalidation, 3: put} {
-		got := compact([]record{{invalidation, second(0), second(2)}, {put, second(sent), second(4)}})
+	removal, put := Write{Kind: invalidation.KindKey, Key: "k"}, Write{Kind: Put, Key: "k", ID: entry.Token{1}}
+	for sent, want := range map[int]Write{1: removal, 3: put} {
+		got := compact([]record{{removal, second(0), second(2)}, {put, second(sent), second(4)}})
 		if !slices.Equal(got, []Write{want}) {
 			t.Errorf("put sent at %d: %v, want %v", sent, got, want)
 		}
@@ -59,14 +60,14 @@ func TestStopWaitsForTheRepeater(t *testing.T) {
 			finished = true
 			return writes
 		})
-		l.Add(time.Now(), Write{Key: "k"})
+		l.Add(time.Now(), Write{Kind: invalidation.KindKey, Key: "k"})
 		m.markLost(time.Time{}, false)
 		go m.repeatDue(context.Background())
 		synctest.Wait()
 		if l.Stop(); !finished {
 			t.Error("Stop returned while writes were being repeated")
 		}
-		l.Add(time.Now(), Write{Key: "k"})
+		l.Add(time.Now(), Write{Kind: invalidation.KindKey, Key: "k"})
 		if writes, sweeps := m.markLost(time.Time{}, true); writes+sweeps+m.bytes != 0 {
 			t.Errorf("a stopped log has %d writes, %d sweeps and %d bytes", writes, sweeps, m.bytes)
 		}
@@ -80,7 +81,7 @@ func TestMemoryIsBoundedAndReleased(t *testing.T) {
 	var m Memory
 	l, _ := startLog(&m)
 	for range 2 * MaxBytes / recordBytes {
-		if l.Add(time.Now(), Write{Key: "key"}); m.bytes > MaxBytes {
+		if l.Add(time.Now(), Write{Kind: invalidation.KindKey, Key: "key"}); m.bytes > MaxBytes {
 			t.Fatalf("%d bytes are remembered", m.bytes)
 		}
 	}

@@ -3,29 +3,38 @@ package failover
 import (
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 )
 
-// Kind says how a write is repeated.
-type Kind uint8
+// Kind is an invalidation.Kind, or one of the log's own kinds.
+type Kind invalidation.Kind
 
-// The kinds.
+// The log's own kinds. Their numbers are not stored.
 const (
-	Invalidate Kind = iota // invalidate the key
-	Purge                  // likewise, and do not restore the key's earlier floors
-	Put                    // invalidate the key unless it still holds the write ID
-	Floor                  // drop a value below the version, and make the version the floor
-	Tag                    // invalidate the tag
-	Note                   // only the writer understands the key, such as a record of the region log
-	Prefix                 // invalidate the prefix, which Key has in its stored form
+	Put  = 128 + iota // invalidate the key unless it still holds the write ID
+	Note              // only the writer understands the key, such as a record of the region log
 )
 
 // Write is an acknowledged change of a cache.
 type Write struct {
 	Kind    Kind
-	Key     string      // or the tag
+	Key     string      // or the tag, the prefix or the note
 	ID      entry.Token // of a Put
-	Version uint64      // of a Floor
+	Version uint64      // of a floor
+}
+
+// Invalidation returns what repeats a lost write. w must not be a Note.
+func (w Write) Invalidation() invalidation.Invalidation {
+	if w.Kind == Put {
+		w.Kind = invalidation.KindKey
+	}
+	return invalidation.Invalidation{Kind: invalidation.Kind(w.Kind), Name: w.Key, Version: w.Version}
+}
+
+// WriteOf is the inverse of Write.Invalidation.
+func WriteOf(in invalidation.Invalidation) Write {
+	return Write{Kind: Kind(in.Kind), Key: in.Name, Version: in.Version}
 }
 
 // record is a Write with the times at which it was sent and acknowledged.
@@ -39,43 +48,36 @@ const recordBytes = 104
 
 func (r *record) size() int { return recordBytes + len(r.Key) }
 
-// compact reduces records, which are in the order of their acknowledgement, to one write for each
-// tag, and at most one floor and one other write for each key. None is a Purge. Notes and prefixes
-// come last, in their order.
-func compact(records []record) []Write {
-	values, floors, tags := map[string]record{}, map[string]uint64{}, map[string]bool{}
+// compact merges records, which are in the order of their acknowledgement. Notes come last, in their
+// order. A purge becomes a plain invalidation, because it would delete the floors of later writers.
+func compact(records []record) (writes []Write) {
+	var set invalidation.Set
 	var notes []Write
+	last := map[string]record{} // the last put or removal of each key
 	for _, r := range records {
-		switch r.Kind {
-		case Note, Prefix:
+		if r.Kind == Note {
 			notes = append(notes, r.Write)
 			continue
-		case Tag:
-			tags[r.Key] = true
+		}
+		in := r.Invalidation()
+		set.Add(in)
+		if !in.Kind.Removes() {
 			continue
-		case Floor:
-			floors[r.Key] = max(floors[r.Key], r.Version)
-			continue
-		case Purge:
-			delete(floors, r.Key)
-			r.Kind = Invalidate
 		}
 		// A put that is still there proves that earlier writes are too. It proves nothing about
 		// one that overlapped it, which Redis may have run later.
-		if previous, ok := values[r.Key]; ok && !r.sent.After(previous.acked) {
-			r.Write = Write{Kind: Invalidate, Key: r.Key}
+		previous, ok := last[r.Key]
+		if r.Kind != Put || ok && !r.sent.After(previous.acked) {
+			r.Write = Write{Kind: invalidation.KindKey, Key: r.Key}
 		}
-		values[r.Key] = r
+		last[r.Key] = r
 	}
-	writes := make([]Write, 0, len(values)+len(floors)+len(tags))
-	for tag := range tags {
-		writes = append(writes, Write{Kind: Tag, Key: tag})
-	}
-	for _, r := range values {
-		writes = append(writes, r.Write)
-	}
-	for key, version := range floors {
-		writes = append(writes, Write{Kind: Floor, Key: key, Version: version})
+	for in := range set.All() {
+		if in.Kind.Removes() {
+			writes = append(writes, last[in.Name].Write)
+		} else {
+			writes = append(writes, WriteOf(in))
+		}
 	}
 	return append(writes, notes...)
 }

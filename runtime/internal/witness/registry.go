@@ -5,12 +5,11 @@ package witness
 
 import (
 	"context"
-	"crypto/rand"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/pending"
@@ -119,7 +118,7 @@ func (r *Registry) Pending(witnesses []entry.Witness) bool {
 			continue
 		}
 		if w.Tag {
-			key = QueueKey(w.Name)
+			key = invalidation.Tag(w.Name).QueueKey()
 		}
 		if n.Pending.Find(key) != nil {
 			return true
@@ -127,12 +126,3 @@ func (r *Registry) Pending(witnesses []entry.Witness) bool {
 	}
 	return false
 }
-
-// queuePrefix is random and never leaves the process, so no client's key starts with it.
-var queuePrefix = rand.Text()
-
-// QueueKey returns the key under which a failed tag invalidation waits in a pending.Queue.
-func QueueKey(tag string) string { return queuePrefix + tag }
-
-// QueuedTag is the inverse of QueueKey. It reports false for an ordinary key.
-func QueuedTag(key string) (tag string, ok bool) { return strings.CutPrefix(key, queuePrefix) }

@@ -1,0 +1,80 @@
+// Package invalidator sends invalidations of every kind to one namespace in Redis. The retry queue,
+// the replay after a failover and the follower of another region use it.
+package invalidator
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/runtime/l1"
+	"golang.org/x/sync/errgroup"
+)
+
+// concurrentFloors limits the floors of one batch that are in flight. Each needs its own command.
+const concurrentFloors = 32
+
+// The parts of *l1.Namespace that each kind needs. A wrapper of L1 may lack all but Keys.
+type (
+	// Keys removes keys.
+	Keys interface {
+		Invalidate(ctx context.Context, keys []string, remains l1.Remains) []error
+	}
+	// Floors sets the floor of a key.
+	Floors interface {
+		DropIfNewer(ctx context.Context, key string, version uint64, remains l1.Remains) (existed bool, current uint64, err error)
+	}
+	// Tags invalidates tags.
+	Tags interface {
+		InvalidateTags(ctx context.Context, tags []string) []error
+	}
+	// Prefixes invalidates prefixes.
+	Prefixes interface {
+		InvalidatePrefixes(ctx context.Context, stored []string, tombstoneTTL time.Duration) error
+	}
+)
+
+// Namespace is where invalidations go. It needs the fields for the kinds that it is sent.
+type Namespace struct {
+	Keys     Keys
+	Floors   Floors // if nil, a floor invalidates its key
+	Tags     Tags
+	Prefixes Prefixes
+	// Remains is what the invalidation of a key leaves behind. Stronger kinds leave less.
+	Remains l1.Remains
+}
+
+// Send sends a batch of at most frame.MaxKeys invalidations, and returns one error for each.
+func (n Namespace) Send(ctx context.Context, b invalidation.Batch) []error {
+	remains := n.Remains
+	switch b.Kind() {
+	case invalidation.KindTag:
+		return n.Tags.InvalidateTags(ctx, b.Names())
+	case invalidation.KindPrefix:
+		return slices.Repeat([]error{n.Prefixes.InvalidatePrefixes(ctx, b.Names(), remains.TombstoneTTL)}, len(b))
+	case invalidation.KindFloor:
+		if n.Floors != nil {
+			return n.sendFloors(ctx, b)
+		}
+	case invalidation.KindEvict:
+		remains.StaleTTL = 0
+	case invalidation.KindPurge:
+		remains = l1.Remains{}
+	}
+	return n.Keys.Invalidate(ctx, b.Names(), remains)
+}
+
+func (n Namespace) sendFloors(ctx context.Context, b invalidation.Batch) []error {
+	errs := make([]error, len(b))
+	var g errgroup.Group
+	g.SetLimit(concurrentFloors)
+	for i, floor := range b {
+		g.Go(func() error {
+			_, _, errs[i] = n.Floors.DropIfNewer(ctx, floor.Name, floor.Version, n.Remains)
+			return nil
+		})
+	}
+	_ = g.Wait() // the errors are in errs
+	return errs
+}
