@@ -17,6 +17,8 @@ func TestCommonMistakesGetOneMessage(t *testing.T) {
 		keyed = "sql: {database: db, query: 'select $1', key: 'u:{org}:{id}.json'}"
 		http  = "http: {origin: 'http://127.0.0.1:3000'}"
 		proxy = "listen: {proxy: {address: '127.0.0.1:8000'}}\n"
+
+		passHost = proxy + "routes: [{path: /, namespace: a, pass-host: true}]"
 	)
 	for text, want := range map[string]string{
 		"namespaces: {a: {local: {max-bytes: 64}}}":                               "did you mean 64MiB?",
@@ -31,21 +33,25 @@ func TestCommonMistakesGetOneMessage(t *testing.T) {
 		cache + "include: *":                                                      "must be quoted",
 		cache + "include: &":                                                      "must be quoted",
 
-		ruled(sql, "key: 'user:{id}'"):                                  "loader.sql.key gives",
-		ruled(sql, "tag: 'orgs:{org_id}'"):                              "loader.sql.tags",
-		ruled(http, "key: 'p/{id}'"):                                    "are paths",
-		ruled(keyed, "prefix: 'org:{id}:'"):                             "loader.sql.key gives",
-		ruled(http, "prefix: 'p/{id}/'"):                                "are paths",
-		cache + proxy:                                                   "no routes",
+		ruled(sql, "key: 'user:{id}'"):                         "loader.sql.key gives",
+		ruled(sql, "tag: 'orgs:{org_id}'"):                     "loader.sql.tags",
+		ruled(http, "key: 'p/{id}'"):                           "are paths",
+		ruled(keyed, "prefix: 'org:{id}:'"):                    "loader.sql.key gives",
+		ruled(http, "prefix: 'p/{id}/'"):                       "invalidates the whole namespace at every change",
+		ruled(http, "prefix: '/p {id}/'"):                      "no space or #",
+		ruled(http, "prefix: 'http://a.test/{id}'") + passHost: "invalidates the whole namespace at every change",
+		cache + proxy: "no routes",
 		cache + proxy + "routes: [{ path: /users/{id}, namespace: a }]": "must be quoted",
 		cache + proxy + "routes:\n  - { path: /users/{id} }":            "must be quoted",
 
-		ruled(sql, "key: '{user_id}'"):     "",
-		ruled(sql, "tag: 'org:{org_id}'"):  "",
-		ruled(keyed, "prefix: 'u:{org}:'"): "",
-		ruled(http, "prefix: '/p/{id}/'"):  "",
-		ruled(http, "key: '/p/{id}'"):      "",
-		ruled(http, "key: 'a.test/{id}'") + proxy + "routes: [{path: /, namespace: a, pass-host: true}]": "",
+		ruled(sql, "key: '{user_id}'"):                     "",
+		ruled(sql, "tag: 'org:{org_id}'"):                  "",
+		ruled(keyed, "prefix: 'u:{org}:'"):                 "",
+		ruled(http, "prefix: '/p/{id}/'"):                  "",
+		ruled(http, "prefix: '{path}/'"):                   "",
+		ruled(http, "prefix: 'a.test:{port}/'") + passHost: "",
+		ruled(http, "key: '/p/{id}'"):                      "",
+		ruled(http, "key: 'a.test/{id}'") + passHost:       "",
 
 		"namespaces: {a: {local: {max-bytes: 64B}}}":      "",
 		"namespaces: {a: {local: {max-bytes: 67108864}}}": "",

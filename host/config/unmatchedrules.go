@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keytemplate"
 )
 
@@ -21,6 +22,10 @@ func (r *reader) warnUnmatchedRules(c *Config) {
 			if at == nil {
 				at, keys = list.Items[i].Get("prefix"), rule.Prefix+"{rest of the key}"
 			}
+			if why := refusedPrefix(ns.Loader, rule.Prefix); at != nil && why != "" {
+				r.Warn(at, "invalidates the whole namespace at every change of a row, because an http loader refuses this prefix; %s", why)
+				continue
+			}
 			if at != nil {
 				if why := unmatchedKey(ns.Loader, keys); why != "" {
 					r.Warn(at, "matches no entry, because %s", why)
@@ -30,6 +35,24 @@ func (r *reader) warnUnmatchedRules(c *Config) {
 			}
 		}
 	}
+}
+
+// refusedPrefix returns why the namespace refuses every prefix of the template, or "" if it may accept one.
+func refusedPrefix(l *Loader, text string) string {
+	rule, err := keytemplate.Parse(text)
+	if err != nil || l.HTTP == nil {
+		return ""
+	}
+	// The most acceptable values end a host, or start the path if nothing precedes them.
+	values := slices.Repeat([][]byte{[]byte("x/")}, len(rule.Columns))
+	if len(values) > 0 && strings.HasPrefix(rule.Expand(values), "x/") {
+		values[0] = []byte("/")
+	}
+	loader := httploader.New("", nil, httploader.Config{PassHost: l.HTTP.PassHost})
+	if _, ok := loader.NormalPrefix(rule.Expand(values)); !ok {
+		return loader.PrefixSyntax()
+	}
+	return ""
 }
 
 // unmatchedKey returns why no entry has a key of the template, or "" if one may.
