@@ -1,6 +1,10 @@
 package invalidation
 
-import "iter"
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
 
 // Set merges the invalidations of one namespace. Applying a Set has at least the effect of applying
 // everything that was added to it, in that order. The zero Set is empty.
@@ -10,105 +14,80 @@ import "iter"
 //     normalize them. Only a Record shortens them.
 //   - The prefix Everything replaces all invalidations except those that change a key's versions.
 type Set struct {
-	byKind       [kindLimit]map[string]uint64 // the version of each name
-	count, bytes int
+	members map[slot]Invalidation
+	bytes   int
 }
 
-// Add merges an invalidation of a known kind into s.
+// slot is the place of an invalidation in a Set. All removals of a key share one.
+type slot struct {
+	kind Kind
+	name string
+}
+
+// Add merges an invalidation into s.
 func (s *Set) Add(in Invalidation) {
 	if in.Kind == KindEverything {
 		in = Everything.Invalidation()
 	}
-	if in.Kind == KindPrefix {
-		in = ParsePrefix(in.Name).Invalidation()
-	}
-	if s.covers(in) {
+	switch {
+	case in.Kind == KindPurge:
+		s.take(slot{KindFloor, in.Name})
+	case s.HasEverything() && !in.Kind.changesVersions():
 		return
+	case in == Everything.Invalidation():
+		members := s.members
+		*s = Set{} // a map does not shrink
+		for _, old := range members {
+			if old.Kind.changesVersions() {
+				s.keepStrongest(old)
+			}
+		}
 	}
-	s.removeCoveredBy(in)
-	if s.byKind[in.Kind] == nil {
-		s.byKind[in.Kind] = map[string]uint64{}
-	}
-	s.byKind[in.Kind][in.Name] = in.Version
-	s.count, s.bytes = s.count+1, s.bytes+len(in.Name)
+	s.keepStrongest(in)
 }
 
 // changesVersions reports whether k has an effect that Everything lacks.
 func (k Kind) changesVersions() bool { return k == KindPurge || k == KindFloor }
 
-// covers reports whether s makes in unnecessary.
-func (s *Set) covers(in Invalidation) bool {
-	switch {
-	case s.HasEverything() && !in.Kind.changesVersions():
-		return true
-	case in.Kind == KindPurge: // a floor may have followed the last one
-		return false
+func (s *Set) keepStrongest(in Invalidation) {
+	at := slot{in.Kind, in.Name}
+	if in.Kind.Removes() {
+		at.kind = KindKey
 	}
-	for stronger := in.Kind + 1; stronger.Removes(); stronger++ {
-		if s.has(stronger, in.Name) {
-			return true
-		}
+	if s.members == nil {
+		s.members = map[slot]Invalidation{}
 	}
-	version, ok := s.byKind[in.Kind][in.Name]
-	return ok && version >= in.Version
+	old := s.take(at)
+	s.members[at] = Invalidation{max(old.Kind, in.Kind), in.Name, max(old.Version, in.Version)}
+	s.bytes += len(in.Name)
 }
 
-// removeCoveredBy removes the invalidations that in makes unnecessary.
-func (s *Set) removeCoveredBy(in Invalidation) {
-	if in == Everything.Invalidation() {
-		kept := *s
-		*s = Set{}
-		for old := range kept.All() {
-			if old.Kind.changesVersions() {
-				s.Add(old)
-			}
-		}
-		return
-	}
-	s.remove(in.Kind, in.Name)
-	for weaker := in.Kind - 1; in.Kind.Removes() && weaker.Removes(); weaker-- {
-		s.remove(weaker, in.Name)
-	}
-	if in.Kind == KindPurge {
-		s.remove(KindFloor, in.Name)
-	}
-}
-
-func (s *Set) has(kind Kind, name string) bool {
-	_, ok := s.byKind[kind][name]
-	return ok
-}
-
-func (s *Set) remove(kind Kind, name string) {
-	if s.has(kind, name) {
-		delete(s.byKind[kind], name)
-		s.count, s.bytes = s.count-1, s.bytes-len(name)
-	}
+// take empties a slot, and returns what it held.
+func (s *Set) take(at slot) Invalidation {
+	old := s.members[at]
+	delete(s.members, at)
+	s.bytes -= len(old.Name)
+	return old
 }
 
 // HasEverything reports whether s invalidates the whole namespace.
-func (s *Set) HasEverything() bool { return s.has(KindPrefix, string(Everything)) }
+func (s *Set) HasEverything() bool {
+	_, ok := s.members[slot{KindPrefix, string(Everything)}]
+	return ok
+}
 
 // Size returns the number of invalidations, and the total length of their names.
-func (s *Set) Size() (count, bytes int) { return s.count, s.bytes }
+func (s *Set) Size() (count, bytes int) { return len(s.members), s.bytes }
 
 // All returns the invalidations in the order in which they must be applied. In particular, a key's
 // purge precedes its floor.
-func (s *Set) All() iter.Seq[Invalidation] {
-	return func(yield func(Invalidation) bool) {
-		for kind, versions := range s.byKind {
-			for name, version := range versions {
-				if !yield(Invalidation{Kind(kind), name, version}) {
-					return
-				}
-			}
-		}
-	}
+func (s *Set) All() []Invalidation {
+	return slices.SortedFunc(maps.Values(s.members), func(a, b Invalidation) int { return cmp.Compare(a.Kind, b.Kind) })
 }
 
 // Batches returns All in batches of at most size invalidations.
 func (s *Set) Batches(size int) (batches []Batch) {
-	for in := range s.All() {
+	for _, in := range s.All() {
 		last := len(batches) - 1
 		if last < 0 || batches[last].Kind() != in.Kind || len(batches[last]) == size {
 			batches = append(batches, Batch{in})

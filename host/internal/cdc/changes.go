@@ -77,7 +77,7 @@ func (c changes) merge(other changes) {
 		if set.reason != "" {
 			c.sweep(namespace, set.reason)
 		}
-		for in := range set.All() {
+		for _, in := range set.All() {
 			c.add(namespace, in)
 		}
 	}

@@ -251,10 +251,10 @@ func (r recorder) InvalidateTags(_ context.Context, tags []string) []cache.Inval
 	return r.record(" tag ", tags)
 }
 
-// InvalidatePrefixes refuses the empty prefix, as a cache does.
+// InvalidatePrefixes refuses an empty prefix and one with a space, as an http namespace does.
 func (r recorder) InvalidatePrefixes(_ context.Context, prefixes []string) (outcomes []cache.Invalidation) {
 	for _, prefix := range prefixes {
-		if prefix == "" {
+		if prefix == "" || strings.Contains(prefix, " ") {
 			outcomes = append(outcomes, cache.Invalidation{Err: &cache.InvalidError{What: "prefix"}})
 		} else {
 			outcomes = append(outcomes, r.record(" prefix ", []string{prefix})...)

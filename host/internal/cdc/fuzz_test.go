@@ -64,7 +64,7 @@ func FuzzDecode(f *testing.F) {
 				t.Fatal(err)
 			}
 		}
-		if !slices.Contains(slices.Collect(committed.changes["users"].All()), invalidation.Invalidation{Kind: invalidation.KindKey, Name: "7:Ada"}) {
+		if !slices.Contains(committed.changes["users"].All(), invalidation.Invalidation{Kind: invalidation.KindKey, Name: "7:Ada"}) {
 			t.Fatalf("the next insert invalidates %+v", committed.changes["users"])
 		}
 	})

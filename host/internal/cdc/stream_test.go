@@ -52,6 +52,7 @@ func TestRows(t *testing.T) {
 		f.expect("update dirs set path = '/b*' where id = 1", "u prefix /a/", "u prefix /b*")
 		f.expect("insert into dirs values (3, repeat('x', 5000))", "u prefix "+strings.Repeat("x", invalidation.MaxPrefixBytes))
 		f.expect("insert into dirs values (4, '')", "u all")
+		f.expect("insert into dirs values (5, '/a b')", "u all")
 		if s := c.Status(); s.Prefixes != 4 {
 			t.Errorf("%d prefixes are counted, want 4", s.Prefixes)
 		}

@@ -72,7 +72,7 @@ func compact(records []record) (writes []Write) {
 		}
 		last[r.Key] = r
 	}
-	for in := range set.All() {
+	for _, in := range set.All() {
 		if in.Kind.Removes() {
 			writes = append(writes, last[in.Name].Write)
 		} else {
