@@ -3,6 +3,7 @@ package invalidation
 import (
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/subtle"
 	"encoding/binary"
 	"slices"
 	"time"
@@ -15,7 +16,7 @@ const (
 	IDSize = 16
 	// RevisionSize is the length of the part that differs between any two encodings of a record.
 	RevisionSize = 1 + IDSize
-	headerSize   = RevisionSize + IDSize + 8
+	headerSize   = RevisionSize + IDSize + 4*8
 )
 
 // Pending is an invalidation whose obsolete entries may still be in Redis. Its ID is random, so it
@@ -33,6 +34,12 @@ type Record struct {
 	// TombstoneTTL is how long the scan leaves the version of an entry as a floor.
 	TombstoneTTL time.Duration
 	Pending      []Pending // oldest first
+
+	// Added counts the calls of With in this lineage, and Swept those that a scan has served. A writer
+	// waits for its scan by comparing them, because a later invalidation can replace its own.
+	Added, Swept uint64
+	// Found is the number of matching keys that the last scan found.
+	Found uint64
 }
 
 // Latest returns the last invalidation that matches a key, or the zero Pending. r may be nil.
@@ -55,7 +62,7 @@ func (r *Record) Obsoletes(key, markedID string) bool {
 
 // With returns r with further invalidations. Each of them gets a new ID, as does a merged one.
 func (r *Record) With(added []Prefix, tombstoneTTL time.Duration) *Record {
-	next := &Record{Lineage: r.Lineage, TombstoneTTL: tombstoneTTL}
+	next := &Record{Lineage: r.Lineage, TombstoneTTL: tombstoneTTL, Added: r.Added + 1, Swept: r.Swept, Found: r.Found}
 	if next.Lineage == "" {
 		next.Lineage = newID()
 	}
@@ -112,10 +119,43 @@ func (r *Record) Without(other *Record) *Record {
 	return &next
 }
 
+// Finished returns r after a scan that has served another record, and has found that many keys.
+func (r *Record) Finished(served *Record, found uint64) *Record {
+	next := r.Without(served)
+	if r.Lineage == served.Lineage && r.Swept < served.Added {
+		next.Swept, next.Found = min(served.Added, r.Added), found
+	}
+	return next
+}
+
+// Under returns the invalidations that are in force for a namespace whose group has the given record.
+// Each ID then depends on both records, so an entry is valid only if it is newer than both. The
+// result is for readers, and must not be stored. Either record may be nil.
+func (r *Record) Under(group *Record) *Record {
+	outer := group.Latest("")
+	if outer.ID == "" {
+		return r
+	}
+	both := &Record{Lineage: group.Lineage}
+	if r.Latest("").Prefix != Everything {
+		both.Pending = []Pending{outer}
+	}
+	if r != nil {
+		for _, p := range r.Pending {
+			id := []byte(p.ID)
+			subtle.XORBytes(id, id, []byte(outer.ID))
+			both.Pending = append(both.Pending, Pending{string(id), p.Prefix})
+		}
+	}
+	return both
+}
+
 // Encode returns the stored form of r, with a new revision.
 func (r *Record) Encode() string {
 	b := append([]byte{recordVersion}, newID()+r.Lineage...)
-	b = binary.BigEndian.AppendUint64(b, uint64(r.TombstoneTTL.Milliseconds()))
+	for _, number := range []uint64{uint64(r.TombstoneTTL.Milliseconds()), r.Added, r.Swept, r.Found} {
+		b = binary.BigEndian.AppendUint64(b, number)
+	}
 	for _, p := range r.Pending {
 		b = binary.BigEndian.AppendUint16(append(b, p.ID...), uint16(len(p.Prefix)))
 		b = append(b, p.Prefix...)
@@ -134,17 +174,18 @@ func Decode(stored string) *Record {
 	}
 	sum := sha256.Sum256([]byte(stored))
 	id := string(sum[:IDSize])
-	return &Record{Lineage: id, Pending: []Pending{{id, Everything}}}
+	return &Record{Lineage: id, Pending: []Pending{{id, Everything}}, Added: 1}
 }
 
 func decode(stored string) (_ *Record, ok bool) {
 	if len(stored) < headerSize || stored[0] != recordVersion {
 		return nil, false
 	}
-	lineage, ttl := stored[RevisionSize:][:IDSize], binary.BigEndian.Uint64([]byte(stored[RevisionSize+IDSize:headerSize]))
-	r := &Record{Lineage: lineage, TombstoneTTL: time.Duration(min(ttl, maxMilliseconds)) * time.Millisecond}
+	number := func(i int) uint64 { return binary.BigEndian.Uint64([]byte(stored[RevisionSize+IDSize+8*i:][:8])) }
+	r := &Record{Lineage: stored[RevisionSize:][:IDSize], TombstoneTTL: time.Duration(min(number(0), maxMilliseconds)) * time.Millisecond,
+		Added: number(1), Swept: number(2), Found: number(3)}
 	for rest := stored[headerSize:]; rest != ""; {
-		if len(rest) < IDSize+2 || len(r.Pending) == MaxPrefixes {
+		if len(rest) < IDSize+2 || len(r.Pending) > MaxPrefixes { // Under adds one
 			return nil, false
 		}
 		end := IDSize + 2 + int(binary.BigEndian.Uint16([]byte(rest[IDSize:IDSize+2])))

@@ -82,8 +82,10 @@ func TestMergeShortensOnlyTheMostSimilarPrefixes(t *testing.T) {
 
 func TestStoredRecord(t *testing.T) {
 	id := func(c string) string { return strings.Repeat(c, IDSize) }
-	stored := "\x01" + id("r") + id("l") + "\x00\x00\x00\x00\x00\x00\x03\xe8" + id("1") + "\x00\x03ka/" + id("2") + "\x00\x03p/b"
-	want := &Record{id("l"), time.Second, []Pending{{id("1"), KeyPrefix("a/")}, {id("2"), PathPrefix("/b")}}}
+	number := func(n byte) string { return string(append(make([]byte, 7), n)) }
+	stored := "\x01" + id("r") + id("l") + "\x00\x00\x00\x00\x00\x00\x03\xe8" + number(5) + number(3) + number(7) +
+		id("1") + "\x00\x03ka/" + id("2") + "\x00\x03p/b"
+	want := &Record{id("l"), time.Second, []Pending{{id("1"), KeyPrefix("a/")}, {id("2"), PathPrefix("/b")}}, 5, 3, 7}
 	if got := Decode(stored); !reflect.DeepEqual(got, want) || want.Encode()[RevisionSize:] != stored[RevisionSize:] {
 		t.Errorf("decoded %+v", got)
 	}

@@ -2,8 +2,6 @@ package regionlog
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -36,9 +34,8 @@ type Target struct {
 // retry queue that could hide a failure. The caches of this instance hear its frames like those of
 // any other. Its methods must not be called concurrently.
 type applier struct {
-	redis     *l1.Client
-	resolve   func(name string) (Target, bool)
-	sweepNode entry.NodeID
+	redis   *l1.Client
+	resolve func(name string) (Target, bool)
 
 	mu   sync.Mutex
 	open map[string]*openNamespace // guarded by mu; by storage name
@@ -55,70 +52,22 @@ func newApplier(redis *l1.Client, resolve func(string) (Target, bool)) *applier 
 		t, ok := resolve(name)
 		return t, ok && (t.Policy == nil || !t.Policy.Type.Sole())
 	}
-	return &applier{redis: redis, resolve: withoutStores, sweepNode: entry.NewNodeID(), open: map[string]*openNamespace{}}
+	return &applier{redis: redis, resolve: withoutStores, open: map[string]*openNamespace{}}
 }
 
-// apply carries out a batch. The namespaces that it invalidates as a whole share one scan.
+// apply carries out a batch.
 func (a *applier) apply(ctx context.Context, w work) error {
 	defer a.closeIdle(ctx, maxIdle)
-	targets, whole := map[string]Target{}, map[string]Target{}
-	for name, changes := range w {
-		if t, ok := a.resolve(name); ok {
-			if targets[name] = t; changes.HasEverything() {
-				whole[t.Storage] = t
-			}
+	return forEach(w, func(name string, changes *invalidation.Set) error {
+		t, ok := a.resolve(name)
+		if !ok {
+			return nil
 		}
-	}
-	err := forEach(targets, func(name string, t Target) error {
 		ns, err := a.namespace(ctx, t.Storage)
 		if err != nil {
 			return err
 		}
-		return t.apply(ctx, ns, w[name])
-	})
-	if err != nil || len(whole) == 0 {
-		return err
-	}
-	var prefix string
-	if len(whole) == 1 {
-		prefix = slices.Collect(maps.Keys(whole))[0] + ":"
-	}
-	return a.sweep(ctx, prefix, whole, func(string) (Target, bool) { return Target{}, false })
-}
-
-// sweepAll invalidates every shared namespace that has keys in Redis.
-func (a *applier) sweepAll(ctx context.Context) error {
-	return a.sweep(ctx, "", map[string]Target{}, a.resolve)
-}
-
-// sweep invalidates the targets, and adds to them the namespaces that it meets and discover accepts.
-// Its frames are not announced, because it ends with a reset of each namespace.
-func (a *applier) sweep(ctx context.Context, prefix string, targets map[string]Target, discover func(string) (Target, bool)) error {
-	err := a.redis.EachEntry(ctx, prefix, func(page map[string][]string) error {
-		for name := range page {
-			if _, known := targets[name]; known {
-				continue
-			}
-			if t, ok := discover(name); ok && t.Storage == name {
-				targets[name] = t
-			} else {
-				delete(page, name)
-			}
-		}
-		return forEach(page, func(name string, keys []string) error {
-			// The values may have been invalidated long ago, so they leave no stale copies.
-			var evictions invalidation.Set
-			for _, key := range keys {
-				evictions.Add(invalidation.Invalidation{Kind: invalidation.KindEvict, Name: key})
-			}
-			return targets[name].apply(ctx, a.redis.Namespace(name, a.sweepNode), &evictions)
-		})
-	})
-	if err != nil {
-		return err
-	}
-	return forEach(targets, func(name string, _ Target) error { // L2 can hold what Redis has evicted
-		return a.redis.Namespace(name, a.sweepNode).TellReset(ctx)
+		return t.apply(ctx, ns, changes)
 	})
 }
 

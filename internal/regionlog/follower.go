@@ -31,17 +31,17 @@ const (
 
 // FollowerOptions configure a Follower. Only Swept and Logger may be nil.
 type FollowerOptions struct {
-	Redis *l1.Client // of this region
+	Redis *l1.Client // of this region, after SetShared
 	Peer  string     // the name of the other region
 	// Pull calls [Log.Read] in the other region.
 	Pull func(ctx context.Context, cursor string, wait time.Duration) (Batch, error)
-	// Resolve finds a namespace by its name in a record, or by its name in Redis. It reports
+	// Resolve finds a namespace by its name in a record. It reports
 	// false for one that must be left alone. It is called concurrently, and must be quick.
 	Resolve func(name string) (Target, bool)
 	// Watermark learns the time before which all writes of the peer have been applied.
 	Watermark interface{ Advance(time.Time) }
-	// Swept is called on every instance after a sweep of all namespaces. It should reset the L2 of
-	// the shared ones, because a sweep finds only the namespaces that have keys in Redis.
+	// Swept is called on every instance after a sweep of all namespaces. It should reset the
+	// shared caches, which would otherwise notice the sweep only after the watermark has advanced.
 	Swept  func()
 	Logger *slog.Logger
 }
@@ -142,7 +142,7 @@ func (f *Follower) lead(ctx context.Context, s snapshot) (err error) {
 	return err
 }
 
-// renewLease keeps the lease until stop is called, because a pull or a sweep can outlast it.
+// renewLease keeps the lease until stop is called, because a pull can outlast it.
 func (f *Follower) renewLease(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var renewing sync.WaitGroup
@@ -167,9 +167,8 @@ func (f *Follower) Retire(ctx context.Context) error {
 	}
 	for err == nil && s.stored != "" {
 		if s.leads {
-			stopRenewing := f.renewLease(ctx)
 			err = f.sweep(ctx, slog.LevelInfo, "the peer was removed")
-			if stopRenewing(); err == nil {
+			if err == nil {
 				s, err = f.cursors.remove(ctx, s)
 			}
 		} else if s, err = f.cursors.load(ctx, takeLease); err == nil && !s.leads {
@@ -245,7 +244,7 @@ func (f *Follower) apply(ctx context.Context, after cursor, b Batch) (swept bool
 
 func (f *Follower) sweep(ctx context.Context, level slog.Level, cause string) error {
 	f.opts.Logger.Log(ctx, level, "invalidating all shared namespaces", "cause", cause)
-	err := f.applier.sweepAll(ctx)
+	err := f.opts.Redis.InvalidateShared(ctx)
 	if err == nil {
 		f.update(func(status *Status) { status.Sweeps++ })
 	}

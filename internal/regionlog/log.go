@@ -45,6 +45,7 @@ const (
 
 var (
 	readScript   = l1.NewRecordScript("region-read", lua.RegionRead)
+	clearScript  = l1.NewRecordScript("region-clear", "redis.call('XTRIM', KEYS[1], 'MAXLEN', 0) return {}")
 	existsScript = l1.NewRecordScript("region-exists", "return {tostring(redis.call('EXISTS', KEYS[1]))}")
 )
 
@@ -70,7 +71,16 @@ type Log struct {
 // New returns the log in redis. It needs no closing.
 func New(redis *l1.Client, o Options) *Log {
 	stream := redis.Stream(logKey, cmp.Or(o.MaxRecords, DefaultMaxRecords))
-	return &Log{redis: redis, region: o.Region, stream: stream, polling: make(chan struct{}, 1)}
+	l := &Log{redis: redis, region: o.Region, stream: stream, polling: make(chan struct{}, 1)}
+	redis.TrackWrites(l.clear) // it ends with the client
+	return l
+}
+
+// clear empties the log after a loss of unknown age, which may include records that a peer has not
+// read and no writer remembers. Every peer then finds a gap (I33).
+func (l *Log) clear(ctx context.Context, _ []string) error {
+	_, err := l.redis.Eval(ctx, clearScript, logKey)
+	return err
 }
 
 // Exists reports whether redis has a log, which means that it belongs to a region.

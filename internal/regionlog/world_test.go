@@ -136,6 +136,7 @@ func connect(t testing.TB, region string, o l1.Options) *instance {
 	client := l1.Open(o)
 	<-client.Ready()
 	i := &instance{t: t, client: client, feed: channel.Open(client, channel.Options{Logger: quiet})}
+	client.SetShared(func(name string) bool { return name != "regional" })
 	i.log = regionlog.New(client, regionlog.Options{Region: region})
 	t.Cleanup(func() {
 		i.feed.Close()

@@ -41,7 +41,7 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	held.Kind = c.rules.Classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
 	_, seen.Shows = r.stale(&l1.Copy{Entry: held.Entry, Age: time.Duration(held.Now-held.Entry.InvalidatedAt) * time.Millisecond})
 	seen.L1, seen.Unread = held, err
-	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, r.stamp), CircuitOpen: c.breaker.Left(key)}
+	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, c.stamps.LastBump(key)), CircuitOpen: c.breaker.Left(key)}
 	c.verifier.Explain(ctx, &seen)
 	explainPrefix(prefixes, key, &seen)
 	return c.explainLag(explain.Of(seen)), nil

@@ -1,7 +1,6 @@
 package cache
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
-	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/keylock"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
@@ -48,19 +46,13 @@ func (k *Keyspace) Scan(ctx context.Context, cursor uint64, count int, match fun
 
 // Each calls visit with all pages that [Keyspace.Scan] would return, until visit fails.
 func (k *Keyspace) Each(ctx context.Context, match func(key string) bool, visit func(keys []string) error) error {
-	return k.eachPage(ctx, func(page []string) error {
-		keys, err := k.existing(ctx, page, match)
-		if err != nil {
-			return err
-		}
-		return visit(keys)
-	})
-}
-
-func (k *Keyspace) eachPage(ctx context.Context, visit func(keys []string) error) error {
 	var visitErr error
-	err := k.l1.EachKey(ctx, func(keys []string) error {
-		visitErr = visit(keys)
+	err := k.l1.EachKey(ctx, func(page []string) error {
+		var keys []string
+		keys, visitErr = k.existing(ctx, page, match)
+		if visitErr == nil {
+			visitErr = visit(keys)
+		}
 		return visitErr
 	})
 	if err != nil && visitErr == nil {
@@ -138,7 +130,8 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 		return false, err
 	}
 	valid := true
-	if prefixes, _ := c.tiers.Prefixes.Known(); c.policy.Tags || prefixes.Latest(key).ID != "" { // the script cannot tell that a tag or prefix has invalidated the value
+	prefixes, _ := c.tiers.CurrentPrefixes(ctx)         // after a failure, the deletion fails too
+	if c.policy.Tags || prefixes.Latest(key).ID != "" { // the script cannot tell that a tag or prefix has invalidated the value
 		current, _, err := k.read(ctx, key)
 		valid = current.Exists || err != nil
 	}
@@ -157,8 +150,8 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 	return existed && valid || outcome.Queued, outcomes[0].Err
 }
 
-// Clear removes every key of the namespace. It is not atomic: a key that is written meanwhile may
-// stay, and after an error some keys are gone.
+// Clear removes every key of the namespace. For a store, it is not atomic: a key that is written
+// meanwhile may stay, and after an error some keys are gone.
 func (k *Keyspace) Clear(ctx context.Context) error {
 	c := k.cache
 	if !c.policy.Type.Sole() {
@@ -166,20 +159,6 @@ func (k *Keyspace) Clear(ctx context.Context) error {
 		return err
 	}
 	// A store's failed deletion is never queued, because a retry could undo a later write.
-	err := k.eachPage(ctx, func(keys []string) error {
-		for batch := range slices.Chunk(keys, frame.MaxKeys) {
-			errs := c.tiers.Write(batch, func() []error { return k.l1.Invalidate(ctx, batch, c.rules.Remains()) })
-			for i, err := range errs {
-				errs[i] = c.written(OpDelete, err)
-			}
-			if err := cmp.Or(errs...); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return c.resetEverywhere(ctx)
+	_, err := c.removeEachKey(ctx, OpDelete)
+	return err
 }

@@ -4,7 +4,6 @@ package cache
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -41,7 +40,8 @@ func (c *Cache) invalidatePrefixes(ctx context.Context, texts []string, prefixOf
 	outcomes := make([]Invalidation, len(texts))
 	var prefixes []invalidation.Prefix
 	for i, text := range texts {
-		if outcomes[i].Err = c.checkPrefix(text); outcomes[i].Err == nil {
+		outcomes[i].Err = c.checkPrefix(text)
+		if outcomes[i].Err == nil {
 			prefixes = append(prefixes, prefixOf(text))
 		}
 	}
@@ -49,23 +49,28 @@ func (c *Cache) invalidatePrefixes(ctx context.Context, texts []string, prefixOf
 		return outcomes
 	}
 	prefixes = invalidation.Merge(prefixes)
-	frameKeys, queueKeys := coherence.PrefixKeys(prefixes)
-	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindPrefix, Keys: invalidation.Strings(prefixes)})
-	var outcome Invalidation // one command sends all prefixes
-	c.tiers.Write(frameKeys, func() []error {
-		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tiers.SendPrefixes(ctx, prefixes) })
-		for i, err := range errs {
-			outcome = c.queueIfFailed(queueKeys[i], c.written(OpInvalidatePrefix, err))
-		}
-		return errs
-	})
+	outcome := c.sendPrefixes(ctx, OpInvalidatePrefix, prefixes, regionlog.Change{Kind: invalidation.KindPrefix, Keys: invalidation.Strings(prefixes)})
 	for i := range outcomes {
 		if outcomes[i].Err == nil {
 			outcomes[i] = outcome
 		}
 	}
-	c.commitAll(ctx, OpInvalidatePrefix, logged, outcomes)
 	return outcomes
+}
+
+// sendPrefixes records merged prefixes with one command, and logs change for other regions.
+func (c *Cache) sendPrefixes(ctx context.Context, op Op, prefixes []invalidation.Prefix, change regionlog.Change) Invalidation {
+	frameKeys, queueKeys := coherence.PrefixKeys(prefixes)
+	logged, outcome := c.tiers.Logging(change), make([]Invalidation, 1)
+	c.tiers.Write(frameKeys, func() []error {
+		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tiers.SendPrefixes(ctx, prefixes) })
+		for i, err := range errs {
+			outcome[0] = c.queueIfFailed(queueKeys[i], c.written(op, err))
+		}
+		return errs
+	})
+	c.commitAll(ctx, op, logged, outcome)
+	return outcome[0]
 }
 
 func (c *Cache) checkPrefix(text string) error {
@@ -100,8 +105,9 @@ func (c *Cache) markPuts(ctx context.Context, puts []l1.KeyFill) {
 
 // markPut is markPuts for one value.
 func (c *Cache) markPut(ctx context.Context, key string, fill *l1.Fill) {
-	record, _ := c.tiers.CurrentPrefixes(ctx)
-	fill.Body.Validity.Mark = c.markOf(record, key)
+	puts := []l1.KeyFill{{Key: key, Fill: *fill}}
+	c.markPuts(ctx, puts)
+	*fill = puts[0].Fill
 }
 
 // removeIfObsolete does for one key what the scan will do. A put of the same version would be refused
@@ -136,9 +142,10 @@ func (r *read) pendingPrefixes(ctx context.Context) (*invalidation.Record, error
 	return r.tiers.Prefixes.Get(ctx)
 }
 
-// inputsInvalidated is syncPrefixes for the inputs of a cached result, which are known only now.
+// inputsInvalidated is syncPrefixes for the inputs of a cached or loaded result, which are known only
+// now. A record that cannot be read counts as an invalidation.
 func (r *read) inputsInvalidated(ctx context.Context, res *result) bool {
-	return res.Lookup.Source == FromL1 && errors.Is(r.verifier.CheckPrefixes(ctx, res.basis.witnesses, true), l1.ErrWitnessChanged)
+	return res.Err == nil && r.verifier.CheckPrefixes(ctx, res.basis.witnesses, true) != nil
 }
 
 // explainPrefix adds to seen that a prefix has made its entry obsolete, if one has.

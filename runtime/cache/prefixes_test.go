@@ -36,6 +36,15 @@ func (s prefixStage) InvalidatePrefixes(ctx context.Context, stored []string, to
 	return s.in.InvalidatePrefixes(ctx, stored, tombstoneTTL)
 }
 
+func (s prefixStage) AwaitSweep(ctx context.Context, tombstoneTTL time.Duration) (int, error) {
+	defer s.enter("await sweep")()
+	return s.in.AwaitSweep(ctx, tombstoneTTL)
+}
+
+func (s prefixStage) WatchGroups(reset func(), tombstoneTTL func() time.Duration) {
+	s.in.WatchGroups(reset, tombstoneTTL)
+}
+
 func withPrefixes(o *cache.Options) {
 	st := o.L1.(*stage)
 	in := st.VersionedL1.(*l1.Namespace)

@@ -15,7 +15,7 @@ func (c *Cache) protectOrigin(loads []*load) []*load {
 	}
 	var suppressed []*load
 	for _, l := range loads {
-		if l.Err = c.backoff.Check(l.key, c.stamps.Note(l.key)); l.Err != nil {
+		if l.Err = c.backoff.Check(l.key, c.stamps.LastBump(l.key)); l.Err != nil {
 			c.counts.suppressed.Backoff.Add(1)
 			suppressed = append(suppressed, l)
 		}
@@ -53,7 +53,7 @@ func (c *Cache) recordOrigin(loads []*load, callErr error) {
 			c.backoff.Succeeded(l.key)
 		} else if l.originFailed() {
 			call.Failed = append(call.Failed, l.key)
-			l.backedOff = c.backoff.Failed(l.key, l.stamp, l.Err)
+			l.backedOff = c.backoff.Failed(l.key, l.stamp, c.stamps.LastBump(l.key), l.Err)
 		}
 	}
 	if l := loads[0]; l.coalesces() && call.FailedAsWhole && call.Failed != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/codec"
-	"github.com/cocache/cocache/runtime/internal/coherence"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -147,9 +146,8 @@ func (c *Cache) InvalidateAll(ctx context.Context, keys []string) []Invalidation
 type reason uint8
 
 const (
-	requested   reason = iota
-	refusedPut         // logged only if the put would have been
-	partOfSweep        // not logged, because the sweep is
+	requested  reason = iota
+	refusedPut        // logged only if the put would have been
 )
 
 func (c *Cache) invalidateAll(ctx context.Context, keys []string, why reason) []Invalidation {
@@ -164,10 +162,7 @@ func (c *Cache) invalidateAll(ctx context.Context, keys []string, why reason) []
 	if len(valid) == 0 {
 		return outcomes
 	}
-	var logged coherence.Logged
-	if why != partOfSweep {
-		logged = c.tiers.Logging(regionlog.Change{Kind: invalidation.KindKey, Keys: valid, Put: why == refusedPut})
-	}
+	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindKey, Keys: valid, Put: why == refusedPut})
 	c.tiers.Write(valid, func() []error {
 		ctx := logged.Behind(ctx)
 		errs := c.tiers.Supersede(valid, func() []error { return c.l1.Invalidate(ctx, valid, c.rules.Remains()) })

@@ -19,7 +19,7 @@ func (n *Namespace) Join(ctx context.Context) error { return n.publisher.Join(ct
 
 // Leave announces that this node will publish nothing more in the namespace.
 func (n *Namespace) Leave(ctx context.Context) {
-	n.client.sweeper.forget(n.name)
+	n.client.sweeper.forget(n)
 	n.publisher.Leave(ctx)
 }
 

@@ -66,7 +66,7 @@ type Options struct {
 	Sharded bool
 	Glances Glances // GlanceWherePaying
 	// AfterFailover says what caches do when Redis may have lost writes: "repeat" their recent
-	// invalidations, "sweep" all their entries, or "auto", which sweeps only if more may be lost
+	// invalidations, "sweep" all caches in this Redis, or "auto", which sweeps only if more may be lost
 	// than they remember. The default is "auto", except with Dial, where nothing is done.
 	AfterFailover string
 	// Accept is told what a server may drop when its memory is full (maxmemory-policy),
@@ -134,8 +134,13 @@ func Open(opts Options) *Client {
 	c.scanner = transport.NewScanner(c.redis)
 	c.broadcaster = broadcast.Start(c.redis, c.broadcastOptions())
 	c.orphans = &orphan.Releaser{Client: c.redis, Timeout: opts.CommandTimeout}
-	c.monitorFailovers()
+	if opts.Dial == nil || opts.AfterFailover != "" { // a server in this process cannot fail over
+		c.recent = new(failover.Memory)
+	}
 	c.startSweeper()
+	if c.recent != nil {
+		c.monitorFailovers()
+	}
 	return c
 }
 

@@ -13,13 +13,10 @@ type failoverObserver interface {
 	Failover(swept bool)
 }
 
-// monitorFailovers starts to watch for lost writes, unless the server is in this process.
+// monitorFailovers starts to watch for lost writes.
 func (c *Client) monitorFailovers() {
-	if c.opts.Dial != nil && c.opts.AfterFailover == "" {
-		return
-	}
-	c.recent = new(failover.Memory)
-	m := &failover.Monitor{Redis: c.redis, Memory: c.recent, Mode: cmp.Or(failover.Mode(c.opts.AfterFailover), failover.Auto), Logger: c.opts.Logger}
+	m := &failover.Monitor{Redis: c.redis, Memory: c.recent, Mode: cmp.Or(failover.Mode(c.opts.AfterFailover), failover.Auto), Logger: c.opts.Logger,
+		SweepAll: c.sweeper.sweepAllCaches}
 	if observer, ok := c.opts.Observer.(failoverObserver); ok {
 		m.OnLoss = observer.Failover
 	}

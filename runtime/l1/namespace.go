@@ -46,7 +46,7 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 		name:   name,
 		tokens: entry.NewTokens(node),
 		prefix: c.entryPrefix(name),
-		recent: c.recent.NewLog(),
+		recent: c.recent.NewCacheLog(),
 		adding: make(chan struct{}, 1),
 		bulk:   c.redis.NewBulkLimiter(),
 	}
@@ -56,10 +56,10 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 }
 
 // TransientNamespace is like Namespace, for one that each process opens only while it is used. It
-// avoids carrying the pulse, and is swept when it opens if it has missed a sweep after a failover.
+// avoids carrying the pulse.
 func (c *Client) TransientNamespace(name string, node entry.NodeID) *Namespace {
 	n := c.Namespace(name, node)
-	n.publisher.Transient, n.recent = true, c.recent.NewTransientLog(name)
+	n.publisher.Transient = true
 	return n
 }
 

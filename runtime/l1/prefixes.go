@@ -3,6 +3,7 @@ package l1
 // This file reads and changes a namespace's record of pending prefix invalidations (I34).
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -65,7 +66,7 @@ func (n *Namespace) addPrefixes(ctx context.Context, prefixes []invalidation.Pre
 	for _, p := range prefixes {
 		n.recent.Add(sent, failover.Write{Kind: invalidation.KindPrefix, Key: string(p)})
 	}
-	n.client.sweeper.follow(n.name, record, prefixes)
+	n.client.sweeper.follow(n, record, prefixes)
 	return n.client.sweeper.list(ctx, n.name)
 }
 
@@ -103,20 +104,59 @@ func (n *Namespace) changeRecord(ctx context.Context, frameKeys []string, change
 
 var errContended = errors.New("other instances kept changing the namespace's pending prefixes")
 
-// PendingPrefixes returns the stored record of any namespace's pending prefix invalidations, or "".
-// Package cache calls it; applications need not.
+// PendingPrefixes returns the pending invalidations that are in force for any namespace, in the stored
+// form of a record, or "". Package cache calls it; applications need not.
 func (n *Namespace) PendingPrefixes(ctx context.Context, namespace string) (string, error) {
-	n.client.sweeper.hasCaches.Store(true)
-	stored, err := n.client.readRecord(ctx, namespace)
-	if len(invalidation.Decode(stored).Pending) > 0 { // its writer may have stopped before it asked for a scan
-		n.client.sweeper.notice(namespace)
+	s := n.client.sweeper
+	unrecorded := s.groups.unrecorded.Load() // first, because it ends only after Redis has the record
+	records, err := s.readWithGroups(ctx, namespace)
+	if err != nil {
+		return "", err
 	}
-	return stored, err
+	record := s.inForce(namespace, records).Under(unrecorded)
+	if len(record.Pending) == 0 {
+		return "", nil
+	}
+	return record.Encode(), nil
+}
+
+// AwaitSweep waits for a scan that serves the invalidation of all keys that was just recorded, and
+// returns how many keys that scan found. It starts the scan unless one is running in the fleet.
+// Package cache calls it; applications need not.
+func (n *Namespace) AwaitSweep(ctx context.Context, tombstoneTTL time.Duration) (keys int, err error) {
+	var awaited *invalidation.Record
+	err = n.client.sweeper.await(ctx, func() (swept bool, _ error) {
+		stored, err := n.client.readRecord(ctx, n.name)
+		if err != nil {
+			return false, err
+		}
+		record := invalidation.Decode(stored)
+		awaited = cmp.Or(awaited, record)
+		if stored == "" || record.Lineage != awaited.Lineage || record.Added < awaited.Added { // Redis has lost it
+			awaited = nil
+			return false, n.addPrefixes(ctx, []invalidation.Prefix{invalidation.Everything}, tombstoneTTL)
+		}
+		keys = int(record.Found)
+		return record.Swept >= awaited.Added, nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return keys, nil
 }
 
 func (c *Client) readRecord(ctx context.Context, namespace string) (string, error) {
-	stored, errs := transport.Do(ctx, c.redis, 0, []recordRead{recordRead(c.recordKey(namespace))}, sendRecordReads)
+	stored, errs := c.readRecords(ctx, namespace)
 	return stored[0], errs[0]
+}
+
+// readRecords reads the records of namespaces or groups in one round trip.
+func (c *Client) readRecords(ctx context.Context, names ...string) ([]string, []error) {
+	reads := make([]recordRead, len(names))
+	for i, name := range names {
+		reads[i] = recordRead(c.recordKey(name))
+	}
+	return transport.Do(ctx, c.redis, 0, reads, sendRecordReads)
 }
 
 // recordRead is the command that reads a record.
@@ -127,9 +167,13 @@ func (r recordRead) Key() string  { return string(r) }
 func (recordRead) ReadOnly() bool { return true }
 
 func sendRecordReads(ctx context.Context, conn *transport.Conn, reads []recordRead) ([]string, []error) {
-	stored, errs := make([]string, len(reads)), make([]error, len(reads))
+	commands := make(rueidis.Commands, len(reads))
 	for i, key := range reads {
-		stored[i], errs[i] = conn.Do(ctx, conn.B().Get().Key(string(key)).Build()).ToString()
+		commands[i] = conn.B().Get().Key(string(key)).Build()
+	}
+	stored, errs := make([]string, len(reads)), make([]error, len(reads))
+	for i, reply := range conn.DoMulti(ctx, commands...) {
+		stored[i], errs[i] = reply.ToString()
 		if rueidis.IsRedisNil(errs[i]) || rediserr.Classify(errs[i]).WrongType {
 			stored[i], errs[i] = "", nil
 		}

@@ -78,16 +78,7 @@ func Full(err error) bool { return classify(err).Kind == rediserr.Memory }
 // EachEntry is [Namespace.EachKey] for all namespaces whose names start with prefix, in one scan.
 // A page maps the names of namespaces to their keys.
 func (c *Client) EachEntry(ctx context.Context, prefix string, visit func(page map[string][]string) error) error {
-	return c.scanner.Scan(ctx, c.opts.KeyPrefix+"{}"+prefix, func(rests []string) error {
-		page := map[string][]string{}
-		for _, rest := range rests {
-			// Tags and the service's records have a "!" before their first colon.
-			if namespace, key, ok := strings.Cut(prefix+rest, ":"); ok && !strings.Contains(namespace, "!") {
-				page[namespace] = append(page[namespace], key)
-			}
-		}
-		return visit(page)
-	})
+	return c.scanner.Scan(ctx, c.opts.KeyPrefix+"{}"+prefix, func(rests []string) error { return visit(entriesByNamespace(prefix, rests)) })
 }
 
 // TrackWrites lets a writer that is not a cache redo what Redis loses in a failover (I27). The

@@ -1,11 +1,11 @@
 package l1
 
-// This file is the scan that removes the entries of invalidated prefixes, and then their records (I35).
+// This file is the scan. It removes the obsolete entries of all pending invalidations and then the
+// invalidations themselves (I35), and carries out this client's waiting removals.
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -15,160 +15,205 @@ import (
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
-	"github.com/cocache/cocache/runtime/internal/backoff"
-	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
+	"golang.org/x/sync/errgroup"
 )
 
-const (
-	sweepLeaseKey = "!sweep-lease"
-	sweepLeaseTTL = 3 * time.Second // another instance takes over this long after the scanning one has died
-	// maxSweepRest limits the pause after a scan, which otherwise lasts as long as the scan did.
-	maxSweepRest = time.Minute
-)
+// sweepConcurrency limits the namespaces whose commands a scan sends at the same time.
+const sweepConcurrency = 32
 
-// sweepLeaseScript takes or extends the lease, and returns its holder.
-var sweepLeaseScript = NewRecordScript("sweep-lease", `
-local holder = redis.call('GET', KEYS[1])
-if holder and holder ~= ARGV[1] then return {holder} end
-redis.call('DEL', KEYS[1]) -- after this write, a full Redis accepts the next
-redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
-return {ARGV[1]}`)
+// scan serves the invalidations and removals that exist when it begins. One that fails does not hold
+// up the others.
+type scan struct {
+	*sweeper
+	began         time.Time
+	served        records // those with pending invalidations
+	removals      []*removal
+	tombstoneTTLs map[string]time.Duration // of the caches that this client has open
 
-// sweepIfElected scans unless another instance is doing so, or has just done so. The lease only saves
-// work: two scans at once are harmless.
-func (s *sweeper) sweepIfElected(ctx context.Context) error {
-	id := entry.NewNodeID().String()
-	lease := func(ttl time.Duration) (held bool, err error) {
-		holder, err := s.client.Eval(ctx, sweepLeaseScript, sweepLeaseKey, id, milliseconds(ttl))
-		return slices.Equal(holder, []string{id}), err
-	}
-	if held, err := lease(sweepLeaseTTL); !held {
+	results sync.Mutex
+	found   map[string]uint64 // guarded by results; the matching keys, for each name that is served or has any
+	failed  map[string]error  // guarded by results; by name
+}
+
+func (s *sweeper) sweep(ctx context.Context) error {
+	sc, err := s.prepareScan(ctx)
+	if err != nil {
 		return err
 	}
-	began := time.Now()
-	renewing, stop := context.WithCancel(ctx)
-	var renewer sync.WaitGroup
-	renewer.Go(func() {
-		for backoff.Sleep(renewing, sweepLeaseTTL/3) {
-			_, _ = lease(sweepLeaseTTL)
+	if len(sc.served)+len(sc.removals) > 0 {
+		if err := sc.run(ctx); err != nil {
+			return err
 		}
+	}
+	return cmp.Or(slices.Collect(maps.Values(sc.failed))...)
+}
+
+func (s *sweeper) prepareScan(ctx context.Context) (*scan, error) {
+	sc := &scan{sweeper: s, began: time.Now(), served: records{}, tombstoneTTLs: map[string]time.Duration{},
+		found: map[string]uint64{}, failed: map[string]error{}}
+	names, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "list")
+	if err != nil {
+		return nil, err
+	}
+	stored, errs := s.client.readRecords(ctx, names...)
+	for i, name := range names {
+		switch record := invalidation.Decode(stored[i]); {
+		case errs[i] != nil:
+			sc.fail(name, errs[i])
+		case len(record.Pending) == 0:
+			sc.fail(name, s.unlist(ctx, name))
+		case name != sharedCaches || s.groups.shared.Load() != nil: // otherwise this client cannot tell the group's caches
+			sc.served[name], sc.found[name] = record, 0
+		}
+	}
+	for n, cache := range s.groups.openCaches() {
+		sc.tombstoneTTLs[n.name] = cache.tombstoneTTL()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sc.removals = slices.Collect(maps.Keys(s.removals))
+	return sc, nil
+}
+
+func (sc *scan) run(ctx context.Context) error {
+	prefix := sc.commonPrefix()
+	err := sc.client.scanner.Scan(ctx, sc.client.opts.KeyPrefix+"{}"+prefix, func(rests []string) error {
+		for _, r := range sc.removals {
+			r.offer(prefix, rests)
+		}
+		return sc.sweepPage(ctx, entriesByNamespace(prefix, rests))
 	})
-	err := s.sweep(ctx)
-	stop()
-	renewer.Wait()
-	_, _ = lease(min(max(time.Since(began), sweepInterval/2), maxSweepRest)) // after a failure, it expires
+	if err == nil {
+		sc.forEach(slices.Collect(maps.Keys(sc.found)), func(name string) error {
+			return sc.client.Namespace(name, sc.node).publisher.ResetEarlierReleases(ctx)
+		})
+		sc.forEach(slices.Collect(maps.Keys(sc.served)), func(name string) error { return sc.finish(ctx, name) })
+	}
+	for _, r := range sc.removals {
+		r.end(err)
+	}
 	return err
 }
 
-// sweep serves the invalidations that exist when it begins. A namespace that fails does not hold up
-// the others.
-func (s *sweeper) sweep(ctx context.Context) error {
-	names, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "list")
-	if err != nil {
-		return err
-	}
-	began, records := time.Now(), map[string]*invalidation.Record{}
-	var failures error
-	for _, name := range names {
-		stored, err := s.client.readRecord(ctx, name)
-		if record := invalidation.Decode(stored); len(record.Pending) > 0 {
-			records[name] = record
-		} else if err == nil {
-			err = s.unlist(ctx, name)
+// commonPrefix returns what all keys of interest start with.
+func (sc *scan) commonPrefix() string {
+	var prefixes []string
+	for name := range sc.served {
+		if isGroup(name) {
+			return ""
 		}
-		failures = cmp.Or(failures, err)
+		prefixes = append(prefixes, name+":")
 	}
-	if len(records) == 0 {
-		return failures
+	for _, r := range sc.removals {
+		prefixes = append(prefixes, r.prefix)
 	}
-	var match string
-	if len(records) == 1 {
-		match = slices.Collect(maps.Keys(records))[0] + ":"
+	common, last := slices.Min(prefixes), slices.Max(prefixes)
+	for !strings.HasPrefix(last, common) {
+		common = common[:len(common)-1]
 	}
-	err = s.client.EachEntry(ctx, match, func(page map[string][]string) error {
-		for name, keys := range page {
-			if err := s.removeObsolete(ctx, name, records[name], keys); err != nil {
-				failures = cmp.Or(failures, err)
-				delete(records, name)
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return errors.Join(failures, err)
-	}
-	for name, record := range records {
-		failures = cmp.Or(failures, s.finish(ctx, name, record, began))
-	}
-	return failures
+	return common
 }
 
-// removeObsolete removes the entries and leases of the keys that served matches, except for entries
-// that are marked as newer. served may be nil.
-func (s *sweeper) removeObsolete(ctx context.Context, name string, served *invalidation.Record, keys []string) error {
-	keys = slices.DeleteFunc(keys, func(key string) bool { return served.Latest(key).ID == "" })
-	if len(keys) == 0 {
+// entriesByNamespace sorts the entries among keys that lack their common prefix.
+func entriesByNamespace(prefix string, rests []string) map[string][]string {
+	page := map[string][]string{}
+	for _, rest := range rests {
+		// Tags and the service's records have a "!" before their first colon.
+		if namespace, key, ok := strings.Cut(prefix+rest, ":"); ok && !strings.Contains(namespace, "!") {
+			page[namespace] = append(page[namespace], key)
+		}
+	}
+	return page
+}
+
+func (sc *scan) sweepPage(ctx context.Context, page map[string][]string) error {
+	var names []string
+	for name, keys := range page {
+		served := sc.inForce(name, sc.served)
+		page[name] = slices.DeleteFunc(keys, func(key string) bool { return served.Latest(key).ID == "" })
+		if len(page[name]) > 0 {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
 		return nil
 	}
-	stored, err := s.client.readRecord(ctx, name) // entries may be marked with an invalidation that came after the scan began
-	if err != nil {
-		return err
-	}
-	current, byID := invalidation.Decode(stored), map[string][]string{}
+	current, err := sc.readWithGroups(ctx, names...) // entries may be marked with an invalidation that came after the scan began
+	sc.forEach(names, func(name string) error {
+		if err != nil {
+			return err
+		}
+		return sc.removeObsolete(ctx, name, sc.inForce(name, current), page[name])
+	})
+	return ctx.Err()
+}
+
+// removeObsolete removes the entries and leases of keys, except for entries that are marked as newer.
+func (sc *scan) removeObsolete(ctx context.Context, name string, current *invalidation.Record, keys []string) error {
+	served, byID := sc.inForce(name, sc.served), map[string][]string{}
 	for _, key := range keys {
 		id := cmp.Or(current.Latest(key).ID, served.Latest(key).ID)
 		byID[id] = append(byID[id], key)
 	}
-	n := s.client.Namespace(name, s.node)
+	n := sc.client.Namespace(name, sc.node)
 	for id, keys := range byID {
 		for batch := range slices.Chunk(keys, frame.MaxKeys) {
-			errs := n.invalidateWith(ctx, batch, script.InvalidateCopies, milliseconds(served.TombstoneTTL), string(entry.NewMark(name, id)))
+			errs := n.invalidateWith(ctx, batch, script.InvalidateCopies, milliseconds(sc.tombstoneTTL(name)), string(entry.NewMark(name, id)))
 			if err := cmp.Or(errs...); err != nil {
 				return err
 			}
 		}
 	}
+	sc.results.Lock()
+	defer sc.results.Unlock()
+	sc.found[name] += uint64(len(keys))
 	return nil
 }
 
-// finish removes the invalidations that a scan has served from a namespace's record.
-func (s *sweeper) finish(ctx context.Context, name string, served *invalidation.Record, began time.Time) error {
-	// A failover can bring entries back and still leave the record without their invalidation (I36).
-	s.recent.Add(began, failover.Write{Kind: failover.Note, Key: name + ":" + served.Encode()})
-	n := s.client.Namespace(name, s.node)
-	if err := n.publisher.ResetEarlierReleases(ctx); err != nil {
-		return err
+// tombstoneTTL prefers the namespace's own setting to the default that the record of a group has.
+func (sc *scan) tombstoneTTL(name string) time.Duration {
+	if ttl, open := sc.tombstoneTTLs[name]; open && sc.served[name] == nil {
+		return ttl
 	}
-	rest, err := n.changeRecord(ctx, []string{invalidation.RecordFrameKey}, func(r *invalidation.Record) *invalidation.Record { return r.Without(served) })
+	return cmp.Or(sc.served[name], sc.served[allCaches], sc.served[sharedCaches]).TombstoneTTL
+}
+
+// finish removes the served invalidations from the record of a namespace or group.
+func (sc *scan) finish(ctx context.Context, name string) error {
+	// A failover can bring entries back and still leave the record without their invalidation (I36).
+	sc.remember(sc.began, name, sc.served[name])
+	n := sc.client.Namespace(name, sc.node)
+	rest, err := n.changeRecord(ctx, []string{invalidation.RecordFrameKey}, func(r *invalidation.Record) *invalidation.Record {
+		return r.Finished(sc.served[name], sc.found[name])
+	})
 	if err != nil || len(rest.Pending) > 0 {
 		return err
 	}
-	return s.unlist(ctx, name)
+	return sc.unlist(ctx, name)
 }
 
-// unlist removes a namespace from the set. It then reads the record, because a writer may have added
-// the namespace just before.
-func (s *sweeper) unlist(ctx context.Context, name string) error {
-	if _, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "remove", name); err != nil {
-		return err
+// forEach runs a step for the names that have not failed, and notes those for which it fails. A
+// group has failed if any namespace has.
+func (sc *scan) forEach(names []string, step func(name string) error) {
+	anyFailed := len(sc.failed) > 0
+	names = slices.DeleteFunc(names, func(name string) bool { return sc.failed[name] != nil || isGroup(name) && anyFailed })
+	var steps errgroup.Group
+	steps.SetLimit(sweepConcurrency)
+	for _, name := range names {
+		steps.Go(func() error {
+			sc.fail(name, step(name))
+			return nil
+		})
 	}
-	stored, err := s.client.readRecord(ctx, name)
-	if err != nil || len(invalidation.Decode(stored).Pending) > 0 {
-		s.notice(name)
-	}
-	return err
+	_ = steps.Wait() // no step returns an error
 }
 
-// repeat implements failover.Repeater for the scans that this client has finished. If any write may be
-// lost, the caches sweep themselves.
-func (s *sweeper) repeat(ctx context.Context, scans []failover.Write, _ bool) (again []failover.Write) {
-	for _, scan := range scans {
-		name, stored, _ := strings.Cut(scan.Key, ":")
-		served := invalidation.Decode(stored)
-		if s.client.Namespace(name, s.node).addPrefixes(ctx, served.Prefixes(), served.TombstoneTTL) != nil {
-			again = append(again, scan)
-		}
+// fail does nothing if err is nil.
+func (sc *scan) fail(name string, err error) {
+	if err != nil {
+		sc.results.Lock()
+		defer sc.results.Unlock()
+		sc.failed[name] = err
 	}
-	return again
 }

@@ -1,12 +1,11 @@
 package l1
 
-// This file decides when the scan for pending prefix invalidations runs, and stores those again that
-// Redis has lost. sweep.go has the scan.
+// This file decides when the fleet's scan runs, and on which client. sweep.go has the scan itself,
+// groups.go the invalidations of many caches at once, and restore.go the repair of lost records.
 
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/backoff"
 	"github.com/cocache/cocache/runtime/internal/failover"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -25,17 +25,36 @@ const (
 	sweepInterval = time.Second
 	// idleSweepInterval is how soon an instance finds work in a namespace that it does not use.
 	idleSweepInterval = time.Minute
+	// awaitInterval is how often a waiting caller checks on a scan of another instance.
+	awaitInterval = 50 * time.Millisecond
 
-	sweepsKey = "!sweeps"
+	sweepLeaseTTL = 3 * time.Second // another instance takes over this long after the scanning one has died
+	// After a scan, the fleet rests sweepRestFactor times as long, within these limits, unless a caller waits.
+	sweepRestFactor = 4
+	minSweepRest    = sweepInterval / 2
+	maxSweepRest    = time.Minute
+
+	sweepsKey     = "!sweeps"
+	sweepLeaseKey = "!sweep-lease"
+	resting       = "rest" // the holder of the lease between two scans
 )
 
-// sweepsScript adds a namespace to the set of those that wait for a scan, removes one, or returns all.
+// sweepsScript adds a name to the set of those that wait for a scan, removes one, or returns all.
 var sweepsScript = NewRecordScript("sweeps", `
 if type(redis.pcall('SCARD', KEYS[1])) == 'table' then redis.call('DEL', KEYS[1]) end -- not a set
 if ARGV[1] == 'list' then return redis.call('SMEMBERS', KEYS[1]) end
 redis.call('SREM', KEYS[1], ARGV[2]) -- after this write, a full Redis accepts the next
 if ARGV[1] == 'add' then redis.call('SADD', KEYS[1], ARGV[2]) end
 return {}`)
+
+// sweepLeaseScript gives the lease to ARGV[2] for ARGV[3] ms, if it is free or ARGV[1] has it. It
+// returns the holder.
+var sweepLeaseScript = NewRecordScript("sweep-lease", `
+local holder = redis.pcall('GET', KEYS[1])
+if type(holder) == 'string' and holder ~= ARGV[1] then return {holder} end
+redis.call('DEL', KEYS[1]) -- after this write, a full Redis accepts the next
+redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
+return {ARGV[2]}`)
 
 // sweeper is one client's part in the fleet's scans.
 type sweeper struct {
@@ -44,159 +63,191 @@ type sweeper struct {
 	recent   *failover.Log
 	wake     chan struct{}
 	waiting  atomic.Int64 // the size of the set, when it was last read
-	scanning atomic.Bool
 	failures notice.Notice
+	groups   groups
 
-	hasCaches atomic.Bool // a client without any does not look for work
-
-	mu      sync.Mutex
-	noticed map[string]bool        // guarded by mu; namespaces to add to the set
-	own     map[string]*ownPending // guarded by mu; by namespace
+	mu       sync.Mutex
+	noticed  map[string]bool            // guarded by mu; names to add to the set
+	own      map[*Namespace]*ownPending // guarded by mu
+	removals map[*removal]bool          // guarded by mu
+	attempt  *attempt                   // guarded by mu; nil unless one is running
 }
 
-// ownPending are the prefixes that this client has invalidated in a namespace, until their scan ends.
-// It is immutable.
-type ownPending struct {
-	lineage      string // of the record that had them all; "" if no record did
-	tombstoneTTL time.Duration
-	prefixes     []invalidation.Prefix
+// attempt is one try of this client to get the lease and scan.
+type attempt struct {
+	done chan struct{}
+	err  error // valid after done
 }
 
 func (c *Client) startSweeper() {
-	s := &sweeper{client: c, node: entry.NewNodeID(), recent: c.recent.NewLog(), wake: make(chan struct{}, 1),
-		noticed: map[string]bool{}, own: map[string]*ownPending{}}
+	s := &sweeper{client: c, node: entry.NewNodeID(), recent: c.recent.NewCacheLog(), wake: make(chan struct{}, 1),
+		noticed: map[string]bool{}, own: map[*Namespace]*ownPending{}, removals: map[*removal]bool{}}
 	s.recent.Start(s.repeat)
 	c.sweeper = s
 	c.redis.Go(s.run)
 }
 
-// PendingSweeps returns how many namespaces of the fleet have invalidated prefixes whose entries a
-// scan has yet to remove. The number can be up to a minute old while it is 0.
+// PendingSweeps returns how many namespaces of the fleet have invalidated entries that a scan has yet
+// to remove. An invalidation of all caches counts as one. The number can be up to a minute old while it is 0.
 func (c *Client) PendingSweeps() int { return int(c.sweeper.waiting.Load()) }
 
 func (s *sweeper) run(ctx context.Context) {
-	for busy := false; ; {
-		if !busy {
-			select {
-			case <-s.wake:
-			case <-time.After(idleSweepInterval):
-				if !s.hasCaches.Load() {
-					continue
-				}
-			case <-ctx.Done():
-			}
-		}
-		if !backoff.Sleep(ctx, sweepInterval) {
-			return
-		}
+	for s.awaitWork(ctx) && backoff.Sleep(ctx, sweepInterval) {
 		waiting, err := s.check(ctx)
 		s.report(ctx, err)
-		if len(waiting) > 0 && !s.scanning.Swap(true) {
-			s.client.redis.Go(func(ctx context.Context) {
-				defer s.scanning.Store(false)
-				s.report(ctx, s.sweepIfElected(ctx))
-			})
+		if len(waiting) > 0 {
+			s.tryScan(false)
 		}
-		s.mu.Lock()
-		busy = s.waiting.Load() > 0 || len(s.own) > 0 || len(s.noticed) > 0
-		s.mu.Unlock()
 	}
+}
+
+// awaitWork returns true when a check is due, and false when ctx has ended.
+func (s *sweeper) awaitWork(ctx context.Context) bool {
+	for began := time.Now(); !s.busy(); {
+		select {
+		case <-s.wake:
+		case <-time.After(sweepInterval):
+			s.pollGroups(ctx)
+		case <-ctx.Done():
+			return false
+		}
+		if _, usesCaches := s.groups.countCaches(); usesCaches && time.Since(began) >= idleSweepInterval {
+			break
+		}
+	}
+	return true
+}
+
+func (s *sweeper) busy() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.waiting.Load() > 0 || len(s.own) > 0 || len(s.noticed) > 0 || s.groups.unrecorded.Load() != nil
 }
 
 func (s *sweeper) report(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !Away(err) && s.waiting.Load() > 0 && s.failures.Due() {
-		s.client.opts.Logger.Warn("failed to remove the entries of invalidated prefixes; they stay obsolete, and the scan is repeated", "error", err)
+		s.client.opts.Logger.Warn("failed to remove invalidated entries; they stay obsolete, and the scan is repeated", "error", err)
 	}
 }
 
-// check repairs what Redis has lost, and returns the namespaces that wait for a scan.
-func (s *sweeper) check(ctx context.Context) (waiting []string, err error) {
+// check repairs what Redis has lost, and returns the names that wait for a scan.
+func (s *sweeper) check(ctx context.Context) (waiting []string, _ error) {
+	unrepaired := errors.Join(s.recordLoss(ctx), s.checkOwn(ctx))
+	s.pollGroups(ctx)
 	s.mu.Lock()
-	own, noticed := maps.Clone(s.own), s.noticed
+	noticed := s.noticed
 	s.noticed = map[string]bool{}
 	s.mu.Unlock()
-	for name, p := range own {
-		pending, failure := s.checkOwn(ctx, name, p)
-		if err = errors.Join(err, failure); pending {
-			noticed[name] = true
-		}
-	}
-	waiting, failure := s.client.Eval(ctx, sweepsScript, sweepsKey, "list")
+	waiting, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "list")
 	for name := range noticed {
-		if failure == nil && !slices.Contains(waiting, name) {
-			waiting, failure = append(waiting, name), s.list(ctx, name)
+		if err == nil && !slices.Contains(waiting, name) {
+			waiting, err = s.listIfPending(ctx, waiting, name)
 		}
-		if failure != nil {
+		if err != nil {
 			s.notice(name)
 		}
 	}
-	if failure != nil {
-		return nil, failure
+	if err != nil {
+		return nil, err
 	}
 	s.waiting.Store(int64(len(waiting)))
-	return waiting, err
+	return waiting, unrepaired
 }
 
-// checkOwn stores prefixes again if Redis has lost their record (I36), and forgets those whose scan
-// has ended. It reports whether any is still pending.
-func (s *sweeper) checkOwn(ctx context.Context, name string, own *ownPending) (pending bool, _ error) {
-	stored, err := s.client.readRecord(ctx, name)
-	if err != nil {
-		return false, err
-	}
-	record := invalidation.Decode(stored)
-	if record.Lineage != own.lineage || own.lineage == "" {
-		s.replaceOwn(name, own, &ownPending{})
-		if err := s.client.Namespace(name, s.node).addPrefixes(ctx, own.prefixes, own.tombstoneTTL); err != nil {
-			s.follow(name, &invalidation.Record{TombstoneTTL: own.tombstoneTTL}, own.prefixes)
-			return false, err
+// await has scans run until result reports that its work has ended, or fails.
+func (s *sweeper) await(ctx context.Context, result func() (ended bool, _ error)) error {
+	last := new(attempt)
+	for first := true; ; first = false {
+		if ended, err := result(); ended || err != nil {
+			return err
 		}
-		return true, nil
+		if last.err != nil {
+			return last.err
+		}
+		if last.done != nil && !backoff.Sleep(ctx, awaitInterval) {
+			return failure("scan", rediserr.Abandoned(ctx))
+		}
+		a, began := s.tryScan(true)
+		select {
+		case <-a.done:
+		case <-ctx.Done():
+			return failure("scan", rediserr.Abandoned(ctx))
+		}
+		if began || !first { // a scan that began before this call says nothing about its work
+			last = a
+		}
 	}
-	rest := *own
-	rest.prefixes = slices.DeleteFunc(slices.Clone(own.prefixes), func(p invalidation.Prefix) bool {
-		return !slices.ContainsFunc(record.Prefixes(), func(other invalidation.Prefix) bool { return other.Covers(p) || p.Covers(other) })
+}
+
+// tryScan returns the running attempt, and starts one if there is none. An awaited one ends the rest.
+func (s *sweeper) tryScan(awaited bool) (a *attempt, began bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.attempt != nil {
+		return s.attempt, false
+	}
+	a = &attempt{done: make(chan struct{})}
+	open := s.client.redis.Go(func(ctx context.Context) {
+		a.err = s.sweepIfElected(ctx, awaited)
+		s.report(ctx, a.err)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.attempt = nil
+		close(a.done)
 	})
-	s.replaceOwn(name, own, &rest)
-	return len(rest.prefixes) > 0, nil
-}
-
-// replaceOwn does nothing if a write has changed the namespace's prefixes since old was read.
-func (s *sweeper) replaceOwn(name string, old, next *ownPending) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch {
-	case s.own[name] != old:
-	case len(next.prefixes) == 0:
-		delete(s.own, name)
-	default:
-		s.own[name] = next
+	if open {
+		s.attempt = a
+	} else {
+		a.err = failure("scan", rediserr.ErrNotConnected)
+		close(a.done)
 	}
+	return a, true
 }
 
-// follow watches prefixes that were stored in a record. Without a lineage, they have yet to be stored.
-func (s *sweeper) follow(name string, record *invalidation.Record, prefixes []invalidation.Prefix) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	next := &ownPending{record.Lineage, record.TombstoneTTL, prefixes}
-	if old := s.own[name]; old != nil {
-		next.prefixes = invalidation.Merge(slices.Concat(old.prefixes, prefixes))
-		if old.lineage != next.lineage {
-			next.lineage = ""
+// sweepIfElected scans unless another instance has the lease. The lease only saves work: two scans
+// at once are harmless.
+func (s *sweeper) sweepIfElected(ctx context.Context, awaited bool) error {
+	pass := func(from, to string, ttl time.Duration) (passed bool, err error) {
+		holder, err := s.client.Eval(ctx, sweepLeaseScript, sweepLeaseKey, from, to, milliseconds(ttl))
+		return slices.Equal(holder, []string{to}), err
+	}
+	self := entry.NewNodeID().String()
+	yielding := self
+	if awaited {
+		yielding = resting
+	}
+	if held, err := pass(yielding, self, sweepLeaseTTL); !held {
+		return err
+	}
+	began := time.Now()
+	renewing, stop := context.WithCancel(ctx)
+	var renewer sync.WaitGroup
+	renewer.Go(func() {
+		for backoff.Sleep(renewing, sweepLeaseTTL/3) {
+			_, _ = pass(self, self, sweepLeaseTTL)
 		}
-	}
-	s.own[name] = next
-	s.signal()
+	})
+	err := s.sweep(ctx)
+	stop()
+	renewer.Wait()
+	_, _ = pass(self, resting, min(max(sweepRestFactor*time.Since(began), minSweepRest), maxSweepRest)) // after a failure, it expires
+	return err
 }
 
-// forget stops watching a namespace that has closed, because a purge may delete its record.
-func (s *sweeper) forget(name string) {
+// enqueue adds a removal to the next scan. After withdraw, it deletes nothing more.
+func (s *sweeper) enqueue(r *removal) (withdraw func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.own, name)
+	s.removals[r] = true
+	return func() {
+		r.end(context.Canceled)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.removals, r)
+	}
 }
 
-// notice has a namespace added to the set, if it is not there.
+// notice has a name added to the set, if it is not there.
 func (s *sweeper) notice(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -211,11 +262,33 @@ func (s *sweeper) signal() {
 	}
 }
 
-// list adds a namespace to the set.
+// list adds a name to the set.
 func (s *sweeper) list(ctx context.Context, name string) error {
 	_, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "add", name)
 	if err == nil {
 		s.waiting.CompareAndSwap(0, 1)
+	}
+	return err
+}
+
+// listIfPending adds a name to the set and to waiting, unless its scan has ended meanwhile.
+func (s *sweeper) listIfPending(ctx context.Context, waiting []string, name string) ([]string, error) {
+	stored, err := s.client.readRecord(ctx, name)
+	if err != nil || len(invalidation.Decode(stored).Pending) == 0 {
+		return waiting, err
+	}
+	return append(waiting, name), s.list(ctx, name)
+}
+
+// unlist removes a name from the set. It then reads the record, because a writer may have added the
+// name just before.
+func (s *sweeper) unlist(ctx context.Context, name string) error {
+	if _, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "remove", name); err != nil {
+		return err
+	}
+	_, err := s.read(ctx, name)
+	if err != nil {
+		s.notice(name)
 	}
 	return err
 }

@@ -251,7 +251,7 @@ func (t *Tier) Reset() {
 
 // InvalidateMatching drops the copies whose keys match, and outdates every stamp. It visits all copies.
 func (t *Tier) InvalidateMatching(match func(key string) bool) {
-	t.stamps.BumpAll()
+	t.stamps.Outdate()
 	t.resetting.Lock()
 	defer t.resetting.Unlock()
 	if copies := t.copies.cache.Load(); copies != nil {

@@ -10,6 +10,7 @@
 package stamp
 
 import (
+	"cmp"
 	"hash/maphash"
 	"sync"
 	"sync/atomic"
@@ -37,6 +38,9 @@ func (s Stamp) Stripe() int { return int(s.stripe) }
 type Table struct {
 	seed      maphash.Seed
 	allocated atomic.Pointer[[Stripes]stripe]
+	// beforeOutdate has the count that each stripe had before Outdate, or 0 if it was bumped since.
+	// Each element is guarded by its stripe's lock.
+	beforeOutdate atomic.Pointer[[Stripes]uint64]
 
 	mu      sync.Mutex // held to allocate
 	initial Time       // guarded by mu; the count of every stripe until then
@@ -106,6 +110,39 @@ func (t *Table) bump(i uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.count.Store(uint64(tick()))
+	if before := t.beforeOutdate.Load(); before != nil {
+		before[i] = 0
+	}
+}
+
+// Outdate is BumpAll for an invalidation that concerns only some keys, whose stripes are unknown.
+func (t *Table) Outdate() {
+	if t.bumpUnallocated() {
+		return
+	}
+	if t.beforeOutdate.Load() == nil {
+		t.beforeOutdate.CompareAndSwap(nil, new([Stripes]uint64))
+	}
+	before := t.beforeOutdate.Load()
+	for i := range Stripes {
+		s := &t.stripes()[i]
+		s.mu.Lock()
+		before[i] = cmp.Or(before[i], s.count.Load())
+		s.count.Store(uint64(tick()))
+		s.mu.Unlock()
+	}
+}
+
+// LastBump is like Note, but ignores Outdate. The result is only for comparisons with Before.
+func (t *Table) LastBump(key string) Stamp {
+	last := t.Note(key)
+	if before := t.beforeOutdate.Load(); before != nil {
+		s := &t.stripes()[last.stripe]
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		last.count = cmp.Or(before[last.stripe], s.count.Load())
+	}
+	return last
 }
 
 // Store runs store if no bump has come since noted, holding off bumps until it

@@ -267,6 +267,7 @@ func (g *region) start() *regionInstance {
 	i.wire.Slow(wire.All, g.dice.short("latency "+i.name)*40)
 	client := l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: timeout, Heartbeat: heartbeat, AfterFailover: "auto"})
 	feed := channel.Open(client, channel.Options{Logger: log, Heartbeat: heartbeat, Timeout: timeout})
+	client.SetShared(func(name string) bool { _, shared := i.resolve(name); return shared })
 	i.log = regionlog.New(client, regionlog.Options{Region: g.name, MaxRecords: g.maxRecords})
 	options := func(name string) (*l1.Namespace, cache.Options) {
 		o := cache.Options{Name: name, Feed: feed, Node: entry.NewNodeID(), Logger: log, Region: regionlog.Sharing{Log: i.log, Name: name},

@@ -90,7 +90,8 @@ func New(cfg *config.Config, o Options) *Region {
 	}
 	r := &Region{name: cfg.Region.Name, opts: o, stopRetiring: func() {},
 		log: regionlog.New(o.Redis, regionlog.Options{Region: cfg.Region.Name, MaxRecords: length})}
-	r.settings.Store(&settings{Region: cfg.Region})
+	r.settings.Store(&settings{Region: cfg.Region, caches: catalog.SharedPolicies(cfg.Namespaces)})
+	o.Redis.SetShared(r.isShared)
 	return r
 }
 

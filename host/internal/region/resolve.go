@@ -43,3 +43,17 @@ func (r *Region) resolve(text string) (regionlog.Target, bool) {
 	mayExist := !known && (name.Tenant == "" || caches == nil) && access.Names.Pattern.MatchString(name.Local)
 	return regionlog.Target{Storage: name.Storage(), Policy: p}, p != nil || mayExist
 }
+
+// isShared reports whether a sweep of the shared caches includes a storage name. It does unless this
+// instance knows otherwise, because any instance may run the scan, even before it has read the tenants.
+func (r *Region) isShared(storage string) bool {
+	name, caches := nsname.Parse(storage), r.settings.Load().caches
+	if name.Tenant != "" {
+		var id string
+		if id, caches = r.opts.Tenants.Shared(name.Tenant); id != name.ID {
+			return true
+		}
+	}
+	p, known := caches[name.Local]
+	return p != nil || !known
+}

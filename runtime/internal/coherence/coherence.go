@@ -116,8 +116,9 @@ func (n *Namespace) MaxAge() time.Duration {
 
 func (n *Namespace) reliance() time.Duration { return n.Feed.Reliance(n.L1.Channel()) }
 
-// Reset drops all L2 entries and outdates all stamps.
+// Reset drops all L2 entries and the copy of the pending invalidations, and outdates all stamps.
 func (n *Namespace) Reset(cause channel.Cause) {
+	n.Prefixes.Changed()
 	n.Counts.Reset(cause)
 	n.L2.Reset()
 }

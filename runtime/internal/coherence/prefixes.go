@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/invalidator"
+	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l2"
 )
@@ -18,6 +19,8 @@ import (
 type prefixL1 interface {
 	witness.RecordReader
 	invalidator.Prefixes
+	AwaitSweep(ctx context.Context, tombstoneTTL time.Duration) (keys int, err error)
+	WatchGroups(reset func(), tombstoneTTL func() time.Duration)
 }
 
 // newPrefixes returns nil for a store, which no invalidation of a prefix affects.
@@ -26,8 +29,17 @@ func (n *Namespace) newPrefixes() *witness.Prefixes {
 	if !ok || n.TagL1 == nil || n.Policy().Type.Sole() {
 		return nil
 	}
-	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.Stamps.BumpAll}
+	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.Stamps.Outdate}
 }
+
+// watchGroups has the cache reset when all caches, or all shared ones, are invalidated (I37).
+func (n *Namespace) watchGroups() {
+	if n.Prefixes != nil {
+		n.L1.(prefixL1).WatchGroups(func() { n.Reset(channel.Manual) }, n.tombstoneTTL)
+	}
+}
+
+func (n *Namespace) tombstoneTTL() time.Duration { return n.floorsOnly().TombstoneTTL }
 
 // CurrentPrefixes returns the pending prefix invalidations for a caller that has not subscribed.
 func (n *Namespace) CurrentPrefixes(ctx context.Context) (*invalidation.Record, error) {
@@ -39,7 +51,7 @@ func (n *Namespace) CurrentPrefixes(ctx context.Context) (*invalidation.Record, 
 
 // SendPrefixes invalidates prefixes in L1. It needs n.Prefixes.
 func (n *Namespace) SendPrefixes(ctx context.Context, prefixes []invalidation.Prefix) []error {
-	err := n.L1.(prefixL1).InvalidatePrefixes(ctx, invalidation.Strings(prefixes), n.floorsOnly().TombstoneTTL)
+	err := n.L1.(prefixL1).InvalidatePrefixes(ctx, invalidation.Strings(prefixes), n.tombstoneTTL())
 	return slices.Repeat([]error{err}, len(prefixes))
 }
 
@@ -79,6 +91,10 @@ const (
 // tell which keys its running loads and its dependents have. A namespace that has used up its time
 // loses all entries instead, which leaves little for the next frames to visit.
 func (n *Namespace) dropPrefixes(prefixes []invalidation.Prefix) {
+	if slices.Contains(prefixes, invalidation.Everything) {
+		n.Reset(channel.Manual)
+		return
+	}
 	began := n.L2.Now()
 	repaid := max(l2.Instant(n.searchRepaid.Load()), began)
 	if repaid.Sub(began) > searchShare*searchBurst {

@@ -1,16 +1,12 @@
 package coherence
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/invalidator"
-	"github.com/cocache/cocache/internal/regionlog"
-	"github.com/cocache/cocache/runtime/channel"
-	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/pending"
 )
@@ -54,40 +50,6 @@ func (n *Namespace) retryBatch(ctx context.Context, b invalidation.Batch) []erro
 		n.Prefixes.Changed() // before reads return to L1
 	}
 	return errs
-}
-
-// retryNamespace invalidates every key of a dirty namespace. It queues nothing: after a
-// failure the scan is repeated.
-func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure) error {
-	err := n.L1.EachKey(ctx, func(keys []string) error {
-		var set invalidation.Set
-		for _, key := range keys {
-			set.Add(invalidation.Invalidation{Kind: invalidation.KindKey, Name: key})
-		}
-		for _, batch := range set.Batches(frame.MaxKeys) {
-			if err := cmp.Or(n.resend(ctx, batch, n.floorsOnly())...); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err == nil { // other instances may hold entries that Redis no longer had
-		err = n.L1.TellReset(ctx)
-	}
-	if err == nil { // the queue or Redis may have lost records of the region log too
-		err = n.Logging(regionlog.Change{Kind: invalidation.KindEverything}).send(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	n.Pending.ClearDirty(marker)
-	n.Reset(channel.Manual)
-	if n.lostWrites.Swap(false) {
-		n.Log.Info("invalidated the whole namespace because Redis may have lost invalidations")
-	} else {
-		n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed", "limit", pending.MaxKeys)
-	}
-	return nil
 }
 
 // floorsOnly is for values that may have been invalidated long ago, and so must leave no stale copy.

@@ -33,6 +33,7 @@ func (n *Namespace) Join(ctx context.Context, lazy bool) error {
 		return err
 	}
 	n.recentWrites().Start(n.repeat)
+	n.watchGroups()
 	if n.Self != nil {
 		n.Registry.Add(n.Self) // only now, because a dependent may call Subscribe at once
 	}
@@ -97,8 +98,9 @@ func (h handler) Reset(cause channel.Cause) {
 	if cause == channel.Subscribed || cause == channel.Heartbeat {
 		h.n.Prefixes.SetListening(cause == channel.Subscribed)
 	}
-	h.n.Prefixes.Changed()
-	if !h.n.dormant.Load() { // see Subscribe
+	if h.n.dormant.Load() { // see Subscribe
+		h.n.Prefixes.Changed()
+	} else {
 		h.n.Reset(cause)
 	}
 }

@@ -24,16 +24,13 @@ type Memory struct {
 	written  map[*Log]bool // guarded by mu; the started logs that hold anything
 	bytes    int           // guarded by mu
 	lastLoss time.Time     // guarded by mu; when one was last detected
-	// swept names the transient caches that were swept since all caches last had to be. It is
-	// guarded by mu, and nil before the first such loss.
-	swept map[string]bool
 }
 
 // Log remembers the recent writes of one cache, from Start until Stop. It is safe for concurrent
 // use, and a nil Log remembers nothing.
 type Log struct {
 	memory    *Memory
-	transient string         // the name of a cache that is closed while it is idle, or ""
+	ofCache   bool           // Monitor.SweepAll covers it
 	repeating sync.WaitGroup // the Repeater is running
 
 	// The rest is guarded by memory.mu.
@@ -56,25 +53,21 @@ func (m *Memory) NewLog() *Log {
 	return &Log{memory: m}
 }
 
-// NewTransientLog is like NewLog, for a cache that may have been closed when a loss was detected.
-func (m *Memory) NewTransientLog(name string) *Log {
+// NewCacheLog is like NewLog. Its Repeater is not asked for a sweep if Monitor.SweepAll is.
+func (m *Memory) NewCacheLog() *Log {
 	l := m.NewLog()
 	if l != nil {
-		l.transient = name
+		l.ofCache = true
 	}
 	return l
 }
 
 // Start begins to remember writes. It must never be called for a store, where a repeated write
-// would destroy the only copy of a later value. If a transient cache has missed a sweep, Start
-// calls repeat for it.
+// would destroy the only copy of a later value.
 func (l *Log) Start(repeat Repeater) {
-	if l != nil && l.start(repeat) {
-		repeat(context.Background(), nil, true)
+	if l == nil {
+		return
 	}
-}
-
-func (l *Log) start(repeat Repeater) (missedSweep bool) {
 	m := l.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -82,10 +75,6 @@ func (l *Log) start(repeat Repeater) (missedSweep bool) {
 		m.started, m.written = map[*Log]bool{}, map[*Log]bool{}
 	}
 	m.started[l], l.repeat = true, repeat
-	if missedSweep = l.transient != "" && m.swept != nil && !m.swept[l.transient]; missedSweep {
-		m.swept[l.transient] = true
-	}
-	return missedSweep
 }
 
 // Stop forgets all writes. When it returns, the Repeater is not running and is not called again.
@@ -96,9 +85,6 @@ func (l *Log) Stop() {
 	m := l.memory
 	m.mu.Lock()
 	l.discard(len(l.records))
-	if l.sweepDue {
-		delete(m.swept, l.transient)
-	}
 	l.repeat, l.horizon, l.due, l.sweepDue = nil, time.Time{}, nil, false
 	delete(m.started, l)
 	delete(m.written, l)
@@ -198,22 +184,19 @@ func (m *Memory) forget(t time.Time) {
 func (l *Log) isDue() bool { return len(l.due) > 0 || l.sweepDue }
 
 // markLost makes the writes since the given time due. It returns how many there are, and how many
-// caches need a sweep.
+// logs need a sweep of their own.
 func (m *Memory) markLost(since time.Time, sweepAll bool) (writes, sweeps int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.lastLoss = time.Now()
 	if sweepAll {
 		maps.Copy(m.written, m.started)
-		m.swept = map[string]bool{}
-		for l := range m.started {
-			m.swept[l.transient] = true
-		}
 	}
 	for l := range m.written {
 		l.due = append(l.due, compact(l.records[l.countBefore(since):])...)
 		writes += len(l.due)
-		if sweepAll || !l.horizon.IsZero() && !l.horizon.Before(since) {
+		forgotten := !l.horizon.IsZero() && !l.horizon.Before(since)
+		if sweepAll && !l.ofCache || !sweepAll && forgotten {
 			l.sweepDue = true
 			sweeps++
 		}

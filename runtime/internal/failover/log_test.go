@@ -89,30 +89,3 @@ func TestMemoryIsBoundedAndReleased(t *testing.T) {
 		t.Errorf("%d bytes, room for %d records and %d logs remain", m.bytes, cap(l.records), len(m.written))
 	}
 }
-
-func TestTransientCacheIsSweptOnceForALossThatItMissed(t *testing.T) {
-	var m Memory
-	reopen := func(name string) (swept bool) {
-		l := m.NewTransientLog(name)
-		l.Start(func(_ context.Context, _ []Write, sweep bool) []Write { swept = sweep; return nil })
-		l.Stop()
-		return swept
-	}
-	start := func(name string) *Log {
-		l := m.NewTransientLog(name)
-		l.Start(func(context.Context, []Write, bool) []Write { return nil })
-		return l
-	}
-	if m.markLost(time.Time{}, false); reopen("closed") {
-		t.Error("a loss that needs no sweep caused one")
-	}
-	open, closing := start("open"), start("closing")
-	m.markLost(time.Time{}, true)
-	closing.Stop() // before its sweep
-	m.repeatDue(t.Context())
-	open.Stop()
-	got := []bool{reopen("open"), reopen("closing"), reopen("closed"), reopen("closed")}
-	if want := []bool{false, true, true, false}; !slices.Equal(got, want) {
-		t.Errorf("swept: %v, want %v", got, want)
-	}
-}

@@ -5,8 +5,8 @@
 //  1. Each cache remembers its writes of the last minute (log.go).
 //  2. The replication offset of each primary is sampled every second. A new primary reports the
 //     offset at which it left the old one's history, and so dates the loss (detector.go).
-//  3. The writes since that time are repeated. If the loss cannot be dated, or is older than what
-//     a cache remembers, that cache is swept.
+//  3. The writes since that time are repeated. A cache that no longer remembers them is swept, and
+//     all caches of the fleet are if the loss cannot be dated.
 package failover
 
 import (
@@ -45,6 +45,8 @@ type Monitor struct {
 	Mode   Mode
 	Logger *slog.Logger
 	OnLoss func(sweep bool) // may be nil
+	// SweepAll invalidates every cache that uses this Redis. It keeps trying after a failure.
+	SweepAll func(context.Context)
 
 	// The rest belongs to the goroutine of Run.
 	detector    detector
@@ -93,7 +95,7 @@ func (m *Monitor) check(ctx context.Context) {
 		if l.replaced && sameConn && !conn.Cluster && m.Redis.Reconnect(ctx) == nil {
 			m.conn, m.disconnects = m.Redis.Conn(), 0
 		}
-		m.report(l)
+		m.report(ctx, l)
 	}
 	m.Memory.forget(m.detector.verified.Add(-Window))
 }
@@ -113,16 +115,21 @@ func (m *Monitor) query(ctx context.Context, conn *transport.Conn, section strin
 	return r
 }
 
-func (m *Monitor) report(l loss) {
+func (m *Monitor) report(ctx context.Context, l loss) {
 	sweep := m.Mode == Sweep && !l.unsampled || m.Mode == Auto && l.unbounded
+	if sweep {
+		m.SweepAll(ctx)
+	}
 	writes, swept := m.Memory.markLost(l.since, sweep)
 	if l.unsampled && writes+swept == 0 {
 		return
 	}
 	if m.OnLoss != nil {
-		m.OnLoss(swept > 0)
+		m.OnLoss(sweep || swept > 0)
 	}
 	switch {
+	case sweep:
+		m.Logger.Warn("Redis may have lost invalidations; sweeping caches", "cause", l.cause, "caches", "all")
 	case swept > 0:
 		m.Logger.Warn("Redis may have lost invalidations; sweeping caches", "cause", l.cause, "caches", swept)
 	case l.unbounded && m.Mode == Repeat:

@@ -42,7 +42,7 @@ type failure struct {
 }
 
 // Check returns the key's last error while its pause lasts, and otherwise nil. current is
-// the key's stamp: an invalidation ends the pause.
+// the key's last bump: an invalidation of the key or its namespace ends the pause.
 func (b *Backoff) Check(key string, current stamp.Stamp) error {
 	f, left := b.pause(key, current)
 	if left == 0 {
@@ -75,8 +75,9 @@ func (b *Backoff) pause(key string, current stamp.Stamp) (failure, time.Duration
 	return f, max(time.Until(f.until), 0)
 }
 
-// Failed records a failed load that began under the given stamp, and returns the pause.
-func (b *Backoff) Failed(key string, began stamp.Stamp, err error) time.Duration {
+// Failed records a failed load that began under the stamp began, and returns the pause. current is
+// as for Check.
+func (b *Backoff) Failed(key string, began, current stamp.Stamp, err error) time.Duration {
 	if b.Max <= 0 {
 		return 0
 	}
@@ -85,7 +86,7 @@ func (b *Backoff) Failed(key string, began stamp.Stamp, err error) time.Duration
 	defer b.mu.Unlock()
 	last, known := b.keys[hash]
 	count := 1
-	if known && !last.stamp.Before(began) && now.Sub(last.until) < time.Minute {
+	if known && !last.stamp.Before(current) && now.Sub(last.until) < time.Minute {
 		count += last.count
 	}
 	var pause time.Duration

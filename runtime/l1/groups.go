@@ -1,0 +1,200 @@
+package l1
+
+// This file invalidates a group of caches at once, whether they are open, closed or unknown to this
+// client (I37). A group has a record like a namespace, which its caches obey in addition to their own.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// The groups. No namespace can have these names.
+const (
+	allCaches    = "!all"
+	sharedCaches = "!shared" // those that other regions invalidate
+)
+
+// groups is what a client knows of the groups and of its own open caches.
+type groups struct {
+	shared atomic.Pointer[func(namespace string) bool] // nil outside a region
+	// unrecorded stands in for the record of allCaches from the detection of a loss until Redis has
+	// accepted the invalidation. Otherwise it is nil.
+	unrecorded atomic.Pointer[invalidation.Record]
+
+	mu     sync.Mutex
+	caches map[*Namespace]openCache    // guarded by mu; nil until the first one opens
+	seen   map[string]additionsOfGroup // guarded by mu; by group
+}
+
+type openCache struct {
+	reset        func()
+	tombstoneTTL func() time.Duration
+}
+
+// additionsOfGroup changes with every invalidation of a group.
+type additionsOfGroup struct {
+	lineage string
+	added   uint64
+}
+
+// records has the stored records of namespaces and groups, by name.
+type records map[string]*invalidation.Record
+
+// WatchGroups registers an open cache until Leave. reset is called when the cache was invalidated as
+// part of a group, which no frame announces. tombstoneTTL says how long the scan for a group keeps the
+// cache's versions as floors. Package cache calls it; applications need not.
+func (n *Namespace) WatchGroups(reset func(), tombstoneTTL func() time.Duration) {
+	g := &n.client.sweeper.groups
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.caches == nil {
+		g.caches = map[*Namespace]openCache{}
+	}
+	g.caches[n] = openCache{reset, tombstoneTTL}
+}
+
+// SetShared says which namespaces other regions invalidate. It must precede the opening of any cache.
+// Without it, the client's caches obey InvalidateShared, but the client leaves that scan to others.
+// shared is called concurrently, and must be quick. The region log needs it; applications do not.
+func (c *Client) SetShared(shared func(namespace string) bool) {
+	c.sweeper.groups.shared.Store(&shared)
+}
+
+// InvalidateShared invalidates every cache that [Client.SetShared] accepts, and leaves the entries to
+// the background scan. Other clients notice that within a second.
+func (c *Client) InvalidateShared(ctx context.Context) error {
+	if c.sweeper.groups.shared.Load() == nil {
+		return errors.New("invalidate the shared caches: SetShared was not called")
+	}
+	return c.sweeper.invalidateGroup(ctx, sharedCaches)
+}
+
+func (s *sweeper) invalidateGroup(ctx context.Context, group string) error {
+	err := s.store(ctx, s.client.Namespace(group, s.node), []invalidation.Prefix{invalidation.Everything}, policy.Default().TombstoneTTL)
+	if err == nil {
+		_, err = s.read(ctx, group) // resets this client's caches
+	}
+	return err
+}
+
+// sweepAllCaches invalidates every cache in this Redis. This client's caches obey at once, and the
+// others as soon as Redis accepts the write.
+func (s *sweeper) sweepAllCaches(ctx context.Context) {
+	s.groups.unrecorded.Store(new(invalidation.Record).With([]invalidation.Prefix{invalidation.Everything}, 0))
+	s.groups.resetCaches(allCaches)
+	if s.recordLoss(ctx) != nil {
+		s.signal()
+	}
+}
+
+// recordLoss stores the invalidation of sweepAllCaches, if it is due.
+func (s *sweeper) recordLoss(ctx context.Context) error {
+	due := s.groups.unrecorded.Load()
+	if due == nil {
+		return nil
+	}
+	err := s.invalidateGroup(ctx, allCaches)
+	if err == nil && s.groups.unrecorded.CompareAndSwap(due, nil) {
+		s.groups.resetCaches(allCaches) // they may have a copy of the stand-in, which no other client accepts
+	}
+	return err
+}
+
+// pollGroups looks for the invalidations of groups that other clients have stored.
+func (s *sweeper) pollGroups(ctx context.Context) {
+	if open, _ := s.groups.countCaches(); open > 0 && s.client.recent != nil { // a server in this process has no other clients
+		_, _ = s.readWithGroups(ctx) // the next poll follows in a second
+	}
+}
+
+// readWithGroups reads the records of namespaces, and those of the groups.
+func (s *sweeper) readWithGroups(ctx context.Context, namespaces ...string) (records, error) {
+	return s.read(ctx, append(slices.Clip(namespaces), allCaches, sharedCaches)...)
+}
+
+// read returns records. It asks for a scan where one is pending, because the writer may have stopped
+// before it could, and resets the caches of a group that has a new invalidation.
+func (s *sweeper) read(ctx context.Context, names ...string) (records, error) {
+	stored, errs := s.client.readRecords(ctx, names...)
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	all := make(records, len(names))
+	for i, name := range names {
+		record := invalidation.Decode(stored[i])
+		if len(record.Pending) > 0 {
+			s.notice(name)
+		}
+		if isGroup(name) && s.groups.observe(name, record) {
+			s.groups.resetCaches(name)
+		}
+		all[name] = record
+	}
+	return all, nil
+}
+
+// inForce combines the record of a namespace with those of its groups. It may return nil.
+func (s *sweeper) inForce(namespace string, all records) *invalidation.Record {
+	record := all[namespace].Under(all[allCaches])
+	if all[sharedCaches].Latest("").ID != "" && s.groups.has(sharedCaches, namespace) {
+		record = record.Under(all[sharedCaches])
+	}
+	return record
+}
+
+func isGroup(name string) bool { return name == allCaches || name == sharedCaches }
+
+// has counts a namespace as shared unless it is known not to be.
+func (g *groups) has(group, namespace string) bool {
+	shared := g.shared.Load()
+	return group == allCaches || shared == nil || (*shared)(namespace)
+}
+
+// observe reports whether a group was invalidated since its record was last read. Before the first
+// read, no cache has read anything from Redis.
+func (g *groups) observe(group string, record *invalidation.Record) (invalidated bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.seen == nil {
+		g.seen = map[string]additionsOfGroup{}
+	}
+	current := additionsOfGroup{record.Lineage, record.Added}
+	last, known := g.seen[group]
+	g.seen[group] = current
+	return known && record.Lineage != "" && current != last
+}
+
+func (g *groups) openCaches() map[*Namespace]openCache {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return maps.Clone(g.caches)
+}
+
+func (g *groups) resetCaches(group string) {
+	for n, cache := range g.openCaches() {
+		if g.has(group, n.name) {
+			cache.reset()
+		}
+	}
+}
+
+func (g *groups) removeCache(n *Namespace) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.caches, n)
+}
+
+func (g *groups) countCaches() (open int, everOpened bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return len(g.caches), g.caches != nil
+}
