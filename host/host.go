@@ -157,7 +157,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
-		Replication: h.replication, Region: h.region, FileNames: h.fileNames, Deployments: h.deployments, Roster: h.roster,
+		Replication: h.replication, Region: h.region, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
 		Catalog: h.catalog, Tenants: h.tenants, Figures: m.Figures}, shared)
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}

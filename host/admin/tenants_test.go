@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/config"
@@ -26,7 +27,9 @@ func (noNamespaces) PurgeLocal(purge.Selection) (int, error)                    
 func (noNamespaces) LocalNames() []string                                       { return nil }
 func (noNamespaces) Delete(context.Context, string, string) error               { return nil }
 
-func (noNamespaces) PurgeRedis(context.Context, purge.Selection) (purge.Report, error) {
+func (noNamespaces) CountScan(context.Context, string, string) (time.Duration, error) { return 0, nil }
+
+func (noNamespaces) PurgeRedis(context.Context, ...purge.Selection) (purge.Report, error) {
 	return purge.Report{}, nil
 }
 

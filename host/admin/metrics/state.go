@@ -33,7 +33,7 @@ var stateSeries = []struct {
 }{
 	{stateDesc("cocache_ready", "1 if the instance is ready to receive traffic."), func(s State) float64 { return number(s.Ready) }},
 	{stateDesc("cocache_redis_up", "1 if Redis is reachable and accepts writes."), func(s State) float64 { return number(s.RedisUp) }},
-	{stateDesc("cocache_redis_pending_sweeps", "Namespaces of the fleet whose invalidated prefixes wait for the background scan of Redis."),
+	{stateDesc("cocache_redis_pending_sweeps", "Namespaces of the fleet whose invalidated or removed data waits for a scan of Redis."),
 		func(s State) float64 { return float64(s.PendingSweeps) }},
 	{stateDesc("cocache_subscription_up", "1 if the instance is subscribed to all of its invalidation channels."), func(s State) float64 { return number(s.SubscriptionUp) }},
 	{stateDesc("cocache_config_generation", "Generation of the active configuration. Each reload that changes it adds 1."),

@@ -22,6 +22,10 @@ type Record struct {
 	Deleted  bool   `json:"deleted,omitempty"`
 	// Purge lists removed namespaces whose data may still exist.
 	Purge []string `json:"purge,omitempty"`
+	// PurgeAfter, unless 0, postpones their removal. DropsSince is the start of the minute in which further
+	// removals are postponed. Release 0.3.0 ignores both, and drops them when it writes the record.
+	PurgeAfter int64 `json:"purgeAfter,omitempty"`
+	DropsSince int64 `json:"dropsSince,omitempty"`
 
 	Created    int64           `json:"created,omitempty"`
 	Updated    int64           `json:"updated,omitempty"` // of the definition, like UpdatedBy and Version

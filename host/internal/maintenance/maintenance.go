@@ -80,18 +80,27 @@ if count >= tonumber(ARGV[1]) then return {string.format('%d', left)} end
 redis.pcall('SET', KEYS[1], string.format('%d', count + 1), 'PX', string.format('%d', left))
 return {}`)
 
+// CountScan counts a scan against a tenant's limit. If the limit is reached, it counts nothing and
+// returns how long the scan must wait.
+func CountScan(ctx context.Context, redis records.Redis, tenant string, perMinute int) (wait time.Duration, _ error) {
+	reply, err := redis.Eval(ctx, scanScript, records.ScanCount.Key(tenant), strconv.Itoa(perMinute))
+	if err != nil || len(reply) == 0 {
+		return 0, err
+	}
+	left, _ := strconv.Atoi(reply[0]) // the script has formatted it
+	return time.Duration(left) * time.Millisecond, nil
+}
+
 // TakeScan counts a scan against the tenant's limit, or refuses it.
 func (n *Namespace) TakeScan(ctx context.Context, perMinute int) *problem.Problem {
-	limit := strconv.Itoa(perMinute)
-	reply, err := n.Redis.Eval(ctx, scanScript, records.ScanCount.Key(n.Tenant), limit)
+	wait, err := CountScan(ctx, n.Redis, n.Tenant, perMinute)
 	if err != nil {
 		return problem.Of(ctx, &cache.ReadError{Err: err})
 	}
-	if len(reply) == 0 {
+	if wait == 0 {
 		return nil
 	}
-	left, _ := strconv.Atoi(reply[0]) // the script has formatted it
-	seconds := (left + 999) / 1000
+	limit, seconds := strconv.Itoa(perMinute), (wait.Milliseconds()+999)/1000
 	return &problem.Problem{Status: http.StatusTooManyRequests, Code: "rate-limited", RetryAfter: time.Duration(seconds) * time.Second,
 		Detail:  fmt.Sprintf("this operation scans Redis, and the tenant has reached limits.max-scans-per-minute = %s; retry in %d s", limit, seconds),
 		Members: problem.Members{Limit: "limits.max-scans-per-minute", Value: limit}}

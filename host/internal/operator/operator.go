@@ -35,6 +35,7 @@ type Parts struct {
 	Replication *replication.Consumers
 	Region      *region.Region
 	FileNames   *purge.Names
+	Removals    *purge.Queue
 	Deployments *deploy.Manager
 	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager

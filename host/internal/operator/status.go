@@ -38,7 +38,7 @@ func (o *Operator) Instances(ctx context.Context) []roster.Instance {
 // Metrics returns the part of the status that is exported as metrics.
 func (o *Operator) Metrics() metrics.State {
 	state := o.Status(context.Background()).Metrics()
-	state.PendingSweeps = o.Backend.Redis.PendingSweeps()
+	state.PendingSweeps = o.Backend.Redis.PendingSweeps() + o.Removals.Pending()
 	return state
 }
 

@@ -14,12 +14,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/tenantlog"
@@ -77,14 +79,15 @@ func New(cfg *config.Config, o Options) *Purger {
 
 // settings are the parts of the configuration that a purge needs.
 type settings struct {
-	deploy    config.Deploy
-	heartbeat time.Duration
+	deploy         config.Deploy
+	heartbeat      time.Duration
+	scansPerMinute int
 }
 
 // configure returns the previous settings. If cfg has no deploy section, the last one stays, because
 // it is often removed together with the last deployable namespace, whose files are yet to be purged.
 func (p *Purger) configure(cfg *config.Config) (previous *settings) {
-	next := &settings{cfg.Deploy, cfg.Redis.Heartbeat}
+	next := &settings{cfg.Deploy, cfg.Redis.Heartbeat, cfg.Limits.MaxScansPerMinute}
 	next.deploy.ConfigFile = cmp.Or(cfg.Deploy.ConfigFile, cfg.Path()) // the default directory needs no deploy section
 	if previous = p.settings.Load(); previous != nil && cfg.Deploy.Key == "" {
 		next.deploy = previous.deploy
@@ -106,7 +109,7 @@ type Selection struct {
 // Name selects one storage name.
 func Name(name string) Selection { return Selection{name, true} }
 
-// Prefix selects every storage name with a prefix, such as all namespaces that a tenant ever had.
+// Prefix selects every storage name with a tenant's prefix, and so all namespaces that it ever had.
 // The empty prefix selects nothing.
 func Prefix(prefix string) Selection { return Selection{prefix, false} }
 
@@ -115,39 +118,83 @@ func (s Selection) has(name string) bool {
 }
 
 func (s Selection) owns(key string) bool {
+	if !strings.Contains(key, s.prefix) { // much faster than OwnerOf, and a scan may offer every key in Redis
+		return false
+	}
 	owner, _ := records.OwnerOf(key)
 	return s.has(owner)
 }
 
-// PurgeRedis deletes every key that the selected namespaces own according to records.Kinds. With an
-// error, it reports what it has deleted until then.
+// scanPrefix returns the text that starts all keys which only a scan can find.
+func scanPrefix(selections []Selection) string {
+	common := selections[0].prefix
+	for _, s := range selections {
+		if !s.exact { // its keys that start with "!" cannot be deleted by name
+			return ""
+		}
+		for !strings.HasPrefix(s.prefix, common) {
+			common = common[:len(common)-1]
+		}
+	}
+	return common
+}
+
+// scanAccount returns the name under which the scans of a tenant's namespaces are counted.
+func scanAccount(storagePrefix string) string {
+	return config.Namespace{Name: storagePrefix}.TenantName()
+}
+
+// CountScan counts a scan against a tenant's limit, or returns how long the scan must wait.
+func (p *Purger) CountScan(ctx context.Context, tenant, id string) (wait time.Duration, _ error) {
+	return maintenance.CountScan(ctx, p.Redis, scanAccount(nsname.Prefix(tenant, id)), p.settings.Load().scansPerMinute)
+}
+
+// PurgeRedis deletes every key that the selected namespaces own according to records.Kinds, in one
+// scan. It needs at least one selection. With an error, it reports what it has deleted until then.
 //
 // An instance that still has such a namespace open may write new keys. [Names.Purge] and [Queue] allow for that.
-func (p *Purger) PurgeRedis(ctx context.Context, s Selection) (r Report, err error) {
-	if err = p.Redis.DeleteKeys(ctx, s.prefix, s.owns, r.count); err == nil {
-		err = deleteServiceKeys(ctx, p.Redis, s, r.count)
+func (p *Purger) PurgeRedis(ctx context.Context, selections ...Selection) (r Report, err error) {
+	owned := func(key string) bool {
+		return slices.ContainsFunc(selections, func(s Selection) bool { return s.owns(key) })
 	}
-	if err == nil && p.embedded() {
-		err = deleteServiceKeys(ctx, p.LogRedis, s, r.count)
+	if err := p.Redis.DeleteKeys(ctx, scanPrefix(selections), owned, r.count); err != nil {
+		return r, err
 	}
-	if err == nil {
-		err = deploy.ForgetLastChange(ctx, p.Redis, s.has)
+	for _, s := range selections {
+		if err := p.deleteServiceKeys(ctx, s, r.count); err != nil {
+			return r, err
+		}
 	}
-	return r, err
+	return r, deploy.ForgetLastChange(ctx, p.Redis, func(name string) bool {
+		return slices.ContainsFunc(selections, func(s Selection) bool { return s.has(name) })
+	})
 }
 
 var deleteKey = records.Deleter("purge-delete")
 
-// deleteServiceKeys deletes the selected keys that start with "!". Only a prefix needs a scan.
-func deleteServiceKeys(ctx context.Context, redis *l1.Client, s Selection, deleted func(key string)) error {
-	if !s.exact {
-		return redis.DeleteKeys(ctx, "!", s.owns, deleted)
+// deleteServiceKeys deletes the keys that start with "!" and that the scan of Redis has left.
+func (p *Purger) deleteServiceKeys(ctx context.Context, s Selection, deleted func(key string)) error {
+	if s.exact {
+		err := deleteByName(ctx, p.Redis, s.prefix, deleted)
+		if err == nil && p.embedded() {
+			err = deleteByName(ctx, p.LogRedis, s.prefix, deleted)
+		}
+		return err
 	}
+	_, err := deleteKey(ctx, p.Redis, records.ScanCount.Key(scanAccount(s.prefix)))
+	if err == nil && p.embedded() {
+		err = p.LogRedis.DeleteKeys(ctx, "!", s.owns, deleted)
+	}
+	return err
+}
+
+// deleteByName deletes a namespace's keys that start with "!".
+func deleteByName(ctx context.Context, redis *l1.Client, namespace string, deleted func(key string)) error {
 	for _, kind := range records.Kinds {
 		if kind.Owner != records.Namespace || kind.StartsWithOwner() {
 			continue
 		}
-		key := kind.Key(s.prefix)
+		key := kind.Key(namespace)
 		existed, err := deleteKey(ctx, redis, key)
 		if err != nil {
 			return err

@@ -5,10 +5,12 @@ package purge
 //  1. The change lists them in the tenant's record.
 //  2. Every instance closes them, and then deletes its files (local.go). It reports both (reports.go).
 //  3. When all have closed them, the first instance of the list deletes their keys from Redis.
+//     For dropped namespaces, it may postpone that to save scans (schedule.go).
 //  4. When the files of all are gone too, it removes them from the record.
 //
 // Each step is repeated until it succeeds, and only the record says what remains to be done. Each
-// tenant takes the steps on its own goroutines, so that none waits for another.
+// tenant takes the steps on its own goroutines, so that none waits for another. The Redis client
+// serves all tenants that wait in step 3 with one scan.
 
 import (
 	"context"
@@ -30,8 +32,6 @@ const (
 	checkInterval = 100 * time.Millisecond
 	// retryDelay is the pause after a step has failed.
 	retryDelay = time.Second
-	// maxScans limits the tenants whose keys are deleted at the same time.
-	maxScans = 8
 	// maxAwait is how long a request waits for the removal that it has caused.
 	maxAwait = 10 * time.Second
 )
@@ -43,7 +43,8 @@ type Registry interface {
 
 // Storage holds the data of namespaces; *Purger implements it.
 type Storage interface {
-	PurgeRedis(ctx context.Context, s Selection) (Report, error)
+	CountScan(ctx context.Context, tenant, id string) (wait time.Duration, err error)
+	PurgeRedis(ctx context.Context, selections ...Selection) (Report, error)
 	PurgeLocal(s Selection) (directories int, err error)
 	LocalNames() []string
 }
@@ -68,7 +69,6 @@ type QueueOptions struct {
 type Queue struct {
 	opts                QueueOptions
 	checkDue, reportDue chan struct{}
-	scans               chan struct{} // slots for step 3
 	failures            notice.Notice
 	latest              atomic.Pointer[[]Progress] // the reports that check has read last
 
@@ -76,6 +76,7 @@ type Queue struct {
 	local   map[string]*localRemoval      // guarded by mu; the unfinished ones, by tenant ID
 	purging map[string]context.CancelFunc // guarded by mu; the tenants in steps 3 and 4, by ID
 	purged  map[string]*catalog.Entry     // guarded by mu; the revisions that wait between steps 3 and 4
+	listed  map[string]*listing           // guarded by mu; what the records list for removal, by tenant ID
 	seen    records.Position              // guarded by mu; see Progress
 	settled records.Position              // guarded by mu; see Progress
 
@@ -87,8 +88,8 @@ type Queue struct {
 // NewQueue returns a running queue. It must be created before the catalog is loaded, and closed
 // before the catalog.
 func NewQueue(o QueueOptions) *Queue {
-	q := &Queue{opts: o, checkDue: make(chan struct{}, 1), reportDue: make(chan struct{}, 1), scans: make(chan struct{}, maxScans),
-		local: map[string]*localRemoval{}, purging: map[string]context.CancelFunc{}, purged: map[string]*catalog.Entry{}}
+	q := &Queue{opts: o, checkDue: make(chan struct{}, 1), reportDue: make(chan struct{}, 1),
+		local: map[string]*localRemoval{}, purging: map[string]context.CancelFunc{}, purged: map[string]*catalog.Entry{}, listed: map[string]*listing{}}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	if !o.Catalog.Enabled() {
 		return q
@@ -161,6 +162,7 @@ func (q *Queue) changed(c catalog.Change) {
 	defer q.mu.Unlock()
 	delete(q.purged, c.New.ID)
 	finished := slices.ContainsFunc(c.Old.Purge, func(name string) bool { return !slices.Contains(c.New.Purge, name) })
+	q.noteListing(c.New, finished)
 	if cancel := q.purging[c.New.ID]; cancel != nil && finished {
 		cancel() // another instance was faster, and the names may be used again
 	}
@@ -171,8 +173,8 @@ func (q *Queue) check() {
 	q.noteSeen()
 	waiting := map[*catalog.Entry]records.Position{}
 	_ = q.opts.Catalog.View(q.ctx, func(t catalog.Turn) { // fails only after Close
-		if t.Published() {
-			for e := range t.Removals() {
+		for e := range t.Removals() {
+			if t.Published() && q.isDue(e.ID) {
 				waiting[e] = t.End(e)
 			}
 		}
@@ -220,40 +222,35 @@ func (q *Queue) startPurge(e *catalog.Entry, reached stage) {
 
 // purge takes step 3 and, if no instance has files, step 4.
 func (q *Queue) purge(ctx context.Context, e *catalog.Entry, reached stage) error {
-	select {
-	case q.scans <- struct{}{}:
-		defer func() { <-q.scans }()
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	r := e.Record()
+	if admitted, err := q.admit(ctx, r); err != nil || !admitted {
+		return err
 	}
-	// The wait may have been long, and a name that has been used again must not be purged.
+	// A name that has been used again must not be purged.
 	if current, err := q.isCurrent(ctx, e); err != nil || !current {
 		return err
 	}
-	r, entries := e.Record(), 0
 	if r.Deleted {
 		if err := q.opts.Usage.Delete(ctx, r.Name, r.ID); err != nil {
 			return err
 		}
 	}
-	for _, selection := range selectionsOf(r) {
-		report, err := q.opts.Storage.PurgeRedis(ctx, selection)
-		if err != nil {
-			return err
-		}
-		entries += report.Entries
+	report, err := q.opts.Storage.PurgeRedis(ctx, selectionsOf(r)...)
+	if err != nil {
+		return err
 	}
 	if reached == filesRemain {
 		q.mu.Lock()
 		q.purged[e.ID] = e
+		q.noteScan(e.ID)
 		q.mu.Unlock()
-		q.opts.Log.Warn("deleted a tenant's data from Redis, but an instance cannot delete its files", "tenant", r.Name, "entries", entries)
+		q.opts.Log.Warn("deleted a tenant's data from Redis, but an instance cannot delete its files", "tenant", r.Name, "entries", report.Entries)
 		return nil
 	}
 	if err := q.complete(r); err != nil {
 		return err
 	}
-	q.opts.Log.Info("deleted a tenant's data", "tenant", r.Name, "namespaces", r.Purge, "entries", entries)
+	q.opts.Log.Info("deleted a tenant's data", "tenant", r.Name, "namespaces", r.Purge, "entries", report.Entries)
 	return nil
 }
 
@@ -276,6 +273,9 @@ func (q *Queue) complete(purged catalog.Record) error {
 		r.Purge = slices.DeleteFunc(r.Purge, func(name string) bool { return slices.Contains(purged.Purge, name) })
 		if r.Deleted {
 			r.Name, r.Purge = "", nil
+		}
+		if len(r.Purge) == 0 {
+			r.PurgeAfter = 0
 		}
 		return []catalog.Record{r}, nil
 	})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
@@ -33,6 +34,8 @@ const (
 	firstKey  = "key: the-first-key-of-the-fleet"
 	twoCaches = `{"plan": "basic", "namespaces": {"users": {"loader": {"deployable": true}}, "orders": {}}}`
 	oneCache  = `{"plan": "basic", "namespaces": {"users": {"loader": {"deployable": true}}}}`
+
+	scansPerMinute = 2
 )
 
 var (
@@ -50,6 +53,7 @@ type fleet struct {
 	*testing.T
 	redis *l1.Client
 	down  atomic.Bool
+	scans atomic.Int64 // by purges
 
 	mu     sync.Mutex
 	keys   map[string]bool   // that any instance has used
@@ -217,13 +221,18 @@ func (i *instance) AwaitClosed(ctx context.Context, tenant string) error {
 	return ctx.Err()
 }
 
-func (i *instance) PurgeRedis(_ context.Context, s purge.Selection) (purge.Report, error) {
+func (i *instance) CountScan(ctx context.Context, tenant, _ string) (time.Duration, error) {
+	return maintenance.CountScan(ctx, i, tenant, scansPerMinute)
+}
+
+func (i *instance) PurgeRedis(_ context.Context, selections ...purge.Selection) (purge.Report, error) {
 	if i.purgeFails.Load() {
 		return purge.Report{}, l1.ErrAway
 	}
 	i.f.mu.Lock()
 	defer i.f.mu.Unlock()
-	i.f.purged = append(i.f.purged, s)
+	i.f.purged = append(i.f.purged, selections...)
+	i.f.scans.Add(1)
 	return purge.Report{}, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -75,7 +76,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if before.ID == "" {
 		action = "create"
 	}
-	r, refused := m.apply(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(_ catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
+	r, refused := m.applyReusingNames(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(_ catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
 		if refused := req.check(*r); refused != nil {
 			return false, refused
 		}
@@ -86,6 +87,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		if result.IsNew {
 			r.ID, r.Name, r.Created = id, req.Name, r.Revision
 		}
+		if req.DryRun && r.PurgeAfter != 0 { // the real request would have these removed first
+			r.Purge = nil
+		}
 		var refused *problem.Problem
 		if result.Dropped, refused = m.checkReplacement(*r, next.Record, req.DropStores); refused != nil {
 			return false, refused
@@ -93,14 +97,15 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition)
 		if result.Changed {
 			r.Redefine(next.Record)
-			r.Purge, r.Version, r.Updated, r.UpdatedBy = append(r.Purge, result.Dropped...), r.Version+1, r.Revision, c.Name
+			purge.Drop(r, result.Dropped)
+			r.Version, r.Updated, r.UpdatedBy = r.Version+1, r.Revision, c.Name
 		}
 		return result.Changed && !req.DryRun, nil
 	}})
 	if refused != nil {
 		return Applied{}, refused
 	}
-	if len(result.Dropped) > 0 && !req.DryRun && m.opts.Removals.Await(ctx, r.ID) {
+	if len(result.Dropped) > 0 && !req.DryRun && r.PurgeAfter == 0 && m.opts.Removals.Await(ctx, r.ID) {
 		r.Purge = nil
 	}
 	result.Tenant = describe(r)
@@ -110,6 +115,22 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		m.addProgress(ctx, &result.Tenant)
 	}
 	return result, nil
+}
+
+// applyReusingNames is apply for a change that may need the name of a dropped namespace. If that
+// namespace's removal was postponed, it starts the removal and waits for it.
+func (m *Manager) applyReusingNames(ctx context.Context, c change) (catalog.Record, *problem.Problem) {
+	r, refused := m.apply(ctx, c)
+	if refused == nil || refused.Code != "namespace-deleting" || r.PurgeAfter == 0 {
+		return r, refused
+	}
+	if err := m.opts.Removals.Expedite(ctx, r.ID); err != nil {
+		return r, unavailable(err)
+	}
+	if !m.opts.Removals.Await(ctx, r.ID) {
+		return r, refused
+	}
+	return m.apply(ctx, c)
 }
 
 // parse calls read for a JSON or YAML mapping, and returns the errors that read adds to the reader.
