@@ -29,15 +29,32 @@ func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient)
 			return err
 		}
 	}
+	var hint string
 	if i.Prefix {
-		return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-prefixes", "prefixes", i.Keys), "prefixes")
+		hint = i.starHint()
+		err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-prefixes", "prefixes", i.Keys), "prefixes")
+	} else {
+		hint = i.patternHint(ctx, api) // first, because the invalidation removes the entries
+		err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
 	}
-	hint := i.patternHint(ctx, api) // first, because the invalidation removes the entries
-	err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
 	if err == nil && hint != "" {
 		_, _ = fmt.Fprintln(io.err, hint)
 	}
 	return err
+}
+
+// starHint returns advice for the first prefix that ends in *, or "".
+func (i invalidateCommand) starHint() string {
+	for _, prefix := range i.Keys {
+		switch text := strings.TrimRight(prefix, "*"); {
+		case text == prefix || i.B64:
+		case text == "":
+			return fmt.Sprintf("hint: the * in %q is plain text; to invalidate every key, use invalidate-all", prefix)
+		default:
+			return fmt.Sprintf("hint: the * in %q is plain text; to invalidate every key that starts with %q, leave it out", prefix, text)
+		}
+	}
+	return ""
 }
 
 // patternHint returns advice for the first key that ends in * and has no cached value, or "". A key

@@ -23,5 +23,5 @@ func (l *Loader) PrefixSyntax() string {
 	if l.config.PassHost {
 		return "it must start with a slash or a host, and have no scheme, space or #, such as /products/ or shop.example.com/products/"
 	}
-	return "it must start with a slash, and have no space or #, such as /products/"
+	return "it must start with a slash, and have no space or #, such as /products/; a prefix can start with a host only if a route has pass-host"
 }

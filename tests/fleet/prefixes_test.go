@@ -30,6 +30,13 @@ func (f *fleet) testPrefixes(t *testing.T) {
 	}
 	wantCounted(t, f.a, `cocache_writes_total{cocache_namespace="plain",op="invalidate-prefix",outcome="applied"}`)
 
+	for _, kind := range []string{"keys", "prefixes"} { // an unescaped ? ends the path
+		expect(t, f.a, "PUT plain/keys/bare", "1", "204")
+		expect(t, f.a, "DELETE plain/"+kind+"/bare?a=1", "", "%3F")
+		expect(t, f.a, "DELETE plain/"+kind+"/bare?", "", "204")
+		expect(t, f.a, "GET plain/keys/bare", "", `"key-not-found"`)
+	}
+
 	expect(t, f.a, "PUT versioned/keys/prefixed.1", "1", "204", "Cocache-Version: 5")
 	expect(t, f.a, "DELETE versioned/prefixes/prefixed.", "", "204")
 	expect(t, f.a, "GET versioned/keys/prefixed.1", "", `"key-not-found"`)
@@ -64,6 +71,8 @@ func (f *fleet) testPrefixCommands(t *testing.T) {
 	}
 	wantContains(t, "a pattern", invalidate("cli.*"), `starts with "cli.", use --prefix`)
 	wantContains(t, "a lone *", invalidate("*"), "use invalidate-all")
+	wantContains(t, "a pattern with --prefix", invalidate("--prefix", "cli.*"), `is plain text; to invalidate every key that starts with "cli."`)
+	wantContains(t, "a lone * with --prefix", invalidate("--prefix", "*"), "is plain text", "use invalidate-all")
 	expect(t, f.a, "GET plain/keys/cli.1", "", "200 1")
 
 	wantContains(t, "--prefix", invalidate("--prefix", "cli."), `"cli.": invalidated`)

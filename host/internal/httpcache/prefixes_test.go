@@ -86,6 +86,9 @@ func TestPrefixThatNoURLCanHaveIsRefused(t *testing.T) {
 			if err := outcomes[0].Err; err == nil || !strings.Contains(err.Error(), "invalidate-all") {
 				w.Errorf("the error for an empty prefix does not name invalidate-all: %v", err)
 			}
+			if err := outcomes[2].Err; !passHost && (err == nil || !strings.Contains(err.Error(), "pass-host")) {
+				w.Errorf("the error for a prefix with a host does not name pass-host: %v", err)
+			}
 			if err := outcomes[len(refused)].Err; err != nil {
 				w.Errorf("pass-host %t: the valid prefix failed: %v", passHost, err)
 			}
