@@ -28,32 +28,68 @@ tenants: { plans: { basic: {} } }
 namespaces: { own: { redis-compat: true } }
 `
 
-func TestRESPScansAreLimitedPerTenant(t *testing.T) {
-	t.Parallel()
-	const operator, app = "operator-token", "app-token"
-	text := fmt.Sprintf(scanLimitConfig, t.TempDir(), sha256.Sum256([]byte(operator)), sha256.Sum256([]byte(app)))
+const scanOperatorToken, scanAppToken = "operator-token", "app-token"
+
+func serveWithScanLimit(t *testing.T) *host.Host {
+	text := fmt.Sprintf(scanLimitConfig, t.TempDir(), sha256.Sum256([]byte(scanOperatorToken)), sha256.Sum256([]byte(scanAppToken)))
 	cfg, err := config.Load("config.yaml", strings.NewReader(text), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, _ := inprocess.Serve(t, cfg, host.Options{Logger: slog.New(slog.DiscardHandler)})
-	connect := func(token string) *goredis.Client {
-		client := goredis.NewClient(&goredis.Options{Addr: h.Addr("resp"), Password: token, ReadTimeout: -1})
-		t.Cleanup(func() { _ = client.Close() })
-		return client
-	}
+	h, _ := inprocess.Serve(t, cfg, host.Options{Logger: slog.New(slog.DiscardHandler), Worker: worker})
+	return h
+}
+
+// createTenant creates a tenant with the namespace a, and returns a token of it.
+func createTenant(t *testing.T, h *host.Host, name, namespace string) string {
 	create := func(request, body string) string {
-		r := servicetest.Do(t, h.Addr("admin"), request, body, "Authorization: Bearer "+operator)
+		r := servicetest.Do(t, h.Addr("admin"), request, body, "Authorization: Bearer "+scanOperatorToken)
 		if r.Status != 201 {
 			t.Fatalf("%s = %d %s", request, r.Status, r.Body)
 		}
 		return r.Body
 	}
-	newTenant := func(name string) *goredis.Client {
-		create("PUT /admin/v1/tenants/"+name, `{"plan": "basic", "namespaces": {"a": {"redis-compat": true}}}`)
-		issued := create("POST /admin/v1/tenants/"+name+"/tokens", `{"name": "app", "scopes": ["read", "write"], "default-namespace": "a"}`)
-		return connect(servicetest.Decode[struct{ Token string }](t, issued).Token)
+	create("PUT /admin/v1/tenants/"+name, `{"plan": "basic", "namespaces": {"a": `+namespace+`}}`)
+	issued := create("POST /admin/v1/tenants/"+name+"/tokens", `{"name": "app", "scopes": ["read", "write", "admin"], "default-namespace": "a"}`)
+	return servicetest.Decode[struct{ Token string }](t, issued).Token
+}
+
+func TestAdminListenerLimitsTheScansOfATenantsToken(t *testing.T) {
+	t.Parallel()
+	const withLoader = `{"loader": {"js": {"inline": "export default (key) => key"}}}`
+	h := serveWithScanLimit(t)
+	shop, bank := createTenant(t, h, "shop", withLoader), createTenant(t, h, "bank", withLoader)
+	for _, step := range []struct {
+		listener, token, path string
+		want                  int
+	}{
+		{"admin", scanOperatorToken, "/admin/v1/namespaces/shop%2Fa/invalidate-all", 200}, // it uses none of the three
+		{"admin", shop, "/admin/v1/namespaces/a/verify?sample=x", 400},                    // nor does this
+		{"admin", shop, "/admin/v1/namespaces/a/invalidate-all", 200},
+		{"admin", shop, "/admin/v1/namespaces/a/verify", 200},
+		{"http", shop, "/v1/namespaces/a/invalidate-all", 200},
+		{"admin", shop, "/admin/v1/namespaces/a/invalidate-all", 429},
+		{"admin", shop, "/admin/v1/namespaces/a/verify", 429},
+		{"http", shop, "/v1/namespaces/a/invalidate-all", 429},
+		{"admin", bank, "/admin/v1/namespaces/a/invalidate-all", 200},
+		{"admin", scanOperatorToken, "/admin/v1/namespaces/shop%2Fa/invalidate-all", 200},
+		{"admin", scanOperatorToken, "/admin/v1/namespaces/shop%2Fa/verify", 200},
+	} {
+		if r := servicetest.Do(t, h.Addr(step.listener), "POST "+step.path, "", "Authorization: Bearer "+step.token); r.Status != step.want {
+			t.Errorf("%+v: %d %s", step, r.Status, r.Body)
+		}
 	}
+}
+
+func TestRESPScansAreLimitedPerTenant(t *testing.T) {
+	t.Parallel()
+	h := serveWithScanLimit(t)
+	connect := func(token string) *goredis.Client {
+		client := goredis.NewClient(&goredis.Options{Addr: h.Addr("resp"), Password: token, ReadTimeout: -1})
+		t.Cleanup(func() { _ = client.Close() })
+		return client
+	}
+	newTenant := func(name string) *goredis.Client { return connect(createTenant(t, h, name, `{"redis-compat": true}`)) }
 	expect := func(client *goredis.Client, refusal string, commands ...[]any) {
 		t.Helper()
 		for _, command := range commands {
@@ -75,7 +111,7 @@ func TestRESPScansAreLimitedPerTenant(t *testing.T) {
 
 	expect(newTenant("bank"), allowed, scans...)
 
-	fromFile := connect(app)
+	fromFile := connect(scanAppToken)
 	expect(fromFile, allowed, scans...)
 	expect(fromFile, allowed, scans...)
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"net/http"
 
 	"github.com/cocache/cocache/host/internal/access"
@@ -26,6 +27,20 @@ func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Proble
 		c.metrics.AuthFailed(c.listenerName)
 	}
 	return refused
+}
+
+// scanLimiter is implemented by a Service that limits the scans of tenants.
+type scanLimiter interface {
+	TakeScan(ctx context.Context, storageName string) *problem.Problem
+}
+
+// takeScan admits a request that scans Redis. Only a tenant's own token is limited.
+func (c *call) takeScan() *problem.Problem {
+	limiter, ok := c.service.(scanLimiter)
+	if !ok || c.client.Token().Tenant == "" {
+		return nil
+	}
+	return limiter.TakeScan(c.Request.Context(), c.space.Name)
 }
 
 // acquire returns a namespace that the token may see. It stays open until the request ends.

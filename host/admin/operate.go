@@ -125,6 +125,9 @@ func (c *call) invalidateAll() *problem.Problem {
 	if c.space.Derived == nil {
 		return c.wrongType("invalidate-all", "only a cache can reload its entries")
 	}
+	if refused := c.takeScan(); refused != nil {
+		return refused
+	}
 	n, err := c.space.Derived.InvalidateEverything(c.Request.Context())
 	if err != nil {
 		p := problem.Of(c.Request.Context(), err)

@@ -34,6 +34,9 @@ func (c *call) verify() *problem.Problem {
 	if err != nil {
 		return problem.InvalidRequest(err.Error())
 	}
+	if refused := c.takeScan(); refused != nil {
+		return refused
+	}
 	report, err := c.space.Verifier.Verify(c.Request.Context(), o)
 	switch {
 	case errors.Is(err, ErrVerifying):

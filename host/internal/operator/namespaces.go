@@ -55,6 +55,19 @@ func (s service) Acquire(ctx context.Context, name nsname.Name) (*admin.Namespac
 	return out, v, nil
 }
 
+// TakeScan counts a scan against the limit of a namespace's tenant, or refuses it.
+func (s service) TakeScan(ctx context.Context, storageName string) *problem.Problem {
+	namespace, handle, refused := s.view.Acquire(ctx, nsname.Parse(storageName))
+	if refused != nil {
+		return refused
+	}
+	defer handle.Release()
+	if namespace.Maintenance == nil { // a change has just replaced the cache
+		return problem.NoNamespace()
+	}
+	return namespace.Maintenance.TakeScan(ctx, s.view.Config.Limits.MaxScansPerMinute)
+}
+
 // settings describes a namespace only when it is encoded, which a listing of all of them never does.
 type settings struct{ version *registry.Version }
 
