@@ -63,6 +63,46 @@ func TestRecordNeverRevivesAnEntry(t *testing.T) {
 	}
 }
 
+func TestEntryUnderAGroupMustBeNewerThanBothRecords(t *testing.T) {
+	group := new(Record).With([]Prefix{Everything}, 0)
+	for _, prefix := range []Prefix{KeyPrefix("a"), Everything} {
+		own := new(Record).With([]Prefix{prefix}, 0)
+		both := Decode(own.Under(group).Encode())
+		for _, older := range []*Record{nil, own, group, own.Under(group.With([]Prefix{Everything}, 0))} {
+			if !both.Obsoletes("a1", older.Latest("a1").ID) {
+				t.Errorf("an entry from %+v is valid under %+v", older, both)
+			}
+		}
+		if !both.Obsoletes("b1", "") || both.Obsoletes("a1", own.Under(group).Latest("a1").ID) || own.Under(new(Record)) != own {
+			t.Errorf("combined %+v and %+v to %+v", own, group, both)
+		}
+	}
+}
+
+func TestFullRecordFitsUnderAGroup(t *testing.T) {
+	var prefixes []Prefix
+	for i := range MaxPrefixes {
+		prefixes = append(prefixes, KeyPrefix(fmt.Sprint(i, "/")))
+	}
+	group := new(Record).With([]Prefix{Everything}, 0)
+	both := new(Record).With(prefixes, 0).Under(group).Under(group.With([]Prefix{Everything}, 0))
+	if decoded := Decode(both.Encode()); !slices.Equal(decoded.Pending, both.Pending) {
+		t.Errorf("%d invalidations became %d", len(both.Pending), len(decoded.Pending))
+	}
+}
+
+// A writer must not wait for the later invalidation that has replaced its own.
+func TestScanServesAReplacedInvalidation(t *testing.T) {
+	served := new(Record).With([]Prefix{Everything}, 0)
+	rest := served.With([]Prefix{Everything}, 0).Finished(served, 7)
+	if rest.Swept != served.Added || rest.Found != 7 || len(rest.Pending) != 1 {
+		t.Errorf("after the scan: %+v", rest)
+	}
+	if other := new(Record).With([]Prefix{Everything}, 0).Finished(served, 7); other.Swept != 0 {
+		t.Errorf("a record of another lineage became %+v", other)
+	}
+}
+
 func TestMergeShortensOnlyTheMostSimilarPrefixes(t *testing.T) {
 	prefixes := []Prefix{KeyPrefix("user:1"), PathPrefix("/a")}
 	for i := range 5000 {

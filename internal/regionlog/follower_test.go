@@ -354,3 +354,38 @@ func TestRetiringAPeerSweepsOnce(t *testing.T) {
 		wantCached(w, there, false, "k")
 	})
 }
+
+func TestGapTakesEffectBeforeItsScan(t *testing.T) {
+	inWorld(t, func(w *world) {
+		redis := w.usRedis.Primary()
+		shared, regional := w.us.filled("other", "k", "unread"), w.us.filled("regional", "k")
+		check(w, redis.Set("cocache:{}!sweep-lease", "another instance"))
+		w.euRedis.Primary().Del(logKey)
+		settle()
+		wantCached(w, shared, false, "k", "unread")
+		wantCached(w, w.start("us", w.usRedis).filled("other", "k"), true, "k")
+		redis.Del("cocache:{}!sweep-lease")
+		time.Sleep(3 * time.Second)
+		regional.ClearLocal()
+		wantCached(w, regional, true, "k")
+		if !redis.Exists("cocache:{}other:k") || redis.Exists("cocache:{}other:unread") {
+			w.Errorf("after the scan, Redis has %q", redis.Keys())
+		}
+	})
+}
+
+// The peer's cursor is in the restored log, and the writer no longer remembers the lost record.
+func TestLossOfUnknownAgeCausesAGap(t *testing.T) {
+	inWorld(t, func(w *world) {
+		here, there := w.eu.open("rows"), w.us.filled("rows", "k")
+		w.follower.partition()
+		replica := w.euRedis.Snapshot()
+		check(w, here.Invalidate(ctx, "k"))
+		check(w, here.Close(ctx))
+		w.euRedis.Restart(replica)
+		w.eu.wire.Cut(wire.All)
+		time.Sleep(10 * time.Second)
+		w.follower.heal()
+		wantCached(w, there, false, "k")
+	})
+}

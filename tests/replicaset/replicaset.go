@@ -25,6 +25,7 @@ type Set struct {
 	mu      sync.Mutex
 	servers []*miniredis.Miniredis // guarded by mu; the last is the primary
 	offset  int64                  // guarded by mu; grows with every command
+	refused string                 // guarded by mu; see RefuseScripts
 }
 
 // Snapshot is the data of a primary at one moment.
@@ -101,6 +102,13 @@ func (s *Set) With(data Snapshot, key string) Snapshot {
 	return data
 }
 
+// RefuseScripts makes every primary refuse the scripts that name a key. The empty key ends that.
+func (s *Set) RefuseScripts(key string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refused = key
+}
+
 // Promote makes a replica with the given data the primary. It reports where its history forked.
 func (s *Set) Promote(data Snapshot) { s.replace(data, data.history, data.offset+1) }
 
@@ -138,12 +146,14 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
 	id := len(s.servers)
 	identity := fmt.Sprintf("run_id:%d\r\naof_enabled:0\r\nrdb_last_load_keys_loaded:%d\r\nrole:master\r\n"+
 		"master_replid:%[1]d\r\nmaster_replid2:%[3]d\r\nsecond_repl_offset:%d\r\n", id, len(data.values)+len(data.sets)+len(data.streams), parent, nextOffset)
-	redis.Server().SetPreHook(func(peer *server.Peer, command string, _ ...string) (answered bool) {
+	redis.Server().SetPreHook(func(peer *server.Peer, command string, args ...string) (answered bool) {
 		s.mu.Lock()
 		s.offset++
-		offset := s.offset
+		offset, refused := s.offset, s.refused
 		s.mu.Unlock()
 		switch {
+		case refused != "" && strings.HasPrefix(command, "EVAL") && slices.Contains(args, refused):
+			peer.WriteError("ERR the test refuses this script")
 		case !strings.EqualFold(command, "INFO"):
 			return false
 		case s.hideInfo:
