@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -176,6 +177,9 @@ func TestSweepsAndRemovalsShareOneScan(t *testing.T) {
 		w.wantRaw("k", "")
 		if n := scans(); n != 1 {
 			w.t.Errorf("%d scans", n)
+		}
+		if reading, err := client.Namespace("canceled", entry.NewNodeID()).Read(ctx, "k", l1.Ask{}); reading.Kind == l1.Miss {
+			w.t.Errorf("a removal deleted a key after its call had returned (%v)", err)
 		}
 	})
 }

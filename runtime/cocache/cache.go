@@ -158,8 +158,8 @@ func (c *Cache[V]) Invalidate(ctx context.Context, keys ...string) error {
 	return failed.err()
 }
 
-// InvalidateAll invalidates every key of the cache. It scans the whole Redis
-// database, is not atomic, and fails if Redis is unavailable.
+// InvalidateAll invalidates every key of the cache. That takes effect at once. It then waits for a
+// scan of the whole Redis database, which frees the entries. It fails if Redis is unavailable.
 func (c *Cache[V]) InvalidateAll(ctx context.Context) error {
 	if c.client.closed.Load() {
 		return ErrClosed
