@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-// testPrefixRule follows a tenant's prefix rule from a commit to the keys of two instances.
+// testPrefixRule follows a tenant's prefix rule, and its sweeps, from a commit to the keys of two instances.
 func testPrefixRule(t *testing.T, binary string) {
 	const definition = `{"plan": "basic", "namespaces": {"files": {"codec": "string",
 		"invalidate-on": [{"database": "main", "table": "folders", "prefix": "{path}"}]}}}`
@@ -33,12 +33,18 @@ func testPrefixRule(t *testing.T, binary string) {
 			})
 		}
 	}
-	for _, key := range []string{"a:1", "a:2", "ab:1"} {
+	put := func(key string) {
+		t.Helper()
 		r := servicetest.Do(t, p.HTTP, "PUT "+keys+key, "old", operator, "Content-Type: text/plain")
 		if r.Status != http.StatusNoContent {
 			t.Fatalf("put %s: %d %s", key, r.Status, r.Body)
 		}
 		await(key, http.StatusOK)
+	}
+	// No scan can start from now on, so the stream would stop if it waited for one.
+	f.redis.Do(t, "SET", "cocache:{}!sweep-lease", "test")
+	for _, key := range []string{"a:1", "a:2", "ab:1"} {
+		put(key)
 	}
 
 	f.pg.Exec(t, "insert into folders values ('a:')")
@@ -48,4 +54,10 @@ func testPrefixRule(t *testing.T, binary string) {
 
 	f.pg.Exec(t, "insert into folders values ('')")
 	await("ab:1", http.StatusNotFound)
+
+	for range 2 {
+		put("b:1")
+		f.pg.Exec(t, "truncate folders")
+		await("b:1", http.StatusNotFound)
+	}
 }

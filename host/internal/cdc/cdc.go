@@ -48,7 +48,7 @@ type Cache interface {
 	InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation
 	InvalidateTags(ctx context.Context, tags []string) []cache.Invalidation
 	InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation
-	InvalidateEverything(ctx context.Context) (keys int, err error)
+	InvalidateNamespace(ctx context.Context) cache.Invalidation
 }
 
 // Caches calls use with a namespace, which stays open until use returns.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/invalidation"
@@ -93,26 +92,15 @@ func (c changes) size() (bytes int) {
 	return bytes
 }
 
-// invalidate returns nil only if Redis has applied all changes. Sweeps run concurrently, so that
-// they share their scans of Redis.
+// invalidate returns nil only if Redis has applied all changes.
 func (c *Consumer) invalidate(ctx context.Context, all changes) error {
-	namespaces := slices.Sorted(maps.Keys(all))
-	errs := make([]error, len(namespaces))
-	var sweeps sync.WaitGroup
-	for i, namespace := range namespaces {
-		apply := func() {
-			if err := c.caches(namespace, func(to Cache) error { return c.invalidateIn(ctx, to, namespace, all[namespace]) }); err != nil {
-				errs[i] = fmt.Errorf("invalidate in namespace %s: %w", namespace, err)
-			}
-		}
-		if all[namespace].HasEverything() {
-			sweeps.Go(apply)
-		} else if apply(); errs[i] != nil {
-			break
+	for _, namespace := range slices.Sorted(maps.Keys(all)) {
+		err := c.caches(namespace, func(to Cache) error { return c.invalidateIn(ctx, to, namespace, all[namespace]) })
+		if err != nil {
+			return fmt.Errorf("invalidate in namespace %s: %w", namespace, err)
 		}
 	}
-	sweeps.Wait()
-	return cmp.Or(errs...)
+	return nil
 }
 
 func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string, set *invalidations) error {
@@ -153,13 +141,13 @@ func (c *Consumer) send(ctx context.Context, to Cache, b invalidation.Batch) ([]
 	return to.InvalidateAll(ctx, names), &c.keys
 }
 
+// invalidateNamespace takes effect at once, and leaves the entries to the fleet's background scan.
 func (c *Consumer) invalidateNamespace(ctx context.Context, to Cache, namespace, reason string) error {
-	entries, err := to.InvalidateEverything(ctx)
-	if err != nil {
+	if err := failureOf(to.InvalidateNamespace(ctx)); err != nil {
 		return err
 	}
 	c.sweeps.Add(1)
-	c.boundedLog.Info("invalidated the whole namespace", "namespace", namespace, "entries", entries, "reason", reason)
+	c.boundedLog.Info("invalidated the whole namespace", "namespace", namespace, "reason", reason)
 	return nil
 }
 

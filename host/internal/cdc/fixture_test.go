@@ -263,6 +263,6 @@ func (r recorder) InvalidatePrefixes(_ context.Context, prefixes []string) (outc
 	return outcomes
 }
 
-func (r recorder) InvalidateEverything(context.Context) (int, error) {
-	return 0, r.record(" all", []string{""})[0].Err
+func (r recorder) InvalidateNamespace(context.Context) cache.Invalidation {
+	return r.record(" all", []string{""})[0]
 }

@@ -59,6 +59,16 @@ func TestRecovery(t *testing.T) {
 		f.awaitConfirmed()
 	})
 
+	t.Run("sweep is queued", func(t *testing.T) {
+		f := users(t)
+		c := f.start()
+		f.locked(func() { f.outcome.Queued = true })
+		f.exec("truncate users")
+		f.awaitError(c, errQueued.Error())
+		f.locked(func() { f.outcome.Queued = false })
+		f.expect("", "u all")
+	})
+
 	t.Run("crash before the sweep", func(t *testing.T) {
 		f := users(t)
 		f.stop(f.start())
