@@ -88,21 +88,11 @@ func Merge(prefixes []Prefix) []Prefix {
 	return withoutCovered(merged)
 }
 
-// Matcher returns a function that reports whether a merged form of the prefixes selects a key. It
-// takes logarithmic time.
+// Matcher returns a function that reports whether one of the prefixes selects a key. It takes
+// logarithmic time.
 func Matcher(prefixes []Prefix) func(key string) bool {
-	texts := map[Prefix][]string{}
-	for _, p := range Merge(prefixes) {
-		texts[p[:1]] = append(texts[p[:1]], p.Text())
-	}
-	keys, paths := texts[ofKey], texts[ofPath]
-	return func(key string) bool { return startsWithAny(key, keys) || startsWithAny(pathOf(key), paths) }
-}
-
-// startsWithAny needs sorted texts of which none starts with another.
-func startsWithAny(key string, texts []string) bool {
-	at, found := slices.BinarySearch(texts, key)
-	return found || at > 0 && strings.HasPrefix(key, texts[at-1])
+	x := newIndex(prefixes)
+	return func(key string) bool { return x.lastMatch(key) >= 0 }
 }
 
 func pathOf(key string) string { return key[max(strings.IndexByte(key, '/'), 0):] }
@@ -118,7 +108,7 @@ func withoutCovered(sorted []Prefix) []Prefix {
 	return kept
 }
 
-func commonLength(a, b Prefix) (length int) {
+func commonLength[T ~string](a, b T) (length int) {
 	for length < min(len(a), len(b)) && a[length] == b[length] {
 		length++
 	}

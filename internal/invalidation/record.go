@@ -40,15 +40,21 @@ type Record struct {
 	Added, Swept uint64
 	// Found is the number of matching keys that the last scan found.
 	Found uint64
+
+	index index // of Pending
+}
+
+// indexed completes a record whose Pending has been set.
+func (r *Record) indexed() *Record {
+	r.index = newIndex(r.Prefixes())
+	return r
 }
 
 // Latest returns the last invalidation that matches a key, or the zero Pending. r may be nil.
 func (r *Record) Latest(key string) Pending {
 	if r != nil {
-		for i := len(r.Pending) - 1; i >= 0; i-- {
-			if r.Pending[i].Prefix.Matches(key) {
-				return r.Pending[i]
-			}
+		if i := r.index.lastMatch(key); i >= 0 {
+			return r.Pending[i]
 		}
 	}
 	return Pending{}
@@ -74,7 +80,7 @@ func (r *Record) With(added []Prefix, tombstoneTTL time.Duration) *Record {
 	for _, p := range added {
 		next.Pending = append(next.Pending, Pending{newID(), p})
 	}
-	return next
+	return next.indexed()
 }
 
 // coarser returns prefixes that cover the added ones, and enough pending ones to stay within
@@ -116,7 +122,7 @@ func (r *Record) Without(other *Record) *Record {
 	next.Pending = slices.DeleteFunc(slices.Clone(r.Pending), func(p Pending) bool {
 		return other != nil && slices.Contains(other.Pending, p)
 	})
-	return &next
+	return next.indexed()
 }
 
 // Finished returns r after a scan that has served another record, and has found that many keys.
@@ -147,7 +153,7 @@ func (r *Record) Under(group *Record) *Record {
 			both.Pending = append(both.Pending, Pending{string(id), p.Prefix})
 		}
 	}
-	return both
+	return both.indexed()
 }
 
 // Encode returns the stored form of r, with a new revision.
@@ -174,7 +180,7 @@ func Decode(stored string) *Record {
 	}
 	sum := sha256.Sum256([]byte(stored))
 	id := string(sum[:IDSize])
-	return &Record{Lineage: id, Pending: []Pending{{id, Everything}}, Added: 1}
+	return (&Record{Lineage: id, Pending: []Pending{{id, Everything}}, Added: 1}).indexed()
 }
 
 func decode(stored string) (_ *Record, ok bool) {
@@ -194,7 +200,7 @@ func decode(stored string) (_ *Record, ok bool) {
 		}
 		r.Pending, rest = append(r.Pending, Pending{rest[:IDSize], ParsePrefix(rest[IDSize+2 : end])}), rest[end:]
 	}
-	return r, true
+	return r.indexed(), true
 }
 
 // maxMilliseconds is the longest time that a Duration holds.

@@ -31,6 +31,28 @@ func TestMatches(t *testing.T) {
 	}
 }
 
+func TestIndexFindsTheLastMatch(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	text := func(most int) (s string) {
+		for range random.IntN(most + 1) {
+			s += string("ab/"[random.IntN(3)])
+		}
+		return s
+	}
+	for range 2000 {
+		prefixes, key, want := make([]Prefix, random.IntN(20)), text(6), -1
+		for i := range prefixes {
+			prefixes[i] = []func(string) Prefix{KeyPrefix, PathPrefix}[random.IntN(2)](text(3) + text(3))
+			if prefixes[i].Matches(key) {
+				want = i
+			}
+		}
+		if x := newIndex(prefixes); x.lastMatch(key) != want {
+			t.Fatalf("%q in %q: got %d, want %d", key, prefixes, x.lastMatch(key), want)
+		}
+	}
+}
+
 // Whatever is merged, an entry stays obsolete from the invalidation of its key on.
 func TestRecordNeverRevivesAnEntry(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
@@ -125,7 +147,8 @@ func TestStoredRecord(t *testing.T) {
 	number := func(n byte) string { return string(append(make([]byte, 7), n)) }
 	stored := "\x01" + id("r") + id("l") + "\x00\x00\x00\x00\x00\x00\x03\xe8" + number(5) + number(3) + number(7) +
 		id("1") + "\x00\x03ka/" + id("2") + "\x00\x03p/b"
-	want := &Record{id("l"), time.Second, []Pending{{id("1"), KeyPrefix("a/")}, {id("2"), PathPrefix("/b")}}, 5, 3, 7}
+	want := (&Record{Lineage: id("l"), TombstoneTTL: time.Second, Added: 5, Swept: 3, Found: 7,
+		Pending: []Pending{{id("1"), KeyPrefix("a/")}, {id("2"), PathPrefix("/b")}}}).indexed()
 	if got := Decode(stored); !reflect.DeepEqual(got, want) || want.Encode()[RevisionSize:] != stored[RevisionSize:] {
 		t.Errorf("decoded %+v", got)
 	}

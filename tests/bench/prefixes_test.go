@@ -18,6 +18,7 @@ import (
 
 // BenchmarkPrefixInvalidation times the call beside the keys of other namespaces, and the time from its
 // start until another instance serves the new value. Background scans begin after the first second.
+// It fails unless a key outside the prefix remains a hit.
 func BenchmarkPrefixInvalidation(b *testing.B) {
 	for _, others := range []int{30_000, 3_000_000} {
 		b.Run(fmt.Sprint(others, " other keys"), func(b *testing.B) {
@@ -29,6 +30,7 @@ func BenchmarkPrefixInvalidation(b *testing.B) {
 			})
 			writer, reader := openCache(b, s, source), openCache(b, s, source)
 			reader.awaitValue(b, "product:1", "0")
+			reader.awaitValue(b, "user:1", "0")
 			var calls, arrivals []time.Duration
 			for b.Loop() {
 				want := strconv.FormatInt(revision.Add(1), 10)
@@ -37,6 +39,9 @@ func BenchmarkPrefixInvalidation(b *testing.B) {
 				calls = append(calls, time.Since(began))
 				reader.awaitValue(b, "product:1", want)
 				arrivals = append(arrivals, time.Since(began))
+				if found, err := reader.Get(background, "user:1"); err != nil || found.Source == cache.FromLoader {
+					b.Fatalf("a key outside the prefix is no hit: %+v, %v", found, err)
+				}
 			}
 			reportPercentiles(b, "call", calls)
 			reportPercentiles(b, "new-value", arrivals)
