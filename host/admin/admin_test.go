@@ -283,8 +283,8 @@ func TestFailures(t *testing.T) {
 		{"reload", &admin.RefusedError{Faults: []problem.Fault{fault}}, "422 config-invalid", `"errors":[{"file":"c.yaml","line":3,"column":5,"path":"ttl","message":"no unit"}]`},
 		{"reload", &admin.RefusedError{Restart: true, Faults: []problem.Fault{fault}}, "422 restart-required", `"errors":[{`},
 		{"reload", errors.New("password=hunter2"), "500 internal", ""},
-		{"namespaces/users/invalidate-all", &cache.ReadError{Err: l1.ErrDown}, "503 l1-unavailable", "reading from Redis failed: Redis is not responding; 5 entries"},
-		{"namespaces/users/invalidate-all", &cache.WriteError{Op: "invalidate", Err: errors.New("dial 10.0.0.1")}, "503 write-failed", "5 entries were invalidated before the failure"},
+		{"namespaces/users/invalidate-all", &cache.ReadError{Err: l1.ErrDown}, "503 l1-unavailable", "reading from Redis failed: Redis is not responding; the namespace is invalidated nevertheless"},
+		{"namespaces/users/invalidate-all", &cache.WriteError{Op: "invalidate", Err: errors.New("dial 10.0.0.1")}, "503 write-failed", "the namespace may not be invalidated"},
 	} {
 		f := newFake()
 		f.err = c.err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
+	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
@@ -134,7 +135,7 @@ func (c *call) invalidateAll() *problem.Problem {
 		if _, scanFailed := errors.AsType[*cache.ReadError](err); scanFailed {
 			p.Detail += ": " + l1.Trouble(err)
 		}
-		p.Detail = fmt.Sprintf("%s; %d entries were invalidated before the failure", p.Detail, n)
+		p.Detail += "; " + maintenance.AfterFailedInvalidation(err)
 		return p
 	}
 	return c.answer(Invalidated{n})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"time"
 	"unicode/utf8"
@@ -14,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -100,7 +100,7 @@ func (c *call) invalidateEverything() *problem.Problem {
 	n, err := c.space.Maintenance.Space.(derived).InvalidateEverything(c.Request.Context())
 	if err != nil {
 		p := problem.Of(c.Request.Context(), err)
-		p.Detail = fmt.Sprintf("%s; %d entries were invalidated before the failure", p.Detail, n)
+		p.Detail += "; " + maintenance.AfterFailedInvalidation(err)
 		return p
 	}
 	c.listener.Log.Info("namespace invalidated", "namespace", c.space.Name, "token", c.client.Token().Principal(), "entries", n)

@@ -7,6 +7,7 @@ package maintenance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -69,6 +70,14 @@ func (n *Namespace) Entry(ctx context.Context, key string) (found Entry, err err
 		found.Value, found.ContentType, found.Status = r.Body, r.Get("Content-Type"), r.Status
 	}
 	return found, nil
+}
+
+// AfterFailedInvalidation tells a client what an error of InvalidateEverything means for the namespace.
+func AfterFailedInvalidation(err error) string {
+	if errors.As(err, new(*cache.ReadError)) {
+		return "the namespace is invalidated nevertheless, and a background scan frees its entries"
+	}
+	return "the namespace may not be invalidated, so repeat the request"
 }
 
 // scanScript counts a scan in a window that begins with the first one. It returns the milliseconds
