@@ -1,5 +1,5 @@
 // Package purge tests what happens to the data of namespaces that are purged, removed or recreated,
-// on fleets of real instances.
+// or closed while Redis loses data, on fleets of real instances.
 package purge
 
 import (

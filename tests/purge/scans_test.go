@@ -79,11 +79,12 @@ func (i *instance) hasPendingSweeps(count int) bool {
 
 func TestTenDroppedNamespacesCauseAtMostTwoScans(t *testing.T) {
 	t.Parallel()
+	binary := servicetest.Build(t)
 	for limitName, limits := range map[string]string{"default limit": "", "limit of 2": "\nlimits: { max-scans-per-minute: 2 }"} {
 		for instances := 1; instances <= 2; instances++ {
 			t.Run(fmt.Sprintf("%s on %d", limitName, instances), func(t *testing.T) {
 				t.Parallel()
-				f := newFleet(t, servicetest.Build(t), "standalone")
+				f := newFleet(t, binary, "standalone")
 				f.config += limits
 				f.pauseQuotaScans(t)
 				var all []*instance
