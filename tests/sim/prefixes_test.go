@@ -8,6 +8,7 @@ package sim
 //   - After Redis has evicted a pending prefix, old values may be served until the writer restores it.
 //
 // At the end, the background scan must have ended every pending prefix, and no old value may return.
+// sweeps_test.go adds the invalidations of a whole namespace and of a group of caches.
 
 import (
 	"context"
@@ -31,6 +32,8 @@ func TestPrefixTagSeeds(t *testing.T) {
 		"invalidated: prefix", "invalidated: " + stoppingWrite, "invalidated: prefix among too many", "invalidated: tag", "invalidated: key",
 		"instance started later", "evicted: pending prefixes", "evicted: entry", "frame lost", "route: latest",
 		"answer: l1", "answer: l2", "answer: derived from l1", "answer: stale-while-revalidate",
+		"invalidated: namespace", "invalidated: everything", "invalidated: namespace, then the writer stops", "writer stopped during its scan",
+		"evicted: pending namespace", "namespace invalidated over a stale copy", "answer: derived after its input's namespace was invalidated",
 	}}
 	suite.run(t, func(seed uint64) (tally, string) { return playTags(seed, withPrefixes).result() })
 }
@@ -38,7 +41,9 @@ func TestPrefixTagSeeds(t *testing.T) {
 func TestPrefixFailoverSeeds(t *testing.T) {
 	suite := historySuite{title: "Prefixes with failovers that lose writes", share: 20, required: []string{
 		"write: prefix", "write: " + stoppingWrite, "write: queued", "instance started later",
-		"failover: planned", "failover: lossy", "failover: restart", "untouched key stayed cached",
+		"failover: planned", "failover: lossy", "failover: restart", "failover: beyond the window", "untouched key stayed cached",
+		"all caches pending", "all caches pending with prefixes", "second failover before the scan", "second failover during the scan",
+		"closed cache read before the scan", "closed cache read after the scan", "later namespace stayed cached",
 	}}
 	suite.run(t, func(seed uint64) (tally, string) { return playFailovers(seed, withPrefixes).result() })
 }
@@ -46,6 +51,7 @@ func TestPrefixFailoverSeeds(t *testing.T) {
 func TestPrefixRegionSeeds(t *testing.T) {
 	suite := historySuite{title: "Prefixes with regions", share: 20, required: []string{
 		"write: prefix", "write: " + stoppingWrite, "fault: partition", "fault: failover", "gap", "read after a position", "read within the lag",
+		"unshared cache kept during a gap's sweep", "store kept during a gap's sweep", "unshared cache kept after a gap's sweep", "store kept after a gap's sweep",
 	}}
 	suite.run(t, func(seed uint64) (tally, string) { return playRegions(seed, withPrefixes).result() })
 }
@@ -86,12 +92,13 @@ func awaitSweeps(redis *miniredis.Miniredis) string {
 
 func pendingRecords(redis *miniredis.Miniredis) []string {
 	return slices.DeleteFunc(redis.Keys(), func(key string) bool {
-		if !strings.HasSuffix(key, recordSuffix) {
-			return true
-		}
-		stored, _ := redis.Get(key) // "" if it has just expired
-		return len(invalidationrecord.Decode(stored).Pending) == 0
+		return !strings.HasSuffix(key, recordSuffix) || len(pendingRecord(redis, key).Pending) == 0
 	})
+}
+
+func pendingRecord(redis *miniredis.Miniredis, key string) *invalidationrecord.Record {
+	stored, _ := redis.Get(key) // "" if there is none
+	return invalidationrecord.Decode(stored)
 }
 
 // disconnect ends an instance's contact with Redis, as a crash would.
@@ -112,7 +119,9 @@ func unlessQueued(result cache.Invalidation) cache.Invalidation {
 func (i *tagInstance) prefixStep(r *rand.Rand, namespace, prefix string, keys []string) {
 	fact, prefixes := namespace+prefixMark+prefix, []string{prefix}
 	invalidate := func() cache.Invalidation { return i.caches[namespace].InvalidatePrefixes(ctx, prefixes)[0] }
-	switch n := r.IntN(20); {
+	switch n := r.IntN(28); {
+	case n >= 20:
+		i.namespaceStep(r, namespace, prefix)
 	case n < 10:
 		i.change("prefix", fact, invalidate)
 	case n < 11:
@@ -160,6 +169,9 @@ func (h *tagHistory) evictSweepState(key string) {
 		h.mu.Lock()
 		h.evictions = append(h.evictions, time.Now())
 		h.mu.Unlock()
+		if isWhollyPending(h.redis, key) {
+			h.count("evicted: pending namespace")
+		}
 	}
 	h.redis.Del(key)
 	h.note("evicted %s", key)
@@ -187,8 +199,8 @@ func (i *failoverInstance) invalidatePrefix(namespace, prefix string) cache.Inva
 
 // writeAndStop leaves a pending prefix whose writer is gone. It runs before the replication
 // stalls, because nobody could repeat the write.
-func (h *failoverHistory) writeAndStop(r *rand.Rand, p policy.Policy) {
-	writer := h.start(100+r.IntN(1_000_000), p)
+func (h *failoverHistory) writeAndStop(r *rand.Rand) {
+	writer := h.start(100 + r.IntN(1_000_000))
 	h.count("instance started later")
 	namespace, key := pick(r, regionNamespaces...), pick(r, failoverKeys...)
 	reader := pick(r, h.instances...)
@@ -221,6 +233,9 @@ func (h *failoverHistory) readAfterSweeps() {
 	for _, i := range h.instances {
 		i.readAll()
 	}
+	if h.closedVersion > 0 {
+		h.readAfterLossSweep()
+	}
 }
 
 func (g *region) changeByPrefix(r *rand.Rand, kind, key string) {
@@ -231,6 +246,7 @@ func (g *region) changeByPrefix(r *rand.Rand, kind, key string) {
 }
 
 func (h *regionHistory) checkAfterSweeps() {
+	h.stopWatchingGaps()
 	for _, g := range h.regions {
 		if left := awaitSweeps(g.redis.Primary()); left != "" {
 			h.violate("%s was never swept in %s", left, g.name)
@@ -238,5 +254,6 @@ func (h *regionHistory) checkAfterSweeps() {
 		for _, i := range g.instances {
 			i.checkFinalState()
 		}
+		g.instances[0].readUnshared("after")
 	}
 }

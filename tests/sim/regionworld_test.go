@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/store"
 	"github.com/cocache/cocache/tests/replicaset"
 	"github.com/cocache/cocache/tests/wire"
 )
@@ -38,7 +39,10 @@ type regionHistory struct {
 	undefined bool // followers have no definitions of the namespaces
 	realWait  bool // pulls wait in the log, which costs many scripts
 
-	writes []regionWrite // guarded by mu
+	watchers sync.WaitGroup // of gaps
+
+	writes   []regionWrite // guarded by mu
+	watching bool          // guarded by mu; a gap starts a watcher
 }
 
 type region struct {
@@ -50,6 +54,10 @@ type region struct {
 	instances  []*regionInstance
 	cutUntil   map[*region]time.Time // pulls from that peer fail
 	repairedAt time.Time
+	gaps       int
+	failovers  int
+	lostData   bool
+	sweptAll   bool // a loss of unknown age may have invalidated the unshared cache too
 }
 
 type regionInstance struct {
@@ -59,7 +67,9 @@ type regionInstance struct {
 	log          *regionlog.Log
 	rows, pushed *cache.Cache
 	versioned    *cache.Versioned
-	readers      map[string]cache.Reader
+	readers      map[string]cache.Reader // the shared caches
+	unshared     *cache.Cache            // only with prefixes, like the store
+	store        *store.Store
 	followers    map[*region]*regionlog.Follower
 	marks        map[*region][]mark // guarded by mu
 	dead         atomic.Bool
@@ -93,6 +103,9 @@ func playRegions(seed uint64, prefixes bool) *regionHistory {
 	h.awaitFollowers()
 	first := h.regions[0]
 	first.instances[0].read("rows", untouchedKey, false)
+	if prefixes {
+		h.fillUnshared()
+	}
 	for range 2 + r.IntN(2) {
 		h.burst(r)
 		if prefixes && h.crashes && r.IntN(2) == 0 {
@@ -182,6 +195,7 @@ func (g *region) fault(r *rand.Rand) {
 	g.note("%s in %s, with the peer %s", kind, g.name, peer.name)
 	g.count("fault: " + kind)
 	g.swept = g.swept || kind != "partition" && kind != "lost lease" && kind != "crash" && kind != "Redis away"
+	g.noteLoss(kind)
 	synctest.Wait() // no script is half done
 	switch redis := g.redis.Primary(); kind {
 	case "partition":
@@ -267,7 +281,7 @@ func (g *region) start() *regionInstance {
 	i.wire.Slow(wire.All, g.dice.short("latency "+i.name)*40)
 	client := l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: timeout, Heartbeat: heartbeat, AfterFailover: "auto"})
 	feed := channel.Open(client, channel.Options{Logger: log, Heartbeat: heartbeat, Timeout: timeout})
-	client.SetShared(func(name string) bool { _, shared := i.resolve(name); return shared })
+	client.SetShared(g.isShared)
 	i.log = regionlog.New(client, regionlog.Options{Region: g.name, MaxRecords: g.maxRecords})
 	options := func(name string) (*l1.Namespace, cache.Options) {
 		o := cache.Options{Name: name, Feed: feed, Node: entry.NewNodeID(), Logger: log, Region: regionlog.Sharing{Log: i.log, Name: name},
@@ -289,6 +303,10 @@ func (g *region) start() *regionInstance {
 		panic(fmt.Sprint(errs))
 	}
 	i.readers = map[string]cache.Reader{"rows": i.rows, "pushed": i.pushed, "versioned": i.versioned}
+	spaces := []cache.Space{i.rows, i.pushed, i.versioned}
+	if g.prefixes {
+		spaces = append(spaces, i.openUnshared(client, feed)...)
+	}
 
 	following, stop := context.WithCancel(ctx)
 	var running sync.WaitGroup
@@ -303,7 +321,7 @@ func (g *region) start() *regionInstance {
 	i.close = func() {
 		stop()
 		running.Wait()
-		for _, space := range i.readers {
+		for _, space := range spaces {
 			if err := space.Close(ctx); err != nil {
 				i.violate("%s does not close: %v", i.name, err)
 			}
@@ -358,6 +376,7 @@ func (l link) pull(ctx context.Context, cursor string, wait time.Duration) (regi
 	}
 	if b.Gap && cursor != "" {
 		l.count("gap")
+		l.watchGap()
 	}
 	if b.Gap || len(b.Records) > 0 {
 		l.note("%s pulls %d records of %s up to %s, gap %t", l.name, len(b.Records), l.peer.name, b.Cursor, b.Gap)

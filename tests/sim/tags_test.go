@@ -37,7 +37,7 @@ func (h *tagHistory) result() (events tally, violation string) {
 }
 
 // facts are versions of source data, by the name under which a writer invalidates them:
-// "base/a" for a key, "base#x" for a tag and "base^a" for a prefix.
+// "base/a" for a key, "base#x" for a tag, "base^a" for a prefix and "base^" for the namespace.
 type facts map[string]int
 
 // merge keeps the oldest version of each fact.
@@ -98,6 +98,9 @@ func (i *tagInstance) judge(a answer) {
 	staleCopy := a.Source == cache.FromStale && a.Grace == cache.NoGrace
 	h.note("instance %d read %s/%s since %v: %v from %v %v", a.instance, a.namespace, a.key, a.began.Sub(h.began), result.facts, a.Source, a.Grace)
 	h.countAnswer(a, staleCopy)
+	if a.namespace == derivedNS && result.facts[baseNS+prefixMark] > 0 {
+		h.count("answer: derived after its input's namespace was invalidated")
+	}
 
 	expires := result.at.Add(p.TTL + 8*h.timeout) // up to four commands store a result
 	switch {

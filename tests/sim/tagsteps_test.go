@@ -149,7 +149,7 @@ func (h *tagHistory) readSource(r *rand.Rand, namespace, key string) (f facts, t
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	f = facts{namespace + "/" + key: h.source[namespace+"/"+key]}
-	for n := 1; h.prefixes && n <= len(key); n++ {
+	for n := 0; h.prefixes && n <= len(key); n++ {
 		fact := namespace + prefixMark + key[:n]
 		f[fact] = h.source[fact]
 	}

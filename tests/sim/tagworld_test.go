@@ -74,7 +74,8 @@ type tagInstance struct {
 	caches  map[string]*cache.Cache
 	flags   *store.Store
 
-	keyspaces map[string]*cache.Keyspace
+	keyspaces   map[string]*cache.Keyspace
+	stopsInScan atomic.Bool // it loses Redis for good during its next scan
 }
 
 func playTags(seed uint64, prefixes bool) *tagHistory {
@@ -229,6 +230,9 @@ func (i *tagInstance) Sent(c wire.Command) wire.Fate {
 }
 
 func (i *tagInstance) Answered(c wire.Command, m wire.Message) wire.Fate {
+	if c.Is("SCAN") && i.stopsInScan.Swap(false) {
+		time.AfterFunc(duration(i.roll("stop"), 2*time.Millisecond), func() { disconnect(i.wire) })
+	}
 	if c.Words != nil {
 		return wire.Fate{Delay: i.delay(i.roll("answer " + label(c)))}
 	}

@@ -60,6 +60,9 @@ type failoverHistory struct {
 	instances []*failoverInstance
 	writer    chan struct{} // serializes writers, as a source's row locks would
 	tasks     sync.WaitGroup
+	policy    policy.Policy
+	// closedVersion is the version of the row in closedNS. Each loss of unknown age takes its last invalidation.
+	closedVersion int
 
 	mu            sync.Mutex
 	source        map[string]int // by "namespace/key"
@@ -89,10 +92,10 @@ func playFailovers(seed uint64, prefixes bool) *failoverHistory {
 	h.hideInfo = r.IntN(5) == 0
 	h.redis = replicaset.New(h.hideInfo)
 	defer h.redis.Close()
-	p := policy.Policy{Codec: policy.String, TTL: time.Hour, StaleTTL: pick(r, policy.Off, time.Second),
+	h.policy = policy.Policy{Codec: policy.String, TTL: time.Hour, StaleTTL: pick(r, policy.Off, time.Second),
 		Local: policy.Local{Disabled: r.IntN(4) == 0, DegradedMaxAge: time.Second}}
 	for number := range 2 + r.IntN(2) {
-		h.instances = append(h.instances, h.start(number, p))
+		h.instances = append(h.instances, h.start(number))
 	}
 	first := h.instances[0]
 	first.read("rows", untouchedKey)
@@ -104,11 +107,11 @@ func playFailovers(seed uint64, prefixes bool) *failoverHistory {
 			first.readAll() // so that the replica has entries to bring back
 		}
 		if prefixes && r.IntN(2) == 0 {
-			h.writeAndStop(r, p)
+			h.writeAndStop(r)
 		}
 		h.failOver(r)
 		if prefixes && r.IntN(3) == 0 {
-			h.instances = append(h.instances, h.start(len(h.instances), p))
+			h.instances = append(h.instances, h.start(len(h.instances)))
 			h.count("instance started later")
 		}
 		h.burst(r)
@@ -161,8 +164,14 @@ func (h *failoverHistory) failOver(r *rand.Rand) {
 	if early {
 		h.count("failover: in quick succession")
 	}
+	var data replicaset.Snapshot
+	sweepsAll := h.prefixes && isOfUnknownAge(kind)
+	if sweepsAll {
+		data = h.stallWithClosedCache(r)
+	} else {
+		data = h.redis.Snapshot()
+	}
 	h.note("replication stalls")
-	data := h.redis.Snapshot()
 	if kind != "planned" {
 		h.burst(r)
 		time.Sleep(duration(r, pick(r, time.Millisecond, time.Second, 15*time.Second)))
@@ -170,10 +179,24 @@ func (h *failoverHistory) failOver(r *rand.Rand) {
 	if kind == "beyond the window" {
 		time.Sleep(70 * time.Second)
 	}
+	h.replacePrimary(r, kind, data, early)
+	if sweepsAll {
+		h.followLossSweep(r)
+	}
+	if r.IntN(3) > 0 {
+		h.burst(r)
+		time.Sleep(repairBound)
+	}
+}
+
+func isOfUnknownAge(kind string) bool { return kind == "beyond the window" || kind == "restart" }
+
+// replacePrimary returns when the instances can reach a primary that has the given data.
+func (h *failoverHistory) replacePrimary(r *rand.Rand, kind string, data replicaset.Snapshot, early bool) {
 	downtime, silent := pick(r, 0, 300*time.Millisecond, 3*time.Second, 3*time.Second, 90*time.Second), r.IntN(4) == 0
 	h.mu.Lock()
 	h.recovered = time.Now().Add(downtime)
-	h.swept = h.swept || early && !h.hideInfo || kind == "beyond the window" || kind == "restart"
+	h.swept = h.swept || early && !h.hideInfo || isOfUnknownAge(kind)
 	h.mu.Unlock()
 	h.note("%s failover, down for %v, silent %t", kind, downtime, silent)
 	h.count("failover: " + kind)
@@ -196,21 +219,23 @@ func (h *failoverHistory) failOver(r *rand.Rand) {
 	for _, i := range h.instances {
 		i.wire.Down(nil)
 	}
-	if r.IntN(3) > 0 {
-		h.burst(r)
-		time.Sleep(repairBound)
-	}
 }
 
-func (h *failoverHistory) start(number int, p policy.Policy) *failoverInstance {
+// connect starts an instance that has no caches yet.
+func (h *failoverHistory) connect(number int) *failoverInstance {
 	const heartbeat, timeout = 2 * time.Second, 300 * time.Millisecond
 	log := slog.New(slog.DiscardHandler)
 	i := &failoverInstance{failoverHistory: h, number: number, wire: wire.New(h.redis.Dial)}
 	i.wire.Slow(wire.All, h.dice.short(fmt.Sprint("latency ", number))*40)
 	i.client = l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: timeout, Heartbeat: heartbeat, AfterFailover: "auto"})
 	i.feed = channel.Open(i.client, channel.Options{Logger: log, Heartbeat: heartbeat, Timeout: timeout})
+	return i
+}
+
+func (h *failoverHistory) start(number int) *failoverInstance {
+	i, log := h.connect(number), slog.New(slog.DiscardHandler)
 	options := func(name string) (*l1.Namespace, cache.Options) {
-		o := cache.Options{Name: name, Policy: p, Feed: i.feed, Node: entry.NewNodeID(), Logger: log}
+		o := cache.Options{Name: name, Policy: h.policy, Feed: i.feed, Node: entry.NewNodeID(), Logger: log}
 		in := i.client.Namespace(name, o.Node)
 		if o.L1, o.Policy.Tags = in, name == "rows"; name == "rows" || name == "versioned" {
 			o.Loader = failoverLoader{h, name}
