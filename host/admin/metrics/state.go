@@ -21,11 +21,16 @@ type State struct {
 
 // State adds the series that look asks for at each scrape.
 func (m *Metrics) State(look func() State) {
-	m.registry.MustRegister(stateCollector(look))
-	m.shared.MustRegister(stateCollector(look))
+	m.registry.MustRegister(stateCollector{look, true})
+	m.shared.MustRegister(stateCollector{look, false})
 }
 
-type stateCollector func() State
+type stateCollector struct {
+	look    func() State
+	seesAll bool // it includes the series that reveal what other tenants do
+}
+
+var pendingSweeps = stateDesc("cocache_redis_pending_sweeps", "Namespaces of the fleet whose invalidated or removed data waits for a scan of Redis.")
 
 var stateSeries = []struct {
 	desc *prometheus.Desc
@@ -33,8 +38,6 @@ var stateSeries = []struct {
 }{
 	{stateDesc("cocache_ready", "1 if the instance is ready to receive traffic."), func(s State) float64 { return number(s.Ready) }},
 	{stateDesc("cocache_redis_up", "1 if Redis is reachable and accepts writes."), func(s State) float64 { return number(s.RedisUp) }},
-	{stateDesc("cocache_redis_pending_sweeps", "Namespaces of the fleet whose invalidated or removed data waits for a scan of Redis."),
-		func(s State) float64 { return float64(s.PendingSweeps) }},
 	{stateDesc("cocache_subscription_up", "1 if the instance is subscribed to all of its invalidation channels."), func(s State) float64 { return number(s.SubscriptionUp) }},
 	{stateDesc("cocache_config_generation", "Generation of the active configuration. Each reload that changes it adds 1."),
 		func(s State) float64 { return float64(s.Generation) }},
@@ -53,12 +56,16 @@ func (c stateCollector) Describe(out chan<- *prometheus.Desc) {
 		out <- series.desc
 	}
 	out <- configInfo
+	out <- pendingSweeps
 }
 
 func (c stateCollector) Collect(out chan<- prometheus.Metric) {
-	state := c()
+	state := c.look()
 	for _, series := range stateSeries {
 		out <- prometheus.MustNewConstMetric(series.desc, prometheus.GaugeValue, series.of(state))
+	}
+	if c.seesAll {
+		out <- prometheus.MustNewConstMetric(pendingSweeps, prometheus.GaugeValue, float64(state.PendingSweeps))
 	}
 	if state.ConfigDigest != "" {
 		out <- prometheus.MustNewConstMetric(configInfo, prometheus.GaugeValue, 1, state.ConfigDigest)
