@@ -282,7 +282,7 @@ var failures = []claim{
 		}
 		a.wire.Down(nil)
 		w.until("all are made good", func() bool { return a.Stats().Pending == 0 })
-		w.wantHeld("k", "")
+		a.want("k", "absent")
 	}, everywhere},
 
 	{"H13 H28", "with invalidate-failure: error the caller is told, and nothing is tried again", func(w *world) {

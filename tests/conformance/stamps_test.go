@@ -290,7 +290,7 @@ var stamps = []claim{
 		if found := slow.want("absent"); !found.StoredL1 || found.LocalTTL != 0 {
 			w.Fatalf("the load's answer is %+v", found)
 		}
-		a.sends("read", func() { a.want("k", "v") })
+		a.sends("get get get read", func() { a.want("k", "v") }) // its copy of the pending invalidations is gone too
 		b.sends("", func() { b.want("k", "v") })
 		if loads := w.source.count("k"); loads != 1 {
 			w.Fatalf("%d loads", loads)
