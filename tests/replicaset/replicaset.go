@@ -21,6 +21,7 @@ import (
 // Set is one address whose server can be replaced. It is safe for concurrent use.
 type Set struct {
 	hideInfo bool
+	newHook  func(*miniredis.Miniredis) server.Hook // may be nil
 
 	mu      sync.Mutex
 	servers []*miniredis.Miniredis // guarded by mu; the last is the primary
@@ -39,8 +40,11 @@ type Snapshot struct {
 }
 
 // New starts an empty primary. With hideInfo, the servers refuse INFO.
-func New(hideInfo bool) *Set {
-	s := &Set{hideInfo: hideInfo}
+func New(hideInfo bool) *Set { return NewWithHook(hideInfo, nil) }
+
+// NewWithHook is like New. Each server offers its commands, except INFO, to the hook that newHook returns for it.
+func NewWithHook(hideInfo bool, newHook func(*miniredis.Miniredis) server.Hook) *Set {
+	s := &Set{hideInfo: hideInfo, newHook: newHook}
 	s.Restart(Snapshot{})
 	return s
 }
@@ -139,6 +143,10 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
 		panic(err)
 	}
 	_ = conn.Close()
+	var hook server.Hook
+	if s.newHook != nil {
+		hook = s.newHook(redis)
+	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -155,7 +163,7 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
 		case refused != "" && strings.HasPrefix(command, "EVAL") && slices.Contains(args, refused):
 			peer.WriteError("ERR the test refuses this script")
 		case !strings.EqualFold(command, "INFO"):
-			return false
+			return hook != nil && hook(peer, command, args...)
 		case s.hideInfo:
 			peer.WriteError("NOPERM this user has no permissions to run the 'info' command")
 		default:

@@ -79,9 +79,8 @@ type tagInstance struct {
 }
 
 func playTags(seed uint64, prefixes bool) *tagHistory {
-	h := &tagHistory{dice: dice{seed: seed}, began: time.Now(), redis: miniredis.NewMiniRedis(), writer: make(chan struct{}, 1),
+	h := &tagHistory{dice: dice{seed: seed}, began: time.Now(), redis: newRedis(), writer: make(chan struct{}, 1),
 		source: facts{}, rolls: map[string]int{}, tally: tally{}, prefixes: prefixes, keys: tagKeys}
-	h.redis.ClockTTL(true)
 	defer h.redis.Close()
 	r := h.dice.roll("tag plan")
 	h.timeout, h.faulty = pick(r, 200*time.Millisecond, time.Second), r.IntN(3) > 0

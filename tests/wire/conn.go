@@ -232,12 +232,15 @@ func deliver(c *conn, back <-chan *parcel) {
 // pump calls each with every message that comes from a connection, until it ends.
 func pump(from net.Conn, each func(m Message, bytes []byte)) {
 	var stream messages
-	buffer := make([]byte, 64<<10)
+	buffer := make([]byte, 2<<10)
 	for {
 		n, err := from.Read(buffer)
 		stream.read(buffer[:n], each)
 		if err != nil {
 			return
+		}
+		if n == len(buffer) { // most connections never need this much
+			buffer = slices.Grow(buffer[:0], 64<<10)[:64<<10]
 		}
 	}
 }
