@@ -12,7 +12,8 @@
 //	go test ./tests/sim -seed 17 -seeds 1 -v   one, with all that happens
 //
 // TestTagSeeds, TestFailoverSeeds and TestRegionSeeds play histories of their own.
-// The TestPrefix tests add prefix invalidations to each of these three.
+// The TestPrefix tests add prefix invalidations and sweeps to each of these three. For a long run, one
+// process for each core, with -cpu 1 and its own range of seeds, needs the least CPU time.
 //
 // The seed also decides of what type its namespaces are, unless -type does.
 //

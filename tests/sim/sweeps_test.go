@@ -54,50 +54,77 @@ func poll(within, every time.Duration, condition func() bool) bool {
 	return true
 }
 
-// namespaceStep invalidates a whole namespace in one of several ways.
+// namespaceStep invalidates a whole namespace in one of several ways, between two reads of a dependent.
 func (i *tagInstance) namespaceStep(r *rand.Rand, namespace, key string) {
+	i.read("get", derivedNS, key, cache.Want{})
 	fact, c := namespace+prefixMark, i.caches[namespace]
-	invalidate := func() cache.Invalidation { return c.InvalidateNamespace(ctx) }
 	switch n := r.IntN(8); {
-	case n < 2:
+	case n < 3 && i.policies[namespace].StaleTTL != policy.Off:
+		i.invalidateOverStaleCopy(r, namespace, key)
+	case n < 1:
 		i.change("everything", fact, func() cache.Invalidation { return invalidateEverything(c) })
-	case n < 4:
-		i.read("get", namespace, key, cache.Want{})
-		i.change("key", namespace+"/"+key, func() cache.Invalidation { return c.InvalidateAll(ctx, []string{key})[0] })
-		if i.policies[namespace].StaleTTL != policy.Off && i.redis.Exists(keyPrefix+namespace+":"+key) {
-			i.count("namespace invalidated over a stale copy")
-		}
-		i.change("namespace", fact, invalidate)
-		var readers sync.WaitGroup // those that do not get the lease look for the stale copy
-		for _, reader := range i.instances {
-			readers.Go(func() { reader.read("get", namespace, key, cache.Want{}) })
-		}
-		readers.Wait()
-	case !i.writersStop:
-		i.change("namespace", fact, invalidate)
-		if n < 6 {
-			time.Sleep(duration(r, 1200*time.Millisecond))
-			i.evictSweepState(keyPrefix + namespace + recordSuffix)
-		}
-	case n < 6:
-		writer := i.startVisitor(r)
-		defer writer.close()
+	case n < 3:
+		i.change("namespace", fact, func() cache.Invalidation { return c.InvalidateNamespace(ctx) })
+	default:
+		i.invalidateAndFail(r, namespace)
+	}
+	i.read("get", derivedNS, key, cache.Want{})
+}
+
+// invalidateOverStaleCopy ends with reads that look for the stale copy, because another has the lease.
+// They include a new instance's, which no frame has warned.
+func (i *tagInstance) invalidateOverStaleCopy(r *rand.Rand, namespace, key string) {
+	c := i.caches[namespace]
+	i.read("get", namespace, key, cache.Want{})
+	i.change("key", namespace+"/"+key, func() cache.Invalidation { return c.InvalidateAll(ctx, []string{key})[0] })
+	if i.redis.Exists(keyPrefix + namespace + ":" + key) {
+		i.count("namespace invalidated over a stale copy")
+	}
+	i.change("namespace", namespace+prefixMark, func() cache.Invalidation { return c.InvalidateNamespace(ctx) })
+	visitor := i.startVisitor(r)
+	defer visitor.close()
+	var readers sync.WaitGroup
+	for _, reader := range slices.Concat(i.instances, []*tagInstance{visitor, visitor}) {
+		readers.Go(func() { reader.read("get", namespace, key, cache.Want{}) })
+		time.Sleep(duration(r, time.Millisecond))
+	}
+	readers.Wait()
+}
+
+// invalidateAndFail invalidates a namespace. Then Redis evicts the record, or the writer stops.
+func (i *tagInstance) invalidateAndFail(r *rand.Rand, namespace string) {
+	fact, record := namespace+prefixMark, keyPrefix+namespace+recordSuffix
+	if !i.writersStop {
+		i.change("namespace", fact, func() cache.Invalidation { return i.caches[namespace].InvalidateNamespace(ctx) })
+		time.Sleep(duration(r, pick(r, time.Millisecond, 1200*time.Millisecond)))
+		i.evictSweepState(record)
+		return
+	}
+	writer := i.startVisitor(r)
+	defer writer.close()
+	if r.IntN(2) == 0 {
 		writer.change("namespace, then the writer stops", fact, func() cache.Invalidation {
 			defer disconnect(writer.wire)
 			return unlessQueued(writer.caches[namespace].InvalidateNamespace(ctx))
 		})
-	default:
-		writer := i.startVisitor(r)
-		defer writer.close()
-		writer.change("everything", fact, func() cache.Invalidation {
-			writer.stopsInScan.Store(true)
-			result := invalidateEverything(writer.caches[namespace])
-			if !writer.stopsInScan.Swap(false) && isWhollyPending(i.redis, keyPrefix+namespace+recordSuffix) {
-				i.count("writer stopped during its scan")
-			}
-			return result
-		})
+		return
 	}
+	writer.change("everything", fact, func() cache.Invalidation {
+		writer.stopsInScan.Store(true)
+		result := invalidateEverything(writer.caches[namespace])
+		if !writer.stopsInScan.Swap(false) && isWhollyPending(i.redis, record) {
+			i.count("writer stopped during its scan")
+		}
+		return result
+	})
+}
+
+// invalidateLast ends a history with an invalidation whose loss no later write or load can hide.
+func (h *tagHistory) invalidateLast(r *rand.Rand) {
+	i, namespace := pick(r, h.instances...), pick(r, baseNS, derivedNS)
+	i.getAll(derivedNS, h.keys)
+	i.getAll(baseNS, h.keys)
+	i.invalidateAndFail(r, namespace)
 }
 
 // invalidateEverything ignores a failed scan, because the invalidation has then taken effect.
@@ -171,6 +198,8 @@ func (h *failoverHistory) followLossSweep(r *rand.Rand) {
 	case 1:
 		poll(repairBound, time.Millisecond, scanning)
 		time.Sleep(duration(r, 15*time.Millisecond))
+	default: // further instances may notice the loss meanwhile
+		time.Sleep(duration(r, time.Second))
 	}
 	if r.IntN(2) == 0 { // otherwise the replica lacks the invalidation
 		data = h.redis.Snapshot()

@@ -108,6 +108,9 @@ func playTags(seed uint64, prefixes bool) *tagHistory {
 	}
 	h.healed.Store(true)
 	h.tasks.Wait()
+	if prefixes && r.IntN(2) == 0 {
+		h.invalidateLast(r)
+	}
 	time.Sleep(h.localBound + 5*time.Second)
 	h.settled.Store(true)
 	h.readAll()
