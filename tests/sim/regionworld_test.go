@@ -102,6 +102,10 @@ func playRegions(seed uint64, prefixes bool) *regionHistory {
 	}
 	h.awaitFollowers()
 	first := h.regions[0]
+	// A follower without a cursor begins with a sweep, whose scan takes the lease of any running load.
+	if !poll(sweepBound, 20*time.Millisecond, func() bool { return !isWhollyPending(first.redis.Primary(), sharedCachesKey) }) {
+		h.violate("the first sweep never ended in %s", first.name)
+	}
 	first.instances[0].read("rows", untouchedKey, false)
 	if prefixes {
 		h.fillUnshared()
