@@ -6,7 +6,7 @@ package sim
 import (
 	"bufio"
 	"bytes"
-	"crypto/sha1" //nolint:gosec // Redis names scripts by it
+	"crypto/sha1"
 	"encoding/hex"
 	"io"
 	"strconv"
@@ -81,7 +81,7 @@ func scriptHook(redis *miniredis.Miniredis) server.Hook {
 }
 
 func digest(text string) string {
-	sum := sha1.Sum([]byte(text)) //nolint:gosec // see the import
+	sum := sha1.Sum([]byte(text))
 	return hex.EncodeToString(sum[:])
 }
 
