@@ -9,7 +9,6 @@
 --   3 frame       the invalidation message
 --   4 revision    the first 17 bytes of the record that was read; empty: there was none
 --   5 record      to store
---   6 keep        the key's expiry in Redis, ms; -1: none
 -- Replies
 --   late now              began after not-after; nothing was done
 --   done now
@@ -29,9 +28,5 @@ end
 if string.sub(record, 1, 17) ~= ARGV[4] then return {'conflict', clock, record} end
 
 redis.call('DEL', KEYS[1]) -- after this write, a full Redis accepts the next
-if ARGV[6] == '-1' then
-  redis.call('SET', KEYS[1], ARGV[5])
-else
-  redis.call('SET', KEYS[1], ARGV[5], 'PX', ARGV[6])
-end
+redis.call('SET', KEYS[1], ARGV[5])
 return {'done', clock}

@@ -43,15 +43,15 @@ func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient)
 	return err
 }
 
-// starHint returns advice for the first prefix that ends in *, or "".
+// starHint returns advice for the first prefix that has a *, or "".
 func (i invalidateCommand) starHint() string {
 	for _, prefix := range i.Keys {
-		switch text := strings.TrimRight(prefix, "*"); {
-		case text == prefix || i.B64:
+		switch text, _, hasStar := strings.Cut(prefix, "*"); {
+		case !hasStar || i.B64:
 		case text == "":
 			return fmt.Sprintf("hint: the * in %q is plain text; to invalidate every key, use invalidate-all", prefix)
 		default:
-			return fmt.Sprintf("hint: the * in %q is plain text; to invalidate every key that starts with %q, leave it out", prefix, text)
+			return fmt.Sprintf("hint: the * in %q is plain text; to invalidate every key that starts with %q, use that as the prefix", prefix, text)
 		}
 	}
 	return ""

@@ -52,6 +52,7 @@ type tenantState struct {
 	Deleting  bool            `json:"deleting"`
 	Undeleted []string        `json:"undeleted"`
 	Dropped   []string        `json:"dropped"`
+	Purging   []string        `json:"purging"`
 	Warnings  []problem.Fault `json:"warnings"`
 	Rollout   struct {
 		Complete  bool `json:"complete"`
@@ -133,6 +134,9 @@ func (a tenantApply) Run(ctx context.Context, s *streams, api *apiClient) error 
 	}
 	if len(state.Dropped) > 0 {
 		outcome += word(a.DryRun, "; would remove ", "; removed ") + strings.Join(state.Dropped, ", ")
+	}
+	if len(state.Purging) > 0 && !a.DryRun {
+		outcome += "; the data of " + strings.Join(state.Purging, ", ") + " is being deleted in the background"
 	}
 	if err := api.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome)); err != nil || a.DryRun || a.Wait == 0 {
 		return err

@@ -127,7 +127,7 @@ func (c *call) invalidateAll() *problem.Problem {
 		return c.wrongType("invalidate-all", "only a cache can reload its entries")
 	}
 	if refused := c.takeScan(); refused != nil {
-		return refused
+		return maintenance.NotInvalidated(*refused)
 	}
 	n, err := c.space.Derived.InvalidateEverything(c.Request.Context())
 	if err != nil {

@@ -14,10 +14,16 @@ import (
 func (r *reader) warnUnmatchedRules(c *Config) {
 	for _, ns := range c.Namespaces {
 		list := r.namespaces.Get(ns.Name, "invalidate-on")
-		if ns.Loader == nil || ns.InvalidateOn == nil || list == nil || len(list.Items) != len(ns.InvalidateOn.Rules) {
+		if ns.InvalidateOn == nil || list == nil || len(list.Items) != len(ns.InvalidateOn.Rules) {
 			continue
 		}
 		for i, rule := range ns.InvalidateOn.Rules {
+			if strings.HasSuffix(rule.Prefix, "*") {
+				r.Warn(list.Items[i].Get("prefix"), "ends in *, which a prefix takes as plain text; leave it out to match every key that starts with the rest")
+			}
+			if ns.Loader == nil {
+				continue
+			}
 			at, keys := list.Items[i].Get("key"), rule.Key
 			if at == nil {
 				at, keys = list.Items[i].Get("prefix"), rule.Prefix+"{rest of the key}"

@@ -92,7 +92,7 @@ func (c *call) takeScan() *problem.Problem {
 
 func (c *call) invalidateEverything() *problem.Problem {
 	if refused := c.takeScan(); refused != nil {
-		return refused
+		return maintenance.NotInvalidated(*refused)
 	}
 	type derived interface { // both kinds of cache
 		InvalidateEverything(context.Context) (int, error)

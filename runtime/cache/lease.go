@@ -31,9 +31,9 @@ func (w *leaseWait) observe(h l1.Holder) {
 // nothingToShare reports whether a load that the key waited for stored nothing, because it
 // failed or was no-store. Waiting for the next one would make the instances a queue. An
 // invalidation also ends a token early, so this is asked one poll later, when its frame
-// has bumped the stamp.
+// has bumped the stamp. A prefix ends tokens only through its scan, whose frames name the keys.
 func (l *load) nothingToShare() bool {
-	return l.leaseWait.released && !l.stamp.Before(l.stamps.Note(l.key))
+	return l.leaseWait.released && !l.stamp.Before(l.stamps.LastBump(l.key))
 }
 
 // awaitLease handles a key whose token another load holds. It serves a stale value

@@ -253,3 +253,29 @@ func TestModifiedValueKeepsItsMark(t *testing.T) {
 		w.wantRaw("p/1", "V11")
 	})
 }
+
+// Otherwise the instances would try the failing key one after another.
+func TestUnrelatedPrefixDoesNotQueueTheWaitersOfAFailedLoad(t *testing.T) {
+	bubble(t, func(w *world) {
+		patient := func(o *cache.Options) {
+			o.Policy.LeaseTTL, o.Policy.LeaseWait, o.Policy.Loads.Timeout = time.Hour, time.Minute, time.Minute
+		}
+		w.source.fail("k", errors.New("the origin is down"))
+		release := w.source.hold("k")
+		var readers sync.WaitGroup
+		for range 3 {
+			i := w.instance(withPrefixes, patient)
+			readers.Go(func() { _, _ = i.Get(ctx, "k") })
+			time.Sleep(100 * time.Millisecond)
+		}
+		w.instance(withPrefixes).invalidatePrefix(w.t, "p/")
+		releaseNext := w.source.hold("k")
+		release()
+		time.Sleep(5 * time.Second)
+		if loads := w.source.count("k"); loads != 3 {
+			w.t.Errorf("%d loads have begun, want one per instance", loads)
+		}
+		releaseNext()
+		readers.Wait()
+	})
+}

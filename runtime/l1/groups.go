@@ -4,7 +4,6 @@ package l1
 // client (I37). A group has a record like a namespace, which its caches obey in addition to their own.
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -23,6 +22,9 @@ const (
 	sharedCaches = "!shared" // those that other regions invalidate
 )
 
+// orphanedSweepDelay is how long a client without a region leaves the scan for sharedCaches to others.
+const orphanedSweepDelay = 5 * time.Minute
+
 // groups is what a client knows of the groups and of its own open caches.
 type groups struct {
 	shared atomic.Pointer[func(namespace string) bool] // nil outside a region
@@ -31,8 +33,8 @@ type groups struct {
 	unrecorded atomic.Pointer[invalidation.Record]
 
 	mu     sync.Mutex
-	caches map[*Namespace]openCache    // guarded by mu; nil until the first one opens
-	seen   map[string]additionsOfGroup // guarded by mu; by group
+	caches map[*Namespace]openCache // guarded by mu; nil until the first one opens
+	seen   map[string]seenRecord    // guarded by mu; by group
 }
 
 type openCache struct {
@@ -40,10 +42,10 @@ type openCache struct {
 	tombstoneTTL func() time.Duration
 }
 
-// additionsOfGroup changes with every invalidation of a group.
-type additionsOfGroup struct {
-	lineage string
-	added   uint64
+// seenRecord is the record of a group as it was last read.
+type seenRecord struct {
+	record *invalidation.Record
+	since  time.Time // when its last invalidation was first seen
 }
 
 // records has the stored records of namespaces and groups, by name.
@@ -63,7 +65,7 @@ func (n *Namespace) WatchGroups(reset func(), tombstoneTTL func() time.Duration)
 }
 
 // SetShared says which namespaces other regions invalidate. It must precede the opening of any cache.
-// Without it, the client's caches obey InvalidateShared, but the client leaves that scan to others.
+// Without it, the client's caches obey InvalidateShared, but the client leaves that scan to others for five minutes.
 // shared is called concurrently, and must be quick. The region log needs it; applications do not.
 func (c *Client) SetShared(shared func(namespace string) bool) {
 	c.sweeper.groups.shared.Store(&shared)
@@ -121,25 +123,30 @@ func (s *sweeper) readWithGroups(ctx context.Context, namespaces ...string) (rec
 	return s.read(ctx, append(slices.Clip(namespaces), allCaches, sharedCaches)...)
 }
 
-// read returns records. It asks for a scan where one is pending, because the writer may have stopped
-// before it could, and resets the caches of a group that has a new invalidation.
-func (s *sweeper) read(ctx context.Context, names ...string) (records, error) {
+// read returns the records that it can read, and an error if any is missing. It asks for a scan where
+// one is pending, because the writer may have stopped before it could. It resets the caches of a group
+// that has a new invalidation.
+func (s *sweeper) read(ctx context.Context, names ...string) (all records, failure error) {
 	stored, errs := s.client.readRecords(ctx, names...)
-	if err := cmp.Or(errs...); err != nil {
-		return nil, err
-	}
-	all := make(records, len(names))
+	all = make(records, len(names))
 	for i, name := range names {
-		record := invalidation.Decode(stored[i])
-		if len(record.Pending) > 0 {
+		if isGroup(name) && InPart(errs[i]) { // one shard must not disable every cache
+			all[name] = s.groups.lastSeen(name).record
+			continue
+		}
+		if errs[i] != nil {
+			failure = errs[i]
+			continue
+		}
+		all[name] = invalidation.Decode(stored[i])
+		if len(all[name].Pending) > 0 {
 			s.notice(name)
 		}
-		if isGroup(name) && s.groups.observe(name, record) {
+		if isGroup(name) && s.groups.observe(name, all[name]) {
 			s.groups.resetCaches(name)
 		}
-		all[name] = record
 	}
-	return all, nil
+	return all, failure
 }
 
 // inForce combines the record of a namespace with those of its groups. It may return nil.
@@ -160,17 +167,36 @@ func (g *groups) has(group, namespace string) bool {
 }
 
 // observe reports whether a group was invalidated since its record was last read. Before the first
-// read, no cache has read anything from Redis.
+// attempt, no cache has read anything from Redis.
 func (g *groups) observe(group string, record *invalidation.Record) (invalidated bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.seen == nil {
-		g.seen = map[string]additionsOfGroup{}
+	last := g.seen[group]
+	if last.record == nil || last.record.Lineage != record.Lineage || last.record.Added != record.Added {
+		invalidated, last.since = last.record != nil && record.Lineage != "", time.Now()
 	}
-	current := additionsOfGroup{record.Lineage, record.Added}
-	last, known := g.seen[group]
-	g.seen[group] = current
-	return known && record.Lineage != "" && current != last
+	g.seen[group] = seenRecord{record, last.since}
+	return invalidated
+}
+
+// lastSeen takes a group that has never been read for empty.
+func (g *groups) lastSeen(group string) seenRecord {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.seen[group].record == nil {
+		g.seen[group] = seenRecord{new(invalidation.Record), time.Now()}
+	}
+	return g.seen[group]
+}
+
+// mayScan reports whether this client may run the scan for a namespace or group. One that cannot tell
+// the shared caches from the others waits for a client that can, in case the region still has one.
+func (g *groups) mayScan(name string) bool {
+	if name != sharedCaches || g.shared.Load() != nil {
+		return true
+	}
+	seen := g.lastSeen(name)
+	return len(seen.record.Pending) > 0 && time.Since(seen.since) > orphanedSweepDelay
 }
 
 func (g *groups) openCaches() map[*Namespace]openCache {

@@ -17,12 +17,8 @@ import (
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
-	"github.com/cocache/cocache/runtime/policy"
 	"github.com/redis/rueidis"
 )
-
-// emptyRecordTTL is how long a record stays after its scan, so that writers can tell the scan from an eviction.
-const emptyRecordTTL = 10 * time.Minute
 
 func (c *Client) recordKey(namespace string) string {
 	return c.opts.KeyPrefix + "{}" + namespace + "!prefixes"
@@ -67,25 +63,24 @@ func (n *Namespace) addPrefixes(ctx context.Context, prefixes []invalidation.Pre
 		n.recent.Add(sent, failover.Write{Kind: invalidation.KindPrefix, Key: string(p)})
 	}
 	n.client.sweeper.follow(n, record, prefixes)
-	return n.client.sweeper.list(ctx, n.name)
+	_ = n.client.sweeper.list(ctx, n.name) // the record is in force anyway, and whoever reads it lists it
+	return nil
 }
 
 // maxRecordAttempts limits the attempts to change a record that other instances keep changing.
 const maxRecordAttempts = 64
 
-// changeRecord replaces the record by compare-and-set, and returns the new one.
+// changeRecord replaces the record by compare-and-set, and returns the new one. An empty record stays,
+// so that writers can tell a scan from an eviction. With an expiry, a full Redis would evict it first.
 func (n *Namespace) changeRecord(ctx context.Context, frameKeys []string, change func(*invalidation.Record) *invalidation.Record) (*invalidation.Record, error) {
 	stored, err := n.client.readRecord(ctx, n.name)
 	for attempt := 0; err == nil && attempt < maxRecordAttempts; attempt++ {
-		next, keep := change(invalidation.Decode(stored)), policy.Forever
+		next := change(invalidation.Decode(stored))
 		if next.Lineage == "" { // it has been evicted, and there is nothing to add
 			return next, nil
 		}
-		if len(next.Pending) == 0 {
-			keep = emptyRecordTTL
-		}
 		revision := stored[:min(len(stored), invalidation.RevisionSize)]
-		call := script.Prefixes.Call([]string{n.client.recordKey(n.name)}, revision, next.Encode(), ttl(keep))
+		call := script.Prefixes.Call([]string{n.client.recordKey(n.name)}, revision, next.Encode())
 		replies, errs := n.publisher.Write(ctx, broadcast.Write{Call: call, FrameKeys: frameKeys})
 		if errs[0] != nil || replies[0].Tag == script.TagDone {
 			return next, errs[0]
@@ -156,7 +151,13 @@ func (c *Client) readRecords(ctx context.Context, names ...string) ([]string, []
 	for i, name := range names {
 		reads[i] = recordRead(c.recordKey(name))
 	}
-	return transport.Do(ctx, c.redis, 0, reads, sendRecordReads)
+	stored, errs := transport.Do(ctx, c.redis, 0, reads, sendRecordReads)
+	for i, err := range errs {
+		if classify(err).Outage && c.Cluster() {
+			errs[i] = failure(script.Prefixes.Name, rediserr.PartialError{Err: errors.Unwrap(err)})
+		}
+	}
+	return stored, errs
 }
 
 // recordRead is the command that reads a record.

@@ -7,11 +7,12 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/internal/failover"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // ownPending are the prefixes that a Namespace has invalidated, until their scan ends. It is immutable.
@@ -45,16 +46,19 @@ func (s *sweeper) forget(n *Namespace) {
 }
 
 // checkOwn stores prefixes again if Redis has evicted their record, and forgets those whose scan has ended.
-func (s *sweeper) checkOwn(ctx context.Context) (failure error) {
+func (s *sweeper) checkOwn(ctx context.Context) error {
 	s.mu.Lock()
 	own := maps.Clone(s.own)
 	s.mu.Unlock()
+	var names []string
+	for n := range own {
+		names = append(names, n.name)
+	}
+	all, failure := s.read(ctx, names...)
 	for n, p := range own {
-		records, err := s.read(ctx, n.name)
-		if err == nil {
-			err = s.compareOwn(ctx, n, p, records[n.name])
+		if record := all[n.name]; record != nil {
+			failure = cmp.Or(failure, s.compareOwn(ctx, n, p, record))
 		}
-		failure = cmp.Or(failure, err)
 	}
 	return failure
 }
@@ -104,23 +108,51 @@ func (s *sweeper) store(ctx context.Context, n *Namespace, prefixes []invalidati
 	return err
 }
 
-// remember has the prefixes of a record stored again if a failover loses what was sent since the given time.
-func (s *sweeper) remember(sent time.Time, name string, record *invalidation.Record) {
-	s.recent.Add(sent, failover.Write{Kind: failover.Note, Key: name + ":" + record.Encode()})
+// recentRecords has the invalidations that this client has recently stored again or finished. Each
+// name has its own log, so that a log which overflows causes a sweep of that name alone.
+type recentRecords struct {
+	mu   sync.Mutex
+	logs map[string]*failover.Log // guarded by mu
 }
 
-// repeat implements failover.Repeater. sweep means that the log has discarded notes that may be lost.
-func (s *sweeper) repeat(ctx context.Context, notes []failover.Write, sweep bool) (again []failover.Write) {
-	if sweep {
-		s.sweepAllCaches(ctx)
-		return nil
+// remember has the prefixes of a record stored again if a failover loses what was sent since the given time.
+func (s *sweeper) remember(sent time.Time, name string, record *invalidation.Record) {
+	s.recent.mu.Lock()
+	defer s.recent.mu.Unlock()
+	if s.recent.logs[name] == nil {
+		s.recent.logs[name] = s.client.recent.NewCacheLog()
+		s.recent.logs[name].Start(func(ctx context.Context, notes []failover.Write, sweep bool) []failover.Write {
+			return s.repeat(ctx, name, notes, sweep)
+		})
 	}
-	for _, note := range notes {
-		name, stored, _ := strings.Cut(note.Key, ":")
-		record := invalidation.Decode(stored)
-		if s.store(ctx, s.client.Namespace(name, s.node), record.Prefixes(), record.TombstoneTTL) != nil {
-			again = append(again, note)
+	s.recent.logs[name].Add(sent, failover.Write{Kind: failover.Note, Key: record.Encode()})
+}
+
+// prune removes the logs that remember nothing. No Repeater of those is running.
+func (r *recentRecords) prune() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for name, log := range r.logs {
+		if log.Empty() {
+			log.Stop()
+			delete(r.logs, name)
 		}
 	}
-	return again
+}
+
+// repeat is the failover.Repeater of a name.
+func (s *sweeper) repeat(ctx context.Context, name string, notes []failover.Write, sweep bool) (again []failover.Write) {
+	var prefixes []invalidation.Prefix
+	tombstoneTTL := policy.Default().TombstoneTTL
+	for _, note := range notes {
+		record := invalidation.Decode(note.Key)
+		prefixes, tombstoneTTL = append(prefixes, record.Prefixes()...), record.TombstoneTTL
+	}
+	if sweep {
+		prefixes = []invalidation.Prefix{invalidation.Everything}
+	}
+	if s.store(ctx, s.client.Namespace(name, s.node), prefixes, tombstoneTTL) != nil {
+		return []failover.Write{{Kind: failover.Note, Key: new(invalidation.Record).With(prefixes, tombstoneTTL).Encode()}}
+	}
+	return nil
 }

@@ -56,14 +56,14 @@ func (s *sweeper) prepareScan(ctx context.Context) (*scan, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored, errs := s.client.readRecords(ctx, names...)
-	for i, name := range names {
-		switch record := invalidation.Decode(stored[i]); {
-		case errs[i] != nil:
-			sc.fail(name, errs[i])
+	all, err := s.read(ctx, names...)
+	for _, name := range names {
+		switch record := all[name]; {
+		case record == nil:
+			sc.fail(name, err)
 		case len(record.Pending) == 0:
 			sc.fail(name, s.unlist(ctx, name))
-		case name != sharedCaches || s.groups.shared.Load() != nil: // otherwise this client cannot tell the group's caches
+		case s.groups.mayScan(name):
 			sc.served[name], sc.found[name] = record, 0
 		}
 	}
@@ -141,7 +141,7 @@ func (sc *scan) sweepPage(ctx context.Context, page map[string][]string) error {
 	}
 	current, err := sc.readWithGroups(ctx, names...) // entries may be marked with an invalidation that came after the scan began
 	sc.forEach(names, func(name string) error {
-		if err != nil {
+		if current[name] == nil {
 			return err
 		}
 		return sc.removeObsolete(ctx, name, sc.inForce(name, current), page[name])

@@ -60,17 +60,19 @@ return {ARGV[2]}`)
 type sweeper struct {
 	client   *Client
 	node     entry.NodeID
-	recent   *failover.Log
 	wake     chan struct{}
 	waiting  atomic.Int64 // the size of the set, when it was last read
 	failures notice.Notice
 	groups   groups
+	recent   recentRecords
 
 	mu       sync.Mutex
 	noticed  map[string]bool            // guarded by mu; names to add to the set
 	own      map[*Namespace]*ownPending // guarded by mu
 	removals map[*removal]bool          // guarded by mu
 	attempt  *attempt                   // guarded by mu; nil unless one is running
+
+	yieldUntil time.Time // belongs to the running attempt
 }
 
 // attempt is one try of this client to get the lease and scan.
@@ -80,9 +82,9 @@ type attempt struct {
 }
 
 func (c *Client) startSweeper() {
-	s := &sweeper{client: c, node: entry.NewNodeID(), recent: c.recent.NewCacheLog(), wake: make(chan struct{}, 1),
+	s := &sweeper{client: c, node: entry.NewNodeID(), wake: make(chan struct{}, 1),
 		noticed: map[string]bool{}, own: map[*Namespace]*ownPending{}, removals: map[*removal]bool{}}
-	s.recent.Start(s.repeat)
+	s.groups.seen, s.recent.logs = map[string]seenRecord{}, map[string]*failover.Log{}
 	c.sweeper = s
 	c.redis.Go(s.run)
 }
@@ -132,8 +134,9 @@ func (s *sweeper) report(ctx context.Context, err error) {
 
 // check repairs what Redis has lost, and returns the names that wait for a scan.
 func (s *sweeper) check(ctx context.Context) (waiting []string, _ error) {
-	unrepaired := errors.Join(s.recordLoss(ctx), s.checkOwn(ctx))
 	s.pollGroups(ctx)
+	unrepaired := errors.Join(s.recordLoss(ctx), s.checkOwn(ctx))
+	s.recent.prune()
 	s.mu.Lock()
 	noticed := s.noticed
 	s.noticed = map[string]bool{}
@@ -211,6 +214,7 @@ func (s *sweeper) sweepIfElected(ctx context.Context, awaited bool) error {
 		holder, err := s.client.Eval(ctx, sweepLeaseScript, sweepLeaseKey, from, to, milliseconds(ttl))
 		return slices.Equal(holder, []string{to}), err
 	}
+	backoff.Sleep(ctx, time.Until(s.yieldUntil))
 	self := entry.NewNodeID().String()
 	yielding := self
 	if awaited {
@@ -230,7 +234,9 @@ func (s *sweeper) sweepIfElected(ctx context.Context, awaited bool) error {
 	err := s.sweep(ctx)
 	stop()
 	renewer.Wait()
-	_, _ = pass(self, resting, min(max(sweepRestFactor*time.Since(began), minSweepRest), maxSweepRest)) // after a failure, it expires
+	took := time.Since(began)
+	_, _ = pass(self, resting, min(max(sweepRestFactor*took, minSweepRest), maxSweepRest)) // after a failure, it expires
+	s.yieldUntil = time.Now().Add(min(took, 2*awaitInterval))                              // lets the callers that wait on other instances take the lease
 	return err
 }
 

@@ -1,9 +1,12 @@
 package failover_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -116,5 +119,42 @@ func TestLostRecordOfAllCachesIsStoredAgain(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		idle, _ := s.another().open("idle", policy.Policy{}, s.source)
 		wantValue(t, idle, "a/1", "1")
+	})
+}
+
+// The scans of 20 namespaces with full records exceed the 16 MiB that an instance remembers.
+func TestForgottenScansCauseNoSweepOfOtherCaches(t *testing.T) {
+	staged(t, setup{}, func(t *testing.T, s *stage) {
+		replica := s.redis.Snapshot()
+		var prefixes []invalidation.Prefix
+		for i := range invalidation.MaxPrefixes {
+			prefixes = append(prefixes, invalidation.KeyPrefix(fmt.Sprint(i, strings.Repeat("x", invalidation.MaxPrefixBytes))))
+		}
+		record := new(invalidation.Record).With(prefixes, 0).Encode()
+		for range 26 {
+			for i := range 20 {
+				check(t, s.redis.Primary().Set(fmt.Sprintf("cocache:{}busy%d!prefixes", i), record))
+				check(t, errorOf(s.redis.Primary().SetAdd("cocache:{}!sweeps", fmt.Sprint("busy", i))))
+			}
+			check(t, s.client.DeleteKeys(ctx, "none:", func(string) bool { return false }, nil)) // runs the scan
+		}
+		s.promote(replica)
+		s.want("b/1", true)
+		if stored, _ := s.redis.Primary().Get("cocache:{}busy0!prefixes"); s.sweeps.Load() != 1 || invalidation.Decode(stored).Added == 0 {
+			t.Errorf("%d sweeps were reported, and the busy namespace has the record %.60q", s.sweeps.Load(), stored)
+		}
+	})
+}
+
+func TestSweepOfSharedCachesEndsWithoutARegion(t *testing.T) {
+	staged(t, setup{}, func(t *testing.T, s *stage) {
+		record := new(invalidation.Record).With([]invalidation.Prefix{invalidation.Everything}, 0)
+		check(t, s.redis.Primary().Set("cocache:{}!shared!prefixes", record.Encode()))
+		for _, wantPending := range []bool{true, false} {
+			time.Sleep(3 * time.Minute)
+			if pending := s.client.PendingSweeps() > 0; pending != wantPending || s.redis.Primary().Exists("cocache:{}rows:a/1") != wantPending {
+				t.Errorf("pending = %t, want %t; Redis has %q", pending, wantPending, s.redis.Primary().Keys())
+			}
+		}
 	})
 }

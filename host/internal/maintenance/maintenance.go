@@ -72,6 +72,12 @@ func (n *Namespace) Entry(ctx context.Context, key string) (found Entry, err err
 	return found, nil
 }
 
+// NotInvalidated completes the refusal of an invalidate-all.
+func NotInvalidated(refusal problem.Problem) *problem.Problem {
+	refusal.Detail += "; the namespace was not invalidated"
+	return &refusal
+}
+
 // AfterFailedInvalidation tells a client what an error of InvalidateEverything means for the namespace.
 func AfterFailedInvalidation(err error) string {
 	if errors.As(err, new(*cache.ReadError)) {

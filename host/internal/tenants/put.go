@@ -232,7 +232,7 @@ func (m *Manager) checkReplacement(r, next catalog.Record, confirmed []string) (
 			return nil, refusal(http.StatusConflict, "type-changed", "namespace %s is a %s and cannot become a %s; remove it first, or use a new name", name, was, next.Namespaces[name])
 		}
 		if slices.Contains(r.Purge, name) {
-			return nil, refusal(http.StatusConflict, "namespace-deleting", "the data of the removed namespace %s is still being deleted; try again later, unless the tenant lists an instance as undeleted", name)
+			return nil, refusal(http.StatusConflict, "namespace-deleting", "the data of the removed namespace %s is still being deleted; try again in a minute, because the deletion may wait for limits.max-scans-per-minute; if the tenant lists an instance as undeleted, the operator must repair that first", name)
 		}
 	}
 	var unconfirmed []string

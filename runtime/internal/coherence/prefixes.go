@@ -34,9 +34,13 @@ func (n *Namespace) newPrefixes() *witness.Prefixes {
 
 // watchGroups has the cache reset when all caches, or all shared ones, are invalidated (I37).
 func (n *Namespace) watchGroups() {
-	if n.Prefixes != nil {
-		n.L1.(prefixL1).WatchGroups(func() { n.Reset(channel.Manual) }, n.tombstoneTTL)
+	if n.Prefixes == nil {
+		return
 	}
+	n.L1.(prefixL1).WatchGroups(func() {
+		n.Prefixes.Added()
+		n.Reset(channel.Manual)
+	}, n.tombstoneTTL)
 }
 
 func (n *Namespace) tombstoneTTL() time.Duration { return n.floorsOnly().TombstoneTTL }
@@ -68,11 +72,13 @@ func (n *Namespace) invalidateLocal(keys []string) {
 	var prefixes []invalidation.Prefix
 	for _, key := range keys {
 		n.L2.Invalidate(key)
-		if stored, ok := strings.CutPrefix(key, invalidation.RecordFrameKey); ok {
+		switch stored, ofRecord := strings.CutPrefix(key, invalidation.RecordFrameKey); {
+		case !ofRecord:
+		case stored == "":
 			n.Prefixes.Changed()
-			if stored != "" {
-				prefixes = append(prefixes, invalidation.ParsePrefix(stored))
-			}
+		default:
+			n.Prefixes.Added()
+			prefixes = append(prefixes, invalidation.ParsePrefix(stored))
 		}
 	}
 	if len(prefixes) > 0 {

@@ -64,7 +64,7 @@ var (
 		[]string{"not-after", "channel", "frame", "tombstone-ttl", "mark"},
 		Replies{TagLate: now, TagDone: now})
 	Prefixes = New("prefixes", lua.Prefixes,
-		[]string{"not-after", "channel", "frame", "revision", "record", "keep"},
+		[]string{"not-after", "channel", "frame", "revision", "record"},
 		Replies{TagLate: now, TagDone: now, TagConflict: {"now", "record"}})
 	Delete = New("delete", lua.Delete,
 		[]string{"not-after", "channel", "frame"},
