@@ -71,16 +71,17 @@ type Log struct {
 // New returns the log in redis. It needs no closing.
 func New(redis *l1.Client, o Options) *Log {
 	stream := redis.Stream(logKey, cmp.Or(o.MaxRecords, DefaultMaxRecords))
-	l := &Log{redis: redis, region: o.Region, stream: stream, polling: make(chan struct{}, 1)}
-	redis.TrackWrites(l.clear) // it ends with the client
-	return l
+	return &Log{redis: redis, region: o.Region, stream: stream, polling: make(chan struct{}, 1)}
 }
 
-// clear empties the log after a loss of unknown age, which may include records that a peer has not
-// read and no writer remembers. Every peer then finds a gap (I33).
-func (l *Log) clear(ctx context.Context, _ []string) error {
-	_, err := l.redis.Eval(ctx, clearScript, logKey)
-	return err
+// ClearAfterLosses empties the log after each Redis loss of unknown age, so that every peer finds a gap
+// (I33). A process with transient caches needs it: a closed one does not log its sweep, and may have
+// lost records that a peer has not read.
+func (l *Log) ClearAfterLosses() {
+	l.redis.TrackWrites(func(ctx context.Context, _ []string) error { // it ends with the client
+		_, err := l.redis.Eval(ctx, clearScript, logKey)
+		return err
+	})
 }
 
 // Exists reports whether redis has a log, which means that it belongs to a region.

@@ -138,6 +138,7 @@ func connect(t testing.TB, region string, o l1.Options) *instance {
 	i := &instance{t: t, client: client, feed: channel.Open(client, channel.Options{Logger: quiet})}
 	client.SetShared(func(name string) bool { return name != "regional" })
 	i.log = regionlog.New(client, regionlog.Options{Region: region})
+	i.log.ClearAfterLosses()
 	t.Cleanup(func() {
 		i.feed.Close()
 		client.Close()

@@ -66,9 +66,13 @@ type Options struct {
 	Sharded bool
 	Glances Glances // GlanceWherePaying
 	// AfterFailover says what caches do when Redis may have lost writes: "repeat" their recent
-	// invalidations, "sweep" all caches in this Redis, or "auto", which sweeps only if more may be lost
+	// invalidations, "sweep" all their entries, or "auto", which sweeps only if more may be lost
 	// than they remember. The default is "auto", except with Dial, where nothing is done.
 	AfterFailover string
+	// Transient reports whether processes open a namespace with TransientNamespace. A sweep after a
+	// failover includes all such caches in Redis, open or not, so all clients must agree on them. It is
+	// called concurrently, and must be quick. If it is nil, TransientNamespace makes all caches count.
+	Transient func(namespace string) bool
 	// Accept is told what a server may drop when its memory is full (maxmemory-policy),
 	// at each connection, and may refuse it. May be nil.
 	Accept   func(evictionPolicy string) error

@@ -16,7 +16,7 @@ type failoverObserver interface {
 // monitorFailovers starts to watch for lost writes.
 func (c *Client) monitorFailovers() {
 	m := &failover.Monitor{Redis: c.redis, Memory: c.recent, Mode: cmp.Or(failover.Mode(c.opts.AfterFailover), failover.Auto), Logger: c.opts.Logger,
-		SweepAll: c.sweeper.sweepAllCaches}
+		SweepTransient: c.sweeper.sweepTransientCaches}
 	if observer, ok := c.opts.Observer.(failoverObserver); ok {
 		m.OnLoss = observer.Failover
 	}

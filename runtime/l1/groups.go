@@ -18,8 +18,8 @@ import (
 
 // The groups. No namespace can have these names.
 const (
-	allCaches    = "!all"
-	sharedCaches = "!shared" // those that other regions invalidate
+	transientCaches = "!transient" // those that processes open only while they are used
+	sharedCaches    = "!shared"    // those that other regions invalidate
 )
 
 // orphanedSweepDelay is how long a client without a region leaves the scan for sharedCaches to others.
@@ -27,8 +27,9 @@ const orphanedSweepDelay = 5 * time.Minute
 
 // groups is what a client knows of the groups and of its own open caches.
 type groups struct {
-	shared atomic.Pointer[func(namespace string) bool] // nil outside a region
-	// unrecorded stands in for the record of allCaches from the detection of a loss until Redis has
+	transient atomic.Pointer[func(namespace string) bool] // nil if the client has no such caches
+	shared    atomic.Pointer[func(namespace string) bool] // nil outside a region
+	// unrecorded stands in for the record of transientCaches from the detection of a loss until Redis has
 	// accepted the invalidation. Otherwise it is nil.
 	unrecorded atomic.Pointer[invalidation.Record]
 
@@ -88,25 +89,28 @@ func (s *sweeper) invalidateGroup(ctx context.Context, group string) error {
 	return err
 }
 
-// sweepAllCaches invalidates every cache in this Redis. This client's caches obey at once, and the
-// others as soon as Redis accepts the write.
-func (s *sweeper) sweepAllCaches(ctx context.Context) {
+// sweepTransientCaches invalidates every transient cache in this Redis, if this client has such caches.
+// Its own obey at once, and the others as soon as Redis accepts the write.
+func (s *sweeper) sweepTransientCaches(ctx context.Context) {
+	if s.groups.transient.Load() == nil {
+		return
+	}
 	s.groups.unrecorded.Store(new(invalidation.Record).With([]invalidation.Prefix{invalidation.Everything}, 0))
-	s.groups.resetCaches(allCaches)
+	s.groups.resetCaches(transientCaches)
 	if s.recordLoss(ctx) != nil {
 		s.signal()
 	}
 }
 
-// recordLoss stores the invalidation of sweepAllCaches, if it is due.
+// recordLoss stores the invalidation of sweepTransientCaches, if it is due.
 func (s *sweeper) recordLoss(ctx context.Context) error {
 	due := s.groups.unrecorded.Load()
 	if due == nil {
 		return nil
 	}
-	err := s.invalidateGroup(ctx, allCaches)
+	err := s.invalidateGroup(ctx, transientCaches)
 	if err == nil && s.groups.unrecorded.CompareAndSwap(due, nil) {
-		s.groups.resetCaches(allCaches) // they may have a copy of the stand-in, which no other client accepts
+		s.groups.resetCaches(transientCaches) // they may have a copy of the stand-in, which no other client accepts
 	}
 	return err
 }
@@ -120,7 +124,7 @@ func (s *sweeper) pollGroups(ctx context.Context) {
 
 // readWithGroups reads the records of namespaces, and those of the groups.
 func (s *sweeper) readWithGroups(ctx context.Context, namespaces ...string) (records, error) {
-	return s.read(ctx, append(slices.Clip(namespaces), allCaches, sharedCaches)...)
+	return s.read(ctx, append(slices.Clip(namespaces), transientCaches, sharedCaches)...)
 }
 
 // read returns the records that it can read, and an error if any is missing. It asks for a scan where
@@ -151,19 +155,25 @@ func (s *sweeper) read(ctx context.Context, names ...string) (all records, failu
 
 // inForce combines the record of a namespace with those of its groups. It may return nil.
 func (s *sweeper) inForce(namespace string, all records) *invalidation.Record {
-	record := all[namespace].Under(all[allCaches])
-	if all[sharedCaches].Latest("").ID != "" && s.groups.has(sharedCaches, namespace) {
-		record = record.Under(all[sharedCaches])
+	record := all[namespace]
+	for _, group := range []string{transientCaches, sharedCaches} {
+		if all[group].Latest("").ID != "" && s.groups.has(group, namespace) {
+			record = record.Under(all[group])
+		}
 	}
 	return record
 }
 
-func isGroup(name string) bool { return name == allCaches || name == sharedCaches }
+func isGroup(name string) bool { return name == transientCaches || name == sharedCaches }
 
 // has counts a namespace as shared unless it is known not to be.
 func (g *groups) has(group, namespace string) bool {
+	if group == transientCaches {
+		transient := g.transient.Load()
+		return transient != nil && (*transient)(namespace)
+	}
 	shared := g.shared.Load()
-	return group == allCaches || shared == nil || (*shared)(namespace)
+	return shared == nil || (*shared)(namespace)
 }
 
 // observe reports whether a group was invalidated since its record was last read. Before the first
@@ -192,6 +202,9 @@ func (g *groups) lastSeen(group string) seenRecord {
 // mayScan reports whether this client may run the scan for a namespace or group. One that cannot tell
 // the shared caches from the others waits for a client that can, in case the region still has one.
 func (g *groups) mayScan(name string) bool {
+	if name == transientCaches {
+		return g.transient.Load() != nil
+	}
 	if name != sharedCaches || g.shared.Load() != nil {
 		return true
 	}

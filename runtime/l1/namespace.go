@@ -46,9 +46,12 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 		name:   name,
 		tokens: entry.NewTokens(node),
 		prefix: c.entryPrefix(name),
-		recent: c.recent.NewCacheLog(),
+		recent: c.recent.NewLog(),
 		adding: make(chan struct{}, 1),
 		bulk:   c.redis.NewBulkLimiter(),
+	}
+	if c.sweeper.groups.has(transientCaches, name) {
+		n.recent = c.recent.NewTransientLog()
 	}
 	n.publisher = c.broadcaster.NewPublisher(name, node, n.bulk)
 	n.reader = &readbatch.Reader{Client: c.redis, Bulk: n.bulk, Qualify: n.keys}
@@ -56,8 +59,10 @@ func (c *Client) Namespace(name string, node entry.NodeID) *Namespace {
 }
 
 // TransientNamespace is like Namespace, for one that each process opens only while it is used. It
-// avoids carrying the pulse.
+// avoids carrying the pulse, and is swept after a failover even if it is closed then (see Options.Transient).
 func (c *Client) TransientNamespace(name string, node entry.NodeID) *Namespace {
+	all := func(string) bool { return true }
+	c.sweeper.groups.transient.CompareAndSwap(nil, &all)
 	n := c.Namespace(name, node)
 	n.publisher.Transient = true
 	return n

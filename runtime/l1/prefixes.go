@@ -108,7 +108,10 @@ func (n *Namespace) PendingPrefixes(ctx context.Context, namespace string) (stri
 	if err != nil {
 		return "", err
 	}
-	record := s.inForce(namespace, records).Under(unrecorded)
+	if unrecorded != nil {
+		records[transientCaches] = unrecorded
+	}
+	record := s.inForce(namespace, records)
 	if len(record.Pending) == 0 {
 		return "", nil
 	}

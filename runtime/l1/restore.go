@@ -120,7 +120,7 @@ func (s *sweeper) remember(sent time.Time, name string, record *invalidation.Rec
 	s.recent.mu.Lock()
 	defer s.recent.mu.Unlock()
 	if s.recent.logs[name] == nil {
-		s.recent.logs[name] = s.client.recent.NewCacheLog()
+		s.recent.logs[name] = s.client.recent.NewTransientLog() // the caches sweep themselves after a loss of unknown age
 		s.recent.logs[name].Start(func(ctx context.Context, notes []failover.Write, sweep bool) []failover.Write {
 			return s.repeat(ctx, name, notes, sweep)
 		})

@@ -176,7 +176,7 @@ func (sc *scan) tombstoneTTL(name string) time.Duration {
 	if ttl, open := sc.tombstoneTTLs[name]; open && sc.served[name] == nil {
 		return ttl
 	}
-	return cmp.Or(sc.served[name], sc.served[allCaches], sc.served[sharedCaches]).TombstoneTTL
+	return cmp.Or(sc.served[name], sc.served[transientCaches], sc.served[sharedCaches]).TombstoneTTL
 }
 
 // finish removes the served invalidations from the record of a namespace or group.

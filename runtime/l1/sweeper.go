@@ -85,12 +85,15 @@ func (c *Client) startSweeper() {
 	s := &sweeper{client: c, node: entry.NewNodeID(), wake: make(chan struct{}, 1),
 		noticed: map[string]bool{}, own: map[*Namespace]*ownPending{}, removals: map[*removal]bool{}}
 	s.groups.seen, s.recent.logs = map[string]seenRecord{}, map[string]*failover.Log{}
+	if c.opts.Transient != nil {
+		s.groups.transient.Store(&c.opts.Transient)
+	}
 	c.sweeper = s
 	c.redis.Go(s.run)
 }
 
 // PendingSweeps returns how many namespaces of the fleet have invalidated entries that a scan has yet
-// to remove. An invalidation of all caches counts as one. The number can be up to a minute old while it is 0.
+// to remove. An invalidation of a group of caches counts as one. The number can be up to a minute old while it is 0.
 func (c *Client) PendingSweeps() int { return int(c.sweeper.waiting.Load()) }
 
 func (s *sweeper) run(ctx context.Context) {

@@ -15,13 +15,15 @@ import (
 )
 
 const (
-	sweepLease = "cocache:{}!sweep-lease"
-	allCaches  = "cocache:{}!all!prefixes"
+	sweepLease      = "cocache:{}!sweep-lease"
+	transientCaches = "cocache:{}!transient!prefixes"
 )
+
+func isTransient(namespace string) bool { return namespace != "plain" }
 
 // another starts a further instance.
 func (s *stage) another() *instance {
-	return start(s.t, l1.Options{Addresses: []string{"redis"}, Dial: s.redis.Dial, AfterFailover: "auto"}, s.source)
+	return start(s.t, l1.Options{Addresses: []string{"redis"}, Dial: s.redis.Dial, AfterFailover: "auto", Transient: isTransient}, s.source)
 }
 
 // oldSnapshot returns data in which the closed cache "idle" and "rows" have invalidated values, and
@@ -39,7 +41,7 @@ func (s *stage) oldSnapshot() replicaset.Snapshot {
 }
 
 func TestLossReachesClosedCachesAndLaterInstances(t *testing.T) {
-	staged(t, setup{}, func(t *testing.T, s *stage) {
+	staged(t, setup{transient: true}, func(t *testing.T, s *stage) {
 		s.redis.Restart(s.oldSnapshot())
 		s.reconnect()
 		s.client.Close() // the only instance that has noticed the loss
@@ -56,7 +58,7 @@ func TestLossReachesClosedCachesAndLaterInstances(t *testing.T) {
 }
 
 func TestLossReachesAnInstanceThatDidNotNoticeIt(t *testing.T) {
-	staged(t, setup{}, func(t *testing.T, s *stage) {
+	staged(t, setup{transient: true}, func(t *testing.T, s *stage) {
 		old := s.oldSnapshot()
 		s.wire.Hold(wire.All)
 		s.redis.Restart(old)
@@ -71,12 +73,12 @@ func TestLossReachesAnInstanceThatDidNotNoticeIt(t *testing.T) {
 }
 
 func TestLossIsObeyedBeforeRedisAcceptsItsRecord(t *testing.T) {
-	staged(t, setup{}, func(t *testing.T, s *stage) {
+	staged(t, setup{transient: true}, func(t *testing.T, s *stage) {
 		old := s.oldSnapshot()
-		s.redis.RefuseScripts(allCaches)
+		s.redis.RefuseScripts(transientCaches)
 		s.redis.Restart(old)
 		s.reconnect()
-		if s.redis.Primary().Exists(allCaches) {
+		if s.redis.Primary().Exists(transientCaches) {
 			t.Fatal("Redis has accepted the record")
 		}
 		s.want("a/1", false)
@@ -88,7 +90,7 @@ func TestLossIsObeyedBeforeRedisAcceptsItsRecord(t *testing.T) {
 }
 
 func TestCacheThatOpensAfterALossIsNotSwept(t *testing.T) {
-	staged(t, setup{}, func(t *testing.T, s *stage) {
+	staged(t, setup{transient: true}, func(t *testing.T, s *stage) {
 		s.redis.Restart(s.redis.Snapshot())
 		s.reconnect()
 		time.Sleep(5 * time.Second)
@@ -110,8 +112,8 @@ func TestCacheThatOpensAfterALossIsNotSwept(t *testing.T) {
 }
 
 // The replica lacks only the group's record, so the second loss is short and causes no sweep itself.
-func TestLostRecordOfAllCachesIsStoredAgain(t *testing.T) {
-	staged(t, setup{}, func(t *testing.T, s *stage) {
+func TestLostRecordOfTransientCachesIsStoredAgain(t *testing.T) {
+	staged(t, setup{transient: true}, func(t *testing.T, s *stage) {
 		s.redis.Restart(s.oldSnapshot())
 		replica := s.redis.Snapshot()
 		s.reconnect()
@@ -124,7 +126,7 @@ func TestLostRecordOfAllCachesIsStoredAgain(t *testing.T) {
 
 // The scans of 20 namespaces with full records exceed the 16 MiB that an instance remembers.
 func TestForgottenScansCauseNoSweepOfOtherCaches(t *testing.T) {
-	staged(t, setup{}, func(t *testing.T, s *stage) {
+	staged(t, setup{transient: true}, func(t *testing.T, s *stage) {
 		replica := s.redis.Snapshot()
 		var prefixes []invalidation.Prefix
 		for i := range invalidation.MaxPrefixes {
@@ -155,6 +157,22 @@ func TestSweepOfSharedCachesEndsWithoutARegion(t *testing.T) {
 			if pending := s.client.PendingSweeps() > 0; pending != wantPending || s.redis.Primary().Exists("cocache:{}rows:a/1") != wantPending {
 				t.Errorf("pending = %t, want %t; Redis has %q", pending, wantPending, s.redis.Primary().Keys())
 			}
+		}
+	})
+}
+
+// A program that has chosen to keep its caches does so, whatever the other clients do.
+func TestLossLeavesTheCachesOfOtherPrograms(t *testing.T) {
+	staged(t, setup{transient: true}, func(t *testing.T, s *stage) {
+		program := start(t, l1.Options{Addresses: []string{"redis"}, Dial: s.redis.Dial, AfterFailover: "repeat"}, s.source)
+		plain, _ := program.open("plain", policy.Policy{}, nil)
+		check(t, plain.Put(ctx, "k", []byte("v"), cache.PutOptions{}))
+		check(t, plain.Close(ctx))
+		s.redis.Restart(s.redis.Snapshot())
+		s.reconnect()
+		time.Sleep(5 * time.Second)
+		if keys := s.redis.Primary(); !keys.Exists("cocache:{}plain:k") || keys.Exists("cocache:{}rows:a/1") {
+			t.Errorf("Redis has %q", keys.Keys())
 		}
 	})
 }

@@ -19,7 +19,7 @@ func TestCacheOutlivesTheShardOfItsRecords(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.StartMasters(t, 3, 0)
 	ownerOf := func(key string) *redistest.Server { return cluster.Owner(t, cluster.Slot(t, key)) }
-	lost := ownerOf(allCaches)
+	lost := ownerOf(transientCaches)
 	find := func(format string, onLostShard bool) int {
 		i := 0
 		for (ownerOf(fmt.Sprintf(format, i)) == lost) != onLostShard {

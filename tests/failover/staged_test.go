@@ -27,8 +27,9 @@ type stage struct {
 }
 
 type setup struct {
-	hideInfo bool
-	mode     string
+	hideInfo  bool
+	mode      string
+	transient bool // all caches but "plain" are
 }
 
 func staged(t *testing.T, o setup, test func(*testing.T, *stage)) {
@@ -40,7 +41,11 @@ func staged(t *testing.T, o setup, test func(*testing.T, *stage)) {
 		})
 		s.wire = wire.New(s.redis.Dial)
 		s.wire.Slow(wire.Commands, time.Microsecond) // so that consecutive commands have different times
-		s.instance = start(t, l1.Options{Addresses: []string{"redis"}, Dial: s.wire.Dial, AfterFailover: cmp.Or(o.mode, "auto")}, new(source))
+		var transient func(string) bool
+		if o.transient {
+			transient = isTransient
+		}
+		s.instance = start(t, l1.Options{Addresses: []string{"redis"}, Dial: s.wire.Dial, AfterFailover: cmp.Or(o.mode, "auto"), Transient: transient}, new(source))
 		s.read([]string{"a/1", "b/1"})
 		time.Sleep(2 * time.Second)
 		test(t, s)

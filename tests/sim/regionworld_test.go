@@ -283,10 +283,11 @@ func (g *region) start() *regionInstance {
 	i := &regionInstance{region: g, name: fmt.Sprint(g.name, "@", time.Since(g.began)), wire: wire.New(g.redis.Dial),
 		followers: map[*region]*regionlog.Follower{}, marks: map[*region][]mark{}}
 	i.wire.Slow(wire.All, g.dice.short("latency "+i.name)*40)
-	client := l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: timeout, Heartbeat: heartbeat, AfterFailover: "auto"})
+	client := l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: timeout, Heartbeat: heartbeat, AfterFailover: "auto", Transient: isTransient})
 	feed := channel.Open(client, channel.Options{Logger: log, Heartbeat: heartbeat, Timeout: timeout})
 	client.SetShared(g.isShared)
 	i.log = regionlog.New(client, regionlog.Options{Region: g.name, MaxRecords: g.maxRecords})
+	i.log.ClearAfterLosses()
 	options := func(name string) (*l1.Namespace, cache.Options) {
 		o := cache.Options{Name: name, Feed: feed, Node: entry.NewNodeID(), Logger: log, Region: regionlog.Sharing{Log: i.log, Name: name},
 			Policy: policy.Policy{Codec: policy.String, TTL: time.Hour, Tags: name == "rows", Local: policy.Local{DegradedMaxAge: time.Second}}}

@@ -34,10 +34,13 @@ const (
 	onlyKey    = "key" // of these namespaces and of a region's store
 
 	keyPrefix       = "cocache:{}"
-	allCachesKey    = keyPrefix + "!all" + recordSuffix
+	transientCachesKey    = keyPrefix + "!transient" + recordSuffix
 	sharedCachesKey = keyPrefix + "!shared" + recordSuffix
 	sweepLeaseKey   = keyPrefix + "!sweep-lease"
 )
+
+// isTransient leaves one cache that each instance must sweep by itself after a loss.
+func isTransient(namespace string) bool { return namespace != "versioned" }
 
 // isWhollyPending reports whether a key is a record with a pending invalidation of everything.
 func isWhollyPending(redis *miniredis.Miniredis, key string) bool {
@@ -175,9 +178,9 @@ func (h *failoverHistory) stallWithClosedCache(r *rand.Rand) (data replicaset.Sn
 // closed cache, or has the primary fail again before the scan has ended.
 func (h *failoverHistory) followLossSweep(r *rand.Rand) {
 	redis, data := h.redis.Primary(), h.redis.Snapshot()
-	restored := pendingRecord(redis, allCachesKey).Latest("").ID // of an earlier loss
+	restored := pendingRecord(redis, transientCachesKey).Latest("").ID // of an earlier loss
 	if !poll(repairBound, 5*time.Millisecond, func() bool {
-		id := pendingRecord(redis, allCachesKey).Latest("").ID
+		id := pendingRecord(redis, transientCachesKey).Latest("").ID
 		return id != "" && id != restored
 	}) {
 		h.violate("no instance invalidated all caches after a loss of unknown age")
@@ -205,7 +208,7 @@ func (h *failoverHistory) followLossSweep(r *rand.Rand) {
 		data = h.redis.Snapshot()
 	}
 	switch {
-	case !isWhollyPending(redis, allCachesKey):
+	case !isWhollyPending(redis, transientCachesKey):
 	case scanning():
 		h.count("second failover during the scan")
 	default:
@@ -219,7 +222,7 @@ func (h *failoverHistory) followLossSweep(r *rand.Rand) {
 func (h *failoverHistory) readClosedCache() {
 	h.visit(closedNS, func(c *cache.Cache) {
 		event := "closed cache read after the scan"
-		if isWhollyPending(h.redis.Primary(), allCachesKey) {
+		if isWhollyPending(h.redis.Primary(), transientCachesKey) {
 			event = "closed cache read before the scan"
 		}
 		found, err := c.Get(ctx, onlyKey)

@@ -227,7 +227,7 @@ func (h *failoverHistory) connect(number int) *failoverInstance {
 	log := slog.New(slog.DiscardHandler)
 	i := &failoverInstance{failoverHistory: h, number: number, wire: wire.New(h.redis.Dial)}
 	i.wire.Slow(wire.All, h.dice.short(fmt.Sprint("latency ", number))*40)
-	i.client = l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: timeout, Heartbeat: heartbeat, AfterFailover: "auto"})
+	i.client = l1.Open(l1.Options{Addresses: []string{"redis"}, Dial: i.wire.Dial, Logger: log, CommandTimeout: timeout, Heartbeat: heartbeat, AfterFailover: "auto", Transient: isTransient})
 	i.feed = channel.Open(i.client, channel.Options{Logger: log, Heartbeat: heartbeat, Timeout: timeout})
 	return i
 }

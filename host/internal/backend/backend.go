@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/l1"
@@ -130,7 +131,8 @@ func (b *Backend) Close() {
 }
 
 func clientOptions(r config.Redis, e *evictions, log *slog.Logger) (l1.Options, error) {
-	o := l1.Options{Mode: l1.Mode(r.Mode), Addresses: r.Addresses, DB: r.DB, Username: r.Username,
+	ofTenant := func(namespace string) bool { return nsname.Parse(namespace).ID != "" }
+	o := l1.Options{Transient: ofTenant, Mode: l1.Mode(r.Mode), Addresses: r.Addresses, DB: r.DB, Username: r.Username,
 		Password: r.Password, Sentinels: l1.Sentinels(r.Sentinels), CommandTimeout: r.CommandTimeout, KeyPrefix: r.KeyPrefix,
 		Heartbeat: r.Heartbeat, Sharded: r.Broadcast == config.Sharded, Logger: log}
 	if !r.Embedded() { // which never evicts the only copy

@@ -27,13 +27,13 @@ type Kind struct {
 // pattern never changes. docs/internals/formats.md describes their contents.
 var (
 	// Package runtime/l1 builds these keys.
-	Entry        = Kind{"{namespace}:{key}", Namespace}
-	Tag          = Kind{"{namespace}!tags:{tag}", Namespace}
-	Prefixes     = Kind{"{namespace}!prefixes", Namespace}
-	AllCaches    = Kind{"!all!prefixes", Service}
-	SharedCaches = Kind{"!shared!prefixes", Service}
-	Sweeps       = Kind{"!sweeps", Service}
-	SweepLease   = Kind{"!sweep-lease", Service}
+	Entry           = Kind{"{namespace}:{key}", Namespace}
+	Tag             = Kind{"{namespace}!tags:{tag}", Namespace}
+	Prefixes        = Kind{"{namespace}!prefixes", Namespace}
+	TransientCaches = Kind{"!transient!prefixes", Service}
+	SharedCaches    = Kind{"!shared!prefixes", Service}
+	Sweeps          = Kind{"!sweeps", Service}
+	SweepLease      = Kind{"!sweep-lease", Service}
 
 	Deployments   = Kind{"{namespace}!deployments", Namespace}
 	Artifact      = Kind{"{namespace}!artifact:{digest}", Namespace}
@@ -64,7 +64,7 @@ var (
 	RegionCursor = Kind{"!region:cursor:{peer}", Service}
 
 	// Kinds lists all of the above.
-	Kinds = []Kind{Entry, Tag, Prefixes, AllCaches, SharedCaches, Sweeps, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Usage,
+	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Usage,
 		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, StorageScan, ScanCount,
 		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionLog, RegionCursor}
 )

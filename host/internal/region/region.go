@@ -92,6 +92,7 @@ func New(cfg *config.Config, o Options) *Region {
 		log: regionlog.New(o.Redis, regionlog.Options{Region: cfg.Region.Name, MaxRecords: length})}
 	r.settings.Store(&settings{Region: cfg.Region, caches: catalog.SharedPolicies(cfg.Namespaces)})
 	o.Redis.SetShared(r.isShared)
+	r.log.ClearAfterLosses()
 	return r
 }
 

@@ -68,7 +68,6 @@ type Namespace struct {
 	rules       atomic.Pointer[entryrules.Rules]  // the latest
 	sharing     atomic.Pointer[regionlog.Sharing] // nil without a region
 	dormant     atomic.Bool                       // joined lazily and not read yet
-	lostWrites  atomic.Bool                       // the reason for the queued sweep, if there is one
 	unconfirmed unconfirmedWrites
 	lastWrites  atomic.Pointer[[stamp.Stripes]atomic.Int64] // 32 KiB, allocated by the first write
 

@@ -32,7 +32,7 @@ func (n *Namespace) newPrefixes() *witness.Prefixes {
 	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.Stamps.Outdate}
 }
 
-// watchGroups has the cache reset when all caches, or all shared ones, are invalidated (I37).
+// watchGroups has the cache reset when a group that it belongs to is invalidated (I37).
 func (n *Namespace) watchGroups() {
 	if n.Prefixes == nil {
 		return

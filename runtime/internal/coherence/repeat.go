@@ -7,7 +7,7 @@ import (
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/invalidator"
-	"github.com/cocache/cocache/runtime/channel"
+	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/internal/failover"
@@ -24,7 +24,7 @@ type repeatingL1 interface {
 // recentWrites returns nil where nothing is repeated. That includes stores: a deletion could
 // destroy the only copy of a later value.
 func (n *Namespace) recentWrites() *failover.Log {
-	if in, ok := n.L1.(repeatingL1); ok && n.TagL1 != nil && !n.Policy().Type.Sole() {
+	if in, ok := n.L1.(repeatingL1); ok && n.Prefixes != nil {
 		return in.RecentWrites()
 	}
 	return nil
@@ -40,9 +40,10 @@ func (n *Namespace) Reloaded(key string, writeID entry.Token, sent l2.Instant) {
 // (I13). The queue has no versions, so floors are also returned for another attempt.
 func (n *Namespace) repeat(ctx context.Context, writes []failover.Write, sweep bool) (again []failover.Write) {
 	if sweep {
-		n.lostWrites.Store(true)
-		n.Retrier.AddNamespace()
-		n.Reset(channel.Manual) // after queueing, like the second bump of a write
+		logged := n.Logging(regionlog.Change{Kind: invalidation.KindEverything}) // the region log may have lost records too
+		n.repeatBatch(ctx, invalidation.Batch{invalidation.Everything.Invalidation()})
+		_, _ = logged.Commit(ctx) // it queues what fails
+		n.Log.Info("invalidated the whole namespace because Redis may have lost invalidations")
 	}
 	for some := range slices.Chunk(writes, frame.MaxKeys) {
 		lost, records := n.findLost(ctx, some)

@@ -43,7 +43,7 @@ func (n *Namespace) RemoveEachKey(ctx context.Context, remove func(keys []string
 // failure it is called again.
 func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure) error {
 	err := n.resendEverything(ctx)
-	if err == nil { // the queue or Redis may have lost records of the region log too
+	if err == nil { // the queue may have lost records of the region log too
 		err = n.Logging(regionlog.Change{Kind: invalidation.KindEverything}).send(ctx)
 	}
 	if err != nil {
@@ -52,11 +52,7 @@ func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure)
 	n.Prefixes.Added() // before reads return to L1
 	n.Pending.ClearDirty(marker)
 	n.Reset(channel.Manual)
-	if n.lostWrites.Swap(false) {
-		n.Log.Info("invalidated the whole namespace because Redis may have lost invalidations")
-	} else {
-		n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed", "limit", pending.MaxKeys)
-	}
+	n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed", "limit", pending.MaxKeys)
 	return nil
 }
 

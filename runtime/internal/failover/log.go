@@ -30,7 +30,7 @@ type Memory struct {
 // use, and a nil Log remembers nothing.
 type Log struct {
 	memory    *Memory
-	ofCache   bool           // Monitor.SweepAll covers it
+	transient bool           // Monitor.SweepTransient covers it
 	repeating sync.WaitGroup // the Repeater is running
 
 	// The rest is guarded by memory.mu.
@@ -53,11 +53,12 @@ func (m *Memory) NewLog() *Log {
 	return &Log{memory: m}
 }
 
-// NewCacheLog is like NewLog. Its Repeater is not asked for a sweep if Monitor.SweepAll is.
-func (m *Memory) NewCacheLog() *Log {
+// NewTransientLog is like NewLog. A loss of unknown age does not make its Repeater sweep, because
+// Monitor.SweepTransient does that.
+func (m *Memory) NewTransientLog() *Log {
 	l := m.NewLog()
 	if l != nil {
-		l.ofCache = true
+		l.transient = true
 	}
 	return l
 }
@@ -196,7 +197,7 @@ func (m *Memory) markLost(since time.Time, sweepAll bool) (writes, sweeps int) {
 		l.due = append(l.due, compact(l.records[l.countBefore(since):])...)
 		writes += len(l.due)
 		forgotten := !l.horizon.IsZero() && !l.horizon.Before(since)
-		if sweepAll && !l.ofCache || !sweepAll && forgotten {
+		if sweepAll && !l.transient || forgotten {
 			l.sweepDue = true
 			sweeps++
 		}

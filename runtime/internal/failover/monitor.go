@@ -6,7 +6,7 @@
 //  2. The replication offset of each primary is sampled every second. A new primary reports the
 //     offset at which it left the old one's history, and so dates the loss (detector.go).
 //  3. The writes since that time are repeated. A cache that no longer remembers them is swept, and
-//     all caches of the fleet are if the loss cannot be dated.
+//     all caches are if the loss cannot be dated.
 package failover
 
 import (
@@ -45,8 +45,8 @@ type Monitor struct {
 	Mode   Mode
 	Logger *slog.Logger
 	OnLoss func(sweep bool) // may be nil
-	// SweepAll invalidates every cache that uses this Redis. It keeps trying after a failure.
-	SweepAll func(context.Context)
+	// SweepTransient invalidates the caches that may be closed. It keeps trying after a failure.
+	SweepTransient func(context.Context)
 
 	// The rest belongs to the goroutine of Run.
 	detector    detector
@@ -118,11 +118,14 @@ func (m *Monitor) query(ctx context.Context, conn *transport.Conn, section strin
 func (m *Monitor) report(ctx context.Context, l loss) {
 	sweep := m.Mode == Sweep && !l.unsampled || m.Mode == Auto && l.unbounded
 	if sweep {
-		m.SweepAll(ctx)
+		m.SweepTransient(ctx)
 	}
 	writes, swept := m.Memory.markLost(l.since, sweep)
 	if l.unsampled && writes+swept == 0 {
 		return
+	}
+	if sweep { // so that whoever sees the report can rely on the sweep
+		m.Memory.repeatDue(ctx)
 	}
 	if m.OnLoss != nil {
 		m.OnLoss(sweep || swept > 0)

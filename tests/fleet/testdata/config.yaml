@@ -18,6 +18,7 @@ defaults:
     limits: { timeout: 2m }
 namespaces:
   plain: { loader: &loader { js: { file: loader.js } } }
+  prefixed: { loader: *loader }
   tagged: { tags: true, loader: *loader }
   versioned: { type: versioned-cache, tags: true }
   limited: { tags: true, rate-limit: { per-second: 1, burst: 1 } }
