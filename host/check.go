@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/loading"
@@ -65,6 +67,31 @@ func CheckReplication(ctx context.Context, cfg *config.Config) (warnings []confi
 		return warnings, err
 	}
 	return warnings, checkStatements(ctx, cfg)
+}
+
+// CheckTenants reads the stored tenants, and warns of each host, database or origin that two owners
+// would have under cfg. It changes nothing. Records that cannot be read are a warning too.
+func CheckTenants(ctx context.Context, cfg *config.Config) (warnings []config.Fault) {
+	if !cfg.Tenants.Enabled() {
+		return nil
+	}
+	warnings, err := storedConflicts(ctx, cfg)
+	if err != nil {
+		return []config.Fault{{Path: "tenants", Message: "cannot check the stored tenants for overlapping names: " + err.Error()}}
+	}
+	return warnings
+}
+
+func storedConflicts(ctx context.Context, cfg *config.Config) ([]config.Fault, error) {
+	if cfg.Redis.Embedded() {
+		return catalog.StoredConflicts(ctx, cfg, nil)
+	}
+	client, err := backend.Connect(cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	return catalog.StoredConflicts(ctx, cfg, client)
 }
 
 // CheckPeers checks that each peer in the region section answers, accepts its token and has the

@@ -39,7 +39,11 @@ func (f file) load(io *streams) (*config.Config, error) {
 
 func warn(io *streams, cfg *config.Config) {
 	for _, w := range cfg.Warnings {
-		fmt.Fprintf(io.err, "warning: %s:%d:%d: %s: %s\n", w.File, w.Line, w.Column, w.Path, w.Message)
+		at := ""
+		if w.File != "" {
+			at = fmt.Sprintf("%s:%d:%d: ", w.File, w.Line, w.Column)
+		}
+		fmt.Fprintf(io.err, "warning: %s%s: %s\n", at, w.Path, w.Message)
 	}
 }
 

@@ -43,6 +43,7 @@ func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 			Namespaces []string
 			Deleting   bool
 			Errors     []problem.Fault
+			Overlaps   []string
 		}
 		if err := json.Unmarshal(text, &t); err != nil {
 			return fmt.Errorf("read the service's response: %w", err)
@@ -50,6 +51,9 @@ func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 		namespaces := word(t.Deleting, "(being deleted)", strings.Join(t.Namespaces, ", "))
 		if len(t.Errors) > 0 {
 			namespaces += " (not served: " + escapeControls(t.Errors[0].Message) + ")"
+		}
+		if len(t.Overlaps) > 0 {
+			namespaces += " (overlap: " + escapeControls(t.Overlaps[0]) + ")"
 		}
 		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%s", t.Name, t.Plan, t.Version, namespaces))
 	}

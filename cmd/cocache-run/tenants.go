@@ -258,6 +258,7 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 	var done struct {
 		Imported, Skipped           int
 		Created, Revived, Conflicts []string
+		Reasons                     map[string]string
 	}
 	text, err := api.call(ctx, request{method: http.MethodPost, path: "tenants:import", query: query, body: backup}, &done)
 	if err != nil {
@@ -272,7 +273,7 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 			word(slices.Contains(done.Revived, name), "; it was deleted after the backup, and returns with the tokens that it had then", ""))
 	}
 	for _, name := range done.Conflicts {
-		lines = append(lines, name+": not imported, because another tenant has one of its hosts")
+		lines = append(lines, name+": not imported: "+cmp.Or(done.Reasons[name], "another tenant has one of its hosts")) // release 0.3.0 gives no reason
 	}
 	return writeTable(s.out, append(lines, fmt.Sprintf("%d %s, %d skipped", done.Imported, word(i.DryRun, "would be imported", "imported"), done.Skipped)))
 }

@@ -69,7 +69,7 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 		return cfg, &exit{exitUnavailable, err}
 	}
 	if err == nil && !v.Offline {
-		return cfg, checkReplication(ctx, io, cfg)
+		return cfg, checkOnline(ctx, io, cfg)
 	}
 	return cfg, openFailed(ctx, err)
 }
@@ -78,9 +78,10 @@ func lacksVersion(f config.Fault) bool {
 	return f.Path == "version" && strings.HasPrefix(f.Message, "is required")
 }
 
-// checkReplication checks the databases and the peers. It prints its warnings and adds them to cfg.
-func checkReplication(ctx context.Context, io *streams, cfg *config.Config) error {
+// checkOnline checks the databases, the stored tenants and the peers. It prints its warnings and adds them to cfg.
+func checkOnline(ctx context.Context, io *streams, cfg *config.Config) error {
 	warnings, err := host.CheckReplication(ctx, cfg)
+	warnings = append(warnings, host.CheckTenants(ctx, cfg)...)
 	warn(io, &config.Config{Warnings: warnings})
 	cfg.Warnings = append(cfg.Warnings, warnings...)
 	if err == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/config/policies"
+	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -39,6 +40,25 @@ func (r *reader) checkTenants(root *document.Node, c *Config) {
 		}
 		if r.Err() == nil {
 			r.tryPlan(at, c, c.Tenants.Plans[name])
+			r.warnCoveredGrants(at, c, c.Tenants.Plans[name])
+		}
+	}
+}
+
+// warnCoveredGrants reports the grants that overlap another part of the file, whatever a tenant's name is.
+func (r *reader) warnCoveredGrants(at *document.Node, c *Config, p *plan.Plan) {
+	for _, pattern := range p.Hosts() {
+		granted := ownership.Host.Name(pattern)
+		if i := slices.IndexFunc(c.Routes, func(route Route) bool { return ownership.Host.Name(route.Host).Covers(granted) }); i >= 0 {
+			r.Warn(at.Get("allow", "hosts"), "tenants cannot add routes for %s, because routes[%d] serves %s; give that route a host that the plan does not grant",
+				pattern, i, ownership.Host.Name(c.Routes[i].Host))
+		}
+	}
+	for _, reserved := range p.Reserved("{tenant}") {
+		for _, other := range c.Tenants.Names() {
+			if reserved.Name.Kind() == ownership.Origin && slices.ContainsFunc(c.Tenants.Plans[other].Shared(), func(shared ownership.Name) bool { return shared.Covers(reserved.Name) }) {
+				r.Warn(at.Get("allow", "http"), "%s is not private, because a wildcard of plan %s grants it to all tenants of that plan", reserved.Name, other)
+			}
 		}
 	}
 }

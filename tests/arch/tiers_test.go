@@ -45,7 +45,7 @@ var tiers = []string{
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
 	"host/drain host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
-	"host/internal/compiler host/internal/concurrent host/internal/nsname host/internal/routes host/internal/rowkey host/internal/textfile host/internal/totals",
+	"host/internal/compiler host/internal/concurrent host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/totals",
 	"host/admin/metrics host/respapi/pipeline host/internal/httpserver host/internal/jwtauth host/internal/memory",
 
 	// The configuration.

@@ -61,10 +61,10 @@ declare namespace Api {
   interface Route { host?: string, path?: string, namespace: string, key?: string }
   interface Usage { reads: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, storageBytes?: number }
   interface UsageReport extends Usage { since?: string, storageMeasured?: string, namespaces: Record<string, Usage> }
-  interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], deleting?: boolean, errors?: Fault[], usage?: Usage }
+  interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage }
   interface TenantPage { tenants: TenantSummary[], total: number, next?: string }
   interface Tenant {
-    plan?: string, version?: number, updated?: string, updatedBy?: string, deleting?: boolean, errors?: Fault[]
+    plan?: string, version?: number, updated?: string, updatedBy?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[]
     namespaces?: Record<string, unknown>, routes?: Route | Route[]
     tokens: { name: string, scopes: string[], namespaces?: string[], expires?: string }[]
     secrets: { name: string }[]

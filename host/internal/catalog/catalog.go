@@ -119,6 +119,7 @@ func (c *Catalog) Apply(ctx context.Context, cfg *config.Config) {
 		return
 	}
 	_ = c.store.inTurn(c.ctx, func() error { // fails only after Close
+		c.store.owners = nil // it would keep the earlier configuration in memory
 		if err := c.store.configure(c.ctx, cfg.Deploy); err != nil {
 			c.opts.Log.Error("cannot read the disk copy of the tenants", "error", err)
 		}

@@ -48,6 +48,7 @@ type store struct {
 	redis, disk *replica // either may be nil
 	entries     map[string]*Entry
 	purges      map[string]*Entry // those whose records need a purge
+	owners      *owners           // nil until a change or a report needs it
 	storedBytes int64
 	keyProven   bool // the authoritative replica has had a record that this instance can read
 
@@ -162,6 +163,7 @@ func (s *store) install(stored string, r Record) *Entry {
 		replica.lacks(e.ID)
 	}
 	s.replace(old, r, e)
+	s.owners.replace(old, r)
 	s.installed(known, Change{Old: old, New: r})
 	return e
 }

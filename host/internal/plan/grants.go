@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/loaders/capability"
 )
@@ -33,15 +34,15 @@ func hostPattern(text string) (string, error) {
 
 // grant is a list of a plan, and the rule by which one of its patterns admits a tenant's text.
 type grant struct {
-	what     string
+	kind     ownership.Kind
 	patterns func(*Plan) []string
 	admits   func(pattern, tenant, text string) bool
 }
 
 var (
-	origins   = &grant{"origin", func(p *Plan) []string { return p.origins }, admitsOrigin}
-	hosts     = &grant{"host", func(p *Plan) []string { return p.hosts }, admitsHost}
-	databases = &grant{"database", func(p *Plan) []string { return p.databases },
+	origins   = &grant{ownership.Origin, func(p *Plan) []string { return p.origins }, admitsOrigin}
+	hosts     = &grant{ownership.Host, func(p *Plan) []string { return p.hosts }, admitsHost}
+	databases = &grant{ownership.Database, func(p *Plan) []string { return p.databases },
 		func(pattern, tenant, name string) bool { return forTenant(pattern, tenant) == name }}
 )
 
@@ -60,7 +61,7 @@ func (g *grant) check(r *field.Reader, p *Plan, tenant string, n *document.Node)
 		if len(patterns) > 0 {
 			granted = forTenant(strings.Join(patterns, ", "), tenant)
 		}
-		r.Fail(n, "plan %s does not grant this %s; it grants %s", p.Name, g.what, granted)
+		r.Fail(n, "plan %s does not grant this %s; it grants %s", p.Name, g.kind, granted)
 	})
 }
 

@@ -35,8 +35,10 @@ type Tenant struct {
 	// Undeleted names the instances that cannot delete their files of the removed data. They keep trying.
 	Undeleted []string `json:"undeleted,omitempty"`
 	// Errors explain why the definition no longer fits its plan, on the instance that answers.
-	Errors  []problem.Fault `json:"errors,omitempty"`
-	Rollout Rollout         `json:"rollout,omitzero"`
+	Errors []problem.Fault `json:"errors,omitempty"`
+	// Overlaps describe the tenant's names that another owner also has. Only the operator sees them.
+	Overlaps []string `json:"overlaps,omitempty"`
+	Rollout  Rollout  `json:"rollout,omitzero"`
 }
 
 // Rollout tells which instances have the latest change of a tenant.
@@ -91,9 +93,10 @@ type Summary struct {
 	Created    time.Time       `json:"created,omitzero"`
 	Updated    time.Time       `json:"updated,omitzero"`
 	Deleting   bool            `json:"deleting,omitempty"`
-	Errors     []problem.Fault `json:"errors,omitempty"` // as in Tenant
-	Hosts      []string        `json:"hosts,omitempty"`  // of its routes
-	Usage      *Counters       `json:"usage,omitempty"`  // nil unless it was asked for and Redis answers
+	Errors     []problem.Fault `json:"errors,omitempty"`   // as in Tenant
+	Overlaps   []string        `json:"overlaps,omitempty"` // as in Tenant
+	Hosts      []string        `json:"hosts,omitempty"`    // of its routes
+	Usage      *Counters       `json:"usage,omitempty"`    // nil unless it was asked for and Redis answers
 }
 
 // Counters are the part of a tenant's usage that needs no scan of Redis.
@@ -145,8 +148,10 @@ type SecretRequest struct {
 type Imported struct {
 	Imported int `json:"imported"`
 	Skipped  int `json:"skipped"` // tenants whose names exist
-	// Conflicts names the tenants that were not imported because another one has one of their hosts.
-	Conflicts []string `json:"conflicts,omitempty"`
+	// Conflicts names the tenants that were not imported because another owner has one of their
+	// hosts, databases or origins. Reasons explains each, by name.
+	Conflicts []string          `json:"conflicts,omitempty"`
+	Reasons   map[string]string `json:"reasons,omitempty"`
 	// Created names the imported tenants, and Revived those among them that were deleted since the export.
 	Created []string `json:"created,omitempty"`
 	Revived []string `json:"revived,omitempty"`

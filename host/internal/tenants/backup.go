@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
 
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -58,7 +60,7 @@ func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o Impo
 	if _, refused := m.config(); refused != nil {
 		return result, refused
 	}
-	result.DryRun = o.DryRun
+	result.DryRun, result.Reasons = o.DryRun, map[string]string{}
 	lines, err := m.readExport(export)
 	if err != nil {
 		return result, problem.InvalidRequest(err.Error())
@@ -69,12 +71,13 @@ func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o Impo
 			return result, refused
 		}
 	}
+	var unwritten ownership.Table
 	for len(lines) > 0 {
 		n, size := 0, 0
 		for ; n < len(lines) && size < records.ChunkBytes; n++ {
 			size += len(lines[n])
 		}
-		if refused := m.importBatch(ctx, c, lines[:n], &result); refused != nil {
+		if refused := m.importBatch(ctx, c, lines[:n], &unwritten, &result); refused != nil {
 			refused.Detail += fmt.Sprintf(" after %d imported tenants; repeat the import", result.Imported)
 			return result, refused
 		}
@@ -118,18 +121,27 @@ func (m *Manager) readExport(export io.Reader) (lines []string, err error) {
 	return nil, fmt.Errorf("read the export: %w", cmp.Or(scanner.Err(), errors.New("its last line is missing, so it was cut off")))
 }
 
-func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, total *Imported) *problem.Problem {
+// importBatch commits some lines of an export. unwritten has the claims of the accepted tenants that
+// the catalog lacks: those of this batch, and in a dry run also those of the earlier batches.
+func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, unwritten *ownership.Table, total *Imported) *problem.Problem {
 	var created []catalog.Record
 	var result Imported
 	refused := explain(m.catalog.Commit(ctx, func(t catalog.Turn) (_ []catalog.Record, err error) {
-		created, result = nil, Imported{}
+		created, result = nil, Imported{Reasons: map[string]string{}}
+		if !total.DryRun {
+			*unwritten = ownership.Table{}
+		}
+		cfg := m.catalog.Config()
 		for _, line := range lines {
-			switch r := catalog.Parse(line); {
+			r := catalog.Parse(line)
+			claims := catalog.Claims(cfg, r)
+			switch conflicts := append(t.Conflicts(cfg, claims), unwritten.Conflicts(claims...)...); {
 			case r.Deleted || m.catalog.Find(r.Name) != nil:
 				result.Skipped++
-			case slices.ContainsFunc(r.Hosts, func(host string) bool { return m.catalog.OwnerOfHost(host) != nil }):
-				result.Conflicts = append(result.Conflicts, r.Name)
+			case len(conflicts) > 0:
+				result.Conflicts, result.Reasons[r.Name] = append(result.Conflicts, r.Name), conflicts[0].String()
 			default:
+				unwritten.Add(claims...)
 				// The record keeps its ID and revision, so that the tenant finds its data and a later copy
 				// still outranks it. Only a tenant that was deleted since the export gets a new ID.
 				result.Created = append(result.Created, r.Name)
@@ -156,6 +168,7 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, tot
 		total.Imported, total.Skipped = total.Imported+len(result.Created), total.Skipped+result.Skipped
 		total.Created, total.Revived = append(total.Created, result.Created...), append(total.Revived, result.Revived...)
 		total.Conflicts = append(total.Conflicts, result.Conflicts...)
+		maps.Copy(total.Reasons, result.Reasons)
 	}
 	return refused
 }

@@ -85,10 +85,23 @@ func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *prob
 	r := e.Record()
 	t := describe(r)
 	if !r.Deleted {
-		t.Errors = m.catalog.Faults(m.catalog.Config(), r)
+		t.Errors, t.Overlaps = m.catalog.Faults(m.catalog.Config(), r), m.overlaps(ctx, c, r)
 	}
 	m.addProgress(ctx, &t)
 	return t, nil
+}
+
+// overlaps describes a tenant's conflicts to the operator. They name other tenants.
+func (m *Manager) overlaps(ctx context.Context, c Caller, r catalog.Record) (texts []string) {
+	cfg := m.catalog.Config()
+	if claims := catalog.Claims(cfg, r); c.Operator && len(claims) > 0 {
+		_ = m.catalog.View(ctx, func(t catalog.Turn) { // if ctx has ended, nobody reads the result
+			for _, conflict := range t.Conflicts(cfg, claims) {
+				texts = append(texts, conflict.String())
+			}
+		})
+	}
+	return texts
 }
 
 // Usage returns what a tenant has used on all instances.
@@ -145,7 +158,8 @@ func (m *Manager) List(ctx context.Context, c Caller, q Query) (Page, *problem.P
 			}
 		}
 		page.Tenants = append(page.Tenants, Summary{Name: r.Name, Plan: r.Plan, Version: r.Version, Namespaces: append([]string{}, r.NamespaceNames()...),
-			Created: catalog.TimeOf(r.Created), Updated: catalog.TimeOf(r.Updated), Deleting: r.Deleted, Errors: faults, Hosts: r.Hosts, Usage: counters})
+			Created: catalog.TimeOf(r.Created), Updated: catalog.TimeOf(r.Updated), Deleting: r.Deleted, Errors: faults, Overlaps: m.overlaps(ctx, c, r),
+			Hosts: r.Hosts, Usage: counters})
 	}
 	return page, refused
 }

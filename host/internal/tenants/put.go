@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/routes"
@@ -28,7 +29,7 @@ const (
 )
 
 // readOnlyFields are ignored in a definition, so that a response can be edited and sent back.
-var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted errors rollout changed dryRun dropped warnings")
+var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted errors overlaps rollout changed dryRun dropped warnings")
 
 // PutRequest creates or replaces a tenant.
 type PutRequest struct {
@@ -76,7 +77,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if before.ID == "" {
 		action = "create"
 	}
-	r, refused := m.applyReusingNames(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(_ catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
+	r, refused := m.applyReusingNames(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(t catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
 		if refused := req.check(*r); refused != nil {
 			return false, refused
 		}
@@ -90,8 +91,11 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		if req.DryRun && r.PurgeAfter != 0 { // the real request would have these removed first
 			r.Purge = nil
 		}
-		var refused *problem.Problem
-		if result.Dropped, refused = m.checkReplacement(*r, next.Record, req.DropStores); refused != nil {
+		refused := m.checkNames(t, c, *r, next.Record)
+		if refused != nil {
+			return false, refused
+		}
+		if result.Dropped, refused = checkReplacement(*r, next.Record, req.DropStores); refused != nil {
 			return false, refused
 		}
 		result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition)
@@ -219,14 +223,28 @@ func (m *Manager) compile(ctx context.Context, name, id string, p proposal) *pro
 	return explain(err)
 }
 
-// checkReplacement returns the namespaces that next drops, or why it cannot replace r.
-func (m *Manager) checkReplacement(r, next catalog.Record, confirmed []string) (dropped []string, _ *problem.Problem) {
-	for _, host := range next.Hosts {
-		owner := m.catalog.OwnerOfHost(host)
-		if owner != nil && owner.ID != r.ID || slices.ContainsFunc(m.catalog.Config().Routes, func(route config.Route) bool { return routes.NormalizeHost(route.Host) == host }) {
-			return nil, refusal(http.StatusConflict, "host-taken", "the host %s is already in use", host)
-		}
+// checkNames refuses next if it claims a name that r does not, and that another owner has.
+func (m *Manager) checkNames(t catalog.Turn, c Caller, r, next catalog.Record) *problem.Problem {
+	cfg := m.catalog.Config()
+	next.Name = r.Name
+	held := catalog.Claims(cfg, r)
+	gained := slices.DeleteFunc(catalog.Claims(cfg, next), func(claim ownership.Claim) bool { return slices.Contains(held, claim) })
+	conflicts := t.Conflicts(cfg, gained)
+	if len(conflicts) == 0 {
+		return nil
 	}
+	code, cause := "name-taken", conflicts[0].Redacted()
+	if conflicts[0].Claim.Name.Kind() == ownership.Host {
+		code = "host-taken"
+	}
+	if c.Operator {
+		cause = "with this change, " + conflicts[0].String()
+	}
+	return refusal(http.StatusConflict, code, "%s", cause)
+}
+
+// checkReplacement returns the namespaces that next drops, or why it cannot replace r.
+func checkReplacement(r, next catalog.Record, confirmed []string) (dropped []string, _ *problem.Problem) {
 	for _, name := range next.NamespaceNames() {
 		if was, exists := r.Namespaces[name]; exists && was != next.Namespaces[name] {
 			return nil, refusal(http.StatusConflict, "type-changed", "namespace %s is a %s and cannot become a %s; remove it first, or use a new name", name, was, next.Namespaces[name])

@@ -19,7 +19,8 @@ type Deployments interface {
 	Rotating(settings config.Deploy) bool
 }
 
-// Check refuses a configuration whose keys cannot read the existing records.
+// Check refuses a configuration whose keys cannot read the existing records, or whose plans give a
+// tenant what another owner has.
 func (m *Manager) Check(ctx context.Context, cfg *config.Config) error {
 	active := m.catalog.Config()
 	if active == nil {
@@ -29,7 +30,10 @@ func (m *Manager) Check(ctx context.Context, cfg *config.Config) error {
 		return &config.Error{Files: cfg.Files, Faults: []config.Fault{{Path: "deploy.previous-key",
 			Message: `is still needed for the tenants' deployments; wait for the log line "signed the tenants' deployments with the new key"`}}}
 	}
-	return m.catalog.CheckKeys(ctx, cfg)
+	if err := m.catalog.CheckKeys(ctx, cfg); err != nil {
+		return err
+	}
+	return m.catalog.CheckPlans(ctx, cfg)
 }
 
 // RotateKeys has the deployments signed with the keys that the catalog has just adopted.

@@ -61,7 +61,7 @@ export function tenantsView(context) {
     h("div", { id: "tenants", class: "card" },
       h("div", { class: "tools" }, h("input", { type: "search", value: search, placeholder: "Name or host  ( / )", "aria-label": "Search by name or host", spellcheck: "false", oninput })),
       h("div", {}, managed(resource, ({ tenants }) => (tenants.length === 0 ? note(search ? "No tenant matches." : "There are no tenants.") : table("Tenants", [
-        { title: "Tenant", cell: (t) => [tenantLink(t.name), " ", t.deleting && badge("neutral", "being deleted"), t.errors && badge("error", "invalid")] },
+        { title: "Tenant", cell: (t) => [tenantLink(t.name), " ", t.deleting && badge("neutral", "being deleted"), t.errors && badge("error", "invalid"), t.overlaps && badge("warning", "overlap")] },
         { title: "Plan", cell: (t) => t.plan },
         { title: "Hosts", class: "tertiary", cell: ({ hosts = [] }) => [hosts[0] ?? muted(UNKNOWN), hosts.length > 1 && muted(` and ${hosts.length - 1} more`)] },
         { title: "Namespaces", class: "number secondary", cell: (t) => count(t.namespaces.length) },
@@ -96,6 +96,8 @@ export function tenantView({ fleet }, name) {
     heading(name, `Plan ${tenant.plan}`),
     tenant.errors && h("section", { id: "problems", class: "card" },
       findingList([{ tone: "error", subject: "", summary: "The definition does not fit the plan", details: tenant.errors.map(faultText) }])),
+    tenant.overlaps && h("section", { id: "overlaps", class: "card" },
+      findingList([{ tone: "warning", subject: "", summary: "Another owner has some of this tenant's names", details: tenant.overlaps }])),
     h("div", { id: "usage" }, loaded(report, (u) => h("dl", { class: "tiles", "aria-label": "Usage" },
       tile("Reads", count(u.reads), u.since ? `since ${timestamp(u.since)}` : "never used"), tile("Writes", count(u.writes), "including invalidations"),
       tile("Loads", count(u.loads), "keys"), tile("CPU time", cpu(u.cpuSeconds), "of loaders"), tile("Egress", bytes(u.egressBytes), "to and from origins"),

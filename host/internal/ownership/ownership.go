@@ -1,0 +1,198 @@
+// Package ownership finds the hosts, databases and origins that two owners claim.
+//
+// It compares what names match, not their text: *.example.com overlaps a.example.com. A lookup reads
+// only the claims that overlap, so its cost does not depend on the number of tenants.
+package ownership
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/internal/httpfield"
+)
+
+// Kind is a kind of resource, as messages call it.
+type Kind string
+
+// The kinds of resources that a plan grants.
+const (
+	Host     Kind = "host"
+	Database Kind = "database"
+	Origin   Kind = "origin"
+)
+
+const wildcard = "*"
+
+// Name matches one resource. If its label is *, it matches that resource with any first label.
+type Name struct {
+	zone
+	label string
+}
+
+// zone is a name without its first label.
+type zone struct {
+	kind           Kind
+	prefix, suffix string // such as "https://" and ".example.com:8443"
+}
+
+// anyHost is the name of a route without a host.
+var anyHost = Host.Name("")
+
+// Name returns the normal form of a valid name. The empty host matches every host.
+func (k Kind) Name(text string) Name {
+	n := Name{zone: zone{kind: k}}
+	switch k {
+	case Database:
+		n.label = text
+		return n
+	case Host:
+		text = strings.ToLower(strings.TrimSuffix(text, "."))
+	case Origin:
+		scheme, address, _ := strings.Cut(httpfield.NormalOrigin(strings.TrimSuffix(text, "/")), "://")
+		n.prefix, text = scheme+"://", address
+	}
+	n.label, _, _ = strings.Cut(text, ".")
+	n.suffix = text[len(n.label):]
+	return n
+}
+
+// Kind returns the kind of resource that n matches.
+func (n Name) Kind() Kind { return n.kind }
+
+func (n Name) String() string {
+	if n == anyHost {
+		return "every host"
+	}
+	return "the " + string(n.kind) + " " + n.prefix + n.label + n.suffix
+}
+
+// Covers reports whether n matches everything that other matches. Two names overlap only if one covers the other.
+func (n Name) Covers(other Name) bool {
+	return n == other || n == anyHost && other.kind == Host || n.label == wildcard && n.zone == other.zone
+}
+
+// Claim is an owner's hold on a name.
+type Claim struct {
+	Name   Name
+	Tenant string // empty for the operator
+	// Routed is set if a route serves the name. Otherwise the tenant's plan reserves the name, or the
+	// operator's configuration uses it.
+	Routed bool
+}
+
+// conflicts reports whether other stands in the way of a tenant's claim. A wildcard of the operator
+// does not prevent reservations below it, or it would refuse every tenant of a plan.
+func (c Claim) conflicts(other Claim) bool {
+	if other.Tenant == "" && !c.Routed {
+		return c.Name.Covers(other.Name)
+	}
+	return other.Tenant != c.Tenant && (c.Name.Covers(other.Name) || other.Name.Covers(c.Name))
+}
+
+// compare orders claims, with routes first.
+func compare(a, b Claim) int {
+	if a.Routed != b.Routed {
+		if a.Routed {
+			return -1
+		}
+		return 1
+	}
+	return cmp.Or(cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Name.label, b.Name.label))
+}
+
+// Table holds claims, which may conflict. The zero Table is empty. It is not safe for concurrent use.
+type Table struct {
+	zones map[zone]map[string][]Claim // by label
+}
+
+// Add records claims. A claim that is added twice must be removed twice.
+func (t *Table) Add(claims ...Claim) {
+	if t.zones == nil {
+		t.zones = map[zone]map[string][]Claim{}
+	}
+	for _, c := range claims {
+		labels := t.zones[c.Name.zone]
+		if labels == nil {
+			labels = map[string][]Claim{}
+			t.zones[c.Name.zone] = labels
+		}
+		labels[c.Name.label] = append(labels[c.Name.label], c)
+	}
+}
+
+// Remove withdraws claims.
+func (t *Table) Remove(claims ...Claim) {
+	for _, c := range claims {
+		labels, label := t.zones[c.Name.zone], c.Name.label
+		if i := slices.Index(labels[label], c); i >= 0 {
+			labels[label] = slices.Delete(labels[label], i, i+1)
+		}
+		if len(labels[label]) == 0 {
+			delete(labels, label)
+		}
+		if len(labels) == 0 {
+			delete(t.zones, c.Name.zone)
+		}
+	}
+}
+
+// Conflict is a tenant's claim, and a claim of another owner that overlaps it.
+type Conflict struct{ Claim, Rival Claim }
+
+// Conflicts returns one conflict for each of a tenant's claims that has any, in the order of the claims.
+func (t *Table) Conflicts(claims ...Claim) (conflicts []Conflict) {
+	for _, c := range claims {
+		labels := t.zones[c.Name.zone]
+		candidates := slices.Concat(t.zones[anyHost.zone][anyHost.label], labels[wildcard], labels[c.Name.label])
+		if c.Name.label == wildcard {
+			for _, below := range labels {
+				candidates = append(candidates, below...)
+			}
+		}
+		rivals := slices.DeleteFunc(candidates, func(other Claim) bool { return !c.conflicts(other) })
+		if len(rivals) > 0 {
+			conflicts = append(conflicts, Conflict{c, slices.MinFunc(rivals, compare)})
+		}
+	}
+	return conflicts
+}
+
+// OfTenants yields the claims of all tenants, in no order.
+func (t *Table) OfTenants() iter.Seq[Claim] {
+	return func(yield func(Claim) bool) {
+		for _, labels := range t.zones {
+			for _, claims := range labels {
+				for _, c := range claims {
+					if c.Tenant != "" && !yield(c) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// String is for the operator, because it names both owners.
+func (c Conflict) String() string { return c.Claim.describe() + ", but " + c.Rival.describe() }
+
+func (c Claim) describe() string {
+	switch {
+	case c.Tenant == "" && c.Routed:
+		return "a route of the configuration serves " + c.Name.String()
+	case c.Tenant == "":
+		return "the configuration uses or shares " + c.Name.String()
+	case c.Routed:
+		return "tenant " + c.Tenant + " has a route for " + c.Name.String()
+	}
+	return "the plan of tenant " + c.Tenant + " reserves " + c.Name.String()
+}
+
+// Redacted is for the tenant. It omits the rival's name and host, which may contain that name.
+func (c Conflict) Redacted() string {
+	if c.Rival.Routed {
+		return c.Claim.Name.String() + " overlaps a route of another owner"
+	}
+	return c.Claim.Name.String() + " overlaps a name that is reserved for another owner"
+}
