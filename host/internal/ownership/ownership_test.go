@@ -70,7 +70,7 @@ func TestCoversComparesWhatNamesMatch(t *testing.T) {
 }
 
 func TestTableFindsExactlyTheOverlaps(t *testing.T) {
-	all, random := samples(), rand.New(rand.NewPCG(1, 2)) //nolint:gosec // seeded
+	all, random := samples(), rand.New(rand.NewPCG(1, 2))
 	byName := map[Name]sample{}
 	for _, s := range all {
 		byName[s.name] = s
