@@ -152,7 +152,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		CompiledDir: h.loaders.UploadCacheDir()})
 	h.fileNames = purge.NewNames(purger, log)
 	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage, Redis: shared, Self: self, Log: log})
-	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Removals: h.removals, Usage: h.usage, Deployments: h.deployments, Log: log})
+	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Removals: h.removals, Usage: h.usage, Deployments: h.deployments, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})

@@ -247,6 +247,8 @@ metrics:                                     # Prometheus metrics
         # http: ["https://*.example.com"]    # origins as scheme://host[:port]; the first label of the host may be *
         # networks: [10.0.0.0/8]             # private networks (CIDR) that those origins may resolve to
         # databases: [main]                  # names of databases
+        ## tables whose invalidate-on rules may reveal rows that row-level security hides
+        # row-security-tables: [public.orders]
         # hosts: ["{tenant}.example.com"]    # host names of routes; the first label may be *
 
 ## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control

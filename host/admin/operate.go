@@ -26,7 +26,7 @@ func (c *call) visible(s Status) Status {
 		s.Configuration.LastReload = &Reload{At: last.At, OK: last.OK}
 	}
 	if s.Replication != nil && !c.client.SeesAll() {
-		s.Replication = s.Replication.withoutErrors()
+		s.Replication = s.Replication.visibleTo(c.client.SeesQualified)
 	}
 	if s.Region != nil && !c.client.SeesAll() {
 		s.Region = s.Region.withoutErrors()

@@ -4,7 +4,17 @@ import "slices"
 
 // Replication describes the databases whose changes invalidate entries.
 type Replication struct {
-	Databases []ReplicatedDatabase `json:"databases"`
+	Databases     []ReplicatedDatabase `json:"databases"`
+	InactiveRules []InactiveRule       `json:"inactiveRules,omitempty"`
+}
+
+// InactiveRule is a tenant's invalidate-on rule that is not applied, because the loaders' role is
+// not known to have the privileges for it.
+type InactiveRule struct {
+	Namespace string `json:"namespace"` // as tenant/namespace
+	Database  string `json:"database"`
+	Table     string `json:"table"`
+	Reason    string `json:"reason"`
 }
 
 // ReplicatedDatabase is the state of one replication slot, as this instance sees it.
@@ -24,11 +34,12 @@ type ReplicatedDatabase struct {
 	Error    string `json:"error,omitempty"`
 }
 
-// withoutErrors removes the texts that can name other tenants' namespaces and tables.
-func (r *Replication) withoutErrors() *Replication {
+// visibleTo removes the texts that can name other tenants' namespaces and tables.
+func (r *Replication) visibleTo(sees func(namespace string) bool) *Replication {
 	databases := slices.Clone(r.Databases)
 	for i := range databases {
 		databases[i].Error = ""
 	}
-	return &Replication{databases}
+	rules := slices.DeleteFunc(slices.Clone(r.InactiveRules), func(rule InactiveRule) bool { return !sees(rule.Namespace) })
+	return &Replication{databases, rules}
 }

@@ -26,7 +26,7 @@ func TestService(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, string){
 		"pgbench": testFailures, "standby": testSynchronousStandby, "operations": testOperations, "example": testExample,
 		"max-lag": testMaxLag, "failover": testFailover, "validate": testValidate, "closed namespace": testClosedNamespace,
-		"standby-url": testStandbyURL, "prefix": testPrefixRule,
+		"standby-url": testStandbyURL, "prefix": testPrefixRule, "privileges": testPrivileges,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

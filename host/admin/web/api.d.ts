@@ -31,7 +31,7 @@ declare namespace Api {
   interface Status {
     status: string, reason?: string, version: string
     configuration: { digest?: string, lastReload?: { at: string, ok: boolean, errors?: Fault[] } }
-    replication?: { databases: (Follower & { database: string, lagBytes: number })[] }
+    replication?: { databases: (Follower & { database: string, lagBytes: number })[], inactiveRules?: { namespace: string, table: string, reason: string }[] }
     region?: { name: string, peers?: (Follower & { name: string })[] }
   }
 

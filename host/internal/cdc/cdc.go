@@ -38,9 +38,12 @@ type Rule struct {
 	Table     rowkey.Table
 	Template  keytemplate.Template
 	Kind      invalidation.Kind // what the template builds: KindKey, KindTag or KindPrefix
-	// OfTenant marks a rule that the operator did not write. If it cannot work, that stops its
-	// namespace's watermark, but does not count as a problem or as lag of the database.
+	// OfTenant marks a rule that the operator did not write. It is applied only while the loaders' role
+	// can select what it uses. If it cannot work, that stops its namespace's watermark, but does not
+	// count as a problem or as lag of the database.
 	OfTenant bool
+	// IgnoresRowSecurity lets a tenant's rule see the rows that policies hide from the loaders' role.
+	IgnoresRowSecurity bool
 }
 
 // Cache is a namespace that rules invalidate.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -76,7 +77,8 @@ type Consumer struct {
 	started    time.Time
 	clock      walClock                        // used by the watch loop
 	watermarks map[string]*cache.Watermark     // by namespace
-	excused    atomic.Pointer[map[string]bool] // the tenants' namespaces whose tables are not published
+	excused    atomic.Pointer[map[string]bool] // the tenants' namespaces whose rules do not work
+	inactive   atomic.Pointer[[]InactiveRule]
 
 	keys, tags, prefixes, sweeps atomic.Uint64
 	status                       atomic.Pointer[Status] // without the lag and the counters
@@ -93,6 +95,7 @@ func Start(source Source, caches Caches, store Store, watermarks *Watermarks, lo
 	}
 	c.settle = sync.OnceFunc(func() { close(c.settled) })
 	c.status.Store(&Status{State: Starting})
+	c.inactive.Store(new([]InactiveRule))
 	var ctx context.Context
 	ctx, c.stop = context.WithCancel(context.Background())
 	go c.run(ctx)
@@ -158,7 +161,12 @@ func (c *Consumer) watch(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	following.Go(func() { followPrimary(ctx, db) })
-	w := &watcher{Consumer: c, db: db, conn: conn}
+	w := &watcher{Consumer: c, db: db, conn: conn, monitor: newPrivilegeMonitor(c)}
+	following.Go(func() { w.monitor.run(ctx) })
+	select {
+	case <-w.monitor.checked:
+	case <-time.After(maxPrivilegeWait):
+	}
 	defer w.endSession()
 	for {
 		if err := w.poll(ctx); err != nil {
@@ -191,10 +199,15 @@ type watcher struct {
 	db   database
 	conn *pgx.Conn
 
+	monitor    *privilegeMonitor
+	privileges *privileges // at the last check of the catalog
+	admitted   Source      // without the inactive rules
+
 	catalog *catalog
 	rules   fingerprints
 	worst   Problem // the most severe one in the catalog
 	checked time.Time
+	covered time.Time     // when another instance last applied all the rules
 	flushed pglogrepl.LSN // the end of the WAL at the last poll
 
 	session *session // nil unless one is running
@@ -207,7 +220,7 @@ func (w *watcher) poll(ctx context.Context) error {
 	if w.db.Superseded(w.conn) {
 		return errors.New("another server has become the primary")
 	}
-	if time.Since(w.checked) >= catalogInterval {
+	if time.Since(w.checked) >= catalogInterval || w.monitor.latest.Load() != w.privileges {
 		if err := w.checkCatalog(ctx); err != nil {
 			return err
 		}
@@ -243,30 +256,35 @@ func (w *watcher) poll(ctx context.Context) error {
 	return nil
 }
 
-// checkCatalog ends a session that is based on an outdated catalog.
+// checkCatalog ends a session that is based on an outdated catalog or on outdated privileges.
 func (w *watcher) checkCatalog(ctx context.Context) error {
 	first := w.catalog == nil
-	latest, err := readCatalog(ctx, w.conn, w.source)
-	if w.checked = time.Now(); sqlState(err) == lockNotAvailable && !first {
-		return nil // a migration has locked a table, which must not stop the stream
-	}
-	if err != nil {
+	w.privileges = w.monitor.latest.Load()
+	permitted, _ := w.privileges.admit(w.source, nil)
+	latest, err := readCatalog(ctx, w.conn, permitted)
+	w.checked = time.Now()
+	if sqlState(err) == lockNotAvailable && !first {
+		latest = w.catalog // a migration has locked a table, which must neither stop the stream nor delay a revocation
+	} else if err != nil {
 		return err
 	}
+	var inactive []InactiveRule
+	w.admitted, inactive = w.privileges.admit(w.source, latest)
 	restarted := !first && latest.server.Started != w.catalog.server.Started
 	w.catalog, w.worst = latest, Problem{}
-	for _, p := range w.catalog.problems(w.source) {
+	for _, p := range w.catalog.problems(w.admitted) {
 		if p.Severity > w.worst.Severity {
 			w.worst = p
 		} else if p.Severity == Warning && first {
 			w.boundedLog.Warn("the database's replication setup needs attention", "problem", p)
 		}
 	}
-	rules := w.catalog.fingerprints(w.source)
+	rules := w.catalog.fingerprints(w.admitted)
 	if w.worst.Severity == Fatal || restarted || !maps.Equal(rules, w.rules) {
 		w.endSession()
 	}
 	w.rules = rules
+	w.reportInactive(inactive)
 	return nil
 }
 
@@ -303,15 +321,30 @@ func (w *watcher) advance(ctx context.Context, current slot, last checkpoint, un
 		return Starting, w.failure
 	}
 	w.failure = nil
-	if missing := w.rules.uncovered(last.Rules); unread == nil && len(missing) > 0 {
+	if missing := w.missingRules(last); unread == nil && len(missing) > 0 {
 		return Standby, fmt.Errorf("the slot's consumer does not apply the invalidate-on rules of %s; "+
 			"it is still starting, or has another configuration or another Redis", strings.Join(missing, ", "))
 	}
 	return Standby, unread
 }
 
+// missingRules returns the namespaces whose rules the slot's consumer does not apply. At first it
+// omits those of tenants, because instances notice a changed privilege at different times.
+func (w *watcher) missingRules(last checkpoint) []string {
+	missing := w.rules.uncovered(last.Rules)
+	if len(missing) == 0 {
+		w.covered = time.Now()
+	}
+	if time.Since(w.covered) > 2*catalogInterval {
+		return missing
+	}
+	return slices.DeleteFunc(missing, func(namespace string) bool {
+		return slices.ContainsFunc(w.source.Rules, func(rule Rule) bool { return rule.OfTenant && rule.Namespace == namespace })
+	})
+}
+
 func (w *watcher) startSession(ctx context.Context, current slot) {
-	s, ended := &session{Consumer: w.Consumer, database: w.db, catalog: w.catalog}, make(chan error, 1)
+	s, ended := &session{Consumer: w.Consumer, database: w.db, catalog: w.catalog, source: w.admitted}, make(chan error, 1)
 	ctx, w.cancel = context.WithCancel(ctx)
 	w.session, w.ended = s, ended
 	go func() {

@@ -89,12 +89,13 @@ func parseMessage(data []byte) (_ pglogrepl.Message, err error) {
 }
 
 // bind runs before the first change of a table, and again after its definition has changed. Rules
-// match by OID too, so that a table is followed while it has another name.
+// match by OID too, so that a table is followed while it has another name. A tenant's rule matches
+// only by OID, because the privileges on another table of that name have not been checked.
 func (d *decoder) bind(relation *pglogrepl.RelationMessage) {
 	var bindings []binding
 	for i, rule := range d.rules {
 		t := d.catalog.tables[rule.Table]
-		if t.OID != relation.RelationID && rule.Table != (rowkey.Table{Schema: relation.Namespace, Name: relation.RelationName}) {
+		if t.OID != relation.RelationID && (rule.OfTenant || rule.Table != rowkey.Table{Schema: relation.Namespace, Name: relation.RelationName}) {
 			continue
 		}
 		// The message describes a partitioned table's own identity, but each partition logs by its own.

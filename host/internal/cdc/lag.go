@@ -73,12 +73,19 @@ func (w *watcher) advanceWatermarks(last checkpoint) {
 			missed[rule.Namespace], excused[rule.Namespace] = true, rule.OfTenant
 		}
 	}
-	w.excused.Store(&excused)
+	for _, rule := range w.InactiveRules() {
+		namespace := w.source.Rules[rule.Index].Namespace
+		missed[namespace], excused[namespace] = true, true
+	}
+	previous := w.excused.Load()
 	for namespace, mark := range w.watermarks {
 		if last.Rules[namespace] == w.rules[namespace] && !missed[namespace] {
 			mark.Advance(at)
+		} else if previous != nil && (*previous)[namespace] { // until it has caught up
+			excused[namespace] = true
 		}
 	}
+	w.excused.Store(&excused)
 }
 
 // flushIdleWAL commits an empty transaction if the WAL has ended in unflushed records for a whole

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/rowkey"
-	"github.com/cocache/cocache/internal/pgconnect"
-	"github.com/cocache/cocache/loaders/capability"
 	"github.com/jackc/pgx/v5"
 )
 
@@ -16,11 +14,7 @@ import (
 // rows are hidden from them. querying lists the namespaces whose loaders may use the database. It
 // needs no replication. An error means that loaders cannot query the database.
 func CheckLoaders(ctx context.Context, s Source, querying []string) (problems []Problem, err error) {
-	connector, err := pgconnect.New(s.LoaderURL, pgconnect.Options{Application: "cocache-validate", CheckAddress: capability.CheckDatabaseAddress})
-	if err != nil {
-		return nil, err
-	}
-	conn, err := connector.Connect(ctx, nil)
+	conn, err := s.connectAsLoader(ctx, "cocache-validate")
 	if err != nil {
 		return nil, err
 	}

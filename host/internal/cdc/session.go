@@ -27,6 +27,7 @@ const (
 type session struct {
 	*Consumer
 	database
+	source       Source // hides the Consumer's, so that a session never sees an inactive rule
 	catalog      *catalog
 	replication  *pgconn.PgConn // used by receive
 	sql          *pgx.Conn      // used by apply
@@ -120,6 +121,11 @@ func (s *session) start(ctx context.Context) error {
 	}
 	if !last.continues(s.next.History, held) {
 		sweeps.sweepAll(all, "the replication slot is new, or changes may have been missed")
+	}
+	for _, rule := range s.Consumer.source.Rules {
+		if last.Rules[rule.Namespace] != "" && s.next.Rules[rule.Namespace] == "" {
+			sweeps.sweep(rule.Namespace, "its rules are no longer applied")
+		}
 	}
 	return s.queueSweep(ctx, sweeps)
 }

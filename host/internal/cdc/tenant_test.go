@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestBrokenRuleOfATenantIsNoProblemOfTheDatabase(t *testing.T) {
@@ -19,4 +21,19 @@ func TestBrokenRuleOfATenantIsNoProblemOfTheDatabase(t *testing.T) {
 	if _, known := c.watermarks["typo"].Lag(); known || !strings.Contains(f.log.String(), "namespace typo: table public.userz does not exist") {
 		t.Errorf("the broken rule has a watermark (%v), or was not logged", known)
 	}
+}
+
+func TestStandbyWaitsForTheConsumerToNoticeAPrivilege(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := Source{Rules: []Rule{{Namespace: "operator"}, {Namespace: "tenant", OfTenant: true}}}
+		w := &watcher{Consumer: &Consumer{source: source}, rules: fingerprints{"operator": "1", "tenant": "2"}}
+		w.missingRules(checkpoint{Rules: w.rules})
+		if got := w.missingRules(checkpoint{}); !slices.Equal(got, []string{"operator"}) {
+			t.Errorf("at first, %v are missing", got)
+		}
+		time.Sleep(3 * catalogInterval)
+		if got := w.missingRules(checkpoint{}); !slices.Equal(got, []string{"operator", "tenant"}) {
+			t.Errorf("later, %v are missing", got)
+		}
+	})
 }

@@ -35,7 +35,8 @@ type Plan struct {
 	Limits    Limits
 	Networks  []netip.Prefix
 
-	origins, databases, hosts []string       // may contain placeholder
+	origins, databases, hosts []string // may contain placeholder
+	rowSecurityTables         []string
 	defaults, maximums        *document.Node // as the operator wrote them, after substitution; may be nil
 }
 
@@ -115,6 +116,8 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 				Value: field.Texts(&p.origins, field.AnyText, originPattern)},
 			{Name: "networks", Doc: "private networks (CIDR) that those origins may resolve to", Example: "10.0.0.0/8", Value: endpoint.Networks(&p.Networks)},
 			{Name: "databases", Doc: "names of databases", Example: "main", Value: field.Texts(&p.databases, field.AnyText, nil)},
+			{Name: "row-security-tables", Doc: "tables whose invalidate-on rules may reveal rows that row-level security hides", Example: "public.orders",
+				Value: field.Texts(&p.rowSecurityTables, field.AnyText, tableName)},
 			{Name: "hosts", Doc: "host names of routes; the first label may be *", Example: "{tenant}.example.com", Value: field.Texts(&p.hosts, field.AnyText, hostPattern)},
 		})},
 	}

@@ -42,11 +42,13 @@ const (
 // Consumers are safe for concurrent use.
 type Consumers struct {
 	registry   *registry.Registry
+	tenants    *catalog.Catalog
 	redis      *l1.Client
 	watermarks *cdc.Watermarks
 	log        *slog.Logger
 
 	replicas atomic.Pointer[[]replica] // replaced under changing, never modified
+	checking sync.Map                  // by database, a channel with one slot for CheckRules
 
 	changing   sync.Mutex
 	cfg        *config.Config // guarded by changing; nil before the first Apply
@@ -58,7 +60,7 @@ type Consumers struct {
 
 // New returns a set without consumers.
 func New(namespaces *registry.Registry, tenants *catalog.Catalog, redis *l1.Client, watermarks *cdc.Watermarks, log *slog.Logger) *Consumers {
-	c := &Consumers{registry: namespaces, redis: redis, watermarks: watermarks, log: log, refreshDue: make(chan struct{}, 1)}
+	c := &Consumers{registry: namespaces, tenants: tenants, redis: redis, watermarks: watermarks, log: log, refreshDue: make(chan struct{}, 1)}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.refresher.Go(c.followTenants)
 	tenants.Subscribe(func(change catalog.Change) {
@@ -71,8 +73,9 @@ func New(namespaces *registry.Registry, tenants *catalog.Catalog, redis *l1.Clie
 
 // replica consumes the changes of one database.
 type replica struct {
-	source cdc.Source
-	maxLag time.Duration // the lag beyond which the instance is degraded
+	source    cdc.Source
+	positions []config.Fault // of the source's rules
+	maxLag    time.Duration  // the lag beyond which the instance is degraded
 	*cdc.Consumer
 }
 
@@ -88,8 +91,7 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 			table, _ := rowkey.ParseTable(rule.Table)
 			kind, text := templateOf(rule)
 			template, _ := keytemplate.Parse(text)
-			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Kind: kind,
-				OfTenant: nsname.Parse(ns.Name).Tenant != ""})
+			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Kind: kind})
 			positions = append(positions, rule.At)
 		}
 	}
@@ -156,11 +158,13 @@ func (c *Consumers) applyLocked() {
 		cfg.Namespaces = slices.Concat(cfg.Namespaces, c.registry.ReplicatedNamespaces())
 	}
 	var sources []cdc.Source
+	positions := map[string][]config.Fault{}
 	maxLags := map[string]time.Duration{}
 	for _, d := range cfg.Databases {
 		if d.Replication.Slot != "" {
-			source, _ := sourceOf(cfg, d)
-			sources = append(sources, source)
+			source, at := sourceOf(cfg, d)
+			c.restrictTenants(cfg, source.Rules)
+			sources, positions[d.Name] = append(sources, source), at
 			maxLags[d.Name] = min(cmp.Or(d.Replication.MaxLag, maxHealthyLag), maxHealthyLag)
 		}
 	}
@@ -180,7 +184,7 @@ func (c *Consumers) applyLocked() {
 		if next[i].Consumer == nil {
 			next[i] = replica{source: source, Consumer: cdc.Start(source, c.withCache, cdc.RedisStore(c.redis, source), c.watermarks, c.log)}
 		}
-		next[i].maxLag = maxLags[source.Name]
+		next[i].maxLag, next[i].positions = maxLags[source.Name], positions[source.Name]
 	}
 	c.replicas.Store(&next)
 }
@@ -234,6 +238,11 @@ func (c *Consumers) AddStatus(status admin.Status) admin.Status {
 		}
 		status.Replication = cmp.Or(status.Replication, new(admin.Replication))
 		status.Replication.Databases = append(status.Replication.Databases, d)
+		for _, inactive := range r.InactiveRules() {
+			rule := r.source.Rules[inactive.Index]
+			status.Replication.InactiveRules = append(status.Replication.InactiveRules, admin.InactiveRule{
+				Namespace: nsname.Parse(rule.Namespace).String(), Database: d.Database, Table: rule.Table.String(), Reason: inactive.Reason})
+		}
 		switch {
 		case status.Status != admin.Ready:
 		case s.Err != nil:

@@ -38,7 +38,9 @@ type Tenant struct {
 	Errors []problem.Fault `json:"errors,omitempty"`
 	// Overlaps describe the tenant's names that another owner also has. Only the operator sees them.
 	Overlaps []string `json:"overlaps,omitempty"`
-	Rollout  Rollout  `json:"rollout,omitzero"`
+	// Warnings name the invalidate-on rules that are not applied.
+	Warnings []problem.Fault `json:"warnings,omitempty"`
+	Rollout  Rollout         `json:"rollout,omitzero"`
 }
 
 // Rollout tells which instances have the latest change of a tenant.

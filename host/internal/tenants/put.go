@@ -112,6 +112,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if len(result.Dropped) > 0 && !req.DryRun && r.PurgeAfter == 0 && m.opts.Removals.Await(ctx, r.ID) {
 		r.Purge = nil
 	}
+	if next.Replicated && m.opts.Rules != nil {
+		result.Warnings = append(result.Warnings, catalog.FaultsOf(m.opts.Rules.CheckRules(ctx, next.own, cfg.Tenants.Plans[next.Plan]))...)
+	}
 	result.Tenant = describe(r)
 	if req.DryRun { // it describes nothing that exists
 		result.ID, result.ETag, result.Purging = before.ID, "", nil

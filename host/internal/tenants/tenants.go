@@ -10,7 +10,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/usage"
 )
@@ -25,10 +27,17 @@ type Usage interface {
 	Report(ctx context.Context, tenant, id string, namespaces []string) (usage.Report, error)
 }
 
+// Rules explains which invalidate-on rules are not applied; *replication.Consumers implements it.
+type Rules interface {
+	CheckRules(ctx context.Context, own *config.Config, p *plan.Plan) []config.Fault
+	InactiveRules(tenant, id string) []config.Fault
+}
+
 // Options are the parts of a service that the API depends on.
 type Options struct {
 	Catalog     *catalog.Catalog
 	Registry    Registry
+	Rules       Rules // may be nil
 	Removals    *purge.Queue
 	Usage       Usage
 	Deployments Deployments

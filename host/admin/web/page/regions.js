@@ -41,6 +41,9 @@ export function regionCards({ region, replication }, detailed = false) {
       { title: "Database", cell: (d) => d.database }, ...progressColumns,
       { title: "Unconfirmed WAL", class: "number secondary", cell: (d) => bytes(d.lagBytes) }, ...more,
     ], replication.databases)),
+    replication?.inactiveRules && card({ id: "inactive-rules", title: "Inactive invalidate-on rules" }, table("Inactive invalidate-on rules", [
+      { title: "Namespace", cell: (rule) => rule.namespace }, { title: "Table", cell: (rule) => rule.table }, { title: "Reason", cell: (rule) => rule.reason },
+    ], replication.inactiveRules)),
   ]
 }
 
