@@ -31,7 +31,7 @@ func TestMigrations(t *testing.T) {
 		f.source.LoaderURL = f.server.URLFor("shop_loader", f.source.Name)
 		db, err := f.source.database()
 		f.check(err)
-		s := &session{Consumer: &Consumer{source: f.source}, database: db, sql: f.conn}
+		s := &session{source: f.source, database: db, sql: f.conn}
 		s.catalog, err = readCatalog(t.Context(), f.conn, f.source)
 		f.check(err)
 		before, err := s.readSchemas(t.Context())
