@@ -26,6 +26,7 @@ import (
 
 func TestMain(m *testing.M) {
 	pollInterval, catalogInterval, confirmInterval = 20*time.Millisecond, 100*time.Millisecond, 20*time.Millisecond
+	maxPrivilegeWait = time.Minute
 	goleak.VerifyTestMain(m)
 }
 

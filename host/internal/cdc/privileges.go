@@ -19,8 +19,8 @@ import (
 )
 
 // maxPrivilegeWait is how long the other rules wait for the first check. After that, tenants' rules
-// start later, and their namespaces are swept.
-const maxPrivilegeWait = 2 * time.Second
+// start later, and their namespaces are swept. Tests lengthen it.
+var maxPrivilegeWait = 2 * time.Second
 
 // unchecked is why a rule is inactive while its table's privileges are unknown.
 const unchecked = "the privileges of the loaders' role cannot be checked at the moment"

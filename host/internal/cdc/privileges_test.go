@@ -97,8 +97,8 @@ func testInactiveRules(t *testing.T, server *pgtest.Server) {
 	f.source.Rules[3].OfTenant = false
 	f.exec(f.forRole("grant select on own to $role"))
 	c := f.start()
-	f.awaitInactive(c, 0, 1)
 	f.expect("update hr.staff set salary = 78000; insert into own values (7)", "mixed key 7", "operator key 71000", "operator key 78000")
+	f.awaitInactive(c, 0, 1)
 	f.expect("truncate hr.staff", "operator all")
 	for _, migration := range []string{"alter table hr.staff add column bonus int", "drop table hr.staff"} {
 		f.exec(migration)

@@ -13,7 +13,7 @@ import (
 )
 
 // checkTimeout bounds the check of one definition's rules.
-const checkTimeout = 3 * time.Second
+const checkTimeout = 5 * time.Second
 
 // restrict marks a rule as that of a tenant on plan p, which may be nil.
 func restrict(rule *cdc.Rule, p *plan.Plan) {
