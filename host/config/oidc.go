@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/jwtauth"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/tenant"
 )
 
@@ -96,9 +97,6 @@ func claimRuleValue(rule *jwtauth.Rule) field.Value {
 	}).Then(func(r *field.Reader, n *document.Node) {
 		// An empty tenant or list, as from an unset variable, would widen the rule.
 		refuseEmpty(r, n, map[string]int{"claims": len(rule.Claims), "tenant": len(rule.Tenant), "scopes": len(rule.Scopes), "namespaces": len(rule.Namespaces)})
-		if rule.Tenant != "" && slices.Contains(rule.Scopes, tenant.Replicate) {
-			r.Fail(n.Get("scopes"), "a tenant cannot have the replicate scope, which reads the invalidated keys of all tenants")
-		}
 	})
 }
 
@@ -151,29 +149,30 @@ func (r *reader) checkClaimRule(n *document.Node, rule jwtauth.Rule, hasTenants 
 		}
 		return false
 	}
-	// The namespaces of tenants, and those that a claim names, may come and go.
-	known := func(at *document.Node, name string) bool {
-		if rule.Tenant != "" || jwtauth.Placeholder.MatchString(name) {
-			return valid(at, name)
-		}
-		return r.known(at, name)
-	}
 	token := tenant.Token{Scopes: rule.Scopes, Namespaces: rule.Namespaces, DefaultNamespace: rule.DefaultNamespace}
-	if rule.Tenant != "" {
-		if at := n.Get("tenant"); valid(at, rule.Tenant) && !hasTenants {
-			r.Fail(at, "requires the tenants section")
-		}
-		if slices.Contains(rule.Namespaces, tenant.All) {
-			r.Fail(n.Get("namespaces"), `cannot be "*" for a tenant; omit the field to allow all of the tenant's namespaces`)
-		}
-		if n.Get("namespaces") == nil {
-			if at := n.Get("default-namespace"); at != nil {
-				valid(at, rule.DefaultNamespace)
+	if rule.Tenant == "" {
+		access.CheckNamespaces(r.Reader, n, token, func(at *document.Node, name string) bool {
+			if jwtauth.Placeholder.MatchString(name) { // the namespaces that a claim names may come and go
+				return valid(at, name)
 			}
-			return
+			return r.known(at, name)
+		})
+		return
+	}
+	if at := n.Get("tenant"); valid(at, rule.Tenant) && !hasTenants {
+		r.Fail(at, "requires the tenants section")
+	}
+	plan.CheckToken(r.Reader, n, token)
+	for i, name := range rule.Namespaces { // they need not exist yet
+		if list := n.Get("namespaces"); name == tenant.All {
+			r.Fail(list, `cannot be "*" for a tenant; omit the field to allow all of the tenant's namespaces`)
+		} else {
+			valid(list.Items[i], name)
 		}
 	}
-	access.CheckNamespaces(r.Reader, n, token, known)
+	if at := n.Get("default-namespace"); at != nil {
+		valid(at, rule.DefaultNamespace)
+	}
 }
 
 // placeholderOf returns the one placeholder in a rule's patterns, or "".

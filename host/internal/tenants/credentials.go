@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -69,22 +70,9 @@ func readToken(r *field.Reader, root *document.Node) catalog.Token {
 		return catalog.Token{}
 	}
 	access.Names.Check(r, document.Entry{Name: t.Name, Value: root.Get("name")})
-	if len(t.Scopes) == 0 {
-		r.Fail(root.Get("scopes"), "must not be empty")
-	}
-	if t.May(tenant.Replicate) {
-		r.Fail(root.Get("scopes"), "a tenant's token cannot have the replicate scope")
-	}
-	switch list := root.Get("namespaces"); {
-	case slices.Contains(t.Namespaces, tenant.All):
+	plan.CheckToken(r, root, *t)
+	if slices.Contains(t.Namespaces, tenant.All) {
 		t.Namespaces = nil
-	case list == nil:
-	case len(t.Namespaces) == 0 || slices.Contains(t.Namespaces, ""):
-		r.Fail(list, "must name namespaces; remove it for a token that reaches all of the tenant's")
-	case t.May(tenant.Manage):
-		r.Fail(list, "cannot limit a token with the manage or admin scope, which can issue other tokens")
-	case t.DefaultNamespace != "" && !t.Sees(t.DefaultNamespace):
-		r.Fail(root.Get("default-namespace"), "is not one of the token's namespaces; add it to that list")
 	}
 	slices.Sort(t.Scopes)
 	slices.Sort(t.Namespaces)
