@@ -28,6 +28,9 @@ type Target struct {
 	// Policy is nil if this instance has no definition of the namespace. It may then be a store, so
 	// the applier removes only entries that are evidently a cache's, and sets no new floors.
 	Policy *policy.Policy
+	// Since is when the namespace came to exist in this region, or zero if that is unknown. Earlier
+	// records change no versions.
+	Since time.Time
 }
 
 // applier invalidates directly in L1. It therefore needs no open namespace, logs nothing, and has no
@@ -58,16 +61,15 @@ func newApplier(redis *l1.Client, resolve func(string) (Target, bool)) *applier 
 // apply carries out a batch.
 func (a *applier) apply(ctx context.Context, w work) error {
 	defer a.closeIdle(ctx, maxIdle)
-	return forEach(w, func(name string, changes *invalidation.Set) error {
-		t, ok := a.resolve(name)
-		if !ok {
+	return forEach(w, func(_ string, t *task) error {
+		if t == nil {
 			return nil
 		}
 		ns, err := a.namespace(ctx, t.Storage)
 		if err != nil {
 			return err
 		}
-		return t.apply(ctx, ns, changes)
+		return t.apply(ctx, ns, &t.changes)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -196,7 +197,7 @@ func (f *Follower) step(ctx context.Context, s snapshot) (snapshot, error) {
 	if !b.More { // s was read before the pull was sent, so this is not later than the peer's read (I32)
 		next.complete = s.now + min(max(b.Waited, 0), time.Since(sent)).Milliseconds()
 	}
-	swept, err := f.apply(ctx, s.cursor, b)
+	swept, err := f.apply(ctx, s.cursor, b, loggedAfter(b, sent, s))
 	if err != nil {
 		return s, fmt.Errorf("apply: %w", err)
 	}
@@ -228,9 +229,23 @@ func (f *Follower) pull(ctx context.Context, after cursor) (Batch, error) {
 	return b, nil
 }
 
+// loggedAfter returns, for each record of a batch, a time on this instance's clock before which the
+// peer had not logged it. The pull was sent at sent, for the cursor of s. Such a record is later than
+// the complete time of s, and no older than the peer says.
+func loggedAfter(b Batch, sent time.Time, s snapshot) []time.Time {
+	logged := slices.Repeat([]time.Time{s.completeAt()}, len(b.Records))
+	read := sent.Add(min(max(b.Waited, 0), time.Since(sent)))
+	for i, age := range b.Ages[:min(len(b.Ages), len(logged))] {
+		if at := read.Add(-age); at.After(logged[i]) {
+			logged[i] = at
+		}
+	}
+	return logged
+}
+
 // apply carries out the batch that follows a cursor, and reports whether that took a sweep of all namespaces.
-func (f *Follower) apply(ctx context.Context, after cursor, b Batch) (swept bool, err error) {
-	switch work, unreadable := newWork(b.Records); {
+func (f *Follower) apply(ctx context.Context, after cursor, b Batch, logged []time.Time) (swept bool, err error) {
+	switch work, unreadable := newWork(b.Records, logged, f.applier.resolve); {
 	case after == cursor{}:
 		return true, f.sweep(ctx, slog.LevelInfo, "this region has no cursor in the peer's log")
 	case b.Gap:
@@ -266,8 +281,8 @@ func (f *Follower) observe(s snapshot) {
 	case s.cursor != old.cursor:
 		f.remember(old.sent, old.cursor.String())
 	}
-	if age := s.now - s.complete; s.complete != 0 && age >= 0 {
-		f.opts.Watermark.Advance(s.sent.Add(-time.Duration(age+1) * time.Millisecond)) // Redis's times are rounded down
+	if at := s.completeAt(); !at.IsZero() {
+		f.opts.Watermark.Advance(at)
 	}
 
 	f.mu.Lock()

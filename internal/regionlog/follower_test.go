@@ -342,7 +342,7 @@ func TestRetiringAPeerSweepsOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		there := w.us.filled("other", "k")
 		retire := func() uint64 {
-			f := regionlog.NewFollower(regionlog.FollowerOptions{Redis: w.us.client, Peer: "eu", Resolve: resolve, Logger: quiet})
+			f := regionlog.NewFollower(regionlog.FollowerOptions{Redis: w.us.client, Peer: "eu", Resolve: w.follower.resolve, Logger: quiet})
 			check(w, f.Retire(ctx))
 			return f.Status().Sweeps
 		}

@@ -17,6 +17,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -109,6 +110,8 @@ type Batch struct {
 	// More means that the records do not reach the log's end.
 	More    bool     `json:"more,omitempty"`
 	Records [][]byte `json:"records,omitempty"`
+	// Ages has, for each record, how long it had at most been in the log. Release 0.3.0 sends none.
+	Ages []time.Duration `json:"ages_ns,omitempty"`
 	// Waited is how long after the pull's arrival the log was read.
 	Waited time.Duration `json:"waited_ns,omitempty"`
 }
@@ -139,13 +142,15 @@ func (l *Log) read(ctx context.Context, after cursor) (Batch, error) {
 	if err != nil {
 		return Batch{}, fmt.Errorf("read the region log: %w", err)
 	}
-	if len(reply) < 3 {
+	if len(reply) < 3 || len(reply)%2 == 0 {
 		return Batch{}, fmt.Errorf("read the region log: unexpected reply %q", reply)
 	}
 	last, _ := parseStreamID(reply[1]) // a follower rejects the zero cursor
 	b := Batch{Region: l.region, Cursor: cursor{last, reply[2]}.String(), Gap: reply[0] == "gap", More: reply[0] == "more"}
-	for _, record := range reply[3:] {
-		b.Records = append(b.Records, []byte(record))
+	for pair := range slices.Chunk(reply[3:], 2) {
+		age, _ := strconv.ParseInt(pair[1], 10, 64) // the script has formatted it
+		b.Records = append(b.Records, []byte(pair[0]))
+		b.Ages = append(b.Ages, time.Duration(max(age, 0)+1)*time.Millisecond) // Redis's times are rounded down
 	}
 	return b, nil
 }

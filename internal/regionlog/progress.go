@@ -50,6 +50,14 @@ type snapshot struct {
 	now    int64     // Redis's time when it ran
 }
 
+// completeAt returns complete on this instance's clock, or the zero time if it is unknown.
+func (s snapshot) completeAt() time.Time {
+	if s.complete == 0 || s.complete > s.now {
+		return time.Time{}
+	}
+	return s.sent.Add(-time.Duration(s.now-s.complete+1) * time.Millisecond) // Redis's times are rounded down
+}
+
 // leaseAction is the cursor script's argument for the lease.
 type leaseAction string
 

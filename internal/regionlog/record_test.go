@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
 )
@@ -70,6 +71,10 @@ func TestDamagedRecordsAreRejected(t *testing.T) {
 	}
 }
 
+func workOf(records [][]byte) (work, error) {
+	return newWork(records, make([]time.Time, len(records)), func(string) (Target, bool) { return Target{}, true })
+}
+
 func FuzzRecord(f *testing.F) {
 	for _, c := range []Change{{Kind: invalidation.KindEverything}, {Kind: invalidation.KindFloor, Keys: []string{"k"}, Version: 7}, {Kind: invalidation.KindPurge, Keys: []string{"a", ""}}} {
 		record := encode("shop/users", c)[0]
@@ -78,7 +83,7 @@ func FuzzRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		_, _, _ = decode(body) // must not panic
 		record := []byte(withChecksum(body))
-		want, err := newWork([][]byte{record})
+		want, err := workOf([][]byte{record})
 		if err != nil || len(record) > packedBytes {
 			return
 		}
@@ -87,7 +92,7 @@ func FuzzRecord(f *testing.F) {
 		for _, record := range encode(namespace, c) {
 			again = append(again, []byte(record))
 		}
-		if got, err := newWork(again); err != nil || !reflect.DeepEqual(got, want) {
+		if got, err := workOf(again); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%+v did not survive encoding: %v", c, err)
 		}
 	})

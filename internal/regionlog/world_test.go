@@ -219,25 +219,32 @@ type follower struct {
 	cut       atomic.Bool
 	onBatch   atomic.Pointer[func()] // runs once, before the next batch with records or a gap is returned
 	stop      func()
+
+	since       atomic.Pointer[time.Time] // of all namespaces
+	withoutAges atomic.Bool               // as if the peer ran 0.3.0
 }
 
-func resolve(name string) (regionlog.Target, bool) {
+func (f *follower) resolve(name string) (regionlog.Target, bool) {
 	if p, known := policies[name]; known {
-		return regionlog.Target{Storage: name, Policy: &p}, true
+		return regionlog.Target{Storage: name, Policy: &p, Since: *f.since.Load()}, true
 	}
 	return regionlog.Target{Storage: name}, name != "regional"
 }
 
 func (i *instance) follow(peer *regionlog.Log) *follower {
 	f := new(follower)
+	f.since.Store(new(time.Time))
 	f.Follower = regionlog.NewFollower(regionlog.FollowerOptions{
-		Redis: i.client, Peer: "eu", Resolve: resolve, Watermark: &f.watermark, Logger: quiet,
+		Redis: i.client, Peer: "eu", Resolve: f.resolve, Watermark: &f.watermark, Logger: quiet,
 		Swept: func() { f.swept.Add(1) },
 		Pull: func(ctx context.Context, cursor string, wait time.Duration) (regionlog.Batch, error) {
 			if f.cut.Load() {
 				return regionlog.Batch{}, errPartition
 			}
 			b, err := peer.Read(ctx, cursor, wait)
+			if f.withoutAges.Load() {
+				b.Ages = nil
+			}
 			if len(b.Records) > 0 || b.Gap {
 				if hook := f.onBatch.Swap(nil); hook != nil {
 					(*hook)()

@@ -9,7 +9,8 @@
 -- ARGV[5]  the number of bytes after which to stop
 -- ARGV[6]  the size of the largest record; a larger one is returned as '', which is corrupt
 --
--- Returns {status, ID, nonce, records...}, where the ID and the nonce are the next cursor:
+-- Returns {status, ID, nonce}, followed by each record and its age in ms. The ID and the nonce are
+-- the next cursor:
 --   gap   the cursor's record is not in the log; the next cursor is the log's end
 --   more  the log has further records
 --   end   the records reach the end of the log
@@ -24,6 +25,8 @@ if not last or nonce(last) ~= ARGV[2] then
   return {'gap', redis.call('XADD', KEYS[1], '*', 'r', ARGV[3]), ARGV[3]}
 end
 
+local time = redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local reply, records, bytes = {'end', '', ''}, 0, 0
 local max_records, max_bytes, max_record = tonumber(ARGV[4]), tonumber(ARGV[5]), tonumber(ARGV[6])
 repeat
@@ -36,7 +39,8 @@ repeat
     local record = string.sub(entry[2][2], 9)
     if #record > max_record then record = '' end
     last, records, bytes = entry, records + 1, bytes + #record
-    reply[3 + records] = record
+    reply[2 + 2 * records] = record
+    reply[3 + 2 * records] = string.format('%d', now - tonumber(string.match(entry[1], '^%d+')))
   end
 until #page < PAGE or reply[1] == 'more'
 reply[2], reply[3] = last[1], nonce(last)

@@ -26,6 +26,7 @@ type Entry struct {
 // usedEntry is what requests need of a tenant.
 type usedEntry struct {
 	namespaces []string
+	added      map[string]int64
 	tokens     map[tenant.Digest]*tenant.Token
 }
 
@@ -37,7 +38,7 @@ func (e *Entry) use() *usedEntry {
 		return u
 	}
 	r := e.Record()
-	u := &usedEntry{namespaces: r.NamespaceNames(), tokens: make(map[tenant.Digest]*tenant.Token, len(r.Tokens))}
+	u := &usedEntry{namespaces: r.NamespaceNames(), added: r.Added, tokens: make(map[tenant.Digest]*tenant.Token, len(r.Tokens))}
 	for _, t := range r.Tokens {
 		reach := u.namespaces
 		if len(t.Namespaces) > 0 {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
 )
@@ -156,7 +157,7 @@ func (c *Catalog) SetSecret(r *Record, name, value string) {
 func (c *Catalog) WithNewID(r Record) (Record, error) {
 	keys := c.store.keys.Load()
 	values, err := keys.decryptAll(r)
-	r.ID, r.Purge = NewID(), nil
+	r.ID, r.Created, r.Purge = NewID(), time.Now().UnixMicro(), nil
 	r.Secrets = keys.encryptAll(r, values)
 	return r, err
 }

@@ -63,6 +63,14 @@ func (c *Catalog) Added(name nsname.Name) time.Time {
 	return time.Time{}
 }
 
+// Since implements region.Tenants.
+func (c *Catalog) Since(name nsname.Name) time.Time {
+	if e := c.Find(name.Tenant); e != nil && e.ID == name.ID {
+		return TimeOf(max(e.created, e.use().added[name.Local]))
+	}
+	return time.Now() // the tenant has just been deleted
+}
+
 // Replicated returns the names of the tenants that have invalidate-on rules.
 func (c *Catalog) Replicated() (names []string) {
 	if c.serving() {

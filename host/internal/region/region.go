@@ -68,7 +68,21 @@ type settings struct {
 	config.Region
 	anonymous bool
 	caches    map[string]*policy.Policy // the configuration's namespaces; nil for one that is not shared
+	added     map[string]time.Time      // when a reload added each of them; zero for those of the start
 	peers     map[string]*peer
+}
+
+// addedAfter returns the field added for the settings that follow s.
+func (s *settings) addedAfter(namespaces []config.Namespace) map[string]time.Time {
+	added := map[string]time.Time{}
+	for _, ns := range namespaces {
+		if _, existed := s.caches[ns.Name]; existed {
+			added[ns.Name] = s.added[ns.Name]
+		} else {
+			added[ns.Name] = time.Now()
+		}
+	}
+	return added
 }
 
 // peer follows one other region. A change of its URL or token replaces only the client.
@@ -136,7 +150,8 @@ func (r *Region) Apply(cfg *config.Config) {
 	defer r.changing.Unlock()
 	r.stopRetiring() // it may concern a peer that has returned
 	previous := r.settings.Load()
-	next := &settings{Region: cfg.Region, anonymous: cfg.Auth.Anonymous, caches: catalog.SharedPolicies(cfg.Namespaces), peers: map[string]*peer{}}
+	next := &settings{Region: cfg.Region, anonymous: cfg.Auth.Anonymous, caches: catalog.SharedPolicies(cfg.Namespaces),
+		added: previous.addedAfter(cfg.Namespaces), peers: map[string]*peer{}}
 	for _, c := range cfg.Region.Peers {
 		p := previous.peers[c.Name]
 		if p == nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/redistest"
@@ -27,6 +28,8 @@ func (f fakeTenants) Shared(name string) (string, map[string]*policy.Policy) {
 	}
 	return "", nil
 }
+
+func (fakeTenants) Since(nsname.Name) time.Time { return time.Time{} }
 
 func TestResolve(t *testing.T) {
 	caches := map[string]*policy.Policy{"users": {}, "local": nil}

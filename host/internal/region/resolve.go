@@ -3,6 +3,7 @@ package region
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/internal/nsname"
@@ -17,6 +18,8 @@ type Tenants interface {
 	// Shared returns a tenant's ID, or "" if there is no such tenant, and the catalog.SharedPolicies
 	// of its namespaces. The map is nil if this instance cannot use the tenant's definition.
 	Shared(tenant string) (id string, caches map[string]*policy.Policy)
+	// Since returns when a namespace came to exist: when it was added, or else when its tenant was created.
+	Since(name nsname.Name) time.Time
 }
 
 // syncTenants runs between a pull and the application of its batch. A tenant or namespace that is
@@ -31,17 +34,19 @@ func (r *Region) syncTenants(ctx context.Context) error {
 // resolve finds the namespace for a qualified name or a storage name. A namespace without a known
 // definition is still invalidated, because other instances or Go programs may serve it.
 func (r *Region) resolve(text string) (regionlog.Target, bool) {
-	name, caches := nsname.Parse(text), r.settings.Load().caches
+	s := r.settings.Load()
+	name, caches, since := nsname.Parse(text), s.caches, s.added[text]
 	if name.Tenant != "" {
 		var id string
 		if id, caches = r.opts.Tenants.Shared(name.Tenant); id == "" || name.ID != "" && name.ID != id {
 			return regionlog.Target{}, false
 		}
 		name.ID = id
+		since = r.opts.Tenants.Since(name)
 	}
 	p, known := caches[name.Local]
 	mayExist := !known && (name.Tenant == "" || caches == nil) && access.Names.Pattern.MatchString(name.Local)
-	return regionlog.Target{Storage: name.Storage(), Policy: p}, p != nil || mayExist
+	return regionlog.Target{Storage: name.Storage(), Policy: p, Since: since}, p != nil || mayExist
 }
 
 // isShared reports whether a sweep of the shared caches includes a storage name. It does unless this
