@@ -19,11 +19,11 @@ type CPU struct {
 	Max    float64 // in CPUs per instance; 0 means no cap
 }
 
-// TenantName returns the tenant whose shares of CPU and memory the namespace uses. The name of a
-// tenant that was created through the API ends with a slash, so that none in the files equals it.
+// TenantName returns the tenant whose shares of CPU and memory the namespace uses. For a tenant that
+// was created through the API, the result contains its ID, so no other tenant has the same.
 func (ns Namespace) TenantName() string {
-	if owner := nsname.Parse(ns.Name).Tenant; owner != "" {
-		return owner + "/"
+	if name := nsname.Parse(ns.Name); name.Tenant != "" {
+		return nsname.Prefix(name.Tenant, name.ID)
 	}
 	return cmp.Or(ns.Tenant, ns.Name)
 }

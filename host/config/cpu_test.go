@@ -35,6 +35,13 @@ func TestShares(t *testing.T) {
 	}
 }
 
+func TestTenantsOfOneNameHaveTheirOwnShares(t *testing.T) {
+	share := func(storage string) string { return config.Namespace{Name: storage}.TenantName() }
+	if first := share("shop~one~users"); first != share("shop~one~orders") || first == share("shop~two~users") || first == share("shop") {
+		t.Errorf("the share %q is not that of exactly one tenant", first)
+	}
+}
+
 func TestShareErrors(t *testing.T) {
 	for namespace, want := range map[string]string{
 		"{ tenant: a, cpu: { weight: 2 }, LOADER }": "namespaces.b.cpu: differs from that of namespace a",

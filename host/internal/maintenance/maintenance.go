@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
@@ -95,10 +96,27 @@ if count >= tonumber(ARGV[1]) then return {string.format('%d', left)} end
 redis.pcall('SET', KEYS[1], string.format('%d', count + 1), 'PX', string.format('%d', left))
 return {}`)
 
+// scanKey returns the key that counts the scans for a config.Namespace.TenantName. Release 0.3.0 shares
+// the count, so the key has no ID. Its slash keeps the tenant apart from those in the files.
+func scanKey(tenant string) string {
+	if name := nsname.Parse(tenant).Tenant; name != "" {
+		tenant = name + "/"
+	}
+	return records.ScanCount.Key(tenant)
+}
+
+var deleteScans = records.Deleter("forget-scans")
+
+// ForgetScans deletes a tenant's count.
+func ForgetScans(ctx context.Context, redis records.Redis, tenant string) error {
+	_, err := deleteScans(ctx, redis, scanKey(tenant))
+	return err
+}
+
 // CountScan counts a scan against a tenant's limit. If the limit is reached, it counts nothing and
 // returns how long the scan must wait.
 func CountScan(ctx context.Context, redis records.Redis, tenant string, perMinute int) (wait time.Duration, _ error) {
-	reply, err := redis.Eval(ctx, scanScript, records.ScanCount.Key(tenant), strconv.Itoa(perMinute))
+	reply, err := redis.Eval(ctx, scanScript, scanKey(tenant), strconv.Itoa(perMinute))
 	if err != nil || len(reply) == 0 {
 		return 0, err
 	}

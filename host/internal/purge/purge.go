@@ -139,14 +139,14 @@ func scanPrefix(selections []Selection) string {
 	return common
 }
 
-// scanAccount returns the name under which the scans of a tenant's namespaces are counted.
-func scanAccount(storagePrefix string) string {
-	return config.Namespace{Name: storagePrefix}.TenantName()
-}
-
 // CountScan counts a scan against a tenant's limit, or returns how long the scan must wait.
 func (p *Purger) CountScan(ctx context.Context, tenant, id string) (wait time.Duration, _ error) {
-	return maintenance.CountScan(ctx, p.Redis, scanAccount(nsname.Prefix(tenant, id)), p.settings.Load().scansPerMinute)
+	return maintenance.CountScan(ctx, p.Redis, nsname.Prefix(tenant, id), p.settings.Load().scansPerMinute)
+}
+
+// ForgetScans deletes what CountScan has counted.
+func (p *Purger) ForgetScans(ctx context.Context, tenant, id string) error {
+	return maintenance.ForgetScans(ctx, p.Redis, nsname.Prefix(tenant, id))
 }
 
 // PurgeRedis deletes every key that the selected namespaces own according to records.Kinds, in one
@@ -181,7 +181,7 @@ func (p *Purger) deleteServiceKeys(ctx context.Context, s Selection, deleted fun
 		}
 		return err
 	}
-	_, err := deleteKey(ctx, p.Redis, records.ScanCount.Key(scanAccount(s.prefix)))
+	err := maintenance.ForgetScans(ctx, p.Redis, s.prefix)
 	if err == nil && p.embedded() {
 		err = p.LogRedis.DeleteKeys(ctx, "!", s.owns, deleted)
 	}

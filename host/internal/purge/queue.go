@@ -44,6 +44,7 @@ type Registry interface {
 // Storage holds the data of namespaces; *Purger implements it.
 type Storage interface {
 	CountScan(ctx context.Context, tenant, id string) (wait time.Duration, err error)
+	ForgetScans(ctx context.Context, tenant, id string) error
 	PurgeRedis(ctx context.Context, selections ...Selection) (Report, error)
 	PurgeLocal(s Selection) (directories int, err error)
 	LocalNames() []string
@@ -279,6 +280,12 @@ func (q *Queue) complete(purged catalog.Record) error {
 		}
 		return []catalog.Record{r}, nil
 	})
+}
+
+// Deleted deletes at once what a deleted tenant has under its name alone, because the name is free
+// before the removal is complete.
+func (q *Queue) Deleted(ctx context.Context, tenant, id string) {
+	_ = q.opts.Storage.ForgetScans(ctx, tenant, id) // otherwise the count expires within a minute
 }
 
 // Await reports whether the removed data of the tenant with an ID is gone within maxAwait. It does not

@@ -254,8 +254,12 @@ func (m *Manager) Delete(ctx context.Context, c Caller, name string, conditions 
 		id, *r = r.ID, r.Deletion()
 		return true, refused
 	}})
-	if refused != nil || !m.opts.Removals.Await(ctx, id) {
+	if refused != nil {
 		return false, refused
+	}
+	m.opts.Removals.Deleted(ctx, name, id)
+	if !m.opts.Removals.Await(ctx, id) {
+		return false, nil
 	}
 	var earlier *catalog.Entry // a deleted tenant of the same name may have left files
 	err := m.catalog.View(ctx, func(t catalog.Turn) { earlier = t.Deleting(name) })

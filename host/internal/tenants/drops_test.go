@@ -41,6 +41,20 @@ func (i *instance) useUpScans(tenant string) {
 	}
 }
 
+func TestSuccessorInheritsNoScans(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.put("shop", oneCache)
+		a.useUpScans("shop")
+		a.purgeFails.Store(true)
+		if a.delete("shop") {
+			f.Fatal("the deletion is complete without a purge")
+		}
+		a.put("shop", oneCache)
+		a.useUpScans("shop")
+	})
+}
+
 func TestLaterDropsShareOneScan(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		all := []*instance{f.start(), f.start()}

@@ -225,6 +225,10 @@ func (i *instance) CountScan(ctx context.Context, tenant, _ string) (time.Durati
 	return maintenance.CountScan(ctx, i, tenant, scansPerMinute)
 }
 
+func (i *instance) ForgetScans(ctx context.Context, tenant, _ string) error {
+	return maintenance.ForgetScans(ctx, i.f.redis, tenant)
+}
+
 func (i *instance) PurgeRedis(_ context.Context, selections ...purge.Selection) (purge.Report, error) {
 	if i.purgeFails.Load() {
 		return purge.Report{}, l1.ErrAway
