@@ -49,10 +49,15 @@ func (r *reader) checkTenants(root *document.Node, c *Config) {
 func (r *reader) warnCoveredGrants(at *document.Node, c *Config, p *plan.Plan) {
 	for _, pattern := range p.Hosts() {
 		granted := ownership.Host.Name(pattern)
-		if i := slices.IndexFunc(c.Routes, func(route Route) bool { return ownership.Host.Name(route.Host).Covers(granted) }); i >= 0 {
-			r.Warn(at.Get("allow", "hosts"), "tenants cannot add routes for %s, because routes[%d] serves %s; give that route a host that the plan does not grant",
-				pattern, i, ownership.Host.Name(c.Routes[i].Host))
+		i := slices.IndexFunc(c.Routes, func(route Route) bool { return ownership.Host.Name(route.Host).Covers(granted) })
+		if i < 0 {
+			continue
 		}
+		effect := "tenants cannot add routes for %s, because routes[%d] serves %s"
+		if c.Routes[i].Host == "" || strings.Contains(pattern, "{tenant}") {
+			effect = "a tenant's route for %s takes that host from routes[%d], which serves %s"
+		}
+		r.Warn(at.Get("allow", "hosts"), effect+"; give that route a host that the plan does not grant", pattern, i, ownership.Host.Name(c.Routes[i].Host))
 	}
 	for _, reserved := range p.Reserved("{tenant}") {
 		for _, other := range c.Tenants.Names() {

@@ -82,10 +82,10 @@ type Claim struct {
 	Routed bool
 }
 
-// conflicts reports whether other stands in the way of a tenant's claim. A wildcard of the operator
-// does not prevent reservations below it, or it would refuse every tenant of a plan.
-func (c Claim) conflicts(other Claim) bool {
-	if other.Tenant == "" && !c.Routed {
+// conflicts reports whether other stands in the way of a tenant's claim. A wildcard of the operator does not
+// if the tenant's plan reserves the claim's name, or it would leave the plan's tenants without any name.
+func (c Claim) conflicts(other Claim, reserved bool) bool {
+	if other.Tenant == "" && reserved {
 		return c.Name.Covers(other.Name)
 	}
 	return other.Tenant != c.Tenant && (c.Name.Covers(other.Name) || other.Name.Covers(c.Name))
@@ -142,16 +142,23 @@ func (t *Table) Remove(claims ...Claim) {
 type Conflict struct{ Claim, Rival Claim }
 
 // Conflicts returns one conflict for each of a tenant's claims that has any, in the order of the claims.
+// A route without a host is no rival, because it is the fallback for the hosts that nobody has.
 func (t *Table) Conflicts(claims ...Claim) (conflicts []Conflict) {
+	reservations := map[Claim]bool{} // the table lacks those of a new tenant
+	for _, c := range claims {
+		reservations[c] = !c.Routed
+	}
 	for _, c := range claims {
 		labels := t.zones[c.Name.zone]
-		candidates := slices.Concat(t.zones[anyHost.zone][anyHost.label], labels[wildcard], labels[c.Name.label])
+		candidates := slices.Concat(labels[wildcard], labels[c.Name.label])
 		if c.Name.label == wildcard {
 			for _, below := range labels {
 				candidates = append(candidates, below...)
 			}
 		}
-		rivals := slices.DeleteFunc(candidates, func(other Claim) bool { return !c.conflicts(other) })
+		exact, above := Claim{Name: c.Name, Tenant: c.Tenant}, Claim{Name: Name{c.Name.zone, wildcard}, Tenant: c.Tenant}
+		reserved := reservations[exact] || reservations[above] || slices.Contains(candidates, exact) || slices.Contains(candidates, above)
+		rivals := slices.DeleteFunc(candidates, func(other Claim) bool { return !c.conflicts(other, reserved) })
 		if len(rivals) > 0 {
 			conflicts = append(conflicts, Conflict{c, slices.MinFunc(rivals, compare)})
 		}

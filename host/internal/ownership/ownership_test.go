@@ -85,9 +85,10 @@ func TestTableFindsExactlyTheOverlaps(t *testing.T) {
 			c.Tenant, c.Routed = "", true // a tenant's route needs a host
 		}
 		if c.Tenant != "" {
+			reserved := !c.Routed || slices.ContainsFunc(held, func(own Claim) bool { return own.Tenant == c.Tenant && !own.Routed && own.Name.Covers(c.Name) })
 			rivals := slices.DeleteFunc(slices.Clone(held), func(other Claim) bool {
 				common := byName[c.Name].common(byName[other.Name])
-				belowOperator := other.Tenant == "" && !c.Routed && common < len(byName[other.Name].matches)
+				belowOperator := other.Tenant == "" && (reserved || other.Name == anyHost) && common < len(byName[other.Name].matches)
 				return other.Tenant == c.Tenant || common == 0 || belowOperator
 			})
 			got := table.Conflicts(c)

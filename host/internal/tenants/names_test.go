@@ -103,10 +103,14 @@ func TestTenantDoesNotGetTheOperatorsNames(t *testing.T) {
 		for _, name := range []string{"main", "www"} { // what a plan shares stays shareable
 			a.put(name, `{plan: open, namespaces: {n: {loader: {deployable: true, allow: {databases: [common], http: ["https://api.corp.example"]}}}}}`)
 		}
-		for _, host := range []string{"login.apps.example.com", "*.apps.example.com", ""} {
+		for _, host := range []string{"login.apps.example.com", "*.apps.example.com"} {
 			a.Apply(f.Context(), a.namesConfig(namesPlans, host))
 			f.wantCode(a.tryPut(operator, "a", onPlan("open", "login.apps.example.com")), "host-taken")
 		}
+		// Neither a wildcard nor a route without a host keeps tenants from what their plans give them.
+		a.put("promised", onPlan("promised", "promised.apps.example.com"))
+		a.Apply(f.Context(), a.namesConfig(namesPlans, ""))
+		a.put("a", onPlan("open", "login.apps.example.com"))
 		a.put("shop", onPlan("promised")) // a tenant without routes takes nothing from the operator
 	})
 }
@@ -211,9 +215,10 @@ func TestFileWarnsOfGrantsThatOverlapForEveryTenant(t *testing.T) {
 		a := f.start()
 		const hosts = `p: {allow: {hosts: ["{tenant}.example.com"]}}`
 		for want, cfg := range map[string]*config.Config{
-			"routes[0] serves the host *.example.com":      a.namesConfig(hosts, "*.example.com"),
-			"routes[1] serves every host":                  a.namesConfig(hosts, "www.example.com", ""),
-			"https://{tenant}.corp.example is not private": a.namesConfig(`p: {allow: {http: ["https://{tenant}.corp.example"]}}, q: {allow: {http: ["https://*.corp.example"]}}`),
+			"routes[0], which serves the host *.example.com": a.namesConfig(hosts, "*.example.com"),
+			"routes[1], which serves every host":             a.namesConfig(hosts, "www.example.com", ""),
+			"cannot add routes for *.example.com":            a.namesConfig(`p: {allow: {hosts: ["*.example.com"]}}`, "*.example.com"),
+			"https://{tenant}.corp.example is not private":   a.namesConfig(`p: {allow: {http: ["https://{tenant}.corp.example"]}}, q: {allow: {http: ["https://*.corp.example"]}}`),
 		} {
 			if !strings.Contains(fmt.Sprint(cfg.Warnings), want) {
 				f.Errorf("got %v, want %q", cfg.Warnings, want)
