@@ -57,7 +57,7 @@ func classify(err error) rediserr.Class {
 // Away reports whether a command was not sent because Redis is known to be away.
 func Away(err error) bool { return errors.Is(err, ErrAway) || errors.Is(err, ErrDown) }
 
-// InPart reports whether an error of Probe or PendingPrefixes may leave some primaries of a cluster usable.
+// InPart reports whether an error of Probe leaves some primaries of a cluster usable.
 func InPart(err error) bool { return errors.As(err, new(rediserr.PartialError)) }
 
 // Trouble says why Redis cannot be used, given an error of Probe, of a command or of a

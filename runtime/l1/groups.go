@@ -127,6 +127,28 @@ func (s *sweeper) readWithGroups(ctx context.Context, namespaces ...string) (rec
 	return s.read(ctx, append(slices.Clip(namespaces), transientCaches, sharedCaches)...)
 }
 
+// checkUnread returns nil if none of the records that all lacks can have an invalidation for a
+// namespace, and otherwise cause. A name that waits for no scan has none, so the loss of a record's
+// shard need not disable the entries on the other shards.
+func (s *sweeper) checkUnread(ctx context.Context, namespace string, all records, cause error) error {
+	listed, err := s.listed(ctx)
+	if err != nil {
+		return cause
+	}
+	for _, name := range []string{namespace, transientCaches, sharedCaches} {
+		if all[name] != nil {
+			continue
+		}
+		if slices.Contains(listed, name) && (name == namespace || s.groups.has(name, namespace)) {
+			return cause
+		}
+		if isGroup(name) {
+			s.groups.lastSeen(name) // so that its first read can reveal an invalidation
+		}
+	}
+	return nil
+}
+
 // read returns the records that it can read, and an error if any is missing. It asks for a scan where
 // one is pending, because the writer may have stopped before it could. It resets the caches of a group
 // that has a new invalidation.
@@ -134,10 +156,6 @@ func (s *sweeper) read(ctx context.Context, names ...string) (all records, failu
 	stored, errs := s.client.readRecords(ctx, names...)
 	all = make(records, len(names))
 	for i, name := range names {
-		if isGroup(name) && InPart(errs[i]) { // one shard must not disable every cache
-			all[name] = s.groups.lastSeen(name).record
-			continue
-		}
 		if errs[i] != nil {
 			failure = errs[i]
 			continue

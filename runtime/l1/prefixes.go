@@ -63,8 +63,7 @@ func (n *Namespace) addPrefixes(ctx context.Context, prefixes []invalidation.Pre
 		n.recent.Add(sent, failover.Write{Kind: invalidation.KindPrefix, Key: string(p)})
 	}
 	n.client.sweeper.follow(n, record, prefixes)
-	_ = n.client.sweeper.list(ctx, n.name) // the record is in force anyway, and whoever reads it lists it
-	return nil
+	return n.client.sweeper.list(ctx, n.name)
 }
 
 // maxRecordAttempts limits the attempts to change a record that other instances keep changing.
@@ -105,6 +104,9 @@ func (n *Namespace) PendingPrefixes(ctx context.Context, namespace string) (stri
 	s := n.client.sweeper
 	unrecorded := s.groups.unrecorded.Load() // first, because it ends only after Redis has the record
 	records, err := s.readWithGroups(ctx, namespace)
+	if err != nil && n.client.Cluster() {
+		err = s.checkUnread(ctx, namespace, records, err)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -112,7 +114,7 @@ func (n *Namespace) PendingPrefixes(ctx context.Context, namespace string) (stri
 		records[transientCaches] = unrecorded
 	}
 	record := s.inForce(namespace, records)
-	if len(record.Pending) == 0 {
+	if record == nil || len(record.Pending) == 0 {
 		return "", nil
 	}
 	return record.Encode(), nil
@@ -154,13 +156,7 @@ func (c *Client) readRecords(ctx context.Context, names ...string) ([]string, []
 	for i, name := range names {
 		reads[i] = recordRead(c.recordKey(name))
 	}
-	stored, errs := transport.Do(ctx, c.redis, 0, reads, sendRecordReads)
-	for i, err := range errs {
-		if classify(err).Outage && c.Cluster() {
-			errs[i] = failure(script.Prefixes.Name, rediserr.PartialError{Err: errors.Unwrap(err)})
-		}
-	}
-	return stored, errs
+	return transport.Do(ctx, c.redis, 0, reads, sendRecordReads)
 }
 
 // recordRead is the command that reads a record.

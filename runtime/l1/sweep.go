@@ -52,7 +52,7 @@ func (s *sweeper) sweep(ctx context.Context) error {
 func (s *sweeper) prepareScan(ctx context.Context) (*scan, error) {
 	sc := &scan{sweeper: s, began: time.Now(), served: records{}, tombstoneTTLs: map[string]time.Duration{},
 		found: map[string]uint64{}, failed: map[string]error{}}
-	names, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "list")
+	names, err := s.listed(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func (sc *scan) sweepPage(ctx context.Context, page map[string][]string) error {
 	}
 	current, err := sc.readWithGroups(ctx, names...) // entries may be marked with an invalidation that came after the scan began
 	sc.forEach(names, func(name string) error {
-		if current[name] == nil {
+		if err != nil {
 			return err
 		}
 		return sc.removeObsolete(ctx, name, sc.inForce(name, current), page[name])

@@ -1,7 +1,8 @@
 package l1
 
 // This file decides when the fleet's scan runs, and on which client. sweep.go has the scan itself,
-// groups.go the invalidations of many caches at once, and restore.go the repair of lost records.
+// waiting.go the names that wait for it, groups.go the invalidations of many caches at once, and
+// restore.go the repair of lost records.
 
 import (
 	"context"
@@ -11,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/backoff"
 	"github.com/cocache/cocache/runtime/internal/failover"
@@ -34,18 +34,9 @@ const (
 	minSweepRest    = sweepInterval / 2
 	maxSweepRest    = time.Minute
 
-	sweepsKey     = "!sweeps"
 	sweepLeaseKey = "!sweep-lease"
 	resting       = "rest" // the holder of the lease between two scans
 )
-
-// sweepsScript adds a name to the set of those that wait for a scan, removes one, or returns all.
-var sweepsScript = NewRecordScript("sweeps", `
-if type(redis.pcall('SCARD', KEYS[1])) == 'table' then redis.call('DEL', KEYS[1]) end -- not a set
-if ARGV[1] == 'list' then return redis.call('SMEMBERS', KEYS[1]) end
-redis.call('SREM', KEYS[1], ARGV[2]) -- after this write, a full Redis accepts the next
-if ARGV[1] == 'add' then redis.call('SADD', KEYS[1], ARGV[2]) end
-return {}`)
 
 // sweepLeaseScript gives the lease to ARGV[2] for ARGV[3] ms, if it is free or ARGV[1] has it. It
 // returns the holder.
@@ -65,6 +56,7 @@ type sweeper struct {
 	failures notice.Notice
 	groups   groups
 	recent   recentRecords
+	copies   func() []string // the result of sweepsCopies
 
 	mu       sync.Mutex
 	noticed  map[string]bool            // guarded by mu; names to add to the set
@@ -88,6 +80,7 @@ func (c *Client) startSweeper() {
 	if c.opts.Transient != nil {
 		s.groups.transient.Store(&c.opts.Transient)
 	}
+	s.copies = sync.OnceValue(func() []string { return sweepsCopies(c.opts.KeyPrefix) })
 	c.sweeper = s
 	c.redis.Go(s.run)
 }
@@ -144,17 +137,20 @@ func (s *sweeper) check(ctx context.Context) (waiting []string, _ error) {
 	noticed := s.noticed
 	s.noticed = map[string]bool{}
 	s.mu.Unlock()
-	waiting, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "list")
+	waiting, unlisted := s.listed(ctx)
 	for name := range noticed {
+		pending, err := false, unlisted
 		if err == nil && !slices.Contains(waiting, name) {
-			waiting, err = s.listIfPending(ctx, waiting, name)
+			pending, err = s.listIfPending(ctx, name)
 		}
 		if err != nil {
 			s.notice(name)
+		} else if pending {
+			waiting = append(waiting, name)
 		}
 	}
-	if err != nil {
-		return nil, err
+	if unlisted != nil {
+		return nil, unlisted
 	}
 	s.waiting.Store(int64(len(waiting)))
 	return waiting, unrepaired
@@ -269,35 +265,4 @@ func (s *sweeper) signal() {
 	case s.wake <- struct{}{}:
 	default:
 	}
-}
-
-// list adds a name to the set.
-func (s *sweeper) list(ctx context.Context, name string) error {
-	_, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "add", name)
-	if err == nil {
-		s.waiting.CompareAndSwap(0, 1)
-	}
-	return err
-}
-
-// listIfPending adds a name to the set and to waiting, unless its scan has ended meanwhile.
-func (s *sweeper) listIfPending(ctx context.Context, waiting []string, name string) ([]string, error) {
-	stored, err := s.client.readRecord(ctx, name)
-	if err != nil || len(invalidation.Decode(stored).Pending) == 0 {
-		return waiting, err
-	}
-	return append(waiting, name), s.list(ctx, name)
-}
-
-// unlist removes a name from the set. It then reads the record, because a writer may have added the
-// name just before.
-func (s *sweeper) unlist(ctx context.Context, name string) error {
-	if _, err := s.client.Eval(ctx, sweepsScript, sweepsKey, "remove", name); err != nil {
-		return err
-	}
-	_, err := s.read(ctx, name)
-	if err != nil {
-		s.notice(name)
-	}
-	return err
 }

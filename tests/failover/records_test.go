@@ -27,41 +27,34 @@ func TestCacheOutlivesTheShardOfItsRecords(t *testing.T) {
 		}
 		return i
 	}
-	near, far := fmt.Sprint("n", find("cocache:{}n%d!prefixes", true)), fmt.Sprint("n", find("cocache:{}n%d!prefixes", false))
-	keyOf := map[string]string{}
-	for _, name := range []string{near, far} {
-		keyOf[name] = fmt.Sprint(find("cocache:{}"+name+":%d", false))
+	seed := cluster.Servers[0]
+	if seed == lost {
+		seed = cluster.Servers[1]
 	}
-	o := l1.Options{Addresses: []string{ownerOf("cocache:{}" + far + "!prefixes").Addr}, CommandTimeout: 5 * time.Second}
-	running, caches := start(t, o, new(source)), map[string]*cache.Cache{}
-	for name, key := range keyOf {
-		caches[name], _ = running.open(name, policy.Policy{}, nil)
-		check(t, caches[name].Put(ctx, key, []byte("v"), cache.PutOptions{}))
-		wantValue(t, caches[name], key, "v")
+	o := l1.Options{Addresses: []string{seed.Addr}, CommandTimeout: 5 * time.Second}
+	writer, keyOf := start(t, o, new(source)), map[string]string{}
+	idle, pending := fmt.Sprint("i", find("cocache:{}i%d!prefixes", true)), fmt.Sprint("p", find("cocache:{}p%d!prefixes", true))
+	ownerOf(sweepLease).Do(t, "SET", sweepLease, "another instance")
+	for _, name := range []string{idle, pending} {
+		keyOf[name] = fmt.Sprint(find("cocache:{}"+name+":%d", false))
+		c, _ := writer.open(name, policy.Policy{}, nil)
+		check(t, c.Put(ctx, keyOf[name], []byte("v"), cache.PutOptions{}))
+		if name == pending {
+			check(t, c.InvalidateNamespace(ctx).Err)
+		}
 	}
 	lost.Kill(t)
-	wantHit := func(c *cache.Cache, key string) {
-		servicetest.Eventually(t, "a hit in Redis", func() bool {
-			c.ClearLocal() // as a lost subscription does
-			found, err := c.Get(ctx, key)
-			return err == nil && found.Source == cache.FromL1
-		})
-	}
-	for name, key := range keyOf {
-		wantHit(caches[name], key)
-	}
-	later, _ := start(t, o, new(source)).open(far, policy.Policy{}, nil)
-	wantHit(later, keyOf[far])
 
-	if outcome := caches[near].InvalidatePrefixes(ctx, []string{"other/"})[0]; !outcome.Queued {
-		t.Errorf("the invalidation was not queued: %+v", outcome)
+	later := start(t, o, new(source))
+	usable, _ := later.open(idle, policy.Policy{}, nil)
+	servicetest.Eventually(t, "a hit in Redis", func() bool {
+		found, err := usable.Get(ctx, keyOf[idle])
+		return err == nil && found.Source == cache.FromL1
+	})
+	invalidated, _ := later.open(pending, policy.Policy{}, nil)
+	if found, _ := invalidated.Get(ctx, keyOf[pending]); found.Kind == cache.Value {
+		t.Errorf("read the invalidated value from %s", found.Source)
 	}
-	if found, err := caches[near].Get(ctx, keyOf[near]); err == nil && found.Source == cache.FromL1 {
-		t.Error("a copy of the record that may lack an invalidation was used")
-	}
-	gone, cancel := context.WithCancel(ctx)
-	cancel()
-	_ = caches[near].Close(gone) // drops the queued invalidation
 }
 
 // A volatile policy evicts the keys with an expiry first, and here the store has none.

@@ -33,6 +33,7 @@ var (
 	TransientCaches = Kind{"!transient!prefixes", Service}
 	SharedCaches    = Kind{"!shared!prefixes", Service}
 	Sweeps          = Kind{"!sweeps", Service}
+	SweepsCopy      = Kind{"!sweeps:{n}", Service}
 	SweepLease      = Kind{"!sweep-lease", Service}
 
 	Deployments   = Kind{"{namespace}!deployments", Namespace}
@@ -64,7 +65,7 @@ var (
 	RegionCursor = Kind{"!region:cursor:{peer}", Service}
 
 	// Kinds lists all of the above.
-	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Usage,
+	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Usage,
 		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, StorageScan, ScanCount,
 		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionLog, RegionCursor}
 )

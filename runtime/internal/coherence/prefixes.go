@@ -34,13 +34,9 @@ func (n *Namespace) newPrefixes() *witness.Prefixes {
 
 // watchGroups has the cache reset when a group that it belongs to is invalidated (I37).
 func (n *Namespace) watchGroups() {
-	if n.Prefixes == nil {
-		return
+	if n.Prefixes != nil {
+		n.L1.(prefixL1).WatchGroups(func() { n.Reset(channel.Manual) }, n.tombstoneTTL)
 	}
-	n.L1.(prefixL1).WatchGroups(func() {
-		n.Prefixes.Added()
-		n.Reset(channel.Manual)
-	}, n.tombstoneTTL)
 }
 
 func (n *Namespace) tombstoneTTL() time.Duration { return n.floorsOnly().TombstoneTTL }
@@ -72,13 +68,11 @@ func (n *Namespace) invalidateLocal(keys []string) {
 	var prefixes []invalidation.Prefix
 	for _, key := range keys {
 		n.L2.Invalidate(key)
-		switch stored, ofRecord := strings.CutPrefix(key, invalidation.RecordFrameKey); {
-		case !ofRecord:
-		case stored == "":
+		if stored, ok := strings.CutPrefix(key, invalidation.RecordFrameKey); ok {
 			n.Prefixes.Changed()
-		default:
-			n.Prefixes.Added()
-			prefixes = append(prefixes, invalidation.ParsePrefix(stored))
+			if stored != "" {
+				prefixes = append(prefixes, invalidation.ParsePrefix(stored))
+			}
 		}
 	}
 	if len(prefixes) > 0 {

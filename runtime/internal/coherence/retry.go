@@ -47,7 +47,7 @@ func (n *Namespace) retryBatch(ctx context.Context, b invalidation.Batch) []erro
 	}
 	errs := n.resend(ctx, b, n.rules.Load().Remains())
 	if b.Kind() == invalidation.KindPrefix {
-		n.Prefixes.Added() // before reads return to L1
+		n.Prefixes.Changed() // before reads return to L1
 	}
 	return errs
 }

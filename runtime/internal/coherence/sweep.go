@@ -49,7 +49,7 @@ func (n *Namespace) retryNamespace(ctx context.Context, marker *pending.Failure)
 	if err != nil {
 		return err
 	}
-	n.Prefixes.Added() // before reads return to L1
+	n.Prefixes.Changed() // before reads return to L1
 	n.Pending.ClearDirty(marker)
 	n.Reset(channel.Manual)
 	n.Log.Warn("invalidated the whole namespace because its retry queue had overflowed", "limit", pending.MaxKeys)

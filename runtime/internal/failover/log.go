@@ -8,10 +8,15 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // MaxBytes limits the remembered writes of all caches of one client.
 const MaxBytes = 16 << 20
+
+// concurrentRepeaters lets the caches share round trips, because each serves old values until its turn.
+const concurrentRepeaters = 1024
 
 // Repeater sends a cache's writes again, and sweeps the cache if sweep is set. It returns the
 // writes that it should be given again at the next check.
@@ -210,9 +215,15 @@ func (m *Memory) repeatDue(ctx context.Context) {
 	m.mu.Lock()
 	logs := slices.DeleteFunc(slices.Collect(maps.Keys(m.written)), func(l *Log) bool { return !l.isDue() })
 	m.mu.Unlock()
+	var repeaters errgroup.Group
+	repeaters.SetLimit(concurrentRepeaters)
 	for _, l := range logs {
-		l.repeatDue(ctx)
+		repeaters.Go(func() error {
+			l.repeatDue(ctx)
+			return nil
+		})
 	}
+	_ = repeaters.Wait() // none returns an error
 }
 
 func (l *Log) repeatDue(ctx context.Context) {

@@ -34,7 +34,6 @@ type Prefixes struct {
 	Learned func()
 
 	changes   atomic.Uint64 // counts the reasons to read the record again
-	additions atomic.Uint64 // counts those of them that are known to be new invalidations
 	listening atomic.Bool
 	known     atomic.Pointer[knownRecord]
 	reads     coalesce.Group[struct{}, *invalidation.Record]
@@ -43,17 +42,9 @@ type Prefixes struct {
 }
 
 type knownRecord struct {
-	record                   *invalidation.Record
-	read, changes, additions uint64    // the counts when it was asked for
-	expires                  time.Time // zero: never
-}
-
-// Added is Changed for a record that has a new invalidation.
-func (p *Prefixes) Added() {
-	if p != nil {
-		p.additions.Add(1)
-		p.Changed()
-	}
+	record        *invalidation.Record
+	read, changes uint64    // the counts when it was asked for
+	expires       time.Time // zero: never
 }
 
 // Changed says that the record may have changed. It must precede the bump of the stamps.
@@ -82,25 +73,12 @@ func (p *Prefixes) Known() (_ *invalidation.Record, ok bool) {
 	return k.record, true
 }
 
-// Get returns the record, and reads it if necessary. While the record's shard of a cluster is down,
-// the copy stays in use unless it is known to lack an invalidation. The entries on the other shards
-// would be unreadable otherwise.
+// Get returns the record, and reads it if necessary.
 func (p *Prefixes) Get(ctx context.Context) (*invalidation.Record, error) {
 	if record, ok := p.Known(); ok {
 		return record, nil
 	}
-	last := p.known.Load()
-	record, err := p.Fetch(ctx)
-	if last == nil || !l1.InPart(err) {
-		return record, err
-	}
-	kept := *last
-	kept.changes, kept.expires = p.changes.Load(), time.Now().Add(recordMaxAge)
-	if last.additions != p.additions.Load() { // after the changes, so that a later addition ends the copy's use
-		return nil, err
-	}
-	p.known.CompareAndSwap(last, &kept)
-	return last.record, nil
+	return p.Fetch(ctx)
 }
 
 // Fetch returns a record that was read after the call began. It waits for up to the command timeout,
@@ -121,7 +99,7 @@ func (p *Prefixes) Fetch(ctx context.Context) (*invalidation.Record, error) {
 }
 
 func (p *Prefixes) read(ctx context.Context) (*invalidation.Record, error) {
-	next := &knownRecord{read: p.sent.Add(1), changes: p.changes.Load(), additions: p.additions.Load()}
+	next := &knownRecord{read: p.sent.Add(1), changes: p.changes.Load()}
 	listening, began := p.listening.Load(), time.Now()
 	stored, err := p.L1.PendingPrefixes(ctx, p.Namespace)
 	if err != nil {
