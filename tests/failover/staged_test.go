@@ -180,14 +180,19 @@ func TestOutageDoesNotUseUpTheWindow(t *testing.T) {
 
 // The primary had evicted the key, so the sweep did not name it.
 func TestLostSweepIsRepeated(t *testing.T) {
-	staged(t, setup{}, func(t *testing.T, s *stage) {
-		replica := s.redis.Snapshot()
-		s.redis.Primary().Del("cocache:{}rows:a/1")
-		s.source.change("a/1")
-		check(t, errorOf(s.rows.InvalidateEverything(ctx)))
-		s.promote(replica)
-		s.want("a/1", false)
-	})
+	for _, sweep := range []func(*stage) error{
+		func(s *stage) error { return errorOf(s.rows.InvalidateEverything(ctx)) },
+		func(s *stage) error { return s.rowsL1.TellReset(ctx) }, // which ends a program's own sweep
+	} {
+		staged(t, setup{}, func(t *testing.T, s *stage) {
+			replica := s.redis.Snapshot()
+			s.redis.Primary().Del("cocache:{}rows:a/1")
+			s.source.change("a/1")
+			check(t, sweep(s))
+			s.promote(replica)
+			s.want("a/1", false)
+		})
+	}
 }
 
 func TestOnlyTheCacheThatOverflowsTheLogIsSwept(t *testing.T) {
