@@ -33,10 +33,10 @@ const (
 	unsharedNS = "unshared"
 	onlyKey    = "key" // of these namespaces and of a region's store
 
-	keyPrefix       = "cocache:{}"
-	transientCachesKey    = keyPrefix + "!transient" + recordSuffix
-	sharedCachesKey = keyPrefix + "!shared" + recordSuffix
-	sweepLeaseKey   = keyPrefix + "!sweep-lease"
+	keyPrefix          = "cocache:{}"
+	transientCachesKey = keyPrefix + "!transient" + recordSuffix
+	sharedCachesKey    = keyPrefix + "!shared" + recordSuffix
+	sweepLeaseKey      = keyPrefix + "!sweep-lease"
 )
 
 // isTransient leaves one cache that each instance must sweep by itself after a loss.
