@@ -26,6 +26,9 @@ const (
 	watchInterval  = 250 * time.Millisecond
 	waiterInterval = 10 * time.Millisecond
 
+	// recentSweep exceeds a pull's timeout plus the time in which caches notice a sweep by themselves.
+	recentSweep = time.Minute
+
 	// retryDelay exceeds watchInterval, so that another instance gets the next attempt.
 	retryDelay = 2 * watchInterval
 )
@@ -275,11 +278,13 @@ func (f *Follower) observe(s snapshot) {
 	case old.sent.IsZero():
 	case s.swept != old.swept:
 		f.remember(old.sent, "")
-		if f.opts.Swept != nil {
-			f.opts.Swept()
-		}
 	case s.cursor != old.cursor:
 		f.remember(old.sent, old.cursor.String())
+	}
+	// The caches open before the follower starts, so they may have missed a recent sweep.
+	longAgo := old.sent.IsZero() && s.now-s.swept > recentSweep.Milliseconds()
+	if s.swept != old.swept && !longAgo && f.opts.Swept != nil {
+		f.opts.Swept()
 	}
 	if at := s.completeAt(); !at.IsZero() {
 		f.opts.Watermark.Advance(at)

@@ -66,7 +66,7 @@ func TestGapSweeps(t *testing.T) {
 				if wantCached(w, stale, false, "k"); w.usRedis.Primary().Exists("cocache:{}stale:k") {
 					w.Error("the sweep left a stale copy")
 				}
-				if watcher.swept.Load() == 0 {
+				if watcher.swept.Load() < 2 {
 					w.Error("the other instance did not learn of the sweep")
 				}
 			})
@@ -387,5 +387,17 @@ func TestLossOfUnknownAgeCausesAGap(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.follower.heal()
 		wantCached(w, there, false, "k")
+	})
+}
+
+func TestStartingFollowerReportsARecentSweep(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for _, want := range []int32{1, 0} {
+			late := w.start("us", w.usRedis).follow(w.eu.log)
+			time.Sleep(2 * time.Minute)
+			if got := late.swept.Load(); got != want {
+				w.Errorf("%d sweeps were reported, want %d", got, want)
+			}
+		}
 	})
 }
