@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	format "github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/wire"
 	"github.com/rogpeppe/go-internal/testscript"
@@ -86,7 +87,6 @@ func redisUntil(ts *testscript.TestScript, _ bool, args []string) {
 // Where an entry says what it is; see docs/internals/formats.md.
 const (
 	stateAt     = 3
-	typeSizeAt  = 168
 	payloadFrom = 174
 )
 
@@ -102,8 +102,9 @@ func l1Holds(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	want(ts, held == args[3], "redis holds %s, want %s: %q", held, args[3], entry)
 	if len(args) == 5 {
-		text := entry[payloadFrom+int(entry[typeSizeAt]):]
-		want(ts, text == unescape(ts, args[4]), "redis holds %q, want %q", text, args[4])
+		decoded, err := format.Decode(entry) // during a sweep, a mark precedes the payload
+		ts.Check(err)
+		want(ts, decoded.Payload == unescape(ts, args[4]), "redis holds %q, want %q", decoded.Payload, args[4])
 	}
 }
 
