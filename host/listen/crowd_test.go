@@ -128,6 +128,11 @@ func TestPlaces(t *testing.T) {
 	fmt.Fprint(second, "still there")
 	first.Close()
 	third := <-accepted
+	select { // meanwhile the listener takes the fourth from the kernel's backlog, which Close would drop
+	case <-accepted:
+		t.Fatal("a fourth one was let in")
+	case <-time.After(100 * time.Millisecond):
+	}
 	l.Close()
 	fourth := <-accepted // had come before the end
 	for _, conn := range []net.Conn{second, third, fourth} {
