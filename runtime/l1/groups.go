@@ -72,13 +72,23 @@ func (c *Client) SetShared(shared func(namespace string) bool) {
 	c.sweeper.groups.shared.Store(&shared)
 }
 
-// InvalidateShared invalidates every cache that [Client.SetShared] accepts, and leaves the entries to
-// the background scan. Other clients notice that within a second.
+// InvalidateShared invalidates every cache that [Client.SetShared] accepts. Other clients notice that
+// within a second. It starts the scan unless one is running, and waits for it for up to a second.
 func (c *Client) InvalidateShared(ctx context.Context) error {
 	if c.sweeper.groups.shared.Load() == nil {
 		return errors.New("invalidate the shared caches: SetShared was not called")
 	}
-	return c.sweeper.invalidateGroup(ctx, sharedCaches)
+	if err := c.sweeper.invalidateGroup(ctx, sharedCaches); err != nil {
+		return err
+	}
+	// A region sweeps when it starts. A later scan would take the leases of its first loads.
+	scan, _ := c.sweeper.tryScan(true)
+	select {
+	case <-scan.done:
+	case <-time.After(sweepInterval):
+	case <-ctx.Done():
+	}
+	return nil
 }
 
 func (s *sweeper) invalidateGroup(ctx context.Context, group string) error {
