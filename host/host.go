@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/backend"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/cdc"
@@ -65,6 +66,7 @@ type Host struct {
 	loaders     *loading.Opener
 	storage     *quota.Monitor
 	usage       *usage.Ledger
+	accounts    *account.Book
 	region      *region.Region // nil without a region section
 	registry    *registry.Registry
 	replication *replication.Consumers
@@ -138,6 +140,12 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
+	h.accounts = account.NewBook(account.Options{Terms: h.catalog.Terms, Ledger: h.usage, MaxConnections: h.listeners.MaxConnections})
+	h.catalog.Subscribe(func(c catalog.Change) {
+		if c.New.Deleted {
+			h.accounts.Close(c.New.ID)
+		}
+	})
 	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
 	var definitions registry.Catalog
 	if cfg.Tenants.Enabled() {
@@ -145,7 +153,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	}
 	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
-		Catalog: definitions, Region: h.region, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
+		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,

@@ -9,6 +9,38 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 )
 
+// admit authorizes the request, and charges it to the account of a tenant's token. The operator's
+// requests are not limited.
+func (c *call) admit(scope tenant.Scope, allNamespaces bool) *problem.Problem {
+	refused := c.authorize(scope, allNamespaces)
+	if refused == nil {
+		refused = c.client.Admit(c.service, c.connections, c.Request)
+	}
+	if refused == nil && !c.Resource.NamesKey() {
+		refused = c.client.TakeAdminRequest(c.Request.Context(), c.op.kind)
+	}
+	return refused
+}
+
+// takeKey applies the rate limits of the data API to a tenant's token.
+func (c *call) takeKey() *problem.Problem {
+	if c.client.Token().Tenant == "" {
+		return nil
+	}
+	if err := c.client.TakeKeys(c.space.Quota, 1); err != nil {
+		return problem.Of(c.Request.Context(), err)
+	}
+	return nil
+}
+
+// holdBody counts a part of the body toward the tenant's limit, until the request ends.
+func (c *call) holdBody(bytes int64) *problem.Problem {
+	if err := c.client.Account().HoldBody(&c.held, bytes); err != nil {
+		return problem.Of(c.Request.Context(), err)
+	}
+	return nil
+}
+
 // authorize checks the request's token, and counts a failure. With allNamespaces, the token must
 // not be restricted to some of them.
 func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Problem {

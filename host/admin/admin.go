@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/httpapi/browser"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/internal/tenantlog"
@@ -78,6 +79,8 @@ type Namespace struct {
 	Loader  *Loader // nil without one
 	// Verifier is nil unless it is a cache with a loader.
 	Verifier Verifier
+	// Quota is the namespace's rate limit, or nil. It applies only to a tenant's own tokens.
+	Quota *tenant.Quota
 }
 
 // Space keeps copies in this process; every cache.Space is one.
@@ -125,6 +128,7 @@ type Options struct {
 // New serves the whole admin plane. If the program imports net/http/pprof, that includes /debug/pprof/.
 func New(o Options) http.Handler {
 	p := newPlane(o, routes(), "admin")
+	p.connections = account.Admin
 	p.page, p.level, p.logs, p.deployments, p.profiles = o.Page, o.Level, o.Logs, o.Deployments, true
 	p.tenants = o.Tenants
 	return p
@@ -152,6 +156,7 @@ type plane struct {
 	log          *slog.Logger
 	listener     request.Listener
 	listenerName string // in metrics
+	connections  account.Listener
 	routes       map[place]methods
 	page         http.Handler // nil: none
 	level        Level        // nil: it stays
@@ -168,5 +173,6 @@ func (p *plane) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.Operation = "other"
 	c.client.Operator = true
 	defer c.client.Release()
+	defer c.held.Release()
 	c.Run(&p.listener, w, r, c)
 }

@@ -12,7 +12,7 @@ func (c *call) livez() *problem.Problem { return c.answer(Readiness{Status: Aliv
 // readyz says nothing but the truth to everybody, and all of it to observers.
 func (c *call) readyz() *problem.Problem {
 	if c.flag("verbose") {
-		if refused := c.authorize(tenant.Observe, false); refused != nil {
+		if refused := c.admit(tenant.Observe, false); refused != nil {
 			return refused
 		}
 	}

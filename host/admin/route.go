@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/host/tenant"
 )
 
 // call is one request under way.
@@ -22,7 +23,8 @@ type call struct {
 	op     operation
 	query  url.Values
 	client access.Request[*Namespace]
-	space  *Namespace // nil above the namespaces
+	space  *Namespace  // nil above the namespaces
+	held   tenant.Held // for its body
 }
 
 // NamespaceForClient implements request.Handler.
@@ -66,10 +68,13 @@ func (c *call) Serve() (refused *problem.Problem) {
 		return refused
 	}
 	if op.scope != "" {
-		refused = c.authorize(op.scope, op.whole)
+		refused = c.admit(op.scope, op.whole)
 	}
 	if refused == nil && c.Namespace != "" && !op.closed {
 		c.space, refused = c.acquire(c.Namespace)
+	}
+	if refused == nil && c.Resource.NamesKey() {
+		refused = c.takeKey()
 	}
 	if refused != nil {
 		return refused

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/tenantlog"
@@ -16,6 +17,7 @@ type operation struct {
 	name   string // in metrics; empty: it is not counted
 	does   string // for people
 	scope  tenant.Scope
+	kind   account.Operation
 	whole  bool     // it concerns all namespaces: a token that names some may not
 	closed bool     // it does not open the namespace in its path, which need not exist
 	params []string // what the query may hold

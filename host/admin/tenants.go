@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/httpapi/body"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/problem"
@@ -28,6 +29,12 @@ func tenantRoutes() map[place]methods {
 	all := map[place]methods{}
 	add := func(at place, method string, status int, o operation) {
 		o.scope, o.status, o.whole = tenant.Manage, status, !strings.HasPrefix(string(at), string(aTenant))
+		switch method {
+		case http.MethodPut, http.MethodPost:
+			o.kind = account.Change
+		case http.MethodDelete:
+			o.kind = account.Removal
+		}
 		if all[at] == nil {
 			all[at] = methods{}
 		}
@@ -99,8 +106,7 @@ func (c *call) tenantBody() (content []byte, mediaType string, refused *problem.
 		return nil, "", refused
 	}
 	mediaType, _, _ = mime.ParseMediaType(contentType) // empty if there is none
-	content, refused = body.Read(c.Unwrap(), c.Request, tenants.MaxBodyBytes, problem.TooLarge("request-too-large", "the size of a body", tenants.MaxBodyBytes),
-		func(int64) *problem.Problem { return nil })
+	content, refused = body.Read(c.Unwrap(), c.Request, tenants.MaxBodyBytes, problem.TooLarge("request-too-large", "the size of a body", tenants.MaxBodyBytes), c.holdBody)
 	return content, mediaType, refused
 }
 

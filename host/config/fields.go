@@ -109,7 +109,7 @@ func (l *Limits) fields() field.Section {
 		{Name: "max-value-bytes", Doc: "maximum size of a value", Value: field.Bytes(&l.MaxValueBytes)},
 		{Name: "max-batch-keys", Doc: "maximum number of keys in a batch", Value: field.Count(&l.MaxBatchKeys, 1)},
 		{Name: "max-batch-bytes", Doc: "maximum total size of the keys and values in a batch", Value: field.Bytes(&l.MaxBatchBytes)},
-		{Name: "max-inflight-bytes", Doc: "maximum total size of in-flight request bodies per namespace; memory use is about four times this", Value: field.Bytes(&l.MaxInflightBytes)},
+		{Name: "max-inflight-bytes", Doc: "maximum total size of in-flight request bodies per tenant, or per namespace of this file; memory use is about four times this", Value: field.Bytes(&l.MaxInflightBytes)},
 		{Name: "max-loader-memory", Doc: "memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory",
 			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Memory(&l.MaxLoaderMemory))},
 		{Name: "max-local-bytes", Doc: "memory of all namespaces' in-process caches, shared fairly between tenants; default: a quarter of the container's or machine's memory",

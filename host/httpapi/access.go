@@ -3,6 +3,7 @@ package httpapi
 import (
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -16,10 +17,19 @@ func (c *call) authenticate(tokens *tenant.Access) *problem.Problem {
 	return refused
 }
 
-// authorize checks the operation's scope, and acquires the namespace if the path names one.
-func (c *call) authorize() *problem.Problem {
-	if refused := c.client.Authorize(c.scope); refused != nil || c.Resource == target.Listing || c.Resource == target.RegionLog {
-		return refused
+// admit charges the request to the account of a tenant's token. Keys are counted later.
+func (c *call) admit(op operation) *problem.Problem {
+	refused := c.client.Admit(c.namespaces, account.HTTP, c.Request)
+	if refused == nil && !c.Resource.NamesKey() && !op.batch {
+		refused = c.client.TakeAdminRequest(c.Request.Context(), account.Ordinary)
+	}
+	return refused
+}
+
+// acquire finds the namespace, if the path names one.
+func (c *call) acquire() *problem.Problem {
+	if c.Resource == target.Listing || c.Resource == target.RegionLog {
+		return nil
 	}
 	space, refused := c.client.Acquire(c.Request.Context(), c.namespaces, c.Namespace)
 	if refused == nil {
@@ -28,16 +38,19 @@ func (c *call) authorize() *problem.Problem {
 	return refused
 }
 
-// stillMay repeats both steps once a body has arrived, which can take an hour: the token may have
+// stillMay repeats the authorization once a body has arrived, which can take an hour: the token may have
 // expired by then, or a reload may have revoked it.
 func (c *call) stillMay() *problem.Problem {
 	if refused := c.authenticate(c.latest()); refused != nil {
 		return refused
 	}
-	return c.authorize()
+	if refused := c.client.Authorize(c.scope); refused != nil {
+		return refused
+	}
+	return c.acquire()
 }
 
-// take counts keys against the namespace's rate limit.
+// take counts keys against the rate limits.
 func (c *call) take(keys int) *problem.Problem {
 	if err := c.client.TakeKeys(c.space.Quota, keys); err != nil {
 		return problem.Of(c.Request.Context(), err)

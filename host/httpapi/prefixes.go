@@ -11,7 +11,7 @@ import (
 
 var (
 	invalidatePrefixOperation   = operation{name: "invalidate-prefix", does: withPrefixes((*call).invalidatePrefix)}
-	invalidatePrefixesOperation = operation{name: "batch-invalidate-prefixes", does: withPrefixes((*call).batchInvalidatePrefixes)}
+	invalidatePrefixesOperation = operation{name: "batch-invalidate-prefixes", batch: true, does: withPrefixes((*call).batchInvalidatePrefixes)}
 )
 
 func withPrefixes(h handler) rows {

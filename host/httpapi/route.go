@@ -133,5 +133,11 @@ func (c *call) route() (op operation, refused *problem.Problem) {
 		return op, c.region.AllowAnonymous()
 	}
 	c.scope = op.scope(c.client.Token())
-	return op, c.authorize()
+	if refused = c.client.Authorize(c.scope); refused == nil {
+		refused = c.admit(op)
+	}
+	if refused != nil {
+		return op, refused
+	}
+	return op, c.acquire()
 }

@@ -24,6 +24,7 @@ type operation struct {
 	name   string   // in metrics
 	params []string // what the query may hold
 	reads  bool     // changes nothing
+	batch  bool     // its body names keys, tags or prefixes
 	run    handler  // whatever the type is; or
 	does   rows
 	scopes []tenant.Scope // any one suffices; without them it needs read or write
@@ -101,13 +102,13 @@ func table() map[target.Resource]map[string]operation {
 		target.BatchInvalidateTags:     {http.MethodPost: invalidateTagsOperation},
 		target.Prefix:                  {http.MethodDelete: invalidatePrefixOperation},
 		target.BatchInvalidatePrefixes: {http.MethodPost: invalidatePrefixesOperation},
-		target.BatchGet: {http.MethodPost: {name: "batch-get", reads: true, does: rows{
+		target.BatchGet: {http.MethodPost: {name: "batch-get", batch: true, reads: true, does: rows{
 			condition.None: {getAll, getAll, getAll, getAll, no, getAll},
 		}}},
-		target.BatchPut: {http.MethodPost: {name: "batch-put", does: rows{
+		target.BatchPut: {http.MethodPost: {name: "batch-put", batch: true, does: rows{
 			condition.None: {(*call).batchPut, no, no, no, no, no},
 		}}},
-		target.BatchInvalidate: {http.MethodPost: {name: "batch-invalidate", does: rows{
+		target.BatchInvalidate: {http.MethodPost: {name: "batch-invalidate", batch: true, does: rows{
 			condition.None: {dropAll, dropAll, no, no, no, dropAll},
 		}}},
 		target.Set: {

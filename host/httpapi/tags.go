@@ -22,7 +22,7 @@ const tagsHeader = "Cocache-Tags"
 
 var (
 	invalidateTagOperation  = operation{name: "invalidate-tag", does: withTags((*call).invalidateTag)}
-	invalidateTagsOperation = operation{name: "batch-invalidate-tags", does: withTags((*call).batchInvalidateTags)}
+	invalidateTagsOperation = operation{name: "batch-invalidate-tags", batch: true, does: withTags((*call).batchInvalidateTags)}
 )
 
 func withTags(h handler) rows {

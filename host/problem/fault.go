@@ -50,7 +50,7 @@ func Of(ctx context.Context, err error) *Problem {
 // other. What Redis said stays in the log: it names addresses.
 func fault(ctx context.Context, err error) *Problem {
 	if limited, ok := errors.AsType[*tenant.LimitedError](err); ok { // the first: who has too many refused must not cost much
-		return &Problem{Status: http.StatusTooManyRequests, Code: "rate-limited", Detail: limited.Error(), RetryAfter: limited.RetryAfter}
+		return &Problem{Status: http.StatusTooManyRequests, Code: "rate-limited", Detail: err.Error(), RetryAfter: limited.RetryAfter}
 	}
 	if full, ok := errors.AsType[*tenant.InflightError](err); ok {
 		return &Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", Detail: full.Error(), RetryAfter: time.Second,

@@ -34,6 +34,10 @@ func (s *session) show(user, token string) error {
 		s.server.options.AuthFailed()
 		return wrongPass(refused)
 	}
+	if refused := trial.AdmitRESP(s.view.Namespaces, &s.connection); refused != nil {
+		s.conn.Part() // like Redis at maxclients
+		return refused
+	}
 	s.who = who
 	s.identify()
 	return nil

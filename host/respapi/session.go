@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/pipeline"
 	"github.com/cocache/cocache/host/respapi/resp"
@@ -20,9 +21,10 @@ const mostAtOnce = 64
 
 // session is one client's.
 type session struct {
-	server *Server
-	conn   *pipeline.Conn
-	who    identity
+	server     *Server
+	conn       *pipeline.Conn
+	who        identity
+	connection account.Connection // held from a tenant's AUTH until its token is no longer valid
 
 	refused transaction
 	batch   *batch // between MULTI and EXEC
@@ -69,8 +71,12 @@ var strangers = resp.Limits{Args: 10, ArgBytes: 16 << 10, Bytes: 32 << 10}
 // identify looks up the client's token.
 func (s *session) identify() {
 	if s.client.Authenticate(s.conn.Life(), s.view.Access, s.who.credential) != nil {
+		s.connection.Close()
 		s.conn.Limit(strangers, false)
 		return
+	}
+	if s.client.AdmitRESP(s.view.Namespaces, &s.connection) != nil { // a token that was refused for a while, such as a JWT during an outage
+		s.conn.Part()
 	}
 	key := int64(s.limits.MaxKeyBytes) + maxNamespace
 	keys := min(key*int64(s.limits.MaxBatchKeys), s.limits.MaxBatchBytes)
@@ -111,6 +117,7 @@ func (s *session) hold(words [][]byte, bytes int64) error {
 // End gives back what half a command has.
 func (s *session) End() {
 	s.held.Release()
+	s.connection.Close()
 	s.discardBatch()
 }
 

@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"fmt"
 	"sync/atomic"
 )
@@ -9,17 +10,23 @@ import (
 // with, whatever protocol they came by. A nil *Inflight bounds nothing.
 type Inflight struct {
 	bytes   atomic.Int64
-	limited func() // counts
+	shared  *Inflight // if set, it counts the bytes instead
+	limited func()    // counts
 }
 
 // NewInflight counts from nothing. limited is called for each request that is refused.
 func NewInflight(limited func()) *Inflight { return &Inflight{limited: limited} }
 
+// Share returns an Inflight that counts together with i, and has its own function for refusals.
+func (i *Inflight) Share(limited func()) *Inflight {
+	return &Inflight{shared: cmp.Or(i.shared, i), limited: limited}
+}
+
 // InflightError: a namespace has too much under way for what a request brings.
 type InflightError struct{ Max int64 }
 
 func (e *InflightError) Error() string {
-	return fmt.Sprintf("concurrent requests to the namespace would exceed limits.max-inflight-bytes = %d; retry later", e.Max)
+	return fmt.Sprintf("the bodies of concurrent requests would exceed limits.max-inflight-bytes = %d; retry later", e.Max)
 }
 
 // Held is one request's part of an Inflight. The zero Held is nothing.
@@ -34,14 +41,15 @@ func (h *Held) Take(of *Inflight, n, max int64) error {
 	if of == nil || n == 0 {
 		return nil
 	}
+	counter := cmp.Or(of.shared, of)
 	for {
-		before := of.bytes.Load()
+		before := counter.bytes.Load()
 		if before+n > max {
 			of.limited()
 			return &InflightError{max}
 		}
-		if of.bytes.CompareAndSwap(before, before+n) {
-			h.of, h.bytes = of, h.bytes+n
+		if counter.bytes.CompareAndSwap(before, before+n) {
+			h.of, h.bytes = counter, h.bytes+n
 			return nil
 		}
 	}

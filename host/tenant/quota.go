@@ -35,6 +35,32 @@ func NewQuota(perSecond, burst int, limited func()) *Quota {
 	return &Quota{perSecond: perSecond, burst: burst, limited: limited}
 }
 
+// Successor returns a quota with other limits that takes the place of q, or nil if perSecond is 0.
+// It has no more keys left than q, so that changing a limit does not refill it.
+func (q *Quota) Successor(perSecond, burst int, limited func()) *Quota {
+	switch {
+	case perSecond == 0:
+		return nil
+	case q != nil && q.perSecond == perSecond && q.burst == burst:
+		return q
+	}
+	next := NewQuota(perSecond, burst, limited)
+	if q == nil {
+		return next
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	now := time.Now()
+	left := float64(q.burst) - max(q.paid.Sub(now), 0).Seconds()*float64(q.perSecond)
+	if left < 0 && perSecond < q.perSecond { // a lower rate must not prolong the wait after a large request
+		left *= float64(perSecond) / float64(q.perSecond)
+	}
+	if left < float64(burst) {
+		next.paid = now.Add(next.earned(int(math.Ceil(min(float64(burst)-left, math.MaxInt64/2)))))
+	}
+	return next
+}
+
 // LimitedError: a namespace was asked for more than its quota.
 type LimitedError struct {
 	PerSecond  int

@@ -1,11 +1,13 @@
-// Package access is the one path from a request to a namespace. Every listener takes its four
+// Package access is the one path from a request to a namespace. Every listener takes its five
 // steps, in this order:
 //
 //  1. [Request.Authenticate] finds the client's token: in the configuration, among the tenants'
 //     tokens, or by verifying a JWT.
 //  2. [Request.Authorize] checks the scope that the operation needs.
-//  3. [Request.Acquire] finds the namespace, and keeps it open until [Request.Release].
-//  4. [Request.TakeKeys] applies the namespace's rate limit.
+//  3. [Request.Admit] finds the tenant's account, and counts the request as one of its connections.
+//  4. [Request.Acquire] finds the namespace, and keeps it open until [Request.Release].
+//  5. [Request.TakeKeys] applies the rate limits for keys, or [Request.TakeAdminRequest] the one for
+//     requests that name none.
 //
 // Two rules keep tenants apart:
 //
@@ -21,6 +23,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/jwtauth"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/problem"
@@ -52,9 +55,11 @@ type Request[N any] struct {
 	Operator bool
 
 	token      *tenant.Token
-	tokens     *tenant.Access // in which token was found
-	credential Credential     // by which it was found
-	waited     time.Duration  // for rate limits
+	tokens     *tenant.Access     // in which token was found
+	credential Credential         // by which it was found
+	waited     time.Duration      // for rate limits
+	account    *account.Account   // nil unless the request is a tenant's
+	connection account.Connection // zero if the connection outlasts the request
 
 	// Most requests use one namespace, which then needs no allocation.
 	first  hold[N]
@@ -186,22 +191,11 @@ func (r *Request[N]) stillOwns(ctx context.Context, name string) bool {
 	return now.Authenticate(ctx, r.tokens, r.credential) == nil && now.token.Sees(name)
 }
 
-// TakeKeys counts keys against a namespace's rate limit. It delays a refusal, so that a client
-// that retries at once leaves the processors to others. The delays of one Request add up to at
-// most tenant.LongestTurn.
-func (r *Request[N]) TakeKeys(limit *tenant.Quota, keys int) error {
-	err := limit.Take(keys)
-	if limited, ok := errors.AsType[*tenant.LimitedError](err); ok {
-		delay := min(limited.Turn, tenant.LongestTurn-r.waited)
-		r.waited += delay
-		time.Sleep(delay)
-	}
-	return err
-}
-
 // Release releases every acquired namespace and forgets the token.
 func (r *Request[N]) Release() {
 	r.first.release()
+	r.connection.Close()
+	r.account = nil
 	r.token, r.tokens, r.credential, r.waited, r.first = nil, nil, Credential{}, 0, hold[N]{}
 	if len(r.others) == 0 {
 		return

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/fdlimit"
 	"github.com/cocache/cocache/host/internal/httpserver"
@@ -50,6 +51,9 @@ type listener struct {
 
 // Listeners are the open addresses of a service. Serve must return before Dismiss or Shutdown is called.
 type Listeners struct {
+	// MaxConnections are the limits in effect, including those that were derived.
+	MaxConnections account.Capacities
+
 	log     *slog.Logger
 	all     []*listener
 	stopped chan error
@@ -61,7 +65,8 @@ func Listen(cfg config.Listen, log *slog.Logger) (*Listeners, error) {
 	if openFiles := fdlimit.OpenFiles(); !fdlimit.Apply(&cfg, openFiles) {
 		log.Warn("max-connections leaves few file descriptors for loaders and Redis; lower it or raise the open file limit (ulimit -n)", "openFiles", openFiles)
 	}
-	ls := &Listeners{log: log}
+	ls := &Listeners{log: log, MaxConnections: account.Capacities{account.HTTP: cfg.HTTP.MaxConnections, account.RESP: cfg.RESP.MaxConnections,
+		account.Proxy: cfg.Proxy.MaxConnections, account.Admin: cfg.Admin.MaxConnections}}
 	for _, kind := range []struct {
 		name      string
 		cfg       config.Listener

@@ -59,11 +59,14 @@ func (x *exchange) findRoute() *problem.Problem {
 	return nil
 }
 
-// acquire opens the route's namespace and applies its rate limit. The route is the permission, so
+// acquire opens the route's namespace and applies its tenant's limits. The route is the permission, so
 // the client is authenticated as in a service without tokens.
 func (x *exchange) acquire() (refused *problem.Problem) {
 	ctx := x.Request.Context()
 	if refused = x.client.Authenticate(ctx, nil, access.Credential{}); refused != nil {
+		return refused
+	}
+	if refused = x.client.AdmitVisitor(x.Namespaces, x.route.Namespace, x.Request); refused != nil {
 		return refused
 	}
 	if x.namespace, refused = x.client.Acquire(ctx, x.Namespaces, x.route.Namespace); refused != nil {

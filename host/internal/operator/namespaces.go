@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/config/effective"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/registry"
@@ -20,7 +21,12 @@ type service struct {
 	view *registry.View
 }
 
-var _ access.Acquirer[*admin.Namespace] = service{}
+var (
+	_ access.Acquirer[*admin.Namespace] = service{}
+	_ access.Accounts                   = service{}
+)
+
+func (s service) Account(tenant string) *account.Account { return s.view.Account(tenant) }
 
 // Names omits the closed namespaces of tenants, which have no statistics.
 func (s service) Names() []string {
@@ -42,7 +48,7 @@ func (s service) Acquire(ctx context.Context, name nsname.Name) (*admin.Namespac
 		return nil, nil, refused
 	}
 	ns := v.Config()
-	out := &admin.Namespace{Name: ns.Name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.Space}
+	out := &admin.Namespace{Name: ns.Name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.Space, Quota: v.RateLimit()}
 	if !ns.Policy.Type.Sole() {
 		out.Derived, _ = v.Space.(admin.Derived)
 	}

@@ -44,12 +44,17 @@ type Plan struct {
 type Limits struct {
 	Namespaces, Routes, Tokens, Secrets int
 	ChangesPerMinute                    int
+
+	// On each instance. KeysPerSecond is 0 without a limit.
+	KeysPerSecond, AdminRequestsPerSecond, Connections int
 }
 
 const defaultIdleTimeout = 10 * time.Minute
 
-func newPlan(name string) *Plan {
-	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Tokens: 32, Secrets: 32, ChangesPerMinute: 120}}
+// New returns an empty plan.
+func New(name string) *Plan {
+	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Tokens: 32, Secrets: 32, ChangesPerMinute: 120,
+		AdminRequestsPerSecond: 50, Connections: 4096}}
 }
 
 // Enabled reports whether the configuration has a tenants section.
@@ -73,14 +78,14 @@ func (s *Settings) Value(namespaceFields func() field.Section) field.Value {
 }
 
 func (s *Settings) fields(namespaceFields func() field.Section) field.Section {
-	plans := field.Value{Shape: field.Named, Names: access.Names, Fields: newPlan("").fields(namespaceFields),
+	plans := field.Value{Shape: field.Named, Names: access.Names, Fields: New("").fields(namespaceFields),
 		Read: func(r *field.Reader, n *document.Node) {
 			if r.IsMapping(n) && len(n.Entries) == 0 {
 				r.FailKey(n, "is empty; define at least one plan, such as basic: {}")
 			}
 			for _, e := range n.Entries {
 				access.Names.Check(r, e)
-				s.Plans[e.Name] = newPlan(e.Name)
+				s.Plans[e.Name] = New(e.Name)
 				r.Section(e.Value, s.Plans[e.Name].fields(namespaceFields))
 			}
 		},
@@ -110,6 +115,9 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 			{Name: "tokens", Doc: "maximum number of unexpired tokens", Value: field.Count(&limits.Tokens, 0)},
 			{Name: "secrets", Doc: "maximum number of secrets", Value: field.Count(&limits.Secrets, 0)},
 			{Name: "changes-per-minute", Doc: "maximum changes by the tenant itself, except revocations and deletions", Value: field.Count(&limits.ChangesPerMinute, 1)},
+			{Name: "keys-per-second", Doc: "maximum keys per second in all of the tenant's namespaces, on each instance; 0 means no limit", Value: field.Count(&limits.KeysPerSecond, 0)},
+			{Name: "admin-requests-per-second", Doc: "maximum requests per second that name no key, on each instance", Value: field.Count(&limits.AdminRequestsPerSecond, 1)},
+			{Name: "connections", Doc: "maximum running requests, streams and Redis connections, on each listener of each instance", Value: field.Count(&limits.Connections, 1)},
 		})},
 		{Name: "allow", Doc: "what tenants may use; {tenant} stands for the tenant's name", Value: field.Nested(field.Section{
 			{Name: "http", Doc: "origins as scheme://host[:port]; the first label of the host may be *", Example: "https://*.example.com",

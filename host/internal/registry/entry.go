@@ -49,10 +49,9 @@ type entry struct {
 	follower atomic.Pointer[deploy.Follower] // nil unless the namespace is deployable
 
 	// Guarded by changeLock. Versions share these, so that a change does not reset them.
-	rateLimit config.RateLimit
-	rate      *tenant.Quota // nil without rate-limit
-	storage   *quota.Quota  // nil without storage.max-bytes
-	leases    *cache.Remote // nil unless it is a cache
+	rate    *tenant.Quota // nil without rate-limit
+	storage *quota.Quota  // nil without storage.max-bytes
+	leases  *cache.Remote // nil unless it is a cache
 
 	// Set before the entry is visible.
 	account *metrics.Account
@@ -72,7 +71,7 @@ var entrySerials atomic.Uint64
 func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
 	e := &entry{registry: r, serial: entrySerials.Add(1), name: ns.Name, id: nsname.Parse(ns.Name), idleSince: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
 		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
-	e.inflight = tenant.NewInflight(e.counters.InflightLimited)
+	e.inflight = r.opts.Accounts.Of(e.id.Tenant).Inflight(e.counters.InflightLimited)
 	if ns.Join == nil {
 		e.node = wire.NewNodeID()
 		if r.onDemand {
@@ -126,14 +125,9 @@ func (e *entry) catchUp(ctx context.Context) {
 	}
 }
 
-// setQuotas applies the limits of ns. What has been used stays counted, unless the rate changes.
+// setQuotas applies the limits of ns. What has been used stays counted.
 func (e *entry) setQuotas(ns config.Namespace) {
-	if ns.RateLimit != e.rateLimit {
-		e.rateLimit, e.rate = ns.RateLimit, nil
-		if ns.RateLimit.PerSecond > 0 {
-			e.rate = tenant.NewQuota(ns.RateLimit.PerSecond, ns.RateLimit.Burst, e.counters.Limited)
-		}
-	}
+	e.rate = e.rate.Successor(ns.RateLimit.PerSecond, ns.RateLimit.Burst, e.counters.Limited)
 	if ns.Storage.MaxBytes == 0 {
 		e.storage = nil
 		return

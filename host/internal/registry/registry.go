@@ -31,6 +31,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/quota"
@@ -53,6 +54,7 @@ type Options struct {
 	Region      *region.Region   // may be nil
 	LocalBudget *memshare.Budget // of all L2s; may be nil
 	Catalog     Catalog          // nil without tenants
+	Accounts    *account.Book    // may be nil
 	Usage       *usage.Ledger    // may be nil
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/join"
@@ -55,6 +56,9 @@ func (v *Version) Release() {
 
 // Config returns the namespace's settings, with the deployed code if there is any.
 func (v *Version) Config() config.Namespace { return v.config }
+
+// RateLimit returns the namespace's rate limit, or nil.
+func (v *Version) RateLimit() *tenant.Quota { return v.api.Quota }
 
 // Counters returns the namespace's latencies and its last failure.
 func (v *Version) Counters() *figures.Recorder { return &v.entry.counters }

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/l1"
@@ -29,7 +30,10 @@ type View struct {
 	registry *Registry
 }
 
-var _ access.Acquirer[*directory.Namespace] = (*View)(nil)
+var (
+	_ access.Acquirer[*directory.Namespace] = (*View)(nil)
+	_ access.Accounts                       = (*View)(nil)
+)
 
 // Acquire returns a namespace for a client's request, and opens it if necessary. If the process was
 // paused, it first waits for the deployments that it may have missed (I24).
@@ -40,6 +44,9 @@ func (v *View) Acquire(ctx context.Context, name nsname.Name) (*directory.Namesp
 	}
 	return &version.api, version, nil
 }
+
+// Account implements access.Accounts.
+func (v *View) Account(tenant string) *account.Account { return v.registry.opts.Accounts.Of(tenant) }
 
 // AcquireVersion returns a namespace for work that serves no values, and so waits for no deployment.
 // It opens a closed namespace, but does not extend the life of an open one. The caller must release it.

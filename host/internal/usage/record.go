@@ -29,6 +29,7 @@ const (
 	cpuMicroseconds // Lua's numbers are exact up to 2^53, which nanoseconds reach in 104 days
 	sentBytes
 	receivedBytes
+	adminRequests
 	countsPerNamespace
 )
 

@@ -25,6 +25,8 @@ type Usage struct {
 	EgressSentBytes     uint64 `json:"egressSentBytes"`
 	EgressReceivedBytes uint64 `json:"egressReceivedBytes"`
 	StorageBytes        int64  `json:"storageBytes"`
+	// AdminRequests are the tenant's own requests that name no key. They belong to no namespace.
+	AdminRequests uint64 `json:"adminRequests,omitzero"`
 }
 
 // Report is a tenant's usage on all instances.
@@ -61,6 +63,7 @@ func (l *Ledger) Report(ctx context.Context, tenant, id string, namespaces []str
 	for local, c := range r.byNamespace {
 		report.Namespaces[local], total = c.usage(0), total.plus(c)
 	}
+	delete(report.Namespaces, wholeTenant)
 	report.Usage = total.usage(0)
 	for i, local := range namespaces {
 		report.Namespaces[local] = r.byNamespace[local].usage(stored[i].Bytes)
@@ -89,5 +92,6 @@ func (l *Ledger) read(ctx context.Context, key string) (record, error) {
 
 func (c counts) usage(storageBytes int64) Usage {
 	return Usage{Reads: c[reads], Writes: c[writes], Loads: c[loads], CPUSeconds: float64(c[cpuMicroseconds]) / 1e6,
-		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes}
+		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes,
+		AdminRequests: c[adminRequests]}
 }
