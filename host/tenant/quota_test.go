@@ -134,3 +134,32 @@ func TestNoQuota(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestASuccessorHasWhatWasLeft(t *testing.T) {
+	for _, c := range []struct {
+		name                    string
+		taken, perSecond, burst int
+		left                    int
+		wait                    time.Duration // for the key after those
+	}{
+		{"a higher burst", 4, 10, 1000, 6, 100 * time.Millisecond},
+		{"a lower burst", 4, 10, 2, 2, 100 * time.Millisecond},
+		{"a higher rate after a large request", 110, 100, 100, 0, 1010 * time.Millisecond},
+		{"a lower rate after a large request", 110, 1, 1, 0, 11 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			q := NewQuota(10, 10, func() {})
+			if err := q.Take(c.taken); err != nil {
+				t.Fatal(err)
+			}
+			q = q.Successor(c.perSecond, c.burst, func() {})
+			left, err := 0, q.Take(1)
+			for ; err == nil; err = q.Take(1) {
+				left++
+			}
+			if limited, ok := errors.AsType[*LimitedError](err); !ok || left != c.left || limited.RetryAfter != c.wait {
+				t.Errorf("%s: %d keys were left, and then %#v", c.name, left, err)
+			}
+		})
+	}
+}

@@ -79,8 +79,9 @@ func (a *Account) Connect(l Listener, r *http.Request) (Connection, *problem.Pro
 	return c, nil
 }
 
+// overloaded also ends an HTTP/1 connection, which would otherwise keep its place while it is idle.
 func overloaded(setting string, limit int, format string) *problem.Problem {
-	return &problem.Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", RetryAfter: time.Second,
+	return &problem.Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", RetryAfter: time.Second, Close: true,
 		Detail: fmt.Sprintf(format, limit) + "; retry later", Members: problem.Members{Limit: setting, Value: strconv.Itoa(limit)}}
 }
 

@@ -25,8 +25,6 @@ type Usage struct {
 	EgressSentBytes     uint64 `json:"egressSentBytes"`
 	EgressReceivedBytes uint64 `json:"egressReceivedBytes"`
 	StorageBytes        int64  `json:"storageBytes"`
-	// AdminRequests are the tenant's own requests that name no key. They belong to no namespace.
-	AdminRequests uint64 `json:"adminRequests,omitzero"`
 }
 
 // Report is a tenant's usage on all instances.
@@ -36,6 +34,8 @@ type Report struct {
 	Since   time.Time `json:"since,omitzero"`
 	Updated time.Time `json:"updated,omitzero"`
 	Usage
+	// AdminRequests are the tenant's own requests that name no key, including dry runs and refused changes.
+	AdminRequests uint64 `json:"adminRequests"`
 	// StorageMeasured is the time of the oldest measurement, or zero if a namespace has none yet.
 	StorageMeasured time.Time `json:"storageMeasured,omitzero"`
 	// Namespaces includes those that the tenant no longer has.
@@ -64,7 +64,7 @@ func (l *Ledger) Report(ctx context.Context, tenant, id string, namespaces []str
 		report.Namespaces[local], total = c.usage(0), total.plus(c)
 	}
 	delete(report.Namespaces, wholeTenant)
-	report.Usage = total.usage(0)
+	report.Usage, report.AdminRequests = total.usage(0), total[adminRequests]
 	for i, local := range namespaces {
 		report.Namespaces[local] = r.byNamespace[local].usage(stored[i].Bytes)
 		report.StorageBytes += stored[i].Bytes
@@ -92,6 +92,5 @@ func (l *Ledger) read(ctx context.Context, key string) (record, error) {
 
 func (c counts) usage(storageBytes int64) Usage {
 	return Usage{Reads: c[reads], Writes: c[writes], Loads: c[loads], CPUSeconds: float64(c[cpuMicroseconds]) / 1e6,
-		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes,
-		AdminRequests: c[adminRequests]}
+		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes}
 }
