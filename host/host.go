@@ -151,6 +151,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	if cfg.Tenants.Enabled() {
 		definitions = h.catalog
 	}
+	h.loaders.SetCPUReport(func(tenant string, cpu time.Duration) { h.accounts.Of(tenant).ChargeCPU("", cpu) })
 	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
@@ -160,7 +161,8 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		CompiledDir: h.loaders.UploadCacheDir()})
 	h.fileNames = purge.NewNames(purger, log)
 	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage, Redis: shared, Self: self, Log: log})
-	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Removals: h.removals, Usage: h.usage, Deployments: h.deployments, Log: log})
+	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Removals: h.removals, Usage: h.usage, Deployments: h.deployments,
+		ChargeCPU: h.loaders.ChargeCPU, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/cocache/cocache/host/author"
@@ -14,8 +15,10 @@ type loaderBuild struct {
 }
 
 // Run writes the bundle.
-func (b loaderBuild) Run(io *streams) error {
-	bundle, err := author.Build(b.File, author.BuildOptions{Output: b.Output, Minify: b.Minify})
+func (b loaderBuild) Run(ctx context.Context, io *streams) error {
+	bundle, err := orAbandon(ctx, func() (author.Bundle, error) {
+		return author.Build(b.File, author.BuildOptions{Output: b.Output, Minify: b.Minify})
+	})
 	if err != nil {
 		return err
 	}

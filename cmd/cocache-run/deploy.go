@@ -52,7 +52,7 @@ type deployCommand struct {
 
 // Run uploads the loader and follows its rollout.
 func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
-	artifact, err := author.ReadArtifact(d.File, d.Minify)
+	artifact, err := orAbandon(ctx, func() (author.Artifact, error) { return author.ReadArtifact(d.File, d.Minify) })
 	if err != nil {
 		return err
 	}

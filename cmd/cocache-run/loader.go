@@ -48,6 +48,8 @@ type loaderCheck struct {
 	Entry string `placeholder:"FUNCTION" help:"Exported function of an Extism plug-in that loads a key (default: load)."`
 	File  string `arg:"" help:"Wasm module, script or process plug-in, or - for a script on standard input."`
 	JSON  bool   `name:"json" help:"Print JSON."`
+
+	TimeLimit time.Duration `default:"30s" placeholder:"DURATION" help:"Time limit for compiling and starting the loader (default: 30s)."`
 }
 
 // Run opens the loader as a service would.
@@ -56,11 +58,15 @@ func (c loaderCheck) Run(ctx context.Context, io *streams) error {
 	if err != nil {
 		return err
 	}
-	l, err := author.FromFile(c.File, io.in, author.Grants{Entry: c.Entry}, worker)
-	if err != nil {
-		return err
-	}
-	report, err := l.Check(ctx)
+	ctx, cancel := context.WithTimeoutCause(ctx, c.TimeLimit, fmt.Errorf("checking the loader exceeded --time-limit = %v", c.TimeLimit))
+	defer cancel()
+	report, err := orAbandon(ctx, func() (author.Report, error) {
+		l, err := author.FromFile(c.File, io.in, author.Grants{Entry: c.Entry}, worker)
+		if err != nil {
+			return author.Report{}, err
+		}
+		return l.Check(ctx)
+	})
 	if err != nil {
 		return err
 	}
@@ -119,7 +125,7 @@ func (g grants) parsed() author.Grants {
 }
 
 // open finds the loader and the keys.
-func (s subject) open(io *streams) (*author.Loader, []string, error) {
+func (s subject) open(ctx context.Context, io *streams) (*author.Loader, []string, error) {
 	worker, err := workerCommand()
 	if err != nil {
 		return nil, nil, err
@@ -134,7 +140,7 @@ func (s subject) open(io *streams) (*author.Loader, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	l, err := author.FromFile(*s.File, io.in, s.grants.parsed(), worker)
+	l, err := orAbandon(ctx, func() (*author.Loader, error) { return author.FromFile(*s.File, io.in, s.grants.parsed(), worker) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -188,7 +194,7 @@ type loaderCall struct {
 
 // Run loads the keys.
 func (c loaderCall) Run(ctx context.Context, io *streams) error {
-	l, keys, err := c.open(io)
+	l, keys, err := c.open(ctx, io)
 	if err != nil {
 		return err
 	}
@@ -245,7 +251,7 @@ type loaderBench struct {
 
 // Run measures.
 func (b loaderBench) Run(ctx context.Context, io *streams) error {
-	l, keys, err := b.open(io)
+	l, keys, err := b.open(ctx, io)
 	if err == nil && len(keys) > 1 {
 		err = misuse("loader bench takes one key, got %d", len(keys))
 	}

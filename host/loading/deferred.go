@@ -25,7 +25,7 @@ func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Sourc
 		return current
 	}
 	if ns.Code().Engine == config.HTTP { // it costs nothing to open, and its routes need it before any load
-		if s, err := o.open(context.Background(), ns, nil, nil, false); err == nil {
+		if s, err := o.open(context.Background(), ns, opening{}); err == nil {
 			return s
 		}
 	}
@@ -44,30 +44,6 @@ func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Sourc
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	s.loader = d
 	return s
-}
-
-// CheckAll opens and closes the loaders of a tenant's namespaces. If any cannot run, the error is an *Error.
-func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, limits config.Deploy) error {
-	faults := &config.Error{}
-	for _, ns := range namespaces {
-		if ns.Code() == nil {
-			continue
-		}
-		switch err := o.Check(ctx, ns, limits, nil, nil); {
-		case ctx.Err() != nil:
-			return context.Cause(ctx)
-		case errors.Is(err, loader.ErrHostResources):
-			return err
-		case err != nil:
-			fault := ns.Code().At
-			fault.Message = loader.Clean(err.Error())
-			faults.Faults = append(faults.Faults, fault)
-		}
-	}
-	if len(faults.Faults) > 0 {
-		return &Error{faults}
-	}
-	return nil
 }
 
 // Deferred reports whether the source has yet to open its loader. s may be nil.

@@ -3,23 +3,16 @@ package loading
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"sync"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/internal/compiler"
+	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/wasm"
-	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
-
-// maxCompilers limits the compiler processes for uploads, and separately those for rollouts, so
-// that slow uploads cannot delay code that is already deployed.
-const maxCompilers = 2
 
 var errNoCode = errors.New("no loader has been deployed to this namespace")
 
@@ -30,50 +23,18 @@ func (o *Opener) OpenDeployed(ctx context.Context, ns config.Namespace, limits c
 		return current, nil
 	}
 	if code := ns.Code(); code.Uploaded && code.Engine == config.Wasm {
-		return o.compileAndOpen(ctx, ns, limits, o.rolloutSlots)
+		return o.compileAndOpen(ctx, ns, limits, o.rolloutCompilers, opening{})
 	}
-	return o.open(ctx, ns, o.modules, nil, false) // a script is compiled by its workers
-}
-
-// Check opens the loader of a deployable namespace, loads the given keys without caching them,
-// and closes it. The loader reads other namespaces from among.
-func (o *Opener) Check(ctx context.Context, ns config.Namespace, limits config.Deploy, among directory.Directory, keys []string) (err error) {
-	var s *Source
-	if ns.Code().Uploaded {
-		s, err = o.compileAndOpen(ctx, ns, limits, o.uploadSlots)
-	} else {
-		s, err = o.open(ctx, ns, o.modules, nil, false)
-	}
+	release, err := o.openings.Await(ctx, ownerOf(ns))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer func() { _ = s.GiveWay(context.Background(), nil) }() // the verdict does not depend on it
-	if s.neighbours != nil {
-		s.neighbours.among.Store(&among)
-	}
-	for _, key := range keys {
-		if err := s.try(ctx, key); err != nil {
-			s.LogFailure(ctx, key, err)
-			return fmt.Errorf("load trial key %.64q: %w", key, err)
-		}
-	}
-	return nil
-}
-
-// try loads a key and checks that the cache would accept the value.
-func (s *Source) try(ctx context.Context, key string) error {
-	p := s.of.Policy
-	ctx, cancel := context.WithTimeout(ctx, p.Loads.Timeout)
-	defer cancel()
-	result, err := s.load(ctx, loader.Request{Key: key})
-	if err != nil {
-		return err
-	}
-	return cache.CheckResult(p, result)
+	defer release()
+	return o.open(ctx, ns, opening{modules: o.modules}) // a script is compiled by its workers
 }
 
 // compileAndOpen lets a child process compile the code before this process looks at it.
-func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits config.Deploy, slots chan struct{}) (*Source, error) {
+func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits config.Deploy, compilers *fair.Semaphore, how opening) (*Source, error) {
 	l := ns.Code()
 	job := compiler.Job{Name: l.Name, Code: l.Source, Wasm: l.Engine == config.Wasm, ABI: l.ABI, Entry: l.Entry}
 	if job.Wasm {
@@ -81,14 +42,15 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		job.CacheDir, release = o.uploadCache.acquire(ns.Name, l.SHA256)
 		defer release()
 	}
-	select {
-	case slots <- struct{}{}:
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+	freeSlot, err := compilers.Await(ctx, ownerOf(ns))
+	if err != nil {
+		return nil, err
 	}
-	freeSlot := sync.OnceFunc(func() { <-slots })
 	defer freeSlot()
-	err := compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory})
+	cpu := cpuSettingsOf(ns).account(o.scheduler, how.check)
+	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu})
+	cpu.Close()
+	o.reportUsage(ns, cpu)
 	if !job.Wasm { // decoding a module here can take as much memory as compiling it did
 		freeSlot()
 	}
@@ -96,7 +58,8 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		_ = os.RemoveAll(job.CacheDir) // at worst it is evicted later
 		return nil, err
 	}
-	return o.open(ctx, ns, wasm.NewLibrary(job.CacheDir), nil, false)
+	how.modules = wasm.NewLibrary(job.CacheDir)
+	return o.open(ctx, ns, how)
 }
 
 // Unavailable returns a source whose loads fail with a request to retry, for a deployable

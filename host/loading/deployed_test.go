@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/compiler"
@@ -46,12 +47,22 @@ func TestModuleKeepsCompilerSlotWhileOpening(t *testing.T) {
 	ns := cfg.Namespaces[0]
 	ns.Loader = ns.Loader.WithCode(config.Wasm, module)
 	o := NewOpener(slog.New(slog.DiscardHandler), []string{os.Args[0]})
+	// The slot is taken if the namespace's next caller has to wait.
+	taken := func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		release, err := o.uploadCompilers.Await(ctx, ownerOf(ns))
+		if err == nil {
+			release()
+		}
+		return err != nil
+	}
 	var held atomic.Bool
-	ctx := observedContext{t.Context(), func() { held.Store(len(o.uploadSlots) == 1) }}
+	ctx := observedContext{t.Context(), func() { held.Store(taken()) }}
 	if err := o.Check(ctx, ns, cfg.Deploy, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	if !held.Load() || len(o.uploadSlots) != 0 {
-		t.Errorf("slot held while opening: %t; slots held afterwards: %d", held.Load(), len(o.uploadSlots))
+	if !held.Load() || taken() {
+		t.Errorf("slot held while opening: %t; afterwards: %t", held.Load(), taken())
 	}
 }

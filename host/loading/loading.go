@@ -19,6 +19,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/drain"
@@ -50,8 +51,9 @@ type Opener struct {
 	scheduler  *sched.Scheduler // may be nil
 	logs       *tenantlog.Store // may be nil
 
-	uploadCache               uploadCache
-	uploadSlots, rolloutSlots chan struct{} // of compiler processes
+	turns
+	uploadCache uploadCache
+	reportCPU   func(tenant string, cpu time.Duration) // may be nil
 
 	opened, wanted atomic.Int64 // loaders of the last Open
 }
@@ -60,8 +62,7 @@ type Opener struct {
 // that calls ServeWorker; without one there are no scripts but trusted ones.
 func NewOpener(log *slog.Logger, worker []string) *Opener {
 	dir := modulesDir(log)
-	return &Opener{log: log, worker: worker, modules: wasm.NewLibrary(dir), uploadCache: newUploadCache(dir),
-		uploadSlots: make(chan struct{}, maxCompilers), rolloutSlots: make(chan struct{}, maxCompilers)}
+	return &Opener{log: log, worker: worker, modules: wasm.NewLibrary(dir), uploadCache: newUploadCache(dir), turns: newTurns()}
 }
 
 // Progress is how many loaders Open has opened, and how many it has to.
@@ -131,24 +132,32 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 	}
 	places := make(chan struct{}, runtime.GOMAXPROCS(0))
 	pluginSlots := make(chan struct{}, maxPluginStarts)
-	var opening sync.WaitGroup
+	var running sync.WaitGroup
 	for _, i := range wanted {
 		slots := places
 		if namespaces[i].Code().Engine == config.Process {
 			slots = pluginSlots
 		}
-		opening.Go(func() {
+		running.Go(func() {
 			slots <- struct{}{}
-			found[i], errs[i] = o.open(ctx, namespaces[i], o.modules, scripts, patient)
+			found[i], errs[i] = o.open(ctx, namespaces[i], opening{modules: o.modules, scripts: scripts, patient: patient})
 			o.opened.Add(1)
 			<-slots
 		})
 	}
-	opening.Wait()
+	running.Wait()
 	return found, errs
 }
 
-func (o *Opener) open(ctx context.Context, ns config.Namespace, modules *wasm.Library, scripts *js.Library, patient bool) (*Source, error) {
+// opening says how a loader is opened.
+type opening struct {
+	modules *wasm.Library
+	scripts *js.Library // nil unless many loaders are opened together
+	patient bool        // a program that fails is started again
+	check   bool        // the loader will not serve
+}
+
+func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*Source, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -157,21 +166,26 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, modules *wasm.Li
 	}
 	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns)}
 	spec := Spec(ns)
-	spec.Modules, spec.Scripts, spec.Worker, spec.Log = modules, scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
+	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
-	if patient {
+	if how.check && js.Isolation(spec.Isolation) == js.Shared {
+		// A worker of its own can be measured, slowed down and killed without affecting other tenants.
+		spec.Isolation = string(js.Process)
+	}
+	if how.patient {
 		spec.Late = func(err error) { s.Late = err }
 	}
 	if allowed := ns.Code().AllowNamespaces; len(allowed) > 0 {
 		s.neighbours = &neighbours{allowed: allowed}
 		spec.Namespaces = s.neighbours
 	}
-	s.cpu = cpuSettingsOf(ns).account(o.scheduler)
+	s.cpu = cpuSettingsOf(ns).account(o.scheduler, how.check)
 	spec.CPU = s.cpu
 	var err error
 	s.loader, err = loaders.Open(ctx, spec)
 	if err != nil {
 		s.cpu.Close()
+		o.reportUsage(ns, s.cpu)
 		return nil, err
 	}
 	return s, nil

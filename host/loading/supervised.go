@@ -3,7 +3,6 @@ package loading
 import (
 	"cmp"
 	"log/slog"
-	"runtime"
 
 	"github.com/cocache/cocache/host/internal/memory"
 	"github.com/cocache/cocache/internal/sched"
@@ -15,7 +14,7 @@ import (
 func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 	o := NewOpener(log, worker)
 	o.supervisor = js.NewSupervisor(worker, memory.LoaderBudget())
-	o.scheduler = sched.New(runtime.GOMAXPROCS(0))
+	o.scheduler = sched.NewForProcess()
 	return o
 }
 

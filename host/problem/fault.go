@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -51,6 +52,9 @@ func Of(ctx context.Context, err error) *Problem {
 func fault(ctx context.Context, err error) *Problem {
 	if limited, ok := errors.AsType[*tenant.LimitedError](err); ok { // the first: who has too many refused must not cost much
 		return &Problem{Status: http.StatusTooManyRequests, Code: "rate-limited", Detail: err.Error(), RetryAfter: limited.RetryAfter}
+	}
+	if busy, ok := errors.AsType[*fair.BusyError](err); ok {
+		return &Problem{Status: http.StatusTooManyRequests, Code: "rate-limited", Detail: busy.Error(), RetryAfter: time.Second}
 	}
 	if full, ok := errors.AsType[*tenant.InflightError](err); ok {
 		return &Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", Detail: full.Error(), RetryAfter: time.Second,

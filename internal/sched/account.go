@@ -17,6 +17,10 @@ type AccountOptions struct {
 	Tenant  string        // accounts of the same tenant have one share
 	MaxWait time.Duration // before a task starts
 	ErrBusy error         // returned by Start after MaxWait
+	// Share applies until SetShare is called, unless the tenant has another account.
+	Share Share
+	// LowPriority makes the operating system prefer other work to the processes that the account watches.
+	LowPriority bool
 }
 
 // Account returns a new account. The caller must close it once, after the loader.
@@ -31,20 +35,42 @@ func (s *Scheduler) Account(o AccountOptions) *Account {
 		t = &tenant{name: o.Tenant, updated: time.Now(), typicalCost: initialCost}
 		s.tenants[o.Tenant] = t
 	}
+	if t.accounts == 0 && o.Share != (Share{}) {
+		t.share = o.Share
+	}
 	t.accounts++
 	return &Account{scheduler: s, tenant: t, opts: o}
 }
 
-// Close forgets the tenant if this was its last account.
+// Close forgets the tenant if this was its last account, once it is within its cap.
 func (a *Account) Close() {
 	if a == nil {
 		return
 	}
 	a.scheduler.mu.Lock()
 	defer a.scheduler.mu.Unlock()
-	if a.tenant.accounts--; a.tenant.accounts == 0 {
-		delete(a.scheduler.tenants, a.tenant.name)
+	a.tenant.accounts--
+	a.scheduler.forgetIfUnused(a.tenant)
+}
+
+// forgetIfUnused keeps a tenant without accounts until it has repaid its debt. Otherwise a series
+// of short-lived accounts would never reach the cap.
+func (s *Scheduler) forgetIfUnused(t *tenant) {
+	if t.accounts > 0 || t.repaying {
+		return
 	}
+	t.advance(time.Now())
+	if t.share.Max == 0 || t.debt == 0 {
+		delete(s.tenants, t.name)
+		return
+	}
+	t.repaying = true
+	time.AfterFunc(decayTime, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		t.repaying = false
+		s.forgetIfUnused(t)
+	})
 }
 
 // SetShare sets the share of the account's tenant.

@@ -25,7 +25,12 @@ type systemProcess interface {
 
 // Watch charges the CPU time of a child process to the account, including that of its start. The
 // caller must close the result.
-func (a *Account) Watch(child *os.Process) *Process { return a.watch(childProcess{child}) }
+func (a *Account) Watch(child *os.Process) *Process {
+	if a != nil && a.opts.LowPriority {
+		childProcess{child}.lowerPriority()
+	}
+	return a.watch(childProcess{child})
+}
 
 func (a *Account) watch(system systemProcess) *Process {
 	if a == nil {

@@ -37,11 +37,13 @@ const (
 
 // Scheduler shares CPUs between tenants. It has no goroutine, and needs no closing.
 type Scheduler struct {
-	cpus int
+	countCPUs func() int // nil if their number is fixed
+	counted   time.Time  // used only by followCapacity
 
 	// mu guards the following fields, and the mutable state of all tenants, accounts, tasks and
 	// processes.
 	mu        sync.Mutex
+	cpus      int
 	tenants   map[string]*tenant
 	busy      map[*tenant]struct{}  // those with running jobs
 	backlog   []*tenant             // those with waiting jobs
@@ -203,6 +205,7 @@ func (s *Scheduler) nextOf(t *tenant, now time.Time, limit float64) *job {
 
 // onTick charges and preempts long computations, and applies the decay of usage to waiting jobs.
 func (s *Scheduler) onTick() {
+	s.followCapacity()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()

@@ -30,6 +30,14 @@ func (c childProcess) cpuTime() time.Duration {
 // leads its own group, which covers all its threads.
 const pausedNice = 10
 
+// lowNice is the nice value for AccountOptions.LowPriority. It is above the priority of long
+// computations, because such a process has a time limit and somebody waits for it.
+const lowNice = 5
+
+func (c childProcess) lowerPriority() {
+	_ = unix.Setpriority(unix.PRIO_PGRP, c.Pid, lowNice) // fails if its priority is lower already
+}
+
 func (c childProcess) setPaused(paused bool) {
 	signal := unix.SIGCONT
 	if paused {

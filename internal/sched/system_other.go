@@ -16,4 +16,5 @@ func threadCPUTime() time.Duration { return time.Since(epoch) }
 type childProcess struct{ *os.Process }
 
 func (childProcess) cpuTime() time.Duration { return 0 }
+func (childProcess) lowerPriority()         {}
 func (childProcess) setPaused(bool)         {}

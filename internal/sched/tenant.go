@@ -25,6 +25,7 @@ type tenant struct {
 	name     string
 	share    Share
 	accounts int
+	repaying bool // a timer will call forgetIfUnused
 
 	queue      []*job // waiting, oldest first
 	running    int    // jobs

@@ -103,3 +103,22 @@ func TestConcurrentCallsShareOneTopLevelAwait(t *testing.T) {
 		}
 	}
 }
+
+func TestDeepNestingIsRefusedAtOnce(t *testing.T) {
+	const patternLimit, codeLimit = "limit of 128 levels of nesting", "limit of 500 levels of nesting"
+	pattern := strings.Repeat("(", 1500) + "a" + strings.Repeat(")*", 1500)
+	for source, want := range map[string]string{
+		"export default () => /" + pattern + "/":                "a.js:1:22: the regular expression exceeds the " + patternLimit,
+		"export default " + strings.Repeat("a => ", 3000) + "1": codeLimit,
+	} {
+		_, err := js.Open(t.Context(), js.Spec{Name: "a.js", Isolation: js.Trusted, Source: []byte(source)})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.40s: got %.200v, want %q", source, err, want)
+		}
+	}
+	for _, use := range []string{`new RegExp(p)`, `RegExp(p, "dv")`, `/a/.compile(p)`, `"a".match(p)`, `eval("/" + p + "/")`, `new Function("/" + p + "/")`} {
+		if got := loadError(t, "a.js", `const p = "`+pattern+`"; export default () => `+use); !strings.Contains(got, patternLimit) {
+			t.Errorf("%s: got %.200q", use, got)
+		}
+	}
+}

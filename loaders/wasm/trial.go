@@ -3,6 +3,8 @@ package wasm
 import (
 	"context"
 	"time"
+
+	"github.com/cocache/cocache/internal/sched"
 )
 
 // trialKey is everything that can make one start of a module differ from another, unless the
@@ -29,6 +31,9 @@ func (l *single) try(ctx context.Context) error {
 	defer l.pool.release(slot)
 	c := l.begin(ctx, slot) // without a task, so that a tenant over its share cannot make a reload fail
 	defer c.End()
+	var stopwatch sched.Stopwatch
+	stopwatch.Start()
+	defer func() { l.spec.CPU.Charge(stopwatch.Stop()) }()
 	if err := l.start(c, slot); err != nil {
 		return err
 	}

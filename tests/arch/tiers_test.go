@@ -7,7 +7,7 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/pgconnect internal/sqltext " +
+	"sdk/... internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/pgconnect internal/sqltext " +
 		"runtime/members runtime/notice runtime/stack runtime/stamp " +
 		"runtime/internal/backoff runtime/internal/batcher runtime/internal/coalesce runtime/internal/keylock runtime/internal/limiter",
 
@@ -44,7 +44,7 @@ var tiers = []string{
 	"loaders",
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
-	"host/drain host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
+	"host/drain host/internal/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
 	"host/internal/compiler host/internal/concurrent host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/totals",
 	"host/admin/metrics host/respapi/pipeline host/internal/httpserver host/internal/jwtauth host/internal/memory",
 

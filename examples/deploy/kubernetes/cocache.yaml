@@ -36,6 +36,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
+            # cpu.weight needs a CPU limit or GOMAXPROCS. With only a request, all CPUs of the node count.
             requests: { cpu: 500m, memory: 1Gi }
             # With cgroup v2, reaching this limit kills the whole container, not one worker. Each JS
             # namespace can briefly use (max-memory + 24 MiB) x min(12, max-instances), so lower those

@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/wasm"
@@ -48,7 +49,8 @@ type Job struct {
 // Limits bound the child process.
 type Limits struct {
 	Timeout time.Duration
-	Memory  int64 // resident bytes
+	Memory  int64          // resident bytes
+	CPU     *sched.Account // is charged for the process; may be nil
 }
 
 // LimitError is code whose compilation exceeded a limit.
@@ -89,6 +91,7 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 		return fmt.Errorf("start the compiler: %w: %w", loader.ErrHostResources, err)
 	}
 	_ = child.Limit(cmd, mappedFactor*limits.Memory+mappedMargin) // not every system supports it
+	watched := limits.CPU.Watch(cmd.Process)
 	exited := make(chan struct{})
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
@@ -98,6 +101,7 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 	})
 	_ = gob.NewEncoder(stdin).Encode(job) // if the child is gone, Wait says why
 	err = cmd.Wait()
+	watched.Close(cmd.ProcessState)
 	close(exited)
 	watcher.Wait()
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -79,18 +78,9 @@ func (f *Follower) activate(ctx context.Context, before state, release Release) 
 	f.wake(urgent)
 }
 
-// run compiles one of a tenant's modules at a time, so that another tenant finds a free compiler.
-// A script needs no compiler.
 func (f *Follower) run(ctx context.Context, release Release) error {
 	if release.Err != nil {
 		return release.Err
-	}
-	if release.Engine == config.Wasm {
-		done, err := f.m.rollouts.take(ctx, f.owner())
-		if err != nil {
-			return err
-		}
-		defer done()
 	}
 	return f.runtime.Activate(ctx, release)
 }

@@ -165,9 +165,6 @@ func (f *Follower) schedule(wait time.Duration) {
 	}
 }
 
-// owner names whose code the namespace runs: its tenant, or the configured namespace itself.
-func (f *Follower) owner() string { return config.Namespace{Name: f.name}.TenantName() }
-
 func (f *Follower) update(change func(*state)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

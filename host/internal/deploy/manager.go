@@ -41,7 +41,7 @@ type Release struct {
 	Err error
 }
 
-// Runtime runs the code of one namespace.
+// Runtime runs the code of one namespace. It decides how many of a tenant's namespaces compile at once.
 type Runtime interface {
 	// Check opens r without serving it and loads the given keys.
 	Check(ctx context.Context, r Release, keys []string) error
@@ -62,8 +62,7 @@ type Manager struct {
 	mu        sync.Mutex
 	followers map[string]*Follower // guarded by mu; those that are started and not stopped
 
-	queue             *queue
-	uploads, rollouts turns // by Follower.owner; for the compiler
+	queue *queue
 
 	definitions     atomic.Pointer[Definitions] // nil until ServeTenants
 	tenantFollowers atomic.Int64                // how many of followers belong to tenants

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/fair"
 )
 
 func TestQueueIsBoundedAndRunsUrgentJobsFirst(t *testing.T) {
@@ -71,15 +72,19 @@ func TestSlowNamespaceIsSyncedOnceMoreAndBlocksNoOther(t *testing.T) {
 // compilingLoader needs one of a few compilers. The code "slow" keeps it until the context ends.
 type compilingLoader struct {
 	instance
-	compilers chan struct{}
+	tenant    string
+	compilers *fair.Semaphore
+	compiling *atomic.Int64
 }
 
 func (l *compilingLoader) Check(ctx context.Context, r Release, _ []string) error {
-	select {
-	case l.compilers <- struct{}{}:
-		defer func() { <-l.compilers }()
-	case <-ctx.Done():
+	release, err := l.compilers.Await(ctx, l.tenant)
+	if err != nil {
+		return err
 	}
+	defer release()
+	l.compiling.Add(1)
+	defer l.compiling.Add(-1)
 	if string(r.Code) == "slow" {
 		<-ctx.Done()
 	}
@@ -97,7 +102,8 @@ func TestSlowCompilationsDelayNeitherReportsNorOtherTenants(t *testing.T) {
 	for _, slowAtUpload := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFleet(t)
-			a, b, compilers := f.startHost(0), f.startHost(0), make(chan struct{}, 2)
+			a, b, compilers := f.startHost(0), f.startHost(0), fair.NewSemaphore("compilations", 2)
+			var compiling atomic.Int64
 			var slow []string
 			for i := range workers + 1 {
 				slow = append(slow, fmt.Sprint("slow~id~ns", i))
@@ -106,7 +112,7 @@ func TestSlowCompilationsDelayNeitherReportsNorOtherTenants(t *testing.T) {
 			for _, name := range append(slices.Clone(slow), other) {
 				a.open(name, &instance{})
 				ns, _ := b.Namespace(t.Context(), name)
-				b.NewFollower(b.cfg, ns, &compilingLoader{compilers: compilers}).Start()
+				b.NewFollower(b.cfg, ns, &compilingLoader{tenant: ns.TenantName(), compilers: compilers, compiling: &compiling}).Start()
 			}
 			uploader := a
 			if slowAtUpload {
@@ -116,8 +122,8 @@ func TestSlowCompilationsDelayNeitherReportsNorOtherTenants(t *testing.T) {
 				go func() { _, _ = uploader.Deploy(t.Context(), Request{Namespace: name}, config.Wasm, []byte("slow")) }()
 			}
 			wait(2 * missedReports * heartbeat)
-			if n := a.listed(slow[0]); n != 2 || len(compilers) == 0 {
-				t.Errorf("%d instances report during %d compilations, want 2", n, len(compilers))
+			if n := a.listed(slow[0]); n != 2 || compiling.Load() == 0 {
+				t.Errorf("%d instances report during %d compilations, want 2", n, compiling.Load())
 			}
 			go func() { _, _ = b.Deploy(t.Context(), Request{Namespace: other}, config.Wasm, []byte("quick")) }()
 			synctest.Wait()

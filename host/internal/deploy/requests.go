@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -110,6 +111,8 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 	case errors.As(err, new(*RejectedError)), errors.Is(err, ErrNoVersion):
 		m.counters.attempt(outcomeRejected)
 		log.Info("deployment rejected", "error", loader.Clean(err.Error()))
+	case errors.As(err, new(*fair.BusyError)):
+		m.counters.attempt(outcomeLimited)
 	case err != nil:
 		m.counters.attempt(outcomeFailed)
 		log.Warn("deployment failed", "error", loader.Clean(err.Error()))
@@ -136,12 +139,12 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	if err != nil {
 		return Deployment{}, err
 	}
-	switch err := f.check(ctx, release, req.Try); {
+	switch err := f.runtime.Check(ctx, release, req.Try); {
 	case ctx.Err() != nil:
 		return Deployment{}, context.Cause(ctx)
 	case errors.Is(err, loader.ErrHostResources):
 		return Deployment{}, &UnavailableError{err}
-	case errors.Is(err, ErrNotDeployable):
+	case errors.Is(err, ErrNotDeployable), errors.As(err, new(*fair.BusyError)):
 		return Deployment{}, err
 	case err != nil:
 		return Deployment{}, &RejectedError{err}
@@ -156,16 +159,6 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	}
 	f.awaitActivation(ctx)
 	return r.live(), nil
-}
-
-// check takes one of a tenant's uploads at a time, so that another tenant finds a free compiler.
-func (f *Follower) check(ctx context.Context, release Release, keys []string) error {
-	done, err := f.m.uploads.take(ctx, f.owner())
-	if err != nil {
-		return err
-	}
-	defer done()
-	return f.runtime.Check(ctx, release, keys)
 }
 
 // awaitActivation waits until this instance runs the record that it has just written, or has failed to.

@@ -28,7 +28,7 @@ func (m *Manager) IssueToken(ctx context.Context, c Caller, name string, body []
 		return IssuedToken{}, refused
 	}
 	var t catalog.Token
-	if refused := m.parse(ctx, body, "the token", func(r *field.Reader, root *document.Node) *problem.Problem {
+	if refused := m.parse(ctx, name, body, "the token", func(r *field.Reader, root *document.Node) *problem.Problem {
 		t = readToken(r, root)
 		return nil
 	}); refused != nil {
@@ -107,11 +107,17 @@ func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, 
 	if line, ok := strings.CutSuffix(value, "\n"); ok {
 		value = strings.TrimSuffix(line, "\r")
 	}
-	if structured && m.parse(ctx, body, "the secret", func(r *field.Reader, root *document.Node) *problem.Problem {
-		r.Section(root, field.Section{{Name: "value", Required: true, Value: field.Text(&value)}})
-		return nil
-	}) != nil { // its message could quote the secret
-		return problem.InvalidRequest(`the body must be {"value": "…"}; send the value itself with Content-Type: text/plain`)
+	if structured {
+		refused := m.parse(ctx, name, body, "the secret", func(r *field.Reader, root *document.Node) *problem.Problem {
+			r.Section(root, field.Section{{Name: "value", Required: true, Value: field.Text(&value)}})
+			return nil
+		})
+		if refused != nil && refused.Status == http.StatusTooManyRequests {
+			return refused
+		}
+		if refused != nil { // its message could quote the secret
+			return problem.InvalidRequest(`the body must be {"value": "…"}; send the value itself with Content-Type: text/plain`)
+		}
 	}
 	switch {
 	case !secretName.MatchString(secret):

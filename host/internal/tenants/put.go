@@ -14,11 +14,13 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/sched"
 )
 
 const (
@@ -62,7 +64,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	}
 	before, id := m.latest(req.Name), catalog.NewID()
 	var next proposal
-	if refused = m.parse(ctx, req.Body, "the definition", func(r *field.Reader, root *document.Node) *problem.Problem {
+	if refused = m.parse(ctx, req.Name, req.Body, "the definition", func(r *field.Reader, root *document.Node) *problem.Problem {
 		return m.propose(cfg, c, req.Name, before, r, root, &next)
 	}); refused != nil {
 		return Applied{}, refused
@@ -141,12 +143,17 @@ func (m *Manager) applyReusingNames(ctx context.Context, c change) (catalog.Reco
 }
 
 // parse calls read for a JSON or YAML mapping, and returns the errors that read adds to the reader.
-func (m *Manager) parse(ctx context.Context, body []byte, what string, read func(*field.Reader, *document.Node) *problem.Problem) *problem.Problem {
-	select {
-	case m.parsers <- struct{}{}:
-		defer func() { <-m.parsers }()
-	case <-ctx.Done():
-		return explain(context.Cause(ctx))
+// It takes the turn and the CPU time of the named tenant, whoever has sent the body.
+func (m *Manager) parse(ctx context.Context, tenant string, body []byte, what string, read func(*field.Reader, *document.Node) *problem.Problem) *problem.Problem {
+	release, err := m.parsers.Acquire(ctx, tenant)
+	if err != nil {
+		return explainWait(ctx, err)
+	}
+	defer release()
+	if id := m.latest(tenant).ID; id != "" && m.opts.ChargeCPU != nil {
+		var stopwatch sched.Stopwatch
+		stopwatch.Start()
+		defer func() { m.opts.ChargeCPU(tenant, id, stopwatch.Stop()) }()
 	}
 	r := field.NewReader(nil)
 	if root := plan.Parse(body, r.Faults); root != nil && r.IsMapping(root) {
@@ -222,6 +229,14 @@ func (m *Manager) compile(ctx context.Context, name, id string, p proposal) *pro
 	err := m.opts.Registry.CheckTenant(ctx, name, &catalog.Tenant{ID: id, Namespaces: withCode})
 	if failed, ok := errors.AsType[*config.Error](err); ok {
 		return invalid("the definition", catalog.FaultsOf(failed.Faults))
+	}
+	return explainWait(ctx, err)
+}
+
+// explainWait is explain for work that waits for the tenant's turn.
+func explainWait(ctx context.Context, err error) *problem.Problem {
+	if errors.As(err, new(*fair.BusyError)) {
+		return problem.Of(ctx, err)
 	}
 	return explain(err)
 }

@@ -7,11 +7,13 @@ package tenants
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/usage"
@@ -41,18 +43,20 @@ type Options struct {
 	Removals    *purge.Queue
 	Usage       Usage
 	Deployments Deployments
-	Log         *slog.Logger
+	// ChargeCPU receives the time spent on parsing for an existing tenant. It may be nil.
+	ChargeCPU func(tenant, id string, cpu time.Duration)
+	Log       *slog.Logger
 }
 
 // Manager is safe for concurrent use.
 type Manager struct {
 	opts    Options
 	catalog *catalog.Catalog
-	parsers chan struct{} // slots for reading request bodies
+	parsers *fair.Semaphore
 	changes *prometheus.CounterVec
 }
 
 // New returns the API of a catalog.
 func New(o Options) *Manager {
-	return &Manager{opts: o, catalog: o.Catalog, parsers: make(chan struct{}, maxParsers), changes: newChangeCounter()}
+	return &Manager{opts: o, catalog: o.Catalog, parsers: fair.NewSemaphore("request bodies", maxParsers), changes: newChangeCounter()}
 }

@@ -8,12 +8,12 @@ package pidlimit
 import (
 	"io/fs"
 	"math"
-	"path"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/cocache/cocache/internal/cgroup"
 )
 
 // Unlimited is the headroom if no limit applies.
@@ -47,24 +47,13 @@ func StartThreads(n int) {
 	ended.Wait()
 }
 
-// cgroupHeadroom checks this process's cgroup and its ancestors, in both versions of the
-// hierarchy. A container may have its own group mounted as the root, which is an ancestor.
+// cgroupHeadroom checks this process's cgroup and its ancestors.
 func cgroupHeadroom(root fs.FS) int {
 	headroom := Unlimited
-	for line := range strings.Lines(read(root, "proc/self/cgroup")) {
-		parts := strings.SplitN(strings.TrimSpace(line), ":", 3) // ID, controllers, path
-		if len(parts) != 3 || parts[1] != "" && !slices.Contains(strings.Split(parts[1], ","), "pids") {
-			continue
-		}
-		for group := path.Clean("/" + parts[2]); ; group = path.Dir(group) {
-			dir := path.Join("sys/fs/cgroup", parts[1], group)
-			if limit, err := strconv.Atoi(read(root, dir+"/pids.max")); err == nil { // "max" is no limit
-				current, _ := strconv.Atoi(read(root, dir+"/pids.current"))
-				headroom = min(headroom, limit-current)
-			}
-			if group == "/" {
-				break
-			}
+	for _, dir := range cgroup.Dirs(root, "pids") {
+		if limit, err := strconv.Atoi(read(root, dir+"/pids.max")); err == nil { // "max" is no limit
+			current, _ := strconv.Atoi(read(root, dir+"/pids.current"))
+			headroom = min(headroom, limit-current)
 		}
 	}
 	return headroom

@@ -12,6 +12,7 @@ import (
 
 	"github.com/evanw/esbuild/pkg/api"
 
+	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -60,7 +61,7 @@ func BundleSources(entry string, minify bool) (script []byte, sources, warnings 
 	record := api.Plugin{Name: "record-sources", Setup: func(b api.PluginBuild) {
 		b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: "file"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
 			read.Store(a.Path, nil)
-			return api.OnLoadResult{}, nil
+			return api.OnLoadResult{Errors: nestingErrors(a.Path, filepath.Dir(file))}, nil
 		})
 	}}
 	script, warnings, err = build(entry, file, minify, record)
@@ -68,6 +69,20 @@ func BundleSources(entry string, minify bool) (script []byte, sources, warnings 
 		sources = append(sources, name.(string))
 	}
 	return script, sources, warnings, err
+}
+
+// nestingErrors keeps a script that nests too deeply from the bundler, which reports all other errors.
+func nestingErrors(file, root string) []api.Message {
+	if _, err := languageOf(file); err != nil {
+		return nil
+	}
+	source, _ := os.ReadFile(file)
+	v := nesting.CheckCode(string(source))
+	if v == nil {
+		return nil
+	}
+	name, _ := filepath.Rel(root, file) // both are absolute
+	return []api.Message{{Text: v.Message, Location: &api.Location{File: name, Line: v.Line, Column: v.Column - 1}}}
 }
 
 // realPath returns an absolute path without symbolic links.

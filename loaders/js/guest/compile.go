@@ -14,6 +14,7 @@ import (
 	"github.com/dop251/goja/parser"
 	"github.com/evanw/esbuild/pkg/api"
 
+	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
@@ -60,6 +61,9 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNesting(name, source); err != nil {
+		return nil, err
+	}
 	code, mapping, err := translate(name, source, language)
 	if err != nil {
 		return nil, err
@@ -70,6 +74,14 @@ func Compile(name string, source []byte) (*Program, error) {
 		return nil, err
 	}
 	return &Program{main: main, platform: platform}, nil
+}
+
+// checkNesting must precede every use of a compiler.
+func checkNesting(name string, source []byte) error {
+	if v := nesting.CheckCode(string(source)); v != nil {
+		return &SyntaxError{File: name, Line: v.Line, Column: v.Column, Message: v.Message}
+	}
+	return nil
 }
 
 // translate checks a script's imports and transforms it. For the common case, a module that

@@ -51,6 +51,9 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNesting(name, source); err != nil {
+		return nil, err
+	}
 	code, mapping, err := transform(name, source, language, false)
 	if err != nil {
 		return nil, err

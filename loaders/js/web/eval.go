@@ -8,6 +8,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 )
 
@@ -62,8 +63,11 @@ func (r *Realm) rewriteCode(before string, code goja.Value, after string) goja.V
 	if !ok {
 		return code
 	}
-	// The parser reads UTF-8, so the engine also turns lone surrogates into escapes.
 	source := text.String()
+	if v := nesting.CheckCode(source); v != nil {
+		panic(r.newError("SyntaxError", "%s", v.Message))
+	}
+	// The parser reads UTF-8, so the engine also turns lone surrogates into escapes.
 	if strings.ContainsRune(source, '\ufffd') {
 		source = escapeLoneSurrogates(r.newSubject(text, true).chars)
 	}

@@ -7,10 +7,11 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 )
 
-// This file passes each pattern that a script builds at run time through package surrogates.
+// This file passes each pattern that a script builds at run time through packages nesting and surrogates.
 // The matching methods stay the engine's own, so they keep their fast paths.
 
 type nativeFunc = func(goja.FunctionCall) goja.Value
@@ -47,7 +48,14 @@ func codeUnits(text goja.String) []uint16 {
 // rewritePattern returns the pattern to give to the engine. It leaves other values than strings alone.
 func (r *Realm) rewritePattern(pattern, flags goja.Value) goja.Value {
 	text, ok := pattern.(goja.String)
-	if !ok || !surrogates.MayOccur(text.String()) {
+	if !ok {
+		return pattern
+	}
+	source := text.String()
+	if err := nesting.CheckPattern(source); err != nil {
+		panic(r.newError("SyntaxError", "%v", err))
+	}
+	if !surrogates.MayOccur(source) {
 		return pattern
 	}
 	unicode := !goja.IsUndefined(flags) && strings.Contains(flags.String(), "u")

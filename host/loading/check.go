@@ -1,0 +1,89 @@
+package loading
+
+// A check runs code that may never be deployed, and a tenant can repeat it. Checks therefore take
+// tenants in turn, run at a low priority, and count toward the tenant's CPU share and usage.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// CheckAll opens and closes the loaders of a tenant's namespaces. If any cannot run, the error is an *Error.
+func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, limits config.Deploy) error {
+	faults := &config.Error{}
+	for _, ns := range namespaces {
+		if ns.Code() == nil {
+			continue
+		}
+		switch err := o.Check(ctx, ns, limits, nil, nil); {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case errors.Is(err, loader.ErrHostResources), errors.As(err, new(*fair.BusyError)):
+			return err
+		case err != nil:
+			fault := ns.Code().At
+			fault.Message = loader.Clean(err.Error())
+			faults.Faults = append(faults.Faults, fault)
+		}
+	}
+	if len(faults.Faults) > 0 {
+		return &Error{faults}
+	}
+	return nil
+}
+
+// Check opens the loader of a deployable namespace, loads the given keys without caching them,
+// and closes it. The loader reads other namespaces from among. Check waits for the tenant's turn,
+// and fails with a *fair.BusyError if the tenant has too many checks waiting.
+func (o *Opener) Check(ctx context.Context, ns config.Namespace, limits config.Deploy, among directory.Directory, keys []string) error {
+	release, err := o.checks.Acquire(ctx, ownerOf(ns))
+	if err != nil {
+		return err
+	}
+	defer release()
+	if err := o.awaitShare(ctx, ns, limits); err != nil {
+		return err
+	}
+	var s *Source
+	if ns.Code().Uploaded {
+		s, err = o.compileAndOpen(ctx, ns, limits, o.uploadCompilers, opening{check: true})
+	} else {
+		s, err = o.open(ctx, ns, opening{modules: o.modules, check: true})
+	}
+	if err != nil {
+		return err
+	}
+	defer func() {
+		_ = s.GiveWay(context.Background(), nil) // the verdict does not depend on it
+		o.reportUsage(ns, s.cpu)
+	}()
+	if s.neighbours != nil {
+		s.neighbours.among.Store(&among)
+	}
+	for _, key := range keys {
+		if err := s.try(ctx, key); err != nil {
+			s.LogFailure(ctx, key, err)
+			return fmt.Errorf("load trial key %.64q: %w", key, err)
+		}
+	}
+	return nil
+}
+
+// try loads a key and checks that the cache would accept the value.
+func (s *Source) try(ctx context.Context, key string) error {
+	p := s.of.Policy
+	ctx, cancel := context.WithTimeout(ctx, p.Loads.Timeout)
+	defer cancel()
+	result, err := s.load(ctx, loader.Request{Key: key})
+	if err != nil {
+		return err
+	}
+	return cache.CheckResult(p, result)
+}

@@ -1,0 +1,66 @@
+// Package nesting refuses deeply nested code and regular expressions before they are compiled.
+// The compilers cannot be interrupted, and their time grows with up to the cube of the depth.
+//
+// The checks take linear time, and accept what they cannot follow. They give an author a quick
+// answer. What protects a service is the time limit of the process that compiles.
+package nesting
+
+import (
+	"fmt"
+	"strings"
+)
+
+const (
+	// MaxCode limits nested brackets, and functions and statements that nest without brackets.
+	MaxCode = 500
+	// MaxPattern limits the nested groups of a regular expression.
+	MaxPattern = 128
+)
+
+var (
+	errCode    = fmt.Errorf("the code exceeds the limit of %d levels of nesting", MaxCode)
+	errPattern = fmt.Errorf("the regular expression exceeds the limit of %d levels of nesting", MaxPattern)
+)
+
+// CheckPattern returns an error if the groups of a regular expression nest too deeply.
+func CheckPattern(pattern string) error {
+	depth, inClass := 0, false
+	for i := 0; i < len(pattern); i++ {
+		switch c := pattern[i]; {
+		case c == '\\':
+			i++
+		case inClass || c == '[':
+			inClass = c != ']'
+		case c == ')':
+			depth--
+		case c == '(' && depth == MaxPattern:
+			return errPattern
+		case c == '(':
+			depth++
+		}
+	}
+	return nil
+}
+
+// Violation is the place where code nests too deeply.
+type Violation struct {
+	Line, Column int // from 1; the column counts bytes
+	Message      string
+}
+
+// CheckCode finds the first place where JavaScript or TypeScript code, or one of its regular
+// expression literals, nests too deeply. It returns nil if there is none.
+func CheckCode(code string) *Violation {
+	s := scanner{code: code}
+	if strings.HasPrefix(code, "#!") {
+		s.skipPast("\n")
+	}
+	for s.at < len(code) && !s.lost {
+		start := s.at
+		if err := s.next(); err != nil {
+			before := code[:start]
+			return &Violation{Line: strings.Count(before, "\n") + 1, Column: start - strings.LastIndexByte(before, '\n'), Message: err.Error()}
+		}
+	}
+	return nil
+}
