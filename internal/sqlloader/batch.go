@@ -42,7 +42,7 @@ func (l *BatchLoader) loadInto(ctx context.Context, reqs []loader.Request, out [
 	}
 	abi.EndArray(keys, start)
 	rows, err := l.query(ctx, l.batchStatement, keys)
-	if e, ok := errors.AsType[*loader.Error](err); ok && len(reqs) > 1 && (e.Kind == loader.Limited || isDataError(e)) {
+	if e, ok := errors.AsType[*loader.Error](err); ok && len(reqs) > 1 && (e.Kind == loader.Limited || l.dependsOnKeys(ctx, l.batchStatement, e) != nil) {
 		half := len(reqs) / 2
 		l.loadInto(ctx, reqs[:half], out[:half])
 		l.loadInto(ctx, reqs[half:], out[half:])

@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -74,7 +75,6 @@ func Open(ctx context.Context, s Spec, limits Limits, granted capability.Set) (*
 
 // try makes PostgreSQL check the statements, their columns and the role's privileges, without reading a row.
 func (l *Loader) try(ctx context.Context) error {
-	null := abi.AppendValue(nil, abi.ValueNull, "")
 	if _, err := l.query(ctx, l.statement+withoutRows, null); err != nil {
 		return fmt.Errorf("sql.query: %w", err)
 	}
@@ -99,12 +99,12 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 func (l *Loader) load(ctx context.Context, key string) (loader.Result, error) {
 	param := abi.AppendValue(nil, abi.ValueText, key)
 	rows, err := l.query(ctx, l.statement, param)
-	if isDataError(err) {
-		// Without reading a row, only the key can cause such an error.
-		if _, again := l.query(ctx, l.statement+withoutRows, param); isDataError(again) {
-			rejected, _ := errors.AsType[*loader.Error](again)
-			rejected.Kind = loader.BadKey
-			return loader.Result{}, rejected
+	if suspect := l.dependsOnKeys(ctx, l.statement, err); suspect != nil {
+		// Without reading a row, only the key can cause the error. But a function such as to_tsquery may
+		// parse the key only when there is a row, and then quotes it.
+		if suspect.Code == syntaxError && strings.Contains(suspect.Message, `: "`+key) || l.failsWithoutRows(ctx, l.statement, param, suspect.Code) {
+			suspect.Kind = loader.BadKey
+			return loader.Result{}, suspect
 		}
 	}
 	if err != nil {
@@ -113,24 +113,42 @@ func (l *Loader) load(ctx context.Context, key string) (loader.Result, error) {
 	return l.result(key, l.templates.rowsOf(key, rows))
 }
 
-// isDataError reports whether PostgreSQL rejected a value: SQLSTATE class 22, or a domain's check.
-func isDataError(err error) bool {
+// valueErrorClasses are the SQLSTATE classes with which types reject a value. Most use 22. Others
+// use 23 (domains), 42 (tsquery, ltree, jsonpath, regclass), 3F (regnamespace), 54 (a value that is
+// too large or too deep), 0A, or XX (extensions that set no code).
+var valueErrorClasses = []string{"22", "23", "42", "3F", "54", "0A", "XX"}
+
+// dependsOnKeys returns the error of a statement if its parameter, or a row that the parameter
+// selected, may have caused it. It returns nil if the statement fails for NULL too.
+func (l *Loader) dependsOnKeys(ctx context.Context, statement string, err error) *loader.Error {
 	e, ok := errors.AsType[*loader.Error](err)
-	return ok && (strings.HasPrefix(e.Code, "22") || e.Code == "23514")
+	if !ok || e.Kind != loader.Failed || len(e.Code) < 2 || !slices.Contains(valueErrorClasses, e.Code[:2]) || l.failsWithoutRows(ctx, statement, null, e.Code) {
+		return nil
+	}
+	return e
 }
+
+// failsWithoutRows reports whether binding and planning a statement fails with a SQLSTATE.
+func (l *Loader) failsWithoutRows(ctx context.Context, statement string, param []byte, code string) bool {
+	_, err := l.query(ctx, statement+withoutRows, param)
+	e, ok := errors.AsType[*loader.Error](err)
+	return ok && e.Code == code
+}
+
+var null = abi.AppendValue(nil, abi.ValueNull, "")
 
 var errTimeout = errors.New("the loader's timeout expired")
 
 func (l *Loader) query(ctx context.Context, statement string, param []byte) ([]row, error) {
 	table, err := l.granted.BeginQueries(unreserved{}).Query(ctx, capability.Query{Database: l.spec.Database, SQL: statement, Params: param})
+	e, described := errors.AsType[*loader.Error](err)
 	switch {
 	case err == nil:
 		return parseRows(table, len(l.templates.columns))
-	case errors.Is(context.Cause(ctx), errTimeout):
+	case !described && errors.Is(context.Cause(ctx), errTimeout):
 		return nil, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.limits.Timeout),
 			Message: "the query or the wait for a connection took too long"}
-	}
-	if e, ok := errors.AsType[*loader.Error](err); ok && e.Code == syntaxError && l.lacksPlaceholder() {
+	case described && e.Code == syntaxError && l.lacksPlaceholder():
 		e.Message += "; the placeholder for the key is $1, not ? or a name"
 	}
 	return nil, err

@@ -27,7 +27,7 @@ func wrap(query, first string, columns []string) string {
 	for _, name := range columns {
 		fmt.Fprintf(&b, ", case when result.%s is not null then pg_catalog.concat(result.%[1]s) end", pgx.Identifier{name}.Sanitize())
 	}
-	fmt.Fprintf(&b, " from (\n%s\n) as result", strings.TrimRight(query, "; \t\r\n"))
+	fmt.Fprintf(&b, " from (\n%s\n) as result", sqltext.TrimTerminator(query))
 	return b.String()
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -109,28 +110,35 @@ func (t *templates) rowsOf(key string, rows []row) []row {
 
 // rulesRespell reports whether invalidate-on would invalidate the row only under another spelling of
 // key. That covers what a type's output preserves but a comparison ignores: letter case, as in citext,
-// and the zeros of 1.50. An unrelated key proves nothing, because the rule may be about another table.
+// the zeros of 1.50, and the padding of char(n). An unrelated key proves nothing, because the rule may
+// be about another table.
 func (t *templates) rulesRespell(key string, r row) (respelled bool) {
 	var columns map[string]json.RawMessage
 	if len(t.ruleKeys) == 0 || json.Unmarshal(r.json, &columns) != nil {
 		return false
 	}
 	for _, rule := range t.ruleKeys {
-		values := make([][]byte, len(rule.Columns))
+		values, trimmed := make([][]byte, len(rule.Columns)), make([][]byte, len(rule.Columns))
 		for i, name := range rule.Columns {
 			var text string
 			if values[i] = columns[name]; bytes.HasPrefix(values[i], []byte(`"`)) && json.Unmarshal(values[i], &text) == nil {
 				values[i] = []byte(text)
 			}
+			trimmed[i] = bytes.TrimRight(values[i], " ")
 		}
 		own := rule.Expand(values)
-		if own == key {
+		if own == key || rule.Expand(trimmed) == key { // a rule invalidates char(n) with all of its padding, and with none
 			return false
 		}
-		respelled = respelled || strings.EqualFold(own, key) || sameNumber(own, key)
+		respelled = respelled || strings.EqualFold(unpadded(own), unpadded(key)) || sameNumber(own, key)
 	}
 	return respelled
 }
+
+// padding matches the spaces at the end of a key, or before a separator in it.
+var padding = regexp.MustCompile(` +($|[^ \pL\pN])`)
+
+func unpadded(key string) string { return padding.ReplaceAllString(key, "$1") }
 
 func sameNumber(a, b string) bool {
 	x, errA := strconv.ParseFloat(a, 64)

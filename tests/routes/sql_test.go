@@ -18,7 +18,10 @@ insert into users values
   (7, 1, 'ada@example.com', 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 1.50, true, '{"a": [1]}'),
   (8, 1, 'lin@example.com', null, null, false, null),
   (9007199254740993, null, 'a"b,{c}', null, 0, null, null);
-create publication cocache for table users;`
+create extension ltree;
+create table notes (code char(5) primary key, body text, path ltree);
+insert into notes values ('ab', 'red shoe', 'a.b'), ('abcde', 'blue', 'c');
+create publication cocache for table users, notes;`
 
 func database(pg *pgtest.Server) string {
 	return "databases: { main: { url: '" + pg.URL + "', limits: { timeout: 20s, max-rows: 2 }, replication: { publication: cocache, slot: cocache } } }\n"
@@ -34,7 +37,31 @@ routes:
   - { path: "/shares/{id}", namespace: shares, key: "{id}" }
   - { path: "/any/{org}", namespace: ambiguous, key: "{org}" }
   - { path: /count, namespace: count, key: all }
+  - { path: "/search/{words}", namespace: search, key: "{words}" }
+  - { path: "/matches/{words}", namespace: matches, key: "{words}" }
+  - { path: "/paths/{path}", namespace: paths, key: "{path}" }
+  - { path: "/tables/{name}", namespace: tables, key: "{name}" }
+  - { path: "/saved/{code}", namespace: saved, key: "{code}" }
+  - { path: "/codes/{code}", namespace: codes, key: "{code}" }
+  - { path: "/misspelled/{id}", namespace: misspelled, key: "{id}" }
 namespaces:
+  search:
+    circuit-breaker: { failures: 5 }
+    loader: { sql: { database: main, query: "select body from notes where to_tsvector(body) @@ to_tsquery($1)" } }
+  matches:
+    loader: { sql: { database: main, query: "select to_tsvector(body) @@ to_tsquery($1) as hit from notes where code = 'ab'" } }
+  paths:
+    loader:
+      sql: { database: main, key: "{path}", query: "select path from notes where path = $1::ltree", batch-query: "select path from notes where path = any($1::ltree[])" }
+  tables:
+    loader: { sql: { database: main, query: "select relname from pg_class where oid = $1::regclass" } }
+  saved:
+    loader: { sql: { database: main, query: "select to_tsquery(body) from notes where code = $1" } }
+  codes:
+    loader: { sql: { database: main, query: "select code from notes where code = $1; -- it's the primary key" } }
+    invalidate-on: [{ database: main, table: notes, key: "{code}" }]
+  misspelled:
+    loader: { sql: { database: main, query: "select id form users where id = $1" } }
   users:
     loader: { sql: { database: main, query: "select * from users where id = $1; " } }
     invalidate-on: [{ database: main, table: users, key: "{id}" }]
@@ -90,6 +117,9 @@ func TestSQLLoader(t *testing.T) {
 			in.expect("GET "+path, 404, "key-not-found")
 		}
 		in.expect("GET /orgs/01", 200, `[]`)
+		for code, status := range map[string]int{"ab": 200, "ab%20%20%20": 200, "abcde": 200, "ab%20": 404, "ab%20%20%20%20": 404, "abcde%20": 404} {
+			in.expect("GET /codes/"+code, status, "")
+		}
 	})
 	step("invalid keys are no outage", func() {
 		for _, path := range []string{"/users/1%20or%201=1", "/users/99999999999999999999", "/tokens/7", "/emails/%00", "/emails/%FF"} {
@@ -100,6 +130,20 @@ func TestSQLLoader(t *testing.T) {
 		}
 		in.expect("GET /users/8", 200, `"id":8`)
 		in.expect("GET /shares/9007199254740993", 502, "loader-failed") // the row is at fault
+	})
+	step("keys that a type's own parser rejects", func() {
+		for i := range 10 {
+			in.expect(fmt.Sprint("GET /search/red%20shoe", i), 400, "invalid-key")
+		}
+		in.expect("GET /search/red", 200, "red shoe")
+		for _, path := range []string{"/matches/red%20shoe", "/paths/a..b", "/tables/missing"} {
+			in.expect("GET "+path, 400, "invalid-key")
+		}
+		in.expect("GET /saved/ab", 502, "loader-failed") // the row is at fault
+		in.expect("GET /misspelled/7", 502, "loader-failed")
+		if got := in.call("POST", "paths/batch/get", `{"keys": ["a.b", "c..d"]}`); !strings.Contains(got, `{"path":"a.b"}`) || !strings.Contains(got, "invalid-key") {
+			in.t.Errorf("a batch with one invalid key: %s", got)
+		}
 	})
 	step("batches", func() {
 		get := func(keys string) string {
