@@ -88,6 +88,7 @@ type Spec struct {
 	Networks   []netip.Prefix                    // private addresses that fetch may reach
 	Namespaces capability.Reader                 // nil: it may read none
 	Databases  []capability.Database             // that it may query
+	Tenant     capability.Tenant                 // whose limits on connections apply
 	FetchTLS   capability.FetchTLS
 	FetchProxy capability.FetchProxy
 	Limits     Limits
@@ -131,7 +132,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	fetch, err := capability.NewFetcher(capability.FetchConfig{
 		Origins: s.Origins, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, Log: s.Log.With("namespace", s.Namespace),
-		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs,
+		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
@@ -139,7 +140,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if s.Engine == HTTP {
 		return openHTTP(s, fetch)
 	}
-	databases, err := postgres.Open(s.Namespace, s.Databases, s.Log.With("namespace", s.Namespace))
+	databases, err := postgres.Open(s.Namespace, s.Tenant, s.Databases, s.Log.With("namespace", s.Namespace))
 	if err != nil {
 		_ = fetch.Close()
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)

@@ -106,6 +106,8 @@ redis:
     # standby-url: "postgres://cocache@standby.internal/shop"
     # limits:                                # limits of loaders' queries
       # max-connections: 8                   # maximum connections per namespace and instance
+      ## maximum connections per instance, for all namespaces together (default: no limit)
+      # max-total-connections: 40
       # timeout: 2s                          # timeout per query; loader.limits.timeout also applies
       # max-rows: 10000                      # maximum rows per query
       # max-bytes: 8MiB                      # maximum total size of the queries and results of one loader call
@@ -177,7 +179,7 @@ limits:                                      # size and resource limits
   max-value-bytes: 8MiB                      # maximum size of a value
   max-batch-keys: 1000                       # maximum number of keys in a batch
   max-batch-bytes: 64MiB                     # maximum total size of the keys and values in a batch
-  ## maximum total size of in-flight request bodies per namespace; memory use is about four times this
+  ## maximum total size of in-flight request bodies per tenant, or per namespace of this file; memory use is about four times this
   max-inflight-bytes: 256MiB
   ## memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory
   # max-loader-memory: 2GiB
@@ -243,6 +245,14 @@ metrics:                                     # Prometheus metrics
         # tokens: 32                         # maximum number of unexpired tokens
         # secrets: 32                        # maximum number of secrets
         # changes-per-minute: 120            # maximum changes by the tenant itself, except revocations and deletions
+        ## maximum keys per second in all of the tenant's namespaces, on each instance; 0 means no limit
+        # keys-per-second: 0
+        # admin-requests-per-second: 50      # maximum requests per second that name no key, on each instance
+        ## maximum running requests, streams and Redis connections, on each listener of each instance
+        # connections: 4096
+        ## maximum connections of the tenant's loaders to databases, on each instance
+        # database-connections: 16
+        # origin-connections: 1024           # maximum connections of the tenant's loaders to origins, on each instance
       # allow:                               # what tenants may use; {tenant} stands for the tenant's name
         # http: ["https://*.example.com"]    # origins as scheme://host[:port]; the first label of the host may be *
         # networks: [10.0.0.0/8]             # private networks (CIDR) that those origins may resolve to

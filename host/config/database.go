@@ -26,6 +26,8 @@ type DatabaseLimits struct {
 	Timeout        time.Duration
 	MaxRows        int
 	MaxBytes       int64
+	// MaxTotalConnections is per instance, for all namespaces together. 0 means no limit.
+	MaxTotalConnections int
 }
 
 // Replication names the logical replication stream of a database.
@@ -58,6 +60,8 @@ func (d *Database) fields() field.Section {
 			Example: "postgres://cocache@standby.internal/shop", Value: field.Unless(&d.StandbyURL, databaseURL(&d.StandbyURL))},
 		{Name: "limits", Doc: "limits of loaders' queries", Value: field.Nested(field.Section{
 			{Name: "max-connections", Doc: "maximum connections per namespace and instance", Value: field.Count(&limits.MaxConnections, 1)},
+			{Name: "max-total-connections", Doc: "maximum connections per instance, for all namespaces together (default: no limit)", Example: "40",
+				Value: field.Unless(&limits.MaxTotalConnections, field.Count(&limits.MaxTotalConnections, 1))},
 			{Name: "timeout", Doc: "timeout per query; loader.limits.timeout also applies", Value: field.Time(&limits.Timeout)},
 			{Name: "max-rows", Doc: "maximum rows per query", Value: field.Count(&limits.MaxRows, 1)},
 			{Name: "max-bytes", Doc: "maximum total size of the queries and results of one loader call", Value: field.Bytes(&limits.MaxBytes)},

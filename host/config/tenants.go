@@ -198,6 +198,7 @@ func finishTenantNamespace(s plan.Screen, n *document.Node, ns *Namespace) {
 	if code.source.JS.Isolation = s.Isolation; code.Engine == JS {
 		code.Isolation = s.Isolation
 	}
+	code.DatabaseConnections, code.OriginConnections = s.Limits.DatabaseConnections, s.Limits.OriginConnections
 	if code.HTTP != nil {
 		code.OriginGranted = s.NamesOrigin(code.HTTP.Origin)
 	}

@@ -22,6 +22,7 @@ func Spec(ns config.Namespace) loaders.Spec {
 		Settings: l.Settings, Secrets: map[string]capability.FetchSecret{}, Exposed: map[string]string{},
 		FetchTLS: l.FetchTLS, FetchProxy: l.FetchProxy,
 		Origins: l.AllowHTTP, Networks: l.AllowNetworks, Limits: loaders.Limits(l.Limits),
+		Tenant: capability.Tenant{Name: ns.TenantName(), DatabaseConnections: l.DatabaseConnections, OriginConnections: l.OriginConnections},
 	}
 	if name := nsname.Parse(ns.Name); name.Tenant != "" {
 		s.LocalName = name.Local

@@ -107,12 +107,15 @@ func isAbsolutePath(ref string) bool {
 func (l *Loader) failure(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
 	network, isNetwork := errors.AsType[net.Error](err)
+	limit, isLimit := errors.AsType[*loader.Error](err)
 	switch {
 	case errors.Is(cause, context.DeadlineExceeded):
 		err = &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.config.Timeout),
 			Message: "the origin did not respond"}
 	case cause != nil:
 		return cause
+	case isLimit:
+		err = limit
 	case isNetwork && network.Timeout():
 		err = &loader.Error{Kind: loader.TimedOut, Message: "could not connect to the origin"} // clients see it, so it names no address
 	default:

@@ -40,6 +40,11 @@ type Options struct {
 	// Standby means that the URL names standbys. Their rows may be stale; see [ReplayPosition].
 	// Superseded and Refresh do not apply to them.
 	Standby bool
+	// SameServer is a Connector that reaches the same server if it lists the same hosts, although its
+	// role may differ. The two then share the choice of the primary. It may be nil.
+	SameServer *Connector
+	// MaxMessageBytes limits a message from the server. 0 means no limit.
+	MaxMessageBytes int
 }
 
 // New parses a libpq URL or key=value string. It does not connect. Its errors never quote the input.
@@ -69,10 +74,11 @@ func New(url string, o Options) (*Connector, error) {
 	if o.Standby {
 		c.preferStandby()
 	} else {
-		c.cluster = clusterOf(c.hosts)
+		c.cluster = clusterOf(c.Servers(), cmp.Or(o.SameServer, c).config.ConnConfig)
 		// A standby can return a row from before an invalidation, which would then be cached.
 		conn.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsPrimary
 	}
+	conn.MaxProtocolMessageBodyLen = o.MaxMessageBytes
 	conn.RuntimeParams["client_encoding"] = "UTF8"
 	conn.RuntimeParams["application_name"] = cmp.Or(conn.RuntimeParams["application_name"], o.Application)
 	return c, nil
@@ -81,6 +87,15 @@ func New(url string, o Options) (*Connector, error) {
 // User returns the role that connections log in as.
 func (c *Connector) User() string { return c.config.ConnConfig.User }
 
+// Servers identifies the URL's list of hosts.
+func (c *Connector) Servers() string {
+	var key []byte
+	for _, h := range c.hosts {
+		key = fmt.Appendf(key, "%q %d %s,", h.name, h.port, h.fixed)
+	}
+	return string(key)
+}
+
 // Password returns the password of the URL, or the one that the environment supplies for it.
 func (c *Connector) Password() string { return c.config.ConnConfig.Password }
 
@@ -88,21 +103,13 @@ func (c *Connector) Password() string { return c.config.ConnConfig.Password }
 func (c *Connector) Connect(ctx context.Context, settings map[string]string) (*pgx.Conn, error) {
 	config := c.config.ConnConfig.Copy()
 	maps.Copy(config.RuntimeParams, settings)
+	if c.cluster == nil {
+		return connectStandby(ctx, config)
+	}
 	if err := c.aim(ctx, config); err != nil {
 		return nil, err
 	}
 	return pgx.ConnectConfig(ctx, config)
-}
-
-// PoolConfig returns the configuration of a pool that discards superseded connections.
-func (c *Connector) PoolConfig() *pgxpool.Config {
-	config := c.config.Copy()
-	if c.cluster == nil {
-		return config
-	}
-	config.BeforeConnect = c.aim
-	config.PrepareConn = func(_ context.Context, conn *pgx.Conn) (bool, error) { return !c.Superseded(conn), nil }
-	return config
 }
 
 // serverKey is where a connection's custom data has the identity of its server.
@@ -110,9 +117,6 @@ const serverKey = "pgconnect.server"
 
 // aim points config at the primary's address.
 func (c *Connector) aim(ctx context.Context, config *pgx.ConnConfig) error {
-	if c.cluster == nil {
-		return nil
-	}
 	p, err := c.locate(ctx)
 	if err != nil {
 		return err
@@ -128,7 +132,7 @@ func (c *Connector) aim(ctx context.Context, config *pgx.ConnConfig) error {
 // Superseded reports whether this process has since found another server to be the primary. The
 // earlier one may still accept queries, for example after a network partition has healed.
 func (c *Connector) Superseded(conn *pgx.Conn) bool {
-	return conn.PgConn().CustomData()[serverKey] != c.cluster.primary.Load().identity
+	return c.cluster != nil && conn.PgConn().CustomData()[serverKey] != c.cluster.primary.Load().identity
 }
 
 // Refresh looks for the primary again, which may supersede open connections.

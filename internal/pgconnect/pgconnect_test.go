@@ -14,7 +14,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/cocache/cocache/tests/pgtest"
 	"github.com/cocache/cocache/tests/servicetest"
@@ -34,11 +33,7 @@ func urlOf(hosts ...string) string {
 	return "postgres://postgres@" + strings.Join(hosts, ",") + "/postgres?connect_timeout=3600"
 }
 
-type querier interface {
-	QueryRow(context.Context, string, ...any) pgx.Row
-}
-
-func reaches(t *testing.T, conn querier, s *pgtest.Server) bool {
+func reaches(t *testing.T, conn *pgx.Conn, s *pgtest.Server) bool {
 	t.Helper()
 	var port string
 	if err := conn.QueryRow(t.Context(), "show port").Scan(&port); err != nil {
@@ -122,26 +117,36 @@ func TestServers(t *testing.T) {
 		expectServer(t, c, a)
 	})
 
-	t.Run("promotion", func(t *testing.T) { // last, because both servers are primaries afterwards
-		monitor := mustNew(t, urlOf(a.Addr, b.Addr))
-		conn := expectServer(t, monitor, a)
-		pool, err := pgxpool.NewWithConfig(t.Context(), mustNew(t, urlOf(a.Addr, b.Addr)).PoolConfig())
+	t.Run("promotion", func(t *testing.T) { // both servers are primaries afterwards
+		loaders := mustNew(t, urlOf(a.Addr, b.Addr))
+		conn := expectServer(t, loaders, a)
+		a.Exec(t, "create role streamer login")
+		monitor, err := New(strings.Replace(urlOf(a.Addr, b.Addr), "postgres@", "streamer@", 1), Options{SameServer: loaders})
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer pool.Close()
-		if !reaches(t, pool, a) {
-			t.Fatal("the pool does not reach the primary")
-		}
+		servicetest.Eventually(t, "the standby has the role", func() bool { return len(b.Exec(t, "select from pg_roles where rolname = 'streamer'")) == 1 })
 		waiting, searched := mustNew(t, urlOf(silent.Addr, b.Addr)), make(chan error, 1)
 		go func() { searched <- waiting.Refresh(t.Context()) }()
 
 		b.Promote(t)
 		servicetest.Eventually(t, "the search that began earlier ends", func() bool { return len(searched) == 1 })
 		expectServer(t, waiting, b)
-		servicetest.Eventually(t, "the old primary is superseded", func() bool { return monitor.Refresh(t.Context()) == nil && monitor.Superseded(conn) })
-		if !reaches(t, pool, b) {
-			t.Error("the pool stays on the old primary")
+		servicetest.Eventually(t, "the old primary is superseded", func() bool { return monitor.Refresh(t.Context()) == nil && loaders.Superseded(conn) })
+		expectServer(t, loaders, b)
+	})
+
+	// Each server admits one of the logins, as if a pooler at both addresses chose the server.
+	t.Run("servers by database and role", func(t *testing.T) {
+		a.Exec(t, "create database only_a")
+		a.Exec(t, "create role only_a login")
+		both := urlOf(a.Addr, b.Addr)
+		usual := mustNew(t, both)
+		conn := expectServer(t, usual, b)
+		expectServer(t, mustNew(t, strings.Replace(both, "/postgres?", "/only_a?", 1)), a)
+		expectServer(t, mustNew(t, strings.Replace(both, "postgres@", "only_a@", 1)), a)
+		if usual.Superseded(conn) {
+			t.Error("the choice of another database or role supersedes the connection")
 		}
 	})
 }

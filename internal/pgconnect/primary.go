@@ -1,6 +1,7 @@
 package pgconnect
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
@@ -61,17 +63,14 @@ type primary struct {
 	found    time.Time
 }
 
-// cluster is shared by all Connectors of the process whose URLs list the same hosts.
+// cluster is shared by all Connectors of the process whose URLs have the same hosts, database and
+// role. The hosts alone do not identify the servers, because a pooler chooses by database or role.
 type cluster struct{ primary atomic.Pointer[primary] }
 
 var clusters sync.Map
 
-func clusterOf(hosts []host) *cluster {
-	var key []byte
-	for _, h := range hosts {
-		key = fmt.Appendf(key, "%q %d %s,", h.name, h.port, h.fixed)
-	}
-	c, _ := clusters.LoadOrStore(string(key), new(cluster))
+func clusterOf(servers string, login *pgx.ConnConfig) *cluster {
+	c, _ := clusters.LoadOrStore([3]string{servers, cmp.Or(login.Database, login.User), login.User}, new(cluster))
 	return c.(*cluster)
 }
 

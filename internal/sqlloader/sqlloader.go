@@ -113,19 +113,22 @@ func (l *Loader) load(ctx context.Context, key string) (loader.Result, error) {
 	return l.result(key, l.templates.rowsOf(key, rows))
 }
 
-// valueErrorClasses are the SQLSTATE classes with which types reject a value. Most use 22. Others
-// use 23 (domains), 42 (tsquery, ltree, jsonpath, regclass), 3F (regnamespace), 54 (a value that is
-// too large or too deep), 0A, or XX (extensions that set no code).
-var valueErrorClasses = []string{"22", "23", "42", "3F", "54", "0A", "XX"}
+// otherValueErrors are the SQLSTATE classes besides 22 with which types reject a value: 23 (domains),
+// 42 (tsquery, ltree, jsonpath, regclass), 3F (regnamespace), 54 (too large or too deep), 0A, and XX
+// (extensions that set no code). A mistake in the statement can have the same codes.
+var otherValueErrors = []string{"23", "42", "3F", "54", "0A", "XX"}
 
 // dependsOnKeys returns the error of a statement if its parameter, or a row that the parameter
-// selected, may have caused it. It returns nil if the statement fails for NULL too.
+// selected, may have caused it. Otherwise it returns nil.
 func (l *Loader) dependsOnKeys(ctx context.Context, statement string, err error) *loader.Error {
 	e, ok := errors.AsType[*loader.Error](err)
-	if !ok || e.Kind != loader.Failed || len(e.Code) < 2 || !slices.Contains(valueErrorClasses, e.Code[:2]) || l.failsWithoutRows(ctx, statement, null, e.Code) {
+	if !ok || e.Kind != loader.Failed || len(e.Code) < 2 {
 		return nil
 	}
-	return e
+	if class := e.Code[:2]; class == "22" || slices.Contains(otherValueErrors, class) && !l.failsWithoutRows(ctx, statement, null, e.Code) {
+		return e
+	}
+	return nil
 }
 
 // failsWithoutRows reports whether binding and planning a statement fails with a SQLSTATE.

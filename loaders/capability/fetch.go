@@ -62,6 +62,8 @@ type FetchConfig struct {
 	UnderPlan bool
 	// Stub, if set, answers every request in place of the network, whatever its origin.
 	Stub http.RoundTripper
+	// Tenant limits the connections of several Fetchers together.
+	Tenant Tenant
 }
 
 // NoRequests is a MaxRequests of nothing.
@@ -121,12 +123,15 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 		f.maxBytes = defaultMaxBytes
 	}
 	f.log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	f.pool = &pool{dial: f.newDialer().DialContext, stub: c.Stub}
+	f.pool = &pool{dial: f.newDialer().DialContext, stub: c.Stub, tenant: c.Tenant}
 	if f.pool.tls, err = openTLSFiles(c.TLS, f.log); err != nil {
 		return nil, fmt.Errorf("read loader.fetch.tls: %w", err)
 	}
 	if f.pool.proxy, err = newProxy(c.Proxy, f.judge); err != nil {
 		return nil, fmt.Errorf("read loader.fetch.proxy: %w", err)
+	}
+	if c.Tenant.OriginConnections > 0 {
+		c.Tenant.updateAccount(func(a *originAccount) { a.pools[f.pool] = true })
 	}
 	return f, nil
 }

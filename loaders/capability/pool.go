@@ -43,6 +43,7 @@ type pool struct {
 	proxy *proxy    // nil without a proxy
 	tls   *tlsFiles // nil for the system defaults
 
+	tenant  Tenant
 	traffic traffic
 
 	mu        sync.Mutex
@@ -73,7 +74,7 @@ func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transp
 	if p.proxy != nil {
 		p.proxy.configure(t)
 	}
-	t.DialContext = p.traffic.count(t.DialContext)
+	t.DialContext = p.traffic.count(p.tenant.limit(t.DialContext))
 	return t
 }
 
@@ -130,7 +131,18 @@ func (p *pool) reset(g *generation) {
 	}
 }
 
+// closeIdle makes room for another connection of the tenant.
+func (p *pool) closeIdle() {
+	p.mu.Lock()
+	g := p.current
+	p.mu.Unlock()
+	if g != nil {
+		g.closeIdle()
+	}
+}
+
 func (p *pool) close() {
+	p.tenant.updateAccount(func(a *originAccount) { delete(a.pools, p) })
 	p.mu.Lock()
 	g := p.current
 	p.mu.Unlock()
@@ -157,7 +169,11 @@ func (g *generation) retire() {
 
 func (g *generation) release() {
 	if g.retired.Load() {
-		g.regular.CloseIdleConnections()
-		g.shortLived.CloseIdleConnections()
+		g.closeIdle()
 	}
+}
+
+func (g *generation) closeIdle() {
+	g.regular.CloseIdleConnections()
+	g.shortLived.CloseIdleConnections()
 }

@@ -18,12 +18,14 @@ type Database struct {
 	DatabaseLimits
 }
 
-// DatabaseLimits bound one loader's use of a database. All must be positive.
+// DatabaseLimits bound one loader's use of a database. All but MaxTotalConnections must be positive.
 type DatabaseLimits struct {
 	MaxConnections int
 	Timeout        time.Duration // per query
 	MaxRows        int           // per query
 	MaxBytes       int64         // of all queries and results of one call
+	// MaxTotalConnections is shared by the loaders of a process that use the database. 0 means no limit.
+	MaxTotalConnections int
 }
 
 // Query is one SQL statement of a loader.

@@ -28,7 +28,7 @@ const queryScript = `export default {
 
 func TestQuery(t *testing.T) {
 	server := pgtest.Start(t)
-	pools, err := postgres.Open("users", []capability.Database{{Name: "main", URL: server.URL,
+	pools, err := postgres.Open("users", capability.Tenant{}, []capability.Database{{Name: "main", URL: server.URL,
 		DatabaseLimits: capability.DatabaseLimits{MaxConnections: 2, Timeout: time.Minute, MaxRows: 100, MaxBytes: 8 << 20}}}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

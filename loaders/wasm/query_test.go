@@ -22,7 +22,7 @@ func TestSDKQueries(t *testing.T) {
 	const params = `query/with p as (select $1::int as n, $2::text as nothing, $3 as blob, $4::text[] as list) `
 	eachKit(t, func(t *testing.T, _ string, module []byte) {
 		granted := quiet()
-		pools, err := postgres.Open("fixture", []capability.Database{{Name: "main", URL: server.URL,
+		pools, err := postgres.Open("fixture", capability.Tenant{}, []capability.Database{{Name: "main", URL: server.URL,
 			DatabaseLimits: capability.DatabaseLimits{MaxConnections: 1, Timeout: time.Minute, MaxRows: 5000, MaxBytes: 1 << 20}}}, granted.Log)
 		if err != nil {
 			t.Fatal(err)

@@ -26,6 +26,7 @@ tenants: { plans: { basic: { allow: { databases: [main] }, defaults: { ttl: 1h }
 func testStandbyURL(t *testing.T, binary string) {
 	f := newFleet(t, binary, "")
 	f.pg.Exec(t, "create table users (id int primary key, name text); insert into users values (1, 'first'); create role reader login in role pg_read_all_data")
+	restore := f.pg.Backup(t)
 	standby := f.pg.Standby(t)
 	configure := func(standbyURL string) {
 		text := strings.Replace(commonConfig, "replication: { publication: cocache, slot: cocache }", "standby-url: "+standbyURL, 1)
@@ -70,7 +71,13 @@ func testStandbyURL(t *testing.T, binary string) {
 		}
 	}
 	readUntil("cocache_standby_queries_total", "")
-	standby.PauseReplay(t)
+	resume := standby.PauseReplay(t)
 	readUntil("cocache_standby_fallbacks_total", `,reason="lagging"`)
 	validate(standby.URL, true, "the standby has not replayed the primary's latest changes")
+
+	resume()
+	f.pg.Exec(t, "select pg_switch_wal(); update users set name = 'discarded'")
+	servicetest.Eventually(t, "the standby has caught up", func() bool { return standby.Exec(t, "select name from users")[0][0] == "discarded" })
+	restore()
+	validate(standby.URL, false, "the standby has changes that the primary has lost")
 }

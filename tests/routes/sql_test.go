@@ -46,7 +46,7 @@ routes:
   - { path: "/misspelled/{id}", namespace: misspelled, key: "{id}" }
 namespaces:
   search:
-    circuit-breaker: { failures: 5 }
+    loads: { circuit-breaker: { failures: 5 } }
     loader: { sql: { database: main, query: "select body from notes where to_tsvector(body) @@ to_tsquery($1)" } }
   matches:
     loader: { sql: { database: main, query: "select to_tsvector(body) @@ to_tsquery($1) as hit from notes where code = 'ab'" } }

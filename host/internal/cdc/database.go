@@ -41,7 +41,7 @@ func (s Source) database() (database, error) {
 	if err != nil {
 		return database{}, fmt.Errorf("invalid connection URL: %w", err)
 	}
-	connector, err := pgconnect.New(s.URL, pgconnect.Options{Application: applicationName})
+	connector, err := pgconnect.New(s.URL, pgconnect.Options{Application: applicationName, SameServer: loaders})
 	if err != nil {
 		return database{}, fmt.Errorf("invalid connection URL: %w", err)
 	}

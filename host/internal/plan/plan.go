@@ -47,6 +47,7 @@ type Limits struct {
 
 	// On each instance. KeysPerSecond is 0 without a limit.
 	KeysPerSecond, AdminRequestsPerSecond, Connections int
+	DatabaseConnections, OriginConnections             int
 }
 
 const defaultIdleTimeout = 10 * time.Minute
@@ -54,7 +55,8 @@ const defaultIdleTimeout = 10 * time.Minute
 // New returns an empty plan.
 func New(name string) *Plan {
 	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Tokens: 32, Secrets: 32, ChangesPerMinute: 120,
-		AdminRequestsPerSecond: 50, Connections: 4096}}
+		AdminRequestsPerSecond: 50, Connections: 4096,
+		DatabaseConnections: 16, OriginConnections: 1024}}
 }
 
 // Enabled reports whether the configuration has a tenants section.
@@ -118,6 +120,8 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 			{Name: "keys-per-second", Doc: "maximum keys per second in all of the tenant's namespaces, on each instance; 0 means no limit", Value: field.Count(&limits.KeysPerSecond, 0)},
 			{Name: "admin-requests-per-second", Doc: "maximum requests per second that name no key, on each instance", Value: field.Count(&limits.AdminRequestsPerSecond, 1)},
 			{Name: "connections", Doc: "maximum running requests, streams and Redis connections, on each listener of each instance", Value: field.Count(&limits.Connections, 1)},
+			{Name: "database-connections", Doc: "maximum connections of the tenant's loaders to databases, on each instance", Value: field.Count(&limits.DatabaseConnections, 1)},
+			{Name: "origin-connections", Doc: "maximum connections of the tenant's loaders to origins, on each instance", Value: field.Count(&limits.OriginConnections, 1)},
 		})},
 		{Name: "allow", Doc: "what tenants may use; {tenant} stands for the tenant's name", Value: field.Nested(field.Section{
 			{Name: "http", Doc: "origins as scheme://host[:port]; the first label of the host may be *", Example: "https://*.example.com",

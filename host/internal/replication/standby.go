@@ -44,9 +44,9 @@ func standbyProblems(ctx context.Context, d config.Database) (problems []cdc.Pro
 	err = awaitReplay(ctx, primary, standby)
 	_, refused := errors.AsType[*pgconn.PgError](err)
 	switch {
-	case refused, errors.Is(err, pgconnect.ErrOtherDatabase):
+	case refused, errors.Is(err, pgconnect.ErrOtherDatabase), errors.Is(err, pgconnect.ErrDiverged):
 		return append(problems, cdc.Problem{Severity: cdc.Fatal, Message: "loaders cannot use the standby: " + err.Error()}), nil
-	case errors.Is(err, pgconnect.ErrLagging), errors.Is(err, pgconnect.ErrNotStandby), errors.Is(err, pgconnect.ErrOtherTimeline):
+	case errors.Is(err, pgconnect.ErrLagging), errors.Is(err, pgconnect.ErrNotStandby), errors.Is(err, pgconnect.ErrOtherTimeline), errors.Is(err, pgconnect.ErrNotStreaming):
 		return append(problems, cdc.Problem{Severity: cdc.Warning, Message: "loaders would query the primary, because " + err.Error()}), nil
 	}
 	return problems, err
@@ -75,8 +75,25 @@ func awaitReplay(ctx context.Context, primary, standby *pgconn.PgConn) error {
 		if err != nil {
 			return fmt.Errorf("standby-url: %w", err)
 		}
-		if err := replayed.Includes(wanted); !errors.Is(err, pgconnect.ErrLagging) || time.Since(start) > standbyPatience {
+		err = replayed.Includes(wanted)
+		if err == nil {
+			err = checkFollows(ctx, primary, replayed)
+		}
+		if !errors.Is(err, pgconnect.ErrLagging) && !errors.Is(err, pgconnect.ErrNotStreaming) || time.Since(start) > standbyPatience {
 			return err
 		}
 	}
+}
+
+// checkFollows returns an error if a standby is ahead of the primary, or does not stream.
+func checkFollows(ctx context.Context, primary *pgconn.PgConn, replayed pgconnect.Position) error {
+	later, err := pgconnect.PrimaryPosition(ctx, primary)
+	if err != nil {
+		return fmt.Errorf("url: %w", err)
+	}
+	err = replayed.Within(later)
+	if err == nil && replayed.Detached {
+		return pgconnect.ErrNotStreaming
+	}
+	return err
 }

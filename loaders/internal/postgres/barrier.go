@@ -25,6 +25,7 @@ var errNoPosition = errors.New("the primary did not report its position")
 
 // replaySession is a transaction on a standby.
 type replaySession interface {
+	connect(context.Context) error
 	replayed(context.Context) (pgconnect.Position, error)
 	release()
 }
@@ -36,15 +37,16 @@ type replaySession interface {
 //     only a request that has not been sent yet.
 //   - The standby is checked in the transaction of every query. A result is never remembered, because
 //     a standby moves backwards in a crash, and a load balancer has several.
+//   - A position counts only if the standby follows this primary's history (divergence.go).
 //   - After a failure the standby is suspended, so that queries do not wait for it. A probe in the
 //     background ends the suspension.
 type barrier[S replaySession] struct {
 	askPrimary func(context.Context) (pgconnect.Position, error)
-	connect    func(context.Context) (S, error)
-	log        *slog.Logger
-	// slots has room for as many sessions as the pool. Waiting here, and not in connect, keeps a
-	// busy standby from looking like one that does not answer.
-	slots chan struct{}
+	// reserve waits for the right to a connection. That wait has no time limit of its own, which
+	// keeps a busy standby from looking like one that does not answer.
+	reserve   func(context.Context) (S, error)
+	log       *slog.Logger
+	histories histories
 
 	ctx     context.Context // of the requests and probes
 	cancel  context.CancelFunc
@@ -66,8 +68,8 @@ type positionRequest struct {
 // callPosition is the primary's position for one loader call. It is nil until a query has asked.
 type callPosition = atomic.Pointer[pgconnect.Position]
 
-func newBarrier[S replaySession](askPrimary func(context.Context) (pgconnect.Position, error), connect func(context.Context) (S, error), sessions int, log *slog.Logger) *barrier[S] {
-	b := &barrier[S]{askPrimary: askPrimary, connect: connect, log: log, slots: make(chan struct{}, sessions)}
+func newBarrier[S replaySession](askPrimary func(context.Context) (pgconnect.Position, error), reserve func(context.Context) (S, error), log *slog.Logger) *barrier[S] {
+	b := &barrier[S]{askPrimary: askPrimary, reserve: reserve, log: log}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	return b
 }
@@ -97,28 +99,29 @@ func (b *barrier[S]) enter(ctx context.Context, call *callPosition, refuse func(
 		}
 		call.Store(&position)
 	}
-	select {
-	case b.slots <- struct{}{}:
-		defer func() { <-b.slots }()
-	case <-ctx.Done():
-		return ctx.Err()
+	session, err := b.reserve(ctx)
+	if err != nil {
+		return err
 	}
+	defer session.release()
 	if err := refuse(); err != nil {
 		return err
 	}
-	session, err := b.caughtUp(ctx, *call.Load())
+	replayed, err := awaitReplay(ctx, session, *call.Load())
+	if err == nil {
+		err = b.histories.check(ctx, replayed, *call.Load(), b.primaryPosition)
+	}
 	if err != nil {
 		b.suspend(err)
 		return err
 	}
-	defer session.release()
 	query(session)
 	return nil
 }
 
-// caughtUp returns a session that includes the primary's position. It leaves half of the
+// awaitReplay returns the session's position once it includes the primary's. It leaves half of the
 // context's time for a query on the primary.
-func (b *barrier[S]) caughtUp(ctx context.Context, primary pgconnect.Position) (none S, err error) {
+func awaitReplay(ctx context.Context, session replaySession, primary pgconnect.Position) (pgconnect.Position, error) {
 	wait := catchUpTime
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/4)
@@ -126,21 +129,16 @@ func (b *barrier[S]) caughtUp(ctx context.Context, primary pgconnect.Position) (
 	giveUp := time.Now().Add(wait)
 	ctx, cancel := context.WithTimeout(ctx, 2*wait)
 	defer cancel()
-	session, err := b.connect(ctx)
-	if err != nil {
-		return none, err
+	if err := session.connect(ctx); err != nil {
+		return pgconnect.Position{}, err
 	}
 	for pause := time.Millisecond; ; pause = min(2*pause, 16*time.Millisecond) {
-		var replayed pgconnect.Position
-		if replayed, err = session.replayed(ctx); err == nil {
+		replayed, err := session.replayed(ctx)
+		if err == nil {
 			err = replayed.Includes(primary)
 		}
-		if err == nil {
-			return session, nil
-		}
 		if !errors.Is(err, pgconnect.ErrLagging) || time.Until(giveUp) < pause {
-			session.release()
-			return none, err
+			return replayed, err
 		}
 		time.Sleep(pause)
 	}

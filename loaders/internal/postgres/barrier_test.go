@@ -17,6 +17,7 @@ const primaryRoundTrip = 50 * time.Millisecond
 // servers are a primary and its standby, in the virtual time of a synctest bubble.
 type servers struct {
 	barrier *barrier[*servers]
+	slots   chan struct{}
 
 	mu               sync.Mutex
 	primary, standby pgconnect.Position
@@ -30,7 +31,8 @@ func stage(t *testing.T, test func(*testing.T, *servers)) {
 		s := &servers{primary: pgconnect.Position{System: "1", Database: "shop", Timeline: 1, LSN: 100}}
 		s.standby = s.primary
 		s.standby.Standby = true
-		s.barrier = newBarrier(s.askPrimary, s.connect, 2, slog.New(slog.DiscardHandler))
+		s.slots = make(chan struct{}, 2)
+		s.barrier = newBarrier(s.askPrimary, s.reserve, slog.New(slog.DiscardHandler))
 		defer s.barrier.close()
 		test(t, s)
 	})
@@ -49,12 +51,17 @@ func (s *servers) askPrimary(context.Context) (p pgconnect.Position, err error) 
 	return p, err
 }
 
-func (s *servers) connect(ctx context.Context) (*servers, error) {
+func (s *servers) reserve(context.Context) (*servers, error) {
+	s.slots <- struct{}{}
+	return s, nil
+}
+
+func (s *servers) connect(ctx context.Context) error {
 	var silent bool
 	if s.locked(func() { silent = s.silent }); silent {
 		<-ctx.Done()
 	}
-	return s, ctx.Err()
+	return ctx.Err()
 }
 
 func (s *servers) replayed(context.Context) (p pgconnect.Position, _ error) {
@@ -62,7 +69,7 @@ func (s *servers) replayed(context.Context) (p pgconnect.Position, _ error) {
 	return p, nil
 }
 
-func (s *servers) release() {}
+func (s *servers) release() { <-s.slots }
 
 // route returns "standby", or the reason why a call's query would go to the primary.
 func (s *servers) route(ctx context.Context, call *callPosition) (route string) {
@@ -107,6 +114,8 @@ func TestBarrierFallsBack(t *testing.T) {
 		"other cluster":  {func(s *servers) { s.standby.System = "2" }, reasonOtherDatabase},
 		"other database": {func(s *servers) { s.standby.Database = "test" }, reasonOtherDatabase},
 		"other timeline": {func(s *servers) { s.primary.Timeline++ }, reasonOtherTimeline},
+		"not streaming":  {func(s *servers) { s.standby.Detached = true }, reasonNotStreaming},
+		"diverged":       {func(s *servers) { s.primary.LSN, s.primary.Started, s.standby.Started = 10, "restored", "earlier" }, reasonDiverged},
 		"no position":    {func(s *servers) { s.primaryErr = errors.New("permission denied") }, reasonNoPosition},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -131,6 +140,41 @@ func TestBarrierFallsBack(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A busy primary's standby is usually beyond the position that a call got.
+func TestStandbyBeyondTheCallsPosition(t *testing.T) {
+	stage(t, func(t *testing.T, s *servers) {
+		commitDuringRequest := func() {
+			time.AfterFunc(primaryRoundTrip/2, func() { s.locked(func() { s.primary.LSN, s.standby.LSN = s.primary.LSN+1000, s.primary.LSN+1000 }) })
+		}
+		for range 10 {
+			commitDuringRequest()
+			s.expect(t, "standby")
+		}
+		if s.requests != 11 {
+			t.Errorf("10 calls sent %d requests, want one more for the first call only", s.requests)
+		}
+
+		s.locked(func() { s.primary.LSN, s.primary.Started = 100, "restored" })
+		s.expect(t, reasonDiverged)
+		s.locked(func() { s.primary.LSN = s.standby.LSN }) // with other changes
+		for range 3 {
+			time.Sleep(time.Minute)
+			s.expect(t, reasonDiverged)
+		}
+	})
+}
+
+// The primary's machine returns to a snapshot of its memory, so it does not restart.
+func TestStandbyIsConfirmedAgain(t *testing.T) {
+	stage(t, func(t *testing.T, s *servers) {
+		time.AfterFunc(primaryRoundTrip/2, func() { s.locked(func() { s.primary.LSN, s.standby.LSN = 1000, 1000 }) })
+		s.expect(t, "standby")
+		s.locked(func() { s.primary.LSN = 100 })
+		time.Sleep(confirmedFor)
+		s.expect(t, reasonDiverged)
+	})
 }
 
 func TestCallsShareOnlyAnUnsentRequest(t *testing.T) {

@@ -18,14 +18,15 @@ import (
 
 // SQLSTATE codes for the errors that the host detects.
 const (
-	codeCannotConnect    = "08001"
-	codeConnectionLost   = "08006"
-	codeInvalidParameter = "22023"
-	codeReadOnly         = "25006"
-	codeSyntax           = "42601"
-	codeLimit            = "54000"
-	codeCanceled         = "57014"
-	codeInternal         = "XX000"
+	codeCannotConnect      = "08001"
+	codeConnectionLost     = "08006"
+	codeInvalidParameter   = "22023"
+	codeReadOnly           = "25006"
+	codeSyntax             = "42601"
+	codeTooManyConnections = "53300"
+	codeLimit              = "54000"
+	codeCanceled           = "57014"
+	codeInternal           = "XX000"
 )
 
 var (
@@ -33,7 +34,7 @@ var (
 	terminationCodes = []string{"57P01", "57P02", "57P05"}
 	// temporaryCodes are too many connections, a server that is starting, a serialization
 	// failure, a deadlock and a lock timeout.
-	temporaryCodes = append([]string{"53300", "57P03", "40001", "40P01", "55P03"}, terminationCodes...)
+	temporaryCodes = append([]string{codeTooManyConnections, "57P03", "40001", "40P01", "55P03"}, terminationCodes...)
 )
 
 // queryError is a query that the host rejects.
@@ -107,6 +108,14 @@ func (d *database) limit(kind loader.Kind, code, setting, value, message string)
 
 func (d *database) timedOut() error {
 	return d.limit(loader.TimedOut, codeCanceled, "timeout", units.DurationText(d.Timeout), "the query took too long")
+}
+
+// noConnection also logs the limit, because a script's engine reports only its own timeout.
+func (d *database) noConnection(full *quota) error {
+	e := d.failure(loader.TimedOut, codeTooManyConnections, "no connection became free in time")
+	e.Limit, e.Value = full.setting, strconv.Itoa(full.value)
+	d.log.Warn("no database connection became free in time", "database", d.Name, "limit", e.Limit, "value", full.value)
+	return e
 }
 
 func (d *database) tooManyRows() error {

@@ -36,9 +36,12 @@ func (e *execution) run(ctx context.Context, q capability.Query) ([]byte, error)
 		return nil, e.describe(err)
 	}
 	result, err := e.route(ctx, s)
+	wait, waited := errors.AsType[*waitError](err)
 	switch {
 	case err == nil:
 		return result, nil
+	case waited && errors.Is(wait, context.DeadlineExceeded):
+		return nil, e.noConnection(wait.full)
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	}
@@ -55,7 +58,7 @@ func (e *execution) route(ctx context.Context, s statement) ([]byte, error) {
 	result, err := e.attempt(ctx, s)
 	if connectionLost(err) && ctx.Err() == nil {
 		// After a server restart, all idle connections are dead. Repeating a read is safe.
-		e.pool.Reset()
+		e.pool.reset()
 		result, err = e.attempt(ctx, s)
 	}
 	return result, err
@@ -71,12 +74,15 @@ func (e *execution) charge(bytes int) error {
 
 // attempt runs the statement on the primary.
 func (e *execution) attempt(ctx context.Context, s statement) ([]byte, error) {
-	pooled, err := e.pool.Acquire(ctx)
+	pooled, err := e.pool.reserve(ctx)
 	if err != nil {
+		return nil, err
+	}
+	defer pooled.release()
+	if err := pooled.connect(ctx); err != nil {
 		return nil, &connectError{err}
 	}
-	defer pooled.Release() // destroys a connection that was closed
-	return e.queryAndReserve(ctx, pooled.Conn().PgConn(), s)
+	return e.queryAndReserve(ctx, pooled.conn(), s)
 }
 
 // queryAndReserve holds the connection until the result's memory is reserved, so that

@@ -1,7 +1,9 @@
 // Package postgres runs loaders' SQL queries.
 //
-// Every loader has its own connection pools, so tenants never share a session. Each query is one
-// statement in a read-only transaction that is rolled back, after which the session is reset.
+// Every loader has its own connection pools, so tenants never share a session. The pools share only
+// the limits on their number of connections (slots.go).
+//
+// Each query is one statement in a read-only transaction that is rolled back, after which the session is reset.
 // These measures keep calls apart; what a loader can read is decided by the database role alone.
 //
 // If a database has a standby, a query runs there once it has passed the barrier (barrier.go), and
@@ -16,18 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
-	"github.com/cocache/cocache/internal/pgconnect"
 	"github.com/cocache/cocache/loaders/capability"
-)
-
-const (
-	maxIdleTime = 30 * time.Second
-	// maxLifetime makes the pool follow DNS changes and new role settings.
-	maxLifetime = 10 * time.Minute
-	// messageOverhead leaves room for a row description with the most columns that PostgreSQL allows.
-	messageOverhead = 256 << 10
 )
 
 // Pools holds one loader's connection pools. It implements capability.Databases.
@@ -43,7 +34,7 @@ type Pools struct {
 
 type database struct {
 	capability.Database
-	pool    *pgxpool.Pool
+	pool    *pool
 	setup   string // the statement that configures each transaction
 	log     *slog.Logger
 	standby *standby // nil without a standby-url
@@ -51,10 +42,10 @@ type database struct {
 
 // Open creates the pools of a namespace's loader. It does not connect, so that an unavailable
 // database fails loads and not the start of the service. Connection errors go to log in full.
-func Open(namespace string, databases []capability.Database, log *slog.Logger) (*Pools, error) {
+func Open(namespace string, tenant capability.Tenant, databases []capability.Database, log *slog.Logger) (*Pools, error) {
 	p := &Pools{}
 	for _, d := range databases {
-		pool, err := newPool(namespace, d, false)
+		pool, err := newPool(processSlots, namespace, tenant, d, false)
 		if err != nil {
 			p.Close()
 			return nil, fmt.Errorf("open database %s: %w", d.Name, err)
@@ -67,31 +58,12 @@ func Open(namespace string, databases []capability.Database, log *slog.Logger) (
 		if p.counts == nil {
 			p.counts = newStandbyCounts()
 		}
-		if err := opened.openStandby(namespace, p.counts); err != nil {
+		if err := opened.openStandby(namespace, tenant, p.counts); err != nil {
 			p.Close()
 			return nil, fmt.Errorf("open the standby of database %s: %w", d.Name, err)
 		}
 	}
 	return p, nil
-}
-
-func newPool(namespace string, d capability.Database, standby bool) (*pgxpool.Pool, error) {
-	url := d.URL
-	if standby {
-		url = d.StandbyURL
-	}
-	connector, err := pgconnect.New(url, pgconnect.Options{Application: "cocache:" + namespace, CheckAddress: capability.CheckDatabaseAddress, Standby: standby})
-	if err != nil {
-		return nil, fmt.Errorf("invalid connection URL: %w", err)
-	}
-	config := connector.PoolConfig()
-	config.MaxConns, config.MinConns, config.MinIdleConns = int32(min(d.MaxConnections, 1<<20)), 0, 0
-	config.MaxConnIdleTime, config.HealthCheckPeriod = maxIdleTime, maxIdleTime/2
-	config.MaxConnLifetime, config.MaxConnLifetimeJitter = maxLifetime, maxLifetime/10
-	// A query is repeated if its connection was lost, which is cheaper than a ping before each.
-	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
-	config.ConnConfig.MaxProtocolMessageBodyLen = int(min(d.MaxBytes, 1<<30)) + messageOverhead
-	return pgxpool.NewWithConfig(context.Background(), config)
 }
 
 // setupStatement bounds the transaction's next statement on the server, and selects the lossless
@@ -111,9 +83,9 @@ func (p *Pools) Close() {
 	for _, d := range p.databases {
 		if d.standby != nil {
 			d.standby.barrier.close()
-			d.standby.pool.Close()
+			d.standby.pool.close()
 		}
-		d.pool.Close()
+		d.pool.close()
 	}
 }
 

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // TestServer shares one server between its subtests. They connect as the superuser, so that
 // only this package's measures restrict them.
 func TestServer(t *testing.T) {
-	s := pgtest.Start(t, "max_prepared_transactions=2")
+	s := pgtest.Start(t, "max_prepared_transactions=2", "max_connections=20")
 	s.Exec(t, `create table users (id int primary key, name text); insert into users values (1, 'Ada');
 		create function add_user() returns int language sql as 'insert into users values (2, null) returning id'`)
 	t.Run("types", func(t *testing.T) { testTypes(t, s) })
@@ -37,6 +37,9 @@ func TestServer(t *testing.T) {
 	t.Run("result limits", func(t *testing.T) { testResultLimits(t, s) })
 	t.Run("timeouts", func(t *testing.T) { testTimeouts(t, s) })
 	t.Run("connections", func(t *testing.T) { testConnections(t, s) })
+	t.Run("tenant limit", func(t *testing.T) { testTenantLimit(t, s) })
+	t.Run("database limit", func(t *testing.T) { testDatabaseLimit(t, s) })
+	t.Run("full server", func(t *testing.T) { testFullServer(t, s) })
 	t.Run("policy settings", func(t *testing.T) { testPolicySettings(t, s) })
 	t.Run("PgBouncer", func(t *testing.T) { testPgBouncer(t, s) })
 	t.Run("outages", func(t *testing.T) { testOutages(t, s) })
@@ -53,9 +56,14 @@ type client struct {
 
 func connect(t *testing.T, url string, limits capability.DatabaseLimits) *client {
 	t.Helper()
+	return connectAs(t, capability.Tenant{Name: "tenant"}, url, limits)
+}
+
+func connectAs(t *testing.T, tenant capability.Tenant, url string, limits capability.DatabaseLimits) *client {
+	t.Helper()
 	c := &client{}
 	var err error
-	c.Pools, err = Open("tenant", []capability.Database{{Name: "main", URL: url, DatabaseLimits: limits}}, slog.New(slog.NewTextHandler(&c.log, nil)))
+	c.Pools, err = Open(tenant.Name, tenant, []capability.Database{{Name: "main", URL: url, DatabaseLimits: limits}}, slog.New(slog.NewTextHandler(&c.log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,15 +1,16 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"sync"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/loaders/capability"
 )
 
 // The reasons why a query goes to the primary although its database has a standby.
@@ -19,6 +20,8 @@ const (
 	reasonNotStandby    = "not-standby"
 	reasonOtherDatabase = "other-database"
 	reasonOtherTimeline = "other-timeline"
+	reasonDiverged      = "diverged"
+	reasonNotStreaming  = "not-streaming"
 	reasonNoPosition    = "no-position"
 	reasonConflict      = "conflict"
 	reasonUnsupported   = "unsupported"
@@ -37,6 +40,10 @@ func fallbackReason(err error) string {
 		return reasonOtherDatabase
 	case errors.Is(err, pgconnect.ErrOtherTimeline):
 		return reasonOtherTimeline
+	case errors.Is(err, pgconnect.ErrDiverged):
+		return reasonDiverged
+	case errors.Is(err, pgconnect.ErrNotStreaming):
+		return reasonNotStreaming
 	}
 	return reasonUnavailable
 }
@@ -51,7 +58,7 @@ func repeatReason(err error) string {
 		switch e.Code {
 		case "40001", "40P01": // canceled so that the replay can continue
 			return reasonConflict
-		case "0A000", "55000": // not possible during recovery, such as reading an unlogged table
+		case "0A000", "55000", codeReadOnly: // not possible during recovery, such as an unlogged table or txid_current
 			return reasonUnsupported
 		}
 	}
@@ -60,60 +67,51 @@ func repeatReason(err error) string {
 
 // standby is the pool of a database's standby-url.
 type standby struct {
-	pool    *pgxpool.Pool
-	barrier *barrier[pooledSession]
+	pool    *pool
+	barrier *barrier[*slot]
 	counts  *standbyCounts
 }
 
-func (d *database) openStandby(namespace string, counts *standbyCounts) error {
-	pool, err := newPool(namespace, d.Database, true)
+func (d *database) openStandby(namespace string, tenant capability.Tenant, counts *standbyCounts) error {
+	pool, err := newPool(processSlots, namespace, tenant, d.Database, true)
 	if err != nil {
 		return err
 	}
-	connect := func(ctx context.Context) (pooledSession, error) {
-		conn, err := pool.Acquire(ctx)
-		return pooledSession{conn, pool}, err
-	}
-	d.standby = &standby{pool, newBarrier(d.primaryPosition, connect, d.MaxConnections, d.log.With("database", d.Name)), counts}
+	d.standby = &standby{pool, newBarrier(d.primaryPosition, pool.reserve, d.log.With("database", d.Name)), counts}
 	return nil
 }
 
 func (d *database) primaryPosition(ctx context.Context) (pgconnect.Position, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
-	conn, err := d.pool.Acquire(ctx)
+	s, err := d.pool.reserve(ctx)
 	if err != nil {
 		return pgconnect.Position{}, err
 	}
-	defer conn.Release()
-	return pgconnect.PrimaryPosition(ctx, conn.Conn().PgConn())
+	defer s.release()
+	if err := s.connect(ctx); err != nil {
+		return pgconnect.Position{}, err
+	}
+	return pgconnect.PrimaryPosition(ctx, s.conn())
 }
 
-// pooledSession implements replaySession.
-type pooledSession struct {
-	conn *pgxpool.Conn
-	pool *pgxpool.Pool
-}
-
-func (s pooledSession) replayed(ctx context.Context) (pgconnect.Position, error) {
-	position, err := pgconnect.ReplayPosition(ctx, s.conn.Conn().PgConn())
+// replayed implements replaySession. Unless a query ends the transaction, release closes the
+// connection. Behind a load balancer, the next attempt can then reach another standby.
+func (s *slot) replayed(ctx context.Context) (pgconnect.Position, error) {
+	position, err := pgconnect.ReplayPosition(ctx, s.conn())
 	if err != nil {
-		s.pool.Reset() // after a restart or a partition, the idle connections are dead too
+		s.pool.reset() // after a restart or a partition, the idle connections are dead too
 	}
 	return position, err
 }
 
-// release closes the connection unless a query has ended its transaction. Behind a load balancer,
-// the next attempt can then reach another standby.
-func (s pooledSession) release() { s.conn.Release() }
-
 // tryStandby runs the statement on the standby. If answered is false, the primary must run it.
 func (e *execution) tryStandby(ctx context.Context, s statement) (result []byte, answered bool, err error) {
-	refusal := e.standby.barrier.pass(ctx, e.position, func(session pooledSession) {
-		result, err = e.queryAndReserve(ctx, session.conn.Conn().PgConn(), s)
+	refusal := e.standby.barrier.pass(ctx, e.position, func(session *slot) {
+		result, err = e.queryAndReserve(ctx, session.conn(), s)
 	})
 	if ctx.Err() != nil {
-		return nil, true, ctx.Err()
+		return nil, true, cmp.Or(refusal, ctx.Err())
 	}
 	reason := repeatReason(err)
 	if refusal != nil {
@@ -142,7 +140,8 @@ func (c *standbyCounts) add(reason string) {
 
 func newStandbyCounts() *standbyCounts {
 	return &standbyCounts{fallbacks: map[string]uint64{reasonLagging: 0, reasonUnavailable: 0, reasonNotStandby: 0,
-		reasonOtherDatabase: 0, reasonOtherTimeline: 0, reasonNoPosition: 0, reasonConflict: 0, reasonUnsupported: 0}}
+		reasonOtherDatabase: 0, reasonOtherTimeline: 0, reasonDiverged: 0, reasonNotStreaming: 0,
+		reasonNoPosition: 0, reasonConflict: 0, reasonUnsupported: 0}}
 }
 
 // StandbyCounts returns how many queries standbys have answered, and how many went to a primary

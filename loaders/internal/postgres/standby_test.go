@@ -25,7 +25,8 @@ func startPair(t *testing.T, start func(testing.TB, ...string) *pgtest.Server) p
 	primary := start(t, "autovacuum=off", "max_standby_streaming_delay=0", "wal_retrieve_retry_interval=20ms")
 	primary.Exec(t, `create table counter as select 0 as n; create unlogged table scratch as select 7 as n;
 		create role reader login; grant select on counter, scratch to reader;
-		alter role reader set default_transaction_isolation = 'repeatable read'`)
+		alter role reader set default_transaction_isolation = 'repeatable read';
+		create role strict login in role reader; alter role strict set default_transaction_isolation = serializable`)
 	return pair{primary, primary.Standby(t)}
 }
 
@@ -42,6 +43,7 @@ func TestStandby(t *testing.T) {
 			t.Run("segment switch", p.testSegmentSwitch)
 			t.Run("inputs", p.testPositionPerQuery)
 			t.Run("statements", p.testStatements)
+			t.Run("serializable", p.testSerializable)
 			t.Run("PgBouncer", p.testPgBouncer)
 			t.Run("other database", p.testOtherDatabase)
 			t.Run("moved connection", p.testMovedConnection)
@@ -59,7 +61,7 @@ func connectBoth(t *testing.T, url, standbyURL string) *client {
 	t.Helper()
 	c := &client{}
 	var err error
-	c.Pools, err = Open("tenant", []capability.Database{{Name: "main", URL: url, StandbyURL: standbyURL, DatabaseLimits: generous}},
+	c.Pools, err = Open("tenant", capability.Tenant{Name: "tenant"}, []capability.Database{{Name: "main", URL: url, StandbyURL: standbyURL, DatabaseLimits: generous}},
 		slog.New(slog.NewTextHandler(&c.log, nil)))
 	if err != nil {
 		t.Fatal(err)
@@ -198,6 +200,12 @@ func (p pair) testStatements(t *testing.T) {
 		c.expect(t, "int:7", "select n from scratch")
 		return c.count(reasonUnsupported) > 0
 	})
+	before := c.count(reasonUnsupported)
+	servicetest.Eventually(t, "the standby refuses to assign a transaction ID", func() bool {
+		p.increment(t)
+		c.expect(t, "bool:true", "select txid_current() > 0")
+		return c.count(reasonUnsupported) > before
+	})
 	if _, err := c.query(t.Context(), "select 1/0"); err == nil || !strings.Contains(err.Error(), "22012") {
 		t.Errorf("error = %v, want a division by zero", err)
 	}
@@ -218,6 +226,26 @@ func (p pair) testStatements(t *testing.T) {
 	})
 }
 
+// testSerializable uses a role at whose default isolation level a standby runs no statement.
+func (p pair) testSerializable(t *testing.T) {
+	p.readUntil(t, connectBoth(t, p.primary.URLFor("strict", "postgres"), p.standby.URLFor("strict", "postgres")), "standby")
+}
+
+// TestRestoredPrimary puts an earlier copy of the primary's files back, which keeps its timeline.
+func TestRestoredPrimary(t *testing.T) {
+	t.Parallel()
+	p := startPair(t, pgtest.Start)
+	restore := p.primary.Backup(t)
+	c := p.connect(t)
+	p.primary.Exec(t, "update counter set n = -100; select pg_switch_wal(); create table discarded as select generate_series(1, 1000)")
+	p.readUntil(t, c, "standby")
+	restore()
+	p.readUntil(t, c, reasonDiverged)
+	started := p.connect(t)
+	started.expect(t, p.increment(t), "select n from counter")
+	p.readUntil(t, started, reasonDiverged)
+}
+
 func (p pair) testPgBouncer(t *testing.T) {
 	c := connectBoth(t, p.primary.PgBouncer(t), p.standby.PgBouncer(t))
 	p.readUntil(t, c, "standby")
@@ -232,11 +260,11 @@ func (p pair) testOtherDatabase(t *testing.T) {
 // testMovedConnection stands for a pooler that moves a connection from the primary to a standby.
 func (p pair) testMovedConnection(t *testing.T) {
 	c := connect(t, p.primary.URL, generous)
-	moved, err := newPool("tenant", capability.Database{StandbyURL: p.standby.URL, DatabaseLimits: generous}, true)
+	moved, err := newPool(processSlots, "tenant", capability.Tenant{Name: "tenant"}, capability.Database{StandbyURL: p.standby.URL, DatabaseLimits: generous}, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.databases[0].pool.Close()
+	c.databases[0].pool.close()
 	c.databases[0].pool = moved
 	if got, err := c.query(t.Context(), "select n from counter"); err == nil || !strings.Contains(err.Error(), "the server is a standby") {
 		t.Errorf("got %s, %v; want an error about the standby", got, err)
@@ -255,8 +283,15 @@ func (p pair) testRestart(t *testing.T) {
 func (p pair) testPromotion(t *testing.T) {
 	c, sibling := p.connect(t), p.primary.Standby(t)
 	p.readUntil(t, c, "standby")
+	either := strings.Replace(p.primary.URL, p.primary.Addr, p.primary.Addr+","+p.standby.Addr, 1)
+	pooled := connect(t, either, generous)
+	oldPort := pooled.must(t, "show port")
 	p.standby.Promote(t)
 	p.readUntil(t, c, reasonNotStandby)
+	monitor := connect(t, either, generous).databases[0].pool.connector
+	servicetest.Eventually(t, "the pool leaves the old primary", func() bool {
+		return monitor.Refresh(t.Context()) == nil && pooled.must(t, "show port") != oldPort
+	})
 
 	// The sibling follows the replaced primary, whose WAL grows beyond the new primary's.
 	p.primary.Exec(t, "update counter set n = -1; select pg_switch_wal(); update counter set n = -2")

@@ -101,7 +101,7 @@ func testSessionState(t *testing.T, s *pgtest.Server) {
 }
 
 func TestInvalidURLIsNotQuoted(t *testing.T) {
-	_, err := Open("tenant", []capability.Database{{Name: "main", URL: "postgres://user:hunter2@host:port/db"}}, nil)
+	_, err := Open("tenant", capability.Tenant{}, []capability.Database{{Name: "main", URL: "postgres://user:hunter2@host:port/db"}}, nil)
 	if err == nil || strings.Contains(err.Error(), "user") {
 		t.Errorf("error %v", err)
 	}
