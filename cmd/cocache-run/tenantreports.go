@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/problem"
 )
@@ -50,7 +51,7 @@ func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 		}
 		namespaces := word(t.Deleting, "(being deleted)", strings.Join(t.Namespaces, ", "))
 		if len(t.Errors) > 0 {
-			namespaces += " (not served: " + escapeControls(t.Errors[0].Message) + ")"
+			namespaces += " (not served: " + escapeControls(strings.TrimPrefix(t.Errors[0].String(), "plan: ")) + ")"
 		}
 		if len(t.Overlaps) > 0 {
 			namespaces += " (overlap: " + escapeControls(t.Overlaps[0]) + ")"
@@ -82,12 +83,30 @@ func (u usageCounts) row(name string) string {
 	return fmt.Sprintf("%s\t%d\t%d\t%d\t%.3f\t%d\t%d", name, u.Reads, u.Writes, u.Loads, u.CPUSeconds, u.EgressBytes, u.StorageBytes)
 }
 
-// Run prints a row per namespace, and the total.
-func (u tenantUsage) Run(ctx context.Context, s *streams, api *apiClient) error {
-	var report struct {
-		usageCounts
-		Namespaces map[string]usageCounts
+// usageReport is that of one tenant.
+type usageReport struct {
+	usageCounts
+	Namespaces       map[string]usageCounts
+	Tenant, ID       string
+	Deleted, Expires time.Time
+	Earlier          []usageReport
+}
+
+func (r usageReport) rows() (rows []string) {
+	if !r.Deleted.IsZero() {
+		rows = append(rows, fmt.Sprintf("Final usage of tenant %s (ID %s), deleted at %s and kept until %s:",
+			r.Tenant, r.ID, r.Deleted.Format(time.RFC3339), r.Expires.Format(time.DateOnly)))
 	}
+	rows = append(rows, "NAMESPACE\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES")
+	for _, name := range slices.Sorted(maps.Keys(r.Namespaces)) {
+		rows = append(rows, r.Namespaces[name].row(name))
+	}
+	return append(rows, r.row("(total)"))
+}
+
+// Run prints a row per namespace and the total, and then the same for each earlier tenant of that name.
+func (u tenantUsage) Run(ctx context.Context, s *streams, api *apiClient) error {
+	var report usageReport
 	text, err := api.call(ctx, request{method: http.MethodGet, path: u.path("usage")}, &report)
 	if err != nil {
 		return err
@@ -95,9 +114,9 @@ func (u tenantUsage) Run(ctx context.Context, s *streams, api *apiClient) error 
 	if u.JSON {
 		return writeJSON(s.out, text)
 	}
-	rows := []string{"NAMESPACE\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES"}
-	for _, name := range slices.Sorted(maps.Keys(report.Namespaces)) {
-		rows = append(rows, report.Namespaces[name].row(name))
+	rows := report.rows()
+	for _, earlier := range report.Earlier {
+		rows = append(append(rows, ""), earlier.rows()...)
 	}
-	return writeTable(s.out, append(rows, report.row("(total)")))
+	return writeTable(s.out, rows)
 }

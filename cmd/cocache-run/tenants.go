@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/admin/client"
@@ -20,10 +22,10 @@ import (
 
 // tenantCommands use the tenant API on the admin listener.
 type tenantCommands struct {
-	Apply  tenantApply  `cmd:"" help:"Create or replace a tenant from a YAML or JSON file, and wait until every instance has it."`
+	Apply  tenantApply  `cmd:"" help:"Create or replace a tenant from a YAML or JSON file, and wait until every instance serves it."`
 	List   tenantList   `cmd:"" help:"List the tenants."`
 	Get    tenantGet    `cmd:"" help:"Print a tenant's definition, tokens and rollout as JSON, which apply accepts."`
-	Usage  tenantUsage  `cmd:"" help:"Show a tenant's reads, loads, CPU time, egress and storage on all instances."`
+	Usage  tenantUsage  `cmd:"" help:"Show a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also sees deleted tenants."`
 	Delete tenantDelete `cmd:"" help:"Delete a tenant with all its data, code, logs, tokens and secrets."`
 	Export tenantExport `cmd:"" help:"Write a backup of all tenants to standard output. Secrets stay encrypted under deploy.key."`
 	Import tenantImport `cmd:"" help:"Restore the tenants of a backup that do not exist."`
@@ -60,12 +62,16 @@ type tenantState struct {
 			ID      string `json:"id"`
 			Host    string `json:"host"`
 			Current bool   `json:"current"`
+			Error   string `json:"error"`
 		} `json:"instances"`
 	} `json:"rollout"`
 }
 
-// errFilesRemain is an obstacle that only the operator can remove, so it is not worth waiting for.
-var errFilesRemain = errors.New("its files cannot be deleted")
+// These are obstacles that only the operator can remove, so they are not worth waiting for.
+var (
+	errFilesRemain = errors.New("its files cannot be deleted")
+	errCannotServe = errors.New("cannot serve it")
+)
 
 // await reads the tenant until obstacle returns nil, and returns its last error after the timeout.
 func (t oneTenant) await(ctx context.Context, api *apiClient, timeout time.Duration, obstacle func(tenantState, error) error) error {
@@ -79,7 +85,7 @@ func (t oneTenant) await(ctx context.Context, api *apiClient, timeout time.Durat
 			return last
 		}
 		last = obstacle(state, err)
-		if last == nil || errors.Is(last, errFilesRemain) {
+		if last == nil || errors.Is(last, errFilesRemain) || errors.Is(last, errCannotServe) {
 			return last
 		}
 		select {
@@ -173,29 +179,71 @@ func (a tenantApply) put(ctx context.Context, s *streams, api *apiClient) (text 
 	return text, state, err
 }
 
+// rolloutObstacle waits for every instance before it gives up, so that it names all that refuse.
 func rolloutObstacle(state tenantState, err error) error {
 	if err != nil || state.Rollout.Complete {
 		return err
 	}
 	var behind []string
+	var refusals []error
 	for _, i := range state.Rollout.Instances {
-		if !i.Current {
-			behind = append(behind, i.Host+"/"+i.ID)
+		name := escapeControls(i.Host + "/" + i.ID)
+		if i.Error != "" {
+			refusals = append(refusals, fmt.Errorf("instance %s %w: %s", name, errCannotServe, escapeControls(i.Error)))
+		} else if !i.Current {
+			behind = append(behind, name)
 		}
 	}
-	return fmt.Errorf("waiting for %s", cmp.Or(strings.Join(behind, ", "), "the list of instances"))
+	refused := errors.Join(refusals...)
+	if refused != nil && len(behind) == 0 {
+		return refused
+	}
+	waiting := "waiting for " + cmp.Or(strings.Join(behind, ", "), "the list of instances")
+	if refused != nil {
+		waiting += "\n" + refused.Error()
+	}
+	return errors.New(waiting)
+}
+
+// awaitRollouts follows the rollouts of many tenants, and returns the obstacles of all. After one has
+// timed out, the tenants that it has not begun with would only repeat that wait.
+func awaitRollouts(ctx context.Context, api *apiClient, tenants []string, timeout time.Duration) error {
+	const atOnce = 32
+	var obstacles []error
+	for group := range slices.Chunk(tenants, atOnce) {
+		errs := make([]error, len(group))
+		var running sync.WaitGroup
+		for i, name := range group {
+			running.Go(func() {
+				if err := (oneTenant{Tenant: name}).await(ctx, api, timeout, rolloutObstacle); err != nil {
+					errs[i] = fmt.Errorf("tenant %s is stored, but its rollout is incomplete: %w", name, err)
+				}
+			})
+		}
+		running.Wait()
+		obstacles = append(obstacles, errs...)
+		if slices.ContainsFunc(errs, func(err error) bool { return err != nil && !errors.Is(err, errCannotServe) }) {
+			break
+		}
+	}
+	return errors.Join(obstacles...)
 }
 
 type tenantDelete struct {
 	oneTenant
-	IfMatch string        `placeholder:"ETAG" help:"Delete only if the tenant still has this etag, as printed by tenant get."`
-	Wait    time.Duration `default:"5m" help:"How long to wait until its data is removed; 0 does not wait."`
+	IfMatch    string        `placeholder:"ETAG" help:"Delete only if the tenant still has this etag, as printed by tenant get."`
+	DropStores []string      `placeholder:"NAME" help:"Confirm the deletion of these stores. Every store of the tenant must be named."`
+	Wait       time.Duration `default:"5m" help:"How long to wait until its data is removed; 0 does not wait."`
 }
 
 // Run deletes the tenant. The service finishes a deletion even if this command does not wait for it.
 func (d tenantDelete) Run(ctx context.Context, s *streams, api *apiClient) error {
+	etag, err := d.confirmStores(ctx, api)
+	if err != nil {
+		return err
+	}
 	var state tenantState
-	if _, err := api.call(ctx, request{method: http.MethodDelete, path: d.path(), header: ifMatch(d.IfMatch)}, &state); err != nil {
+	if _, err := api.call(ctx, request{method: http.MethodDelete, path: d.path(), header: ifMatch(etag)}, &state); err != nil {
 		return err
 	}
 	if state.Deleting && d.Wait > 0 {
@@ -205,6 +253,29 @@ func (d tenantDelete) Run(ctx context.Context, s *streams, api *apiClient) error
 		state.Deleting = false
 	}
 	return api.show(s, map[string]bool{"deleting": state.Deleting}, "tenant "+d.Tenant+word(state.Deleting, ": being deleted", ": deleted"))
+}
+
+// confirmStores refuses to delete a store that the command does not name. It returns the etag of the
+// definition that it has checked, so that a store which is added meanwhile is not deleted either.
+func (d tenantDelete) confirmStores(ctx context.Context, api *apiClient) (etag string, _ error) {
+	var current struct {
+		ETag       string
+		Namespaces map[string]struct{ Type string }
+	}
+	if _, err := api.call(ctx, request{method: http.MethodGet, path: d.path()}, &current); err != nil {
+		return "", err
+	}
+	stores := slices.DeleteFunc(slices.Sorted(maps.Keys(current.Namespaces)), func(name string) bool {
+		return !strings.HasSuffix(current.Namespaces[name].Type, "store")
+	})
+	if slices.ContainsFunc(stores, func(name string) bool { return !slices.Contains(d.DropStores, name) }) {
+		return "", fmt.Errorf("deleting tenant %s deletes the only copy of the data in its stores; confirm that with --drop-stores %s",
+			d.Tenant, escapeControls(strings.Join(stores, ",")))
+	}
+	if d.IfMatch != "" && d.IfMatch != "*" {
+		return d.IfMatch, nil
+	}
+	return current.ETag, nil
 }
 
 func deletionObstacle(state tenantState, err error) error {
@@ -235,9 +306,10 @@ func (e tenantExport) Run(ctx context.Context, s *streams, api *apiClient) error
 }
 
 type tenantImport struct {
-	File    string   `arg:"" help:"File that tenant export wrote, or - for standard input."`
-	Tenants []string `name:"tenant" placeholder:"NAME" help:"Restore only these tenants."`
-	DryRun  bool     `help:"Show what would be restored without restoring it."`
+	File    string        `arg:"" help:"File that tenant export wrote, or - for standard input."`
+	Tenants []string      `name:"tenant" placeholder:"NAME" help:"Restore only these tenants."`
+	DryRun  bool          `help:"Show what would be restored without restoring it."`
+	Wait    time.Duration `default:"1m" help:"How long to wait until all instances serve a restored tenant; 0 does not wait."`
 	plane
 }
 
@@ -264,9 +336,6 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 	if err != nil {
 		return err
 	}
-	if i.JSON {
-		return writeJSON(s.out, text)
-	}
 	var lines []string
 	for _, name := range done.Created {
 		lines = append(lines, name+word(i.DryRun, ": would be imported", ": imported")+
@@ -275,7 +344,15 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 	for _, name := range done.Conflicts {
 		lines = append(lines, name+": not imported: "+cmp.Or(done.Reasons[name], "another tenant has one of its hosts")) // release 0.3.0 gives no reason
 	}
-	return writeTable(s.out, append(lines, fmt.Sprintf("%d %s, %d skipped", done.Imported, word(i.DryRun, "would be imported", "imported"), done.Skipped)))
+	if i.JSON {
+		err = writeJSON(s.out, text)
+	} else {
+		err = writeTable(s.out, append(lines, fmt.Sprintf("%d %s, %d skipped", done.Imported, word(i.DryRun, "would be imported", "imported"), done.Skipped)))
+	}
+	if err != nil || i.DryRun || i.Wait == 0 {
+		return err
+	}
+	return awaitRollouts(ctx, api, done.Created, i.Wait)
 }
 
 type tenantDiscard struct {

@@ -10,7 +10,6 @@ import (
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/tenants"
-	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -59,8 +58,8 @@ func tenantRoutes() map[place]methods {
 	add(aTenant, http.MethodDelete, http.StatusNoContent, operation{name: "admin-delete-tenant", run: (*call).deleteTenant,
 		headers: []string{"If-Match"}, also: map[int]any{http.StatusAccepted: tenants.Deletion{}},
 		does: "Delete a tenant with all its data. After 202, the removal of the data continues."})
-	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", run: (*call).tenantUsage, gives: usage.Report{},
-		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances."})
+	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", run: (*call).tenantUsage, gives: tenants.UsageHistory{},
+		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also gets the final usage of deleted tenants of that name."})
 	add(aTenant+"/tokens", http.MethodPost, http.StatusCreated, operation{name: "admin-issue-token", run: (*call).issueToken, takes: tenants.TokenRequest{}, yaml: true, gives: tenants.IssuedToken{},
 		does: "Issue a token of the tenant. It is returned only once."})
 	add(aTenant+"/tokens/{name}", http.MethodDelete, http.StatusNoContent, operation{name: "admin-revoke-token", run: (*call).revokeToken,

@@ -103,3 +103,5 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 		}
 	}
 }
+
+func (noNamespaces) Archived(context.Context, string) ([]usage.Statement, error) { return nil, nil }

@@ -178,16 +178,24 @@ func (r *reader) checkRegion(root *document.Node, c *Config) {
 // an invalidation from another region, the loader would rebuild the entry from the outdated input.
 func (r *reader) checkSharedInputs(all []Namespace) {
 	for _, ns := range all {
-		if shared, _ := ns.Shared(); !shared || ns.Loader == nil {
-			continue
+		for _, input := range unsharedInputs(all, ns) {
+			r.FailKey(r.namespaces.Get(ns.Name), "is shared between regions, but its loader can read %s, which has cross-region: off; share both or neither", input.Name)
 		}
-		for _, name := range ns.Loader.AllowNamespaces {
-			join := cmp.Or(cmp.Or(named(all, name), new(Namespace)).Join, new(Join))
-			for _, name := range []string{name, join.Left, join.Right} {
-				if input := named(all, name); input != nil && input.crossRegion == crossOff {
-					r.FailKey(r.namespaces.Get(ns.Name), "is shared between regions, but its loader can read %s, which has cross-region: off; share both or neither", name)
-				}
+	}
+}
+
+// unsharedInputs returns the namespaces with cross-region: off that the loader of a shared namespace can read.
+func unsharedInputs(all []Namespace, ns Namespace) (inputs []*Namespace) {
+	if shared, _ := ns.Shared(); !shared || ns.Loader == nil {
+		return nil
+	}
+	for _, name := range ns.Loader.AllowNamespaces {
+		join := cmp.Or(cmp.Or(named(all, name), new(Namespace)).Join, new(Join))
+		for _, name := range []string{name, join.Left, join.Right} {
+			if input := named(all, name); input != nil && input.crossRegion == crossOff {
+				inputs = append(inputs, input)
 			}
 		}
 	}
+	return inputs
 }

@@ -19,6 +19,9 @@ func (r *reader) settle(n *document.Node, ns *Namespace) {
 		r.settleHTTP(n, ns)
 	}
 	ns.Policy = ns.Policy.WithDefaults()
+	if r.stored {
+		lowerDependentFields(ns)
+	}
 	for _, f := range ns.Policy.Validate() {
 		r.relation(n, f.Path, f.Message)
 	}

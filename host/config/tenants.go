@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
@@ -72,7 +73,7 @@ func (r *reader) warnCoveredGrants(at *document.Node, c *Config, p *plan.Plan) {
 func (r *reader) tryPlan(at *document.Node, c *Config, p *plan.Plan) {
 	trial := field.NewReader(nil)
 	root := plan.Parse([]byte(`{"namespaces": {"example": {"loader": {"deployable": true}}}}`), trial.Faults)
-	c.ReadTenant(plan.Screen{Plan: p, Reader: trial, Tenant: "example"}, root, nil)
+	c.ReadTenant(plan.Screen{Plan: p, Reader: trial, Tenant: "example", Strict: true}, root, nil)
 	for _, f := range trial.List() {
 		path := strings.TrimPrefix(strings.TrimPrefix(f.Path, "defaults."), "namespaces.example.")
 		r.FailKey(at, "the plan's defaults and maximums give an invalid namespace: %s: %s", path, strings.ReplaceAll(f.Message, plan.Place, "the plan"))
@@ -92,8 +93,11 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 		}
 		r.namespaces = c.screenNamespaces(s, n, secrets)
 	}
-	r.defaults = s.Defaults()
+	r.defaults, r.stored = s.Defaults(), !s.Strict
 	r.readNamespaces(own)
+	for _, name := range s.Offline {
+		r.types[name] = ""
+	}
 	for i, ns := range own.Namespaces {
 		n := r.namespaces.Get(ns.Name)
 		if finishTenantNamespace(s, n, &own.Namespaces[i]); ns.Policy.Type.Sole() && c.Redis.Embedded() {
@@ -120,9 +124,12 @@ func (c *Config) tenantReader(errors *field.Reader, namespaces *document.Node) *
 // screenNamespaces returns the namespaces as the reader may see them.
 func (c *Config) screenNamespaces(s plan.Screen, all *document.Node, secrets map[string]string) *document.Node {
 	known, limits := namespaceFields(nil, newNamespace("", policies.Cache, policy.Default())), s.AllMaximums()
-	screened := all.Only()
+	screened, defaults := all.Only(), s.Defaults()
 	for _, e := range all.Entries {
 		n := s.Namespace(e.Value, known)
+		if !s.Strict {
+			n = withoutLostDefaults(withRequiredFields(n, e.Name, all), defaults)
+		}
 		n = withSecrets(s.Reader, s.Limit(n, applicable(limits, n)), secrets)
 		screened.Entries = append(screened.Entries, document.Entry{Name: e.Name, Value: n})
 	}
@@ -199,6 +206,9 @@ func finishTenantNamespace(s plan.Screen, n *document.Node, ns *Namespace) {
 		code.Isolation = s.Isolation
 	}
 	code.DatabaseConnections, code.OriginConnections = s.Limits.DatabaseConnections, s.Limits.OriginConnections
+	// A join's script and an http loader do not take their limits from the plan's defaults.
+	code.Limits.Timeout = time.Duration(s.Bound(int64(code.Limits.Timeout), "loader", "limits", "timeout"))
+	code.Limits.MaxMemory = s.Bound(code.Limits.MaxMemory, "loader", "limits", "max-memory")
 	if code.HTTP != nil {
 		code.OriginGranted = s.NamesOrigin(code.HTTP.Origin)
 	}

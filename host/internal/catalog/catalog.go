@@ -89,7 +89,7 @@ func (c *Catalog) Subscribe(changed func(Change)) {
 	})
 }
 
-// WatchPosition has advanced called whenever Position changes. It must not block.
+// WatchPosition has advanced called whenever Position or Basis changes. It must not block.
 func (c *Catalog) WatchPosition(advanced func()) {
 	_ = c.store.inTurn(c.ctx, func() error { // fails only after Close
 		c.positionWatchers = append(c.positionWatchers, advanced)
@@ -128,7 +128,8 @@ func (c *Catalog) Apply(ctx context.Context, cfg *config.Config) {
 		}
 		return nil
 	})
-	c.active.Store(&definitions{cfg: cfg})
+	c.active.Store(&definitions{cfg: cfg, basis: basisOf(cfg)})
+	_ = c.View(c.ctx, func(Turn) { c.advanced() }) // fails only after Close
 	c.started.Do(func() {
 		c.synced.Store(time.Now().UnixNano())
 		c.polling.Go(c.follow)

@@ -13,41 +13,58 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/ownership"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/records"
 )
 
-// maxNamed limits the tenants that one warning names, and the overlaps that one report lists.
-const maxNamed = 10
+const (
+	// maxNamed limits the overlaps that one report lists.
+	maxNamed = 10
+	// tenantsPerWarning keeps the lines of the log short. Further warnings name the other tenants.
+	tenantsPerWarning = 100
+)
 
-// Warnings names the tenants that cfg does not serve, because it lacks their plan or withdraws a grant.
-// It also lists the names that two owners claim under cfg.
+// Warnings names the tenants and the namespaces that cfg does not serve. It also lists the names that
+// two owners claim under cfg. It parses only the definitions whose basis differs from the active one.
 func (c *Catalog) Warnings(ctx context.Context, cfg *config.Config) (warnings []config.Fault) {
 	if !c.serving() {
 		return nil
 	}
-	active := c.Config()
+	active, next := c.active.Load(), basisOf(cfg)
 	entries, _ := c.store.snapshot(ctx) // if ctx has ended, so has the reload
-	byPlan := map[string][]string{}
+	byCause := map[config.Fault][]string{}
 	for _, e := range entries {
-		next := cfg.Tenants.Plans[e.Plan]
-		if c.store.current(e) == nil || next != nil && next.Includes(active.Tenants.Plans[e.Plan]) {
+		p := cfg.Tenants.Plans[e.Plan]
+		if ctx.Err() != nil || c.store.current(e) == nil || p != nil && next.byPlan[e.Plan] == active.basis.byPlan[e.Plan] {
 			continue
 		}
-		if len(c.Faults(cfg, e.Record())) > 0 {
-			byPlan[e.Plan] = append(byPlan[e.Plan], e.Name)
+		_, offline, faults := c.readServable(cfg, e.Record())
+		named, effect := e.Name, ", so their namespaces answer 503: "
+		if len(faults) == 0 {
+			if len(offline) == 0 {
+				continue
+			}
+			names := slices.Sorted(maps.Keys(offline))
+			named, effect = fmt.Sprintf("%s (%s)", e.Name, strings.Join(names, ", ")), ", so the namespaces in parentheses answer 503: "
+			faults = append(faults, offline[names[0]])
 		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(byPlan)) {
-		tenants := slices.Sorted(slices.Values(byPlan[name]))
-		cause, list := "no longer grants what these tenants use", strings.Join(tenants[:min(len(tenants), maxNamed)], ", ")
-		if cfg.Tenants.Plans[name] == nil {
+		cause := "has tenants whose definitions become invalid (" + faults[0].Message + ")"
+		if p == nil {
 			cause = "is missing, but these tenants use it"
+		} else if strings.Contains(faults[0].Message, plan.NotGranted) {
+			cause = "no longer grants what these tenants use"
 		}
-		if len(tenants) > maxNamed {
-			list += fmt.Sprintf(" and %d more", len(tenants)-maxNamed)
-		}
-		warnings = append(warnings, config.Fault{Path: "tenants.plans." + name, Message: cause + ", so their namespaces answer 503: " + list})
+		warning := config.Fault{Path: "tenants.plans." + e.Plan, Message: cause + effect}
+		byCause[warning] = append(byCause[warning], named)
 	}
+	for warning, tenants := range byCause {
+		for some := range slices.Chunk(slices.Sorted(slices.Values(tenants)), tenantsPerWarning) {
+			warnings = append(warnings, config.Fault{Path: warning.Path, Message: warning.Message + strings.Join(some, ", ")})
+		}
+	}
+	slices.SortFunc(warnings, func(a, b config.Fault) int {
+		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Message, b.Message))
+	})
 	conflicts, _ := c.store.conflicts(ctx, cfg) // fails like the snapshot
 	return append(warnings, conflictFaults(conflicts)...)
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/routes"
@@ -28,12 +27,15 @@ type Tenant struct {
 	ID          string
 	Namespaces  []config.Namespace // with local names
 	IdleTimeout time.Duration      // after which an unused namespace is closed
+	// Offline says why each of its other namespaces cannot be served. The text may be shown to its clients.
+	Offline map[string]error
 }
 
 // definitions are those that were parsed under one configuration. A reload replaces them as a whole,
 // so no tenant keeps an earlier configuration in memory.
 type definitions struct {
 	cfg    *config.Config
+	basis  basis
 	parsed sync.Map // *definition by *Entry
 }
 
@@ -70,14 +72,22 @@ func (all *definitions) releaseIdle() {
 
 func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
 	d := &definition{routes: new(routes.Set)}
-	own, faults := c.read(cfg, e.Record())
+	r := e.Record()
+	own, offline, faults := c.readServable(cfg, r)
 	if len(faults) > 0 {
 		d.err = fmt.Errorf("the definition of tenant %s is no longer valid: %s", e.Name, faults[0])
 		return d
 	}
-	d.tenant = &Tenant{ID: e.ID, Namespaces: own.Namespaces, IdleTimeout: cfg.Tenants.IdleTimeout}
+	d.tenant = &Tenant{ID: e.ID, Namespaces: own.Namespaces, IdleTimeout: cfg.Tenants.IdleTimeout, Offline: map[string]error{}}
 	if cfg.Region.Name != "" {
 		d.shared = SharedPolicies(own.Namespaces)
+	}
+	for name, fault := range offline {
+		d.tenant.Offline[name] = fmt.Errorf("the definition of namespace %s is no longer valid: %s", name, fault)
+		// Its entries remain in Redis, so other regions must still invalidate them.
+		if kind := policy.Type(r.Namespaces[name]); d.shared != nil && (kind == policy.Cache || kind == policy.VersionedCache) {
+			d.shared[name] = &policy.Policy{Type: kind}
+		}
 	}
 	for i, route := range own.Routes {
 		own.Routes[i].Namespace = nsname.Name{Tenant: e.Name, ID: e.ID, Local: route.Namespace}.Storage()
@@ -135,34 +145,6 @@ func SharedPolicies(namespaces []config.Namespace) map[string]*policy.Policy {
 		}
 	}
 	return all
-}
-
-// Faults returns why a stored definition does not fit the plans of cfg.
-func (c *Catalog) Faults(cfg *config.Config, r Record) []problem.Fault {
-	_, faults := c.read(cfg, r)
-	return faults
-}
-
-// read parses a stored definition under the current version of its plan.
-func (c *Catalog) read(cfg *config.Config, r Record) (*config.Config, []problem.Fault) {
-	p := cfg.Tenants.Plans[r.Plan]
-	if p == nil {
-		return nil, []problem.Fault{{Path: "plan", Message: "this instance has no plan " + r.Plan}}
-	}
-	secrets, err := c.Secrets(r)
-	if err != nil {
-		return nil, []problem.Fault{{Message: err.Error()}}
-	}
-	reader := field.NewReader(nil)
-	var own *config.Config
-	if root := plan.Parse(r.Definition, reader.Faults); root != nil {
-		own = cfg.ReadTenant(plan.Screen{Plan: p, Reader: reader, Tenant: r.Name}, root, secrets)
-	}
-	faults := FaultsOf(reader.List())
-	for i := range faults {
-		faults[i].Line, faults[i].Column = 0, 0 // nobody has seen the stored text
-	}
-	return own, faults
 }
 
 // FaultsOf converts faults for a tenant. It leaves out file names, which are the operator's, and excerpts.

@@ -74,8 +74,10 @@ type Screen struct {
 	Reader *field.Reader // receives the errors
 	Tenant string
 	// Strict is set for a new definition. A stored one keeps working when its plan is lowered: its
-	// numbers are reduced to the maximums, and only a withdrawn grant is an error.
+	// numbers are reduced to the maximums, and the fields that depend on them are adjusted.
 	Strict bool
+	// Offline names namespaces that were taken out of a stored definition. Its routes may still lead to them.
+	Offline []string
 }
 
 // Namespace reports the fields that tenants may not set, and returns n without their values. known are

@@ -50,6 +50,9 @@ func forTenant(pattern, tenant string) string {
 	return strings.ReplaceAll(pattern, placeholder, tenant)
 }
 
+// NotGranted is part of every error about a missing grant.
+const NotGranted = "does not grant"
+
 // check reports each scalar of n that the plan does not grant.
 func (g *grant) check(r *field.Reader, p *Plan, tenant string, n *document.Node) {
 	patterns := g.patterns(p)
@@ -61,7 +64,7 @@ func (g *grant) check(r *field.Reader, p *Plan, tenant string, n *document.Node)
 		if len(patterns) > 0 {
 			granted = forTenant(strings.Join(patterns, ", "), tenant)
 		}
-		r.Fail(n, "plan %s does not grant this %s; it grants %s", p.Name, g.kind, granted)
+		r.Fail(n, "plan %s %s this %s; it grants %s", p.Name, NotGranted, g.kind, granted)
 	})
 }
 
@@ -100,11 +103,4 @@ func admitsHost(pattern, tenant, host string) bool {
 func isBelow(name, wildcard string) bool {
 	first, parent, _ := strings.Cut(name, ".")
 	return "*."+parent == wildcard && label.MatchString(first)
-}
-
-// Includes reports whether p lists everything that other grants. It is false if other is nil.
-func (p *Plan) Includes(other *Plan) bool {
-	return other != nil && !slices.ContainsFunc([]*grant{origins, hosts, databases}, func(g *grant) bool {
-		return slices.ContainsFunc(g.patterns(other), func(pattern string) bool { return !slices.Contains(g.patterns(p), pattern) })
-	})
 }

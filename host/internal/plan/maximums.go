@@ -2,6 +2,7 @@ package plan
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -47,12 +48,37 @@ func (s Screen) AllMaximums() *document.Node {
 	return s.asDefaults(s.ownMaximums(), raised(builtInMaximums, s.defaults))
 }
 
-// ownMaximums lets a maximum ttl also bound the TTLs of clients and loaders, unless max-ttl has its own.
+// implied lists the fields that would undo the maximum of another field.
+var implied = []struct{ field, boundedBy string }{
+	{"stale-ttl", "max-ttl"},
+	{"stale-while-revalidate", "max-ttl"},
+	{"stale-if-error", "max-ttl"},
+	{"local.degraded-max-age", "local.max-age"},
+	{"rate-limit.burst", "rate-limit.per-second"},
+}
+
+// ownMaximums returns the operator's maximums with those that they imply. A maximum ttl also bounds
+// the TTLs of clients and loaders. The other implied maximums admit the plan's defaults.
 func (p *Plan) ownMaximums() *document.Node {
-	if ttl := p.maximums.Get("ttl"); ttl != nil && p.maximums.Get("max-ttl") == nil {
-		return p.maximums.With("max-ttl", ttl)
+	all := p.maximums
+	if ttl := all.Get("ttl"); ttl != nil && all.Get("max-ttl") == nil {
+		all = all.With("max-ttl", ttl)
 	}
-	return p.maximums
+	for _, rule := range implied {
+		path := strings.Split(rule.field, ".")
+		limit := all.Get(strings.Split(rule.boundedBy, ".")...)
+		if limit == nil || limit.Text == "forever" || all.Get(path...) != nil {
+			continue
+		}
+		if given := p.defaults.Get(path...); given != nil && exceeds(given.Text, limit) {
+			limit = given
+		}
+		for _, name := range slices.Backward(path) {
+			limit = all.Only().With(name, limit)
+		}
+		all = all.Merge(limit)
+	}
+	return all
 }
 
 // raised returns maximums that admit the defaults. A limit that the defaults turn off has none.
@@ -158,9 +184,20 @@ func (s Screen) Limit(n, maximums *document.Node) *document.Node {
 		if s.Strict {
 			s.Reader.Fail(n, "exceeds the maximum of plan %s, which is %s", s.Name, maximums.Text)
 		}
-		return maximums
+		lowered := *n // it remains the tenant's own value, which some loaders treat differently from a default
+		lowered.Text = maximums.Text
+		return &lowered
 	}
 	return n
+}
+
+// Bound returns value, or the operator's maximum for the field at path if that is lower.
+func (p *Plan) Bound(value int64, path ...string) int64 {
+	if limit := p.maximums.Get(path...); limit != nil {
+		most, _ := amount(limit.Text)
+		return min(value, most)
+	}
+	return value
 }
 
 // Exceeded returns those maximums that the effective values of a namespace exceed, as a document.

@@ -50,6 +50,9 @@ func (q *Queue) retryLocally(tenant, id string, removal *localRemoval) {
 		if q.ctx.Err() != nil || q.opts.Registry.AwaitClosed(q.ctx, tenant) != nil {
 			return
 		}
+		if slices.Contains(selections, Prefix(nsname.Prefix(tenant, id))) {
+			_ = q.opts.Usage.Delete(q.ctx, tenant, id) // the ledger repeats it
+		}
 		var err error
 		for _, s := range selections {
 			_, failure := q.opts.Storage.PurgeLocal(s)

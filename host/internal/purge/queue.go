@@ -3,7 +3,8 @@ package purge
 // This file removes the data of deleted tenants and dropped namespaces:
 //
 //  1. The change lists them in the tenant's record.
-//  2. Every instance closes them, and then deletes its files (local.go). It reports both (reports.go).
+//  2. Every instance closes them, archives a deleted tenant's usage, and then deletes its files (local.go).
+//     It reports its progress (reports.go).
 //  3. When all have closed them, the first instance of the list deletes their keys from Redis.
 //     For dropped namespaces, it may postpone that to save scans (schedule.go).
 //  4. When the files of all are gone too, it removes them from the record.
@@ -81,6 +82,10 @@ type Queue struct {
 	seen    records.Position              // guarded by mu; see Progress
 	settled records.Position              // guarded by mu; see Progress
 
+	questions     map[string]int     // guarded by mu; the number of waiting requests, by tenant ID
+	verdicts      map[string]Verdict // guarded by mu; replaced as a whole
+	verdictsBasis string             // guarded by mu
+
 	ctx    context.Context
 	cancel context.CancelFunc // called under mu
 	tasks  sync.WaitGroup
@@ -89,7 +94,7 @@ type Queue struct {
 // NewQueue returns a running queue. It must be created before the catalog is loaded, and closed
 // before the catalog.
 func NewQueue(o QueueOptions) *Queue {
-	q := &Queue{opts: o, checkDue: make(chan struct{}, 1), reportDue: make(chan struct{}, 1),
+	q := &Queue{opts: o, checkDue: make(chan struct{}, 1), reportDue: make(chan struct{}, 1), questions: map[string]int{},
 		local: map[string]*localRemoval{}, purging: map[string]context.CancelFunc{}, purged: map[string]*catalog.Entry{}, listed: map[string]*listing{}}
 	q.ctx, q.cancel = context.WithCancel(context.Background())
 	if !o.Catalog.Enabled() {
@@ -101,6 +106,7 @@ func NewQueue(o QueueOptions) *Queue {
 	q.tasks.Go(q.removeLeftovers)
 	if o.Catalog.InRedis() {
 		q.tasks.Go(q.publishReports)
+		q.tasks.Go(q.answerQuestions)
 	}
 	return q
 }
@@ -283,9 +289,10 @@ func (q *Queue) complete(purged catalog.Record) error {
 }
 
 // Deleted deletes at once what a deleted tenant has under its name alone, because the name is free
-// before the removal is complete.
+// before the removal is complete. It also archives the usage, which an instance of release 0.3.0 would delete.
 func (q *Queue) Deleted(ctx context.Context, tenant, id string) {
 	_ = q.opts.Storage.ForgetScans(ctx, tenant, id) // otherwise the count expires within a minute
+	_ = q.opts.Usage.Delete(ctx, tenant, id)        // the removal repeats it
 }
 
 // Await reports whether the removed data of the tenant with an ID is gone within maxAwait. It does not

@@ -5,6 +5,7 @@ package purge
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -43,6 +44,12 @@ type Progress struct {
 	FilesRemain []string         `json:"filesRemain,omitempty"`
 	// Settled is like Seen without exceptions. Release 0.3.0 writes and reads only this.
 	Settled records.Position `json:"settled"`
+
+	// Basis is equal on instances that can serve the same definitions. Release 0.3.0 has none of these fields.
+	Basis string `json:"basis,omitempty"`
+	// Questions are the IDs of the tenants about which it awaits the verdicts of instances with another basis.
+	Questions []string           `json:"questions,omitempty"`
+	Verdicts  map[string]Verdict `json:"verdicts,omitempty"` // by tenant ID
 }
 
 // stageOf returns the stage of a tenant's removal, whose record ends at a position.
@@ -87,6 +94,10 @@ func (q *Queue) ownReport() Progress {
 		q.settled = q.seen
 	}
 	p := Progress{ID: q.opts.Self.ID, Host: q.opts.Self.Host, Applied: q.opts.Catalog.Position(), Seen: q.seen, Settled: q.settled}
+	p.Basis, p.Questions = q.basis(), slices.Sorted(maps.Keys(q.questions))
+	if q.verdictsBasis == p.Basis {
+		p.Verdicts = q.verdicts
+	}
 	for id, removal := range q.local {
 		if removal.stage == closing {
 			p.Closing = append(p.Closing, id)

@@ -51,6 +51,7 @@ var (
 	TenantLog        = Kind{"!tenants", Service}
 	TenantLogVersion = Kind{"!tenants:{version}", Service}
 	TenantReports    = Kind{"!tenant-reports", Service}
+	FinalUsage       = Kind{"!final-usage:{digest}", Service}
 	StorageScan      = Kind{"!storage-scan", Service}
 	ScanCount        = Kind{"!scans:{name}", Service}
 	Checkpoint       = Kind{"!replication:{source}:{slot}", Service}
@@ -66,7 +67,7 @@ var (
 
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Usage,
-		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, StorageScan, ScanCount,
+		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
 		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionLog, RegionCursor}
 )
 

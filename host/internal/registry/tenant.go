@@ -45,6 +45,7 @@ type openTenant struct {
 	// The rest belongs to the goroutine.
 	applied     uint64 // the revision that the fields below are from
 	defined     definitions
+	offline     map[string]error // the namespaces whose definitions are no longer valid
 	id          string
 	idleTimeout time.Duration
 	err         error // why there is no definition
@@ -142,6 +143,9 @@ func (t *openTenant) open(ctx context.Context, name nsname.Name) (*entry, error)
 	if t.err != nil && !errors.Is(t.err, catalog.ErrNoTenant) {
 		return nil, t.err
 	}
+	if err := t.offline[name.Local]; err != nil && (name.ID == "" || name.ID == t.id) {
+		return nil, err
+	}
 	if _, ok := t.defined[name.Local]; !ok || name.ID != "" && name.ID != t.id {
 		return nil, errNoNamespace
 	}
@@ -184,10 +188,15 @@ func (t *openTenant) readDefinition() {
 		if !errors.Is(err, catalog.ErrNoTenant) && (t.err == nil || t.err.Error() != err.Error()) {
 			t.service.opts.Log.Warn("cannot use a tenant's definition", "tenant", t.name, "error", err)
 		}
-		t.defined, t.err, t.failedAt = nil, err, time.Now()
+		t.defined, t.offline, t.err, t.failedAt = nil, nil, err, time.Now()
 		return
 	}
-	t.defined, t.id, t.err = definitionsOf(definition, t.name), definition.ID, nil
+	for name, err := range definition.Offline {
+		if t.offline[name] == nil {
+			t.service.opts.Log.Warn("cannot use a tenant's definition", "tenant", t.name, "error", err)
+		}
+	}
+	t.defined, t.offline, t.id, t.err = definitionsOf(definition, t.name), definition.Offline, definition.ID, nil
 	t.idleTimeout = cmp.Or(definition.IdleTimeout, defaultIdleTimeout)
 }
 

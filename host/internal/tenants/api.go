@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -43,7 +44,7 @@ type Tenant struct {
 	Rollout  Rollout         `json:"rollout,omitzero"`
 }
 
-// Rollout tells which instances have the latest change of a tenant.
+// Rollout tells which instances serve the latest change of a tenant.
 type Rollout struct {
 	Complete  bool       `json:"complete"`
 	Instances []Instance `json:"instances"`
@@ -53,7 +54,8 @@ type Rollout struct {
 type Instance struct {
 	ID      string `json:"id"`
 	Host    string `json:"host"`
-	Current bool   `json:"current"`
+	Current bool   `json:"current"`         // it has the latest change, and can serve all of the definition
+	Error   string `json:"error,omitempty"` // why it cannot
 }
 
 // Applied is the result of creating or replacing a tenant.
@@ -108,6 +110,13 @@ type Counters struct {
 	Loads       uint64  `json:"loads"`
 	CPUSeconds  float64 `json:"cpuSeconds"`
 	EgressBytes uint64  `json:"egressBytes"`
+}
+
+// UsageHistory is the usage of the latest tenant that had a name.
+type UsageHistory struct {
+	usage.Statement
+	// Earlier has the deleted tenants that had the name before, latest first. Only the operator sees them.
+	Earlier []usage.Statement `json:"earlier,omitempty"`
 }
 
 // TokenRequest is the body of a request that issues a token.

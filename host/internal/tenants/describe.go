@@ -12,7 +12,6 @@ import (
 
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/catalog"
-	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -60,16 +59,13 @@ func (m *Manager) inspect(ctx context.Context, c Caller, task func(catalog.Turn)
 	return explain(m.catalog.View(ctx, task))
 }
 
-// addProgress adds which instances have the latest revision of a tenant, and which cannot finish its removals.
+// addProgress adds which instances serve the latest revision of a tenant, and which cannot finish its removals.
 func (m *Manager) addProgress(ctx context.Context, t *Tenant) {
-	var end records.Position
-	_ = m.catalog.View(ctx, func(turn catalog.Turn) { end = turn.End(turn.Entry(t.ID)) }) // if ctx has ended, nobody reads the result
-	reports, err := m.opts.Removals.Reports(ctx)
+	reports, err := m.opts.Removals.Rollout(ctx, t.ID)
 	t.Rollout = Rollout{Complete: err == nil}
 	for _, r := range reports {
-		current := r.Applied.Covers(end)
-		t.Rollout.Instances = append(t.Rollout.Instances, Instance{ID: r.ID, Host: r.Host, Current: current})
-		t.Rollout.Complete = t.Rollout.Complete && current
+		t.Rollout.Instances = append(t.Rollout.Instances, Instance{ID: r.ID, Host: r.Host, Current: r.Current, Error: r.Refusal})
+		t.Rollout.Complete = t.Rollout.Complete && r.Current
 		if slices.Contains(r.FilesRemain, t.ID) {
 			t.Undeleted = append(t.Undeleted, r.Host+"/"+r.ID)
 		}
@@ -107,14 +103,31 @@ func (m *Manager) overlaps(ctx context.Context, c Caller, r catalog.Record) (tex
 	return texts
 }
 
-// Usage returns what a tenant has used on all instances.
-func (m *Manager) Usage(ctx context.Context, c Caller, name string) (usage.Report, *problem.Problem) {
+// Usage returns what a tenant has used on all instances. The operator also gets the deleted tenants of that name.
+func (m *Manager) Usage(ctx context.Context, c Caller, name string) (UsageHistory, *problem.Problem) {
 	var e *catalog.Entry
-	if refused := m.inspect(ctx, c, func(catalog.Turn) { e = m.catalog.Find(name) }); refused != nil || e == nil {
-		return usage.Report{}, cmp.Or(refused, access.NoTenant())
+	if refused := m.inspect(ctx, c, func(catalog.Turn) { e = m.catalog.Find(name) }); refused != nil {
+		return UsageHistory{}, refused
 	}
-	report, err := m.opts.Usage.Report(ctx, name, e.ID, e.Record().NamespaceNames())
-	return report, unavailable(err)
+	var all []usage.Statement
+	if e != nil {
+		report, err := m.opts.Usage.Report(ctx, name, e.ID, e.Record().NamespaceNames())
+		if err != nil {
+			return UsageHistory{}, unavailable(err)
+		}
+		all = append(all, usage.Statement{Report: report, ID: e.ID})
+	}
+	if c.Operator {
+		archived, err := m.opts.Usage.Archived(ctx, name)
+		if err != nil {
+			return UsageHistory{}, unavailable(err)
+		}
+		all = append(all, archived...)
+	}
+	if len(all) == 0 {
+		return UsageHistory{}, access.NoTenant()
+	}
+	return UsageHistory{Statement: all[0], Earlier: all[1:]}, nil
 }
 
 // all returns the tenants that match, in order, with those that are being deleted.

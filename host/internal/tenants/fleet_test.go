@@ -254,6 +254,8 @@ type noUsage struct{}
 
 func (noUsage) Delete(context.Context, string, string) error { return nil }
 
+func (noUsage) Archived(context.Context, string) ([]usage.Statement, error) { return nil, nil }
+
 func (noUsage) Report(context.Context, string, string, []string) (usage.Report, error) {
 	return usage.Report{}, nil
 }

@@ -27,6 +27,7 @@ type Registry interface {
 // Usage accounts for what tenants use; *usage.Ledger implements it.
 type Usage interface {
 	Report(ctx context.Context, tenant, id string, namespaces []string) (usage.Report, error)
+	Archived(ctx context.Context, tenant string) ([]usage.Statement, error)
 }
 
 // Rules explains which invalidate-on rules are not applied; *replication.Consumers implements it.

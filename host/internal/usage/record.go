@@ -15,10 +15,9 @@ import (
 
 var (
 	//go:embed record.lua
-	addSource    string
-	addScript    = l1.NewRecordScript("usage-add", addSource)
-	getRecord    = records.Getter("usage-get")
-	deleteRecord = records.Deleter("usage-delete")
+	addSource string
+	addScript = l1.NewRecordScript("usage-add", addSource)
+	getRecord = records.Getter("usage-get")
 )
 
 // The positions of the counts in a record. New ones may only be appended.

@@ -58,13 +58,7 @@ func (l *Ledger) Report(ctx context.Context, tenant, id string, namespaces []str
 		return Report{}, fmt.Errorf("read the usage of tenant %s: %w", tenant, err)
 	}
 
-	report := Report{Tenant: tenant, Since: r.since, Updated: r.updated, Namespaces: map[string]Usage{}}
-	var total counts
-	for local, c := range r.byNamespace {
-		report.Namespaces[local], total = c.usage(0), total.plus(c)
-	}
-	delete(report.Namespaces, wholeTenant)
-	report.Usage, report.AdminRequests = total.usage(0), total[adminRequests]
+	report := r.report(tenant)
 	for i, local := range namespaces {
 		report.Namespaces[local] = r.byNamespace[local].usage(stored[i].Bytes)
 		report.StorageBytes += stored[i].Bytes
@@ -73,6 +67,18 @@ func (l *Ledger) Report(ctx context.Context, tenant, id string, namespaces []str
 		}
 	}
 	return report, nil
+}
+
+// report returns the counts of a record, without storage.
+func (r record) report(tenant string) Report {
+	report := Report{Tenant: tenant, Since: r.since, Updated: r.updated, Namespaces: map[string]Usage{}}
+	var total counts
+	for local, c := range r.byNamespace {
+		report.Namespaces[local], total = c.usage(0), total.plus(c)
+	}
+	delete(report.Namespaces, wholeTenant)
+	report.Usage, report.AdminRequests = total.usage(0), total[adminRequests]
+	return report
 }
 
 // read adds this instance's counts to a record, and returns it.

@@ -5,6 +5,8 @@
 //
 //   - A batch is sent until Redis confirms it, and Redis counts it once.
 //   - A tenant that has used nothing since its last batch causes no command.
+//
+// The record of a deleted tenant is moved to an archive that only the operator can read (archive.go).
 package usage
 
 import (
@@ -32,6 +34,8 @@ const (
 	flushesPerFullRead = 15
 	// maxConcurrentBatches keeps many active tenants from delaying the commands of requests.
 	maxConcurrentBatches = 32
+	// lateCountsWindow is how long a deleted tenant's account stays, for work such as a check that outlasts the deletion.
+	lateCountsWindow = 10 * time.Minute
 )
 
 // Ledger holds what this instance has counted and Redis has not confirmed. It is safe for concurrent use.
@@ -47,16 +51,19 @@ type Ledger struct {
 	accounts map[string]*account // guarded by mu; by key
 }
 
-// account is one tenant's part of a Ledger. It exists while it has meters or unconfirmed counts.
+// account is one tenant's part of a Ledger. It exists while it has meters or unconfirmed counts,
+// and for lateCountsWindow after a deletion.
 type account struct {
-	key  string
-	turn chan struct{} // holds a value while a goroutine uses the record
+	tenant, id string
+	key        string
+	turn       chan struct{} // holds a value while a goroutine uses the record
 
 	// Guarded by Ledger.mu.
-	meters  map[*Meter]bool
-	pending map[string]counts // by namespace; not yet part of a batch
-	batch   []string          // the script's arguments for the unconfirmed batch; nil if there is none
-	deleted bool
+	meters   map[*Meter]bool
+	pending  map[string]counts // by namespace; not yet part of a batch
+	batch    []string          // the script's arguments for the unconfirmed batch; nil if there is none
+	deleted  time.Time         // when the instance learned of the deletion; zero while the tenant exists
+	archived bool              // no batch was sent since the record was last archived
 }
 
 // New returns an empty ledger.
@@ -125,7 +132,7 @@ func (l *Ledger) collect(a *account, readAll bool) (due bool) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(a.meters) == 0 || len(a.pending) > 0 || a.batch != nil || a.deleted
+	return len(a.meters) == 0 || len(a.pending) > 0 || a.batch != nil || !a.deleted.IsZero()
 }
 
 // flush repeats an unconfirmed batch, and then sends the pending counts.
@@ -137,58 +144,73 @@ func (l *Ledger) flush(ctx context.Context, a *account) error {
 		return context.Cause(ctx)
 	}
 	for range 2 {
-		batch, deleted := l.nextBatch(a)
-		var err error
-		switch {
-		case deleted:
-			_, err = deleteRecord(ctx, l.redis, a.key)
-		case batch != nil:
-			_, err = l.redis.Eval(ctx, addScript, a.key, batch...)
-		}
-		if err != nil {
-			return err
-		}
-		if l.confirm(a, deleted) {
+		batch, repeated := l.nextBatch(a)
+		if batch == nil {
 			break
 		}
+		if err := l.send(ctx, a, batch, repeated); err != nil {
+			return err
+		}
+		l.mu.Lock()
+		a.batch, a.archived = nil, false
+		l.mu.Unlock()
 	}
+	l.mu.Lock()
+	due := !a.deleted.IsZero() && !a.archived // read after the batches, which may have created the record again
+	l.mu.Unlock()
+	if due {
+		if err := l.archive(ctx, a); err != nil {
+			return err
+		}
+	}
+	l.release(a, due)
 	return nil
 }
 
-func (l *Ledger) nextBatch(a *account) (batch []string, deleted bool) {
+func (l *Ledger) nextBatch(a *account) (batch []string, repeated bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if a.batch == nil && len(a.pending) > 0 {
+	repeated = a.batch != nil
+	if !repeated && len(a.pending) > 0 {
 		a.batch = encodeBatch(l.instance, l.batches.Add(1), a.pending)
 		clear(a.pending)
 	}
-	return a.batch, a.deleted
+	return a.batch, repeated
 }
 
-// confirm records that Redis has the batch, or has deleted the record. It reports whether nothing
-// remains to be sent.
-func (l *Ledger) confirm(a *account, recordDeleted bool) (done bool) {
+// send adds a batch to the record. A repeated one may have been counted in a record that is archived by now.
+func (l *Ledger) send(ctx context.Context, a *account, batch []string, repeated bool) error {
+	if repeated {
+		if counted, err := l.isArchived(ctx, a, batch); err != nil || counted {
+			return err
+		}
+	}
+	_, err := l.redis.Eval(ctx, addScript, a.key, batch...)
+	return err
+}
+
+// release ends a flush, and removes an account that has nothing left to do.
+func (l *Ledger) release(a *account, archived bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	a.batch = nil
-	done = recordDeleted || !a.deleted && len(a.pending) == 0
-	if done && (recordDeleted || len(a.meters) == 0) && l.accounts[a.key] == a {
+	a.archived = a.archived || archived
+	settled := a.deleted.IsZero() || a.archived && time.Since(a.deleted) >= lateCountsWindow
+	if settled && len(a.meters) == 0 && len(a.pending) == 0 && l.accounts[a.key] == a {
 		delete(l.accounts, a.key)
 	}
-	return done
 }
 
 // accountLocked returns a tenant's account, which it creates if necessary.
 func (l *Ledger) accountLocked(tenant, id string) *account {
 	key := recordKey(tenant, id)
 	if l.accounts[key] == nil {
-		l.accounts[key] = &account{key: key, turn: make(chan struct{}, 1), meters: map[*Meter]bool{}, pending: map[string]counts{}}
+		l.accounts[key] = &account{tenant: tenant, id: id, key: key, turn: make(chan struct{}, 1), meters: map[*Meter]bool{}, pending: map[string]counts{}}
 	}
 	return l.accounts[key]
 }
 
-// Forget discards what a deleted tenant's meters count from now on, and makes the next flush delete
-// its record, which a running batch may have created again. l may be nil.
+// Forget makes each later flush of a deleted tenant move its record to the archive, because every
+// batch creates the record again. l may be nil.
 func (l *Ledger) Forget(tenant, id string) {
 	if l != nil {
 		l.forget(tenant, id)
@@ -199,11 +221,14 @@ func (l *Ledger) forget(tenant, id string) *account {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.accountLocked(tenant, id)
-	a.deleted = true
+	a.deleted = time.Now()
 	return a
 }
 
-// Delete is like Forget, but deletes the record at once.
+// Delete is like Forget, but archives the record at once, with all that this instance has counted.
 func (l *Ledger) Delete(ctx context.Context, tenant, id string) error {
-	return l.flush(ctx, l.forget(tenant, id))
+	a := l.forget(tenant, id)
+	l.collect(a, true)
+	_ = l.flush(ctx, a)      // a full Redis refuses batches until the deletion has made room, and Run repeats them
+	return l.archive(ctx, a) // also what other instances have added since this one's last batch
 }

@@ -1,0 +1,62 @@
+package catalog
+
+// This file tells whether two configurations accept the same definitions, without parsing any.
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/effective"
+)
+
+// basis has digests of the parts of a configuration under which definitions are read. They cover no secret.
+type basis struct {
+	all    string
+	byPlan map[string]string
+}
+
+func basisOf(cfg *config.Config) basis {
+	small := *cfg
+	small.Namespaces = nil // describing them is expensive
+	sections := effective.Of(&small)
+	common := []effective.Value{fieldOf(sections, "databases"), fieldOf(sections, "limits")}
+	plans := fieldOf(fieldOf(sections, "tenants"), "plans")
+	b := basis{all: digestOf(plans, common), byPlan: map[string]string{}}
+	for _, p := range plans.Fields {
+		b.byPlan[p.Name] = digestOf(p, common)
+	}
+	return b
+}
+
+func fieldOf(v effective.Value, name string) effective.Value {
+	if i := slices.IndexFunc(v.Fields, func(f effective.Value) bool { return f.Name == name }); i >= 0 {
+		return v.Fields[i]
+	}
+	return effective.Value{}
+}
+
+func digestOf(plans effective.Value, common []effective.Value) string {
+	h := sha256.New()
+	writeValues(h, append(slices.Clone(common), plans))
+	return fmt.Sprintf("%x", h.Sum(nil)[:12])
+}
+
+// writeValues leaves out where the files have the values.
+func writeValues(w io.Writer, values []effective.Value) {
+	for _, v := range values {
+		_, _ = fmt.Fprintf(w, "%q %q %q %d\n", v.Name, v.Text, v.Items, len(v.Fields)) // a hash cannot fail
+		writeValues(w, v.Fields)
+	}
+}
+
+// Basis returns a text that is equal on instances whose configurations accept the same definitions.
+// It is "" until the records have been loaded.
+func (c *Catalog) Basis() string {
+	if active := c.active.Load(); active != nil {
+		return active.basis.all
+	}
+	return ""
+}

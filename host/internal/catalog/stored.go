@@ -1,0 +1,106 @@
+package catalog
+
+// This file reads a stored definition under a configuration that may have changed since it was accepted.
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// stored is the document of a definition, with what is needed to read it.
+type stored struct {
+	cfg     *config.Config
+	screen  plan.Screen
+	secrets map[string]string
+	root    *document.Node
+}
+
+// open parses a stored definition.
+func (c *Catalog) open(cfg *config.Config, r Record) (stored, []problem.Fault) {
+	p := cfg.Tenants.Plans[r.Plan]
+	if p == nil {
+		return stored{}, []problem.Fault{{Path: "plan", Message: "this instance has no plan " + r.Plan}}
+	}
+	secrets, err := c.Secrets(r)
+	if err != nil {
+		return stored{}, []problem.Fault{{Message: err.Error()}}
+	}
+	syntax := new(document.Faults)
+	root := plan.Parse(r.Definition, syntax)
+	return stored{cfg: cfg, screen: plan.Screen{Plan: p, Tenant: r.Name}, secrets: secrets, root: root}, storedFaults(syntax)
+}
+
+// read reads the document, or a part of it, under the current version of its plan.
+func (s stored) read(root *document.Node) (*config.Config, []problem.Fault) {
+	s.screen.Reader = field.NewReader(nil)
+	own := s.cfg.ReadTenant(s.screen, root, s.secrets)
+	return own, storedFaults(s.screen.Reader.Faults)
+}
+
+// storedFaults leaves out the positions, because nobody has seen the stored text.
+func storedFaults(found *document.Faults) []problem.Fault {
+	faults := FaultsOf(found.List())
+	for i := range faults {
+		faults[i].Line, faults[i].Column = 0, 0
+	}
+	return faults
+}
+
+// Faults returns why a stored definition, or a part of it, does not fit cfg.
+func (c *Catalog) Faults(cfg *config.Config, r Record) []problem.Fault {
+	s, faults := c.open(cfg, r)
+	if len(faults) == 0 {
+		_, faults = s.read(s.root)
+	}
+	return faults
+}
+
+// readServable returns the namespaces of a stored definition that fit cfg, and the first fault of each
+// of the others. A namespace does not fit if one that it reads does not. With faults, nothing can be served.
+func (c *Catalog) readServable(cfg *config.Config, r Record) (own *config.Config, offline map[string]problem.Fault, faults []problem.Fault) {
+	s, faults := c.open(cfg, r)
+	if len(faults) > 0 {
+		return nil, nil, faults
+	}
+	own, faults = s.read(s.root)
+	all := s.root.Get("namespaces")
+	if len(faults) == 0 || all == nil {
+		return own, nil, faults
+	}
+	// A fault's path does not always name its namespace, so each is tried with only its inputs.
+	offline = map[string]problem.Fault{}
+	for _, e := range all.Entries {
+		_, faults := s.read(s.root.Only().With("namespaces", all.Only(withInputs(all, e.Name)...)))
+		if len(faults) > 0 {
+			offline[e.Name] = faults[0]
+		}
+	}
+	s.screen.Offline = slices.Collect(maps.Keys(offline))
+	own, faults = s.read(s.root.With("namespaces", all.Without(s.screen.Offline...)))
+	return own, offline, faults
+}
+
+// withInputs returns a name, and those of all namespaces that its loader or join reads, directly or not.
+func withInputs(all *document.Node, name string) []string {
+	names := []string{name}
+	for i := 0; i < len(names); i++ {
+		ns := all.Get(names[i])
+		allowed := ns.Get("loader", "allow", "namespaces")
+		inputs := []*document.Node{ns.Get("left"), ns.Get("right"), allowed}
+		if allowed != nil {
+			inputs = append(inputs, allowed.Items...)
+		}
+		for _, input := range inputs {
+			if input != nil && input.Kind == document.Scalar && !slices.Contains(names, input.Text) {
+				names = append(names, input.Text)
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,123 @@
+package tenants
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/roster"
+)
+
+const (
+	originPlan = `basic: { allow: { http: "https://api.invalid", hosts: "*.example.com", databases: "{tenant}" } }`
+	// In withOrigin, page reads view, which reads users.
+	withOrigin = `{plan: basic, routes: {host: shop.example.com, path: /, namespace: users}, namespaces: {carts: {type: store}, plain: {},
+		users: {loader: {deployable: true, allow: {http: "https://api.invalid"}}},
+		view: {type: join, left: carts, right: users, on: {pointer: /id}}, page: {loader: {deployable: true, allow: {namespaces: view}}}}}`
+	shopDatabase = `databases: { shop: { url: "postgres://db.invalid/shop", replication: { publication: p, slot: s } } }`
+)
+
+// configWith returns a configuration with some plans and further sections.
+func (i *instance) configWith(plans, sections string) *config.Config {
+	i.f.Helper()
+	text := fmt.Sprintf("version: 1\ndeploy: { %s, dir: %q }\ntenants: { plans: { %s } }\n%s\n", firstKey, i.dir, plans, sections)
+	cfg, err := config.Load("config.yaml", strings.NewReader(text), nil)
+	if err != nil {
+		i.f.Fatal(err)
+	}
+	return cfg
+}
+
+func TestWithdrawnGrantAffectsOnlyItsNamespaceAndDependents(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.Apply(f.Context(), a.configWith(originPlan, ""))
+		a.put("shop", withOrigin)
+		cfg := a.configWith("basic: "+hostsPlan, "")
+		cfg.Region.Name = "eu"
+		got := a.Warnings(f.Context(), cfg)
+		if len(got) != 1 || got[0].Message != "no longer grants what these tenants use, so the namespaces in parentheses answer 503: shop (page, users, view)" {
+			f.Errorf("got %+v", got)
+		}
+		a.Apply(f.Context(), cfg)
+		shop, err := a.Tenant(cfg, "shop")
+		if err != nil {
+			f.Fatal(err)
+		}
+		if len(shop.Namespaces) != 2 || !slices.Equal(slices.Sorted(maps.Keys(shop.Offline)), []string{"page", "users", "view"}) {
+			f.Errorf("%d namespaces are served, and these are not: %v", len(shop.Namespaces), shop.Offline)
+		}
+		if _, shared := a.Shared("shop"); shared["users"] == nil || shared["carts"] != nil {
+			f.Errorf("other regions invalidate %v", shared)
+		}
+	})
+}
+
+func TestWarningsCoverEveryPartOfTheConfigurationAndEveryTenant(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.Apply(f.Context(), a.configWith(originPlan+", other: {}", shopDatabase))
+		a.put("shop", `{plan: basic, namespaces: {carts: {type: store}, users: {invalidate-on: {database: shop, table: t, key: "{id}"}}}}`)
+		for sections, cause := range map[string]string{"": "unknown database", `databases: { shop: { url: "postgres://db.invalid/shop" } }`: "no replication section"} {
+			got := a.Warnings(f.Context(), a.configWith(originPlan, sections))
+			if len(got) != 1 || !strings.Contains(got[0].Message, cause) || !strings.HasSuffix(got[0].Message, ": shop (users)") {
+				f.Errorf("%s: got %+v", cause, got)
+			}
+		}
+		for n := range 12 {
+			a.put(fmt.Sprintf("t%02d", n), "plan: other")
+		}
+		if got := a.Warnings(f.Context(), a.configWith(originPlan, shopDatabase)); len(got) != 1 || !strings.HasSuffix(got[0].Message, "t10, t11") {
+			f.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestRolloutNamesTheInstanceThatCannotServeADefinition(t *testing.T) {
+	for cause, c := range map[string]struct{ plans, sections, definition string }{
+		"does not grant":   {"basic: " + hostsPlan, shopDatabase, withOrigin},
+		"has no plan":      {"other: {}", shopDatabase, oneCache},
+		"unknown database": {originPlan, "", `{plan: basic, namespaces: {users: {loader: {deployable: true, allow: {databases: shop}}}}}`},
+	} {
+		t.Run(cause, func(t *testing.T) {
+			inFleet(t, func(f *fleet) {
+				a, b := f.start(), f.start()
+				a.Apply(f.Context(), a.configWith(originPlan, shopDatabase))
+				b.Apply(f.Context(), b.configWith(c.plans, c.sections))
+				a.put("shop", c.definition)
+				f.settle()
+				for _, asked := range []*instance{a, b} {
+					got, _ := asked.Get(f.Context(), self, "shop")
+					if i := got.Rollout.Instances; got.Rollout.Complete || !i[0].Current || i[0].Error != "" || i[1].Current || !strings.Contains(i[1].Error, cause) {
+						f.Errorf("got %+v", got.Rollout)
+					}
+				}
+				b.Apply(f.Context(), b.configWith(originPlan+", unrelated: {}", shopDatabase))
+				f.settle()
+				if got, _ := a.Get(f.Context(), self, "shop"); !got.Rollout.Complete {
+					f.Errorf("after the reload: %+v", got.Rollout)
+				}
+			})
+		})
+	}
+}
+
+func TestRolloutTrustsAnInstanceThatGivesNoVerdicts(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.put("shop", oneCache)
+		at := a.Position()
+		report := map[string]any{"id": "old", "host": "old", "applied": at, "settled": at}
+		if err := (roster.Reports[map[string]any]{Redis: a, Key: records.TenantReports.Key()}).Publish(f.Context(), "old", report, time.Minute); err != nil {
+			f.Fatal(err)
+		}
+		if got, _ := a.Get(f.Context(), self, "shop"); !got.Rollout.Complete || len(got.Rollout.Instances) != 2 {
+			f.Errorf("got %+v", got.Rollout)
+		}
+	})
+}
