@@ -152,7 +152,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		definitions = h.catalog
 	}
 	h.loaders.SetCPUReport(func(tenant string, cpu time.Duration) { h.accounts.Of(tenant).ChargeCPU("", cpu) })
-	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, UntilStop: h.lifecycle.UntilStop, Log: log})
+	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, Storage: h.storage, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})

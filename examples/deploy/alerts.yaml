@@ -129,4 +129,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Gaps in the log of region {{ $labels.peer }} keep emptying the cache"
-          description: Raise region.log-length in that region, and check whether either Redis evicts keys or restarts.
+          description: Raise region.log-length and region.log-max-bytes in that region, and check whether either Redis evicts keys or restarts.

@@ -133,6 +133,7 @@ redis:
       # ca-file: ca.pem                      # PEM file of the certificate authorities to trust instead of the system's
   ## records that the log keeps; a peer that falls further behind invalidates all shared namespaces (default: 200000; embedded: 10000)
   # log-length: 1000000
+  # log-max-bytes: 64MiB                     # Redis memory that the log may use, at least 1MiB (default: 16MiB)
   ## how long a read waits for the write that its Cocache-Position header names (default: 2s)
   # position-timeout: 5s
   ## lag beyond which shared namespaces stop serving cached values (default: no limit)

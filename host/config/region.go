@@ -27,6 +27,7 @@ type Region struct {
 	Name            string
 	Peers           []Peer // by name
 	LogLength       int    // 0 means the default
+	LogMaxBytes     int64  // 0 means the default
 	PositionTimeout time.Duration
 	MaxLag          time.Duration // 0 means no limit
 	FailOnMaxLag    bool          // reads beyond MaxLag fail instead of bypassing the cache
@@ -50,8 +51,9 @@ const (
 )
 
 const (
-	// minLogLength keeps an ordinary burst from causing a sweep in every other region.
+	// minLogLength and minLogBytes keep an ordinary burst from causing a sweep in every other region.
 	minLogLength           = 100
+	minLogBytes            = 1 << 20
 	defaultPositionTimeout = 2 * time.Second
 )
 
@@ -80,10 +82,15 @@ func (g *Region) value() field.Value {
 		{Name: "peers", Doc: "all other regions, by name", Value: g.peersValue()},
 		{Name: "log-length", Restart: true, Doc: "records that the log keeps; a peer that falls further behind invalidates all shared namespaces (default: 200000; embedded: 10000)",
 			Example: "1000000", Value: field.Unless(&g.LogLength, field.Count(&g.LogLength, minLogLength))},
+		{Name: "log-max-bytes", Restart: true, Doc: "Redis memory that the log may use, at least 1MiB (default: 16MiB)",
+			Example: "64MiB", Value: field.Unless(&g.LogMaxBytes, field.Bytes(&g.LogMaxBytes))},
 		{Name: "position-timeout", Doc: "how long a read waits for the write that its Cocache-Position header names (default: 2s)",
 			Example: "5s", Value: field.Unless(&g.PositionTimeout, field.Time(&g.PositionTimeout))},
 	}, maxLagFields(&g.MaxLag, &g.FailOnMaxLag, "shared namespaces")...)).Then(func(r *field.Reader, n *document.Node) {
 		checkMaxLag(r, n)
+		if g.LogMaxBytes > 0 && g.LogMaxBytes < minLogBytes {
+			r.Fail(n.Get("log-max-bytes"), "must be at least 1MiB")
+		}
 		g.PositionTimeout = cmp.Or(g.PositionTimeout, defaultPositionTimeout)
 	}).When(g.Name != "")
 }

@@ -20,6 +20,7 @@ func TestRegionErrors(t *testing.T) {
 		"region: {}" + users:                                                         "region.name: is required",
 		"region: { name: e.u }" + users:                                              "lowercase letters",
 		"region: { name: eu, max-lag: 1s }" + users:                                  "at least 2s",
+		"region: { name: eu, log-max-bytes: 1KiB }" + users:                          "at least 1MiB",
 		"region: { name: eu, log-length: 5 }" + users:                                "100",
 		`region: { name: eu, peers: { eu: { url: "http://a", token: t } } }` + users: "this region's own name",
 		peer(`url: "cache.us:8443", token: t`):                                       "must be an http or https URL",

@@ -3,6 +3,13 @@ package regionlog
 import (
 	"context"
 	"fmt"
+	"slices"
+)
+
+// A large write is appended in parts, and only a few of those at once, so that trimming keeps up.
+const (
+	bulkRecords    = 32
+	maxBulkAppends = 4
 )
 
 // Mode says which writes of a namespace are logged.
@@ -71,13 +78,35 @@ func (a *Append) Send(ctx context.Context) error {
 
 func (a *Append) send(ctx context.Context) (id string, err error) {
 	if a.Sent() {
+		a.log.trimmer.note(ctx, a.Records)
 		return *a.id, nil
 	}
-	values := make([]string, len(a.Records))
-	for i, record := range a.Records {
+	for records := range slices.Chunk(a.Records, bulkRecords) {
+		if id, err = a.log.append(ctx, records); err != nil {
+			return "", err
+		}
+	}
+	return id, nil
+}
+
+// append adds up to bulkRecords records.
+func (l *Log) append(ctx context.Context, records []string) (id string, err error) {
+	if len(records) > 1 {
+		select {
+		case l.bulk <- struct{}{}:
+			defer func() { <-l.bulk }()
+		case <-ctx.Done():
+			return "", context.Cause(ctx)
+		}
+	}
+	values := make([]string, len(records))
+	for i, record := range records {
 		values[i] = withNonce(record)
 	}
-	return a.log.stream.Append(ctx, values)
+	if id, err = l.stream.Append(ctx, values); err == nil {
+		l.trimmer.note(ctx, records)
+	}
+	return id, err
 }
 
 // ReportQueued tells the Receipt of ctx that an append is left to a retry.

@@ -31,6 +31,8 @@ type Target struct {
 	// Since is when the namespace came to exist in this region, or zero if that is unknown. Earlier
 	// records change no versions.
 	Since time.Time
+	// Floors, unless it is nil, returns what sets the floors of a versioned cache within its storage quota.
+	Floors func(*l1.Namespace) invalidator.Floors
 }
 
 // applier invalidates directly in L1. It therefore needs no open namespace, logs nothing, and has no
@@ -132,6 +134,9 @@ func (t Target) invalidator(ns *l1.Namespace) invalidator.Namespace {
 	to.Remains.StaleTTL = max(p.StaleTTL, 0)
 	if p.Type.Versioned() {
 		to.Floors, to.Remains.TombstoneTTL = ns, p.TombstoneTTL
+		if t.Floors != nil {
+			to.Floors = t.Floors(ns)
+		}
 	}
 	return to
 }

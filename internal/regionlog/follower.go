@@ -72,6 +72,7 @@ type Follower struct {
 	applier    *applier
 	remember   func(began time.Time, cursor string)
 	failureLog notice.Notice
+	summaryLog notice.Notice
 
 	mu      sync.Mutex
 	status  Status        // guarded by mu
@@ -208,6 +209,9 @@ func (f *Follower) step(ctx context.Context, s snapshot) (snapshot, error) {
 		next.swept = max(s.now, s.swept+1)
 	}
 	f.update(func(status *Status) { status.Applied += uint64(len(b.Records)) })
+	if b.Summarized > 0 && f.summaryLog.Due() {
+		f.opts.Logger.Warn("invalidated whole namespaces whose records exceeded their share of the peer's log", "namespaces", b.Summarized)
+	}
 	if s, err = f.cursors.replace(ctx, takeLease, s, next); err != nil {
 		return s, err
 	}

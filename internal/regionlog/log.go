@@ -7,6 +7,8 @@
 //     (follower.go). It never logs what it applies (applier.go).
 //  3. A pull must find the cursor's record. If it does not, or if a record cannot be read, the
 //     follower sweeps all shared namespaces.
+//  4. Writers trim the log to its limits (trim.go). Where that concerns tenants, a summary takes the
+//     place of the trimmed records, so that one tenant cannot cause a gap for all (summary.go).
 //
 // The package does not know how a pull travels between regions.
 package regionlog
@@ -16,6 +18,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -29,6 +32,10 @@ import (
 const (
 	// DefaultMaxRecords is the length at which a log is trimmed.
 	DefaultMaxRecords = 200_000
+	// DefaultMaxBytes is the size at which a log is trimmed. It holds DefaultMaxRecords short records.
+	DefaultMaxBytes = 16 << 20
+	// MinMaxBytes is the lowest limit on a log's size.
+	MinMaxBytes = 1 << 20
 	// MaxBatchBytes exceeds the size of every Batch as JSON.
 	MaxBatchBytes = 1 << 20
 
@@ -42,6 +49,9 @@ const (
 	// A waiting pull looks for new records often at first, and less often as the log stays quiet.
 	minPollInterval = 5 * time.Millisecond
 	maxPollInterval = 25 * time.Millisecond
+	// A log that has had no record for idleAfter is polled at idlePollInterval.
+	idleAfter        = 5 * time.Second
+	idlePollInterval = 100 * time.Millisecond
 )
 
 var (
@@ -53,16 +63,21 @@ var (
 // Options configure a Log.
 type Options struct {
 	Region     string
-	MaxRecords int // 0 means DefaultMaxRecords
+	MaxRecords int          // 0 means DefaultMaxRecords
+	MaxBytes   int64        // 0 means DefaultMaxBytes
+	Logger     *slog.Logger // may be nil
 }
 
 // Log is one process's access to the log of its own region. It is safe for concurrent use.
 type Log struct {
-	redis  *l1.Client
-	region string
-	stream *l1.Stream
+	redis   *l1.Client
+	region  string
+	stream  *l1.Stream
+	trimmer *trimmer
+	bulk    chan struct{} // has a slot for each running append of several records
 
 	appended, failed atomic.Uint64
+	active           atomic.Pointer[time.Time] // when a pull last got records
 
 	polling chan struct{} // its one slot guards end and polled
 	end     string        // the cursor of the last record
@@ -71,8 +86,12 @@ type Log struct {
 
 // New returns the log in redis. It needs no closing.
 func New(redis *l1.Client, o Options) *Log {
-	stream := redis.Stream(logKey, cmp.Or(o.MaxRecords, DefaultMaxRecords))
-	return &Log{redis: redis, region: o.Region, stream: stream, polling: make(chan struct{}, 1)}
+	limit := size{int64(cmp.Or(o.MaxRecords, DefaultMaxRecords)), cmp.Or(o.MaxBytes, DefaultMaxBytes)}
+	l := &Log{redis: redis, region: o.Region, stream: redis.Stream(logKey, int(limit.records)+spareRecords),
+		trimmer: newTrimmer(redis, limit, cmp.Or(o.Logger, slog.Default())),
+		bulk:    make(chan struct{}, maxBulkAppends), polling: make(chan struct{}, 1)}
+	l.active.Store(new(time.Now()))
+	return l
 }
 
 // ClearAfterLosses empties the log after each Redis loss of unknown age, so that every peer finds a gap
@@ -112,12 +131,14 @@ type Batch struct {
 	Records [][]byte `json:"records,omitempty"`
 	// Ages has, for each record, how long it had at most been in the log. Release 0.3.0 sends none.
 	Ages []time.Duration `json:"ages_ns,omitempty"`
+	// Summarized is the number of records that each invalidate a namespace in place of its trimmed records.
+	Summarized int `json:"summarized,omitempty"`
 	// Waited is how long after the pull's arrival the log was read.
 	Waited time.Duration `json:"waited_ns,omitempty"`
 }
 
 // Read returns the records after a cursor. If there are none, it waits for up to wait. A cursor
-// that is empty, malformed or no longer in the log yields a gap.
+// that is empty, malformed, or neither in the log nor in its summary yields a gap.
 func (l *Log) Read(ctx context.Context, cursor string, wait time.Duration) (Batch, error) {
 	arrived, after := time.Now(), parseCursor(cursor)
 	for {
@@ -133,33 +154,76 @@ func (l *Log) Read(ctx context.Context, cursor string, wait time.Duration) (Batc
 }
 
 func (l *Log) read(ctx context.Context, after cursor) (Batch, error) {
+	p, err := readPage(ctx, l.redis, after)
+	if err == nil && p.gap && after != (cursor{}) {
+		p, err = readSummarized(ctx, l.redis, after.id, p)
+	}
+	if err != nil {
+		return Batch{}, err
+	}
+	b := Batch{Region: l.region, Cursor: p.next.String(), Gap: p.gap, More: p.more, Summarized: p.summarized}
+	for _, r := range p.records {
+		age := p.now - int64(r.id.millis)
+		b.Records = append(b.Records, []byte(r.record))
+		b.Ages = append(b.Ages, time.Duration(max(age, 0)+1)*time.Millisecond) // Redis's times are rounded down
+	}
+	if len(b.Records) > 0 {
+		l.active.Store(new(time.Now()))
+	}
+	return b, nil
+}
+
+// stored is a record with its place in the log.
+type stored struct {
+	cursor
+	record string
+}
+
+// page is the part of the log that follows a cursor. Its fields are those of a Batch.
+type page struct {
+	records    []stored
+	next       cursor
+	gap, more  bool
+	summarized int
+	now        int64 // Redis's time in ms
+}
+
+func readPage(ctx context.Context, redis *l1.Client, after cursor) (page, error) {
 	var id string
 	if after != (cursor{}) {
 		id = after.id.String()
 	}
-	reply, err := l.redis.Eval(ctx, readScript, logKey, id, after.nonce, withNonce(""),
+	reply, err := redis.Eval(ctx, readScript, logKey, id, after.nonce, withNonce(""),
 		strconv.Itoa(batchRecords), strconv.Itoa(batchBytes), strconv.Itoa(maxRecordBytes))
 	if err != nil {
-		return Batch{}, fmt.Errorf("read the region log: %w", err)
+		return page{}, fmt.Errorf("read the region log: %w", err)
 	}
-	if len(reply) < 3 || len(reply)%2 == 0 {
-		return Batch{}, fmt.Errorf("read the region log: unexpected reply %q", reply)
+	if len(reply) < 3 || reply[0] != "gap" && len(reply)%2 != 0 {
+		return page{}, fmt.Errorf("read the region log: unexpected reply %q", reply)
 	}
 	last, _ := parseStreamID(reply[1]) // a follower rejects the zero cursor
-	b := Batch{Region: l.region, Cursor: cursor{last, reply[2]}.String(), Gap: reply[0] == "gap", More: reply[0] == "more"}
-	for pair := range slices.Chunk(reply[3:], 2) {
-		age, _ := strconv.ParseInt(pair[1], 10, 64) // the script has formatted it
-		b.Records = append(b.Records, []byte(pair[0]))
-		b.Ages = append(b.Ages, time.Duration(max(age, 0)+1)*time.Millisecond) // Redis's times are rounded down
+	p := page{next: cursor{last, reply[2]}, gap: reply[0] == "gap", more: reply[0] == "more"}
+	if p.gap {
+		return p, nil
 	}
-	return b, nil
+	p.now, _ = strconv.ParseInt(reply[3], 10, 64) // the script has formatted it
+	for pair := range slices.Chunk(reply[4:], 2) {
+		id, _ := parseStreamID(pair[0])
+		cut := min(nonceSize, len(pair[1]))
+		p.records = append(p.records, stored{cursor{id, pair[1][:cut]}, pair[1][cut:]})
+	}
+	return p, nil
 }
 
 // awaitChange returns when the log no longer ends at cursor, or when wait has passed since arrived.
 // It polls, because a blocking XREAD would need its own connection, and proxies often refuse it.
 func (l *Log) awaitChange(ctx context.Context, cursor string, arrived time.Time, wait time.Duration) error {
 	for waited := time.Since(arrived); waited < wait; waited = time.Since(arrived) {
-		interval := min(max(waited/4, minPollInterval), maxPollInterval)
+		quiet := time.Since(*l.active.Load())
+		interval := min(max(quiet/4, minPollInterval), maxPollInterval)
+		if quiet >= idleAfter {
+			interval = idlePollInterval
+		}
 		if !sleep(ctx, min(interval, wait-waited)) {
 			return context.Cause(ctx)
 		}

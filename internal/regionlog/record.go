@@ -91,6 +91,12 @@ func decode(record []byte) (namespace string, c Change, err error) {
 	return namespace, c, nil
 }
 
+// namespaceOf returns the namespace of a record without checking the rest, or "" if it has none.
+func namespaceOf(record string) string {
+	namespace, _, _ := cutText([]byte(record[min(len(record), 2):]))
+	return namespace
+}
+
 func cutText(b []byte) (text string, rest []byte, ok bool) {
 	size, n := binary.Uvarint(b)
 	if n <= 0 || size > uint64(len(b)-n) {

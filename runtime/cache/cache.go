@@ -103,6 +103,9 @@ type Options struct {
 	// stored there, and a write fails with that error; a cache still invalidates the key. Deletes
 	// and invalidations never call it. May be nil.
 	Reserve func(bytes int64) error
+	// MaxLeaseBytes limits what the leases of this process's running loads take in L1. Beyond it, a
+	// missing key is loaded without a lease, and is not stored there. 0 means no limit.
+	MaxLeaseBytes int64
 	// Caused may put something of the reader whose hit begins a refresh into that
 	// refresh's context, which has nothing of it else. May be nil.
 	Caused func(refresh, reader context.Context) context.Context
@@ -179,6 +182,8 @@ type Cache struct {
 	reserve    func(bytes int64) error                          // may be nil
 	loadFailed func(ctx context.Context, key string, err error) // may be nil
 
+	maxLeaseBytes int64
+
 	batchLoader loader.BatchLoader // loader, if it has LoadAll
 	batcher     *batcher.Batcher[string, loaded]
 	backoff     *origin.Backoff
@@ -202,6 +207,7 @@ type core struct {
 
 	// latestEpoch grows when a successor stops accepting what its predecessors load (I24).
 	latestEpoch atomic.Uint64
+	leasedBytes atomic.Int64 // see leasebytes.go
 
 	flights  flight.Group[result]
 	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
@@ -244,7 +250,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	rules := &entryrules.Rules{Policy: o.Policy.WithDefaults(), Generation: o.Generation, GraceOf: o.GraceOf}
 	p := &rules.Policy
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
-	c.reserve, c.loadFailed = o.Reserve, o.LoadFailed
+	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
 	c.batcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
 	c.backoff = &origin.Backoff{Max: p.Loads.MaxBackoff}

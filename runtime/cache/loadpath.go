@@ -236,7 +236,7 @@ func (c *Cache) readOrLease(ctx context.Context, loads []*load, room budget) {
 		}
 	}
 	for unread := at(stepRead, loads); len(unread) > 0; unread = at(stepRead, unread) {
-		c.readL1(ctx, unread, room)
+		c.readWithinLeaseLimit(ctx, unread, room)
 		c.reclaimObsolete(ctx, at(stepReclaim, unread))
 	}
 }
@@ -275,7 +275,7 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 	case first.mode == modeReload && !first.missed:
 		ask.RefreshWindow = Forever
 	default:
-		ask.Lease = first.source() != nil
+		ask.Lease = first.source() != nil && !first.leaseDenied
 	}
 	if ask.Lease {
 		ask.Grace = c.rules.MaxGrace()
@@ -301,6 +301,9 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 func (l *load) route(reading l1.Reading, err error) {
 	kind := l.rules.Classify(&reading)
 	l.missed = kind == l1.Miss
+	if kind != l1.Leased {
+		l.uncountLease()
+	}
 	if err == nil {
 		l.floor = max(reading.Floor, reading.Entry.Version)
 	}
@@ -326,6 +329,8 @@ func (l *load) route(reading l1.Reading, err error) {
 		l.endWait(&l.counts.leases.TakenOver)
 		l.offerStale(reading.Stale)
 		l.loadUnder(&reading)
+	case kind == l1.Miss && l.leaseDenied:
+		l.bypass(FillRefused)
 	case kind == l1.Miss && l.mode == modeReload: // read again, asking for the lease
 	case kind == l1.Miss && l.mode != modePeek:
 		l.finish(l.storeMiss(Lookup{Kind: Unpopulated}), nil)

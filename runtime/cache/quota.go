@@ -22,10 +22,16 @@ func (c *Cache) sizeOf(key string, f l1.Fill) int64 {
 }
 
 // storedSizes returns the present size of each key. If that is unknown it returns zeros, so that
-// the writes count in full.
+// the writes count in full. So does a write that replaces a cache's entry without a value, which may be
+// a lease that no quota has counted.
 func (c *Cache) storedSizes(ctx context.Context, keys []string) []int64 {
 	if in, ok := c.l1.(sizer); ok {
 		if sizes, err := in.Sizes(ctx, keys); err == nil {
+			for i, size := range sizes {
+				if size > 0 && !c.policy.Type.Sole() && size <= c.sizeOf(keys[i], c.rules.Value(nil, "", c.policy.TTL)) {
+					sizes[i] = 0
+				}
+			}
 			return sizes
 		}
 	}

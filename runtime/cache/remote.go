@@ -129,7 +129,7 @@ func (r *Remote) readOrLease(l *load, noWait bool) {
 	l.counts.waiters.Add(1)
 	defer l.counts.waiters.Add(-1)
 	for loads, polls := []*load{l}, false; ; {
-		l.readL1(l.ctx, loads, unlimited)
+		l.readWithinLeaseLimit(l.ctx, loads, unlimited)
 		l.reclaimObsolete(l.ctx, at(stepReclaim, loads))
 		if l.degraded == RedisDown && l.ctx.Err() != nil { // the caller left; Redis did not fail
 			l.finish(Lookup{}, context.Cause(l.ctx))

@@ -106,6 +106,9 @@ type load struct {
 	previous  *l1.Reading // the value that the loader may revalidate; may be nil
 	resumed   bool        // the key is read again after waiting for the slot that it holds
 
+	leaseBytes  int64 // counted toward Options.MaxLeaseBytes
+	leaseDenied bool  // that limit has no room for the key
+
 	// Set by the loader call and the fill.
 	bookmark  l1.Bookmark
 	value     l1.Fill
@@ -141,6 +144,7 @@ func (l *load) finish(found Lookup, err error) {
 	found.Waited, found.ExpiredL1 = current && l.leaseWait.started, current && l.grace.found
 	l.Item = Item{found, err}
 	l.advance(stepDone)
+	l.uncountLease()
 	if l.flight != nil {
 		res := l.result(&l.Item)
 		res.graceRefused = l.grace.refused && !l.grace.unusable

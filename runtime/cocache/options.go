@@ -55,6 +55,8 @@ type Options struct {
 	// RegionLogLength must equal the service's region.log-length, because every writer trims the
 	// log. The default of both is 200,000 records.
 	RegionLogLength int
+	// RegionLogMaxBytes must likewise equal region.log-max-bytes. The default of both is 16 MiB.
+	RegionLogMaxBytes int64
 	// EmbeddedMaxBytes limits the embedded store, which evicts cache entries but never
 	// store values or sets. A write that cannot fit fails. The default is 128 MiB.
 	EmbeddedMaxBytes int64

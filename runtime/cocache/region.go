@@ -32,14 +32,18 @@ func WithPosition(ctx context.Context) (_ context.Context, position func() strin
 
 func (o Options) validateRegion() error {
 	switch {
-	case o.Region == "" && o.RegionLogLength == 0:
+	case o.Region == "" && o.RegionLogLength == 0 && o.RegionLogMaxBytes == 0:
 		return nil
+	case o.Region == "" && o.RegionLogLength == 0:
+		return errors.New("RegionLogMaxBytes requires a Region")
 	case o.Region == "":
 		return errors.New("RegionLogLength requires a Region")
 	case o.URL == "":
 		return errors.New("a Region requires a URL, because other regions cannot reach the embedded store")
 	case o.RegionLogLength != 0 && o.RegionLogLength < minRegionLogLength:
 		return fmt.Errorf("RegionLogLength must be at least %d, got %d", minRegionLogLength, o.RegionLogLength)
+	case o.RegionLogMaxBytes != 0 && o.RegionLogMaxBytes < regionlog.MinMaxBytes:
+		return fmt.Errorf("RegionLogMaxBytes must be at least %d, got %d", regionlog.MinMaxBytes, o.RegionLogMaxBytes)
 	}
 	if err := regionlog.CheckRegion(o.Region); err != nil {
 		return fmt.Errorf("invalid Region %q: %w", o.Region, err)
@@ -51,7 +55,8 @@ func (o Options) validateRegion() error {
 // start to append: that would depend on whether the log happened to exist at this moment.
 func (b *backend) openRegionLog(ctx context.Context) *regionlog.Log {
 	if b.opts.Region != "" {
-		return regionlog.New(b.redis, regionlog.Options{Region: b.opts.Region, MaxRecords: b.opts.RegionLogLength})
+		return regionlog.New(b.redis, regionlog.Options{Region: b.opts.Region, MaxRecords: b.opts.RegionLogLength,
+			MaxBytes: b.opts.RegionLogMaxBytes, Logger: b.opts.Logger})
 	}
 	if b.embedded == nil {
 		if exists, _ := regionlog.Exists(ctx, b.redis); exists { // the warning is not worth failing for

@@ -43,6 +43,7 @@ func TestRegionOptionsAreChecked(t *testing.T) {
 	for message, opts := range map[string]cocache.Options{
 		"requires a URL":    {Region: "eu"},
 		"requires a Region": {URL: url, RegionLogLength: 1000},
+		"at least 1048576":  {URL: url, Region: "eu", RegionLogMaxBytes: 1000},
 		"at least 100":      {URL: url, Region: "eu", RegionLogLength: -1},
 		`Region "EU"`:       {URL: url, Region: "EU"},
 	} {

@@ -148,6 +148,11 @@ func (s *Store) Delete(ctx context.Context, key string) (existed bool, err error
 // *cache.UnmatchedError. The id is that of the write that this one repeats, or zero; it
 // is known for a minute, or until the next write.
 func (s *Store) DeleteIfMatch(ctx context.Context, key string, m Match, id entry.Token) error {
+	if m.Absent { // the write's tombstone then adds a key
+		if err := s.write.Admit(ctx, key, l1.Fill{State: entry.Tombstone, TTL: l1.ReplayTTL}); err != nil {
+			return err
+		}
+	}
 	_, err := s.swap(ctx, key, cache.OpDelete, m, id, func(ctx context.Context, m Match) (l1.Swapped, error) {
 		return s.l1.DeleteIfMatch(ctx, key, m, id)
 	})

@@ -44,7 +44,7 @@ type definition struct {
 	tenant *Tenant // nil if err is set
 	err    error
 	routes *routes.Set // empty if err is set
-	shared map[string]*policy.Policy
+	shared map[string]*SharedCache
 	used   atomic.Bool // since the last releaseIdle
 }
 
@@ -86,7 +86,7 @@ func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
 		d.tenant.Offline[name] = fmt.Errorf("the definition of namespace %s is no longer valid: %s", name, fault)
 		// Its entries remain in Redis, so other regions must still invalidate them.
 		if kind := policy.Type(r.Namespaces[name]); d.shared != nil && (kind == policy.Cache || kind == policy.VersionedCache) {
-			d.shared[name] = &policy.Policy{Type: kind}
+			d.shared[name] = &SharedCache{Policy: policy.Policy{Type: kind}}
 		}
 	}
 	for i, route := range own.Routes {
@@ -128,20 +128,26 @@ func (c *Catalog) Routes(host string) *routes.Set {
 }
 
 // Shared implements region.Tenants.
-func (c *Catalog) Shared(name string) (id string, caches map[string]*policy.Policy) {
+func (c *Catalog) Shared(name string) (id string, caches map[string]*SharedCache) {
 	if e := c.Find(name); e != nil {
 		return e.ID, c.definitionOf(c.active.Load(), e).shared
 	}
 	return "", nil
 }
 
+// SharedCache is what it takes to apply other regions' invalidations to a cache.
+type SharedCache struct {
+	Policy  policy.Policy
+	Storage config.Storage
+}
+
 // SharedPolicies returns the policy of each namespace by name, or nil for one that regions do not share.
-func SharedPolicies(namespaces []config.Namespace) map[string]*policy.Policy {
-	all := make(map[string]*policy.Policy, len(namespaces))
+func SharedPolicies(namespaces []config.Namespace) map[string]*SharedCache {
+	all := make(map[string]*SharedCache, len(namespaces))
 	for _, ns := range namespaces {
 		all[ns.Name] = nil
 		if shared, _ := ns.Shared(); shared {
-			all[ns.Name] = new(ns.Policy)
+			all[ns.Name] = &SharedCache{ns.Policy, ns.Storage}
 		}
 	}
 	return all

@@ -42,6 +42,9 @@ type Monitor struct {
 	failures notice.Notice
 	requests scanRequests
 	nextScan time.Time // belongs to Run
+
+	mu       sync.Mutex
+	borrowed map[string]borrowed // guarded by mu; by namespace
 }
 
 // Run reports usage and takes part in scans until ctx ends. quotas returns those of the open namespaces.
@@ -50,7 +53,7 @@ func (m *Monitor) Run(ctx context.Context, quotas func() []*Quota) {
 	defer reporter.Wait()
 	reporter.Go(func() {
 		for ok := true; ok; ok = sleep(ctx, tick) {
-			for _, q := range quotas() {
+			for _, q := range m.withBorrowed(quotas()) {
 				if q.reportDue() {
 					q.report(ctx)
 				}
@@ -60,7 +63,7 @@ func (m *Monitor) Run(ctx context.Context, quotas func() []*Quota) {
 	nextRoutine := time.Now().Add(routineScan)
 	for sleep(ctx, tick/2+mathrand.N(tick/2)) { // at fixed intervals, the same instances would always ask first
 		routine := !time.Now().Before(nextRoutine)
-		done, err := m.scan(ctx, dueQuotas(ctx, quotas(), routine))
+		done, err := m.scan(ctx, dueQuotas(ctx, m.withBorrowed(quotas()), routine))
 		if routine && done {
 			nextRoutine = time.Now().Add(routineScan)
 		}

@@ -44,9 +44,17 @@ type Redis interface {
 }
 
 // ExceededError reports a write that does not fit in the quota.
-type ExceededError struct{ MaxBytes, UsedBytes, NeededBytes int64 }
+type ExceededError struct {
+	MaxBytes, UsedBytes, NeededBytes int64
+	// Suspended is how much longer the cache stores nothing because it has dropped a floor, or 0.
+	Suspended time.Duration
+}
 
 func (e *ExceededError) Error() string {
+	if e.Suspended > 0 {
+		return fmt.Sprintf("the cache stores nothing for another %s, because the versions of invalidated keys did not fit into twice storage.max-bytes = %s; lower tombstone-ttl",
+			e.Suspended.Round(time.Second), units.SizeText(e.MaxBytes))
+	}
 	return fmt.Sprintf("the write needs %d more bytes, but the namespace uses about %d of storage.max-bytes = %s; delete keys or raise the limit",
 		e.NeededBytes, e.UsedBytes, units.SizeText(e.MaxBytes))
 }
@@ -77,6 +85,9 @@ type meter struct {
 	refused     uint64
 	cleanedAt   time.Time // when the last cleanup began
 	nextCleanup time.Time // none begins earlier
+
+	suspendFor     time.Duration // the tombstone-ttl of a versioned cache; otherwise 0
+	floorDroppedAt time.Time     // by any instance
 }
 
 // estimate is the record in Redis; see usage.lua.
@@ -96,9 +107,19 @@ func New(redis Redis, namespace string, maxBytes int64, previous *Quota) *Quota 
 // Reserve admits a write that adds the given number of bytes, or returns an *ExceededError. It waits
 // for Redis once per step, and after a pause. While the estimate is unreachable, it decides by the
 // last one that it read.
-func (q *Quota) Reserve(bytes int64) error {
+func (q *Quota) Reserve(bytes int64) error { return q.reserve(bytes, forValue) }
+
+// purpose is what bytes are reserved for.
+type purpose uint8
+
+const (
+	forValue purpose = iota
+	forTombstone
+)
+
+func (q *Quota) reserve(bytes int64, p purpose) error {
 	for {
-		decided, err := q.tryReserve(bytes)
+		decided, err := q.tryReserve(bytes, p)
 		if decided {
 			return err
 		}
@@ -106,15 +127,23 @@ func (q *Quota) Reserve(bytes int64) error {
 	}
 }
 
-func (q *Quota) tryReserve(bytes int64) (decided bool, err error) {
+func (q *Quota) tryReserve(bytes int64, p purpose) (decided bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.outdatedLocked() {
 		return false, nil
 	}
-	if used := q.shared.used + q.unreported; used+bytes > q.maxBytes {
+	used := q.shared.used + q.unreported
+	var room int64 // beyond the quota
+	var suspended time.Duration
+	if p == forTombstone {
+		room = max(q.maxBytes, minTombstoneRoom)
+	} else if !q.floorDroppedAt.IsZero() {
+		suspended = max(q.suspendFor-time.Since(q.floorDroppedAt), 0)
+	}
+	if used+bytes-q.maxBytes > room || suspended > 0 {
 		q.refused, q.refusedAt = q.refused+1, time.Now()
-		return true, &ExceededError{MaxBytes: q.maxBytes, UsedBytes: used, NeededBytes: bytes}
+		return true, &ExceededError{MaxBytes: q.maxBytes, UsedBytes: used, NeededBytes: bytes, Suspended: suspended}
 	}
 	if q.unreported > q.maxBytes/steps && time.Since(q.failedAt) >= retryDelay {
 		return false, nil
@@ -127,6 +156,9 @@ func (q *Quota) tryReserve(bytes int64) (decided bool, err error) {
 func (m *meter) outdatedLocked() bool {
 	return time.Since(m.syncedAt) >= maxEstimateAge && time.Since(m.failedAt) >= retryDelay
 }
+
+// MaxLeaseBytes returns the limit for cache.Options: a quarter of the quota, or at least 1 MiB.
+func (q *Quota) MaxLeaseBytes() int64 { return max(q.maxBytes/4, 1<<20) }
 
 // Flush reports the bytes that were admitted since the last report. q may be nil.
 func (q *Quota) Flush(ctx context.Context) {
@@ -161,11 +193,19 @@ func (m *meter) report(ctx context.Context) {
 		<-running
 		return
 	}
-	done, bytes := make(chan struct{}), m.unreported
+	done, bytes, versioned := make(chan struct{}), m.unreported, m.suspendFor > 0
 	m.exchanging = done
 	m.mu.Unlock()
 
-	latest, err := m.update(ctx, "add", bytes, "")
+	var droppedAt time.Time
+	var err error
+	if versioned { // first, so that a failure leaves the bytes unreported
+		_, droppedAt, err = m.suspension(ctx)
+	}
+	var latest estimate
+	if err == nil {
+		latest, err = m.update(ctx, "add", bytes, "")
+	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -173,6 +213,9 @@ func (m *meter) report(ctx context.Context) {
 		m.failedAt = time.Now()
 	} else {
 		m.shared, m.unreported, m.syncedAt = latest, m.unreported-bytes, time.Now()
+		if droppedAt.After(m.floorDroppedAt) {
+			m.floorDroppedAt = droppedAt
+		}
 	}
 	m.exchanging = nil
 	close(done)

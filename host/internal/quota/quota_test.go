@@ -183,7 +183,7 @@ func TestUnreachableEstimate(t *testing.T) {
 	for range 10 {
 		reserve(t, q, 100)
 	}
-	if over, ok := errors.AsType[*ExceededError](q.Reserve(1)); !ok || *over != (ExceededError{1000, 1000, 1}) {
+	if over, ok := errors.AsType[*ExceededError](q.Reserve(1)); !ok || *over != (ExceededError{MaxBytes: 1000, UsedBytes: 1000, NeededBytes: 1}) {
 		t.Errorf("got %v, want the instance to enforce the limit by itself", over)
 	}
 	redis.down.Store(false)

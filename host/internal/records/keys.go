@@ -41,6 +41,7 @@ var (
 	DeployReports = Kind{"!deploy-reports:{namespace}", Namespace}
 	LoaderLog     = Kind{"!logs:{namespace}", Namespace}
 	Storage       = Kind{"!storage:{namespace}", Namespace}
+	Suspension    = Kind{"{namespace}!suspension", Namespace}
 
 	Usage = Kind{"{tenant}!usage", Tenant}
 
@@ -62,13 +63,15 @@ var (
 	RegionPeers      = Kind{"!region:peers", Service}
 
 	// Package internal/regionlog builds these keys.
-	RegionLog    = Kind{"!region:log", Service}
-	RegionCursor = Kind{"!region:cursor:{peer}", Service}
+	RegionLog      = Kind{"!region:log", Service}
+	RegionSegments = Kind{"!region:segments", Service}
+	RegionSummary  = Kind{"!region:summary", Service}
+	RegionCursor   = Kind{"!region:cursor:{peer}", Service}
 
 	// Kinds lists all of the above.
-	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Usage,
+	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension, Usage,
 		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
-		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionLog, RegionCursor}
+		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

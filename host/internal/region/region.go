@@ -24,10 +24,10 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
-	"github.com/cocache/cocache/runtime/policy"
 )
 
 const (
@@ -58,6 +58,7 @@ type Region struct {
 type Options struct {
 	Redis   *l1.Client
 	Tenants Tenants
+	Storage *quota.Monitor
 	Log     *slog.Logger
 	// UntilStop derives a context that also ends when the service is asked to stop.
 	UntilStop func(context.Context) (context.Context, context.CancelFunc)
@@ -67,8 +68,8 @@ type Options struct {
 type settings struct {
 	config.Region
 	anonymous bool
-	caches    map[string]*policy.Policy // the configuration's namespaces; nil for one that is not shared
-	added     map[string]time.Time      // when a reload added each of them; zero for those of the start
+	caches    map[string]*catalog.SharedCache // the configuration's namespaces; nil for one that is not shared
+	added     map[string]time.Time            // when a reload added each of them; zero for those of the start
 	peers     map[string]*peer
 }
 
@@ -103,7 +104,7 @@ func New(cfg *config.Config, o Options) *Region {
 		length = cmp.Or(length, embeddedLogLength)
 	}
 	r := &Region{name: cfg.Region.Name, opts: o, stopRetiring: func() {},
-		log: regionlog.New(o.Redis, regionlog.Options{Region: cfg.Region.Name, MaxRecords: length})}
+		log: regionlog.New(o.Redis, regionlog.Options{Region: cfg.Region.Name, MaxRecords: length, MaxBytes: cfg.Region.LogMaxBytes, Logger: o.Log})}
 	r.settings.Store(&settings{Region: cfg.Region, caches: catalog.SharedPolicies(cfg.Namespaces)})
 	o.Redis.SetShared(r.isShared)
 	r.log.ClearAfterLosses()

@@ -12,17 +12,17 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/runtime/l1"
-	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
-type fakeTenants map[string]map[string]*policy.Policy
+type fakeTenants map[string]map[string]*catalog.SharedCache
 
 func (fakeTenants) Sync(context.Context) error { return nil }
 
-func (f fakeTenants) Shared(name string) (string, map[string]*policy.Policy) {
+func (f fakeTenants) Shared(name string) (string, map[string]*catalog.SharedCache) {
 	if caches, ok := f[name]; ok {
 		return "id", caches
 	}
@@ -32,7 +32,7 @@ func (f fakeTenants) Shared(name string) (string, map[string]*policy.Policy) {
 func (fakeTenants) Since(nsname.Name) time.Time { return time.Time{} }
 
 func TestResolve(t *testing.T) {
-	caches := map[string]*policy.Policy{"users": {}, "local": nil}
+	caches := map[string]*catalog.SharedCache{"users": {}, "local": nil}
 	r := &Region{opts: Options{Tenants: fakeTenants{"shop": caches, "broken": nil}}}
 	r.settings.Store(&settings{caches: caches})
 	for name, want := range map[string]string{

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config/access"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/internal/regionlog"
-	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/l1"
 )
 
 // Tenants describes the tenants without opening their namespaces; *catalog.Catalog implements it.
@@ -17,7 +19,7 @@ type Tenants interface {
 	Sync(ctx context.Context) error
 	// Shared returns a tenant's ID, or "" if there is no such tenant, and the catalog.SharedPolicies
 	// of its namespaces. The map is nil if this instance cannot use the tenant's definition.
-	Shared(tenant string) (id string, caches map[string]*policy.Policy)
+	Shared(tenant string) (id string, caches map[string]*catalog.SharedCache)
 	// Since returns when a namespace came to exist: when it was added, or else when its tenant was created.
 	Since(name nsname.Name) time.Time
 }
@@ -46,7 +48,22 @@ func (r *Region) resolve(text string) (regionlog.Target, bool) {
 	}
 	p, known := caches[name.Local]
 	mayExist := !known && (name.Tenant == "" || caches == nil) && access.Names.Pattern.MatchString(name.Local)
-	return regionlog.Target{Storage: name.Storage(), Policy: p, Since: since}, p != nil || mayExist
+	return r.target(name, p, since), p != nil || mayExist
+}
+
+// target describes a cache to the follower. c is nil if its definition is unknown.
+func (r *Region) target(name nsname.Name, c *catalog.SharedCache, since time.Time) regionlog.Target {
+	t := regionlog.Target{Storage: name.Storage(), Since: since}
+	if c == nil {
+		return t
+	}
+	t.Policy = &c.Policy
+	if c.Storage.MaxBytes > 0 {
+		t.Floors = func(in *l1.Namespace) invalidator.Floors {
+			return r.opts.Storage.Floors(in, c.Policy, c.Storage.MaxBytes)
+		}
+	}
+	return t
 }
 
 // isShared reports whether a sweep of the shared caches includes a storage name. It does unless this

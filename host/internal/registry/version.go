@@ -114,13 +114,13 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 		o.Instead = predecessor.Space
 	}
 	if v.storage != nil {
-		o.Reserve = v.storage.Reserve
+		o.Reserve, o.MaxLeaseBytes = v.storage.Reserve, v.storage.MaxLeaseBytes()
 	}
 	origin := v.source.HTTP()
 	if origin != nil {
 		httpcache.Configure(&o, origin)
 	}
-	space, offer, err := r.newSpace(ctx, e.l1, o)
+	space, offer, err := r.newSpace(ctx, e.l1, v.storage, o)
 	if err != nil {
 		return err
 	}
@@ -157,19 +157,23 @@ func (r *Registry) lagLimits(ns config.Namespace) (limits []cache.LagLimit) {
 	return limits
 }
 
-// newSpace opens a cache or a store of the type in o.
+// newSpace opens a cache or a store of the type in o. storage may be nil.
 //
 //nolint:staticcheck // the constructors are deprecated only for applications
-func (r *Registry) newSpace(ctx context.Context, in *l1.Namespace, o cache.Options) (cache.Space, directory.Offer, error) {
+func (r *Registry) newSpace(ctx context.Context, in *l1.Namespace, storage *quota.Quota, o cache.Options) (cache.Space, directory.Offer, error) {
+	var versioned cache.VersionedL1 = in
+	if storage != nil && o.Policy.Type.Versioned() {
+		versioned = storage.Versioned(in, o.Policy)
+	}
 	switch o.Policy.Type {
 	case policy.VersionedCache:
-		c, err := cache.NewVersioned(ctx, in, o)
+		c, err := cache.NewVersioned(ctx, versioned, o)
 		return c, directory.OfVersionedCache(c), err
 	case policy.Store:
 		s, err := store.New(ctx, in, o)
 		return s, directory.OfStore(s), err
 	case policy.VersionedStore:
-		s, err := store.NewVersioned(ctx, in, o)
+		s, err := store.NewVersioned(ctx, versioned, o)
 		return s, directory.OfVersionedStore(s), err
 	case policy.SetStore:
 		sets := l1.Sets{Namespace: in}

@@ -1,0 +1,69 @@
+package cache_test
+
+import (
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+func TestLeasesBeyondTheirLimitAreNotTaken(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance(func(o *cache.Options) { o.MaxLeaseBytes = 3000 })
+		for _, round := range []string{"a", "b"} { // the first round must return its room
+			var keys []string
+			var releases []func()
+			for _, name := range []string{"1", "2", "3"} {
+				key := strings.Repeat(round, 1000) + name
+				w.source.set(key, "v")
+				keys, releases = append(keys, key), append(releases, w.source.hold(key))
+			}
+			states := func() string { return w.state(keys[0]) + w.state(keys[1]) + w.state(keys[2]) }
+			var reading sync.WaitGroup
+			reading.Go(func() {
+				for _, item := range a.GetAll(ctx, keys) {
+					if item.Err != nil || item.Lookup.Value != "v" {
+						t.Errorf("read %q, %v", item.Lookup.Value, item.Err)
+					}
+				}
+			})
+			synctest.Wait()
+			during := states()
+			for _, release := range releases {
+				release()
+			}
+			reading.Wait()
+			if after := states(); during != "LL" || after != "VV" {
+				t.Errorf("Redis held %q during the loads and %q afterwards, want two leases and two values", during, after)
+			}
+		}
+	})
+}
+
+func TestPutOverALeaseCountsInFull(t *testing.T) {
+	bubble(t, func(w *world) {
+		var reserved []int64
+		reader, writer := w.instance(), w.instance(func(o *cache.Options) {
+			o.Reserve = func(bytes int64) error {
+				reserved = append(reserved, bytes)
+				return nil
+			}
+		})
+		release := w.source.hold("leased")
+		var reading sync.WaitGroup
+		reading.Go(func() { reader.get(t, "leased") })
+		synctest.Wait()
+		for _, key := range []string{"leased", "absent"} {
+			if err := writer.Put(ctx, key, []byte("1"), cache.PutOptions{}); err != nil {
+				t.Error(err)
+			}
+		}
+		release()
+		reading.Wait()
+		if len(reserved) != 2 || reserved[0] != reserved[1] {
+			t.Errorf("reserved %v, want the same twice", reserved)
+		}
+	})
+}
