@@ -2,7 +2,6 @@ package config
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
@@ -92,9 +91,9 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 		if at == nil || r.Failed(at) || !r.known(at, route.Namespace) {
 			continue
 		}
-		if j := slices.IndexFunc(c.Namespaces, func(ns Namespace) bool { return ns.Name == route.Namespace }); j >= 0 {
-			r.checkRouteKey(item, route, c.Namespaces[j])
-			r.checkHTTPRoute(item, route, c.Namespaces[j])
+		if ns := named(c.Namespaces, route.Namespace); ns != nil {
+			r.checkRouteKey(item, route, *ns)
+			r.checkHTTPRoute(item, route, *ns)
 		}
 	}
 }

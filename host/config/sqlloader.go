@@ -1,7 +1,6 @@
 package config
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
@@ -37,8 +36,10 @@ func (r *reader) settleSQL(n *document.Node, ns *Namespace) {
 		r.Fail(n.Get("loader", "sql", "tags"), "requires tags: true in this namespace")
 	}
 	if ns.InvalidateOn != nil {
+		seen := map[string]bool{}
 		for _, rule := range ns.InvalidateOn.Rules {
-			if rule.Key != "" && !slices.Contains(s.RuleKeys, rule.Key) {
+			if rule.Key != "" && !seen[rule.Key] {
+				seen[rule.Key] = true
 				s.RuleKeys = append(s.RuleKeys, rule.Key)
 			}
 		}

@@ -98,9 +98,13 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 	for _, name := range s.Offline {
 		r.types[name] = ""
 	}
-	for i, ns := range own.Namespaces {
-		n := r.namespaces.Get(ns.Name)
-		if finishTenantNamespace(s, n, &own.Namespaces[i]); ns.Policy.Type.Sole() && c.Redis.Embedded() {
+	for _, e := range r.namespaces.Entries {
+		n, ns := e.Value, named(own.Namespaces, e.Name)
+		if ns == nil {
+			continue
+		}
+		finishTenantNamespace(s, n, ns)
+		if ns.Policy.Type.Sole() && c.Redis.Embedded() {
 			r.Warn(n.Get("type"), "this service has no Redis, so the store's data is lost when it restarts")
 		}
 	}

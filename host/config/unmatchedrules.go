@@ -13,11 +13,17 @@ import (
 // loader does not produce. It runs after the routes have been checked.
 func (r *reader) warnUnmatchedRules(c *Config) {
 	for _, ns := range c.Namespaces {
-		list := r.namespaces.Get(ns.Name, "invalidate-on")
-		if ns.InvalidateOn == nil || list == nil || len(list.Items) != len(ns.InvalidateOn.Rules) {
+		if ns.InvalidateOn == nil {
+			continue
+		}
+		list, produced := r.namespaces.Get(ns.Name, "invalidate-on"), templatesOf(ns.Loader)
+		if list == nil || len(list.Items) != len(ns.InvalidateOn.Rules) {
 			continue
 		}
 		for i, rule := range ns.InvalidateOn.Rules {
+			if r.Warnings.Full() {
+				return
+			}
 			if strings.HasSuffix(rule.Prefix, "*") {
 				r.Warn(list.Items[i].Get("prefix"), "ends in *, which a prefix takes as plain text; leave it out to match every key that starts with the rest")
 			}
@@ -33,10 +39,10 @@ func (r *reader) warnUnmatchedRules(c *Config) {
 				continue
 			}
 			if at != nil {
-				if why := unmatchedKey(ns.Loader, keys); why != "" {
+				if why := unmatchedKey(ns.Loader, produced.key, keys); why != "" {
 					r.Warn(at, "matches no entry, because %s", why)
 				}
-			} else if at := list.Items[i].Get("tag"); at != nil && ns.Policy.Tags && unmatchedTag(ns.Loader, rule.Tag) {
+			} else if at := list.Items[i].Get("tag"); at != nil && ns.Policy.Tags && unmatchedTag(produced.tags, rule.Tag) {
 				r.Warn(at, "matches no loaded entry, because no template in loader.sql.tags gives such a tag")
 			}
 		}
@@ -62,24 +68,49 @@ func refusedPrefix(l *Loader, text string) string {
 }
 
 // unmatchedKey returns why no entry has a key of the template, or "" if one may.
-func unmatchedKey(l *Loader, text string) string {
+func unmatchedKey(l *Loader, own *keytemplate.Template, text string) string {
 	rule, err := keytemplate.Parse(text)
 	switch {
 	case err != nil:
 	case l.HTTP != nil && (strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://") || !l.HTTP.PassHost && !mayEqual(rule, "/{path}")):
 		return `the keys of an http loader are paths, such as "/products/{id}"`
-	case l.SQL != nil:
-		own, err := keytemplate.Parse(l.SQL.Key)
-		if err == nil && (!rule.MayEqual(own) || slices.Equal(rule.Columns, own.Columns) && text != l.SQL.Key) {
-			return fmt.Sprintf("loader.sql.key gives a row the key %q", l.SQL.Key)
-		}
+	case own != nil && (!rule.MayEqual(*own) || slices.Equal(rule.Columns, own.Columns) && text != l.SQL.Key):
+		return fmt.Sprintf("loader.sql.key gives a row the key %q", l.SQL.Key)
 	}
 	return ""
 }
 
-func unmatchedTag(l *Loader, text string) bool {
+func unmatchedTag(tags []keytemplate.Template, text string) bool {
 	rule, err := keytemplate.Parse(text)
-	return err == nil && l.SQL != nil && !slices.ContainsFunc(l.SQL.Tags, func(tag string) bool { return mayEqual(rule, tag) })
+	return err == nil && tags != nil && !slices.ContainsFunc(tags, rule.MayEqual)
+}
+
+// maxComparedTags limits the tag templates with which every rule is compared.
+const maxComparedTags = 100
+
+// sqlTemplates are those of an sql loader. A field is nil if rules are not compared with it.
+type sqlTemplates struct {
+	key  *keytemplate.Template
+	tags []keytemplate.Template
+}
+
+func templatesOf(l *Loader) (t sqlTemplates) {
+	if l == nil || l.SQL == nil {
+		return t
+	}
+	if key, err := keytemplate.Parse(l.SQL.Key); err == nil {
+		t.key = &key
+	}
+	tags := []keytemplate.Template{}
+	for _, text := range l.SQL.Tags {
+		tag, err := keytemplate.Parse(text)
+		if err != nil || len(tags) == maxComparedTags { // an invalid template has an error of its own
+			return t
+		}
+		tags = append(tags, tag)
+	}
+	t.tags = tags
+	return t
 }
 
 // mayEqual is true of an invalid template, which has an error of its own.

@@ -22,20 +22,22 @@ func Parse(text string) (Template, error) {
 	if text == "" {
 		return Template{}, errors.New(`is empty; use a template such as "{id}"`)
 	}
-	t := Template{literals: []string{""}}
+	var t Template
+	var literal strings.Builder
 	for _, part := range token.FindAllString(text, -1) {
-		last := &t.literals[len(t.literals)-1]
 		switch {
 		case part == "{{" || part == "}}":
-			*last += part[:1]
+			literal.WriteByte(part[0])
 		case part == "{" || part == "}":
 			return Template{}, fmt.Errorf("%q has a %s that does not enclose a column name; write {column}, or %[2]s%[2]s for a literal brace", text, part)
 		case part[0] == '{':
-			t.Columns, t.literals = append(t.Columns, part[1:len(part)-1]), append(t.literals, "")
+			t.Columns, t.literals = append(t.Columns, part[1:len(part)-1]), append(t.literals, literal.String())
+			literal.Reset()
 		default:
-			*last += part
+			literal.WriteString(part)
 		}
 	}
+	t.literals = append(t.literals, literal.String())
 	return t, nil
 }
 

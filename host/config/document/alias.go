@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -13,10 +14,14 @@ const (
 	maxAliasBytes  = 64 << 20
 )
 
-// expansion counts what aliases have copied.
+// expansion counts what aliases have copied. bytes is about its size as JSON.
 type expansion struct{ values, bytes int }
 
-func (e expansion) exceeded() bool { return e.values > maxAliasValues || e.bytes > maxAliasBytes }
+// exceeded reports whether aliases have copied too much.
+func (c converter) exceeded() bool {
+	e := c.fs.aliases
+	return e.values > maxAliasValues || e.bytes > cmp.Or(c.maxBytes, maxAliasBytes)
+}
 
 // anchor converts an anchored value and makes it available to later aliases.
 func (c converter) anchor(v *ast.AnchorNode, path string, key Position) *Node {
@@ -35,13 +40,17 @@ func (c converter) alias(v *ast.AliasNode, site *Node) *Node {
 		c.fs.Add(site.At, site.Path, "undefined alias; define its anchor (&name) earlier in this file, or quote a string that starts with *")
 	case target == nil:
 		c.fs.Add(site.At, site.Path, "alias *%s refers to a value that contains it", name)
-	case !c.fs.aliases.exceeded():
-		n := c.copyTo(target, site.Path, site.At)
-		if !c.fs.aliases.exceeded() {
+	case !c.exceeded():
+		n := c.copyTo(target, site.Path, site.At, c.hides(site.Path))
+		if !c.exceeded() {
 			n.At, n.Key = site.At, site.Key
 			return n
 		}
-		c.fs.Add(site.At, site.Path, "aliases expand to more than %d values or %dMiB; move shared settings to defaults", maxAliasValues, maxAliasBytes>>20)
+		if c.maxBytes > 0 {
+			c.fs.Add(site.At, site.Path, "aliases expand to more than the limit of %d KiB", c.maxBytes>>10)
+		} else {
+			c.fs.Add(site.At, site.Path, "aliases expand to more than %d values or %dMiB; move shared settings to defaults", maxAliasValues, maxAliasBytes>>20)
+		}
 	}
 	site.Kind = Broken
 	return site
@@ -49,21 +58,31 @@ func (c converter) alias(v *ast.AliasNode, site *Node) *Node {
 
 // copyTo copies n to another path. Errors in the copy point at the anchored text, except
 // for secrets: excerpts are masked by the enclosing keys, which an anchor may not have.
-func (c converter) copyTo(n *Node, path string, alias Position) *Node {
+func (c converter) copyTo(n *Node, path string, alias Position, secret bool) *Node {
 	out := &Node{Kind: n.Kind, Path: path, At: n.At, Key: n.Key, Text: n.Text, Quoted: n.Quoted}
-	if Secretive(path) || strings.Contains(path, ".sha256") {
+	if secret {
 		out.At, out.Key = alias, alias
 	}
 	c.fs.aliases.values++
-	c.fs.aliases.bytes += len(path) + len(n.Text)
-	for i := 0; i < len(n.Items) && !c.fs.aliases.exceeded(); i++ {
-		out.Items = append(out.Items, c.copyTo(n.Items[i], itemPath(path, i), alias))
+	c.fs.aliases.bytes += len(n.Text) + len(",")
+	if n.Kind != Scalar || n.Text == "" {
+		c.fs.aliases.bytes += len("[]")
 	}
-	for i := 0; i < len(n.Entries) && !c.fs.aliases.exceeded(); i++ {
+	for i := 0; i < len(n.Items) && !c.exceeded(); i++ {
+		out.Items = append(out.Items, c.copyTo(n.Items[i], itemPath(path, i), alias, secret))
+	}
+	for i := 0; i < len(n.Entries) && !c.exceeded(); i++ {
 		e := n.Entries[i]
-		out.Entries = append(out.Entries, Entry{e.Name, c.copyTo(e.Value, Join(path, e.Name), alias)})
+		c.fs.aliases.bytes += len(e.Name) + len(`"":`)
+		below := ShortPath(Join(path, e.Name))
+		out.Entries = append(out.Entries, Entry{e.Name, c.copyTo(e.Value, below, alias, secret || c.hides(below))})
 	}
 	return out
+}
+
+// hides reports whether excerpts must not show the value at a path.
+func (c converter) hides(path string) bool {
+	return c.file.hasExcerpts() && (Secretive(path) || strings.Contains(path, ".sha256"))
 }
 
 // mergedEntries returns the entries that a merge key (<<) offers to the mapping at path,

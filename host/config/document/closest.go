@@ -9,12 +9,15 @@ import (
 // near.
 func Closest(wrong string, words []string) string {
 	wrong = strings.ToLower(strings.ReplaceAll(wrong, "_", "-"))
-	allowed := 2
-	if utf8.RuneCountInString(wrong) < 5 {
+	allowed, length := 2, utf8.RuneCountInString(wrong)
+	if length < 5 {
 		allowed = 1
 	}
 	best := ""
 	for _, w := range words {
+		if difference := utf8.RuneCountInString(w) - length; max(difference, -difference) > allowed {
+			continue
+		}
 		if d := distance(wrong, w); d <= allowed && d < len(wrong) {
 			best, allowed = w, d-1
 		}

@@ -13,8 +13,12 @@ const (
 	maxExcerpt = 100
 )
 
-func (f *File) excerpt(at Position) string {
-	if at.Line < 1 || at.Line > len(f.lines) {
+// hasExcerpts is false for the body of a request, which has no name.
+func (f *File) hasExcerpts() bool { return f.Name != "" }
+
+// excerpt shows the line of the field at path.
+func (f *File) excerpt(at Position, path string) string {
+	if !f.hasExcerpts() || at.Line < 1 || at.Line > len(f.lines) {
 		return ""
 	}
 	if f.hidden == nil {
@@ -24,7 +28,7 @@ func (f *File) excerpt(at Position) string {
 	if text == "" || len(text) > maxLine || f.hidden[at.Line-1] {
 		return ""
 	}
-	line := []rune(printable(mask(text)))
+	line := []rune(printable(mask(text, publicKeys(path)...)))
 	column := min(max(at.Column-1, 0), len(line)) // masking may have shortened the line
 	start := 0
 	if column > maxExcerpt*3/4 {
@@ -50,4 +54,16 @@ func printable(s string) string {
 		}
 		return r
 	}, redactCredentials(s))
+}
+
+// abridged leaves out the middle of a message that quotes a very long value. It keeps only whole
+// words, because a part of a credential would not be recognized as one.
+func abridged(message string) string {
+	const kept = 512
+	if len(message) <= maxLine {
+		return message
+	}
+	head, tail := message[:kept], message[len(message)-kept:]
+	_, tail, _ = strings.Cut(tail, " ")
+	return head[:strings.LastIndexByte(head, ' ')+1] + "… " + tail
 }

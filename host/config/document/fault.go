@@ -79,7 +79,13 @@ func (p Position) From(other Position) string {
 type Faults struct {
 	files   int
 	list    []noted
+	seen    map[faultKey]bool
 	aliases expansion
+}
+
+type faultKey struct {
+	at            Position
+	path, message string
 }
 
 type noted struct {
@@ -99,11 +105,17 @@ func (fs *Faults) Add(at Position, path, format string, args ...any) {
 	if fs.Full() {
 		return
 	}
-	f := Place(at, path)
-	f.Message = printable(fmt.Sprintf(format, args...)) + lookalikeHint(at)
-	if !slices.Contains(fs.list, noted{f, at}) {
-		fs.list = append(fs.list, noted{f, at})
+	key := faultKey{at, path, abridged(fmt.Sprintf(format, args...))}
+	if fs.seen[key] {
+		return
 	}
+	if fs.seen == nil {
+		fs.seen = map[faultKey]bool{}
+	}
+	fs.seen[key] = true
+	f := Place(at, path)
+	f.Message = printable(key.message) + lookalikeHint(at)
+	fs.list = append(fs.list, noted{f, at})
 }
 
 // Full reports whether no more faults are noted, so that none need be looked into.
@@ -111,7 +123,7 @@ func (fs *Faults) Full() bool { return len(fs.list) >= maxFaults }
 
 // Place is a fault that is not noted and has no message yet.
 func Place(at Position, path string) Fault {
-	return Fault{File: at.File.Name, Line: at.Line, Column: at.Column, Path: printable(path), Excerpt: at.File.excerpt(at)}
+	return Fault{File: at.File.Name, Line: at.Line, Column: at.Column, Path: printable(path), Excerpt: at.File.excerpt(at, path)}
 }
 
 // List is what was noted, in the order of the files.

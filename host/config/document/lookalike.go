@@ -12,7 +12,7 @@ var lookalikes = []struct{ characters, hint string }{
 
 // lookalikeHint returns an addition to a message about a line with such a character.
 func lookalikeHint(at Position) string {
-	if at.Line < 1 || at.Line > len(at.File.lines) {
+	if at.Line < 1 || at.Line > len(at.File.lines) || len(at.File.lines[at.Line-1]) > maxLine {
 		return ""
 	}
 	line, _, _ := strings.Cut(at.File.lines[at.Line-1], " #")

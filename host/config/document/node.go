@@ -7,7 +7,10 @@
 // it. It knows no field of any file.
 package document
 
-import "slices"
+import (
+	"slices"
+	"unicode/utf8"
+)
 
 // Kind says what a node is.
 type Kind uint8
@@ -54,6 +57,7 @@ func (n *Node) Get(path ...string) *Node {
 		for _, e := range n.Entries {
 			if e.Name == name {
 				next = e.Value
+				break
 			}
 		}
 		n = next
@@ -114,4 +118,19 @@ func Join(path, name string) string {
 		return name
 	}
 	return path + "." + name
+}
+
+// maxPath is longer than the path of any field.
+const maxPath = 256
+
+// ShortPath cuts off a very long path, which every node below it would repeat.
+func ShortPath(path string) string {
+	if len(path) <= maxPath {
+		return path
+	}
+	end := maxPath
+	for end > 0 && !utf8.RuneStart(path[end]) {
+		end--
+	}
+	return path[:end] + "…"
 }

@@ -1,40 +1,40 @@
 package document
 
 import (
-	"fmt"
+	"errors"
+	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
+	"github.com/goccy/go-yaml/scanner"
 	"github.com/goccy/go-yaml/token"
 )
 
-// maxDepth keeps the library's recursion, and ours, far from the stack's end.
-const maxDepth = 64
-
 // Parse reads one YAML document; nil after a fault that leaves nothing to go
 // on with. The name is for faults.
-func Parse(name, text string, fs *Faults) *Node {
+func Parse(name, text string, fs *Faults) *Node { return parse(name, text, 0, fs) }
+
+// ParseUntrusted is Parse in a time that is proportional to the size of the text, whatever it is.
+// Aliases may expand to maxBytes, measured as JSON. Faults have no file name and no excerpt.
+func ParseUntrusted(text string, maxBytes int, fs *Faults) *Node {
+	return parse("", text, maxBytes, fs)
+}
+
+func parse(name, text string, maxBytes int, fs *Faults) *Node {
 	text = lineBreaks.Replace(text)
-	c := converter{fs, fs.File(name, text), map[string]*Node{}}
-	start := Position{c.file, 1, 1}
-	if !c.checkText(text) {
+	c := converter{fs, fs.File(name, text), map[string]*Node{}, maxBytes}
+	if !c.checkText(text) || maxBytes > 0 && !c.checkRepeats() {
 		return nil
 	}
-	file, ok := c.parse(text)
-	if !ok {
+	root := c.tree(text)
+	if root == nil {
 		return nil
 	}
-	for _, doc := range file.Docs {
-		// The library reports a directive, and a --- with nothing after it, as documents.
-		if doc.Body != nil && doc.Body.Type() != ast.DirectiveType {
-			return c.node(doc.Body, "", start)
-		}
-	}
-	fs.Add(start, "", "the file is empty")
-	return nil
+	return c.node(root, "", Position{c.file, 1, 1})
 }
 
 // lineBreaks of any system are one character. The library would keep that of Windows in a
@@ -46,6 +46,8 @@ type converter struct {
 	fs      *Faults
 	file    *File
 	anchors map[string]*Node
+	// maxBytes limits what the aliases of an untrusted text expand to. It is 0 for other texts.
+	maxBytes int
 }
 
 // checkText refuses what is no text at all.
@@ -68,57 +70,75 @@ func (c converter) checkText(text string) bool {
 	return true
 }
 
-func (c converter) parse(text string) (file *ast.File, ok bool) {
-	// The library is given whatever an operator typed; should it panic, that is
-	// a file it cannot read.
-	defer func() {
-		if p := recover(); p != nil {
-			c.fs.Add(Position{c.file, 1, 1}, "", "invalid YAML: the parser failed")
-			file, ok = nil, false
+// maxRepeats limits what the library's lexer takes quadratic time for.
+const maxRepeats = 100
+
+// checkRepeats refuses an untrusted text that would keep the lexer busy.
+func (c converter) checkRepeats() bool {
+	blank, angles := 0, strings.Repeat("<", maxRepeats+1)
+	for i, line := range c.file.lines {
+		blank++
+		if strings.TrimSpace(line) != "" {
+			blank = 0
 		}
-	}()
-	tokens := lexer.Tokenize(text)
-	if at, deep := c.tooDeep(tokens); deep {
-		c.fs.Add(at, "", "nested more than %d levels deep", maxDepth)
-		return nil, false
+		var what string
+		switch {
+		case blank > maxRepeats:
+			what = "blank lines in a row"
+		case strings.Count(line, "\t") > maxRepeats:
+			what = "tabs in a line"
+		case strings.Contains(line, angles):
+			what = "< characters in a row"
+		default:
+			continue
+		}
+		c.fs.Add(Position{c.file, i + 1, 1}, "", "YAML may have at most %d %s; remove some, or send JSON", maxRepeats, what)
+		return false
 	}
-	if marker := secondDocument(tokens); marker != nil {
-		c.fs.Add(c.place(marker), "", "found a second YAML document; remove the %s or move the rest to an included file", marker.Value)
-		return nil, false
-	}
-	if c.misread(tokens) {
-		return nil, false
-	}
-	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
-	if err != nil {
-		at, message := c.syntaxError(err)
-		c.fs.Add(at, "", "%s", message)
-		return nil, false
-	}
-	return file, true
+	return true
 }
 
-// tooDeep looks for nesting that costs one character a level; nesting by
-// indentation grows too slowly to matter.
-func (c converter) tooDeep(tokens token.Tokens) (Position, bool) {
-	flow, inline, line := 0, 0, 0
-	for _, t := range tokens {
-		if t.Position.Line != line {
-			line, inline = t.Position.Line, 0
+// tree returns the syntax tree of the text, or nil after a fault.
+func (c converter) tree(text string) ast.Node {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case syntaxFault:
+			c.syntaxError(p)
+		default: // the library is given whatever somebody typed
+			c.fs.Add(Position{c.file, 1, 1}, "", "invalid YAML: the parser failed")
 		}
-		switch t.Type {
-		case token.MappingStartType, token.SequenceStartType:
-			flow++
-		case token.MappingEndType, token.SequenceEndType:
-			flow--
-		case token.SequenceEntryType, token.MappingKeyType, token.TagType, token.AnchorType:
-			inline++
-		}
-		if flow > maxDepth || inline > maxDepth {
-			return c.place(t), true
+	}()
+	// One call scans up to the end, or up to the first invalid token.
+	var lexer scanner.Scanner
+	var tokens token.Tokens
+	lexer.Init(text)
+	scanned, _ := lexer.Scan()
+	tokens.Add(scanned...)
+	if marker := secondDocument(tokens); marker != nil {
+		c.fs.Add(c.place(marker), "", "found a second YAML document; remove the %s or move the rest to an included file", marker.Value)
+		return nil
+	}
+	if c.misread(tokens) {
+		return nil
+	}
+	if invalid := tokens.InvalidToken(); invalid != nil {
+		c.syntaxError(libraryFault(invalid, invalid.Error))
+		return nil
+	}
+	documents, err := parser.CreateGroupedTokens(slices.DeleteFunc(tokens, func(t *token.Token) bool { return t.Type == token.CommentType }))
+	if e, ok := errors.AsType[yaml.Error](err); ok {
+		c.syntaxError(libraryFault(e.GetToken(), e.GetMessage()))
+		return nil
+	}
+	for _, document := range documents {
+		// The library reports a directive, and a --- with nothing after it, as documents.
+		if root := buildTree(document.Group.Tokens); root != nil {
+			return root
 		}
 	}
-	return Position{}, false
+	c.fs.Add(Position{c.file, 1, 1}, "", "the file is empty")
+	return nil
 }
 
 func (c converter) place(t *token.Token) Position {
@@ -131,13 +151,17 @@ func (c converter) place(t *token.Token) Position {
 // secondDocument returns the marker that separates two documents with content, or nil. It
 // inspects tokens because the parser silently drops whatever follows an empty document.
 func secondDocument(tokens token.Tokens) (marker *token.Token) {
-	content, directiveLine := false, 0
+	content, directiveLine, markers := false, 0, 0
 	for _, t := range tokens {
 		switch {
 		case t.Type == token.DirectiveType:
 			directiveLine = t.Position.Line
 		case t.Type == token.CommentType, t.Position.Line == directiveLine:
 		case t.Type == token.DocumentHeaderType, t.Type == token.DocumentEndType:
+			markers++
+			if markers > maxRepeats {
+				return t
+			}
 			if content {
 				marker = t
 			}
@@ -198,7 +222,7 @@ func (c converter) list(out *Node, v *ast.SequenceNode) {
 	}
 }
 
-func itemPath(list string, i int) string { return fmt.Sprintf("%s[%d]", list, i) }
+func itemPath(list string, i int) string { return ShortPath(list + "[" + strconv.Itoa(i) + "]") }
 
 func (c converter) mapping(out *Node, values []*ast.MappingValueNode) {
 	out.Kind = Mapping
@@ -212,7 +236,7 @@ func (c converter) mapping(out *Node, values []*ast.MappingValueNode) {
 		if !ok {
 			continue
 		}
-		path := Join(out.Path, name)
+		path := ShortPath(Join(out.Path, name))
 		if first, twice := seen[name]; twice {
 			c.fs.Add(at, path, "duplicate key, first defined at %s", first.From(at))
 			continue

@@ -2,6 +2,7 @@ package document
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -23,14 +24,25 @@ var settingPattern = regexp.MustCompile(`(?i)secret|pas+w|pwd|credential|(api|ac
 // misplacedPassword matches a password in redis.conf syntax, without a colon, or under auth.
 var misplacedPassword = regexp.MustCompile(`(?i)((?:^|[{,])\s*(?:(?:password|requirepass)\s+|auth:\s+))[^\s:{#].*`)
 
+// publicKeys returns the keys that sound like secrets, but hold none in the section of a path.
+func publicKeys(path string) []string {
+	switch {
+	case strings.HasPrefix(path, "routes"):
+		return []string{"credentials", "credential-headers"}
+	case strings.HasPrefix(path, "tenants.plans.") && strings.Contains(path, ".limits") && !strings.Contains(path, ".loader"):
+		return []string{"tokens", "secrets"}
+	}
+	return nil
+}
+
 // mask hides the value of whatever looks like a secret's key in a line, and
 // all that follows it. It works on the text, since a line with a secret may
-// be one that YAML cannot read.
-func mask(line string) string {
+// be one that YAML cannot read. The values of the public keys are shown.
+func mask(line string, public ...string) string {
 	line = misplacedPassword.ReplaceAllString(line, "$1(secret)")
 	for _, m := range keyPattern.FindAllStringSubmatchIndex(line, -1) {
 		key, value := line[m[2]:m[3]], line[m[1]:]
-		if !secretish.MatchString(key) && !misspelt(key, "password") {
+		if slices.Contains(public, key) || !secretish.MatchString(key) && !misspelt(key, "password") {
 			continue
 		}
 		if value != "" && !reference.MatchString(value) && !harmless.MatchString(line[m[2]:]) {

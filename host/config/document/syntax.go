@@ -1,11 +1,9 @@
 package document
 
 import (
-	"errors"
 	"regexp"
 	"strings"
 
-	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -16,10 +14,6 @@ const quotes = "a string that starts with this character must be quoted"
 // configurations.
 var syntax = []struct{ found, means string }{
 	{"found character '\t'", "a tab is not allowed here; indent with spaces"},
-	{"mapping value is not allowed", "unexpected key inside a value; check the indentation of the next line, or quote a string that contains a colon"},
-	{"value is not allowed in this context. map", "unexpected text after the end of a value"},
-	{"value is not allowed", "inconsistent indentation; align this line with its siblings"},
-	{"non-map value is specified", noField},
 	{"unexpected key name", noField},
 	{"is a reserved character", quotes},
 	{"undefined alias name", quotes},
@@ -33,12 +27,26 @@ const noField = "expected name: value, with a space after the colon"
 // unquotedTemplate matches a field of a flow mapping whose plain value has a {parameter}.
 var unquotedTemplate = regexp.MustCompile(`[{,]\s*(path|key|tag):\s+[^\s"'{},$]+\{[\w.$-]+\}`)
 
-func (c converter) syntaxError(err error) (Position, string) {
-	var e yaml.Error
-	if !errors.As(err, &e) || e.GetToken() == nil {
-		return Position{c.file, 1, 1}, "invalid YAML: " + firstLine(err.Error())
+// libraryFault rewords an error of the library.
+func libraryFault(at *token.Token, message string) syntaxFault {
+	for _, s := range syntax {
+		if strings.Contains(message, s.found) {
+			return syntaxFault{at, s.means}
+		}
 	}
-	at, message := c.place(e.GetToken()), firstLine(e.GetMessage())
+	return syntaxFault{at, invalidYAML + firstLine(message)}
+}
+
+// invalidYAML starts the messages that name no remedy.
+const invalidYAML = "invalid YAML: "
+
+func (c converter) syntaxError(f syntaxFault) {
+	at, message := c.likelyCause(c.place(f.at), f.message)
+	c.fs.Add(at, "", "%s", message)
+}
+
+// likelyCause replaces or extends a message if the text shows a common mistake.
+func (c converter) likelyCause(at Position, message string) (Position, string) {
 	for i, line := range c.file.lines[:min(at.Line, len(c.file.lines))] {
 		if strings.HasPrefix(line, "```") || strings.HasPrefix(line, "~~~") {
 			return Position{c.file, i + 1, 1}, "this is a Markdown code fence; remove this line and the other end of the fence"
@@ -49,15 +57,10 @@ func (c converter) syntaxError(err error) (Position, string) {
 			return at, "a string that contains braces must be quoted inside { } or [ ], as in " + m[1] + `: "…{id}"`
 		}
 	}
-	for _, s := range syntax {
-		if strings.Contains(message, s.found) {
-			return at, s.means
-		}
-	}
-	if at.Line <= len(c.file.lines) && strings.Contains(c.file.lines[at.Line-1], "${") {
+	if strings.HasPrefix(message, invalidYAML) && at.Line <= len(c.file.lines) && strings.Contains(c.file.lines[at.Line-1], "${") {
 		message += " (${…} inside { } or [ ] must be quoted)"
 	}
-	return at, "invalid YAML: " + message
+	return at, message
 }
 
 func firstLine(s string) string {

@@ -109,6 +109,10 @@ func (r *Reader) IsMapping(n *document.Node, known ...string) bool {
 }
 
 func (r *Reader) unknown(e document.Entry, fields Section) {
+	if r.Full() { // nobody would see the hint
+		r.failed[e.Value] = true
+		return
+	}
 	known := fields.names()
 	hint := "valid fields: " + strings.Join(known, ", ")
 	if meant := document.Closest(e.Name, known); meant != "" {

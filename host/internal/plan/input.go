@@ -9,8 +9,12 @@ import (
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/textfile"
 )
+
+// MaxDefinitionBytes limits a definition as it is sent, and as JSON with its YAML aliases expanded.
+const MaxDefinitionBytes = 256 << 10
 
 // maxJSONDepth is far more than any definition needs.
 const maxJSONDepth = 32
@@ -25,7 +29,7 @@ func Parse(body []byte, faults *document.Faults) *document.Node {
 			at: document.Position{File: faults.File("", string(body)), Line: 1, Column: 1}}
 		p.decoder.UseNumber()
 		root = p.value("", p.next(), 0)
-	} else if root = document.Parse("", string(body), faults); root == nil {
+	} else if root = document.ParseUntrusted(string(body), MaxDefinitionBytes, faults); root == nil {
 		return nil
 	}
 	walk(root, func(n *document.Node) { n.Literal = true })
@@ -74,7 +78,7 @@ func (p *jsonParser) value(path string, key document.Position, depth int) *docum
 			p.object(n, depth)
 		} else {
 			for n.Kind = document.List; p.decoder.More(); {
-				n.Items = append(n.Items, p.value(path+"["+strconv.Itoa(len(n.Items))+"]", p.next(), depth+1))
+				n.Items = append(n.Items, p.value(document.ShortPath(path+"["+strconv.Itoa(len(n.Items))+"]"), p.next(), depth+1))
 			}
 		}
 		_, _ = p.decoder.Token() // the closing bracket
@@ -91,7 +95,7 @@ func (p *jsonParser) object(n *document.Node, depth int) {
 		at := p.next()
 		token, _ := p.decoder.Token()
 		name, _ := token.(string)
-		value := p.value(document.Join(n.Path, shortened(name)), at, depth+1)
+		value := p.value(document.ShortPath(document.Join(n.Path, name)), at, depth+1)
 		if seen[name] {
 			p.faults.Add(at, value.Path, "duplicate key")
 			continue
@@ -101,13 +105,22 @@ func (p *jsonParser) object(n *document.Node, depth int) {
 	}
 }
 
-// shortened keeps a long name from being copied into the path of everything below it.
-func shortened(name string) string {
-	const most = 64
-	if len(name) <= most {
-		return name
+// NormalizeBooleans writes the booleans of a document in lower case, so that JSON returns them as
+// booleans. v describes the document. A text such as the setting TRUE stays as it is.
+func NormalizeBooleans(n *document.Node, v field.Value) {
+	if v.Kind.Name == field.Boolean.Name && field.Boolean.Pattern.MatchString(n.Text) {
+		n.Text = strings.ToLower(n.Text)
 	}
-	return strings.ToValidUTF8(name[:most], "") + "…"
+	for _, item := range n.Items {
+		NormalizeBooleans(item, v)
+	}
+	for _, e := range n.Entries {
+		if v.Shape == field.Named {
+			NormalizeBooleans(e.Value, field.Value{Fields: v.Fields})
+		} else if f := v.Fields.Find(e.Name); f != nil {
+			NormalizeBooleans(e.Value, f.Value)
+		}
+	}
 }
 
 var bareJSON = regexp.MustCompile(`^(true|false|0|[1-9][0-9]{0,14})$`)

@@ -40,6 +40,7 @@ func parsePattern(path string, whole bool) (pattern, error) {
 		return nil, fmt.Errorf(`%q has an empty, "." or ".." segment; remove it`, path)
 	}
 	var p pattern
+	named := map[string]bool{}
 	for text := range strings.SplitSeq(path[1:], "/") {
 		next, err := parseSegment(text)
 		switch {
@@ -47,8 +48,10 @@ func parsePattern(path string, whole bool) (pattern, error) {
 			return nil, err
 		case len(p) > 0 && p[len(p)-1].kind == remainder:
 			return nil, fmt.Errorf("{%s...} must be the end of the path", p[len(p)-1].text)
-		case next.kind != literal && p.parameter(next.text) >= 0:
+		case next.kind != literal && named[next.text]:
 			return nil, fmt.Errorf("%q has the parameter {%s} twice", path, next.text)
+		case next.kind != literal:
+			named[next.text] = true
 		}
 		p, whole = append(p, next), whole || next.kind != literal
 	}
@@ -103,9 +106,15 @@ func HasDotSegment(path string) bool {
 	return false
 }
 
-// parameter returns the index of a named segment, or -1.
-func (p pattern) parameter(name string) int {
-	return slices.IndexFunc(p, func(s segment) bool { return s.kind != literal && s.text == name })
+// parameters returns the index of each named segment.
+func (p pattern) parameters() map[string]int {
+	indexes := map[string]int{}
+	for i, s := range p {
+		if s.kind != literal {
+			indexes[s.text] = i
+		}
+	}
+	return indexes
 }
 
 // matches reports whether p matches an encoded path that starts with a slash.
@@ -134,16 +143,17 @@ func (s segment) accepts(text string) bool {
 	return text != "" || s.kind == anything
 }
 
-// value returns the encoded text of segment i in a path that p matches.
-func (p pattern) value(path string, i int) string {
+// values appends the encoded text of each segment in a path that p matches.
+func (p pattern) values(texts []string, path string) []string {
 	rest := path[1:]
-	for range i {
-		_, rest, _ = strings.Cut(rest, "/")
+	for _, s := range p {
+		text := rest
+		if s.kind != remainder {
+			text, rest, _ = strings.Cut(rest, "/")
+		}
+		texts = append(texts, text)
 	}
-	if p[i].kind != remainder {
-		rest, _, _ = strings.Cut(rest, "/")
-	}
-	return rest
+	return texts
 }
 
 // within reports whether q matches every path that p does.
@@ -159,9 +169,26 @@ func (p pattern) within(q pattern) bool {
 	return len(p) == len(q)
 }
 
-// overlap returns a path that both p and q match, if there is one. The more specific segment of each
-// pair is the only candidate, and a parameter's name stands for any text.
-func (p pattern) overlap(q pattern) (example string, ok bool) {
+// overlaps reports whether some path matches both p and q.
+func (p pattern) overlaps(q pattern) bool {
+	if len(p) > len(q) {
+		p, q = q, p
+	}
+	for i, a := range p {
+		switch b := q[i]; {
+		case a.kind == remainder || b.kind == remainder:
+			return true
+		case a.kind == literal && !b.accepts(a.text), b.kind == literal && !a.accepts(b.text):
+			return false
+		}
+	}
+	return len(p) == len(q) || q[len(p)].kind == remainder
+}
+
+// commonPath returns a path that matches two overlapping patterns. It has the more specific segment
+// of each pair, and a parameter's name stands for any text.
+func (p pattern) commonPath(q pattern) string {
+	var path strings.Builder
 	for i := range max(len(p), len(q)) {
 		s := segment{kind: remainder}
 		for _, side := range [...]pattern{p, q} {
@@ -170,11 +197,10 @@ func (p pattern) overlap(q pattern) (example string, ok bool) {
 			}
 		}
 		if s.kind != remainder {
-			example += "/" + url.PathEscape(s.text)
+			path.WriteString("/" + url.PathEscape(s.text))
 		}
 	}
-	example = cmp.Or(example, "/")
-	return example, p.matches(example) && q.matches(example)
+	return cmp.Or(path.String(), "/")
 }
 
 // compare orders patterns so that one precedes all that it is strictly within.

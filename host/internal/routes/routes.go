@@ -11,6 +11,7 @@ package routes
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -31,8 +32,10 @@ type Spec struct {
 // Route is a valid Spec. It is immutable.
 type Route struct {
 	Spec
-	pattern pattern
-	key     keytemplate.Template
+	index       int // in the list of specs
+	pattern     pattern
+	key         keytemplate.Template
+	keySegments []int // the segment for each column of key
 }
 
 // Error is a fault in one field of a list of routes.
@@ -55,11 +58,11 @@ func Compile(specs []Spec) (*Set, error) {
 	if len(faults) == 0 {
 		return s, nil
 	}
-	var err error
-	for _, fault := range faults {
-		err = errors.Join(err, fault)
+	errs := make([]error, len(faults))
+	for i, fault := range faults {
+		errs[i] = fault
 	}
-	return nil, err
+	return nil, errors.Join(errs...)
 }
 
 // Check returns the faults for which Compile would fail.
@@ -68,22 +71,29 @@ func Check(specs []Spec) []*Error {
 	return faults
 }
 
+// maxAmbiguities limits the reported ambiguous routes, because each report quotes another route.
+const maxAmbiguities = 100
+
 func compile(specs []Spec) (s *Set, faults []*Error) {
 	s = &Set{byHost: map[string][]*Route{}}
 	for i, spec := range specs {
 		route, fault := newRoute(spec)
-		if fault == nil {
-			fault = route.conflict(s.byHost[route.Host])
-		}
 		if fault != nil {
 			fault.Index = i
 			faults = append(faults, fault)
 			continue
 		}
+		route.index = i
 		s.byHost[route.Host] = append(s.byHost[route.Host], route)
 	}
+	rivals := map[*Route]*Route{}
 	for _, list := range s.byHost {
+		findRivals(list, rivals)
 		slices.SortFunc(list, func(a, b *Route) int { return a.pattern.compare(b.pattern) })
+	}
+	ambiguous := slices.SortedFunc(maps.Keys(rivals), func(a, b *Route) int { return a.index - b.index })
+	for _, r := range ambiguous[:min(len(ambiguous), maxAmbiguities)] {
+		faults = append(faults, r.ambiguity(rivals[r]))
 	}
 	return s, faults
 }
@@ -98,7 +108,7 @@ func newRoute(spec Spec) (_ *Route, fault *Error) {
 		return nil, &Error{Field: "path", Message: err.Error()}
 	}
 	if spec.Key != "" {
-		if r.key, err = parseKey(spec, r.pattern); err != nil {
+		if err := r.parseKey(); err != nil {
 			return nil, &Error{Field: "key", Message: err.Error()}
 		}
 	}
@@ -108,32 +118,17 @@ func newRoute(spec Spec) (_ *Route, fault *Error) {
 	return r, nil
 }
 
-func parseKey(spec Spec, path pattern) (keytemplate.Template, error) {
-	key, err := keytemplate.Parse(spec.Key)
-	if err != nil {
-		return key, err
+func (r *Route) parseKey() (err error) {
+	if r.key, err = keytemplate.Parse(r.Key); err != nil {
+		return err
 	}
-	for _, name := range key.Columns {
-		if path.parameter(name) < 0 {
-			return key, fmt.Errorf("{%s} is not a parameter of the path %q", name, spec.Path)
+	parameters := r.pattern.parameters()
+	for _, name := range r.key.Columns {
+		i, ok := parameters[name]
+		if !ok {
+			return fmt.Errorf("{%s} is not a parameter of the path %q", name, r.Path)
 		}
-	}
-	return key, nil
-}
-
-// conflict reports the first of others that makes r ambiguous.
-func (r *Route) conflict(others []*Route) *Error {
-	for _, other := range others {
-		example, overlap := r.pattern.overlap(other.pattern)
-		if !overlap {
-			continue
-		}
-		switch inside, outside := r.pattern.within(other.pattern), other.pattern.within(r.pattern); {
-		case inside && outside:
-			return &Error{Field: "path", Message: fmt.Sprintf("ambiguous route: %q matches the same requests as the earlier %q; remove one of them", r.Path, other.Path)}
-		case !inside && !outside:
-			return &Error{Field: "path", Message: fmt.Sprintf("ambiguous route: %q and the earlier %q both match %s, and neither is more specific", r.Path, other.Path, example)}
-		}
+		r.keySegments = append(r.keySegments, i)
 	}
 	return nil
 }
@@ -158,9 +153,10 @@ func (r *Route) URLOf(target string) string {
 }
 
 func (r *Route) expand(path string, convert func(string) string) string {
-	values := make([][]byte, len(r.key.Columns))
-	for i, name := range r.key.Columns {
-		values[i] = []byte(convert(r.pattern.value(path, r.pattern.parameter(name))))
+	texts := r.pattern.values(make([]string, 0, 8), path)
+	values := make([][]byte, len(r.keySegments))
+	for i, segment := range r.keySegments {
+		values[i] = []byte(convert(texts[segment]))
 	}
 	return r.key.Expand(values)
 }

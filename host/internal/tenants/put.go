@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/access"
@@ -25,13 +26,15 @@ import (
 
 const (
 	// MaxBodyBytes limits a request body, and a definition after its YAML aliases are expanded.
-	MaxBodyBytes = 256 << 10
+	MaxBodyBytes = plan.MaxDefinitionBytes
 	// maxParsers limits the bodies that are parsed at once, since aliases can take much memory.
 	maxParsers = 4
 )
 
 // readOnlyFields are ignored in a definition, so that a response can be edited and sent back.
 var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted errors overlaps rollout changed dryRun dropped warnings")
+
+var configFields = sync.OnceValue(config.Fields)
 
 // PutRequest creates or replaces a tenant.
 type PutRequest struct {
@@ -191,6 +194,7 @@ func (m *Manager) propose(cfg *config.Config, c Caller, name string, before cata
 		return refused
 	}
 	definition := root.Only("namespaces", "routes")
+	plan.NormalizeBooleans(definition, configFields())
 	if next.Definition = plan.JSON(definition); len(next.Definition) > MaxBodyBytes {
 		return problem.TooLarge("request-too-large", "the size of a definition as JSON", MaxBodyBytes)
 	}
