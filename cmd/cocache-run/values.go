@@ -138,10 +138,28 @@ func positionLine(position string) string {
 // maxInput limits a value or a list of keys that a command reads.
 const maxInput = 256 << 20
 
+var errInputTooLarge = fmt.Errorf("it is larger than %d MiB", maxInput>>20)
+
+// readInput reads up to maxInput bytes. It refuses a larger regular file without reading it.
 func readInput(from io.Reader) ([]byte, error) {
+	if f, ok := from.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+			return readRegular(f, info.Size())
+		}
+	}
 	data, err := io.ReadAll(io.LimitReader(from, maxInput+1))
 	if len(data) > maxInput {
-		return nil, fmt.Errorf("it is larger than %d MiB", maxInput>>20)
+		return nil, errInputTooLarge
 	}
 	return data, err
+}
+
+// readRegular allocates only the size of the file.
+func readRegular(f *os.File, size int64) ([]byte, error) {
+	if size > maxInput {
+		return nil, errInputTooLarge
+	}
+	data := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
+	_, err := data.ReadFrom(io.LimitReader(f, maxInput))
+	return data.Bytes(), err
 }

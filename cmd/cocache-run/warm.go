@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 
@@ -73,11 +74,16 @@ func (c warmCommand) Run(ctx context.Context, s *streams, api *apiClient) error 
 	if c.Concurrency < 1 {
 		return misuse("--concurrency must be at least 1")
 	}
-	keys, err := readKeyList(c.File, s.in)
-	if err != nil {
-		return err
+	from, name := s.in, "standard input"
+	if c.File != "-" {
+		f, err := os.Open(c.File)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = f.Close() }()
+		from, name = f, c.File
 	}
-	w := warmer{progress: s.err, report: warmReport{Keys: len(keys)}}
+	w := warmer{progress: s.err}
 	w.read = func(ctx context.Context, keys []string) ([]warmItem, error) {
 		var response struct{ Items []warmItem }
 		_, err := api.call(ctx, batchRequest(c.Namespace, "get", "keys", keys), &response)
@@ -86,6 +92,14 @@ func (c warmCommand) Run(ctx context.Context, s *streams, api *apiClient) error 
 		}
 		return response.Items, err
 	}
+	if _, err := w.readPatiently(ctx, nil); err != nil { // checks the namespace and the token before a long list is read
+		return err
+	}
+	keys, err := readKeyList(from)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", name, err)
+	}
+	w.report.Keys = keys.count
 	err = w.run(ctx, keys, c.Concurrency)
 	r := &w.report
 	if err != nil && r.done() == 0 {
@@ -128,10 +142,10 @@ type warmer struct {
 	report   warmReport
 }
 
-func (w *warmer) run(ctx context.Context, keys []string, batchSize int) error {
+func (w *warmer) run(ctx context.Context, keys keyList, batchSize int) error {
 	defer func() { w.report.NotTried = w.report.Keys - w.report.done() }()
-	for shown := time.Now(); len(keys) > 0; {
-		batch := keys[:min(batchSize, len(keys))]
+	for shown := time.Now(); keys.count > 0; {
+		batch, rest := keys.split(batchSize)
 		items, err := w.readPatiently(ctx, batch)
 		if problemCode(err) == "batch-too-large" && len(batch) > 1 {
 			batchSize = len(batch) / 2
@@ -143,7 +157,8 @@ func (w *warmer) run(ctx context.Context, keys []string, batchSize int) error {
 		if err != nil {
 			return err
 		}
-		if keys = keys[len(batch):]; len(keys) > 0 && time.Since(shown) >= progressInterval {
+		keys = rest
+		if keys.count > 0 && time.Since(shown) >= progressInterval {
 			shown = time.Now()
 			_, _ = fmt.Fprintf(w.progress, "%d of %d keys: %s\n", w.report.done(), w.report.Keys, w.report.counts())
 		}

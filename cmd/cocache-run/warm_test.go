@@ -3,7 +3,10 @@ package main
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"reflect"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +17,54 @@ import (
 	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/problem"
 )
+
+func parseKeys(data []byte) ([]string, error) {
+	list, err := parseKeyList(slices.Clone(data))
+	keys, _ := list.split(list.count)
+	return keys, err
+}
+
+func listOf(keys ...string) keyList { return keyList{[]byte(strings.Join(keys, "\n")), len(keys)} }
+
+func allocated(f func()) int {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc - before.TotalAlloc)
+}
+
+func TestKeyListTakesLittleMoreMemoryThanItsFile(t *testing.T) {
+	const count = 50_000
+	var text []byte
+	for i := range 2 * count {
+		text = append(strconv.AppendInt(text, int64(i%count), 10), "\r\n"...)
+	}
+	f, err := os.Create(filepath.Join(t.TempDir(), "keys"))
+	if err == nil {
+		defer func() { _ = f.Close() }()
+		_, err = f.WriteAt(text, 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var list keyList
+	if bytes := allocated(func() { list, err = readKeyList(f) }); err != nil || list.count != count || bytes > len(text)+8*2*count {
+		t.Fatalf("%d keys in %d bytes: %v", list.count, bytes, err)
+	}
+	keys, _ := list.split(count)
+	for i, key := range keys {
+		if key != strconv.Itoa(i) {
+			t.Fatalf("key %d is %q", i, key)
+		}
+	}
+	if err := f.Truncate(maxInput + 1); err != nil {
+		t.Fatal(err)
+	}
+	if bytes := allocated(func() { _, err = readKeyList(f) }); !errors.Is(err, errInputTooLarge) || bytes > 1<<20 {
+		t.Errorf("a file above the limit took %d bytes: %v", bytes, err)
+	}
+}
 
 func TestKeyLists(t *testing.T) {
 	t.Parallel()
@@ -27,12 +78,13 @@ func TestKeyLists(t *testing.T) {
 		"UTF-16LE":                "\xff\xfea\x00\r\x00\n\x00\xe9\x00 \x00b\x00 \x00",
 		"UTF-16BE":                "\xfe\xff\x00a\x00\n\x00\xe9\x00 \x00b\x00 ",
 	} {
-		if got, err := parseKeyList([]byte(text)); err != nil || !slices.Equal(got, want) {
+		if got, err := parseKeys([]byte(text)); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	for text, message := range map[string]string{"": "no keys", "\r\n \n": "no keys", "a\n\xe9\n": "line 2 is not", "a\x00\n\x00": "line 1 is not"} {
-		if got, err := parseKeyList([]byte(text)); err == nil || !strings.Contains(err.Error(), message) {
+	for text, message := range map[string]string{"": "no keys", "\r\n \n": "no keys", "a\n\xe9\n": "line 2 is not", "a\x00\n\x00": "line 1 is not",
+		"a\r\n" + strings.Repeat("b", maxKeyLine+1): "line 2 is longer than 1 MiB"} {
+		if got, err := parseKeys([]byte(text)); err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
@@ -41,11 +93,11 @@ func TestKeyLists(t *testing.T) {
 func FuzzKeyList(f *testing.F) {
 	f.Add([]byte("\ufeffa\r\n\nb \na"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		keys, err := parseKeyList(data)
+		keys, err := parseKeys(data)
 		if err != nil {
 			return
 		}
-		if again, err := parseKeyList([]byte(strings.Join(keys, "\n"))); err != nil || !slices.Equal(again, keys) {
+		if again, err := parseKeys([]byte(strings.Join(keys, "\n"))); err != nil || !slices.Equal(again, keys) {
 			t.Errorf("%q became %q, %v", keys, again, err)
 		}
 	})
@@ -72,7 +124,7 @@ func TestWarmCountsEachKeyOnce(t *testing.T) {
 			}
 			return items, nil
 		}
-		err := w.run(t.Context(), []string{"new", "old", "gone", "broken", "leased", "busy", "never"}, 10)
+		err := w.run(t.Context(), listOf("new", "old", "gone", "broken", "leased", "busy", "never"), 10)
 		want := warmReport{Keys: 7, Stored: 3, Cached: 1, NotFound: 1, Failed: 2, NotFoundKeys: []string{"gone"},
 			Failures: []warmFailure{{"broken", "boom (loader-failed)"}, {"never", unstored.reason()}}}
 		if err != nil || !reflect.DeepEqual(w.report, want) {
@@ -106,7 +158,7 @@ func TestWarmObeysLimitsAndSurvivesOnlyBriefOutages(t *testing.T) {
 			}
 			return slices.Repeat([]warmItem{loadedItem}, len(batch)), nil
 		}
-		if err := w.run(t.Context(), keys, 200); !errors.Is(err, down) || w.report.Stored != 75 || w.report.NotTried != 25 {
+		if err := w.run(t.Context(), listOf(keys...), 200); !errors.Is(err, down) || w.report.Stored != 75 || w.report.NotTried != 25 {
 			t.Errorf("%+v, %v", w.report, err)
 		}
 		if !strings.Contains(progress.String(), "50 of 100 keys: 50 stored") {

@@ -204,6 +204,9 @@ func (c *call) importTenants() *problem.Problem {
 	if _, refused := body.Type(c.Request); refused != nil {
 		return refused
 	}
+	if c.Request.ContentLength > tenants.MaxImportBytes {
+		return tenants.ImportTooLarge()
+	}
 	options := tenants.ImportOptions{DryRun: c.flag("dry-run")}
 	if c.query.Has("tenants") {
 		options.Tenants = strings.Split(c.query.Get("tenants"), ",")

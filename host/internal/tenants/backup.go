@@ -2,15 +2,12 @@ package tenants
 
 import (
 	"bufio"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/ownership"
@@ -57,16 +54,16 @@ type ImportOptions struct {
 // is, so no token that it has revoked returns. An invalid export changes nothing, and an import
 // that fails later can be repeated.
 func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o ImportOptions) (result Imported, _ *problem.Problem) {
-	if _, refused := m.config(); refused != nil {
+	cfg, refused := m.config()
+	if refused != nil {
 		return result, refused
 	}
 	result.DryRun, result.Reasons = o.DryRun, map[string]string{}
-	lines, err := m.readExport(export)
-	if err != nil {
-		return result, problem.InvalidRequest(err.Error())
+	lines, refused := m.readExport(export, recordLimit(cfg.Tenants))
+	if refused != nil {
+		return result, refused
 	}
 	if len(o.Tenants) > 0 {
-		var refused *problem.Problem
 		if lines, refused = selectTenants(lines, o.Tenants); refused != nil {
 			return result, refused
 		}
@@ -89,36 +86,20 @@ func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o Impo
 
 // selectTenants returns the records of the named tenants, all of which must be in the export.
 func selectTenants(lines, names []string) (selected []string, _ *problem.Problem) {
-	missing := slices.Clone(names)
+	missing := map[string]bool{}
+	for _, name := range names {
+		missing[name] = true
+	}
 	for _, line := range lines {
-		if name := catalog.Parse(line).Name; slices.Contains(missing, name) {
-			selected, missing = append(selected, line), slices.DeleteFunc(missing, func(other string) bool { return other == name })
+		if name := catalog.Parse(line).Name; missing[name] {
+			selected = append(selected, line)
+			delete(missing, name)
 		}
 	}
-	if len(missing) > 0 {
-		return nil, refusal(http.StatusNotFound, "tenant-not-found", "the export has no tenant %.64q; nothing was imported", missing[0])
+	if i := slices.IndexFunc(names, func(name string) bool { return missing[name] }); i >= 0 {
+		return nil, refusal(http.StatusNotFound, "tenant-not-found", "the export has no tenant %.64q; nothing was imported", names[i])
 	}
 	return selected, nil
-}
-
-// readExport returns the authentic records of a complete export.
-func (m *Manager) readExport(export io.Reader) (lines []string, err error) {
-	scanner := bufio.NewScanner(export)
-	scanner.Buffer(nil, MaxImportBytes)
-	for scanner.Scan() {
-		line := scanner.Text()
-		if line == exportEnd+strconv.Itoa(len(lines)) {
-			if scanner.Scan() && scanner.Text() != "" {
-				return nil, fmt.Errorf("line %d follows the end of the export", len(lines)+2)
-			}
-			return lines, nil
-		}
-		if err := m.catalog.Verify(line); err != nil {
-			return nil, fmt.Errorf("line %d of the export is %w", len(lines)+1, err)
-		}
-		lines = append(lines, line)
-	}
-	return nil, fmt.Errorf("read the export: %w", cmp.Or(scanner.Err(), errors.New("its last line is missing, so it was cut off")))
 }
 
 // importBatch commits some lines of an export. unwritten has the claims of the accepted tenants that

@@ -3,6 +3,7 @@
 package textfile
 
 import (
+	"io"
 	"os"
 
 	"golang.org/x/text/encoding/unicode"
@@ -20,6 +21,11 @@ func Decode(data []byte) []byte {
 		return data
 	}
 	return text
+}
+
+// NewReader is Decode for a stream.
+func NewReader(r io.Reader) io.Reader {
+	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
 }
 
 // Read reads and decodes a file.
