@@ -101,6 +101,27 @@ func TestRestartFromAnOldSnapshot(t *testing.T) {
 	}
 }
 
+func TestSwitchToAnOldCopy(t *testing.T) {
+	t.Parallel()
+	target, primary := redistest.Start(t), redistest.Start(t)
+	started := time.Now()
+	s := newScenario(t, l1.Options{Addresses: []string{primary.Addr}})
+	host, port, _ := net.SplitHostPort(target.Addr)
+	migrate := []string{"MIGRATE", host, port, "", "0", "10000", "COPY", "KEYS"}
+	primary.Do(t, append(migrate, regexp.MustCompile(`cocache:\S+`).FindAllString(primary.Do(t, "KEYS", "*"), -1)...)...)
+	target.Await(t, "db0:keys=", "INFO", "keyspace")
+	s.invalidate()
+	check(t, s.writer.rows.Close(ctx)) // so that only a sweep can repair the loss
+	s.instances = s.instances[1:]
+	time.Sleep(time.Until(started.Add(4 * time.Second))) // beyond the precision of uptimes and samples
+	primary.Kill(t)
+	_, port, _ = net.SplitHostPort(primary.Addr)
+	if reply, _ := target.Try("CONFIG", "SET", "port", port); strings.HasPrefix(reply, "-") {
+		t.Fatal(reply)
+	}
+	s.wantRepair(swept)
+}
+
 func TestStartingOnAClusterIsNoFailover(t *testing.T) {
 	t.Parallel()
 	cluster := redistest.StartMasters(t, 3, 0)

@@ -28,6 +28,7 @@ type stage struct {
 
 type setup struct {
 	hideInfo  bool
+	hidden    []string // fields of INFO
 	mode      string
 	transient bool // all caches but "plain" are
 }
@@ -39,6 +40,7 @@ func staged(t *testing.T, o setup, test func(*testing.T, *stage)) {
 			time.Sleep(time.Minute) // until what is still on the wire has arrived
 			s.redis.Close()
 		})
+		s.redis.HideFields(o.hidden...)
 		s.wire = wire.New(s.redis.Dial)
 		s.wire.Slow(wire.Commands, time.Microsecond) // so that consecutive commands have different times
 		var transient func(string) bool

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing/synctest"
@@ -27,6 +26,7 @@ type Set struct {
 	servers []*miniredis.Miniredis // guarded by mu; the last is the primary
 	offset  int64                  // guarded by mu; grows with every command
 	refused string                 // guarded by mu; see RefuseScripts
+	hidden  []string               // guarded by mu; see HideFields
 }
 
 // Snapshot is the data of a primary at one moment.
@@ -113,13 +113,29 @@ func (s *Set) RefuseScripts(key string) {
 	s.refused = key
 }
 
+// HideFields removes fields from every later reply to INFO.
+func (s *Set) HideFields(names ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hidden = names
+}
+
 // Promote makes a replica with the given data the primary. It reports where its history forked.
-func (s *Set) Promote(data Snapshot) { s.replace(data, data.history, data.offset+1) }
+func (s *Set) Promote(data Snapshot) { s.replace(data, data.history, data.offset+1, time.Time{}) }
 
 // Restart starts a primary that has the given data and does not know where that came from.
-func (s *Set) Restart(data Snapshot) { s.replace(data, 0, -1) }
+func (s *Set) Restart(data Snapshot) { s.replace(data, 0, -1, time.Time{}) }
 
-func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
+// SwitchToCopy makes a server the primary that started empty at the given time, and to which a
+// client has written the given data.
+func (s *Set) SwitchToCopy(data Snapshot, started time.Time) { s.replace(data, 0, -1, started) }
+
+// replace starts a primary. If started is zero, it starts now and loads the data itself.
+func (s *Set) replace(data Snapshot, parent int, nextOffset int64, started time.Time) {
+	loaded := 0
+	if started.IsZero() {
+		started, loaded = time.Now(), len(data.values)+len(data.sets)+len(data.streams)
+	}
 	redis := miniredis.NewMiniRedis()
 	redis.ClockTTL(true)
 	for key, value := range data.values {
@@ -152,12 +168,10 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
 	defer s.mu.Unlock()
 	s.servers = append(s.servers, redis)
 	id := len(s.servers)
-	identity := fmt.Sprintf("run_id:%d\r\naof_enabled:0\r\nrdb_last_load_keys_loaded:%d\r\nrole:master\r\n"+
-		"master_replid:%[1]d\r\nmaster_replid2:%[3]d\r\nsecond_repl_offset:%d\r\n", id, len(data.values)+len(data.sets)+len(data.streams), parent, nextOffset)
 	redis.Server().SetPreHook(func(peer *server.Peer, command string, args ...string) (answered bool) {
 		s.mu.Lock()
 		s.offset++
-		offset, refused := s.offset, s.refused
+		offset, refused, hidden := s.offset, s.refused, s.hidden
 		s.mu.Unlock()
 		switch {
 		case refused != "" && strings.HasPrefix(command, "EVAL") && slices.Contains(args, refused):
@@ -167,8 +181,22 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64) {
 		case s.hideInfo:
 			peer.WriteError("NOPERM this user has no permissions to run the 'info' command")
 		default:
-			peer.WriteBulk(identity + "master_repl_offset:" + strconv.FormatInt(offset, 10) + "\r\n")
+			fields := map[string]any{"role": "master", "master_replid": id, "master_replid2": parent, "master_repl_offset": offset, "second_repl_offset": nextOffset}
+			if !slices.Equal(args, []string{"replication"}) {
+				maps.Copy(fields, map[string]any{"run_id": id, "uptime_in_seconds": time.Now().Unix() - started.Unix(), "aof_enabled": 0, "rdb_last_load_keys_loaded": loaded})
+			}
+			peer.WriteBulk(formatInfo(fields, hidden))
 		}
 		return true
 	})
+}
+
+func formatInfo(fields map[string]any, hidden []string) string {
+	var text []byte
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if !slices.Contains(hidden, name) {
+			text = fmt.Appendf(text, "%s:%v\r\n", name, fields[name])
+		}
+	}
+	return string(text)
 }

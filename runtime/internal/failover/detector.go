@@ -47,6 +47,9 @@ type detector struct {
 
 func (d *detector) isNew(s server) bool { return s.id != "" && d.histories[s.id] == nil }
 
+// needsDetails reports whether the replication section of INFO is not enough to judge s.
+func (d *detector) needsDetails(s server) bool { return d.isNew(s) || s.undated }
+
 // observe records a round and returns the loss that it reveals, if any.
 func (d *detector) observe(r round) (total loss, lost bool) {
 	add := func(l loss) {
@@ -76,7 +79,7 @@ func (d *detector) observe(r round) (total loss, lost bool) {
 			// The same process takes a new ID when it gets its first replica or has long had none.
 			d.histories[s.id] = h
 		default:
-			add(h.lossIn(id, s))
+			add(h.lossIn(id, s, r.sent))
 		}
 	}
 
@@ -92,6 +95,8 @@ func (d *detector) observe(r round) (total loss, lost bool) {
 		case h != nil && s.offset < h.samples[len(h.samples)-1].offset: // as after restoring a virtual machine
 			delete(d.histories, s.id)
 			add(loss{unbounded: true, replaced: true, cause: "the replication offset went backwards"})
+		case h != nil && s.undated && (r.disconnected || returned): // a proxy may report one ID for all its servers
+			add(loss{cause: "a connection was lost, and the server may have changed"})
 		case h == nil && !continued[s.id] && (r.disconnected || returned && s.id == ""):
 			add(loss{unsampled: s.id != "", cause: "a connection was lost, and the server may have changed"})
 		}
@@ -116,8 +121,8 @@ func (r round) successor(h *history) server {
 	return server{}
 }
 
-// lossIn returns what s may lack of the history with the given ID.
-func (h *history) lossIn(id string, s server) loss {
+// lossIn returns what s may lack of the history with the given ID. The server was asked at now.
+func (h *history) lossIn(id string, s server, now time.Time) loss {
 	if s.parent == id {
 		for _, sample := range slices.Backward(h.samples) {
 			if sample.offset <= s.forkOffset {
@@ -125,10 +130,16 @@ func (h *history) lossIn(id string, s server) loss {
 			}
 		}
 	}
-	if s.empty { // No old value can come back, but version floors are worth restoring.
+	if s.empty || s.startedEmpty && h.endedBefore(now.Add(-s.uptime)) { // No old value can come back, but version floors are worth restoring.
 		return loss{replaced: true, cause: "an empty server took the primary's place"}
 	}
 	return loss{unbounded: true, replaced: true, cause: "the new primary's data is more than a minute old, or of unknown age"}
+}
+
+// endedBefore reports whether the primary of h last answered before another server's start. Uptimes
+// are whole seconds, so the start may seem a second early. The repeated writes cover that margin.
+func (h *history) endedBefore(start time.Time) bool {
+	return h.samples[len(h.samples)-1].sent.Before(start.Add(time.Second))
 }
 
 func (d *detector) sample(s server, sent time.Time) {

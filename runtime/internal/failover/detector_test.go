@@ -28,6 +28,11 @@ func TestDetector(t *testing.T) {
 	sameProcess.runID, empty.empty = a.runID, true
 	demotedAndPromoted := promoted("A", "a2", "other", 40)
 	demotedAndPromoted.runID = a.runID
+	startedEmpty := func(uptime time.Duration) server {
+		s := primary("A", "new", 0)
+		s.startedEmpty, s.uptime = true, uptime
+		return s
+	}
 	since := func(n int) *loss { return &loss{since: second(n), replaced: true} }
 	unbounded := &loss{unbounded: true, replaced: true}
 
@@ -52,6 +57,9 @@ func TestDetector(t *testing.T) {
 		"fork before all samples":      {[][]server{{promoted("C", "c", "a", 9), b}}, unbounded},
 		"restart":                      {[][]server{{primary("A", "new", 0), b}}, unbounded},
 		"empty restart":                {[][]server{{empty, b}}, &loss{replaced: true}},
+		"empty restart, then writes":   {[][]server{{startedEmpty(time.Second), b}}, &loss{replaced: true}},
+		"empty restart in an outage":   {[][]server{{down, b}, {down, b}, {startedEmpty(3 * time.Second), b}}, &loss{replaced: true}},
+		"filled beside the primary":    {[][]server{{startedEmpty(2 * time.Second), b}}, unbounded},
 		"there and back":               {[][]server{{demotedAndPromoted, b}}, unbounded},
 		"offset goes backwards":        {[][]server{{primary("A", "a", 29), b}}, unbounded},
 		"INFO is refused":              {[][]server{{hidden, b}}, &loss{}},
@@ -109,13 +117,15 @@ func TestWindowWaitsForEveryPrimary(t *testing.T) {
 	}
 }
 
-const infoText = "# Server\r\nrun_id:r\r\n# Persistence\r\nloading:0\r\nrdb_last_load_keys_loaded:7\r\naof_enabled:0\r\n" +
+const infoText = "# Server\r\nrun_id:r\r\nuptime_in_seconds:9\r\n# Persistence\r\nloading:0\r\nrdb_last_load_keys_loaded:7\r\naof_enabled:0\r\n" +
 	"# Replication\r\nrole:master\r\nmaster_replid:b\r\nmaster_replid2:a\r\nmaster_repl_offset:90\r\nsecond_repl_offset:51\r\n" +
 	"# Keyspace\r\ndb0:keys=7,expires=7,avg_ttl=0\r\n"
 
 func TestParseServer(t *testing.T) {
-	promoted := server{available: true, id: "b", offset: 90, parent: "a", forkOffset: 50, runID: "r"}
-	restarted := server{available: true, id: "b", offset: 90, runID: "r"}
+	promoted := server{available: true, id: "b", offset: 90, parent: "a", forkOffset: 50, runID: "r", uptime: 9 * time.Second}
+	restarted := server{available: true, id: "b", offset: 90, runID: "r", uptime: 9 * time.Second}
+	startedEmpty := restarted
+	startedEmpty.startedEmpty = true
 	emptied := func(s server) server { s.empty = true; return s }
 	for name, c := range map[string]struct {
 		edits []string
@@ -124,13 +134,18 @@ func TestParseServer(t *testing.T) {
 		"promoted":             {nil, promoted},
 		"promoted after start": {[]string{"loaded:7", "loaded:0"}, promoted},
 		"restarted":            {[]string{"offset:51", "offset:-1"}, restarted},
-		"loaded nothing":       {[]string{"offset:51", "offset:-1", "loaded:7", "loaded:0"}, emptied(restarted)},
+		"loaded nothing":       {[]string{"offset:51", "offset:-1", "loaded:7", "loaded:0"}, startedEmpty},
+		"no uptime":            {[]string{"offset:51", "offset:-1", "loaded:7", "loaded:0", "uptime", ""}, server{available: true, id: "b", offset: 90, runID: "r"}},
 		"loaded an AOF":        {[]string{"offset:51", "offset:-1", "loaded:7", "loaded:0", "enabled:0", "enabled:1"}, restarted},
 		"no keys":              {[]string{"db0:keys=7", ""}, emptied(promoted)},
 		"keys are not listed":  {[]string{"db0:keys=7", "", "# Keyspace", ""}, promoted},
 		"loading":              {[]string{"loading:0", "loading:1"}, server{}},
 		"replica":              {[]string{"role:master", "role:slave"}, server{replica: true}},
-		"no offset":            {[]string{infoText, "role:master\r\nmaster_replid:b\r\n"}, server{available: true}},
+		"no offset":            {[]string{infoText, "role:master\r\nmaster_replid:b\r\n"}, server{available: true, undated: true, id: "b/"}},
+		"only the fork offset": {[]string{"master_repl_offset", ""}, server{available: true, undated: true, id: "b/r"}},
+		"no replication ID":    {[]string{"master_replid:b", ""}, server{available: true, undated: true, id: "/r"}},
+		"no identity":          {[]string{infoText, "role:master\r\n"}, server{available: true, undated: true}},
+		"Dragonfly's replica":  {[]string{"role:master", "role:replica"}, server{replica: true}},
 	} {
 		if got := parseServer(transport.Info{Text: strings.NewReplacer(c.edits...).Replace(infoText)}); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

@@ -84,7 +84,7 @@ func (m *Monitor) check(ctx context.Context) {
 	}
 	disconnects, sameConn := conn.Disconnects(), conn == m.conn
 	r := m.query(ctx, conn, "replication")
-	if slices.ContainsFunc(r.servers, m.detector.isNew) {
+	if slices.ContainsFunc(r.servers, m.detector.needsDetails) {
 		r = m.query(ctx, conn, "default")
 	}
 	r.disconnected = !sameConn || disconnects != m.disconnects

@@ -3,6 +3,7 @@ package failover
 import (
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -16,9 +17,12 @@ type server struct {
 	replica   bool
 
 	// id names the server's history of writes, and offset is its length. The id is empty if the
-	// server does not report them, or is not available.
+	// server does not identify itself, or is not available.
 	id     string
 	offset int64
+	// undated means that INFO lacks the replication ID or the offset, as Dragonfly's does. The id
+	// then changes with either the replication ID or the run ID, and the fields below are not set.
+	undated bool
 	// parent is the history that this one continues, up to and including forkOffset. It is empty
 	// unless the server was promoted, or restarted from a snapshot that names its history.
 	parent     string
@@ -26,7 +30,11 @@ type server struct {
 
 	// These are not in the replication section.
 	runID string // new for each process
-	empty bool   // it inherited no data
+	empty bool   // it has no keys
+	// startedEmpty means that it has only keys that clients wrote during its uptime. Those can be
+	// old: it may have been the primary before, or the target of a copy.
+	startedEmpty bool
+	uptime       time.Duration
 }
 
 func parseServer(reply transport.Info) server {
@@ -42,21 +50,31 @@ func parseServer(reply transport.Info) server {
 		fields[name] = value
 		hasKeys = hasKeys || strings.HasPrefix(name, "db") && strings.HasPrefix(value, "keys=")
 	}
-	s.replica = fields["role"] == "slave"
-	if s.available = !s.replica && fields["loading"] != "1"; !s.available {
+	s.replica = fields["role"] == "slave" || fields["role"] == "replica" // Dragonfly uses both
+	s.available = !s.replica && fields["loading"] != "1"
+	if !s.available {
 		return s
 	}
-	if offset, err := strconv.ParseInt(fields["master_repl_offset"], 10, 64); err == nil {
-		s.id, s.offset = fields["master_replid"], offset
+	id, runID := fields["master_replid"], fields["run_id"]
+	offset, err := strconv.ParseInt(fields["master_repl_offset"], 10, 64)
+	if err != nil || id == "" {
+		s.undated = true
+		if id != "" || runID != "" {
+			s.id = id + "/" + runID
+		}
+		return s
 	}
+	s.id, s.offset, s.runID = id, offset, runID
 	// second_repl_offset is the first byte that the two histories do not share, or -1.
 	if next, err := strconv.ParseInt(fields["second_repl_offset"], 10, 64); err == nil && next > 0 {
 		s.parent, s.forkOffset = fields["master_replid2"], next-1
 	}
-	s.runID = fields["run_id"]
 	_, listsKeys := fields["# Keyspace"]
-	// Other clients may have written since the start. Redis 7 tells what it loaded, except from an AOF.
-	loadedNothing := fields["rdb_last_load_keys_loaded"] == "0" && fields["aof_enabled"] == "0" && s.parent == ""
-	s.empty = listsKeys && !hasKeys || loadedNothing
+	s.empty = listsKeys && !hasKeys
+	if seconds, err := strconv.ParseUint(fields["uptime_in_seconds"], 10, 32); err == nil {
+		s.uptime = time.Duration(seconds) * time.Second
+		// Redis 7 tells what it loaded, except from an AOF.
+		s.startedEmpty = fields["rdb_last_load_keys_loaded"] == "0" && fields["aof_enabled"] == "0" && s.parent == ""
+	}
 	return s
 }
