@@ -167,7 +167,7 @@ auth:
       # name-claim: sub                      # claim that names the holder in logs and deployment histories
       # rules:                               # rights by claims; the first rule that matches applies
         ## patterns that the claims must all match; * is any text, and a {placeholder} is one name
-        # - claims: { repository: acme/shop }
+        # - claims: { repository: acme/shop, ref: refs/heads/main, event_name: push }
         #   tenant: shop                     # tenant that the JWT belongs to (default: none, like a token in this file)
         #   scopes: deploy                   # permissions, as for a token
         ## namespaces that the JWT may access (default with a tenant: all of the tenant's)

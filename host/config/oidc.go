@@ -126,7 +126,33 @@ func (r *reader) checkProviders(root *document.Node, providers []jwtauth.Provide
 		for i, rule := range p.Rules {
 			if n := root.Get("auth", "oidc", p.Name, "rules").Items[i]; n.Kind == document.Mapping {
 				r.checkClaimRule(n, rule, root.Get("tenants") != nil)
+				if isGitHubActions(p.Issuer) {
+					r.warnOfPullRequests(n, rule)
+				}
 			}
+		}
+	}
+}
+
+// isGitHubActions also recognizes the issuers of GitHub Enterprise.
+func isGitHubActions(issuer string) bool {
+	return strings.HasPrefix(issuer, "https://token.actions.") || strings.HasSuffix(issuer, "/_services/token")
+}
+
+// warnOfPullRequests warns of a rule that seems to admit only reviewed code. GitHub runs the jobs of
+// pull_request_target, workflow_run and issue_comment on the default branch, also for a fork.
+func (r *reader) warnOfPullRequests(n *document.Node, rule jwtauth.Rule) {
+	if _, ok := rule.Claims["event_name"]; ok {
+		return
+	}
+	if strings.HasPrefix(rule.Claims["ref"], "refs/tags/") || strings.Contains(rule.Claims["sub"], ":ref:refs/tags/") {
+		return
+	}
+	for _, claim := range []string{"ref", "sub", "workflow_ref", "ref_protected"} {
+		if _, ok := rule.Claims[claim]; ok {
+			r.Warn(n.Get("claims", claim), "does not keep out jobs that a pull request triggers, because events such as pull_request_target "+
+				"run on the default branch; add event_name: push, or the event that the job uses")
+			return
 		}
 	}
 }
@@ -178,7 +204,7 @@ func (r *reader) checkClaimRule(n *document.Node, rule jwtauth.Rule, hasTenants 
 // placeholderOf returns the one placeholder in a rule's patterns, or "".
 func (r *reader) placeholderOf(claims *document.Node, patterns map[string]string) (placeholder string) {
 	for _, claim := range slices.Sorted(maps.Keys(patterns)) {
-		switch found := jwtauth.Placeholder.FindAllString(patterns[claim], -1); {
+		switch found := jwtauth.PlaceholdersIn(patterns[claim]); {
 		case len(found) == 0:
 		case len(found) > 1 || placeholder != "" && placeholder != found[0]:
 			r.Fail(claims.Get(claim), "a rule can have only one placeholder, at most once in each pattern")

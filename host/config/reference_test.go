@@ -38,7 +38,7 @@ func TestReference(t *testing.T) {
 
 // exampleNames stand where names are the user's own.
 var exampleNames = map[string]string{
-	"auth.tokens": "shop", "auth.oidc": "github", "rules.claims": "{ repository: acme/shop }", "tenants.plans": "basic", "databases": "main", "region.peers": "us", "loader.secrets": "api-key", "loader.settings": "table",
+	"auth.tokens": "shop", "auth.oidc": "github", "rules.claims": "{ repository: acme/shop, ref: refs/heads/main, event_name: push }", "tenants.plans": "basic", "databases": "main", "region.peers": "us", "loader.secrets": "api-key", "loader.settings": "table",
 	policies.Cache: "users", policies.VersionedCache: "prices", policies.Store: "sessions",
 	policies.VersionedStore: "flags", policies.SetStore: "tags", policies.Join: "user-with-price",
 }

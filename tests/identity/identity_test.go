@@ -43,6 +43,7 @@ func TestIdentity(t *testing.T) {
 		"a person logs in":                 personLogsIn,
 		"open connections lose rights":     connectionsLoseRights,
 		"an unreachable issuer is its own": unreachableIssuer,
+		"keys outlive a reload":            keysOutliveReload,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -67,7 +68,7 @@ func start(t *testing.T, binary string) *service {
 // jobToken returns an identity token like that of a GitHub Actions job.
 func (s *service) jobToken(t *testing.T, repository, ref string, changes jwt.MapClaims) string {
 	claims := jwt.MapClaims{"iss": s.provider.Issuer(), "aud": "cocache", "exp": time.Now().Add(time.Hour).Unix(),
-		"sub": "repo:" + repository + ":ref:" + ref, "repository": repository, "ref": ref}
+		"sub": "repo:" + repository + ":ref:" + ref, "repository": repository, "ref": ref, "event_name": "push"}
 	maps.Copy(claims, changes)
 	token, err := s.provider.Keypair.SignJWT(claims)
 	if err != nil {
@@ -121,10 +122,11 @@ const mainBranch = "refs/heads/main"
 func ciJobDeploys(t *testing.T, s *service) {
 	servicetest.WriteFile(t, s.shell.Dir, "loader.js", `export function load(key) { return { key } }`)
 	for token, reason := range map[string]string{
-		s.jobToken(t, "acme/products", "refs/pull/7/merge", nil):                  "match no rule",
-		s.jobToken(t, "fork/products", mainBranch, nil):                           "match no rule",
-		s.jobToken(t, "acme/sessions", mainBranch, nil):                           "no such namespace",
-		s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"aud": "other"}): "expected audience",
+		s.jobToken(t, "acme/products", "refs/pull/7/merge", nil):                                       "match no rule",
+		s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"event_name": "pull_request_target"}): "match no rule",
+		s.jobToken(t, "fork/products", mainBranch, nil):                                                "match no rule",
+		s.jobToken(t, "acme/sessions", mainBranch, nil):                                                "no such namespace",
+		s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"aud": "other"}):                      "expected audience",
 	} {
 		if out, err := s.command(t, token, "deploy", "products", "loader.js").CombinedOutput(); err == nil || !strings.Contains(string(out), reason) {
 			t.Errorf("got %v: %s; want %q", err, out, reason)
@@ -239,6 +241,19 @@ func connectionsLoseRights(t *testing.T, s *service) {
 	if err := tail.Wait(); err == nil || !strings.Contains(output.String(), "match no rule") {
 		t.Errorf("tail ended with %v: %s", err, &output)
 	}
+}
+
+func keysOutliveReload(t *testing.T, s *service) {
+	const read = "GET /v1/namespaces/products/keys/7"
+	main, release := s.jobToken(t, "acme/products", mainBranch, nil), s.jobToken(t, "acme/products", "refs/heads/release", nil)
+	s.want(t, main, read, "", http.StatusOK, "")
+	for range 10 {
+		s.provider.QueueError(&mockoidc.ServerError{Code: http.StatusServiceUnavailable})
+	}
+	servicetest.WriteFile(t, s.shell.Dir, "config.yaml", strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"), mainBranch, "refs/heads/release", 1))
+	s.want(t, operatorToken, "POST /admin/v1/reload", "", http.StatusOK, "auth.oidc.ci.rules")
+	s.want(t, release, read, "", http.StatusOK, "")
+	s.want(t, main, read, "", http.StatusUnauthorized, "match no rule")
 }
 
 func unreachableIssuer(t *testing.T, s *service) {

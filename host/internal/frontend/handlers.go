@@ -144,12 +144,17 @@ func (h *Handlers) traceRequest() func(*http.Request, string) (*http.Request, fu
 	return h.Tracer.Request
 }
 
-// verifier keeps the previous verifier, with its keys and verified JWTs, unless the providers have changed.
+// verifier keeps the previous verifier, with its verified JWTs, unless the providers have changed.
+// Fetched keys outlive such a change.
 func (h *Handlers) verifier(providers []jwtauth.Provider) *jwtauth.Verifier {
-	if previous := h.built.Load(); previous != nil && reflect.DeepEqual(previous.view.Config.Auth.OIDC, providers) {
+	previous := h.built.Load()
+	switch {
+	case previous == nil || previous.jwts == nil:
+		return jwtauth.New(providers, h.Catalog, h.Log)
+	case reflect.DeepEqual(previous.view.Config.Auth.OIDC, providers):
 		return previous.jwts
 	}
-	return jwtauth.New(providers, h.Catalog, h.Log)
+	return previous.jwts.WithProviders(providers)
 }
 
 // isLoopback reports whether a browser on this machine can reach a listener that is meant to be

@@ -11,7 +11,6 @@ import (
 	"net/url"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-	"github.com/go-jose/go-jose/v4"
 )
 
 // maxDocumentBytes bounds a discovery document and a key set.
@@ -41,8 +40,8 @@ type transport struct {
 	allowLoopback bool
 }
 
-func newClient(p Provider) *http.Client {
-	u, err := url.Parse(cmp.Or(p.JWKSURL, p.Issuer))
+func newClient(source keySource) *http.Client {
+	u, err := url.Parse(cmp.Or(source.jwksURL, source.issuer))
 	next := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true} // so it needs no Close
 	return &http.Client{Transport: transport{next, err == nil && isLoopbackHTTP(u)}}
 }
@@ -52,19 +51,24 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, errors.New("the URL does not use https")
 	}
 	response, err := t.next.RoundTrip(r)
-	if err == nil {
-		response.Body = http.MaxBytesReader(nil, response.Body, maxDocumentBytes)
+	if err != nil {
+		return nil, err
 	}
-	return response, err
+	if response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden {
+		_ = response.Body.Close()
+		return nil, fmt.Errorf("status %d; if the provider requires a token, as Kubernetes does, put its keys in jwks", response.StatusCode)
+	}
+	response.Body = http.MaxBytesReader(nil, response.Body, maxDocumentBytes)
+	return response, nil
 }
 
 // fetchKeys repeats the discovery each time, because a provider may move its keys.
-func fetchKeys(ctx context.Context, client *http.Client, p Provider) ([]jose.JSONWebKey, error) {
+func fetchKeys(ctx context.Context, client *http.Client, source keySource) ([]Key, error) {
 	metadata := struct {
 		JWKSURL string `json:"jwks_uri"`
-	}{p.JWKSURL}
-	if p.JWKSURL == "" {
-		discovered, err := oidc.NewProvider(oidc.ClientContext(ctx, client), p.Issuer)
+	}{source.jwksURL}
+	if source.jwksURL == "" {
+		discovered, err := oidc.NewProvider(oidc.ClientContext(ctx, client), source.issuer)
 		if err == nil {
 			err = discovered.Claims(&metadata)
 		}

@@ -26,6 +26,7 @@ import (
 
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/coreos/go-oidc/v3/oidc"
+	josejwt "github.com/go-jose/go-jose/v4/jwt"
 	"github.com/maypok86/otter/v2"
 )
 
@@ -64,6 +65,7 @@ type Tenants interface {
 type Verifier struct {
 	providers []*provider
 	tenants   Tenants // may be nil
+	log       *slog.Logger
 	verified  *otter.Cache[tenant.Digest, *grant]
 }
 
@@ -71,19 +73,34 @@ type provider struct {
 	Provider
 	keys  *keySet
 	rules []compiledRule
+	log   *slog.Logger
 }
 
 // New returns a verifier for providers that the configuration has checked. It sends no request.
 func New(providers []Provider, tenants Tenants, log *slog.Logger) *Verifier {
-	v := &Verifier{tenants: tenants, verified: otter.Must(&otter.Options[tenant.Digest, *grant]{MaximumSize: maxCached})}
+	return (&Verifier{tenants: tenants, log: log}).WithProviders(providers)
+}
+
+// WithProviders returns a verifier for a changed configuration, and leaves v as it is. The result
+// checks every JWT anew. It shares the keys of each source that remains, so it works during an outage.
+func (v *Verifier) WithProviders(providers []Provider) *Verifier {
+	keySets := map[keySource]*keySet{}
+	for _, p := range v.providers {
+		keySets[p.keys.source] = p.keys
+	}
+	next := &Verifier{tenants: v.tenants, log: v.log, verified: otter.Must(&otter.Options[tenant.Digest, *grant]{MaximumSize: maxCached})}
 	for _, p := range providers {
-		compiled := &provider{Provider: p, keys: newKeySet(p, log.With("provider", p.Name))}
+		source := keySourceOf(p)
+		if keySets[source] == nil {
+			keySets[source] = newKeySet(source)
+		}
+		compiled := &provider{Provider: p, keys: keySets[source], log: v.log.With("provider", p.Name)}
 		for _, r := range p.Rules {
 			compiled.rules = append(compiled.rules, compile(r))
 		}
-		v.providers = append(v.providers, compiled)
+		next.providers = append(next.providers, compiled)
 	}
-	return v
+	return next
 }
 
 // Identify returns the token of a JWT that was verified earlier, or nil. Its Expires is the time at
@@ -98,18 +115,22 @@ func (v *Verifier) Identify(digest tenant.Digest) *tenant.Token {
 // Verify checks a JWT and returns its token. The error says why it was refused, and is an
 // *UnavailableError if the provider's keys could not be fetched.
 func (v *Verifier) Verify(ctx context.Context, jwt string) (*tenant.Token, error) {
-	issuer, err := unverifiedIssuer(jwt)
+	address, err := unverifiedAddress(jwt)
 	if err != nil {
 		return nil, err
 	}
-	var refused error
+	var refused, misaddressed error
 	for _, p := range v.providers { // several may differ only in their audience
-		if p.Issuer != issuer {
+		if !p.hasIssuer(address.Issuer) {
 			continue
 		}
 		g, err := p.verify(ctx, jwt)
 		if err != nil {
-			refused = cmp.Or(refused, err)
+			if address.Audience.Contains(p.Audience) {
+				refused = cmp.Or(refused, err)
+			} else {
+				misaddressed = cmp.Or(misaddressed, err)
+			}
 			continue
 		}
 		token := g.current(v.tenants)
@@ -119,32 +140,47 @@ func (v *Verifier) Verify(ctx context.Context, jwt string) (*tenant.Token, error
 		v.verified.Set(tenant.DigestOf(jwt), g)
 		return token, nil
 	}
-	return nil, cmp.Or(refused, fmt.Errorf("the JWT's issuer %.200q is not in auth.oidc", issuer))
+	return nil, cmp.Or(refused, misaddressed, fmt.Errorf("the JWT's issuer %.200q is not in auth.oidc", address.Issuer))
 }
 
-// unverifiedIssuer only selects the provider, which checks the issuer again.
-func unverifiedIssuer(jwt string) (string, error) {
+// addressClaims say who sent a JWT to whom.
+type addressClaims struct {
+	Issuer   string           `json:"iss"`
+	Audience josejwt.Audience `json:"aud"`
+}
+
+// unverifiedAddress only selects the provider, which checks these claims again.
+func unverifiedAddress(jwt string) (addressClaims, error) {
+	var address addressClaims
 	if len(jwt) > maxJWTBytes {
-		return "", fmt.Errorf("the JWT is larger than %d KiB", maxJWTBytes>>10)
+		return address, fmt.Errorf("the JWT is larger than %d KiB", maxJWTBytes>>10)
 	}
 	_, rest, _ := strings.Cut(jwt, ".")
 	encoded, _, _ := strings.Cut(rest, ".")
-	var claims struct {
-		Issuer string `json:"iss"`
+	if payload, err := base64.RawURLEncoding.DecodeString(encoded); err != nil || json.Unmarshal(payload, &address) != nil {
+		return address, errors.New("the JWT is malformed")
 	}
-	if payload, err := base64.RawURLEncoding.DecodeString(encoded); err != nil || json.Unmarshal(payload, &claims) != nil {
-		return "", errors.New("the JWT is malformed")
-	}
-	return claims.Issuer, nil
+	return address, nil
+}
+
+// hasIssuer makes the one exception that go-oidc makes: Google sometimes omits the scheme.
+func (p *provider) hasIssuer(issuer string) bool {
+	return issuer == p.Issuer || issuer == "accounts.google.com" && p.Issuer == "https://accounts.google.com"
 }
 
 func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
-	keys, err := p.keys.candidates(ctx, jwt)
+	signed, err := parseSigned(jwt, p.Algorithms)
 	if err != nil {
 		return nil, err
 	}
+	payload, err := p.keys.verify(ctx, signed, p.log)
+	if errors.Is(err, errKeysUnavailable) {
+		return nil, &UnavailableError{p.Name}
+	} else if err != nil {
+		return nil, err
+	}
 	config := &oidc.Config{ClientID: p.Audience, SupportedSigningAlgs: p.Algorithms}
-	id, err := oidc.NewVerifier(p.Issuer, &oidc.StaticKeySet{PublicKeys: keys}, config).Verify(ctx, jwt)
+	id, err := oidc.NewVerifier(p.Issuer, verifiedPayload(payload), config).Verify(ctx, jwt)
 	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
 		if expired.Expiry.IsZero() {
 			return nil, errors.New("the JWT has no exp claim")
@@ -156,6 +192,9 @@ func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
 	var all claims
 	if err := id.Claims(&all); err != nil {
 		return nil, errors.New("the JWT is malformed")
+	}
+	if err := checkKind(signed.Signatures[0].Header, all); err != nil {
+		return nil, err
 	}
 	token, err := firstMatch(p.rules, all)
 	if err != nil {

@@ -1,6 +1,7 @@
 package jwtauth
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"encoding/base64"
 	"encoding/json"
@@ -27,6 +28,8 @@ const issuerURL = "https://issuer.test"
 // issuer is a provider without a network, so that tests can control the clock.
 type issuer struct {
 	keyIDs   []string // of the keys that it publishes
+	document string   // replaces those keys
+	status   int      // of every response, unless it is 0
 	down     bool
 	slow     time.Duration
 	jwksURL  string
@@ -52,10 +55,12 @@ func (i *issuer) RoundTrip(r *http.Request) (*http.Response, error) {
 	case i.down:
 		<-r.Context().Done()
 		return nil, r.Context().Err()
+	case i.status != 0:
+		w.WriteHeader(i.status)
 	case r.URL.Path == "/keys":
 		i.requests.Add(1)
 		time.Sleep(i.slow)
-		_, _ = w.WriteString(jwks(i.keyIDs...))
+		_, _ = w.WriteString(cmp.Or(i.document, jwks(i.keyIDs...)))
 	default:
 		_, _ = fmt.Fprintf(w, `{"issuer": %q, "jwks_uri": %q}`, issuerURL, i.jwksURL)
 	}
@@ -78,11 +83,15 @@ func sign(t testing.TB, keyID string, changes claims) string {
 }
 
 func signWith(t testing.TB, key jose.SigningKey, changes claims) string {
+	return signWithOptions(t, key, nil, changes)
+}
+
+func signWithOptions(t testing.TB, key jose.SigningKey, options *jose.SignerOptions, changes claims) string {
 	all := claims{"iss": issuerURL, "aud": "cocache", "sub": "someone", "exp": time.Now().Add(24 * time.Hour).Unix()}
 	maps.Copy(all, changes)
 	maps.DeleteFunc(all, func(_ string, value any) bool { return value == nil })
 	payload, _ := json.Marshal(all)
-	signer, err := jose.NewSigner(key, nil)
+	signer, err := jose.NewSigner(key, options)
 	if err != nil {
 		t.Fatal(err)
 	}

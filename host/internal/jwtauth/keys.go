@@ -2,13 +2,10 @@ package jwtauth
 
 import (
 	"context"
-	"crypto"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,7 +17,7 @@ const (
 	keysMaxAge = 5 * time.Minute
 	// keysMaxStale is how long keys stay in use while the provider is unreachable.
 	keysMaxStale = time.Hour
-	// MinFetchInterval bounds the requests that JWTs with unknown key IDs can cause.
+	// MinFetchInterval bounds the requests that JWTs with unknown keys or wrong signatures can cause.
 	MinFetchInterval = 5 * time.Second
 	// staleRetryInterval is the same for known keys, whose clients should rarely wait for a timeout.
 	staleRetryInterval = time.Minute
@@ -34,107 +31,101 @@ func (e *UnavailableError) Error() string {
 	return "cannot fetch the signing keys of the identity provider " + e.Provider
 }
 
-// keySet holds a provider's public keys. go-oidc's RemoteKeySet would fetch them for every unknown
-// key ID, and never drop one.
-type keySet struct {
-	provider Provider
-	client   *http.Client // nil if the configuration contains the keys
-	log      *slog.Logger
-
-	mu        sync.Mutex
-	keys      []jose.JSONWebKey // guarded by mu
-	fetched   time.Time         // guarded by mu; of keys
-	attempted time.Time         // guarded by mu; the end of the last fetch
-	failed    bool              // guarded by mu; whether that fetch failed
-	fetching  chan struct{}     // guarded by mu; nil unless a fetch is running, and closed at its end
+// keySource says where keys come from. One field is set.
+type keySource struct {
+	issuer  string // whose discovery document names the keys
+	jwksURL string
+	jwks    string
 }
 
-func newKeySet(p Provider, log *slog.Logger) *keySet {
-	s := &keySet{provider: p, log: log}
-	if p.JWKS != "" {
-		s.keys, _ = ParseKeys(p.JWKS) // the configuration has checked them
+func keySourceOf(p Provider) keySource {
+	if p.JWKSURL == "" && p.JWKS == "" {
+		return keySource{issuer: p.Issuer}
+	}
+	return keySource{jwksURL: p.JWKSURL, jwks: p.JWKS}
+}
+
+// keySet holds the public keys of one source. It outlives reloads, and serves all providers with that
+// source. go-oidc's RemoteKeySet would fetch the keys for every unknown key ID, and never drop one.
+type keySet struct {
+	source keySource
+	client *http.Client // nil if the configuration contains the keys
+
+	mu        sync.Mutex
+	keys      []Key         // guarded by mu; replaced, never changed
+	fetched   time.Time     // guarded by mu; of keys
+	attempted time.Time     // guarded by mu; the end of the last fetch
+	failed    bool          // guarded by mu; whether that fetch failed
+	fetching  chan struct{} // guarded by mu; nil unless a fetch is running, and closed at its end
+}
+
+func newKeySet(source keySource) *keySet {
+	s := &keySet{source: source}
+	if source.jwks != "" {
+		s.keys, _ = ParseKeys(source.jwks) // the configuration has checked them
 	} else {
-		s.client = newClient(p)
+		s.client = newClient(source)
 	}
 	return s
 }
 
-// ParseKeys returns the public signing keys in a JSON Web Key Set. It skips keys of unknown types,
-// as RFC 7517 asks.
-func ParseKeys(jwks string) (keys []jose.JSONWebKey, _ error) {
-	var set struct{ Keys []json.RawMessage }
-	if json.Unmarshal([]byte(jwks), &set) != nil {
-		return nil, errors.New(`not a JSON Web Key Set of the form {"keys": [...]}`)
+// errKeysUnavailable means that the known keys refuse a JWT, and that there may be newer ones.
+var errKeysUnavailable = errors.New("the keys are unavailable")
+
+// verify returns the payload of a JWT that one of the keys has signed. Every refusal is a sign that
+// the keys may have changed, because a new key can have an old key's ID, or none.
+func (s *keySet) verify(ctx context.Context, signed *jose.JSONWebSignature, log *slog.Logger) ([]byte, error) {
+	known := s.state()
+	payload, err := verifySignature(signed, known.keys)
+	if s.client == nil {
+		return payload, err
 	}
-	for _, text := range set.Keys {
-		var key jose.JSONWebKey
-		if key.UnmarshalJSON(text) == nil && key.IsPublic() && key.Use != "enc" {
-			keys = append(keys, key)
-		}
+	s.refresh(ctx, err == nil, log)
+	latest := s.state()
+	if !latest.fetched.Equal(known.fetched) {
+		payload, err = verifySignature(signed, latest.keys)
 	}
-	if len(keys) == 0 {
-		return nil, errors.New("the JSON Web Key Set has no public signing key")
+	if err != nil && latest.inDoubt {
+		return nil, errKeysUnavailable
 	}
-	return keys, nil
+	return payload, err
 }
 
-// candidates returns the keys that may have signed a JWT.
-func (s *keySet) candidates(ctx context.Context, jwt string) ([]crypto.PublicKey, error) {
-	algorithms := make([]jose.SignatureAlgorithm, len(s.provider.Algorithms))
-	for i, name := range s.provider.Algorithms {
-		algorithms[i] = jose.SignatureAlgorithm(name)
-	}
-	signed, err := jose.ParseSignedCompact(jwt, algorithms)
-	if wrong, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
-		return nil, fmt.Errorf("the JWT is signed with %.20q, but the provider is configured for %s", wrong.Got, strings.Join(s.provider.Algorithms, ", "))
-	} else if err != nil {
-		return nil, errors.New("the JWT is malformed")
-	}
-	id := signed.Signatures[0].Header.KeyID
-	if s.client != nil {
-		s.refresh(ctx, id)
-	}
+// keyState is a keySet at one moment.
+type keyState struct {
+	keys    []Key // none if they are too old to use
+	fetched time.Time
+	inDoubt bool // the last fetch has failed or is still running
+}
+
+func (s *keySet) state() keyState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch keys := s.find(id); {
-	case len(keys) > 0:
-		return keys, nil
-	case s.failed || s.fetching != nil:
-		return nil, &UnavailableError{s.provider.Name}
+	state := keyState{fetched: s.fetched, inDoubt: s.failed || s.fetching != nil}
+	if s.client == nil || time.Since(s.fetched) <= keysMaxStale {
+		state.keys = s.keys
 	}
-	return nil, fmt.Errorf("the JWT is signed with the key %.64q, which its provider does not list", id)
+	return state
 }
 
-// find returns the usable keys with an ID. A JWT or a key without one matches any. The caller holds mu.
-func (s *keySet) find(id string) (keys []crypto.PublicKey) {
-	if s.client != nil && time.Since(s.fetched) > keysMaxStale {
-		return nil
-	}
-	for _, key := range s.keys {
-		if id == "" || key.KeyID == "" || key.KeyID == id {
-			keys = append(keys, key.Key)
-		}
-	}
-	return keys
-}
-
-// refresh fetches the keys if they are old or lack the ID. One caller fetches, and the others wait
-// for it only if they have no key.
-func (s *keySet) refresh(ctx context.Context, id string) {
+// refresh fetches the keys if they are old, or if they have not verified the caller's JWT. One caller
+// fetches, and the others wait for it only if their JWT is not verified.
+func (s *keySet) refresh(ctx context.Context, verified bool, log *slog.Logger) {
 	s.mu.Lock()
-	known, running := len(s.find(id)) > 0, s.fetching
+	running := s.fetching
 	due := time.Since(s.attempted) >= MinFetchInterval
-	if known {
+	if verified {
 		due = time.Since(s.fetched) >= keysMaxAge && time.Since(s.attempted) >= staleRetryInterval
 	}
-	if due = due && running == nil; due {
+	due = due && running == nil
+	if due {
 		s.fetching = make(chan struct{})
 	}
 	s.mu.Unlock()
 
 	if due {
-		s.fetch(context.WithoutCancel(ctx)) // others depend on it
-	} else if running != nil && !known {
+		s.fetch(context.WithoutCancel(ctx), log) // others depend on it
+	} else if running != nil && !verified {
 		select {
 		case <-running:
 		case <-ctx.Done():
@@ -142,12 +133,12 @@ func (s *keySet) refresh(ctx context.Context, id string) {
 	}
 }
 
-func (s *keySet) fetch(ctx context.Context) {
+func (s *keySet) fetch(ctx context.Context, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	keys, err := fetchKeys(ctx, s.client, s.provider)
+	keys, err := fetchKeys(ctx, s.client, s.source)
 	if err != nil {
-		s.log.Warn("failed to fetch the signing keys of an identity provider", "error", fmt.Sprintf("%.300s", printable(err.Error())))
+		log.Warn("failed to fetch the signing keys of an identity provider", "error", fmt.Sprintf("%.300s", printable(err.Error())))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,6 +18,7 @@ import (
 //
 // In a claim's pattern, * matches any text, and a placeholder such as {team} matches one name.
 // Tenant, Namespaces and DefaultNamespace may contain the placeholder. A rule has at most one.
+// A pair of braces is text if it is written as \{team\}, or if it encloses a UUID.
 type Rule struct {
 	Claims           map[string]string // patterns by claim
 	Tenant           string
@@ -27,6 +29,20 @@ type Rule struct {
 
 // Placeholder matches a placeholder with its braces.
 var Placeholder = regexp.MustCompile(`\{[a-z][a-z0-9-]*\}`)
+
+var (
+	// escapedBraces needs both backslashes, so that DOMAIN\{name} still has a placeholder.
+	escapedBraces = regexp.MustCompile(`\\\{([^{}]*)\\\}`)
+	bracedUUID    = regexp.MustCompile(`\{([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\}`)
+)
+
+// escapeUUIDs keeps an ID in Bitbucket's form from being a placeholder, which would match any name.
+func escapeUUIDs(pattern string) string { return bracedUUID.ReplaceAllString(pattern, `\{${1}\}`) }
+
+// PlaceholdersIn returns the placeholders in a claim's pattern, with their braces.
+func PlaceholdersIn(pattern string) []string {
+	return Placeholder.FindAllString(escapeUUIDs(pattern), -1)
+}
 
 // capturedName is what a placeholder matches. It excludes "*" and the separators of tenants' names,
 // so a claim cannot widen a rule.
@@ -40,8 +56,9 @@ type compiledRule struct {
 func compile(r Rule) compiledRule {
 	c := compiledRule{r, map[string]*regexp.Regexp{}}
 	for claim, pattern := range r.Claims {
-		parts := Placeholder.Split(pattern, -1)
+		parts := Placeholder.Split(escapeUUIDs(pattern), -1)
 		for i, part := range parts {
+			part = escapedBraces.ReplaceAllString(part, `{${1}}`)
 			parts[i] = strings.ReplaceAll(regexp.QuoteMeta(strings.ToValidUTF8(part, "\uFFFD")), `\*`, `.*`)
 		}
 		c.patterns[claim] = regexp.MustCompile(`^` + strings.Join(parts, capturedName) + `$`)
@@ -94,7 +111,28 @@ func firstMatch(rules []compiledRule, all claims) (tenant.Token, error) {
 		}
 		return t, nil
 	}
-	return tenant.Token{}, errors.New("the JWT is valid, but its claims match no rule in auth.oidc")
+	return tenant.Token{}, explainNoMatch(rules, all)
+}
+
+var errNoRule = errors.New("the JWT is valid, but its claims match no rule in auth.oidc")
+
+// explainNoMatch names a claim that a rule needs, if the provider has replaced it by a reference.
+func explainNoMatch(rules []compiledRule, all claims) error {
+	references, _ := all["_claim_names"].(map[string]any)
+	for _, r := range rules {
+		for _, name := range slices.Sorted(maps.Keys(r.Claims)) {
+			marker := ""
+			if references[name] != nil {
+				marker = "_claim_names"
+			} else if name == "groups" && all["hasgroups"] == true { // Entra ID's form for JWTs in URLs
+				marker = "hasgroups"
+			}
+			if marker != "" && all[name] == nil {
+				return fmt.Errorf("%w: the provider has replaced the claim %q by %s, as it does for too many values; have it send fewer, or match another claim", errNoRule, name, marker)
+			}
+		}
+	}
+	return errNoRule
 }
 
 // expand returns the distinct results of putting each name into each template.

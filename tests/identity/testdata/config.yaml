@@ -15,7 +15,7 @@ auth:
         - claims: { repository: "teams/{team}" }
           tenant: "{team}"
           scopes: [admin, deploy, read]
-        - claims: { repository: "acme/{name}", ref: refs/heads/main }
+        - claims: { repository: "acme/{name}", ref: refs/heads/main, event_name: push }
           namespaces: ["{name}"]
           scopes: [deploy, read]
     people:
