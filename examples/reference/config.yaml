@@ -243,6 +243,7 @@ metrics:                                     # Prometheus metrics
       # limits:                              # limits of each tenant
         # namespaces: 16                     # maximum number of namespaces
         # routes: 64                         # maximum number of routes
+        # rules: 128                         # maximum number of invalidate-on rules
         # tokens: 32                         # maximum number of unexpired tokens
         # secrets: 32                        # maximum number of secrets
         # changes-per-minute: 120            # maximum changes by the tenant itself, except revocations and deletions

@@ -6,10 +6,13 @@ import "slices"
 type Replication struct {
 	Databases     []ReplicatedDatabase `json:"databases"`
 	InactiveRules []InactiveRule       `json:"inactiveRules,omitempty"`
+	// Namespaces lists the namespaces that have rules for each database. If it is set, a token that
+	// sees none of them does not see the database.
+	Namespaces map[string][]string `json:"-"`
 }
 
-// InactiveRule is a tenant's invalidate-on rule that is not applied, because the loaders' role is
-// not known to have the privileges for it.
+// InactiveRule is a tenant's invalidate-on rule that invalidates nothing, because its table is not
+// published, or the loaders' role is not known to have the privileges for it.
 type InactiveRule struct {
 	Namespace string `json:"namespace"` // as tenant/namespace
 	Database  string `json:"database"`
@@ -29,17 +32,20 @@ type ReplicatedDatabase struct {
 	// this instance has never seen the stream catch up, so LagSeconds only counts from its start.
 	LagSeconds float64 `json:"lagSeconds"`
 	LagUnknown bool    `json:"lagUnknown,omitempty"`
-	// LagBytes is the amount of WAL that is not confirmed.
+	// LagBytes is the amount of WAL that is not confirmed. It is 0 for a token that does not see all namespaces.
 	LagBytes uint64 `json:"lagBytes"`
 	Error    string `json:"error,omitempty"`
 }
 
-// visibleTo removes the texts that can name other tenants' namespaces and tables.
+// visibleTo removes what can reveal other tenants' databases, namespaces, tables and writes.
 func (r *Replication) visibleTo(sees func(namespace string) bool) *Replication {
-	databases := slices.Clone(r.Databases)
-	for i := range databases {
-		databases[i].Error = ""
+	databases := []ReplicatedDatabase{}
+	for _, d := range r.Databases {
+		if r.Namespaces == nil || slices.ContainsFunc(r.Namespaces[d.Database], sees) {
+			d.Error, d.LagBytes = "", 0
+			databases = append(databases, d)
+		}
 	}
 	rules := slices.DeleteFunc(slices.Clone(r.InactiveRules), func(rule InactiveRule) bool { return !sees(rule.Namespace) })
-	return &Replication{databases, rules}
+	return &Replication{Databases: databases, InactiveRules: rules}
 }

@@ -91,6 +91,9 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 			r.FailKey(n, "has %d namespaces, but plan %s allows %d", len(n.Entries), s.Name, s.Limits.Namespaces)
 			return own
 		}
+		if !s.Rules(n) {
+			return own
+		}
 		r.namespaces = c.screenNamespaces(s, n, secrets)
 	}
 	r.defaults, r.stored = s.Defaults(), !s.Strict

@@ -52,6 +52,14 @@ func (t Template) Expand(values [][]byte) string {
 	return text.String()
 }
 
+// LiteralBytes returns the length of an expansion whose values are all empty.
+func (t Template) LiteralBytes() (n int) {
+	for _, literal := range t.literals {
+		n += len(literal)
+	}
+	return n
+}
+
 // MayEqual reports false if t and u never expand to the same text, because they start or end differently.
 func (t Template) MayEqual(u Template) bool {
 	tStart, tEnd, uStart, uEnd := t.literals[0], t.literals[len(t.Columns)], u.literals[0], u.literals[len(u.Columns)]

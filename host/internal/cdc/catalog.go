@@ -89,18 +89,16 @@ select json_build_object(
   'Generated', to_json(p) ->> 'pubgencols' = 's')
 from pg_publication p where pubname = $1`
 
-// to_json reads the columns that older servers lack.
-const tableQuery = `
-select json_build_object(
+// tablesQuery describes those tables that exist, by their positions in $1 and $2. to_json reads the
+// columns that older servers lack.
+const tablesQuery = `
+select coalesce(json_object_agg(wanted.number - 1, json_build_object(
   'OID', c.oid::bigint,
   'Kind', c.relkind,
   'Logged', c.relpersistence = 'p',
   'Columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = ''),
-  'Published', p.pubname is not null,
   'Membership', (select r.oid::bigint from pg_publication_rel r join pg_publication on pg_publication.oid = prpubid
                  where prrelid = c.oid and pubname = $3),
-  'ColumnList', to_json(p) -> 'attnames',
-  'RowFilter', to_json(p) ->> 'rowfilter' is not null,
   'Identities', array(
     select json_build_object('Schema', tn.nspname, 'Table', t.relname, 'Columns', array(
       select attname from pg_attribute where attrelid = t.oid and attnum > 0 and (t.relreplident = 'f' or exists (
@@ -118,17 +116,26 @@ select json_build_object(
     where (pubupdate or pubdelete or o.pubname = $3) and (listed or case when generated.stored is not null and to_json(o) ->> 'pubgencols' = 'n' then exists (
       select from pg_publication_tables m join pg_namespace mn on mn.nspname = m.schemaname
       join pg_class mc on (mc.relnamespace, mc.relname) = (mn.oid, m.tablename)
-      where m.pubname = o.pubname and mc.oid = any (family)) end) order by o.pubname))
-from pg_class c
-join pg_namespace n on n.oid = c.relnamespace
+      where m.pubname = o.pubname and mc.oid = any (family)) end) order by o.pubname))), '{}')
+from unnest($1::text[]::name[], $2::text[]::name[]) with ordinality wanted(nspname, relname, number)
+cross join lateral (select c.* from pg_class c where relname = wanted.relname
+                      and relnamespace = (select oid from pg_namespace where nspname = wanted.nspname) offset 0) c
 cross join lateral (select c.oid || array(select relid::oid from pg_partition_tree(c.oid)
                                           union select relid::oid from pg_partition_ancestors(c.oid))) f(family)
 cross join lateral (
   select array_agg(attname) filter (where attgenerated = 's'), array_agg(attname) filter (where attgenerated = 'v')
-  from pg_attribute where attrelid = c.oid and not attisdropped and current_setting('server_version_num')::int >= 180000) generated(stored, virtual)
-left join pg_publication_tables p on (p.pubname, p.schemaname, p.tablename) = ($3, n.nspname, c.relname)
-where n.nspname = $1 and c.relname = $2`
+  from pg_attribute where attrelid = c.oid and not attisdropped and current_setting('server_version_num')::int >= 180000) generated(stored, virtual)`
 
+// publishedQuery is not part of tablesQuery, because the server would list the publication once for each table.
+const publishedQuery = `
+select coalesce(json_object_agg(c.oid::bigint, json_build_object(
+  'ColumnList', to_json(p) -> 'attnames',
+  'RowFilter', to_json(p) ->> 'rowfilter' is not null)), '{}')
+from pg_publication_tables p, lateral (
+  select oid from pg_class where relname = tablename and relnamespace = (select oid from pg_namespace where nspname = schemaname) offset 0) c
+where pubname = $1 and tablename = any ($2::text[]::name[])`
+
+// readCatalog sends the same number of queries for any number of rules.
 func readCatalog(ctx context.Context, conn *pgx.Conn, s Source) (*catalog, error) {
 	c := &catalog{tables: map[rowkey.Table]table{}}
 	if err := queryRow(ctx, conn, serverQuery, []any{s.Slot}, &c.server); err != nil {
@@ -141,16 +148,33 @@ func readCatalog(ctx context.Context, conn *pgx.Conn, s Source) (*catalog, error
 	if err != nil && !errors.Is(err, pgx.ErrNoRows) {
 		return nil, fmt.Errorf("read publication %s: %w", s.Publication, err)
 	}
+	return c, c.readTables(ctx, conn, s)
+}
+
+func (c *catalog) readTables(ctx context.Context, conn *pgx.Conn, s Source) error {
+	var schemas, names []string
 	for _, rule := range s.Rules {
-		if _, known := c.tables[rule.Table]; known {
-			continue
+		if _, listed := c.tables[rule.Table]; !listed {
+			c.tables[rule.Table] = table{}
+			schemas, names = append(schemas, rule.Table.Schema), append(names, rule.Table.Name)
 		}
-		var t table
-		err := queryRow(ctx, conn, tableQuery, []any{rule.Table.Schema, rule.Table.Name, s.Publication}, &t)
-		if err != nil && !errors.Is(err, pgx.ErrNoRows) {
-			return nil, fmt.Errorf("read the definition of %s: %w", rule.Table, err)
-		}
-		c.tables[rule.Table] = t
 	}
-	return c, nil
+	if len(names) == 0 {
+		return nil
+	}
+	var found map[int]table
+	if err := queryRow(ctx, conn, tablesQuery, []any{schemas, names, s.Publication}, &found); err != nil {
+		return fmt.Errorf("read the definitions of the tables: %w", err)
+	}
+	var published map[uint32]table
+	if err := queryRow(ctx, conn, publishedQuery, []any{s.Publication, names}, &published); err != nil {
+		return fmt.Errorf("read the tables of publication %s: %w", s.Publication, err)
+	}
+	for i, t := range found {
+		if p, ok := published[t.OID]; ok {
+			t.Published, t.ColumnList, t.RowFilter = true, p.ColumnList, p.RowFilter
+		}
+		c.tables[rowkey.Table{Schema: schemas[i], Name: names[i]}] = t
+	}
+	return nil
 }

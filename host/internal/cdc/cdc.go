@@ -11,6 +11,10 @@
 //   - A namespace is swept, which means invalidated as a whole, unless the checkpoint in Redis shows
 //     that its rules were applied up to the position at which the slot resumes, and that neither the
 //     server has restarted nor the tables' schemas have changed since.
+//
+// Tenants can share a database, so nothing that concerns one of them holds up the stream. Their rules
+// change within a session, each namespace waits for its own sweep, and a tenant with more than its
+// share of the changes is swept instead.
 package cdc
 
 import (
@@ -34,7 +38,8 @@ type Source struct {
 
 // Rule invalidates a key, a tag or a prefix for each changed row of a table.
 type Rule struct {
-	Namespace string
+	Namespace string // the storage name
+	Path      string // of the rule in its definition
 	Table     rowkey.Table
 	Template  keytemplate.Template
 	Kind      invalidation.Kind // what the template builds: KindKey, KindTag or KindPrefix
@@ -54,7 +59,8 @@ type Cache interface {
 	InvalidateNamespace(ctx context.Context) cache.Invalidation
 }
 
-// Caches calls use with a namespace, which stays open until use returns.
+// Caches calls use with a namespace, which stays open until use returns. It fails without
+// calling use if the namespace cannot be opened.
 type Caches func(namespace string, use func(Cache) error) error
 
 // Store holds a database's checkpoint, in the same Redis as the caches.

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/invalidation"
@@ -65,10 +63,8 @@ func (c changes) sweep(namespace, reason string) {
 	set.reason = reason
 }
 
-func (c changes) sweepAll(namespaces []string, reason string) {
-	for _, namespace := range namespaces {
-		c.sweep(namespace, reason)
-	}
+func (c changes) sweeps(namespace string) bool {
+	return c[namespace] != nil && c[namespace].HasEverything()
 }
 
 func (c changes) merge(other changes) {
@@ -76,15 +72,20 @@ func (c changes) merge(other changes) {
 		if set.reason != "" {
 			c.sweep(namespace, set.reason)
 		}
+		if c.sweeps(namespace) {
+			continue
+		}
 		for _, in := range set.All() {
 			c.add(namespace, in)
 		}
 	}
 }
 
+// The memory that a namespace and a target take in changes, besides the target's name.
+const perNamespace, perTarget = 512, 64
+
 // size estimates the memory in use, in bytes.
 func (c changes) size() (bytes int) {
-	const perNamespace, perTarget = 512, 64
 	for _, set := range c {
 		count, names := set.Size()
 		bytes += perNamespace + names + perTarget*count
@@ -92,11 +93,17 @@ func (c changes) size() (bytes int) {
 	return bytes
 }
 
-// invalidate returns nil only if Redis has applied all changes.
-func (c *Consumer) invalidate(ctx context.Context, all changes) error {
-	for _, namespace := range slices.Sorted(maps.Keys(all)) {
-		err := c.caches(namespace, func(to Cache) error { return c.invalidateIn(ctx, to, namespace, all[namespace]) })
-		if err != nil {
+// invalidate returns nil only if Redis has applied all changes, or a pending sweep covers the rest.
+func (s *session) invalidate(ctx context.Context, all changes) error {
+	for _, namespace := range all.lightestFirst() {
+		opened := false
+		err := s.caches(namespace, func(to Cache) error {
+			opened = true
+			return s.invalidateIn(ctx, to, namespace, all[namespace])
+		})
+		if !opened && tenantOf(namespace) != "" {
+			s.sweepWhenOpen(namespace)
+		} else if err != nil {
 			return fmt.Errorf("invalidate in namespace %s: %w", namespace, err)
 		}
 	}

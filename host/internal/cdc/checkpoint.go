@@ -32,6 +32,10 @@ type checkpoint struct {
 // fingerprints has a digest for each namespace of all that decides which invalidations it gets.
 type fingerprints map[string]string
 
+// sweepPending replaces the fingerprint of a namespace that has yet to be swept. It matches no rules,
+// so the next session sweeps the namespace, in every release.
+const sweepPending = "pending"
+
 // fingerprints covers the catalog too, because changes are missed while a table is not published,
 // and a table that replaces another one brings other rows.
 func (c *catalog) fingerprints(s Source) fingerprints {

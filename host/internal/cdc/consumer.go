@@ -1,11 +1,13 @@
 package cdc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -32,7 +34,7 @@ var (
 type State string
 
 const (
-	// Starting means that the slot is being created or acquired, or that the first sweep is running.
+	// Starting means that the slot is being created or acquired, or that one of the operator's namespaces waits for a sweep.
 	Starting State = "starting"
 	// Streaming means that this instance consumes the slot.
 	Streaming State = "streaming"
@@ -62,7 +64,7 @@ func (s Status) Up() bool { return s.Err == nil && (s.State == Streaming || s.St
 
 // Consumer applies the changes of one database whenever no other instance does.
 type Consumer struct {
-	source     Source
+	source     Source // without the rules
 	caches     Caches
 	store      Store
 	log        *slog.Logger
@@ -74,11 +76,14 @@ type Consumer struct {
 	settled chan struct{} // closed when the first attempt has succeeded or failed
 	settle  func()
 
+	configured atomic.Pointer[[]Rule]
+	loaders    atomic.Pointer[role] // as last seen; nil before that
+	warnings   atomic.Pointer[[]RuleWarning]
+
 	started    time.Time
-	clock      walClock                        // used by the watch loop
-	watermarks map[string]*cache.Watermark     // by namespace
-	excused    atomic.Pointer[map[string]bool] // the tenants' namespaces whose rules do not work
-	inactive   atomic.Pointer[[]InactiveRule]
+	clock      walClock // used by the watch loop
+	watermarks *Watermarks
+	reported   []*cache.Watermark // those that make up Status.Lag
 
 	keys, tags, prefixes, sweeps atomic.Uint64
 	status                       atomic.Pointer[Status] // without the lag and the counters
@@ -89,17 +94,37 @@ func Start(source Source, caches Caches, store Store, watermarks *Watermarks, lo
 	log = log.With("database", source.Name, "slot", source.Slot)
 	c := &Consumer{source: source, caches: caches, store: store, log: log, boundedLog: logging.Bounded(log),
 		stopped: make(chan struct{}), wake: make(chan struct{}, 1), settled: make(chan struct{})}
-	c.started, c.watermarks = time.Now(), map[string]*cache.Watermark{}
+	c.started, c.watermarks = time.Now(), watermarks
+	c.reported = append(c.reported, c.watermark(wholeStream))
 	for _, rule := range source.Rules {
-		c.watermarks[rule.Namespace] = watermarks.Of(source.Name, rule.Namespace)
+		if !rule.OfTenant {
+			c.reported = append(c.reported, c.watermark(rule.Namespace))
+		}
 	}
+	c.configured.Store(&source.Rules)
+	c.source.Rules = nil
 	c.settle = sync.OnceFunc(func() { close(c.settled) })
 	c.status.Store(&Status{State: Starting})
-	c.inactive.Store(new([]InactiveRule))
+	c.warnings.Store(new([]RuleWarning))
 	var ctx context.Context
 	ctx, c.stop = context.WithCancel(context.Background())
 	go c.run(ctx)
 	return c
+}
+
+// Update replaces the tenants' rules without interrupting the stream. It reports false, and changes
+// nothing, if anything else in source is different.
+func (c *Consumer) Update(source Source) bool {
+	current := c.source
+	current.Rules = *c.configured.Load()
+	if !reflect.DeepEqual(source.withoutTenants(), current.withoutTenants()) {
+		return false
+	}
+	if !reflect.DeepEqual(source.Rules, current.Rules) {
+		c.configured.Store(&source.Rules)
+		signal(c.wake)
+	}
+	return true
 }
 
 // Close releases the slot and waits for the Consumer to stop.
@@ -161,12 +186,15 @@ func (c *Consumer) watch(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	following.Go(func() { followPrimary(ctx, db) })
-	w := &watcher{Consumer: c, db: db, conn: conn, monitor: newPrivilegeMonitor(c)}
-	following.Go(func() { w.monitor.run(ctx) })
-	select {
-	case <-w.monitor.checked:
-	case <-time.After(maxPrivilegeWait):
-	}
+	w := &watcher{Consumer: c, db: db, conn: conn}
+	w.identifyLoaders = sync.OnceFunc(func() {
+		attempted := make(chan struct{}, 1)
+		following.Go(func() { c.followRole(ctx, attempted) })
+		select {
+		case <-attempted:
+		case <-time.After(maxPrivilegeWait):
+		}
+	})
 	defer w.endSession()
 	for {
 		if err := w.poll(ctx); err != nil {
@@ -199,16 +227,17 @@ type watcher struct {
 	db   database
 	conn *pgx.Conn
 
-	monitor    *privilegeMonitor
-	privileges *privileges // at the last check of the catalog
-	admitted   Source      // without the inactive rules
+	identifyLoaders func() // starts followRole, and briefly waits for its first result
 
-	catalog *catalog
-	rules   fingerprints
-	worst   Problem // the most severe one in the catalog
+	// These are from the last check of the catalog.
 	checked time.Time
-	covered time.Time     // when another instance last applied all the rules
-	flushed pglogrepl.LSN // the end of the WAL at the last poll
+	written *[]Rule
+	role    *role
+	rules   *ruleSet
+	worst   Problem // the most severe one
+
+	missing map[[2]string]time.Time // since when another instance has not applied a namespace's fingerprint
+	flushed pglogrepl.LSN           // the end of the WAL at the last poll
 
 	session *session // nil unless one is running
 	cancel  context.CancelFunc
@@ -220,12 +249,12 @@ func (w *watcher) poll(ctx context.Context) error {
 	if w.db.Superseded(w.conn) {
 		return errors.New("another server has become the primary")
 	}
-	if time.Since(w.checked) >= catalogInterval || w.monitor.latest.Load() != w.privileges {
+	if time.Since(w.checked) >= catalogInterval || w.configured.Load() != w.written || w.loaders.Load() != w.role {
 		if err := w.checkCatalog(ctx); err != nil {
 			return err
 		}
 	}
-	if !w.catalog.server.usable() {
+	if !w.rules.catalog.server.usable() {
 		return w.worst // the slot cannot be read
 	}
 	sent := time.Now()
@@ -256,36 +285,63 @@ func (w *watcher) poll(ctx context.Context) error {
 	return nil
 }
 
-// checkCatalog ends a session that is based on an outdated catalog or on outdated privileges.
+// checkCatalog gives the session the rules that the catalog and the privileges allow. It ends the
+// session only for a change that concerns the whole database.
 func (w *watcher) checkCatalog(ctx context.Context) error {
-	first := w.catalog == nil
-	w.privileges = w.monitor.latest.Load()
-	permitted, _ := w.privileges.admit(w.source, nil)
-	latest, err := readCatalog(ctx, w.conn, permitted)
-	w.checked = time.Now()
-	if sqlState(err) == lockNotAvailable && !first {
-		latest = w.catalog // a migration has locked a table, which must neither stop the stream nor delay a revocation
+	previous, source := w.rules, w.source
+	w.written = w.configured.Load()
+	source.Rules = *w.written
+	if slices.ContainsFunc(source.Rules, Rule.ofTenant) {
+		w.identifyLoaders()
+	}
+	w.role = w.loaders.Load()
+	granted, err := readPrivileges(ctx, w.conn, w.role, source.Rules)
+	if sqlState(err) != "" { // the connection still works, and so do the operator's rules
+		w.boundedLog.Warn(privilegeCheckFailed, "error", err)
 	} else if err != nil {
 		return err
 	}
-	var inactive []InactiveRule
-	w.admitted, inactive = w.privileges.admit(w.source, latest)
-	restarted := !first && latest.server.Started != w.catalog.server.Started
-	w.catalog, w.worst = latest, Problem{}
-	for _, p := range w.catalog.problems(w.admitted) {
+	permitted, _ := granted.admit(source, nil)
+	latest, err := readCatalog(ctx, w.conn, permitted)
+	w.checked = time.Now()
+	if sqlState(err) == lockNotAvailable && previous != nil {
+		latest = previous.catalog // a migration has locked a table, which must neither stop the stream nor delay a revocation
+	} else if err != nil {
+		return err
+	}
+	w.rules, w.worst = newRuleSet(source, granted, latest), Problem{}
+	for _, p := range latest.problems(w.rules.Source) {
 		if p.Severity > w.worst.Severity {
 			w.worst = p
-		} else if p.Severity == Warning && first {
+		} else if p.Severity == Warning && previous == nil && (p.Rule == nil || !p.Rule.OfTenant) {
 			w.boundedLog.Warn("the database's replication setup needs attention", "problem", p)
 		}
 	}
-	rules := w.catalog.fingerprints(w.admitted)
-	if w.worst.Severity == Fatal || restarted || !maps.Equal(rules, w.rules) {
+	switch {
+	case w.session == nil:
+	case w.worst.Severity == Fatal, latest.server.Started != previous.catalog.server.Started, latest.publication.OID != previous.catalog.publication.OID:
 		w.endSession()
+	case !maps.Equal(w.rules.fingerprints, previous.fingerprints), !maps.Equal(w.rules.namespaces, previous.namespaces):
+		replace(w.session.offered, w.rules)
 	}
-	w.rules = rules
-	w.reportInactive(inactive)
+	w.publishWarnings(w.rules)
 	return nil
+}
+
+// reached returns what this instance has applied, or nil unless it consumes the slot.
+func (w *watcher) reached() *checkpoint {
+	if w.session == nil {
+		return nil
+	}
+	return w.session.reached.Load()
+}
+
+// established reports whether the session has applied the rules of the operator's namespaces.
+func (w *watcher) established() bool {
+	reached := w.reached()
+	return reached != nil && !slices.ContainsFunc(w.rules.Rules, func(rule Rule) bool {
+		return !rule.OfTenant && reached.Rules[rule.Namespace] != w.rules.fingerprints[rule.Namespace]
+	})
 }
 
 // advance starts a session if the slot is free, and returns the resulting state. Without a
@@ -307,7 +363,7 @@ func (w *watcher) advance(ctx context.Context, current slot, last checkpoint, un
 		return Failed, w.worst
 	case current.foreign:
 		return Failed, foreignSlot(w.source.Slot)
-	case w.session != nil && w.session.established.Load():
+	case w.established():
 		w.failure = nil
 		return Streaming, nil
 	case w.session != nil:
@@ -328,23 +384,28 @@ func (w *watcher) advance(ctx context.Context, current slot, last checkpoint, un
 	return Standby, unread
 }
 
-// missingRules returns the namespaces whose rules the slot's consumer does not apply. At first it
-// omits those of tenants, because instances notice a changed privilege at different times.
-func (w *watcher) missingRules(last checkpoint) []string {
-	missing := w.rules.uncovered(last.Rules)
-	if len(missing) == 0 {
-		w.covered = time.Now()
+// missingRules returns the namespaces whose rules the slot's consumer does not apply. It omits a
+// tenant's while that waits for a sweep. It also omits it at first, because instances notice a changed
+// rule or privilege at different times.
+func (w *watcher) missingRules(last checkpoint) (namespaces []string) {
+	missing := map[[2]string]time.Time{}
+	for _, namespace := range w.rules.fingerprints.uncovered(last.Rules) {
+		ofTenant := w.rules.namespaces[namespace]
+		if ofTenant && last.Rules[namespace] == sweepPending {
+			continue
+		}
+		key := [2]string{namespace, w.rules.fingerprints[namespace]}
+		missing[key] = cmp.Or(w.missing[key], time.Now())
+		if !ofTenant || time.Since(missing[key]) > 2*catalogInterval {
+			namespaces = append(namespaces, namespace)
+		}
 	}
-	if time.Since(w.covered) > 2*catalogInterval {
-		return missing
-	}
-	return slices.DeleteFunc(missing, func(namespace string) bool {
-		return slices.ContainsFunc(w.source.Rules, func(rule Rule) bool { return rule.OfTenant && rule.Namespace == namespace })
-	})
+	w.missing = missing
+	return namespaces
 }
 
 func (w *watcher) startSession(ctx context.Context, current slot) {
-	s, ended := &session{Consumer: w.Consumer, database: w.db, catalog: w.catalog, source: w.admitted}, make(chan error, 1)
+	s, ended := newSession(w.Consumer, w.db, w.rules), make(chan error, 1)
 	ctx, w.cancel = context.WithCancel(ctx)
 	w.session, w.ended = s, ended
 	go func() {

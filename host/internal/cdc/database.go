@@ -48,9 +48,10 @@ func (s Source) database() (database, error) {
 	return database{connector, loaders.User()}, nil
 }
 
-// connect opens a connection for SQL queries. Some catalog functions lock tables.
+// connect opens a connection for SQL queries. Some catalog functions lock tables. The planner
+// overestimates catalog queries, and would spend more time compiling than running them.
 func (d database) connect(ctx context.Context) (*pgx.Conn, error) {
-	return d.open(ctx, map[string]string{"application_name": applicationName, "lock_timeout": "1s"})
+	return d.open(ctx, map[string]string{"application_name": applicationName, "lock_timeout": "1s", "jit": "off"})
 }
 
 // connectReplication opens a connection for the replication protocol.

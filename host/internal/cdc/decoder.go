@@ -21,17 +21,31 @@ type transaction struct {
 // binding is a rule, resolved against the columns that the stream sends for its table.
 type binding struct {
 	*Rule
-	columns   []int // for each of the template's columns; -1 if it is not sent
-	padded    []int // the positions in columns that have the type char(n)
-	oldValues bool  // the replica identity covers them
+	tenant    string // empty for the operator
+	columns   []int  // for each of the template's columns; -1 if it is not sent
+	padded    []int  // the positions in columns that have the type char(n)
+	oldValues bool   // the replica identity covers them
 }
 
 // decoder turns pgoutput messages into transactions.
 type decoder struct {
-	rules    []Rule
-	catalog  *catalog
-	bindings map[uint32][]binding // by relation ID
-	open     *transaction         // nil between transactions
+	rules     *ruleSet
+	relations map[uint32]*pglogrepl.RelationMessage // the latest description of each table, by its ID
+	bindings  map[uint32][]binding                  // of those relations that have changed under these rules
+	open      *transaction                          // nil between transactions
+	work      workload                              // of the open transaction
+}
+
+func newDecoder(rules *ruleSet) *decoder {
+	return &decoder{rules: rules, relations: map[uint32]*pglogrepl.RelationMessage{}, bindings: map[uint32][]binding{}}
+}
+
+// use applies rules from the next message on.
+func (d *decoder) use(rules *ruleSet) {
+	if rules != d.rules {
+		d.rules = rules
+		clear(d.bindings)
+	}
 }
 
 // decode returns a transaction when data is its commit.
@@ -46,24 +60,26 @@ func (d *decoder) decode(data []byte) (committed *transaction, err error) {
 	switch m := message.(type) {
 	case *pglogrepl.BeginMessage:
 		d.open = &transaction{xids: []uint32{m.Xid}, changes: changes{}}
+		d.work = workload{}
 	case *pglogrepl.RelationMessage:
-		d.bind(m)
+		d.relations[m.RelationID] = m
+		delete(d.bindings, m.RelationID)
 	case *pglogrepl.InsertMessage:
-		for _, b := range d.bindings[m.RelationID] {
+		for _, b := range d.bindingsOf(m.RelationID) {
 			d.addRow(b, m.Tuple, nil)
 		}
 	case *pglogrepl.UpdateMessage:
-		for _, b := range d.bindings[m.RelationID] {
+		for _, b := range d.bindingsOf(m.RelationID) {
 			d.addOldRow(b, m.OldTuple)
 			d.addRow(b, m.NewTuple, m.OldTuple)
 		}
 	case *pglogrepl.DeleteMessage:
-		for _, b := range d.bindings[m.RelationID] {
+		for _, b := range d.bindingsOf(m.RelationID) {
 			d.addOldRow(b, m.OldTuple)
 		}
 	case *pglogrepl.TruncateMessage:
 		for _, id := range m.RelationIDs {
-			for _, b := range d.bindings[id] {
+			for _, b := range d.bindingsOf(id) {
 				d.sweep(b, "was truncated")
 			}
 		}
@@ -88,18 +104,25 @@ func parseMessage(data []byte) (_ pglogrepl.Message, err error) {
 	return pglogrepl.Parse(data)
 }
 
-// bind runs before the first change of a table, and again after its definition has changed. Rules
+func (d *decoder) bindingsOf(id uint32) []binding {
+	if _, bound := d.bindings[id]; !bound && d.relations[id] != nil {
+		d.bind(d.relations[id])
+	}
+	return d.bindings[id]
+}
+
+// bind runs at the first change of a table, and again after its definition or the rules have changed. Rules
 // match by OID too, so that a table is followed while it has another name. A tenant's rule matches
 // only by OID, because the privileges on another table of that name have not been checked.
 func (d *decoder) bind(relation *pglogrepl.RelationMessage) {
 	var bindings []binding
-	for i, rule := range d.rules {
-		t := d.catalog.tables[rule.Table]
+	for i, rule := range d.rules.Rules {
+		t := d.rules.catalog.tables[rule.Table]
 		if t.OID != relation.RelationID && (rule.OfTenant || rule.Table != rowkey.Table{Schema: relation.Namespace, Name: relation.RelationName}) {
 			continue
 		}
 		// The message describes a partitioned table's own identity, but each partition logs by its own.
-		b := binding{Rule: &d.rules[i], oldValues: !t.partitioned() || len(t.identityFixes(rule.Template.Columns)) == 0}
+		b := binding{Rule: &d.rules.Rules[i], tenant: tenantOf(rule.Namespace), oldValues: !t.partitioned() || len(t.identityFixes(rule.Template.Columns)) == 0}
 		for _, name := range rule.Template.Columns {
 			at := slices.IndexFunc(relation.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Name == name })
 			if at >= 0 && relation.Columns[at].DataType == pgtype.BPCharOID {
@@ -128,6 +151,13 @@ func (d *decoder) addOldRow(b binding, row *pglogrepl.TupleData) {
 // addRow records the row's key, tag or prefix. A row with NULL in one of the template's columns has
 // none. An update omits large values that it did not change, so these are taken from the old row.
 func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
+	if d.open.changes.sweeps(b.Namespace) {
+		return
+	}
+	if b.tenant != "" && !d.charge(b, row, old) {
+		d.open.changes.sweep(b.Namespace, tooMuchWork)
+		return
+	}
 	values := make([][]byte, len(b.columns))
 	for i, at := range b.columns {
 		if at < 0 || at >= len(row.Columns) {
@@ -158,5 +188,7 @@ func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
 }
 
 func (d *decoder) sweep(b binding, reason string) {
-	d.open.changes.sweep(b.Namespace, "table "+b.Table.String()+" "+reason)
+	if !d.open.changes.sweeps(b.Namespace) {
+		d.open.changes.sweep(b.Namespace, "table "+b.Table.String()+" "+reason)
+	}
 }

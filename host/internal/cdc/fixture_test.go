@@ -4,6 +4,7 @@ package cdc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -42,6 +43,8 @@ type fixture struct {
 	source Source
 	log    capture.Buffer
 	marks  int
+
+	unopenable sync.Map // namespaces
 
 	mu         sync.Mutex
 	applied    []string           // "namespace key k", "namespace tag t", "namespace prefix p" or "namespace all"
@@ -87,7 +90,7 @@ func (f *fixture) setRules(rules ...string) {
 		template, err := keytemplate.Parse(parts[3])
 		f.check(err)
 		kind := map[string]invalidation.Kind{"key": invalidation.KindKey, "tag": invalidation.KindTag, "prefix": invalidation.KindPrefix}[parts[2]]
-		f.source.Rules = append(f.source.Rules, Rule{Namespace: parts[0], Table: table, Template: template, Kind: kind})
+		f.source.Rules = append(f.source.Rules, Rule{Namespace: parts[0], Table: table, Template: template, Kind: kind, OfTenant: tenantOf(parts[0]) != ""})
 	}
 }
 
@@ -129,7 +132,12 @@ func (f *fixture) locked(do func()) {
 }
 
 func (f *fixture) launch() *Consumer {
-	caches := func(namespace string, use func(Cache) error) error { return use(recorder{f, namespace}) }
+	caches := func(namespace string, use func(Cache) error) error {
+		if _, closed := f.unopenable.Load(namespace); closed {
+			return errors.New("the namespace cannot be opened")
+		}
+		return use(recorder{f, namespace})
+	}
 	c := Start(f.source, caches, f, new(Watermarks), slog.New(slog.NewTextHandler(&f.log, nil)))
 	f.t.Cleanup(c.Close)
 	return c
@@ -143,6 +151,11 @@ func (f *fixture) awaitState(c *Consumer, state State) {
 func (f *fixture) awaitError(c *Consumer, text string) {
 	f.t.Helper()
 	f.await("the consumer reports "+text, func() bool { return strings.Contains(fmt.Sprint(c.Status().Err), text) })
+}
+
+func (f *fixture) awaitLog(text string) {
+	f.t.Helper()
+	f.await("the log has "+text, func() bool { return strings.Contains(f.log.String(), text) })
 }
 
 // start returns a consumer that has done its first sweeps.

@@ -48,7 +48,7 @@ func FuzzDecode(f *testing.F) {
 	}
 	rules := []Rule{{Namespace: "users", Table: rowkey.Table{Schema: "public", Name: "users"}, Template: template, Kind: invalidation.KindKey}}
 	f.Fuzz(func(t *testing.T, stream string) {
-		d := decoder{rules: rules, catalog: &catalog{}, bindings: map[uint32][]binding{}}
+		d := newDecoder(newRuleSet(Source{Rules: rules}, nil, &catalog{}))
 		for message := range strings.SplitSeq(stream, "|") {
 			if hugeLength.MatchString(message) {
 				return

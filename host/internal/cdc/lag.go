@@ -57,35 +57,29 @@ func (c *walClock) reach(position pglogrepl.LSN) (at time.Time, ok bool) {
 // consumes. The slot's own position would not do: a new slot is at the end of the WAL before its
 // sweep has begun.
 func (w *watcher) advanceWatermarks(last checkpoint) {
-	if w.session != nil && w.session.established.Load() {
-		last = checkpoint{Position: pglogrepl.LSN(w.session.confirmable.Load()), Rules: w.rules}
+	if reached := w.reached(); reached != nil {
+		last = *reached
 	}
-	if last.restarted(w.catalog.server) {
+	if last.restarted(w.rules.catalog.server) {
 		return
 	}
 	at, ok := w.clock.reach(last.Position)
 	if !ok {
 		return
 	}
-	missed, excused := map[string]bool{}, map[string]bool{}
-	for _, rule := range w.source.Rules {
-		if !w.catalog.publication.AllActions || !w.catalog.tables[rule.Table].Published {
-			missed[rule.Namespace], excused[rule.Namespace] = true, rule.OfTenant
+	w.watermark(wholeStream).Advance(at)
+	for namespace, fingerprint := range w.rules.fingerprints {
+		if last.Rules[namespace] == fingerprint && !w.rules.incomplete[namespace] {
+			w.watermark(namespace).Advance(at)
 		}
 	}
-	for _, rule := range w.InactiveRules() {
-		namespace := w.source.Rules[rule.Index].Namespace
-		missed[namespace], excused[namespace] = true, true
-	}
-	previous := w.excused.Load()
-	for namespace, mark := range w.watermarks {
-		if last.Rules[namespace] == w.rules[namespace] && !missed[namespace] {
-			mark.Advance(at)
-		} else if previous != nil && (*previous)[namespace] { // until it has caught up
-			excused[namespace] = true
-		}
-	}
-	w.excused.Store(&excused)
+}
+
+// wholeStream names the watermark of the stream itself, which no single namespace holds back.
+const wholeStream = ""
+
+func (c *Consumer) watermark(namespace string) *cache.Watermark {
+	return c.watermarks.Of(c.source.Name, namespace)
 }
 
 // flushIdleWAL commits an empty transaction if the WAL has ended in unflushed records for a whole
@@ -102,13 +96,10 @@ func (w *watcher) flushIdleWAL(ctx context.Context, current slot) error {
 	return nil
 }
 
-// lag returns the highest lag of the namespaces. An unknown one counts from the Consumer's start.
+// lag returns the highest lag of the stream and the operator's namespaces. An unknown one counts from
+// the Consumer's start.
 func (c *Consumer) lag() (highest time.Duration, unknown bool) {
-	excused := c.excused.Load()
-	for namespace, mark := range c.watermarks {
-		if excused != nil && (*excused)[namespace] {
-			continue
-		}
+	for _, mark := range c.reported {
 		lag, known := mark.Lag()
 		if !known {
 			lag, unknown = time.Since(c.started), true

@@ -4,8 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
+	"time"
 
-	"github.com/cocache/cocache/host/internal/rowkey"
 	"github.com/jackc/pgx/v5"
 )
 
@@ -76,39 +77,84 @@ select encode(sha256(textsend(coalesce(string_agg(fact, ',' order by fact collat
 // compile them, and scan whole catalogs, which grow with the number of tables in the database.
 const useIndexes = `select set_config(name, 'off', true) from unnest(array['enable_seqscan', 'enable_hashjoin', 'enable_mergejoin', 'jit']) name`
 
-// readSchemas returns a digest of the schemas of each namespace's tables.
-func (s *session) readSchemas(ctx context.Context) (fingerprints, error) {
-	var batch pgx.Batch
-	batch.Queue(useIndexes)
-	digests := map[rowkey.Table]*string{}
-	for name, t := range s.catalog.tables {
-		digests[name] = new(string)
-		batch.Queue(schemaQuery, t.OID, s.loaderRole).QueryRow(func(row pgx.Row) error { return row.Scan(digests[name]) })
+// schemaBatch is the number of tables that are read within one queryTimeout.
+const schemaBatch = 64
+
+// schemas has a digest of the schemas of each namespace's tables.
+type schemas struct {
+	rules   *ruleSet
+	digests fingerprints
+}
+
+// schemaReader has a connection of its own, because its work grows with the number of tables.
+type schemaReader struct {
+	conn       *pgx.Conn
+	loaderRole string
+	known      map[uint32]string // digests by table
+}
+
+// read queries only the tables that are not known.
+func (r *schemaReader) read(ctx context.Context, rules *ruleSet) (fingerprints, error) {
+	var unknown []uint32
+	for _, t := range rules.catalog.tables {
+		if r.known[t.OID] == "" {
+			unknown = append(unknown, t.OID)
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	if err := s.sql.SendBatch(ctx, &batch).Close(); err != nil {
-		return nil, fmt.Errorf("read the tables' schemas: %w", err)
+	for tables := range slices.Chunk(unknown, schemaBatch) {
+		if err := r.readTables(ctx, tables); err != nil {
+			return nil, fmt.Errorf("read the tables' schemas: %w", err)
+		}
 	}
 	all := fingerprints{}
-	for _, rule := range s.source.Rules {
-		all[rule.Namespace] = fmt.Sprintf("%.16x", sha256.Sum256([]byte(all[rule.Namespace]+*digests[rule.Table])))
+	for _, rule := range rules.Rules {
+		all[rule.Namespace] = fmt.Sprintf("%.16x", sha256.Sum256([]byte(all[rule.Namespace]+r.known[rules.catalog.tables[rule.Table].OID])))
 	}
 	return all, nil
 }
 
-// sweepMigrated sweeps the namespaces whose schemas have changed during the session. The catalog
-// shows a migration only when loaders see it too, so the sweep has nothing to wait for.
-func (s *session) sweepMigrated(ctx context.Context) error {
-	schemas, err := s.readSchemas(ctx)
+func (r *schemaReader) readTables(ctx context.Context, tables []uint32) error {
+	var batch pgx.Batch
+	batch.Queue(useIndexes)
+	for _, oid := range tables {
+		batch.Queue(schemaQuery, oid, r.loaderRole).QueryRow(func(row pgx.Row) error {
+			var digest string
+			err := row.Scan(&digest)
+			r.known[oid] = digest
+			return err
+		})
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	return r.conn.SendBatch(ctx, &batch).Close()
+}
+
+// watchSchemas passes the schemas to the applier: periodically, and whenever it has adopted rules.
+func (s *session) watchSchemas(ctx context.Context) error {
+	conn, err := s.connect(ctx)
 	if err != nil {
 		return err
 	}
-	sweeps := changes{}
-	sweeps.sweepAll(schemas.uncovered(s.next.Schemas), migrated)
-	if err := s.invalidate(ctx, sweeps); err != nil {
-		return err
+	defer disconnect(conn)
+	reader := &schemaReader{conn: conn, loaderRole: s.loaderRole, known: map[uint32]string{}}
+	var outdated <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-s.adopted:
+		case <-outdated:
+			clear(reader.known)
+			outdated = nil
+		}
+		rules := s.rules.Load()
+		digests, err := reader.read(ctx, rules)
+		if err != nil {
+			return err
+		}
+		if outdated == nil {
+			outdated = time.After(catalogInterval)
+		}
+		replace(s.schemas, schemas{rules, digests})
 	}
-	s.next.Schemas, s.unsaved = schemas, s.unsaved || len(sweeps) > 0
-	return nil
 }

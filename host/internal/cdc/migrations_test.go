@@ -31,11 +31,15 @@ func TestMigrations(t *testing.T) {
 		f.source.LoaderURL = f.server.URLFor("shop_loader", f.source.Name)
 		db, err := f.source.database()
 		f.check(err)
-		s := &session{source: f.source, database: db, sql: f.conn}
-		s.catalog, err = readCatalog(t.Context(), f.conn, f.source)
+		tables, err := readCatalog(t.Context(), f.conn, f.source)
 		f.check(err)
-		before, err := s.readSchemas(t.Context())
-		f.check(err)
+		read := func() fingerprints {
+			reader := &schemaReader{conn: f.conn, loaderRole: db.loaderRole, known: map[uint32]string{}}
+			digests, err := reader.read(t.Context(), newRuleSet(f.source, nil, tables))
+			f.check(err)
+			return digests
+		}
+		before := read()
 		for _, step := range []struct{ sql, changed string }{
 			{"alter table plain add stock int not null default 5", "p"},
 			{"vacuum full plain", ""},
@@ -76,8 +80,7 @@ func TestMigrations(t *testing.T) {
 			{"alter role shop_loader bypassrls", "p"},
 		} {
 			f.exec(step.sql)
-			after, err := s.readSchemas(t.Context())
-			f.check(err)
+			after := read()
 			if changed := after.uncovered(before); step.changed == "" && len(changed) > 0 || step.changed != "" && (len(changed) != 1 || changed[0] != step.changed) {
 				t.Errorf("%s: changed %q, want %q", step.sql, changed, step.changed)
 			}

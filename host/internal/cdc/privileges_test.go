@@ -4,6 +4,7 @@ package cdc
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +33,9 @@ func (f *fixture) forRole(sql string) string {
 func (f *fixture) awaitInactive(c *Consumer, indexes ...int) {
 	f.t.Helper()
 	f.await(fmt.Sprint("the inactive rules are ", indexes), func() bool {
-		return slices.EqualFunc(c.InactiveRules(), indexes, func(rule InactiveRule, i int) bool { return rule.Index == i })
+		return slices.EqualFunc(c.Warnings(), indexes, func(w RuleWarning, i int) bool {
+			return w.Effect == NoEffect && reflect.DeepEqual(*w.Rule, f.source.Rules[i])
+		})
 	})
 }
 
@@ -77,12 +80,14 @@ func testDecisions(t *testing.T, server *pgtest.Server) {
 		{"grant usage on schema hr to $role; alter table hr.staff enable row level security", "hr.staff key {id}", rows},
 		{"alter role $role set row_security = off", "hr.staff key {id}", rows},
 		{"alter role $role bypassrls", "hr.staff key {id}", ""},
+		{"alter role $role nobypassrls; alter table hr.staff owner to $role", "hr.staff key {id}", ""},
+		{"alter table hr.staff force row level security", "hr.staff key {id}", rows},
 		{"create role $role_other; grant $role_other to $role; alter role $role set role $role_other", "hr.staff key {id}", table},
 	} {
 		f.exec(f.forRole(step.sql))
 		f.setRules("n " + step.rule)
 		f.source.Rules[0].OfTenant = true
-		inactive, err := CheckPrivileges(t.Context(), f.source)
+		inactive, err := CheckRules(t.Context(), f.source)
 		f.check(err)
 		if got := fmt.Sprint(inactive); (len(inactive) == 0) != (step.want == "") || len(inactive) > 1 || !strings.Contains(got, step.want) {
 			t.Errorf("after %q, rule %q: got %s, want %q", step.sql, step.rule, got, step.want)
@@ -105,7 +110,7 @@ func testInactiveRules(t *testing.T, server *pgtest.Server) {
 		f.awaitApplied("operator all")
 		f.expect("", "operator all")
 	}
-	if _, known := c.watermarks["mixed"].Lag(); known {
+	if _, known := c.watermark("mixed").Lag(); known {
 		t.Error("a namespace with an inactive rule counts as up to date")
 	}
 }
@@ -157,7 +162,7 @@ func testUncheckedRules(t *testing.T, server *pgtest.Server) {
 	c := f.start()
 	f.await("the database is up and its lag is known", func() bool { s := c.Status(); return s.Up() && !s.LagUnknown })
 	f.expect("update hr.staff set salary = 1")
-	if got := c.InactiveRules(); !slices.Equal(got, []InactiveRule{{0, unchecked}}) {
+	if got := c.Warnings(); len(got) != 1 || got[0].Rule.Namespace != "n" || got[0].Reason != unchecked {
 		t.Errorf("the inactive rules are %v", got)
 	}
 	f.exec(f.forRole("alter role $role connection limit -1"))

@@ -1,7 +1,6 @@
 package cdc
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/jackc/pglogrepl"
@@ -58,12 +57,6 @@ func (q *queue) empty() bool {
 	return len(q.waiting) == 0
 }
 
-func (q *queue) holds(t *transaction) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return slices.Contains(q.waiting, t)
-}
-
 // take removes the transactions that s sees, and returns their changes. One that
 // is not visible yet holds back the position, but not the transactions after it.
 func (q *queue) take(s snapshot) changes {
@@ -96,4 +89,13 @@ func signal(c chan<- struct{}) {
 	case c <- struct{}{}:
 	default:
 	}
+}
+
+// replace sends a value in place of one that has not been received. c has one slot and one sender.
+func replace[T any](c chan T, value T) {
+	select {
+	case <-c:
+	default:
+	}
+	c <- value
 }

@@ -159,8 +159,8 @@ func TestLag(t *testing.T) {
 	t.Run("only the affected namespace", func(t *testing.T) {
 		f := newFixture(t, server, usersTable+"create publication pub for table marks", usersByID)
 		c := f.start()
-		f.await("the published table has a lag", func() bool { _, known := c.watermarks["marks"].Lag(); return known })
-		if _, known := c.watermarks["u"].Lag(); known || !c.Status().LagUnknown {
+		f.await("the published table has a lag", func() bool { _, known := c.watermark("marks").Lag(); return known })
+		if _, known := c.watermark("u").Lag(); known || !c.Status().LagUnknown {
 			t.Error("a table that is not published has a known lag")
 		}
 	})

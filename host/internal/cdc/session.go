@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,19 +29,32 @@ const (
 type session struct {
 	*Consumer
 	database
-	source       Source // hides the Consumer's, so that a session never sees an inactive rule
-	catalog      *catalog
-	replication  *pgconn.PgConn // used by receive
-	sql          *pgx.Conn      // used by apply
-	queue        *queue
-	initialSweep *transaction  // nil if none is needed
-	next         checkpoint    // the one to save, except for its position
-	saved        pglogrepl.LSN // the position of the last one saved; 0 before the first
-	unsaved      bool          // next has changed in more than its position
-	confirmable  atomic.Uint64 // the position that may be confirmed
-	saveFailed   notice.Notice
-	// established is set once the initial sweeps are done.
-	established atomic.Bool
+	server      server
+	replication *pgconn.PgConn // used by receive
+	sql         *pgx.Conn      // used by apply
+	queue       *queue
+
+	offered chan *ruleSet           // from the watcher to the applier
+	rules   atomic.Pointer[ruleSet] // that the applier has adopted
+	adopted chan struct{}           // signals new rules
+	schemas chan schemas            // from watchSchemas to the applier
+
+	// These belong to the applier.
+	pending    map[string]*pendingSweep // by namespace
+	inspected  bool                     // the schemas have been compared with those of the last checkpoint
+	next       checkpoint               // the one to save, except for its position and the pending sweeps
+	saved      checkpoint               // the last one saved; zero before the first
+	saveFailed notice.Notice
+
+	confirmable atomic.Uint64              // the position that may be confirmed
+	reached     atomic.Pointer[checkpoint] // what has been applied, whether or not it could be saved; nil at first
+}
+
+func newSession(c *Consumer, db database, rules *ruleSet) *session {
+	s := &session{Consumer: c, database: db, server: rules.catalog.server, pending: map[string]*pendingSweep{},
+		offered: make(chan *ruleSet, 1), adopted: make(chan struct{}, 1), schemas: make(chan schemas, 1)}
+	s.rules.Store(rules)
+	return s
 }
 
 // run streams until something fails or ctx ends.
@@ -48,7 +63,7 @@ func (s *session) run(ctx context.Context, current slot) (err error) {
 		return err
 	}
 	defer disconnect(s.sql)
-	if s.replication, err = s.connectReplication(ctx, s.catalog.server); err != nil {
+	if s.replication, err = s.connectReplication(ctx, s.server); err != nil {
 		return err
 	}
 	defer disconnect(s.replication)
@@ -60,25 +75,27 @@ func (s *session) run(ctx context.Context, current slot) (err error) {
 	}
 
 	streaming, stop := context.WithCancel(ctx)
-	received, applied := make(chan error), make(chan error)
-	go func() { received <- s.receive(streaming) }()
-	go func() { applied <- s.apply(streaming) }()
+	received, ended := make(chan error, 1), make(chan error, 2)
+	var running sync.WaitGroup
+	running.Go(func() { received <- s.receive(streaming) })
+	running.Go(func() { ended <- s.apply(streaming) })
+	running.Go(func() { ended <- s.watchSchemas(streaming) })
+	stuck := false
 	select {
-	case err = <-applied:
-		stop()
-		<-received
+	case err = <-ended:
 	case err = <-received:
-		stop()
-		<-applied
-		if undecodable(err) { // the next session creates a slot after that change, and sweeps
-			s.log.Warn("the server cannot send a change; replacing the replication slot", "error", err)
-			return errors.Join(err, s.dropSlot(ctx))
-		}
+		stuck = undecodable(err)
+	}
+	stop()
+	running.Wait()
+	if stuck { // the next session creates a slot after that change, and sweeps
+		s.log.Warn("the server cannot send a change; replacing the replication slot", "error", err)
+		return errors.Join(err, s.dropSlot(ctx))
 	}
 	return err
 }
 
-// start acquires the slot and queues the sweeps that the checkpoint calls for.
+// start acquires the slot and schedules the sweeps that the checkpoint calls for.
 func (s *session) start(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -102,59 +119,23 @@ func (s *session) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	schemas, err := s.readSchemas(ctx)
-	if err != nil {
-		return err
-	}
 	s.queue = newQueue(held.confirmed)
 	s.confirmable.Store(uint64(held.confirmed))
-	s.next = checkpoint{Version: checkpointVersion, Rules: s.catalog.fingerprints(s.source), Started: s.catalog.server.Started, Schemas: schemas,
+	s.next = checkpoint{Version: checkpointVersion, Rules: last.Rules, Started: s.server.Started, Schemas: last.Schemas,
 		History: fmt.Sprintf("%s/%d/%s", system.SystemID, system.Timeline, system.DBName)}
-
-	sweeps, all := changes{}, s.next.Rules.uncovered(nil)
-	if last.Schemas != nil {
-		sweeps.sweepAll(schemas.uncovered(last.Schemas), migrated)
-	}
-	sweeps.sweepAll(s.next.Rules.uncovered(last.Rules), "its rules, tables or publication changed")
-	if last.restarted(s.catalog.server) {
-		sweeps.sweepAll(all, "the database has restarted, so it may have lost commits or been restored")
+	s.adopt(s.rules.Load())
+	if last.restarted(s.server) {
+		s.scheduleSweeps(s.next.Rules.uncovered(nil), "the database has restarted, so it may have lost commits or been restored")
 	}
 	if !last.continues(s.next.History, held) {
-		sweeps.sweepAll(all, "the replication slot is new, or changes may have been missed")
+		s.scheduleSweeps(s.next.Rules.uncovered(nil), "the replication slot is new, or changes may have been missed")
 	}
-	for _, rule := range s.Consumer.source.Rules {
-		if last.Rules[rule.Namespace] != "" && s.next.Rules[rule.Namespace] == "" {
-			sweeps.sweep(rule.Namespace, "its rules are no longer applied")
-		}
-	}
-	return s.queueSweep(ctx, sweeps)
-}
-
-// queueSweep queues a sweep that waits for the current writers of the namespaces' tables. One of
-// them may have committed before the slot's position without being visible yet.
-func (s *session) queueSweep(ctx context.Context, sweeps changes) error {
-	if len(sweeps) == 0 {
-		return nil
-	}
-	sweep := &transaction{changes: sweeps}
-	var tables []uint32
-	for _, rule := range s.source.Rules {
-		if sweep.changes[rule.Namespace] != nil {
-			tables = append(tables, s.catalog.tables[rule.Table].OID)
-		}
-	}
-	var err error
-	if sweep.xids, err = writersOf(ctx, s.sql, tables); err != nil {
-		return err
-	}
-	s.initialSweep = sweep
-	s.queue.push(sweep)
 	return nil
 }
 
 // receive moves transactions from the server to the queue, and confirms positions.
 func (s *session) receive(ctx context.Context) error {
-	d := &decoder{rules: s.source.Rules, catalog: s.catalog, bindings: map[uint32][]binding{}}
+	d := newDecoder(s.rules.Load())
 	heard := time.Now()
 	for ctx.Err() == nil {
 		silence := time.Since(heard)
@@ -225,6 +206,7 @@ func (s *session) handle(data []byte, d *decoder) error {
 		if err != nil {
 			return err
 		}
+		d.use(s.rules.Load())
 		committed, err := d.decode(record.WALData)
 		if err != nil {
 			return err
@@ -239,18 +221,11 @@ func (s *session) handle(data []byte, d *decoder) error {
 // apply invalidates the queued transactions as they become visible, and saves checkpoints.
 func (s *session) apply(ctx context.Context) error {
 	var checkpointed time.Time
-	schemasRead := time.Now()
 	for recheck := minRecheck; ; {
 		if err := s.applyVisible(ctx); err != nil {
 			return err
 		}
-		if time.Since(schemasRead) >= catalogInterval {
-			if err := s.sweepMigrated(ctx); err != nil {
-				return err
-			}
-			schemasRead = time.Now()
-		}
-		if !s.queue.holds(s.initialSweep) && time.Since(checkpointed) >= confirmInterval {
+		if s.inspected && time.Since(checkpointed) >= confirmInterval {
 			if err := s.checkpoint(ctx); err != nil {
 				return err
 			}
@@ -265,6 +240,12 @@ func (s *session) apply(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
+		case rules := <-s.offered:
+			s.adopt(rules)
+		case latest := <-s.schemas:
+			if err := s.prepareSweeps(ctx, latest); err != nil {
+				return err
+			}
 		case <-s.queue.pushed:
 		case <-time.After(wait):
 		}
@@ -272,14 +253,23 @@ func (s *session) apply(ctx context.Context) error {
 }
 
 func (s *session) applyVisible(ctx context.Context) error {
-	if s.queue.empty() {
+	if s.queue.empty() && len(s.pending) == 0 {
 		return nil
 	}
 	now, err := takeSnapshot(ctx, s.sql)
 	if err != nil {
 		return err
 	}
-	return s.invalidate(ctx, s.queue.take(now))
+	budget := roundBudget
+	if s.queue.full() {
+		budget = backlogBudget
+	}
+	visible := s.queue.take(now)
+	s.takeSweeps(now, visible)
+	if s.rules.Load().shared {
+		visible.limitTenants(budget)
+	}
+	return s.invalidate(ctx, visible)
 }
 
 // checkpoint records the position that has been applied, and allows it to be confirmed.
@@ -288,20 +278,28 @@ func (s *session) checkpoint(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if stored.Position < s.saved {
+	if stored.Position < s.saved.Position {
 		return errors.New("the checkpoint in Redis is missing or outdated, so Redis may have lost invalidations")
 	}
-	if s.next.Position = s.queue.position(); s.next.Position > s.saved || s.unsaved {
+	next := s.next
+	next.Position, next.Rules = s.queue.position(), maps.Clone(next.Rules)
+	for namespace := range s.pending {
+		next.Rules[namespace] = sweepPending
+	}
+	if next.Position > s.saved.Position || !maps.Equal(next.Rules, s.saved.Rules) || !maps.Equal(next.Schemas, s.saved.Schemas) {
 		// A full Redis refuses this write but still invalidates. Going on costs the next session a sweep.
-		if err := s.next.save(ctx, s.store); err == nil {
-			s.saved, s.unsaved = s.next.Position, false
+		if err := next.save(ctx, s.store); err == nil {
+			s.saved = next
 		} else if ctx.Err() == nil && s.saveFailed.Due() {
 			s.log.Warn("failed to save the replication checkpoint", "error", err)
 		}
 	}
-	s.confirmable.Store(uint64(s.next.Position))
-	if !s.established.Swap(true) {
-		s.log.Info("consuming the replication stream", "position", s.next.Position.String())
+	s.confirmable.Store(uint64(next.Position))
+	previous := s.reached.Swap(&next)
+	if previous == nil {
+		s.log.Info("consuming the replication stream", "position", next.Position.String())
+	}
+	if previous == nil || !maps.Equal(previous.Rules, next.Rules) {
 		signal(s.wake)
 	}
 	return nil

@@ -64,7 +64,7 @@ func (s *session) prepareSlot(ctx context.Context, current slot) error {
 
 // dropSlot uses a new connection, because a failed stream leaves the session's own unusable.
 func (s *session) dropSlot(ctx context.Context) error {
-	conn, err := s.connectReplication(ctx, s.catalog.server)
+	conn, err := s.connectReplication(ctx, s.server)
 	if err != nil {
 		return err
 	}

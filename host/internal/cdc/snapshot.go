@@ -35,18 +35,20 @@ func (s snapshot) sees(xids []uint32) bool {
 	return true
 }
 
-// writersOf returns the transactions that are changing the tables. A transaction keeps its locks
-// until it is visible, so these include commits that the stream has already passed.
-func writersOf(ctx context.Context, conn *pgx.Conn, tables []uint32) ([]uint32, error) {
+// writersOf returns the transactions that are changing each of the tables or its partitions. A
+// transaction keeps its locks until it is visible, so these include commits that the stream has
+// already passed. The query itself waits for no lock.
+func writersOf(ctx context.Context, conn *pgx.Conn, tables []uint32) (map[uint32][]uint32, error) {
 	const query = `
-		with locks as materialized (select * from pg_locks where granted)
-		select array(
-		  select transactionid::text::bigint from locks where locktype = 'transactionid' and virtualtransaction in (
-		    select virtualtransaction from locks
-		    where mode in ('RowExclusiveLock', 'AccessExclusiveLock')
-		      and database = (select oid from pg_database where datname = current_database())
-		      and relation = any ($1::oid[] || array(select relid::oid from unnest($1::oid[]) t, pg_partition_tree(t)))))`
-	var xids []uint32
+		with recursive locks as materialized (select * from pg_locks where granted),
+		written(relation, xid) as (
+		  select l.relation, x.transactionid::text::bigint from locks l join locks x using (virtualtransaction)
+		  where x.locktype = 'transactionid' and l.mode in ('RowExclusiveLock', 'AccessExclusiveLock')
+		    and l.database = (select oid from pg_database where datname = current_database())
+		  union select inhparent, xid from written join pg_inherits on inhrelid = relation join pg_class c on c.oid = relation and relispartition)
+		select coalesce(json_object_agg(relation::bigint, xids), '{}')
+		from (select relation, array_agg(xid) from written where relation = any ($1::oid[]) group by relation) writers(relation, xids)`
+	var xids map[uint32][]uint32
 	if err := queryRow(ctx, conn, query, []any{tables}, &xids); err != nil {
 		return nil, fmt.Errorf("list open transactions: %w", err)
 	}

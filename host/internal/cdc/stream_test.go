@@ -175,6 +175,7 @@ func TestSynchronousStandby(t *testing.T) {
 		f.stop(c) // it has no rule for the table, and confirms the commit
 		f.setRules(usersByID)
 		f.launch()
+		f.awaitLog("a sweep waits for open transactions")
 		f.expect("")
 		release()
 		f.expect("", "u all")

@@ -89,6 +89,23 @@ func (s Screen) Namespace(n *document.Node, known field.Section) *document.Node 
 	return s.filter(n, namespaceFields, field.Nested(known))
 }
 
+// Rules reports whether the plan allows as many invalidate-on rules as the namespaces have together.
+func (s Screen) Rules(namespaces *document.Node) bool {
+	count := 0
+	for _, e := range namespaces.Entries {
+		if rules := e.Value.Get("invalidate-on"); rules != nil && rules.Kind == document.Mapping {
+			count++
+		} else if rules != nil {
+			count += len(rules.Items)
+		}
+	}
+	if s.Strict && count > s.Limits.Rules {
+		s.Reader.FailKey(namespaces, "has %d invalidate-on rules, but plan %s allows %d (limits.rules)", count, s.Name, s.Limits.Rules)
+		return false
+	}
+	return true
+}
+
 // Routes is like Namespace, for a list of routes or a single one.
 func (s Screen) Routes(n *document.Node, known field.Section) *document.Node {
 	items := n.Items

@@ -43,7 +43,7 @@ type Plan struct {
 // Limits bound one tenant as a whole.
 type Limits struct {
 	Namespaces, Routes, Tokens, Secrets int
-	ChangesPerMinute                    int
+	ChangesPerMinute, Rules             int
 
 	// On each instance. KeysPerSecond is 0 without a limit.
 	KeysPerSecond, AdminRequestsPerSecond, Connections int
@@ -54,9 +54,8 @@ const defaultIdleTimeout = 10 * time.Minute
 
 // New returns an empty plan.
 func New(name string) *Plan {
-	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Tokens: 32, Secrets: 32, ChangesPerMinute: 120,
-		AdminRequestsPerSecond: 50, Connections: 4096,
-		DatabaseConnections: 16, OriginConnections: 1024}}
+	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Rules: 128, Tokens: 32, Secrets: 32,
+		ChangesPerMinute: 120, AdminRequestsPerSecond: 50, Connections: 4096, DatabaseConnections: 16, OriginConnections: 1024}}
 }
 
 // Enabled reports whether the configuration has a tenants section.
@@ -114,6 +113,7 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 		{Name: "limits", Doc: "limits of each tenant", Value: field.Nested(field.Section{
 			{Name: "namespaces", Doc: "maximum number of namespaces", Value: field.Count(&limits.Namespaces, 1)},
 			{Name: "routes", Doc: "maximum number of routes", Value: field.Count(&limits.Routes, 0)},
+			{Name: "rules", Doc: "maximum number of invalidate-on rules", Value: field.Count(&limits.Rules, 0)},
 			{Name: "tokens", Doc: "maximum number of unexpired tokens", Value: field.Count(&limits.Tokens, 0)},
 			{Name: "secrets", Doc: "maximum number of secrets", Value: field.Count(&limits.Secrets, 0)},
 			{Name: "changes-per-minute", Doc: "maximum changes by the tenant itself, except revocations and deletions", Value: field.Count(&limits.ChangesPerMinute, 1)},

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/internal/cdc"
+	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/loaders"
 )
 
 // ErrUnavailable means that a database cannot be queried.
@@ -72,4 +75,25 @@ func databaseProblems(ctx context.Context, cfg *config.Config, source cdc.Source
 	}
 	problems, err := cdc.Check(ctx, source)
 	return append(problems, ofLoaders...), err
+}
+
+// CheckStatements lets the database check the statements of a namespace's sql loader, if it has one,
+// without reading a row. The message is the one that a load would fail with.
+func CheckStatements(ctx context.Context, ns config.Namespace) *config.Fault {
+	if ns.Loader == nil || ns.Loader.SQL == nil {
+		return nil
+	}
+	spec := loading.Spec(ns)
+	spec.SQL, spec.Log = new(*spec.SQL), slog.New(slog.DiscardHandler)
+	spec.SQL.Trial = true
+	opened, err := loaders.Open(ctx, spec)
+	if err == nil {
+		err = opened.Close()
+	}
+	if err == nil {
+		return nil
+	}
+	fault := ns.Loader.At
+	fault.Message = err.Error()
+	return &fault
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -35,7 +34,7 @@ const (
 	// maxHealthyLag is the lag beyond which an instance reports that it is degraded, unless
 	// max-lag is lower.
 	maxHealthyLag = 30 * time.Second
-	// refreshRest is the shortest pause between two changes of the tenants' rules. Each restarts a consumer.
+	// refreshRest is the shortest pause between two changes of the tenants' rules. Each makes a consumer read the catalog.
 	refreshRest = time.Second
 )
 
@@ -48,7 +47,7 @@ type Consumers struct {
 	log        *slog.Logger
 
 	replicas atomic.Pointer[[]replica] // replaced under changing, never modified
-	checking sync.Map                  // by database, a channel with one slot for CheckRules
+	checking sync.Map                  // by tenant and by database, a channel that is closed when the running check ends
 
 	changing   sync.Mutex
 	cfg        *config.Config // guarded by changing; nil before the first Apply
@@ -73,9 +72,9 @@ func New(namespaces *registry.Registry, tenants *catalog.Catalog, redis *l1.Clie
 
 // replica consumes the changes of one database.
 type replica struct {
-	source    cdc.Source
-	positions []config.Fault // of the source's rules
-	maxLag    time.Duration  // the lag beyond which the instance is degraded
+	source     cdc.Source
+	namespaces []string      // the qualified names of those with rules
+	maxLag     time.Duration // the lag beyond which the instance is degraded
 	*cdc.Consumer
 }
 
@@ -91,11 +90,18 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 			table, _ := rowkey.ParseTable(rule.Table)
 			kind, text := templateOf(rule)
 			template, _ := keytemplate.Parse(text)
-			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Table: table, Template: template, Kind: kind})
+			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Path: rule.At.Path, Table: table, Template: template, Kind: kind})
 			positions = append(positions, rule.At)
 		}
 	}
 	return s, positions
+}
+
+func namespacesOf(s cdc.Source) (names []string) {
+	for _, rule := range s.Rules {
+		names = append(names, nsname.Parse(rule.Namespace).String())
+	}
+	return slices.Compact(names)
 }
 
 func templateOf(rule config.InvalidationRule) (invalidation.Kind, string) {
@@ -116,7 +122,7 @@ func (c *Consumers) running() []replica {
 }
 
 // Apply runs a consumer for each replicated database of the active configuration. It keeps
-// those whose settings and rules are unchanged. The registry must already serve cfg.
+// those in which at most the tenants' rules have changed. The registry must already serve cfg.
 func (c *Consumers) Apply(cfg *config.Config) {
 	c.changing.Lock()
 	defer c.changing.Unlock()
@@ -158,21 +164,23 @@ func (c *Consumers) applyLocked() {
 		cfg.Namespaces = slices.Concat(cfg.Namespaces, c.registry.ReplicatedNamespaces())
 	}
 	var sources []cdc.Source
-	positions := map[string][]config.Fault{}
 	maxLags := map[string]time.Duration{}
 	for _, d := range cfg.Databases {
 		if d.Replication.Slot != "" {
-			source, at := sourceOf(cfg, d)
+			source, _ := sourceOf(cfg, d)
 			c.restrictTenants(cfg, source.Rules)
-			sources, positions[d.Name] = append(sources, source), at
+			sources = append(sources, source)
 			maxLags[d.Name] = min(cmp.Or(d.Replication.MaxLag, maxHealthyLag), maxHealthyLag)
 		}
 	}
 	next := make([]replica, len(sources))
 	for _, old := range c.running() {
-		if i := slices.IndexFunc(sources, func(s cdc.Source) bool { return reflect.DeepEqual(s, old.source) }); i >= 0 {
-			next[i] = old
-			continue
+		if i := slices.IndexFunc(sources, func(s cdc.Source) bool { return s.Name == old.source.Name }); i >= 0 {
+			kept := old.Update(sources[i])
+			if kept {
+				next[i] = old
+				continue
+			}
 		}
 		old.Close()
 		if !slices.ContainsFunc(sources, func(s cdc.Source) bool { return s.Slot == old.source.Slot }) {
@@ -182,9 +190,10 @@ func (c *Consumers) applyLocked() {
 	}
 	for i, source := range sources {
 		if next[i].Consumer == nil {
-			next[i] = replica{source: source, Consumer: cdc.Start(source, c.withCache, cdc.RedisStore(c.redis, source), c.watermarks, c.log)}
+			next[i].Consumer = cdc.Start(source, c.withCache, cdc.RedisStore(c.redis, source), c.watermarks, c.log)
 		}
-		next[i].maxLag, next[i].positions = maxLags[source.Name], positions[source.Name]
+		next[i].source, next[i].maxLag = source, maxLags[source.Name]
+		next[i].namespaces = namespacesOf(source)
 	}
 	c.replicas.Store(&next)
 }
@@ -236,12 +245,14 @@ func (c *Consumers) AddStatus(status admin.Status) admin.Status {
 		if s.Err != nil {
 			d.Error = s.Err.Error()
 		}
-		status.Replication = cmp.Or(status.Replication, new(admin.Replication))
+		status.Replication = cmp.Or(status.Replication, &admin.Replication{Namespaces: map[string][]string{}})
+		status.Replication.Namespaces[d.Database] = r.namespaces
 		status.Replication.Databases = append(status.Replication.Databases, d)
-		for _, inactive := range r.InactiveRules() {
-			rule := r.source.Rules[inactive.Index]
-			status.Replication.InactiveRules = append(status.Replication.InactiveRules, admin.InactiveRule{
-				Namespace: nsname.Parse(rule.Namespace).String(), Database: d.Database, Table: rule.Table.String(), Reason: inactive.Reason})
+		for _, w := range r.Warnings() {
+			if w.Effect == cdc.NoEffect {
+				status.Replication.InactiveRules = append(status.Replication.InactiveRules, admin.InactiveRule{
+					Namespace: nsname.Parse(w.Rule.Namespace).String(), Database: d.Database, Table: w.Rule.Table.String(), Reason: w.Reason})
+			}
 		}
 		switch {
 		case status.Status != admin.Ready:

@@ -84,7 +84,7 @@ func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *prob
 		t.Errors, t.Overlaps = m.catalog.Faults(m.catalog.Config(), r), m.overlaps(ctx, c, r)
 	}
 	if r.Replicated && m.opts.Rules != nil {
-		t.Warnings = catalog.FaultsOf(m.opts.Rules.InactiveRules(r.Name, r.ID))
+		t.Warnings = catalog.FaultsOf(m.opts.Rules.Warnings(r.Name, r.ID))
 	}
 	m.addProgress(ctx, &t)
 	return t, nil

@@ -117,8 +117,8 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if len(result.Dropped) > 0 && !req.DryRun && r.PurgeAfter == 0 && m.opts.Removals.Await(ctx, r.ID) {
 		r.Purge = nil
 	}
-	if next.Replicated && m.opts.Rules != nil {
-		result.Warnings = append(result.Warnings, catalog.FaultsOf(m.opts.Rules.CheckRules(ctx, next.own, cfg.Tenants.Plans[next.Plan]))...)
+	if m.opts.Rules != nil {
+		result.Warnings = append(result.Warnings, catalog.FaultsOf(m.opts.Rules.CheckDefinition(ctx, r.Name, r.ID, next.own, cfg.Tenants.Plans[next.Plan]))...)
 	}
 	result.Tenant = describe(r)
 	if req.DryRun { // it describes nothing that exists

@@ -30,10 +30,10 @@ type Usage interface {
 	Archived(ctx context.Context, tenant string) ([]usage.Statement, error)
 }
 
-// Rules explains which invalidate-on rules are not applied; *replication.Consumers implements it.
+// Rules explains which invalidate-on rules and sql statements do not work; *replication.Consumers implements it.
 type Rules interface {
-	CheckRules(ctx context.Context, own *config.Config, p *plan.Plan) []config.Fault
-	InactiveRules(tenant, id string) []config.Fault
+	CheckDefinition(ctx context.Context, tenant, id string, own *config.Config, p *plan.Plan) []config.Fault
+	Warnings(tenant, id string) []config.Fault
 }
 
 // Options are the parts of a service that the API depends on.
