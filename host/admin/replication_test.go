@@ -18,3 +18,16 @@ func TestReplicationErrorsAreHiddenFromTenants(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherTenantsDatabasesAndWritesAreHidden(t *testing.T) {
+	f := newFake()
+	f.status.Replication = &admin.Replication{Databases: []admin.ReplicatedDatabase{{Database: "main", LagBytes: 4096}, {Database: "rival"}},
+		Namespaces: map[string][]string{"main": {"rival/orders", "users"}, "rival": {"rival/orders"}}}
+	h := plane(f, guarded)
+	for token, seesAll := range map[string]bool{"crm": false, "prometheus": true} {
+		_, _, text := outcome(t, ask(h, "GET", "/readyz?verbose", "", "Authorization: Bearer "+token))
+		if !strings.Contains(text, `"database":"main"`) || strings.Contains(text, "rival") != seesAll || strings.Contains(text, `"lagBytes":4096`) != seesAll {
+			t.Errorf("%s sees %s", token, text)
+		}
+	}
+}
