@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/capacity"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/replication"
@@ -92,6 +93,20 @@ func storedConflicts(ctx context.Context, cfg *config.Config) ([]config.Fault, e
 	}
 	defer client.Close()
 	return catalog.StoredConflicts(ctx, cfg, client)
+}
+
+// CheckCapacity warns of a maxmemory-policy that can evict data of the configuration or of its stored
+// tenants, and of storage quotas that add up to more than maxmemory. Check reports a Redis that is unusable.
+func CheckCapacity(ctx context.Context, cfg *config.Config) (warnings []config.Fault) {
+	if cfg.Redis.Embedded() {
+		return nil
+	}
+	client, err := backend.Connect(cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil
+	}
+	defer client.Close()
+	return capacity.Check(ctx, cfg, client)
 }
 
 // CheckPeers checks that each peer in the region section answers, accepts its token and has the

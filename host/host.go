@@ -24,6 +24,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/capacity"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/deploy"
@@ -69,6 +70,7 @@ type Host struct {
 	accounts    *account.Book
 	region      *region.Region // nil without a region section
 	registry    *registry.Registry
+	capacity    *capacity.Monitor
 	replication *replication.Consumers
 	fileNames   *purge.Names
 	removals    *purge.Queue
@@ -108,6 +110,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	if err := h.reloader.Start(cfg); err != nil {
 		return nil, errors.Join(exportError(err), h.Close())
 	}
+	h.capacity.Warnings(h.lifecycle.Stopping()) // which it logs
 	h.reloader.SetStep("waiting for database replication")
 	h.replication.AwaitStart(h.lifecycle.Stopping())
 	h.reloader.SetStep("catching up with the other regions")
@@ -154,21 +157,22 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.loaders.SetCPUReport(func(tenant string, cpu time.Duration) { h.accounts.Of(tenant).ChargeCPU("", cpu) })
 	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, Storage: h.storage, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
-		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
+		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget, Memory: memory.Measure,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
+	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log})
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
 		CompiledDir: h.loaders.UploadCacheDir()})
 	h.fileNames = purge.NewNames(purger, log)
 	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage, Redis: shared, Self: self, Log: log})
-	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Removals: h.removals, Usage: h.usage, Deployments: h.deployments,
-		ChargeCPU: h.loaders.ChargeCPU, Log: log})
+	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Capacity: h.capacity, Removals: h.removals,
+		Usage: h.usage, Deployments: h.deployments, ChargeCPU: h.loaders.ChargeCPU, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
 		Replication: h.replication, Region: h.region, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
-		Catalog: h.catalog, Tenants: h.tenants, Figures: m.Figures}, shared)
+		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, Figures: m.Figures}, shared)
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
@@ -218,9 +222,10 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.roster.Run(ctx) })
 	tasks.Go(func() { h.logs.Run(ctx) })
 	tasks.Go(func() { h.storage.Run(ctx, h.registry.StorageQuotas) })
+	tasks.Go(func() { h.capacity.Run(ctx) })
 	tasks.Go(func() { h.usage.Run(ctx) })
 	tasks.Go(func() { h.fileNames.Run(ctx) })
-	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.log) })
+	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.reloader.ResizeBudgets, h.log) })
 	tasks.Go(func() { memory.Pace(ctx) })
 	tasks.Go(func() { child.BuryOrphans(ctx) })
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })

@@ -23,6 +23,11 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 		return writeJSON(io.out, status)
 	}
 	rows := []string{strings.TrimSuffix(status.Status+": "+status.Reason, ": ")}
+	if status.Redis.Warnings != nil {
+		for _, warning := range *status.Redis.Warnings {
+			rows = append(rows, "warning: "+warning)
+		}
+	}
 	if status.Region != nil {
 		rows = append(rows, peerRows(status.Region)...)
 	}

@@ -78,10 +78,11 @@ func lacksVersion(f config.Fault) bool {
 	return f.Path == "version" && strings.HasPrefix(f.Message, "is required")
 }
 
-// checkOnline checks the databases, the stored tenants and the peers. It prints its warnings and adds them to cfg.
+// checkOnline checks the databases, the stored tenants, Redis's memory and the peers. It prints its warnings and adds them to cfg.
 func checkOnline(ctx context.Context, io *streams, cfg *config.Config) error {
 	warnings, err := host.CheckReplication(ctx, cfg)
 	warnings = append(warnings, host.CheckTenants(ctx, cfg)...)
+	warnings = append(warnings, host.CheckCapacity(ctx, cfg)...)
 	warn(io, &config.Config{Warnings: warnings})
 	cfg.Warnings = append(cfg.Warnings, warnings...)
 	if err == nil {

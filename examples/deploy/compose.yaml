@@ -34,8 +34,8 @@ services:
 
   valkey:
     image: valkey/valkey:8
-    # Suitable for caches only. Store namespaces need persistence and noeviction.
-    command: [valkey-server, --save, "", --maxmemory, 256mb, --maxmemory-policy, allkeys-lru]
+    # It evicts nothing, and refuses writes when it is full. Stores, deployments and tenants also need persistence.
+    command: [valkey-server, --save, "", --maxmemory, 256mb, --maxmemory-policy, noeviction]
     restart: unless-stopped
     healthcheck:
       test: [CMD, valkey-cli, ping]

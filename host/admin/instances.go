@@ -12,9 +12,24 @@ type instanceLister interface {
 	Instances(ctx context.Context) []roster.Instance
 }
 
+// redisChecker is a Service that checks the memory settings of its Redis.
+type redisChecker interface {
+	RedisWarnings(ctx context.Context) []string
+}
+
+// detailed returns the status as the client may see it, with the warnings that probes and metrics omit.
+func (c *call) detailed(status Status) Status {
+	if checker, ok := c.service.(redisChecker); ok && c.client.SeesAll() && status.Redis.Up {
+		if warnings := checker.RedisWarnings(c.Request.Context()); warnings != nil {
+			status.Redis.Warnings = &warnings
+		}
+	}
+	return c.visible(status)
+}
+
 // state adds the instances to the status. Probes and metrics omit them, which saves a Redis command.
 func (c *call) state() *problem.Problem {
-	status := c.visible(c.service.Status(c.Request.Context()))
+	status := c.detailed(c.service.Status(c.Request.Context()))
 	if lister, ok := c.service.(instanceLister); ok && c.client.SeesAll() && status.Redis.Up {
 		if instances := lister.Instances(c.Request.Context()); instances != nil {
 			status.Instances = &instances

@@ -22,7 +22,7 @@ func (c *call) readyz() *problem.Problem {
 		status = http.StatusServiceUnavailable
 	}
 	if c.flag("verbose") {
-		return c.answerWith(status, c.visible(now))
+		return c.answerWith(status, c.detailed(now))
 	}
 	return c.answerWith(status, now.Readiness)
 }

@@ -53,6 +53,9 @@ type Status struct {
 type Redis struct {
 	Up       bool `json:"up"`
 	Embedded bool `json:"embedded"` // in this process
+	// Warnings say how Redis can lose data or run out of memory. They are nil if there are none, and
+	// for a token that does not see all namespaces. The pointer keeps Redis comparable.
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // Subscription is whether every invalidation channel is confirmed.

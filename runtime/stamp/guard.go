@@ -26,7 +26,7 @@ func NewGuard(since Time) *Guard { return &Guard{since: since} }
 
 // Watch adds a key. It must not be called once the Guard is shared.
 func (g *Guard) Watch(t *Table, key string) {
-	g.stripes = append(g.stripes, &t.stripes()[t.Note(key).stripe].count)
+	g.stripes = append(g.stripes, &t.stripe(t.stripeOf(key)).count)
 }
 
 // Size returns the bytes of memory that grow with the number of watched keys.

@@ -33,17 +33,20 @@ func (s Stamp) Before(t Stamp) bool { return s.count < t.count }
 // Stripe is the number of the key's stripe, below Stripes.
 func (s Stamp) Stripe() int { return int(s.stripe) }
 
-// Table is one namespace's stamps in this process. Its stripes take 64 KiB, so they are
-// allocated when they are first needed.
+// groupSize is how many stripes are allocated together.
+const groupSize = 32
+
+// Table is one namespace's stamps in this process. All stripes take 64 KiB, so each group of them
+// is allocated when one of its keys is first used.
 type Table struct {
-	seed      maphash.Seed
-	allocated atomic.Pointer[[Stripes]stripe]
+	seed   maphash.Seed
+	groups [Stripes / groupSize]atomic.Pointer[[groupSize]stripe]
 	// beforeOutdate has the count that each stripe had before Outdate, or 0 if it was bumped since.
 	// Each element is guarded by its stripe's lock.
 	beforeOutdate atomic.Pointer[[Stripes]uint64]
 
-	mu      sync.Mutex // held to allocate
-	initial Time       // guarded by mu; the count of every stripe until then
+	mu      sync.Mutex // held to allocate a group
+	initial Time       // guarded by mu; the count of every stripe that is not allocated
 }
 
 type stripe struct {
@@ -56,57 +59,67 @@ func NewTable() *Table {
 	return &Table{seed: maphash.MakeSeed(), initial: 1}
 }
 
-func (t *Table) stripes() *[Stripes]stripe {
-	if s := t.allocated.Load(); s != nil {
-		return s
+func (t *Table) stripe(i uint32) *stripe {
+	group := t.groups[i/groupSize].Load()
+	if group == nil {
+		group = t.allocate(i / groupSize)
 	}
-	return t.allocate()
+	return &group[i%groupSize]
 }
 
-func (t *Table) allocate() *[Stripes]stripe {
+func (t *Table) allocate(g uint32) *[groupSize]stripe {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.allocated.Load() == nil {
-		s := new([Stripes]stripe)
-		for i := range s {
-			s[i].count.Store(uint64(t.initial))
+	if t.groups[g].Load() == nil {
+		group := new([groupSize]stripe)
+		for i := range group {
+			group[i].count.Store(uint64(t.initial))
 		}
-		t.allocated.Store(s)
+		t.groups[g].Store(group)
 	}
-	return t.allocated.Load()
+	return t.groups[g].Load()
 }
 
-// bumpUnallocated bumps the stripes that do not exist yet, or returns false if they do. A Guard
-// that watches one of them later must still see the bump (I22).
-func (t *Table) bumpUnallocated() bool {
+// bumpUnallocated bumps the stripes that do not exist yet. A Guard that watches one of them later
+// must still see the bump (I22). The caller bumps the allocated ones afterwards, so that a group
+// that is allocated in between is not missed.
+func (t *Table) bumpUnallocated() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.initial = tick()
-	return t.allocated.Load() == nil
 }
+
+// allocated yields the numbers of the stripes that exist.
+func (t *Table) allocated(yield func(uint32) bool) {
+	for i := range uint32(Stripes) {
+		if t.groups[i/groupSize].Load() != nil && !yield(i) {
+			return
+		}
+	}
+}
+
+func (t *Table) stripeOf(key string) uint32 { return uint32(maphash.String(t.seed, key) % Stripes) }
 
 // Note returns the key's stamp as it is now.
 func (t *Table) Note(key string) Stamp {
-	i := uint32(maphash.String(t.seed, key) % Stripes)
-	return Stamp{stripe: i, count: t.stripes()[i].count.Load()}
+	i := t.stripeOf(key)
+	return Stamp{stripe: i, count: t.stripe(i).count.Load()}
 }
 
 // Bump makes every stamp noted for the key so far outdated. When it returns, no
 // Store under such a stamp is under way or will happen.
-func (t *Table) Bump(key string) { t.bump(maphash.String(t.seed, key) % Stripes) }
+func (t *Table) Bump(key string) { t.bump(t.stripeOf(key)) }
 
 // BumpAll bumps every stripe.
 func (t *Table) BumpAll() {
-	if t.bumpUnallocated() {
-		return
-	}
-	for i := range uint64(Stripes) {
+	t.bumpUnallocated()
+	for i := range t.allocated {
 		t.bump(i)
 	}
 }
 
-func (t *Table) bump(i uint64) {
-	s := &t.stripes()[i]
+func (t *Table) bump(i uint32) {
+	s := t.stripe(i)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.count.Store(uint64(tick()))
@@ -117,15 +130,12 @@ func (t *Table) bump(i uint64) {
 
 // Outdate is BumpAll for an invalidation that concerns only some keys, whose stripes are unknown.
 func (t *Table) Outdate() {
-	if t.bumpUnallocated() {
-		return
-	}
-	if t.beforeOutdate.Load() == nil {
-		t.beforeOutdate.CompareAndSwap(nil, new([Stripes]uint64))
-	}
-	before := t.beforeOutdate.Load()
-	for i := range Stripes {
-		s := &t.stripes()[i]
+	t.bumpUnallocated()
+	for i := range t.allocated {
+		if t.beforeOutdate.Load() == nil {
+			t.beforeOutdate.CompareAndSwap(nil, new([Stripes]uint64))
+		}
+		before, s := t.beforeOutdate.Load(), t.stripe(i)
 		s.mu.Lock()
 		before[i] = cmp.Or(before[i], s.count.Load())
 		s.count.Store(uint64(tick()))
@@ -137,7 +147,7 @@ func (t *Table) Outdate() {
 func (t *Table) LastBump(key string) Stamp {
 	last := t.Note(key)
 	if before := t.beforeOutdate.Load(); before != nil {
-		s := &t.stripes()[last.stripe]
+		s := t.stripe(last.stripe)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		last.count = cmp.Or(before[last.stripe], s.count.Load())
@@ -148,7 +158,7 @@ func (t *Table) LastBump(key string) Stamp {
 // Store runs store if no bump has come since noted, holding off bumps until it
 // returns, and reports whether it ran. store must not block or call the table.
 func (t *Table) Store(noted Stamp, store func()) bool {
-	s := &t.stripes()[noted.stripe]
+	s := t.stripe(noted.stripe)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count.Load() != noted.count {

@@ -40,7 +40,7 @@ func TestBumpAllOutdatesEveryStripe(t *testing.T) {
 	table := NewTable()
 	var noted [Stripes]Stamp
 	for i := range noted {
-		noted[i] = Stamp{stripe: uint32(i), count: table.stripes()[i].count.Load()}
+		noted[i] = Stamp{stripe: uint32(i), count: table.stripe(uint32(i)).count.Load()}
 	}
 	table.BumpAll()
 	for i, stamp := range noted {

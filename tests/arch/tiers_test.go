@@ -60,7 +60,7 @@ var tiers = []string{
 	"host/internal/account",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
 	"host/internal/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
-	"host/internal/deploy host/internal/maintenance host/internal/region",
+	"host/internal/capacity host/internal/deploy host/internal/maintenance host/internal/region",
 
 	// Serving a namespace.
 	"host/directory host/internal/request",

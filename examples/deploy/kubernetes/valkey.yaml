@@ -1,4 +1,4 @@
-# A single Valkey, suitable for caches only. Store namespaces need persistence and noeviction.
+# A single Valkey that evicts nothing. Stores, deployments and tenants also need persistence.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -20,7 +20,7 @@ spec:
       containers:
         - name: valkey
           image: valkey/valkey:8
-          command: [valkey-server, --save, "", --maxmemory, 256mb, --maxmemory-policy, allkeys-lru]
+          command: [valkey-server, --save, "", --maxmemory, 256mb, --maxmemory-policy, noeviction]
           ports:
             - { name: valkey, containerPort: 6379 }
           readinessProbe:

@@ -30,6 +30,7 @@ declare namespace Api {
   interface Follower { state: string, up: boolean, lagSeconds: number, lagUnknown?: boolean, error?: string }
   interface Status {
     status: string, reason?: string, version: string
+    redis?: { warnings?: string[] }
     configuration: { digest?: string, lastReload?: { at: string, ok: boolean, errors?: Fault[] } }
     replication?: { databases: (Follower & { database: string, lagBytes: number })[], inactiveRules?: { namespace: string, table: string, reason: string }[] }
     region?: { name: string, peers?: (Follower & { name: string })[] }

@@ -44,7 +44,7 @@ type Backend struct {
 // some data is an *EvictionError.
 func Open(cfg *config.Config, m *metrics.Metrics, log *slog.Logger) (*Backend, error) {
 	r := cfg.Redis
-	b := &Backend{log: log, evictions: newEvictions(cfg, log)}
+	b := &Backend{log: log, evictions: newEvictions(cfg)}
 	options, err := clientOptions(r, b.evictions, log)
 	if err != nil {
 		return nil, err
@@ -79,11 +79,7 @@ func Open(cfg *config.Config, m *metrics.Metrics, log *slog.Logger) (*Backend, e
 
 // Connect returns a separate client for checking a configuration. The caller must close it.
 func Connect(cfg *config.Config, log *slog.Logger) (*l1.Client, error) {
-	return connect(cfg, log, log)
-}
-
-func connect(cfg *config.Config, log, evictionLog *slog.Logger) (*l1.Client, error) {
-	options, err := clientOptions(cfg.Redis, newEvictions(cfg, evictionLog), log)
+	options, err := clientOptions(cfg.Redis, newEvictions(cfg), log)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +92,7 @@ func (b *Backend) CheckEviction(ctx context.Context, cfg *config.Config) error {
 	if b.embedded != nil {
 		return nil
 	}
-	client, err := connect(cfg, b.log, slog.New(slog.DiscardHandler)) // a reload does not repeat the warnings
+	client, err := Connect(cfg, b.log)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package backend
 
 import (
-	"log/slog"
 	"strings"
 	"sync/atomic"
 
@@ -35,20 +34,22 @@ func (e *EvictionError) Error() string {
 // evictions checks a server's eviction policy against the namespaces.
 type evictions struct {
 	cfg atomic.Pointer[config.Config] // the active configuration
-	log *slog.Logger
 }
 
-func newEvictions(cfg *config.Config, log *slog.Logger) *evictions {
-	e := &evictions{log: log}
+func newEvictions(cfg *config.Config) *evictions {
+	e := new(evictions)
 	e.cfg.Store(cfg)
 	return e
 }
 
-// accept refuses a server that may evict any key while it has the only copy of a store or a
-// deployment. It warns of one that evicts only keys with a TTL, which include tombstones.
+// accept refuses a server that may evict any key while it has the only copy of a store, a deployment
+// or a tenant. Package capacity warns of the risks that are accepted.
 func (e *evictions) accept(policy string) error {
 	cfg := e.cfg.Load()
-	var sole, versioned, deployable []string
+	if !l1.EvictsAnyKey(policy) || cfg.Redis.EvictionPolicy != config.Refuse {
+		return nil
+	}
+	var sole, deployable []string
 	for _, ns := range cfg.Namespaces {
 		if ns.Deployable() {
 			deployable = append(deployable, ns.Name)
@@ -56,34 +57,12 @@ func (e *evictions) accept(policy string) error {
 		if ns.Policy.Type.Sole() {
 			sole = append(sole, ns.Name)
 		}
-		if ns.Policy.Type.Versioned() {
-			versioned = append(versioned, ns.Name)
-		}
 	}
-	if l1.EvictsAnyKey(policy) && len(sole) > 0 {
-		if cfg.Redis.EvictionPolicy == config.Refuse {
-			return &EvictionError{Policy: policy, Stores: sole}
-		}
-		e.log.Warn("Redis can evict store data; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", sole)
-	}
-	if l1.EvictsAnyKey(policy) && len(deployable) > 0 {
-		if cfg.Redis.EvictionPolicy == config.Refuse {
-			return &EvictionError{Policy: policy, Deployable: deployable}
-		}
-		e.log.Warn("Redis can evict deployments; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", deployable)
-	}
-	if l1.EvictsAnyKey(policy) && cfg.Tenants.Enabled() {
-		if cfg.Redis.EvictionPolicy == config.Refuse {
-			return &EvictionError{Policy: policy}
-		}
-		e.log.Warn("Redis can evict tenants' records, stores and deployments; set maxmemory-policy to noeviction", "maxmemory-policy", policy)
-	}
-	if strings.HasPrefix(policy, "volatile-") && len(sole) > 0 {
-		e.log.Warn("Redis can evict store values that have a TTL; set maxmemory-policy to noeviction", "maxmemory-policy", policy, "namespaces", sole)
-	}
-	if policy != "noeviction" && len(versioned) > 0 {
-		e.log.Warn("Redis can evict tombstones, which lets older versions be written again; set maxmemory-policy to noeviction",
-			"maxmemory-policy", policy, "namespaces", versioned)
+	switch {
+	case len(sole) > 0:
+		return &EvictionError{Policy: policy, Stores: sole}
+	case len(deployable) > 0 || cfg.Tenants.Enabled():
+		return &EvictionError{Policy: policy, Deployable: deployable}
 	}
 	return nil
 }

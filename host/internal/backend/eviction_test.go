@@ -2,7 +2,6 @@ package backend
 
 import (
 	"errors"
-	"log/slog"
 	"strings"
 	"testing"
 
@@ -18,7 +17,7 @@ func TestStoresNeedAPolicyThatKeepsKeysWithoutTTL(t *testing.T) {
 		"noeviction": false, "volatile-lru": false, "volatile-ttl": false,
 		"allkeys-lfu": true, "eviction": true, "optimistic-volatile": true, "unknown": true,
 	} {
-		if err := newEvictions(cfg, slog.New(slog.DiscardHandler)).accept(policy); errors.As(err, new(*EvictionError)) != refused {
+		if err := newEvictions(cfg).accept(policy); errors.As(err, new(*EvictionError)) != refused {
 			t.Errorf("%s: %v, want refused = %t", policy, err, refused)
 		}
 	}

@@ -109,6 +109,13 @@ func (c *Catalog) Tenant(cfg *config.Config, name string) (*Tenant, error) {
 	return d.tenant, d.err
 }
 
+// Release forgets a tenant's parsed definition until its next use.
+func (c *Catalog) Release(name string) {
+	if e := c.Find(name); e != nil {
+		c.active.Load().parsed.Delete(e)
+	}
+}
+
 // Peek is like Tenant, but does not keep the result in memory. It suits a pass over idle tenants.
 func (c *Catalog) Peek(cfg *config.Config, name string) (*Tenant, error) {
 	e := c.Find(name)

@@ -75,6 +75,27 @@ type Sample struct {
 	// Serial is unique, and changes when the counters restart from zero.
 	Serial  uint64
 	Figures figures.Figures
+	// ReadFigures is set instead of Figures if they have probably not changed. Reading them costs CPU
+	// time, so it is called only once in a while.
+	ReadFigures func() figures.Figures
+}
+
+// reading is what a report needs of a namespace's figures.
+type reading struct {
+	usage // whose activity is the total since the namespace was opened
+	at    time.Time
+}
+
+// next returns the reading of a sample. last is the one before, or zero.
+func (last reading) next(s *Sample, now time.Time) reading {
+	if s.ReadFigures != nil {
+		if now.Sub(last.at) < windowLength && last.PendingInvalidations+last.OpenCircuits == 0 {
+			return last
+		}
+		s.Figures = s.ReadFigures()
+	}
+	f := s.Figures
+	return reading{usage{activityOf(f), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits}, now}
 }
 
 // Source describes this instance, and finds the others.
@@ -134,8 +155,9 @@ type Monitor struct {
 	id     string
 	source Source
 
-	mu     sync.Mutex
-	window window // guarded by mu
+	mu       sync.Mutex
+	window   window             // guarded by mu
+	readings map[uint64]reading // guarded by mu; by Sample.Serial; replaced, never modified
 
 	reading singleflight.Group
 	latest  atomic.Pointer[Snapshot]
@@ -182,22 +204,26 @@ func (m *Monitor) publish(ctx context.Context) {
 func (m *Monitor) measure(endPeriod bool) *report {
 	r, now := new(report), time.Now()
 	var ids []uint64
-	totals := map[uint64]activity{}
+	m.mu.Lock()
+	earlier := m.readings
+	m.mu.Unlock()
+	totals, readings := map[uint64]activity{}, make(map[uint64]reading, len(earlier))
 	for s := range m.source.Samples() {
 		if s.LastError != nil && now.Sub(s.LastError.At) >= eventRetention {
 			s.LastError = nil
 		}
-		f := s.Figures
-		if total := activityOf(f); total != (activity{}) {
-			totals[s.Serial] = total
+		read := earlier[s.Serial].next(&s, now)
+		readings[s.Serial] = read
+		if read.activity != (activity{}) {
+			totals[s.Serial] = read.activity
 		}
 		ids = append(ids, s.Serial)
-		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description,
-			usage{MemoryBytes: f.L2.Bytes, PendingInvalidations: f.Invalidations.Pending, OpenCircuits: f.Loads.OpenCircuits}})
+		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage})
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.readings = readings
 	if endPeriod {
 		m.window.advance(now, totals)
 	}

@@ -3,6 +3,7 @@ package memory
 import (
 	"os"
 	"runtime/debug"
+	"runtime/metrics"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -14,9 +15,14 @@ const fallbackMemory = 3 << 30
 // memory limit, or of the machine's memory if there is none.
 func LoaderBudget() int64 { return available() / 3 }
 
+// available returns the container's limit as it was last read, or else the machine's memory.
 func available() int64 {
-	if limit := ContainerLimit(); limit > 0 {
-		return limit
+	limit := lastLimit.Load()
+	if limit == nil {
+		limit = new(ContainerLimit())
+	}
+	if *limit > 0 {
+		return *limit
 	}
 	if total, err := memlimit.FromSystem(); err == nil {
 		return int64(total)
@@ -34,3 +40,27 @@ func LocalBudget() int64 {
 	}
 	return budget
 }
+
+// Usage is the memory that the Go runtime could not free at its last garbage collection.
+type Usage struct {
+	Collections uint64 // how many there were
+	Used        int64  // by the heap and by stacks
+	Limit       int64  // for all memory of the Go runtime
+}
+
+// Measure returns the current Usage. Its limit is GOMEMLIMIT, or what the loaders' default budget
+// leaves of the container's or the machine's memory, if that is less.
+func Measure() Usage {
+	samples := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
+	metrics.Read(samples)
+	u := Usage{Collections: samples[0].Value.Uint64(), Used: int64(samples[1].Value.Uint64() + samples[2].Value.Uint64()), Limit: available() - LoaderBudget()}
+	if os.Getenv("GOMEMLIMIT") != "" {
+		u.Limit = min(u.Limit, int64(samples[3].Value.Uint64()))
+	}
+	return u
+}
+
+// Room returns by how many bytes Used may grow, which is negative if memory is short. Used may take
+// half of the limit. The rest is for garbage, fragmentation and the program's own pages.
+func (u Usage) Room() int64 { return (u.Limit-ampleHeadroom)/2 - u.Used }

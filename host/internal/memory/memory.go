@@ -9,8 +9,6 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
-
-	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 const (
@@ -22,34 +20,36 @@ const (
 	adjustInterval = 2 * time.Second
 )
 
-// ContainerLimit returns the memory limit of this process's cgroup (v1 or v2) in
-// bytes. It returns 0 if there is no limit or the limit cannot be read.
-func ContainerLimit() int64 {
-	limit, err := memlimit.FromCgroup()
-	if err != nil {
-		return 0
-	}
-	return int64(min(limit, math.MaxInt64))
-}
-
-// Follow keeps Go's soft memory limit below containerLimit until ctx ends, and
-// then removes it. It returns at once if the container has no limit, or if
-// GOMEMLIMIT or the embedding program has already chosen one.
-func Follow(ctx context.Context, containerLimit func() int64, log *slog.Logger) {
+// Follow follows containerLimit until ctx ends, because a container can be resized while it runs.
+// It calls resized after each change. It also keeps Go's soft memory limit below the container's,
+// unless GOMEMLIMIT or the embedding program has chosen one, and removes that limit in the end.
+func Follow(ctx context.Context, containerLimit func() int64, resized func(), log *slog.Logger) {
 	limit := containerLimit()
-	if limit == 0 || os.Getenv("GOMEMLIMIT") != "" || debug.SetMemoryLimit(-1) != math.MaxInt64 {
-		return
+	ownsSoftLimit := os.Getenv("GOMEMLIMIT") == "" && debug.SetMemoryLimit(-1) == math.MaxInt64
+	if ownsSoftLimit && limit > 0 {
+		log.Info("Go memory limit follows the cgroup; set GOMEMLIMIT to override",
+			"cgroup-bytes", limit, "go-bytes", softLimit(limit, liveHeap()))
 	}
-	log.Info("Go memory limit follows the cgroup; set GOMEMLIMIT to override",
-		"cgroup-bytes", limit, "go-bytes", softLimit(limit, liveHeap()))
-	defer debug.SetMemoryLimit(math.MaxInt64)
+	resized() // the limit may have changed during the start
 	for {
-		debug.SetMemoryLimit(softLimit(limit, liveHeap()))
+		if ownsSoftLimit && limit > 0 {
+			debug.SetMemoryLimit(softLimit(limit, liveHeap()))
+		}
 		select {
 		case <-ctx.Done():
-			return
 		case <-time.After(adjustInterval):
-			limit = containerLimit() // containers can be resized while they run
+		}
+		previous := limit
+		limit = containerLimit()
+		if ownsSoftLimit && previous > 0 && (limit == 0 || ctx.Err() != nil) {
+			debug.SetMemoryLimit(math.MaxInt64)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		if limit != previous {
+			log.Info("the container's memory limit has changed", "cgroup-bytes", limit)
+			resized()
 		}
 	}
 }
@@ -57,9 +57,6 @@ func Follow(ctx context.Context, containerLimit func() int64, log *slog.Logger) 
 // softLimit grows with the live heap, because a limit below it frees nothing and
 // makes the garbage collector run continuously.
 func softLimit(container, live int64) int64 {
-	if container == 0 {
-		return math.MaxInt64
-	}
 	return min(max(live+live/2, container/100*minPercent), container/100*maxPercent)
 }
 

@@ -29,6 +29,7 @@ func TestFollow(t *testing.T) {
 	}{
 		"resized":            {"", none, 10e9, 20e9, 6e9, 12e9},
 		"limit removed":      {"", none, 10e9, 0, 6e9, none},
+		"limit added":        {"", none, 0, 10e9, none, 6e9},
 		"no container limit": {"", none, 0, 0, none, none},
 		"GOMEMLIMIT=off":     {"off", none, 10e9, 20e9, none, none},
 		"set by the program": {"", 7e9, 10e9, 20e9, 7e9, 7e9},
@@ -46,11 +47,15 @@ func TestFollow(t *testing.T) {
 				var container atomic.Int64
 				container.Store(c.container)
 				ctx, cancel := context.WithCancel(t.Context())
-				go Follow(ctx, container.Load, slog.New(slog.DiscardHandler))
+				var announced atomic.Int64
+				go Follow(ctx, container.Load, func() { announced.Store(container.Load()) }, slog.New(slog.DiscardHandler))
 				check("at start", c.wantAtStart)
 				container.Store(c.resized)
 				time.Sleep(adjustInterval)
 				check("after resizing", c.wantOnResize)
+				if got := announced.Load(); got != c.resized {
+					t.Errorf("the budgets follow a limit of %d, want %d", got, c.resized)
+				}
 				cancel()
 				check("after stopping", c.preset)
 			})

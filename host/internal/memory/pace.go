@@ -40,11 +40,10 @@ func Pace(ctx context.Context) {
 		}
 	}
 	defer set(defaultGCPercent)
-	room := min(ampleHeadroom, available()/8)
 	// A periodic check would leave a small heap's percentage in force while the heap grows.
 	collected, recheck := nextCollection(), time.After(recheckDelay)
 	for {
-		set(gcPercent(liveHeap(), room))
+		set(gcPercent(liveHeap(), min(ampleHeadroom, available()/8)))
 		select {
 		case <-ctx.Done():
 			return

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/fleet"
 	"github.com/cocache/cocache/host/internal/nsname"
@@ -26,7 +27,12 @@ func (o *Operator) Samples() iter.Seq[fleet.Sample] {
 	return func(yield func(fleet.Sample) bool) {
 		for v := range o.Registry.OpenVersions() {
 			ns := v.Config()
-			s := fleet.Sample{Description: fleet.Description{Name: ns.Name, Type: ns.Type()}, Serial: v.Serial(), Figures: o.Figures(ns.Name)}
+			s := fleet.Sample{Description: fleet.Description{Name: ns.Name, Type: ns.Type()}, Serial: v.Serial()}
+			if name := ns.Name; v.Quiet() {
+				s.ReadFigures = func() figures.Figures { return o.Figures(name) }
+			} else {
+				s.Figures = o.Figures(name)
+			}
 			s.LastError, _ = v.Counters().LastFailure()
 			if code := ns.Code(); code != nil {
 				s.Engine = string(code.Engine)

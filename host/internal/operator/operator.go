@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/backend"
+	"github.com/cocache/cocache/host/internal/capacity"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/fleet"
@@ -30,6 +31,7 @@ import (
 type Parts struct {
 	Lifecycle   *lifecycle.Lifecycle
 	Backend     *backend.Backend
+	Capacity    *capacity.Monitor
 	Registry    *registry.Registry
 	Reloader    *reload.Reloader
 	Replication *replication.Consumers

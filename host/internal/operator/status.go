@@ -35,6 +35,9 @@ func (o *Operator) Instances(ctx context.Context) []roster.Instance {
 	return all
 }
 
+// RedisWarnings returns the risks of Redis's memory settings. It reads them again.
+func (o *Operator) RedisWarnings(ctx context.Context) []string { return o.Capacity.Warnings(ctx) }
+
 // Metrics returns the part of the status that is exported as metrics.
 func (o *Operator) Metrics() metrics.State {
 	state := o.Status(context.Background()).Metrics()

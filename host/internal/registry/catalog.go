@@ -20,6 +20,8 @@ type Catalog interface {
 	Tenant(cfg *config.Config, name string) (*catalog.Tenant, error)
 	// Peek is Tenant for one that may be idle, and stays so.
 	Peek(cfg *config.Config, name string) (*catalog.Tenant, error)
+	// Release tells that a tenant is idle, so that its definition need not stay in memory.
+	Release(name string)
 	// Replicated returns the names of the tenants that have invalidate-on rules.
 	Replicated() []string
 	// Added returns when a namespace was added to its tenant, or the zero time.

@@ -22,6 +22,8 @@ type fakeCatalog struct {
 	tenants map[string]*catalog.Tenant
 	errs    map[string]error
 	asked   map[string]int
+	// released has the names that Release was called with.
+	released []string
 	// afterLookup is called once, between a lookup and its return.
 	afterLookup func()
 	subscriber  func(catalog.Change)
@@ -48,6 +50,10 @@ func (c *fakeCatalog) Tenant(_ *config.Config, name string) (*catalog.Tenant, er
 
 func (c *fakeCatalog) Peek(cfg *config.Config, name string) (*catalog.Tenant, error) {
 	return c.Tenant(cfg, name)
+}
+
+func (c *fakeCatalog) Release(name string) {
+	c.locked(func() { c.released = append(c.released, name) })
 }
 
 func (*fakeCatalog) Added(nsname.Name) time.Time { return time.Time{} }

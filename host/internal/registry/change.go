@@ -352,6 +352,7 @@ func (c *change) unstage() {
 	for _, e := range c.removals {
 		r.entries.Delete(e.name)
 	}
+	r.changes.Add(1)
 	c.readersIdle = make(chan struct{})
 	c.earlierReadersIdle, r.readersIdle = r.readersIdle, c.readersIdle
 }

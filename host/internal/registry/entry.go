@@ -57,8 +57,11 @@ type entry struct {
 	account *metrics.Account
 	meter   *usage.Meter // nil unless it is a tenant's
 
-	used      atomic.Bool // since the last check for idle namespaces
-	idleSince time.Time   // belongs to the tenant's goroutine
+	openedAt    time.Time
+	usedAfter   atomic.Int64 // the time.Duration from openedAt to the last use
+	released    atomic.Bool  // a version was released since the last call of Quiet
+	activeAfter atomic.Int64 // the time.Duration from openedAt to the last such call that found it so
+	evicted     atomic.Bool  // the evictor has asked the tenant's goroutine to close it
 
 	failureNotice    notice.Notice
 	unloggedFailures atomic.Uint64
@@ -69,7 +72,7 @@ type entry struct {
 var entrySerials atomic.Uint64
 
 func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
-	e := &entry{registry: r, serial: entrySerials.Add(1), name: ns.Name, id: nsname.Parse(ns.Name), idleSince: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
+	e := &entry{registry: r, serial: entrySerials.Add(1), name: ns.Name, id: nsname.Parse(ns.Name), openedAt: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
 		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
 	e.inflight = r.opts.Accounts.Of(e.id.Tenant).Inflight(e.counters.InflightLimited)
 	if ns.Join == nil {

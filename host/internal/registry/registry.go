@@ -15,7 +15,8 @@
 //     a new namespace of the same name inherits them.
 //
 // The namespaces of the configuration stay open. Those of tenants come from a [Catalog]. They are
-// opened at their first use and closed when they are idle (tenant.go).
+// opened at their first use and closed when they are idle (tenant.go), or earlier when memory is
+// short (evictor.go).
 //
 // Acquiring and releasing an open namespace take no lock and do not allocate.
 package registry
@@ -34,6 +35,7 @@ import (
 	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/memory"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/usage"
@@ -59,6 +61,8 @@ type Options struct {
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger
+	// Memory is measured to close tenants' idle namespaces early when it is short. It may be nil.
+	Memory func() memory.Usage
 	// TenantOpened is told of each version of a tenant's namespace before it serves. It may be nil.
 	TenantOpened func(config.Namespace)
 }
@@ -77,6 +81,9 @@ type Registry struct {
 	entries     sync.Map             // *entry by name; written under changeLock
 	readersIdle <-chan struct{}      // guarded by changeLock; that of the latest change
 	closed      bool                 // guarded by changeLock
+
+	changes *atomic.Uint64 // counts those of the service and of all its tenants
+	quotas  atomic.Pointer[quotaList]
 
 	removed    removedEntries
 	background sync.WaitGroup // closes what changes have replaced or removed
@@ -97,7 +104,7 @@ func New(deadline context.Context, cfg *config.Config, o Options) *Registry {
 func newRegistry(deadline context.Context, cfg *config.Config, o Options) *Registry {
 	idle := make(chan struct{})
 	close(idle)
-	r := &Registry{opts: o, deadline: deadline, changeLock: make(chan struct{}, 1), readersIdle: idle}
+	r := &Registry{opts: o, deadline: deadline, changeLock: make(chan struct{}, 1), readersIdle: idle, changes: new(atomic.Uint64)}
 	r.tenants.ctx, r.tenants.cancel = context.WithCancel(context.Background())
 	r.view.Store(&View{Config: withoutNamespaces(cfg), Since: time.Now(), registry: r})
 	return r
@@ -112,14 +119,25 @@ func withoutNamespaces(cfg *config.Config) *config.Config {
 // View returns the active configuration with its namespaces.
 func (r *Registry) View() *View { return r.view.Load() }
 
-// StorageQuotas returns the quotas of the namespaces that have one.
+// quotaList is a result of StorageQuotas, which is valid until the next change.
+type quotaList struct {
+	changes uint64
+	quotas  []*quota.Quota
+}
+
+// StorageQuotas returns the quotas of the namespaces that have one. They must not be modified.
 func (r *Registry) StorageQuotas() []*quota.Quota {
+	changes := r.changes.Load() // first, so that a change during the walk outdates the result
+	if last := r.quotas.Load(); last != nil && last.changes == changes {
+		return last.quotas
+	}
 	var quotas []*quota.Quota
 	for e := range r.everyEntry() {
 		if q := e.active().storage; q != nil {
 			quotas = append(quotas, q)
 		}
 	}
+	r.quotas.Store(&quotaList{changes, quotas})
 	return quotas
 }
 

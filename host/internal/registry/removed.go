@@ -12,6 +12,8 @@ import (
 type removedEntries struct {
 	mu     sync.Mutex
 	byName map[string][]*entry // guarded by mu
+
+	deleted chan struct{} // signaled when the last entry is deleted; may be nil
 }
 
 func (r *removedEntries) add(e *entry) {
@@ -29,6 +31,9 @@ func (r *removedEntries) delete(e *entry) {
 	r.byName[e.name] = slices.DeleteFunc(r.byName[e.name], func(other *entry) bool { return other == e })
 	if len(r.byName[e.name]) == 0 {
 		delete(r.byName, e.name)
+	}
+	if len(r.byName) == 0 {
+		signal(r.deleted)
 	}
 }
 

@@ -22,6 +22,8 @@ import (
 const (
 	// idleChecks is how often per idle timeout a tenant looks for unused namespaces.
 	idleChecks = 4
+	// useResolution is the precision of the time of a namespace's last use.
+	useResolution = 10 * time.Millisecond
 	// retryDelay is how long the catalog's error is repeated before the catalog is asked again.
 	retryDelay = time.Second
 )
@@ -37,6 +39,7 @@ type openTenant struct {
 
 	tasks   chan func(context.Context)
 	changed chan struct{} // wakes the goroutine after revision has grown
+	evicted chan struct{} // wakes it after an entry was marked by evictor.evict
 	done    chan struct{} // closed when it accepts no more tasks
 
 	revision  atomic.Uint64 // counts changes of the definition and reloads
@@ -56,12 +59,14 @@ type openTenant struct {
 type openEntries struct {
 	revision uint64
 	byName   map[string]*entry
+	inputs   []string // those that another one reads
 }
 
 func (r *Registry) newOpenTenant(name string) *openTenant {
 	name = strings.Clone(name) // it may be part of a large request
 	t := &openTenant{name: name, service: r, registry: newRegistry(r.deadline, r.View().Config, r.opts), idleTimeout: defaultIdleTimeout,
-		tasks: make(chan func(context.Context)), changed: make(chan struct{}, 1), done: make(chan struct{})}
+		tasks: make(chan func(context.Context)), changed: make(chan struct{}, 1), evicted: make(chan struct{}, 1), done: make(chan struct{})}
+	t.registry.changes, t.registry.removed.deleted = r.changes, make(chan struct{}, 1)
 	t.registry.onDemand, t.registry.opts.Catalog = true, nil
 	// An entry in Redis may depend on a namespace that is no longer an input, and so is not kept open.
 	t.registry.group.RequireOpenInputs()
@@ -85,8 +90,13 @@ func (t *openTenant) current(name nsname.Name) *entry {
 // outdate makes requests wait until the definition has been read again.
 func (t *openTenant) outdate() {
 	t.revision.Add(1)
+	signal(t.changed)
+}
+
+// signal wakes the receiver of a channel that has a buffer, without waiting for it.
+func signal(c chan<- struct{}) {
 	select {
-	case t.changed <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -121,8 +131,11 @@ func (t *openTenant) run(ctx context.Context) error {
 			}
 		case <-t.changed:
 			t.update(ctx)
+		case <-t.evicted:
+			t.closeUnless(ctx, (*entry).survivesEviction)
+		case <-t.registry.removed.deleted:
 		case <-time.After(time.Until(checked.Add(t.idleTimeout / idleChecks))):
-			t.closeIdle(ctx)
+			t.closeUnless(ctx, t.usedRecently)
 			checked = time.Now()
 		case <-ctx.Done():
 		}
@@ -130,6 +143,7 @@ func (t *openTenant) run(ctx context.Context) error {
 			break
 		}
 	}
+	t.service.opts.Catalog.Release(t.name)
 	t.service.tenants.byName.Delete(t.name)
 	close(t.done)
 	return t.registry.Close()
@@ -212,14 +226,19 @@ func (t *openTenant) canReplace(name string) bool {
 	return ok
 }
 
-// closeIdle closes the namespaces that were not used for the idle timeout.
-func (t *openTenant) closeIdle(ctx context.Context) {
+// usedRecently reports whether a namespace was used within the idle timeout.
+func (t *openTenant) usedRecently(e *entry) bool {
+	if e.inUse() {
+		e.markUsed()
+	}
+	return e.idleTime() < t.idleTimeout
+}
+
+// closeUnless closes the namespaces that keep does not select, and that no selected one reads.
+func (t *openTenant) closeUnless(ctx context.Context, keep func(*entry) bool) {
 	var kept []string
 	for name, e := range t.entries() {
-		if e.inUse() {
-			e.idleSince = time.Now()
-		}
-		if time.Since(e.idleSince) < t.idleTimeout {
+		if keep(e) {
 			kept = append(kept, name)
 		}
 	}
@@ -248,20 +267,27 @@ func (t *openTenant) keepOpen(ctx context.Context, names []string) error {
 	open := &openEntries{revision: t.applied, byName: map[string]*entry{}}
 	for e := range t.registry.all() {
 		open.byName[e.id.Local] = e
+		open.inputs = append(open.inputs, e.active().definition.inputNames()...)
 	}
+	t.service.tenants.open.Add(int64(len(open.byName) - len(t.entries())))
 	t.published.Store(open)
 	return nil
 }
 
 // markUsed records a use. It rarely writes, so that concurrent hits do not contend.
 func (e *entry) markUsed() {
-	if !e.used.Load() {
-		e.used.Store(true)
+	if age := int64(time.Since(e.openedAt)); age-e.usedAfter.Load() >= int64(useResolution) {
+		e.usedAfter.Store(age)
 	}
 }
 
-// inUse reports whether the entry was used since the last call, has running requests, or remembers
-// writes that it must repeat if Redis loses them (I27).
+// idleTime returns the time since the last use, or since the opening if there was none.
+func (e *entry) idleTime() time.Duration {
+	return time.Since(e.openedAt) - time.Duration(e.usedAfter.Load())
+}
+
+// inUse reports whether the entry has running requests, or remembers writes that it must repeat if
+// Redis loses them (I27).
 func (e *entry) inUse() bool {
-	return e.used.Swap(false) || e.active().requests.Busy() || e.l1 != nil && !e.l1.RecentWrites().Empty()
+	return e.active().requests.Busy() || e.l1 != nil && !e.l1.RecentWrites().Empty()
 }

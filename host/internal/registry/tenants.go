@@ -8,6 +8,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
@@ -19,6 +20,8 @@ var errNoNamespace = errors.New("no such namespace")
 // openTenants are the tenants that are in use.
 type openTenants struct {
 	byName sync.Map // *openTenant; added under mu, and removed by the tenant's goroutine
+
+	open atomic.Int64 // how many namespaces they have open
 
 	mu      sync.Mutex
 	ctx     context.Context // canceled under mu, when the registry closes
@@ -58,6 +61,9 @@ func (o *openTenants) stop() (wait func() error) {
 func (r *Registry) startTenants(ctx context.Context) {
 	r.tenants.leavePulse = r.joinFleetPulse(ctx)
 	r.opts.Deployments.ServeTenants(tenantDefinitions{r})
+	if r.opts.Memory != nil {
+		r.tenants.running.Go((&evictor{tenants: &r.tenants, memory: r.opts.Memory, log: r.opts.Log}).run)
+	}
 }
 
 // useTenant returns a tenant, and starts its goroutine if it was idle. The tenant is registered

@@ -51,6 +51,9 @@ type Version struct {
 // Release ends the use of an acquired version.
 func (v *Version) Release() {
 	v.entry.meter.Touch()
+	if !v.entry.released.Load() { // concurrent hits must not contend
+		v.entry.released.Store(true)
+	}
 	v.requests.Leave()
 }
 

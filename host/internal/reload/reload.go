@@ -69,6 +69,8 @@ type Options struct {
 type Reloader struct {
 	opts Options
 
+	resizing sync.Mutex // held by ResizeBudgets
+
 	running sync.Mutex                 // held for a whole reload
 	files   atomic.Pointer[fileStates] // written under running; as they were last read
 	last    atomic.Pointer[Attempt]    // written under running
@@ -216,6 +218,15 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 	return done, nil
 }
 
+// ResizeBudgets sets the memory budgets from the active configuration and the container's limit.
+func (r *Reloader) ResizeBudgets() {
+	r.resizing.Lock()
+	defer r.resizing.Unlock()
+	limits := r.opts.Registry.View().Config.Limits
+	r.opts.Loaders.SetMemoryBudget(limits.MaxLoaderMemory)
+	r.opts.LocalBudget.SetLimit(cmp.Or(limits.MaxLocalBytes, memory.LocalBudget()))
+}
+
 // apply publishes the namespaces of cfg, and then passes on its service-wide settings. The
 // listeners take theirs from the registry's view.
 func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
@@ -232,8 +243,7 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	r.opts.Backend.Protect(cfg)
 	r.opts.Metrics.SetMaxNamespaces(cfg.Metrics.MaxNamespaces)
 	r.opts.Deployments.SetMaxSeries(cfg.Metrics.MaxNamespaces)
-	r.opts.Loaders.SetMemoryBudget(cfg.Limits.MaxLoaderMemory)
-	r.opts.LocalBudget.SetLimit(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
+	r.ResizeBudgets()
 	for _, w := range cfg.Warnings {
 		r.opts.Log.Warn("configuration warning", logAttrs(w)...)
 	}

@@ -120,6 +120,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if m.opts.Rules != nil {
 		result.Warnings = append(result.Warnings, catalog.FaultsOf(m.opts.Rules.CheckDefinition(ctx, r.Name, r.ID, next.own, cfg.Tenants.Plans[next.Plan]))...)
 	}
+	if m.opts.Capacity != nil {
+		result.Warnings = append(result.Warnings, catalog.FaultsOf(m.opts.Capacity.CheckTenant(ctx, req.Name, next.own.Namespaces, c.Operator))...)
+	}
 	result.Tenant = describe(r)
 	if req.DryRun { // it describes nothing that exists
 		result.ID, result.ETag, result.Purging = before.ID, "", nil

@@ -36,11 +36,17 @@ type Rules interface {
 	Warnings(tenant, id string) []config.Fault
 }
 
+// Capacity tells how Redis can lose a tenant's data; *capacity.Monitor implements it.
+type Capacity interface {
+	CheckTenant(ctx context.Context, name string, namespaces []config.Namespace, operator bool) []config.Fault
+}
+
 // Options are the parts of a service that the API depends on.
 type Options struct {
 	Catalog     *catalog.Catalog
 	Registry    Registry
-	Rules       Rules // may be nil
+	Rules       Rules    // may be nil
+	Capacity    Capacity // may be nil
 	Removals    *purge.Queue
 	Usage       Usage
 	Deployments Deployments

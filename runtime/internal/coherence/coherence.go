@@ -69,7 +69,7 @@ type Namespace struct {
 	sharing     atomic.Pointer[regionlog.Sharing] // nil without a region
 	dormant     atomic.Bool                       // joined lazily and not read yet
 	unconfirmed unconfirmedWrites
-	lastWrites  atomic.Pointer[[stamp.Stripes]atomic.Int64] // 32 KiB, allocated by the first write
+	lastWrites  writeTimes
 
 	searchRepaid atomic.Int64 // the l2.Instant at which dropPrefixes has its whole burst again
 }

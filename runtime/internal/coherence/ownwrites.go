@@ -55,17 +55,25 @@ func (u *unconfirmedWrites) has(key string) bool {
 	return u.all.After(now) || u.until[key].After(now)
 }
 
+// writeTimes has the time of the last write of each stripe. All of them take 32 KiB, so each group
+// is allocated by its first write.
+type writeTimes [stamp.Stripes / writeGroupSize]atomic.Pointer[[writeGroupSize]atomic.Int64]
+
+const writeGroupSize = 128
+
 func (n *Namespace) noteWriteTime(key string) {
-	if n.lastWrites.Load() == nil {
-		n.lastWrites.CompareAndSwap(nil, new([stamp.Stripes]atomic.Int64))
+	stripe := n.Stamps.Note(key).Stripe()
+	group := &n.lastWrites[stripe/writeGroupSize]
+	if group.Load() == nil {
+		group.CompareAndSwap(nil, new([writeGroupSize]atomic.Int64))
 	}
-	n.lastWrites.Load()[n.Stamps.Note(key).Stripe()].Store(int64(n.L2.Now()))
+	group.Load()[stripe%writeGroupSize].Store(int64(n.L2.Now()))
 }
 
 // LastWrite returns when this instance last wrote a key of the stamp's stripe, or 0 if it never did.
 func (n *Namespace) LastWrite(s stamp.Stamp) l2.Instant {
-	if stripes := n.lastWrites.Load(); stripes != nil {
-		return l2.Instant(stripes[s.Stripe()].Load())
+	if group := n.lastWrites[s.Stripe()/writeGroupSize].Load(); group != nil {
+		return l2.Instant(group[s.Stripe()%writeGroupSize].Load())
 	}
 	return 0
 }

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"strconv"
 	"strings"
 
 	"github.com/cocache/cocache/runtime/internal/backoff"
@@ -21,16 +22,43 @@ func (c *Client) checkEviction(ctx context.Context, conn *Conn) error {
 		if class := rediserr.Classify(err); class.Outage || class.AuthFailed {
 			continue
 		}
-		_, rest, found := strings.Cut(info, "maxmemory_policy:")
+		policy, found := infoField(info, "maxmemory_policy")
 		if !found {
 			c.policyLog.Do(func() {
 				c.opts.Logger.Warn("Redis does not report its maxmemory-policy; make sure that it does not evict keys without a TTL", "error", err)
 			})
 			continue
 		}
-		policy, _, _ := strings.Cut(rest, "\r")
 		if err := c.opts.CheckEviction(policy); err != nil {
 			return rediserr.EvictionError{Err: err}
+		}
+	}
+	return nil
+}
+
+func infoField(info, name string) (value string, found bool) {
+	_, rest, found := strings.Cut(info, name+":")
+	value, _, _ = strings.Cut(rest, "\r")
+	return value, found
+}
+
+// MemoryLimits calls visit with the maxmemory-policy and maxmemory of each primary that reports a policy.
+func (c *Client) MemoryLimits(ctx context.Context, visit func(policy string, maxBytes int64)) error {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
+	defer cancel()
+	nodes, err := c.primaries(ctx)
+	if err != nil {
+		return err
+	}
+	for _, node := range nodes {
+		info, err := node.Do(ctx, node.B().Info().Section("memory").Build()).ToString()
+		if err != nil {
+			return err
+		}
+		if policy, found := infoField(info, "maxmemory_policy"); found {
+			size, _ := infoField(info, "\nmaxmemory")
+			maxBytes, _ := strconv.ParseInt(size, 10, 64) // 0 if the server hides it
+			visit(policy, maxBytes)
 		}
 	}
 	return nil

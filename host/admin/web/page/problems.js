@@ -63,6 +63,7 @@ function serviceFindings({ status, fleet }) {
     if (instance.status && instance.status !== "ready") findings.push({ tone, subject: subject(), summary: text, details: [instance.reason] })
     if (instance.reloadFailed && !instance.self) findings.push({ tone: "error", subject: subject(), summary: "The last reload failed; this instance's own page shows why" })
   }
+  for (const warning of status.redis?.warnings ?? []) findings.push({ tone: "warning", subject: "Redis", summary: "Its memory settings are unsafe", details: [warning] })
   const digests = new Set(fleet.instances?.map((instance) => instance.configDigest).filter(Boolean))
   if (digests.size > 1) findings.push({ tone: "warning", subject: link("instances", "Instances"), summary: `${digests.size} different configurations are running` })
   const followers = [
