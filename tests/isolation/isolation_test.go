@@ -1,0 +1,165 @@
+//go:build linux
+
+package isolation
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+var (
+	rounds  = flag.Int("rounds", 0, "measure the quiet tenant's latency in this many rounds per resource")
+	results = flag.String("write", "", "write the measurements to this file")
+)
+
+func measuring() bool { return *rounds > 0 }
+
+const (
+	// roundInterval keeps the quiet tenant below its limit on changes.
+	roundInterval = 600 * time.Millisecond
+	hitDuration   = 2 * time.Second
+	floodTimeout  = 3 * time.Minute
+)
+
+// scenario is one way to exceed the limit of a resource.
+type scenario struct {
+	resource string // as the reference page names it
+	variant  string
+	what     string // describes the flood in the report
+	// prepare starts what the service depends on. It may be nil.
+	prepare    func(t *testing.T, s *scenario)
+	setup      setup
+	noisy      string // the definition
+	quiet      string // what the quiet tenant's definition also has
+	quietRound func(q *quiet)
+	flood      flood
+	// outcomes are all that the noisy tenant may get. It must get the first.
+	outcomes []string
+	// check runs while the flood continues. It may be nil.
+	check func(t *testing.T, s *service)
+}
+
+func (s scenario) name() string { return strings.TrimSuffix(s.resource+", "+s.variant, ", ") }
+
+var resourceRow = regexp.MustCompile(`(?m)^\| \*\*(.+?)\*\*`)
+
+func TestEveryResourceHasAScenario(t *testing.T) {
+	var listed, tested []string
+	for _, row := range resourceRow.FindAllStringSubmatch(servicetest.ReadFile(t, "../../docs/reference/shared-resources.md"), -1) {
+		listed = append(listed, row[1])
+	}
+	for _, s := range scenarios {
+		tested = append(tested, s.resource)
+	}
+	if tested = slices.Compact(tested); !slices.Equal(listed, tested) {
+		t.Errorf("the page lists\n%q\nbut the scenarios cover\n%q", listed, tested)
+	}
+}
+
+func TestNoisyTenant(t *testing.T) {
+	var rows []string
+	for _, s := range scenarios {
+		t.Run(s.name(), func(t *testing.T) {
+			if !measuring() {
+				t.Parallel()
+				s.run(t)
+				return
+			}
+			rows = append(rows, s.run(t))
+			t.Log(rows[len(rows)-1])
+		})
+	}
+	if *results != "" && !t.Failed() {
+		page := fmt.Sprintf(reportHeading, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOARCH, *rounds, hitDuration)
+		if err := os.WriteFile(*results, []byte(page+strings.Join(rows, "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// run returns a row of the report.
+func (s scenario) run(t *testing.T) string {
+	if s.prepare != nil {
+		s.prepare(t, &s)
+	}
+	instance := start(t, s.setup)
+	q := newQuiet(t, instance, s.quiet, s.quietRound)
+	noisy := instance.addTenant(t, "noisy", s.noisy)
+	var idle, beside []time.Duration
+	for range *rounds {
+		idle = append(idle, q.p99OfHits(hitDuration))
+	}
+
+	enough, stop := startNoise(t, s, noisy)
+	for deadline, flooding := time.Now().Add(floodTimeout), true; flooding; q.round() {
+		select {
+		case <-enough:
+			flooding = false
+		case <-time.After(roundInterval):
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("the flood did not reach ten times the limit: %v", stop())
+		}
+	}
+	for range *rounds {
+		beside = append(beside, q.p99OfHits(hitDuration))
+		q.round()
+	}
+	if s.check != nil {
+		s.check(t, instance)
+	}
+	outcomes := stop()
+	q.checkData()
+
+	var counts []string
+	for _, result := range slices.Sorted(maps.Keys(outcomes)) {
+		counts = append(counts, fmt.Sprintf("%d `%s`", outcomes[result], result))
+		if !slices.Contains(s.outcomes, result) {
+			t.Errorf("the noisy tenant got %s: %v", result, outcomes)
+		}
+	}
+	if outcomes[s.outcomes[0]] == 0 {
+		t.Errorf("the noisy tenant never got %s: %v", s.outcomes[0], outcomes)
+	}
+	if !measuring() {
+		return ""
+	}
+	ratio := float64(median(beside)) / float64(median(idle))
+	return fmt.Sprintf("| %s | %s | %s | %.2f ms | %.2f ms | %.1f x%s | %.2f s%s |", s.name(), s.what, strings.Join(counts, ", "),
+		median(idle).Seconds()*1000, median(beside).Seconds()*1000, ratio, missed(ratio > 3), q.slowestChange.Seconds(), missed(q.slowestChange >= 2*time.Second))
+}
+
+func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
+
+func missed(is bool) string {
+	if is {
+		return " **missed**"
+	}
+	return ""
+}
+
+const reportHeading = `# A noisy tenant beside a quiet one
+
+%s; %d cores; %s, linux/%s. Redis, the service and both clients share the cores. The command is ` + "`./tests/run isolation`" + `.
+
+Each row has its own instance and Redis. Both tenants have an empty plan, except for the grants that a route or a database needs, and where the row names a setting.
+Every listener has ` + "`max-connections: 100`" + `. The noisy tenant's client runs at the lowest priority, so it gets only the CPU time that the others leave.
+
+In every row, the quiet tenant got no error and lost no data. It writes to a store, loads and invalidates keys, uses the Redis protocol, and changes its code.
+
+Its hits are sent a millisecond apart on one connection. Each p99 is the median of %d rounds of %s, first on the idle service and then during the flood.
+The target is 3 x. The last column has its slowest change of the definition, which compiles a script. The target is 2 s.
+
+| Resource | The noisy tenant sends | It gets | Idle p99 | p99 | Ratio | Change |
+|---|---|---|---|---|---|---|
+`
