@@ -45,8 +45,8 @@ type scenario struct {
 	flood      flood
 	// outcomes are all that the noisy tenant may get. It must get the first.
 	outcomes []string
-	// check runs while the flood continues. It may be nil.
-	check func(t *testing.T, s *service)
+	// maxChildren bounds the instance's child processes, unless it is 0.
+	maxChildren int
 }
 
 func (s scenario) name() string { return strings.TrimSuffix(s.resource+", "+s.variant, ", ") }
@@ -100,6 +100,10 @@ func (s scenario) run(t *testing.T) string {
 		idle = append(idle, q.p99OfHits(hitDuration))
 	}
 
+	var peak func() int
+	if s.maxChildren > 0 {
+		peak = instance.watchChildren(t)
+	}
 	enough, stop := startNoise(t, s, noisy)
 	for deadline, flooding := time.Now().Add(floodTimeout), true; flooding; q.round() {
 		select {
@@ -115,11 +119,18 @@ func (s scenario) run(t *testing.T) string {
 		beside = append(beside, q.p99OfHits(hitDuration))
 		q.round()
 	}
-	if s.check != nil {
-		s.check(t, instance)
-	}
 	outcomes := stop()
 	q.checkData()
+	if failures := instance.redis.Do(t, "INFO", "errorstats"); strings.Contains(failures, "errorstat_OOM") {
+		t.Errorf("Redis was full: %s", failures)
+	}
+	if s.maxChildren > 0 {
+		children := peak()
+		if children == 0 || children > s.maxChildren {
+			t.Errorf("the instance had %d child processes, want 1 to %d", children, s.maxChildren)
+		}
+		s.what += fmt.Sprintf("; the instance has up to %d child processes", children)
+	}
 
 	var counts []string
 	for _, result := range slices.Sorted(maps.Keys(outcomes)) {

@@ -16,7 +16,7 @@ import (
 const quietDefinition = `namespaces:
   sessions: { type: store }
   pushed: { ttl: 1h }
-  pages: { loader: { js: { inline: "export default key => key" } } }
+  pages: { ttl: 1h, local: { max-age: 1h }, loader: { js: { inline: "export default key => key" } } }
   changing: { loader: { js: { inline: "export default () => %d" } } }
 %s`
 
@@ -68,6 +68,14 @@ func (q *quiet) want(request, body string) {
 	q.t.Helper()
 	if got := q.must(q.t, request, ""); got != body {
 		q.t.Fatalf("%s: got %.100s, want %.100s", request, got, body)
+	}
+}
+
+// wantHitFromMemory fails if a value that the tenant has just read has left the memory by the next round.
+func (q *quiet) wantHitFromMemory() {
+	response, err := q.do("GET pages/keys/kept", "")
+	if status := response.Header.Get("Cache-Status"); err != nil || q.rounds > 1 && !strings.HasPrefix(status, "cocache-l2; hit") {
+		q.t.Fatalf("the quiet tenant's value came from %q: %v", status, err)
 	}
 }
 

@@ -4,74 +4,23 @@ package isolation
 
 import (
 	"context"
-	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
-	"testing"
 	"time"
-
-	"github.com/cocache/cocache/tests/servicetest"
 )
 
-const (
-	peerToken = "the other region's token"
-	oneCache  = "namespaces: { n: {} }"
-	// share is the most connections that one tenant can hold.
-	share = maxConnections / 2
-)
-
-// sixteen returns as many namespaces as an empty plan allows, named n0 to n15.
-func sixteen(fields string) string {
-	definition := "namespaces:\n"
-	for n := range 16 {
-		definition += fmt.Sprintf("  n%d: { %s }\n", n, fields)
-	}
-	return definition
-}
-
-// inTurn is like send, for a request to the next of sixteen namespaces, for which @ stands.
-func inTurn(request, body string, headers ...string) func(context.Context, client, int) string {
-	return func(ctx context.Context, c client, n int) string {
-		return send(strings.Replace(request, "@", fmt.Sprint("n", n%16), 1), body, headers...)(ctx, c, n)
-	}
-}
-
-// stalledUpload announces a value of that size, and never sends it.
-func stalledUpload(size int) func(context.Context, client, int) string {
-	return func(ctx context.Context, c client, n int) string {
-		return hold(ctx, c.HTTP, fmt.Sprintf("PUT /v1/namespaces/n%d/keys/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n"+
-			"Content-Type: application/json\r\nExpect: 100-continue\r\nContent-Length: %d\r\n\r\n", n%16, c.Token, size))
-	}
-}
-
-// withRoutes gives both tenants a route to an origin, whose path /events never ends.
-func withRoutes(t *testing.T, s *scenario) {
-	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, "/events") {
-			w.Header().Set("Content-Type", "text/event-stream")
-			_ = http.NewResponseController(w).Flush()
-			<-r.Context().Done()
-		}
-	}))
-	t.Cleanup(func() { origin.CloseClientConnections(); origin.Close() })
-	site := fmt.Sprintf("  site: { loader: { http: { origin: %q } } }\nroutes: [{ host: %%s.example.com, path: /, namespace: site }]\n", origin.URL)
-	s.setup.plan = fmt.Sprintf(`allow: { http: [%q], hosts: ["{tenant}.example.com"] }`, origin.URL)
-	s.noisy, s.quiet = "namespaces:\n"+fmt.Sprintf(site, "noisy"), fmt.Sprintf(site, "quiet")
-	s.quietRound = func(q *quiet) {
-		if got := outcome(servicetest.Try(q.Proxy, fmt.Sprint("GET /page/", q.rounds), "", "Host: quiet.example.com")); got != ok {
-			q.t.Fatalf("the quiet tenant's route: %s", got)
-		}
-	}
-}
+const dryRun = "PUT /admin/v1/tenants/noisy?dry-run"
 
 var scenarios = []scenario{
-	{resource: "Keys", variant: "without a limit", what: "Hits on 16 connections, without a pause", noisy: `namespaces: { n: { loader: { js: { inline: "export default k => k" } } } }`,
+	{resource: "Keys", variant: "without a limit", what: "Hits on 16 connections, without a pause", noisy: oneNamespace(script("export default k => k", "")),
 		flood: flood{clients: 16, attempts: 5000, attempt: send("GET n/keys/k", "")}, outcomes: []string{ok}},
 	{resource: "Keys", variant: "with a limit", what: "The same in 16 namespaces, under `limits.keys-per-second: 100`", setup: setup{plan: "limits: { keys-per-second: 100 }"}, noisy: sixteen(""),
 		flood: flood{clients: 16, attempts: 1000, attempt: inTurn("GET @/keys/k", "")}, outcomes: []string{"rate-limited", "key-not-found"}},
 	{resource: "Admin requests", what: "Listings of 16 namespaces on 16 connections", noisy: sixteen(""),
 		flood: flood{clients: 16, attempts: 2000, attempt: send("GET /admin/v1/namespaces", "")}, outcomes: []string{"rate-limited", ok}},
+	{resource: "Changes", what: "Dry runs on 4 connections", noisy: oneCache,
+		flood: flood{clients: 4, attempts: 1200, attempt: send(dryRun, oneCache)}, outcomes: []string{"rate-limited", ok}},
+	{resource: "Scans", what: "`invalidate-all` in 16 namespaces", noisy: sixteen(""),
+		flood: flood{clients: 4, attempts: 100, attempt: inTurn("POST /admin/v1/namespaces/@/invalidate-all", "")}, outcomes: []string{"rate-limited", ok}},
 	{resource: "Connections", variant: "HTTP", what: "Uploads that stall", noisy: sixteen(""),
 		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: stalledUpload(100)}, outcomes: []string{"overloaded", held}},
 	{resource: "Connections", variant: "Redis protocol", what: "Connections that stay idle", noisy: oneCache,
@@ -87,9 +36,48 @@ var scenarios = []scenario{
 			return strings.TrimPrefix(strings.Join(strings.Fields(reply + " -")[:2], " "), "-LIMITED ")
 		}}, outcomes: []string{"overloaded", held}},
 	{resource: "Connections", variant: "proxy", what: "Event streams of visitors", prepare: withRoutes,
-		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: func(ctx context.Context, c client, n int) string {
-			return hold(ctx, c.Proxy, fmt.Sprintf("GET /events/%d HTTP/1.1\r\nHost: noisy.example.com\r\n\r\n", n))
-		}}, outcomes: []string{"overloaded", held}},
+		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: streams}, outcomes: []string{"overloaded", held}},
 	{resource: "Request bodies", what: "Stalled uploads of 8 MiB to 16 namespaces", noisy: sixteen(""),
 		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * 32, attempt: stalledUpload(8 << 20)}, outcomes: []string{"overloaded", held}},
+	{resource: "Parsers", what: "Ten definitions at once, each with 20,000 unknown fields", noisy: oneCache, maxChildren: 6,
+		flood:    flood{clients: 10, attempts: 10, attempt: send(dryRun, numbered(20_000, "k%d: 1\n", ""), "Content-Type: application/yaml")},
+		outcomes: []string{"invalid-definition", "rate-limited"}},
+	{resource: "Checks and compilers", what: "Ten scripts at once whose top level never ends", noisy: oneCache, maxChildren: 6,
+		flood:    flood{clients: 10, attempts: 3, attempt: send(dryRun, oneNamespace(script("for (;;) {} // #\nexport default k => k", "timeout: 500ms")))},
+		outcomes: []string{"invalid-definition", "rate-limited"}},
+	{resource: "CPU of loaders", what: "20 endless loads at once", noisy: oneNamespace(script("export default () => { for (;;) {} }", "timeout: 500ms")),
+		flood:    flood{clients: 20, pause: 10 * time.Millisecond, attempts: 40, attempt: send("GET n/keys/#", "")},
+		outcomes: []string{"load-timeout", "overloaded", "circuit-open"}},
+	{resource: "Namespaces", what: "Definitions with 160 namespaces", noisy: oneCache,
+		flood:    flood{clients: 1, attempts: 10, attempt: send("PUT /admin/v1/tenants/noisy", "namespaces: {"+numbered(160, "n%d: {}", ", ")+"}")},
+		outcomes: []string{"invalid-definition", "rate-limited"}},
+	{resource: "Cached values in memory", what: "Puts of 100 kB under `limits.max-local-bytes: 2MiB`", noisy: sixteen(""),
+		setup: setup{sections: "limits: { max-local-bytes: 2MiB }", maxMemory: "256mb"}, quietRound: (*quiet).wantHitFromMemory,
+		flood: flood{clients: 4, attempts: 210, attempt: func(ctx context.Context, c client, n int) string {
+			return inTurn("PUT @/keys/#", largeValue)(ctx, c, n%1000)
+		}}, outcomes: []string{ok}},
+	{resource: "Memory of loaders", what: "Loads that ask for ten times `max-memory`",
+		noisy:    oneNamespace(script("export default () => Array.from({ length: 640 }, () => new Uint8Array(1 << 20).fill(1)).length", "")),
+		flood:    flood{clients: 4, pause: 10 * time.Millisecond, attempts: 4, attempt: send("GET n/keys/#", "")},
+		outcomes: []string{"loader-limit", "overloaded", "circuit-open"}},
+	{resource: "Stored values", what: "Puts of 100 kB under a quota of 1 MiB", setup: setup{plan: smallQuota, maxMemory: "8mb"}, noisy: oneNamespace("type: store"),
+		flood: flood{clients: 4, attempts: 105, attempt: send("PUT n/keys/#", largeValue)}, outcomes: []string{"storage-quota-exceeded", ok}},
+	{resource: "Tombstones", what: "Versioned deletes of missing keys of 4,000 bytes, under a quota of 1 MiB", setup: setup{plan: smallQuota, maxMemory: "8mb"},
+		noisy: oneNamespace("type: versioned-cache"),
+		flood: flood{clients: 4, attempts: 5000, attempt: send("DELETE n/keys/"+longKey, "", "Cocache-Version: 1")}, outcomes: []string{ok}},
+	{resource: "Leases", what: "Slow loads of 2,500 keys of 4,000 bytes at once, under a quota of 1 MiB", setup: setup{plan: smallQuota, maxMemory: "10mb"},
+		prepare: withSlowOrigin, flood: flood{clients: 25, attempts: 25, attempt: send("POST n/batch/get", longKeys)}, outcomes: []string{ok}},
+	{resource: "Region log", what: "Invalidations of keys of 4,000 bytes, under `region.log-max-bytes: 1MiB`", noisy: oneCache,
+		setup: setup{sections: "region: { name: eu, log-max-bytes: 1MiB }", maxMemory: "8mb"},
+		flood: flood{clients: 1, attempts: 27, attempt: send("POST n/batch/invalidate", longKeys)}, outcomes: []string{ok}},
+	{resource: "Logs", what: "Loads that each log 50 kB", setup: setup{maxMemory: "8mb"},
+		noisy: oneNamespace(script("export default () => { for (let i = 0; i < 50; i++) console.log('x'.repeat(1000)); throw new Error('no value') }", "")),
+		flood: flood{clients: 4, attempts: 55, attempt: send("GET n/keys/#", "")}, outcomes: []string{"loader-failed", "circuit-open"}},
+	{resource: "Origin connections", what: "Event streams under `limits.origin-connections: 4`", prepare: withRoutes, setup: setup{plan: "limits: { origin-connections: 4 }"},
+		flood: flood{clients: 40, attempts: 40, attempt: streams}, outcomes: []string{"loader-limit", held}},
+	{resource: "Database connections", what: "160 slow queries at once in 16 namespaces, on a server that admits 30 connections", prepare: withDatabase,
+		noisy: sixteen(`loader: { sql: { database: main, query: "select $1::text from pg_sleep(0.1)" } }`),
+		flood: flood{clients: 16, attempts: 16, attempt: inTurn("POST @/batch/get", `{"keys": [`+numbered(10, `"%d-#"`, ", ")+"]}")}, outcomes: []string{ok}},
+	{resource: "Database changes", what: "128 rules that make 128,000 invalidations of each transaction", prepare: withChanges,
+		flood: flood{clients: 1, pause: 10 * time.Millisecond, attempts: 100, attempt: send("PUT n/keys/0:#", "1")}, outcomes: []string{ok}},
 }

@@ -5,14 +5,18 @@ package isolation
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
@@ -30,7 +34,7 @@ listen:
   admin: { address: "${ADMIN}", max-connections: %[1]d }
   proxy: { address: "${PROXY}", max-connections: %[1]d }
 redis: { addresses: [%[2]q], command-timeout: 20s }
-auth: { tokens: { operator: { sha256: [%[3]x], scopes: [admin] }, peer: { sha256: [%[7]x], scopes: [replicate] } } }
+auth: { tokens: { operator: { sha256: [%[3]x], scopes: [admin] } } }
 deploy: { key: 0123456789abcdef0123456789abcdef, dir: %[4]q }
 tenants: { plans: { basic: { %[5]s } } }
 %[6]s
@@ -54,10 +58,33 @@ type setup struct {
 func start(t *testing.T, s setup) *service {
 	servicetest.DependOnSources(t)
 	redis := redistest.Start(t, "--maxmemory", cmp.Or(s.maxMemory, "32mb"), "--maxmemory-policy", "noeviction")
-	config := fmt.Sprintf(configTemplate, maxConnections, redis.Addr, sha256.Sum256([]byte(operatorToken)), t.TempDir(), s.plan, s.sections,
-		sha256.Sum256([]byte(peerToken)))
+	config := fmt.Sprintf(configTemplate, maxConnections, redis.Addr, sha256.Sum256([]byte(operatorToken)), t.TempDir(), s.plan, s.sections)
 	p := servicetest.Shell{}.Start(t, binary, servicetest.WriteFile(t, t.TempDir(), "config.yaml", config))
 	return &service{p, redis, client{Service: p.Service, Token: operatorToken}}
+}
+
+// children counts the service's child processes.
+func (s *service) children() (count int) {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", s.PID()))
+	for _, path := range threads {
+		list, _ := os.ReadFile(path) // the thread may have ended
+		count += len(strings.Fields(string(list)))
+	}
+	return count
+}
+
+// watchChildren counts the child processes until peak is called, which returns the highest count.
+func (s *service) watchChildren(t *testing.T) (peak func() int) {
+	ctx, stop := context.WithCancel(t.Context())
+	result := make(chan int, 1)
+	go func() {
+		most := 0
+		for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+			most = max(most, s.children())
+		}
+		result <- most
+	}()
+	return func() int { stop(); return <-result }
 }
 
 // addTenant creates a tenant on the plan basic, and returns a client that has all of its scopes.

@@ -49,9 +49,10 @@ type entry struct {
 	follower atomic.Pointer[deploy.Follower] // nil unless the namespace is deployable
 
 	// Guarded by changeLock. Versions share these, so that a change does not reset them.
-	rate    *tenant.Quota // nil without rate-limit
-	storage *quota.Quota  // nil without storage.max-bytes
-	leases  *cache.Remote // nil unless it is a cache
+	rateLimit config.RateLimit
+	rate      *tenant.Quota // nil without rate-limit
+	storage   *quota.Quota  // nil without storage.max-bytes
+	leases    *cache.Remote // nil unless it is a cache
 
 	// Set before the entry is visible.
 	account *metrics.Account
@@ -130,6 +131,10 @@ func (e *entry) catchUp(ctx context.Context) {
 
 // setQuotas applies the limits of ns. What has been used stays counted.
 func (e *entry) setQuotas(ns config.Namespace) {
+	if !e.registry.onDemand && ns.RateLimit != e.rateLimit {
+		e.rate = nil // only the operator can change the file, so a new limit starts with its whole burst
+	}
+	e.rateLimit = ns.RateLimit
 	e.rate = e.rate.Successor(ns.RateLimit.PerSecond, ns.RateLimit.Burst, e.counters.Limited)
 	if ns.Storage.MaxBytes == 0 {
 		e.storage = nil

@@ -1,0 +1,75 @@
+//go:build linux
+
+package isolation
+
+// This file has the parts that the scenarios' definitions and floods are made of.
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+)
+
+const (
+	oneCache = "namespaces: { n: {} }"
+	// share is the most connections that one tenant can hold.
+	share = maxConnections / 2
+)
+
+// sixteen returns as many namespaces as an empty plan allows, named n0 to n15.
+func sixteen(fields string) string {
+	return "namespaces:\n" + numbered(16, "  n%d: { "+fields+" }\n", "")
+}
+
+// inTurn is like send, for a request to the next of sixteen namespaces, for which @ stands.
+func inTurn(request, body string, headers ...string) func(context.Context, client, int) string {
+	return func(ctx context.Context, c client, n int) string {
+		return send(strings.Replace(request, "@", fmt.Sprint("n", n%16), 1), body, headers...)(ctx, c, n)
+	}
+}
+
+// stalledUpload announces a value of that size, and never sends it.
+func stalledUpload(size int) func(context.Context, client, int) string {
+	return func(ctx context.Context, c client, n int) string {
+		return hold(ctx, c.HTTP, fmt.Sprintf("PUT /v1/namespaces/n%d/keys/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n"+
+			"Content-Type: application/json\r\nExpect: 100-continue\r\nContent-Length: %d\r\n\r\n", n%16, c.Token, size))
+	}
+}
+
+// streams opens an event stream through the noisy tenant's route.
+func streams(ctx context.Context, c client, n int) string {
+	return hold(ctx, c.Proxy, fmt.Sprintf("GET /events/%d HTTP/1.1\r\nHost: noisy.example.com\r\n\r\n", n))
+}
+
+// script returns the fields of a namespace whose loader has that source.
+func script(source, limits string) string {
+	return fmt.Sprintf("loader: { js: { inline: %q }, limits: { %s } }", source, limits)
+}
+
+func oneNamespace(fields string) string { return "namespaces: { n: { " + fields + " } }" }
+
+// numbered repeats a text, in which %d stands for the number of the repetition.
+func numbered(count int, format, separator string) string {
+	parts := make([]string, count)
+	for n := range parts {
+		parts[n] = fmt.Sprintf(format, n)
+	}
+	return strings.Join(parts, separator)
+}
+
+// longKey has about 4,000 bytes, and differs for each attempt.
+var longKey = "#" + strings.Repeat("k", 3980)
+
+// longKeys is the body of a batch of 100 different long keys.
+var longKeys = `{"keys": [` + numbered(100, `"%d-`+longKey+`"`, ", ") + "]}"
+
+// largeValue has 100 kB, and compression saves little of that.
+var largeValue = func() string {
+	data := make([]byte, 75_000)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(data)
+	return `"` + base64.StdEncoding.EncodeToString(data) + `"`
+}()
+
+const smallQuota = "defaults: { storage: { max-bytes: 1MiB } }"

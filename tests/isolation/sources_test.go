@@ -1,0 +1,87 @@
+//go:build linux
+
+package isolation
+
+// This file starts the origins and databases that both tenants of a scenario use.
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+// withRoutes gives both tenants a route to an origin, whose path /events never ends.
+func withRoutes(t *testing.T, s *scenario) {
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/events") {
+			w.Header().Set("Content-Type", "text/event-stream")
+			_ = http.NewResponseController(w).Flush()
+			<-r.Context().Done()
+		}
+	}))
+	t.Cleanup(func() { origin.CloseClientConnections(); origin.Close() })
+	site := fmt.Sprintf("  site: { loader: { http: { origin: %q } } }\nroutes: [{ host: %%s.example.com, path: /, namespace: site }]\n", origin.URL)
+	s.setup.plan = fmt.Sprintf(`allow: { http: [%q], hosts: ["{tenant}.example.com"] }, %s`, origin.URL, s.setup.plan)
+	s.noisy, s.quiet = "namespaces:\n"+fmt.Sprintf(site, "noisy"), fmt.Sprintf(site, "quiet")
+	s.quietRound = func(q *quiet) {
+		if got := outcome(servicetest.Try(q.Proxy, fmt.Sprint("GET /page/", q.rounds), "", "Host: quiet.example.com")); got != ok {
+			q.t.Fatalf("the quiet tenant's route: %s", got)
+		}
+	}
+}
+
+// withSlowOrigin gives the noisy tenant a loader that takes a second for each batch of keys.
+func withSlowOrigin(t *testing.T, s *scenario) {
+	origin := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(time.Second) }))
+	t.Cleanup(origin.Close)
+	s.setup.plan += fmt.Sprintf(", allow: { http: [%q], networks: [127.0.0.0/8] }", origin.URL)
+	source := fmt.Sprintf("export const load = key => 1; export async function loadMany(keys) { await fetch(%q); return keys.map(load) }", origin.URL)
+	s.noisy = oneNamespace(fmt.Sprintf("loader: { js: { inline: %q }, allow: { http: %q } }", source, origin.URL))
+}
+
+// withDatabase gives both tenants one database on a server that admits 30 connections.
+func withDatabase(t *testing.T, s *scenario) {
+	startDatabase(t, s, "")
+	s.quiet = "  rows: { loader: { sql: { database: main, query: 'select $1::int as id' } } }"
+	s.quietRound = func(q *quiet) { q.must(q.t, fmt.Sprint("GET rows/keys/", q.rounds), "") }
+}
+
+func startDatabase(t *testing.T, s *scenario, fields string) *pgtest.Server {
+	pg := pgtest.Start(t, "max_connections=30", "wal_level=logical")
+	s.setup.plan = "allow: { databases: [main] }"
+	s.setup.sections = fmt.Sprintf("databases: { main: { url: %q, %s } }", pg.URL, fields)
+	return pg
+}
+
+// withChanges gives the noisy tenant 128 rules for one table. Each round changes 1,000 rows of that
+// table, and then the quiet tenant's row. The time until that is invalidated counts as a change.
+func withChanges(t *testing.T, s *scenario) {
+	pg := startDatabase(t, s, "replication: { publication: cocache, slot: cocache }")
+	pg.Exec(t, `create table items (id int primary key, round int); insert into items values (1, 0);
+		create table orders (like items including all); insert into orders select generate_series(1, 1000), 0;
+		create publication cocache for table items, orders`)
+	s.noisy = oneNamespace("invalidate-on: [" + numbered(128, `{ database: main, table: orders, key: "%d:{id}" }`, ", ") + "]")
+	s.quiet = `  rows:
+    ttl: 1h
+    loader: { sql: { database: main, query: "select round from items where id = $1" } }
+    invalidate-on: [{ database: main, table: items, key: "{id}" }]`
+	s.quietRound = func(q *quiet) {
+		read := func() string { return q.must(q.t, "GET rows/keys/1", "") }
+		read()
+		pg.Exec(q.t, fmt.Sprint("update orders set round = ", q.rounds))
+		pg.Exec(q.t, fmt.Sprint("update items set round = ", q.rounds))
+		began := time.Now()
+		servicetest.Eventually(q.t, "the quiet tenant's row is invalidated", func() bool {
+			return servicetest.Decode[struct{ Round int }](q.t, read()).Round == q.rounds
+		})
+		if q.rounds > 1 { // the first one waits for the slot
+			q.slowestChange = max(q.slowestChange, time.Since(began))
+		}
+	}
+}
