@@ -60,7 +60,7 @@ func TestDefinitionCostIsLinear(t *testing.T) {
 		routes = "namespaces: {a: {}}\nroutes:\n"
 		route  = "- {host: h.invalid, namespace: a, "
 	)
-	check := definitionChecker(t, "{ namespaces: 100000, routes: 100000 }")
+	check := definitionChecker(t, "{ namespaces: 100000, routes: 100000, rules: 100000 }")
 	// The parts of a text alternate between what is written once and what is repeated.
 	for name, c := range map[string]struct {
 		parts []string

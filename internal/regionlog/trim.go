@@ -182,7 +182,7 @@ func (t *trimmer) measure(ctx context.Context, segments []segment) ([]segment, e
 				segments = append(segments, segment{})
 			}
 			last := &segments[len(segments)-1]
-			last.size, last.end = last.plus(sizeOf(r.record)), r.cursor.String()
+			last.size, last.end = last.plus(sizeOf(r.record)), r.String()
 			last.tenants = last.tenants || ownerOf(namespaceOf(r.record)) != ""
 		}
 	}

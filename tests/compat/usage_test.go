@@ -30,6 +30,8 @@ func (c tenant) awaitUsage(m member, reads, writes, loads int) (report usageRepo
 	}()
 	servicetest.Eventually(m.t, "the usage is complete", func() bool {
 		report = decode[usageReport](m.t, m.expect(get(c.path()+"/usage", "")))
+		// Release 0.3.0 lists the counts that belong to no namespace under this name. The totals include them.
+		delete(report.Namespaces, "_tenant")
 		return report.Reads == reads && report.Writes == writes && report.Loads == loads
 	})
 	return report

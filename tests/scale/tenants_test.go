@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
@@ -48,9 +49,7 @@ type platform struct {
 
 // Every namespace of every tenant is read once, as fast as the service answers.
 func TestOpenTenantsFitInMemory(t *testing.T) {
-	if *tenantCount == 0 {
-		t.Skip("run with -tenants 10000")
-	}
+	prereq.OptIn(t, *tenantCount > 0, "-tenants 10000")
 	p := startPlatform(t)
 	var namespaces []string
 	for n := range *namespacesEach {

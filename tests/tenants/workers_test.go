@@ -57,7 +57,7 @@ func (p *platform) send(ctx context.Context, as, request, body string) string {
 	if err != nil {
 		return err.Error()
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	answer, _ := io.ReadAll(response.Body) // the callers check what has arrived
 	return fmt.Sprintf("%d %.400s", response.StatusCode, answer)
 }

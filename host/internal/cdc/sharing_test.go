@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 // The tenants a and b share a database. b only has a rule for items.
@@ -230,9 +231,7 @@ var crowd = flag.Int("crowd", 0, "measure a quiet tenant's invalidations beside 
 
 // TestCrowdedDatabase reports the delay of b's invalidations. It uses the service's intervals.
 func TestCrowdedDatabase(t *testing.T) {
-	if *crowd == 0 {
-		t.Skip("needs -crowd")
-	}
+	prereq.OptIn(t, *crowd > 0, "-crowd")
 	defer func(poll, catalog, confirm time.Duration) {
 		pollInterval, catalogInterval, confirmInterval = poll, catalog, confirm
 	}(pollInterval, catalogInterval, confirmInterval)

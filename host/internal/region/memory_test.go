@@ -6,9 +6,11 @@ import (
 	"net/http"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/servicetest"
 )
 
 // createTenant creates a tenant with the namespaces, and returns the header with its token.
@@ -113,5 +115,8 @@ func TestTombstonesStayWithinTwiceTheQuota(t *testing.T) {
 	}
 	older := "PUT cache/keys/" + longKey(sent-1)
 	contains(t, eu.api(507, older, "1", inEU, "Cocache-Version: 4").Body, "tombstone-ttl")
-	contains(t, us.api(507, older, "1", inUS, "Cocache-Version: 4").Body, "tombstone-ttl")
+	// A floor from another region does not wait until the open namespace knows of the suspension.
+	servicetest.Eventually(t, "us names the suspension", func() bool {
+		return strings.Contains(us.api(507, older, "1", inUS, "Cocache-Version: 4").Body, "tombstone-ttl")
+	})
 }

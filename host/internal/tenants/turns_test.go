@@ -27,7 +27,7 @@ func TestOneTenantCannotTakeAllParsers(t *testing.T) {
 			})
 		}
 		for range 1 + fair.MaxWaiting {
-			go parse("noisy")
+			go func() { _ = parse("noisy") }()
 		}
 		synctest.Wait()
 		if refused := parse("quiet"); refused != nil {
