@@ -94,11 +94,11 @@ func (m *Monitor) check(ctx, counting context.Context) (risks []risk) {
 
 // matters reports whether any setting of Redis can be a risk. The embedded store never evicts the only copy.
 func matters(cfg *config.Config, ofFile demand) bool {
-	return !cfg.Redis.Embedded() && (cfg.Tenants.Enabled() || ofFile.evictionMatters() || ofFile.quotaBytes > 0)
+	return !cfg.Redis.Embedded() && (cfg.Tenants.Enabled() || ofFile.evictionMatters() || ofFile.quotaBytes+logBytes(cfg.Region) > 0)
 }
 
 func risksOf(cfg *config.Config, servers []l1.MemoryLimit, d demand) []risk {
-	return append(evictionRisks(servers, d, cfg.Tenants.Enabled()), quotaRisks(servers, d.quotaBytes)...)
+	return append(evictionRisks(servers, d, cfg.Tenants.Enabled()), quotaRisks(servers, d.quotaBytes, cfg.Region)...)
 }
 
 // readServers returns the last known settings if Redis does not answer, which its client logs.
@@ -151,7 +151,7 @@ func (m *Monitor) CheckTenant(ctx context.Context, name string, namespaces []con
 	counting, cancel := context.WithTimeout(ctx, censusTimeout)
 	defer cancel()
 	m.census.update(counting)
-	for _, r := range quotaRisks(servers, demandOf(cfg.Namespaces, "").quotaBytes+m.census.quotasOfOthers(name)+own.quotaBytes) {
+	for _, r := range quotaRisks(servers, demandOf(cfg.Namespaces, "").quotaBytes+m.census.quotasOfOthers(name)+own.quotaBytes, cfg.Region) {
 		warnings = append(warnings, config.Fault{Path: "namespaces", Message: r.String()})
 	}
 	return warnings

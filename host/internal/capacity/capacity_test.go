@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/backend"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/redistest"
 )
@@ -60,7 +61,7 @@ func TestRisksFollowRedisAndTheTenants(t *testing.T) {
 	want("the status after a change of Redis", m.check(ctx, ctx), 1, "have a TTL", "shop/data")
 	create("blog", "versioned-cache")
 	all := []string{"have a TTL", "shop/data", "tombstones", "blog/data", "maxmemory"}
-	want("the status after a change of the tenants", m.check(ctx, ctx), 3, append(all, "add up to 512MiB")...)
+	want("the status after a change of the tenants", m.check(ctx, ctx), 3, append(all, "add up to 768MiB")...)
 	want("the log", logged.String(), 3, all...)
 	want("validate", Check(ctx, cfg, redis), 3, all...)
 
@@ -69,7 +70,29 @@ func TestRisksFollowRedisAndTheTenants(t *testing.T) {
 		t.Fatal(err)
 	}
 	want("the tenant's apply", m.CheckTenant(ctx, "shop", shop.Namespaces, false), 1, "have a TTL")
-	want("the operator's apply", m.CheckTenant(ctx, "shop", shop.Namespaces, true), 2, "add up to 512MiB")
+	want("the operator's apply", m.CheckTenant(ctx, "shop", shop.Namespaces, true), 2, "add up to 768MiB")
 	server.Do(t, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
 	want("the status when any key can be evicted", m.check(ctx, ctx), 4, "store data", "tenants' records")
+}
+
+func TestRegionLogCountsTowardMaxmemory(t *testing.T) {
+	servers := []l1.MemoryLimit{{Policy: "noeviction", MaxBytes: 32 << 20}}
+	for region, want := range map[string]string{
+		"":                     "",
+		"region: { name: eu }": "add up to 36MiB",
+		"region: { name: eu, log-max-bytes: 8MiB }": "",
+	} {
+		cfg, err := config.Load("test.yaml", strings.NewReader(`version: 1
+listen: { http: { address: "127.0.0.1:8080" } }
+redis: { addresses: "127.0.0.1:6379" }
+namespaces: { rows: { storage: { max-bytes: 16MiB } } }
+`+region), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		risks := risksOf(cfg, servers, demandOf(cfg.Namespaces, ""))
+		if got := fmt.Sprint(risks); (len(risks) > 0) != (want != "") || !strings.Contains(got, want) {
+			t.Errorf("with %q the warnings are %s, want %q", region, got, want)
+		}
+	}
 }

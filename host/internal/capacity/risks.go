@@ -1,11 +1,13 @@
 package capacity
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -25,16 +27,18 @@ type demand struct {
 // demandOf names each namespace with the given prefix.
 func demandOf(namespaces []config.Namespace, prefix string) (d demand) {
 	for _, ns := range namespaces {
+		quota := min(ns.Storage.MaxBytes, maxQuotaBytes)
 		if ns.Policy.Type.Sole() {
 			d.stores = append(d.stores, prefix+ns.Name)
 		}
 		if ns.Policy.Type.Versioned() {
 			d.versioned = append(d.versioned, prefix+ns.Name)
+			quota *= 2 // see package quota on tombstones
 		}
 		if ns.Deployable() {
 			d.deployable = append(d.deployable, prefix+ns.Name)
 		}
-		d.quotaBytes += min(ns.Storage.MaxBytes, maxQuotaBytes)
+		d.quotaBytes += quota
 	}
 	return d
 }
@@ -61,7 +65,7 @@ type risk struct {
 func (r risk) String() string {
 	details := r.setting + " is " + r.value
 	if r.quotaBytes > 0 {
-		details += ", and the quotas add up to " + units.SizeText(r.quotaBytes)
+		details += ", and they add up to " + units.SizeText(r.quotaBytes) + ", counting versioned namespaces twice"
 	}
 	if len(r.namespaces) > 0 {
 		details += "; namespaces: " + r.named()
@@ -117,12 +121,25 @@ func maxMemory(servers []l1.MemoryLimit) (sum int64) {
 	return sum
 }
 
+// logBytes returns the memory that the region log can take, with a quarter for Redis's allocator.
+func logBytes(region config.Region) int64 {
+	if region.Name == "" {
+		return 0
+	}
+	limit := min(cmp.Or(region.LogMaxBytes, regionlog.DefaultMaxBytes), maxQuotaBytes)
+	return limit + limit/4
+}
+
 // quotaRisks returns a risk if the namespaces can fill Redis while each stays within its quota.
-func quotaRisks(servers []l1.MemoryLimit, quotaBytes int64) []risk {
-	limit := maxMemory(servers)
-	if limit == 0 || quotaBytes <= limit {
+func quotaRisks(servers []l1.MemoryLimit, quotaBytes int64, region config.Region) []risk {
+	limit, needed := maxMemory(servers), quotaBytes+logBytes(region)
+	if limit == 0 || needed <= limit {
 		return nil
 	}
-	return []risk{{message: "the storage quotas add up to more than Redis's maxmemory, so some namespaces can fill Redis for all; " +
-		"raise maxmemory, or lower storage.max-bytes", setting: "maxmemory", value: units.SizeText(limit), quotaBytes: quotaBytes}}
+	users, settings := "the storage quotas", "storage.max-bytes"
+	if region.Name != "" {
+		users, settings = users+" and the region log", settings+" or region.log-max-bytes"
+	}
+	return []risk{{message: users + " add up to more than Redis's maxmemory, so some namespaces can fill Redis for all; " +
+		"raise maxmemory, or lower " + settings, setting: "maxmemory", value: units.SizeText(limit), quotaBytes: needed}}
 }
