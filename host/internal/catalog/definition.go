@@ -86,7 +86,7 @@ func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
 		d.tenant.Offline[name] = fmt.Errorf("the definition of namespace %s is no longer valid: %s", name, fault)
 		// Its entries remain in Redis, so other regions must still invalidate them.
 		if kind := policy.Type(r.Namespaces[name]); d.shared != nil && (kind == policy.Cache || kind == policy.VersionedCache) {
-			d.shared[name] = &SharedCache{Policy: policy.Policy{Type: kind}}
+			d.shared[name] = c.offlineCache(cfg, r, name, kind)
 		}
 	}
 	for i, route := range own.Routes {
@@ -96,6 +96,20 @@ func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
 		d.routes = set
 	}
 	return d
+}
+
+// offlineCache describes a cache whose definition does not fit cfg. Floors from other regions take
+// room in it, so it keeps its quota.
+func (c *Catalog) offlineCache(cfg *config.Config, r Record, name string, kind policy.Type) *SharedCache {
+	if kind.Versioned() {
+		s, _ := c.open(cfg, r) // readServable has opened it
+		bare := s.root.Get("namespaces", name).Only("type", "storage", "tombstone-ttl")
+		own, faults := s.read(s.root.Only().With("namespaces", s.root.Only().With(name, bare)))
+		if len(faults) == 0 {
+			return &SharedCache{own.Namespaces[0].Policy, own.Namespaces[0].Storage}
+		}
+	}
+	return &SharedCache{Policy: policy.Policy{Type: kind}}
 }
 
 // Tenant returns a tenant's definition under the plans of cfg. The text of an error other than

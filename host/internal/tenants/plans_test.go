@@ -58,6 +58,22 @@ func TestWithdrawnGrantAffectsOnlyItsNamespaceAndDependents(t *testing.T) {
 	})
 }
 
+func TestOfflineCacheKeepsItsQuotaForOtherRegions(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.Apply(f.Context(), a.configWith(originPlan, ""))
+		a.put("shop", `{plan: basic, namespaces: {users: {type: versioned-cache, tombstone-ttl: 1m, storage: {max-bytes: 8MiB},
+			loader: {deployable: true, allow: {http: "https://api.invalid"}}}}}`)
+		cfg := a.configWith("basic: { max: { storage: { max-bytes: 1MiB } } }", "")
+		cfg.Region.Name = "eu"
+		a.Apply(f.Context(), cfg)
+		_, shared := a.Shared("shop")
+		if got := shared["users"]; got == nil || got.Storage.MaxBytes != 1<<20 || got.Policy.TombstoneTTL != time.Minute {
+			f.Errorf("other regions invalidate %+v", got)
+		}
+	})
+}
+
 func TestWarningsCoverEveryPartOfTheConfigurationAndEveryTenant(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a := f.start()
