@@ -103,8 +103,8 @@ type Options struct {
 	// stored there, and a write fails with that error; a cache still invalidates the key. Deletes
 	// and invalidations never call it. May be nil.
 	Reserve func(bytes int64) error
-	// MaxLeaseBytes limits what the leases of this process's running loads take in L1. Beyond it, a
-	// missing key is loaded without a lease, and is not stored there. 0 means no limit.
+	// MaxLeaseBytes limits what the leases of this process's loads and remote leases take in L1.
+	// Beyond it, a missing key is loaded without a lease, and is not stored there. 0 means no limit.
 	MaxLeaseBytes int64
 	// Caused may put something of the reader whose hit begins a refresh into that
 	// refresh's context, which has nothing of it else. May be nil.

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -65,5 +66,22 @@ func TestPutOverALeaseCountsInFull(t *testing.T) {
 		if len(reserved) != 2 || reserved[0] != reserved[1] {
 			t.Errorf("reserved %v, want the same twice", reserved)
 		}
+	})
+}
+
+func TestRemoteLeasesCountUntilTheyEnd(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.lessor(func(o *cache.Options) { o.MaxLeaseBytes = 3000 })
+		key := func(name string) string { return strings.Repeat(name, 1000) }
+		first := a.ticket(key("1"))
+		a.ticket(key("2"))
+		if grant := a.getOrLease(key("3")); grant.Bypass != cache.FillRefused || w.state(key("3")) != "" {
+			t.Errorf("beyond the limit: %+v", grant)
+		}
+		a.mustFill(key("1"), first, "v")
+		a.ticket(key("3"))
+		time.Sleep(time.Minute) // both leases expire
+		a.ticket(key("4"))
+		a.ticket(key("5"))
 	})
 }

@@ -179,7 +179,7 @@ func (r *Remote) handOver(l *load) Grant {
 		l.bypass(FillRefused)
 	default:
 		l.leased = false
-		r.keepSlot(l1.KeyToken{Key: l.key, Token: token}, status.Left)
+		r.keepSlot(l, status.Left)
 		r.counts.Granted.Add(1)
 		l.finish(Lookup{Kind: Unpopulated}, nil)
 		expired := l.grace.reading

@@ -25,26 +25,33 @@ type remoteSlots struct {
 type remoteSlot struct {
 	key     string
 	expires time.Time
+	bytes   int64 // counted toward Options.MaxLeaseBytes
 }
 
-// keepSlot takes over the caller's slot until the lease ends. The caller must be a task
-// that Close waits for.
-func (r *Remote) keepSlot(lease l1.KeyToken, ttl time.Duration) {
+// keepSlot takes over a load's slot and its lease bytes until the lease ends. The caller must be a
+// task that Close waits for.
+func (r *Remote) keepSlot(l *load, ttl time.Duration) {
 	r.slots.mu.Lock()
 	defer r.slots.mu.Unlock()
 	if r.slots.leases == nil {
 		r.slots.leases = map[entry.Token]remoteSlot{}
 		r.cache.tasks.Go(r.reapSlots)
 	}
-	r.slots.leases[lease.Token] = remoteSlot{lease.Key, time.Now().Add(ttl)}
+	r.slots.leases[l.token] = remoteSlot{l.key, time.Now().Add(ttl), l.leaseBytes}
+	l.leaseBytes = 0
 }
 
 // freeSlot releases the slot of a lease, if this instance holds one.
 func (r *Remote) freeSlot(token entry.Token) {
 	r.slots.mu.Lock()
 	defer r.slots.mu.Unlock()
-	if _, ok := r.slots.leases[token]; ok {
+	r.freeSlotLocked(token)
+}
+
+func (r *Remote) freeSlotLocked(token entry.Token) {
+	if slot, ok := r.slots.leases[token]; ok {
 		delete(r.slots.leases, token)
+		r.cache.leasedBytes.Add(-slot.bytes)
 		r.cache.limiter.Release()
 	}
 }
@@ -85,8 +92,7 @@ func (r *Remote) liveSlots() (leases []l1.KeyToken) {
 	now, closed := time.Now(), r.cache.life.Err() != nil
 	for token, slot := range r.slots.leases {
 		if closed || now.After(slot.expires) {
-			delete(r.slots.leases, token)
-			r.cache.limiter.Release()
+			r.freeSlotLocked(token)
 		} else {
 			leases = append(leases, l1.KeyToken{Key: slot.key, Token: token})
 		}
