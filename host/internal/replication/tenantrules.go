@@ -51,7 +51,7 @@ func (c *Consumers) CheckDefinition(ctx context.Context, tenant, id string, own 
 	for _, ns := range own.Namespaces {
 		ns.Name = prefix + ns.Name
 		if fault := CheckStatements(ctx, ns); fault != nil {
-			fault.Message = "loads may fail, because the check of the statement failed: " + loader.Clean(fault.Message)
+			fault.Message = "loads may fail, because the check of the statement failed: " + loader.Clean(strings.ReplaceAll(fault.Message, prefix, ""))
 			warnings = append(warnings, *fault)
 		}
 	}
