@@ -316,9 +316,12 @@ func (i *regionInstance) watchGap() {
 	}
 	i.gaps++
 	i.watchers.Go(func() {
-		time.Sleep(100 * time.Millisecond)
-		if isWhollyPending(i.redis.Primary(), sharedCachesKey) {
-			i.readUnshared("during")
+		for range 100 { // the scan starts at once, so the invalidation is pending only briefly
+			time.Sleep(time.Millisecond)
+			if isWhollyPending(i.redis.Primary(), sharedCachesKey) {
+				i.readUnshared("during")
+				return
+			}
 		}
 	})
 }
