@@ -393,13 +393,9 @@ func TestLossOfUnknownAgeCausesAGap(t *testing.T) {
 func TestStartingFollowerReportsARecentSweep(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, want := range []int32{1, 0} {
-			w.follower.stop()
-			if want == 0 {
-				time.Sleep(time.Minute)
-			}
-			w.follower = w.us.follow(w.eu.log)
-			settle()
-			if got := w.follower.swept.Load(); got != want {
+			late := w.start("us", w.usRedis).follow(w.eu.log)
+			time.Sleep(2 * time.Minute)
+			if got := late.swept.Load(); got != want {
 				w.Errorf("%d sweeps were reported, want %d", got, want)
 			}
 		}

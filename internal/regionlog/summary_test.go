@@ -61,7 +61,6 @@ func TestOverrunSweepsOnlyTheTenantThatCausedIt(t *testing.T) {
 		wantCached(w, file, true, "j")
 
 		// A follower that has read a namespace's lost records does not sweep it again.
-		w.follower.idle(10 * time.Second) // the scans of those sweeps can still remove a new entry
 		first = w.start("us", w.usRedis).filled("noisy/first", "k")
 		w.follower.partition()
 		w.logKeys("noisy/second", longKeys(200, 2000)...)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -42,12 +41,6 @@ var (
 	}
 )
 
-// TestMain collects garbage less often. The imitated Redis builds a Lua state for each script.
-func TestMain(m *testing.M) {
-	debug.SetGCPercent(800)
-	m.Run()
-}
-
 // world has two regions in virtual time. The first instance of us follows eu, and has caught up.
 type world struct {
 	*testing.T
@@ -68,7 +61,7 @@ func inWorld(t *testing.T, test func(w *world)) {
 		})
 		w.eu, w.us = w.start("eu", w.euRedis), w.start("us", w.usRedis)
 		w.follower = w.us.follow(w.eu.log)
-		w.follower.idle(3 * time.Second) // the first sweep is then too old for a failover to repeat
+		time.Sleep(3 * time.Second) // the first sweep is then too old for a failover to repeat
 		test(w)
 	})
 }
@@ -226,7 +219,6 @@ type follower struct {
 	cut       atomic.Bool
 	onBatch   atomic.Pointer[func()] // runs once, before the next batch with records or a gap is returned
 	stop      func()
-	idleUntil atomic.Pointer[time.Time]
 
 	since       atomic.Pointer[time.Time] // of all namespaces
 	withoutAges atomic.Bool               // as if the peer ran 0.3.0
@@ -242,7 +234,6 @@ func (f *follower) resolve(name string) (regionlog.Target, bool) {
 func (i *instance) follow(peer *regionlog.Log) *follower {
 	f := new(follower)
 	f.since.Store(new(time.Time))
-	f.idleUntil.Store(new(time.Time))
 	f.Follower = regionlog.NewFollower(regionlog.FollowerOptions{
 		Redis: i.client, Peer: "eu", Resolve: f.resolve, Watermark: &f.watermark, Logger: quiet,
 		Swept: func() { f.swept.Add(1) },
@@ -250,13 +241,7 @@ func (i *instance) follow(peer *regionlog.Log) *follower {
 			if f.cut.Load() {
 				return regionlog.Batch{}, errPartition
 			}
-			var slept time.Duration
-			if rest := time.Until(*f.idleUntil.Load()); rest > 0 && cursor != "" {
-				slept, wait = min(rest, wait), 0
-				time.Sleep(slept)
-			}
 			b, err := peer.Read(ctx, cursor, wait)
-			b.Waited += slept
 			if f.withoutAges.Load() {
 				b.Ages = nil
 			}
@@ -281,12 +266,6 @@ func (i *instance) follow(peer *regionlog.Log) *follower {
 
 func (f *follower) beforeNextBatch(hook func()) { f.onBatch.Store(&hook) }
 
-// idle lets time pass in which pulls read the log only once, because polling it is most of a test's work.
-func (f *follower) idle(d time.Duration) {
-	f.idleUntil.Store(new(time.Now().Add(d)))
-	time.Sleep(d)
-}
-
 // partition cuts the link, and waits until no pull is running.
 func (f *follower) partition() {
 	f.cut.Store(true)
@@ -295,7 +274,7 @@ func (f *follower) partition() {
 
 func (f *follower) heal() {
 	f.cut.Store(false)
-	f.idle(2 * time.Second)
+	time.Sleep(2 * time.Second)
 }
 
 func check(t testing.TB, err error) {
