@@ -76,8 +76,12 @@ func TestNewNamespaceGetsFloorsAtOnce(t *testing.T) {
 func TestSlowResponseMakesNoRecordYounger(t *testing.T) {
 	inWorld(t, func(w *world) {
 		here, there := w.eu.versioned("versioned"), w.us.versioned("versioned")
-		w.follower.beforeNextBatch(w.follower.recreate)
+		w.follower.beforeNextBatch(func() {
+			w.follower.recreate()
+			time.Sleep(time.Second) // far longer than the record has waited for a poll
+		})
 		check(w, here.InvalidateIfNewer(ctx, "k", 900))
+		time.Sleep(time.Second)
 		settle()
 		w.wantFloor(there, "k", 0)
 	})
