@@ -82,7 +82,7 @@ func New(providers []Provider, tenants Tenants, log *slog.Logger) *Verifier {
 }
 
 // WithProviders returns a verifier for a changed configuration, and leaves v as it is. The result
-// checks every JWT anew. It shares the keys of each source that remains, so it works during an outage.
+// checks every JWT again. It shares the keys of each source that remains, so it works during an outage.
 func (v *Verifier) WithProviders(providers []Provider) *Verifier {
 	keySets := map[keySource]*keySet{}
 	for _, p := range v.providers {
