@@ -114,6 +114,8 @@ func (l *Limits) fields() field.Section {
 			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Memory(&l.MaxLoaderMemory))},
 		{Name: "max-local-bytes", Doc: "memory of all namespaces' in-process caches, shared fairly between tenants; default: a quarter of the container's or machine's memory",
 			Example: "1GiB", Value: field.Unless(&l.MaxLocalBytes, field.Memory(&l.MaxLocalBytes))},
+		{Name: "max-buffer-bytes", Doc: "memory for the responses that routes are storing or sending; beyond it, they are streamed from the origin; default: a sixteenth of the container's or machine's memory",
+			Example: "256MiB", Value: field.Unless(&l.MaxBufferBytes, field.Memory(&l.MaxBufferBytes))},
 		{Name: "max-scans-per-minute", Doc: "how often each tenant may start a scan of Redis, as invalidate-all and verify do, across all instances", Value: field.Count(&l.MaxScansPerMinute, 1)},
 	}
 }

@@ -46,6 +46,7 @@ func (r *reader) settleHTTP(n *document.Node, ns *Namespace) {
 	if ttl := n.Get("ttl"); ttl != nil && !inherited(ttl) && n.Get("loader", "http", "default-ttl") == nil {
 		l.HTTP.DefaultTTL = p.TTL
 	}
+	l.HTTP.LimitsForwards = p.Loads.MaxConcurrent != 0
 	l.Limits.Timeout = cmp.Or(l.Limits.Timeout, p.WithDefaults().Loads.Timeout)
 	p.LeaseTTL = cmp.Or(p.LeaseTTL, min(max(l.Limits.Timeout, policy.Default().LeaseTTL), time.Hour))
 }

@@ -12,11 +12,11 @@ import (
 
 // settle fills in what a namespace leaves out and compares its fields.
 func (r *reader) settle(n *document.Node, ns *Namespace) {
-	if l := ns.Loader; l != nil && ns.Policy.Loads.MaxConcurrent == 0 {
-		ns.Policy.Loads.MaxConcurrent = l.maxCalls() // more would wait for an instance, under a lease
-	}
 	if ns.Loader != nil && ns.Loader.Engine == HTTP {
 		r.settleHTTP(n, ns)
+	}
+	if l := ns.Loader; l != nil && ns.Policy.Loads.MaxConcurrent == 0 {
+		ns.Policy.Loads.MaxConcurrent = l.maxCalls() // more would wait for an instance, under a lease
 	}
 	ns.Policy = ns.Policy.WithDefaults()
 	if r.stored {

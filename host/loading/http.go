@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders"
 )
@@ -19,8 +20,12 @@ func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 		s.Networks = allNetworks
 	}
 	s.HTTP = &httploader.Config{DefaultTTL: l.HTTP.DefaultTTL, HeuristicTTL: p.TTL, PassTTL: l.HTTP.PassTTL, Keep: l.HTTP.Keep, PassHost: l.HTTP.PassHost,
-		StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, Timeout: l.Limits.Timeout, MaxValueBytes: p.Limits.MaxValueBytes}
+		StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, Timeout: l.Limits.Timeout, MaxValueBytes: p.Limits.MaxValueBytes,
+		LimitsForwards: l.HTTP.LimitsForwards}
 }
+
+// SetBuffers limits the responses that the http loaders hold in memory. Call it before the first Open.
+func (o *Opener) SetBuffers(b *buffers.Budget) { o.buffers = b }
 
 // HTTP returns the source's loader if it is the built-in http loader, and otherwise nil.
 func (s *Source) HTTP() *httploader.Loader {

@@ -25,6 +25,7 @@ import (
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js"
@@ -50,6 +51,7 @@ type Opener struct {
 	supervisor *js.Supervisor   // may be nil
 	scheduler  *sched.Scheduler // may be nil
 	logs       *tenantlog.Store // may be nil
+	buffers    *buffers.Budget  // may be nil
 
 	turns
 	uploadCache uploadCache
@@ -168,6 +170,9 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec := Spec(ns)
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
+	if spec.HTTP != nil {
+		spec.HTTP.Buffers = buffers.Share{Budget: o.buffers, Tenant: ns.TenantName()}
+	}
 	if how.check && js.Isolation(spec.Isolation) == js.Shared {
 		// A worker of its own can be measured, slowed down and killed without affecting other tenants.
 		spec.Isolation = string(js.Process)

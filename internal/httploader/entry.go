@@ -1,6 +1,7 @@
 package httploader
 
 import (
+	"io"
 	"iter"
 	"maps"
 	"net/http"
@@ -119,5 +120,10 @@ func (r *Response) restore(e Entry) {
 	delete(header, selectorHeader)
 	maps.Insert(header, r.Updates())
 	r.StatusCode, r.Header, r.ContentLength = e.Status, header, int64(len(e.Body))
-	r.Body = readCloser{strings.NewReader(e.Body), r.Body}
+	r.Body, r.restored = readCloser{strings.NewReader(e.Body), r.Body}, true
+}
+
+type readCloser struct {
+	io.Reader
+	io.Closer
 }

@@ -2,22 +2,43 @@ package httploader
 
 import (
 	"context"
+	"maps"
+	"net/http"
+	"net/http/httptrace"
+	"net/textproto"
 	"sync"
+
+	"golang.org/x/net/http/httpguts"
 
 	"github.com/cocache/cocache/runtime/loader"
 )
+
+// Leader is a client that can be answered while its load is still running. Its methods are called
+// one at a time on other goroutines than the client's, and never after Fill.Finish has begun.
+type Leader interface {
+	// Inform sends an informational response.
+	Inform(status int, header http.Header)
+	// Stream begins to send the final response, and must not wait for that. It takes over resp.
+	Stream(resp *Response)
+}
 
 // Fill offers one client's request to the load of a key. It is used only if that client leads the
 // load, because a load has its leader's context. The load may outlive the client.
 type Fill struct {
 	// Depend, if set, reads the entries that the result depends on, with the load's context.
 	Depend func(ctx context.Context)
+	// Leader is nil for a reader that has only a key.
+	Leader Leader
 
-	key     string
-	request Request
+	key           string
+	request       Request
+	method        string
+	wantsTrailers bool
 
 	mu       sync.Mutex
 	response *Response // guarded by mu
+	spool    *spool    // guarded by mu; holds the value that is being stored
+	answered bool      // guarded by mu; the client has a response, or has stopped waiting
 	finished bool      // guarded by mu
 }
 
@@ -26,38 +47,27 @@ type fillKey struct{}
 // NewFill returns a Fill for key, and the context with which to read the key. Call Finish after the read.
 func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Context) {
 	r.Header() // a background load must not use the client's *http.Request
-	f := &Fill{key: key, request: *r}
+	f := &Fill{key: key, request: *r, method: http.MethodGet}
+	if r.client != nil {
+		f.method, f.wantsTrailers = r.client.Method, httpguts.HeaderValuesContainsToken(r.client.Header["Te"], "trailers")
+	}
 	f.request.client = nil
 	return f, context.WithValue(ctx, fillKey{}, f)
 }
 
-// InheritFill passes a reader's Fill on to the background load that it causes. See cache.Options.Caused.
+// InheritFill passes a reader's request on to the background load that it causes. See cache.Options.Caused.
 func InheritFill(background, reader context.Context) context.Context {
-	if f := reader.Value(fillKey{}); f != nil {
-		return context.WithValue(background, fillKey{}, f)
+	f, _ := reader.Value(fillKey{}).(*Fill)
+	if f == nil {
+		return background
 	}
-	return background
+	return context.WithValue(background, fillKey{}, &Fill{Depend: f.Depend, key: f.key, request: f.request, method: f.method, answered: true, finished: true})
 }
 
-// Finish returns the response that was meant for this client alone, or nil. The caller must close it.
-func (f *Fill) Finish() *Response {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.finished = true
-	return f.response
-}
-
-// deliver hands a response to the client, unless that has stopped waiting. The response then
-// outlives the load.
-func (f *Fill) deliver(resp *Response) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.finished {
-		return false
-	}
-	resp.unlink()
-	f.response = resp
-	return true
+// HasLeader reports whether a load with this context forwards a client's request. See cache.Options.Forwards.
+func HasLeader(ctx context.Context) bool {
+	f, _ := ctx.Value(fillKey{}).(*Fill)
+	return f != nil && f.Leader != nil
 }
 
 // fillOf returns the Fill of a load. Without one, it makes a plain GET that nobody waits for.
@@ -69,5 +79,102 @@ func (l *Loader) fillOf(ctx context.Context, key string) (*Fill, error) {
 	if !ok {
 		return nil, &loader.Error{Kind: loader.BadKey, Message: l.KeySyntax()}
 	}
-	return &Fill{key: key, request: r, finished: true}, nil
+	return &Fill{key: key, request: r, method: http.MethodGet, answered: true, finished: true}, nil
+}
+
+// Finish returns the response that was meant for this client alone, or nil. The caller must close it.
+func (f *Fill) Finish() *Response {
+	f.mu.Lock()
+	f.answered, f.finished = true, true
+	resp, stored := f.response, f.spool
+	f.mu.Unlock()
+	if stored != nil {
+		stored.release()
+	}
+	return resp
+}
+
+// IsPartial reports whether the client may get less than the whole response: for HEAD, for a range,
+// or because it has the response already.
+func (f *Fill) IsPartial() bool {
+	return f.method == http.MethodHead || HasConditions(f.request.header)
+}
+
+// HasConditions reports whether a request has a condition or a range that an entry can answer.
+func HasConditions(h http.Header) bool {
+	return h["If-None-Match"] != nil || h["If-Modified-Since"] != nil || h["Range"] != nil
+}
+
+// ownRequest returns the client's request.
+func (f *Fill) ownRequest() *http.Request {
+	out := &http.Request{Method: f.method, Host: f.request.host, Header: maps.Clone(f.request.header)}
+	if f.wantsTrailers {
+		out.Header["Te"] = []string{"trailers"}
+	}
+	return out
+}
+
+// wholeRequest returns a GET for the whole response without a coding. The answer to any client can
+// be derived from that.
+func (f *Fill) wholeRequest() *http.Request {
+	out := f.ownRequest()
+	for _, name := range [...]string{"If-None-Match", "If-Modified-Since", "If-Range", "Range"} {
+		delete(out.Header, name)
+	}
+	out.Method, out.Header["Accept-Encoding"] = http.MethodGet, []string{identity}
+	return out
+}
+
+// informing returns a context whose request sends its informational responses to the Leader.
+func (f *Fill) informing(ctx context.Context) context.Context {
+	if f.Leader == nil {
+		return ctx
+	}
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(status int, header textproto.MIMEHeader) error {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if !f.answered {
+			f.Leader.Inform(status, http.Header(header))
+		}
+		return nil
+	}})
+}
+
+// deliver hands a response to the client for after the load, or closes it if that needs none any more.
+func (f *Fill) deliver(resp *Response) {
+	if !f.answer(func() { f.response = resp }) {
+		resp.Close()
+	}
+}
+
+// stream hands a response to the Leader at once, or closes it if that needs none any more.
+func (f *Fill) stream(resp *Response) {
+	if !f.answer(func() { f.Leader.Stream(resp) }) {
+		resp.Close()
+	}
+}
+
+// answer calls handOver unless the client has a response or has stopped waiting.
+func (f *Fill) answer(handOver func()) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.answered {
+		return false
+	}
+	f.answered = true
+	handOver()
+	return true
+}
+
+// releaseAfterRead releases a spool once the cache has stored its value, as far as the Fill can tell.
+func (f *Fill) releaseAfterRead(s *spool) {
+	f.mu.Lock()
+	finished := f.finished
+	if !finished {
+		f.spool = s
+	}
+	f.mu.Unlock()
+	if finished {
+		s.release()
+	}
 }

@@ -85,28 +85,34 @@ func cacheableByDefault(status int) bool {
 	return false
 }
 
-// isShareable reports whether a response to an anonymous request may reach other clients.
-func isShareable(resp *Response, d directives, f freshness) bool {
+// unshareable returns why a response to an anonymous request must not reach other clients, or Cacheable.
+func unshareable(resp *Response, d directives, f freshness) Reason {
 	h, status := resp.Header, resp.StatusCode
+	contentType := strings.ToLower(h.Get("Content-Type"))
 	switch {
-	case d.noStore, d.private, !f.known:
-		return false
+	case d.noStore:
+		return ReasonNoStore
+	case d.private:
+		return ReasonPrivate
 	case h["Set-Cookie"] != nil, h["Set-Cookie2"] != nil:
-		return false
+		return ReasonSetCookie
+	case strings.HasPrefix(contentType, "text/event-stream"), strings.HasPrefix(contentType, "multipart/x-mixed-replace"):
+		return ReasonEventStream
+	case !f.known:
+		return ReasonNoLifetime
 	case isHopByHop(h, selectorHeader): // it would not be stored
-		return false
+		return ReasonInvalidHeaders
 	case status < 200, status > 599, status == http.StatusPartialContent, status == http.StatusNotModified:
-		return false
+		return ReasonStatus
 	case d.mustUnderstand && http.StatusText(status) == "":
-		return false
+		return ReasonStatus
 	}
 	for name := range httpfield.Members(h["Vary"]) {
 		if name == "*" || !httpguts.ValidHeaderFieldName(name) {
-			return false
+			return ReasonVary
 		}
 	}
-	contentType := strings.ToLower(h.Get("Content-Type"))
-	return !strings.HasPrefix(contentType, "text/event-stream") && !strings.HasPrefix(contentType, "multipart/x-mixed-replace")
+	return Cacheable
 }
 
 // staleWindows are how long a response may be served after it has expired (RFC 5861).

@@ -55,8 +55,11 @@ func FuzzResponse(f *testing.F) {
 			}
 			leader, other, now := newRequest(first), newRequest(second), time.Now()
 			resp := &Response{Response: &http.Response{StatusCode: status, Header: parseHeader(responseHeader), ContentLength: 1,
-				Body: io.NopCloser(strings.NewReader("x"))}, sent: now, received: now}
-			result, stored, err := l.store(context.Background(), leader, resp)
+				Body: io.NopCloser(strings.NewReader("x"))}, sent: now, received: now, cancel: func(error) {}, unlink: func() bool { return true }}
+			fill, ctx := NewFill(context.Background(), leader, "/")
+			d := load{Loader: l, fill: fill, request: leader, asSent: !leader.IsAnonymous(), answers: true}
+			result, err := d.store(ctx, resp)
+			stored := fill.Finish() == nil
 			if err == nil {
 				err = httpvalue.Check(string(result.Value))
 			}

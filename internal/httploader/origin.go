@@ -3,11 +3,9 @@ package httploader
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/httpfield"
@@ -18,14 +16,18 @@ import (
 // Response is the origin's answer, with its body unread. It must be closed.
 type Response struct {
 	*http.Response
+	// Reason is why a load does not store the response. It is Cacheable while that is being done.
+	Reason Reason
+
 	sent, received time.Time
+	restored       bool // its body is that of the entry which a 304 has confirmed
 	cancel         context.CancelCauseFunc
 	unlink         func() bool // from the context that ends the response
 }
 
 // Send forwards a request for target. The end of ctx closes the response, unless CloseWith replaces
-// it. The timeout covers the wait for the response headers, and starts again whenever the request's
-// body advances. Errors are *loader.Error, or the context's if that was canceled.
+// it. The timeout covers the wait for the response headers, except while the request's body is
+// awaited from the client. Errors are *loader.Error, *UploadError, or the context's if that was canceled.
 func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*Response, error) {
 	own, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	resp := &Response{sent: time.Now(), cancel: cancel}
@@ -42,23 +44,6 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 	resp.received = time.Now()
 	resp.relativizeLocation(l.origin)
 	return resp, nil
-}
-
-// startTimeout cancels a request that makes no progress, until stop is called.
-func (l *Loader) startTimeout(req *http.Request, cancel context.CancelCauseFunc) (stop func()) {
-	var stopped atomic.Bool // an upload may continue, and restart the timer, after the response has begun
-	timer := time.AfterFunc(l.config.Timeout, func() {
-		if !stopped.Load() {
-			cancel(context.DeadlineExceeded)
-		}
-	})
-	if req.Body != nil && req.Body != http.NoBody {
-		req.Body = &upload{req.Body, func() { timer.Reset(l.config.Timeout) }}
-	}
-	return func() {
-		stopped.Store(true)
-		timer.Stop()
-	}
 }
 
 // CloseWith makes the end of ctx abort the response, in place of the context that did so before.
@@ -123,15 +108,4 @@ func (l *Loader) failure(ctx context.Context, err error) error {
 	}
 	l.tally.Load(err)
 	return err
-}
-
-// upload is a request body that reports its progress.
-type upload struct {
-	io.ReadCloser
-	advanced func()
-}
-
-func (u *upload) Read(p []byte) (int, error) {
-	defer u.advanced()
-	return u.ReadCloser.Read(p)
 }

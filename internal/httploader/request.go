@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
-
-	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // Credentials says what a route does with the credentials of a GET or HEAD request.
@@ -103,6 +101,9 @@ func (r *Request) KeyOf(target string) string { return r.host + target }
 // Host returns the Host header to forward, or "" for the origin's own.
 func (r *Request) Host() string { return r.host }
 
+// IsAnonymous reports whether the origin gets no credentials.
+func (r *Request) IsAnonymous() bool { return r.audience == anonymous }
+
 // Looped reports whether the request has already passed through this loader.
 func (r *Request) Looped() bool {
 	return slices.ContainsFunc(r.client.Header["Via"], func(via string) bool { return strings.Contains(via, r.loader.via) })
@@ -142,29 +143,6 @@ func setDefault(h http.Header, name, value string) {
 	if h[name] == nil {
 		h[name] = []string{value}
 	}
-}
-
-// fillRequest returns a GET for the complete response, in a coding that the cache can store and
-// that this client can read if the response turns out to be for it alone.
-func (r *Request) fillRequest() *http.Request {
-	h := make(http.Header, len(r.Header())+2)
-	for name, values := range r.Header() {
-		switch name {
-		case "If-None-Match", "If-Modified-Since", "If-Range", "Range", "Expect", "Content-Length":
-		default:
-			h[name] = values
-		}
-	}
-	h["Accept-Encoding"] = []string{r.coding()}
-	return &http.Request{Method: http.MethodGet, Host: r.host, Header: h}
-}
-
-// coding returns "gzip" if the client names it, and otherwise "identity".
-func (r *Request) coding() string {
-	if accepted, _ := httpfield.AcceptsCoding(r.Header()["Accept-Encoding"], "gzip"); accepted {
-		return "gzip"
-	}
-	return "identity"
 }
 
 func isHopByHop(h http.Header, name string) bool {

@@ -96,17 +96,15 @@ func (e Entry) selector() (audience, digest, names string) {
 }
 
 // varyNames returns the request headers that select a response, in canonical form and order.
-// Accept-Encoding is one of them only if the cache cannot remove the response's coding.
-func varyNames(h http.Header) (names []string) {
+// Accept-Encoding is one of them only with byCoding.
+func varyNames(h http.Header, byCoding bool) (names []string) {
 	for name := range httpfield.Members(h["Vary"]) {
 		if name = textproto.CanonicalMIMEHeaderKey(name); name != "Accept-Encoding" {
 			names = append(names, name)
 		}
 	}
-	if coding := h["Content-Encoding"]; len(coding) > 0 {
-		if len(coding) > 1 || !strings.EqualFold(coding[0], "gzip") || httpfield.HasDirective("no-transform", h["Cache-Control"]...) {
-			names = append(names, "Accept-Encoding")
-		}
+	if byCoding {
+		names = append(names, "Accept-Encoding")
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -120,7 +118,7 @@ func (r *Request) varyDigest(names string) string {
 	text := make([]byte, 0, 256)
 	for name := range strings.SplitSeq(names, ",") {
 		if name == "Accept-Encoding" {
-			text = appendField(text, name, []string{r.coding()})
+			text = appendField(text, name, r.codings())
 		} else {
 			text = appendField(text, name, r.Header()[name])
 		}

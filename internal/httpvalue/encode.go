@@ -36,6 +36,27 @@ func Encode(m Meta, header map[string][]string, body []byte, maxBytes int64) ([]
 		}
 		fields = slices.DeleteFunc(fields, func(f field) bool { return f.name == "Content-Encoding" || IsDigest(f.name) })
 	}
+	value, err := head(m, fields, len(body))
+	if err == nil && int64(len(value)+len(body)) > maxBytes {
+		err = fmt.Errorf("%w: it has more than %d bytes with its headers", ErrTooLarge, maxBytes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return append(value, body...), nil
+}
+
+// Head returns the value for a response without its body, which the caller appends as it is. Like
+// Encode, it leaves out the fields that must not be shared.
+func Head(m Meta, header map[string][]string) ([]byte, error) {
+	if err := m.check(); err != nil {
+		return nil, err
+	}
+	return head(m, storedFields(header), 0)
+}
+
+// head encodes all that precedes the body, with capacity for bodySize more bytes.
+func head(m Meta, fields []field, bodySize int) ([]byte, error) {
 	size := 0
 	for _, f := range fields {
 		if err := f.check(); err != nil {
@@ -43,18 +64,15 @@ func Encode(m Meta, header map[string][]string, body []byte, maxBytes int64) ([]
 		}
 		size += len(f.name) + len(f.value) + len(":\n")
 	}
-	switch total := fieldsAt + size + len(body); {
-	case size > MaxFieldBytes:
+	if size > MaxFieldBytes {
 		return nil, fmt.Errorf("%w: its headers have %d bytes, and the limit is %d", ErrTooLarge, size, MaxFieldBytes)
-	case int64(total) > maxBytes:
-		return nil, fmt.Errorf("%w: it has more than %d bytes with its headers", ErrTooLarge, maxBytes)
 	}
-	value := m.append(make([]byte, 0, fieldsAt+size+len(body)))
+	value := m.append(make([]byte, 0, fieldsAt+size+bodySize))
 	value = binary.BigEndian.AppendUint32(value, uint32(size))
 	for _, f := range fields {
 		value = append(append(append(append(value, f.name...), ':'), f.value...), '\n')
 	}
-	return append(value, body...), nil
+	return value, nil
 }
 
 func (m Meta) append(b []byte) []byte {

@@ -39,7 +39,9 @@ func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string)
 	}
 	if err != nil {
 		err = fetchError(o, err)
-		f.counts.add(err)
+		if ctx.Err() == nil || errors.Is(context.Cause(ctx), context.DeadlineExceeded) { // otherwise the client has ended it
+			f.counts.add(err)
+		}
 		ended(0, err)
 		return nil, err
 	}

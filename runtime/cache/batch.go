@@ -36,7 +36,7 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 		}
 		first[key] = i
 		if found := &items[i].Lookup; c.checkL2(ctx, key, inLoader, nil, found) {
-			c.counts.read(found)
+			c.countHit(found)
 			continue
 		}
 		reads = append(slices.Grow(reads, len(keys)-i), read{Cache: c, key: key, index: i, batch: true, maxStale: policy.Off, fresh: inLoader})

@@ -129,6 +129,14 @@ type Options struct {
 	// GraceOf gives each value its own grace periods, in place of the policy's, and makes loads of
 	// single keys receive loader.Request.Previous. It must be quick. May be nil.
 	GraceOf func(value, contentType string) policy.GracePeriods
+	// Forwards reports whether the load with this context forwards its reader's own request, as in a
+	// proxy. Such a load is canceled when its last reader leaves. It must be quick. May be nil.
+	Forwards func(load context.Context) bool
+	// UnlimitedForwards exempts those loads from loads.max-concurrent.
+	UnlimitedForwards bool
+	// CallerCountsReads leaves it to CountRead to count reads, for a caller that may read several keys
+	// for one answer, or may not use what it has read.
+	CallerCountsReads bool
 	// LocalShare is the service's memory budget for L2. The zero value is unlimited.
 	LocalShare memshare.Share
 	// Region appends the writes of a cache to the log that other regions follow. The zero value logs nothing.
@@ -183,6 +191,10 @@ type Cache struct {
 	loadFailed func(ctx context.Context, key string, err error) // may be nil
 
 	maxLeaseBytes int64
+
+	forwards          func(load context.Context) bool // may be nil
+	unlimitedForwards bool
+	callerCountsReads bool
 
 	batchLoader loader.BatchLoader // loader, if it has LoadAll
 	batcher     *batcher.Batcher[string, loaded]
@@ -251,6 +263,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	p := &rules.Policy
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
+	c.forwards, c.unlimitedForwards, c.callerCountsReads = o.Forwards, o.UnlimitedForwards, o.CallerCountsReads
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
 	c.batcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
 	c.backoff = &origin.Backoff{Max: p.Loads.MaxBackoff}

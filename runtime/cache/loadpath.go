@@ -361,7 +361,10 @@ func (c *Cache) loadAndFill(loads []*load) {
 		return
 	}
 	ctx := sharedContext(loads)
-	if needsSlot && slots == nil {
+	if c.unlimitedForwards && loads[0].isForward() {
+		c.counts.forwards.Add(1)
+		defer c.counts.forwards.Add(-1)
+	} else if needsSlot && slots == nil {
 		if !c.acquireSlot(ctx, loads) {
 			return
 		}

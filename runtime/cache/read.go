@@ -72,7 +72,7 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 	inLoader := loaderCallOf(ctx) != nil
 	held := c.checkL2(ctx, key, inLoader, own, found)
 	if held && w.takesCopy(found) {
-		c.counts.read(found)
+		c.countHit(found)
 		return nil
 	}
 	began := time.Now()
@@ -125,7 +125,7 @@ func (c *Cache) peek(ctx context.Context, key string, latest bool) Item {
 // AtHand is Get where this process has the answer; false, at once, where it has not.
 func (c *Cache) AtHand(ctx context.Context, key string) (found Lookup, ok bool) {
 	if ok = c.checkL2(ctx, key, false, nil, &found); ok {
-		c.counts.read(&found)
+		c.countHit(&found)
 	}
 	return found, ok
 }

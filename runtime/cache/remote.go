@@ -86,7 +86,7 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 	}
 	var local Lookup
 	if c.checkL2(ctx, key, false, clientLoader{}, &local) && (Want{MaxAge: o.MaxAge}).takesCopy(&local) {
-		c.counts.read(&local)
+		c.countHit(&local)
 		return Grant{Lookup: local}, nil
 	}
 	if !c.enter() {

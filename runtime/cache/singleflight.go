@@ -90,13 +90,19 @@ func (r *read) accepts(res result) bool {
 }
 
 // begin reports whether the load is still wanted. If so, its flight is no longer
-// canceled when the last caller leaves.
+// canceled when the last caller leaves, unless it forwards a request.
 func (l *load) begin() bool {
-	if l.flight == nil {
+	switch {
+	case l.flight == nil:
 		return l.life.Err() == nil
+	case l.isForward():
+		return l.ctx.Err() == nil
 	}
 	return l.group().Begin(l.flight)
 }
+
+// isForward reports whether the load forwards its reader's request. See Options.Forwards.
+func (l *load) isForward() bool { return l.forwards != nil && l.flight != nil && l.forwards(l.ctx) }
 
 // loaderCall identifies a running loader call in its context, so that reads made by
 // the loader can be recognized. It is nil outside of a loader.

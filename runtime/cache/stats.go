@@ -70,7 +70,7 @@ const (
 	reasons = len(reasonNames)
 )
 
-// counts are a Cache's counters; each only grows but for waiters.
+// counts are a Cache's counters; each only grows but for waiters and forwards.
 type counts struct {
 	hits       stats.Striped // the hot ones: values from L2
 	reads      [Sources][kinds]atomic.Uint64
@@ -85,6 +85,7 @@ type counts struct {
 	retries    atomic.Uint64
 	refreshes  stats.Refreshes
 	waiters    atomic.Int64
+	forwards   atomic.Int64 // running loads that are exempt from the limiter
 }
 
 func (c *counts) read(found *Lookup) {
@@ -95,17 +96,31 @@ func (c *counts) read(found *Lookup) {
 	c.reads[found.Source][found.Kind].Add(1)
 }
 
+// countHit counts a read that L2 has answered.
+func (c *Cache) countHit(found *Lookup) {
+	if !c.callerCountsReads {
+		c.counts.read(found)
+	}
+}
+
 // recordRead counts and times a read that L2 did not answer.
 func (c *Cache) recordRead(item *Item, took time.Duration) {
-	if item.Err != nil {
-		c.counts.readErrors.Add(1)
-	} else {
-		c.counts.read(&item.Lookup)
-	}
-	if item.Lookup.Grace != NoGrace {
-		c.counts.expired[item.Lookup.Grace].Add(1)
+	if !c.callerCountsReads {
+		c.CountRead(&item.Lookup, item.Err)
 	}
 	c.observer.Read(item.Lookup.Source, took)
+}
+
+// CountRead counts the outcome of a read. Call it only with Options.CallerCountsReads.
+func (c *Cache) CountRead(found *Lookup, err error) {
+	if err != nil {
+		c.counts.readErrors.Add(1)
+	} else {
+		c.counts.read(found)
+	}
+	if found.Grace != NoGrace {
+		c.counts.expired[found.Grace].Add(1)
+	}
 }
 
 // write counts one that was done, or that the key's state did not let be done, or
@@ -237,7 +252,7 @@ func (c *Cache) Stats() Stats {
 		Writes: map[[2]string]uint64{}, Resets: frames.Resets(),
 		Sent: frames.Sent.Load(), Received: frames.Received.Load(),
 		Dropped: c.tiers.Retrier.Dropped(), Pending: c.pending.Len(),
-		LoadsInFlight: running, LoadsQueued: queued, Waiters: int(n.waiters.Load()),
+		LoadsInFlight: running + int(n.forwards.Load()), LoadsQueued: queued, Waiters: int(n.waiters.Load()),
 		L2Entries: tier.Entries, L2Bytes: tier.Bytes, L2Evictions: tier.Evicted,
 		Expired: map[string]uint64{}, Suppressed: n.suppressed.Snapshot(), CircuitOpen: c.breaker.Open(),
 	}

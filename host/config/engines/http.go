@@ -16,6 +16,8 @@ type HTTP struct {
 	DefaultTTL, PassTTL, Keep time.Duration
 	// PassHost reports that a route to the namespace has pass-host. It is not a field of the file.
 	PassHost bool
+	// LimitsForwards reports that loads.max-concurrent is set, and so applies to the requests of a route.
+	LimitsForwards bool
 }
 
 var defaultHTTP = HTTP{DefaultTTL: policy.Off, PassTTL: 10 * time.Second, Keep: 10 * time.Minute}

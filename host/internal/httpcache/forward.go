@@ -3,7 +3,9 @@ package httpcache
 // This file relays the responses that are not served from an entry.
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"io"
 	"log"
 	"maps"
@@ -14,15 +16,22 @@ import (
 
 	"github.com/cocache/cocache/host/internal/respond"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
-// forward sends the request to the origin and streams the response. reason is the fwd parameter of
-// Cache-Status (RFC 9211).
-func (x *exchange) forward(ctx context.Context, reason string) error {
+// forward sends the request to the origin and streams the response.
+func (x *exchange) forward(ctx context.Context, reason httploader.Reason) error {
+	fwd := "bypass"
+	switch reason {
+	case httploader.ReasonMethod:
+		fwd = "method"
+	case httploader.ReasonTooManyVariants:
+		fwd = "vary-miss"
+	}
 	if x.r.ContentLength != 0 { // the origin may answer before it has read the body
 		_ = http.NewResponseController(x.w).EnableFullDuplex() // HTTP/2 always is
 	}
-	return x.relay(ctx, reason, func(out *http.Request) (*httploader.Response, error) {
+	return x.relay(ctx, fwd, reason, func(out *http.Request) (*httploader.Response, error) {
 		header := maps.Clone(x.request.Header())
 		for _, name := range [...]string{"Connection", "Upgrade", "Te"} { // as ReverseProxy has set them
 			if values := out.Header[name]; values != nil {
@@ -41,19 +50,29 @@ func (x *exchange) forward(ctx context.Context, reason string) error {
 // send makes a request outside a load, and logs a failure as the cache would.
 func (x *exchange) send(ctx context.Context, out *http.Request) (*httploader.Response, error) {
 	resp, err := x.loader.Send(ctx, out, x.target)
-	if err != nil && x.r.Context().Err() == nil {
+	if _, ofOrigin := errors.AsType[*loader.Error](err); ofOrigin && x.r.Context().Err() == nil {
 		x.failed(x.w.LoadContext(), x.request.Key(), err)
 	}
 	return resp, err
 }
 
-// servePrivate relays the response of a load that this request led.
-func (x *exchange) servePrivate(ctx context.Context, resp *httploader.Response) error {
-	if x.r.Header["Range"] != nil && resp.StatusCode == http.StatusOK { // the load asked for the whole body
-		resp.Close()
-		return x.forward(ctx, "bypass")
+// countHop applies Max-Forwards (RFC 9110, section 7.6.2). It reports false if it has answered the request.
+func (x *exchange) countHop() bool {
+	if x.r.Method != http.MethodOptions && x.r.Method != http.MethodTrace {
+		return true
 	}
-	return x.relayResponse(ctx, "uri-miss", resp)
+	switch hops, err := strconv.ParseUint(x.r.Header.Get("Max-Forwards"), 10, 63); {
+	case err != nil:
+	case hops > 0:
+		x.r.Header.Set("Max-Forwards", strconv.FormatUint(hops-1, 10))
+	case x.r.Method == http.MethodOptions:
+		x.w.WriteHeader(http.StatusNoContent)
+		return false
+	default: // an echo of the request would show its credentials to scripts
+		x.w.WriteHeader(http.StatusNotImplemented)
+		return false
+	}
+	return true
 }
 
 // validate asks the origin whether the entry is also the response to this request. Validations run
@@ -66,6 +85,7 @@ func (x *exchange) validate(ctx context.Context, m *match) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusNotModified {
+		resp.Reason = httploader.ReasonNoCache
 		return x.relayResponse(ctx, "stale", resp)
 	}
 	resp.Close()
@@ -78,17 +98,18 @@ func (x *exchange) validate(ctx context.Context, m *match) error {
 	if h["Age"] == nil {
 		h["Age"] = []string{"0"}
 	}
-	x.serveEntry(m, cacheStatus("stale", http.StatusNotModified))
+	x.serveEntry(m, cacheStatus("stale", http.StatusNotModified, httploader.ReasonNoCache))
 	return nil
 }
 
-func (x *exchange) relayResponse(ctx context.Context, reason string, resp *httploader.Response) error {
+// relayResponse streams and closes a response that has arrived.
+func (x *exchange) relayResponse(ctx context.Context, fwd string, resp *httploader.Response) error {
 	defer resp.Close()
 	resp.CloseWith(ctx)
 	if x.r.Method == http.MethodHead {
 		resp.Body = headBody{resp.Body}
 	}
-	return x.relay(ctx, reason, func(*http.Request) (*httploader.Response, error) { return resp, nil })
+	return x.relay(ctx, fwd, resp.Reason, func(*http.Request) (*httploader.Response, error) { return resp, nil })
 }
 
 // headBody hides the body of a GET from a client that sent HEAD.
@@ -97,8 +118,8 @@ type headBody struct{ io.Closer }
 func (headBody) Read([]byte) (int, error) { return 0, io.EOF }
 
 // relay streams the response that send returns. ReverseProxy takes care of hop-by-hop headers,
-// flushing, trailers, informational responses and upgrades.
-func (x *exchange) relay(ctx context.Context, reason string, send func(*http.Request) (*httploader.Response, error)) (failure error) {
+// flushing, trailers, informational responses and upgrades. fwd is that parameter of Cache-Status (RFC 9211).
+func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reason, send func(*http.Request) (*httploader.Response, error)) (failure error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var resp *httploader.Response
@@ -119,12 +140,13 @@ func (x *exchange) relay(ctx context.Context, reason string, send func(*http.Req
 				resp.CloseWith(ctx)
 				stopWatching = x.w.WatchStream(cancel)
 			}
-			resp.Header["Cache-Status"] = append(resp.Header["Cache-Status"], cacheStatus(reason, resp.StatusCode))
+			resp.Header["Cache-Status"] = append(resp.Header["Cache-Status"], cacheStatus(fwd, resp.StatusCode, reason))
 			return resp.Response, nil
 		}),
-		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) { failure = err },
-		ErrorLog:     discard,
-		BufferPool:   &buffers,
+		ErrorHandler:  func(_ http.ResponseWriter, _ *http.Request, err error) { failure = err },
+		ErrorLog:      discard,
+		BufferPool:    &copyBuffers,
+		FlushInterval: httploader.StreamDelay, // for a body of known length; any other is flushed at once
 	}
 	// ReverseProxy aborts a truncated response only if it believes that it runs under http.Server.
 	ctx = context.WithValue(ctx, http.ServerContextKey, true)
@@ -132,8 +154,8 @@ func (x *exchange) relay(ctx context.Context, reason string, send func(*http.Req
 	return failure
 }
 
-func cacheStatus(reason string, status int) string {
-	return "cocache; fwd=" + reason + "; fwd-status=" + strconv.Itoa(status)
+func cacheStatus(fwd string, status int, reason httploader.Reason) string {
+	return "cocache; fwd=" + fwd + "; fwd-status=" + strconv.Itoa(status) + "; detail=" + cmp.Or(reason.String(), "storing")
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)
@@ -147,7 +169,7 @@ const bufferSize = 32 << 10
 // bufferPool implements httputil.BufferPool.
 type bufferPool struct{ pool sync.Pool }
 
-var buffers bufferPool
+var copyBuffers bufferPool
 
 func (p *bufferPool) Get() []byte {
 	if b, ok := p.pool.Get().(*[bufferSize]byte); ok {

@@ -3,6 +3,8 @@ package httpcache
 import (
 	"context"
 
+	"github.com/cocache/cocache/host/internal/respond"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
@@ -14,7 +16,8 @@ const maxMismatches = 5
 
 // match is the outcome of a lookup.
 type match struct {
-	client Client // nil for a reader that has only a key
+	client *exchange // nil for a reader that has only a key
+	leader *leader   // of the last read that could load for the client
 
 	key     string
 	found   cache.Lookup
@@ -23,6 +26,25 @@ type match struct {
 	// private is the origin's response to this very request, which no entry holds. It takes
 	// precedence over the other fields and over an error, and must be closed.
 	private *httploader.Response
+	held    *buffers.Value // keeps found.Value within the budget; may be nil
+}
+
+// release ends exchange.hold.
+func (m *match) release() {
+	if m.held != nil {
+		m.held.Release()
+	}
+}
+
+// passReason returns why the entry that was found last does not answer the request.
+func (m *match) passReason() httploader.Reason {
+	if m.verdict == httploader.Mismatch {
+		return httploader.ReasonTooManyVariants
+	}
+	if m.found.Kind != cache.Value {
+		return httploader.ReasonPassMarker
+	}
+	return m.entry.PassReason()
 }
 
 // find reads the URL's entry and then its variants, until one applies to the request. Every result
@@ -30,7 +52,7 @@ type match struct {
 func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
 	m.key = r.Key()
 	for mismatches := 0; ; {
-		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil {
+		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil || m.leader.isStreaming() {
 			return err
 		}
 		if m.found.Kind != cache.Value {
@@ -71,15 +93,26 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		}
 	}
 	if m.client != nil {
-		ctx = m.client.LoadContext()
+		ctx = m.client.w.LoadContext()
+		respond.RestoreETags(r.Header())
 	}
 	fill, ctx := httploader.NewFill(ctx, r, m.key)
+	if m.client != nil {
+		m.leader = &leader{exchange: m.client}
+		fill.Leader = m.leader
+	}
+	if m.client != nil && fill.IsPartial() {
+		var stop func()
+		ctx, stop = m.leader.stayAfterAnswer(ctx)
+		defer stop()
+	}
 	if url := r.Key(); isVariant {
 		// The cache records the read as a dependency, and stores nothing if it fails or finds nothing.
 		fill.Depend = func(ctx context.Context) { _, _ = p.cache.Peek(ctx, url) }
 	}
 	m.found, err = p.cache.Read(ctx, m.key, want)
-	if m.private = fill.Finish(); m.private != nil && err == nil && !m.isOwnLoad() {
+	m.private = fill.Finish()
+	if m.private != nil && err == nil && !m.isOwnLoad() {
 		m.private.Close() // the origin failed, and the cache has something better
 		m.private = nil
 	}

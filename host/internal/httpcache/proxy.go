@@ -5,8 +5,10 @@ package httpcache
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/internal/respond"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
@@ -29,13 +32,15 @@ type Proxy struct {
 	policy    policy.Policy
 	log       *slog.Logger
 	warnings  notice.Notice
+	sending   buffers.Values                                   // the large entries that clients are reading
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 }
 
 // Configure adapts the options of a cache whose loader is l.
 func Configure(o *cache.Options, l *httploader.Loader) {
 	caused := o.Caused
-	o.GraceOf = l.GraceOf
+	o.GraceOf, o.CallerCountsReads = l.GraceOf, true
+	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards
 	o.Caused = func(background, reader context.Context) context.Context {
 		if caused != nil {
 			background = caused(background, reader)
@@ -52,6 +57,7 @@ func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cac
 			o.Failed(err)
 			o.LoadFailed(ctx, key, err)
 		}}
+	p.sending.Share = l.Config().Buffers
 	ns.Reader, ns.Invalidator, ns.Prefixes = p, p, p
 }
 
@@ -95,38 +101,61 @@ func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Op
 		return &problem.Problem{Status: http.StatusLoopDetected, Code: "loop-detected",
 			Detail: "the request has passed through this cache before; loader.http.origin must not lead back to it"}
 	}
-	var err error
-	switch {
-	case r.Method != http.MethodGet && r.Method != http.MethodHead:
-		err = x.forward(ctx, "method")
-	case x.bypasses(o):
-		err = x.forward(ctx, "bypass")
-	default:
-		return x.serveCached(ctx, wanted(want, r.Header, o))
+	if !x.countHop() {
+		return nil
 	}
-	return problemOf(ctx, err)
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return problemOf(ctx, x.forward(ctx, httploader.ReasonMethod))
+	}
+	if reason := x.bypassReason(o); reason != httploader.Cacheable {
+		return x.pass(ctx, reason)
+	}
+	return x.serveCached(ctx, wanted(want, r.Header, o))
 }
 
 func problemOf(ctx context.Context, err error) *problem.Problem {
 	if err == nil {
 		return nil
 	}
-	return problem.OfRead(ctx, err, true)
+	if _, ofClient := errors.AsType[*httploader.UploadError](err); !ofClient {
+		return problem.OfRead(ctx, err, true)
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return &problem.Problem{Status: http.StatusRequestTimeout, Code: "request-timeout", Close: true,
+			Detail: "the request's body arrived too slowly; an upload must advance by 256 KiB per minute"}
+	}
+	return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-request", Close: true, Detail: "the request's body is incomplete or malformed"}
 }
 
-// bypasses reports whether the response to a GET depends on something that no entry records, or is
-// known to be a stream.
-func (x *exchange) bypasses(o *httploader.Options) bool {
+// bypassReason returns why the response to a GET depends on something that no entry records, or is
+// known to be a stream. Otherwise it returns Cacheable.
+func (x *exchange) bypassReason(o *httploader.Options) httploader.Reason {
 	h := x.r.Header
-	for name := range h {
+	for name, values := range h {
 		switch name {
-		case "Upgrade", "If-Match", "If-Unmodified-Since", "X-Http-Method-Override", "X-Http-Method", "X-Method-Override":
-			return true
+		case "Upgrade":
+			return httploader.ReasonUpgrade
+		case "If-Match", "If-Unmodified-Since":
+			return httploader.ReasonPrecondition
+		case "X-Http-Method-Override", "X-Http-Method", "X-Method-Override":
+			return httploader.ReasonMethodOverride
+		case "Range":
+			if unit, _, _ := strings.Cut(values[0], "="); !strings.EqualFold(unit, "bytes") {
+				return httploader.ReasonRangeUnit
+			}
 		}
 	}
-	wantsEvents := slices.ContainsFunc(h["Accept"], func(line string) bool { return strings.Contains(strings.ToLower(line), "text/event-stream") })
-	return x.r.ContentLength != 0 || wantsEvents || o.ClientReload && httpfield.HasDirective("no-store", h["Cache-Control"]...) ||
-		len(x.request.Key()) > x.policy.Limits.MaxKeyBytes
+	switch {
+	case x.r.ContentLength != 0:
+		return httploader.ReasonRequestBody
+	case slices.ContainsFunc(h["Accept"], func(line string) bool { return strings.Contains(strings.ToLower(line), "text/event-stream") }):
+		return httploader.ReasonEventStream
+	case o.ClientReload && httpfield.HasDirective("no-store", h["Cache-Control"]...):
+		return httploader.ReasonClientNoStore
+	case len(x.request.Key()) > x.policy.Limits.MaxKeyBytes:
+		return httploader.ReasonURLTooLong
+	}
+	return httploader.Cacheable
 }
 
 // wanted adds a request's Cache-Control header to want. By default a client cannot cause a load.
@@ -136,34 +165,69 @@ func wanted(want cache.Want, h http.Header, o *httploader.Options) cache.Want {
 	return want
 }
 
+// serveCached answers a request that an entry may suit.
 func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
-	m := match{client: x.w}
+	m := match{client: x}
 	err := x.find(ctx, &x.request, want, &m)
 	switch {
+	case m.leader.isStreaming():
+		x.countPass(m.leader.reason(&m))
+		return problemOf(ctx, m.leader.wait())
 	case m.private != nil:
-		err = x.servePrivate(ctx, m.private)
+		x.countPass(m.private.Reason)
+		return problemOf(ctx, x.relayResponse(ctx, "uri-miss", m.private))
 	case err != nil:
+		x.cache.CountRead(&m.found, err)
+		return problemOf(ctx, err)
 	case m.verdict == httploader.Usable:
+		// Only the cache has a response for a client that has waited for the origin, or must not reach it.
+		force := want.Held || m.isOwnLoad() || m.found.Source == cache.FromStale
+		if !x.hold(&m, force) {
+			return x.pass(ctx, httploader.ReasonBufferLimit)
+		}
+		defer m.release()
+		x.cache.CountRead(&m.found, nil)
 		x.serveEntry(&m, caching.Status(m.found))
+		return nil
 	case want.Held:
+		x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
 		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
-	case m.verdict == httploader.Validate && !x.hasConditions():
-		err = x.validate(ctx, &m)
-	case m.verdict == httploader.Mismatch:
-		err = x.forward(ctx, "vary-miss")
-	default:
-		err = x.forward(ctx, "bypass")
+	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, false):
+		defer m.release()
+		x.countPass(httploader.ReasonNoCache)
+		return problemOf(ctx, x.validate(ctx, &m))
 	}
-	return problemOf(ctx, err)
+	return x.pass(ctx, m.passReason())
+}
+
+// pass sends a GET or HEAD request to the origin, and stores nothing.
+func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.Problem {
+	x.countPass(reason)
+	return problemOf(ctx, x.forward(ctx, reason))
+}
+
+// countPass counts a read that the origin answers. It is no hit, whichever entries it has looked at.
+func (x *exchange) countPass(httploader.Reason) {
+	x.cache.CountRead(&cache.Lookup{Kind: cache.Value, Source: cache.FromLoader}, nil)
+}
+
+// hold counts a large entry toward the budget for buffers until m.release, because a slow client
+// keeps it in memory. It reports false if there is no room.
+func (x *exchange) hold(m *match, force bool) bool {
+	if len(m.found.Value) <= httploader.UncountedBytes {
+		return true
+	}
+	m.held = x.sending.Hold(m.key, m.found.Value, force || x.r.Method == http.MethodHead)
+	if m.held == nil {
+		return false
+	}
+	m.found.Value = m.held.Data
+	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+	return true
 }
 
 func (x *exchange) serveEntry(m *match, status string) {
 	h := x.w.Header()
 	h["Cache-Status"] = append(h["Cache-Status"], status)
 	respond.Write(x.w, x.r, respond.Value{Namespace: x.namespace, Key: m.key, Found: &m.found, Allow: httploader.Sendable})
-}
-
-func (x *exchange) hasConditions() bool {
-	h := x.r.Header
-	return h["If-None-Match"] != nil || h["If-Modified-Since"] != nil || h["Range"] != nil
 }

@@ -37,6 +37,8 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 		entry, _ := httploader.EntryOf(item.Lookup.Value, item.Lookup.ContentType)
 		if r, ok := p.loader.PlainRequest(key); item.Err == nil && (!ok || r.Judge(entry) != httploader.Usable) {
 			item.Lookup, item.Err = p.Get(ctx, key)
+		} else {
+			p.cache.CountRead(&item.Lookup, item.Err)
 		}
 		if room -= int64(len(item.Lookup.Value)); room < 0 {
 			*item = cache.Item{Err: cache.TooMuch(p.policy.Limits.MaxBatchBytes)}
@@ -47,6 +49,12 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 
 // Read implements directory.Reader.
 func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
+	found, err := p.readPlain(ctx, key, want)
+	p.cache.CountRead(&found, err)
+	return found, err
+}
+
+func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
 	r, ok := p.loader.PlainRequest(key)
 	if !ok && want.Held {
 		return cache.Lookup{Kind: cache.Unpopulated}, nil

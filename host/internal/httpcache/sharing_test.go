@@ -96,7 +96,7 @@ func TestPassMarker(t *testing.T) {
 		}
 		release()
 		for _, c := range clients {
-			if status := w.expect(c, 200, "v2").Get("Cache-Status"); status != "cocache; fwd=bypass; fwd-status=200" {
+			if status := w.expect(c, 200, "v2").Get("Cache-Status"); status != "cocache; fwd=bypass; fwd-status=200; detail=no-store" {
 				w.Errorf("Cache-Status: %s", status)
 			}
 		}
@@ -252,7 +252,7 @@ func TestForwardedHeaders(t *testing.T) {
 		a := w.instance()
 		w.originSends(200, "ok", cacheable)
 		forged := []string{"Host: Shop.Example", "X-Forwarded-For: 10.0.0.1", "X-Forwarded-Host: forged", "X-Forwarded-Proto: https", "Forwarded: host=forged",
-			"X-Original-URL: /admin", "X_Forwarded_Host: forged", "Connection: X-Hop", "X-Hop: 1", "X-Kept: 1", `If-None-Match: "x"`, "Range: lines=1"}
+			"X-Original-URL: /admin", "X_Forwarded_Host: forged", "Connection: X-Hop", "X-Hop: 1", "X-Kept: 1", "Accept-Encoding: br"}
 		expect := func(host string, want ...string) {
 			w.Helper()
 			r := w.expectRequests(1)[0]

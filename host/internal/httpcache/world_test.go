@@ -2,6 +2,7 @@ package httpcache_test
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -94,7 +95,7 @@ func (w *world) Forward(ctx context.Context, r *http.Request, target string) (*h
 	w.requests = append(w.requests, r)
 	answer, gate := w.answer, w.gate
 	w.mu.Unlock()
-	resp := answer(r)
+	resp := answer(r.WithContext(ctx))
 	if gate != nil {
 		select {
 		case <-gate:
@@ -132,6 +133,7 @@ type instance struct {
 	l1      *stagedL1
 	options httploader.Options
 	trusted bool
+	stalled chan struct{} // for the next clients
 }
 
 // stagedL1 can run a function just before the next bookmark, which follows the read and precedes the load.
@@ -179,6 +181,21 @@ type client struct {
 	trusted bool
 	done    chan struct{}
 	leave   func()
+
+	stalled  chan struct{} // if set, the response waits until it is closed
+	informed []string      // the status and Link of each informational response
+	aborted  bool
+}
+
+func (c *client) WriteHeader(status int) {
+	if status < http.StatusOK {
+		c.informed = append(c.informed, fmt.Sprint(status, " ", c.Header().Get("Link")))
+		return
+	}
+	if c.stalled != nil {
+		<-c.stalled
+	}
+	c.ResponseRecorder.WriteHeader(status)
 }
 
 func (*client) WatchStream(func()) (stop func()) { return func() {} }
@@ -189,7 +206,7 @@ func (c *client) LoadContext() context.Context   { return c.ctx }
 func (i *instance) start(request string, headers ...string) *client {
 	method, target, _ := strings.Cut(request, " ")
 	ctx, leave := context.WithCancel(context.Background())
-	c := &client{httptest.NewRecorder(), ctx, i.trusted, make(chan struct{}), leave}
+	c := &client{ResponseRecorder: httptest.NewRecorder(), ctx: ctx, trusted: i.trusted, done: make(chan struct{}), leave: leave, stalled: i.stalled}
 	r := httptest.NewRequestWithContext(ctx, method, target, nil)
 	if r.Header = headerOf(headers); r.Header["Host"] != nil {
 		r.Host = r.Header.Get("Host")
@@ -199,6 +216,13 @@ func (i *instance) start(request string, headers ...string) *client {
 	go func() {
 		defer close(c.done)
 		defer leave()
+		defer func() {
+			if p := recover(); p == http.ErrAbortHandler {
+				c.aborted = true
+			} else if p != nil {
+				panic(p)
+			}
+		}()
 		if p := i.Serve(c, r, target, &options, cache.Want{}); p != nil {
 			c.WriteHeader(p.Status)
 		}

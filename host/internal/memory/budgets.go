@@ -41,6 +41,17 @@ func LocalBudget() int64 {
 	return budget
 }
 
+// BufferBudget returns the default of limits.max-buffer-bytes: a sixteenth of the container's memory
+// limit, or of the machine's memory if there is none, and at most an eighth of GOMEMLIMIT. A response
+// is in memory twice while it is written to Redis.
+func BufferBudget() int64 {
+	budget := available() / 16
+	if os.Getenv("GOMEMLIMIT") != "" {
+		budget = min(budget, debug.SetMemoryLimit(-1)/8)
+	}
+	return budget
+}
+
 // Usage is the memory that the Go runtime could not free at its last garbage collection.
 type Usage struct {
 	Collections uint64 // how many there were

@@ -3,18 +3,25 @@ package memory
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/memshare"
 )
 
-// BudgetMetrics returns the gauges of the L2 budget.
-func BudgetMetrics(b *memshare.Budget) prometheus.Collector {
+// BudgetMetrics returns the gauges of the L2 budget and of the proxy's buffers.
+func BudgetMetrics(b *memshare.Budget, responses *buffers.Budget) prometheus.Collector {
 	return prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(limitDesc, prometheus.GaugeValue, float64(b.Limit()))
 		out <- prometheus.MustNewConstMetric(usedDesc, prometheus.GaugeValue, float64(b.Used()))
+		used, limit := responses.Usage()
+		out <- prometheus.MustNewConstMetric(bufferLimitDesc, prometheus.GaugeValue, float64(limit))
+		out <- prometheus.MustNewConstMetric(bufferUsedDesc, prometheus.GaugeValue, float64(used))
 	})
 }
 
 var (
 	limitDesc = prometheus.NewDesc("cocache_l2_budget_bytes", "Memory that the L2 of all namespaces may use: limits.max-local-bytes or its default.", nil, nil)
 	usedDesc  = prometheus.NewDesc("cocache_l2_budget_used_bytes", "Used part of the L2 budget, including the overhead of each entry.", nil, nil)
+
+	bufferLimitDesc = prometheus.NewDesc("cocache_buffer_budget_bytes", "Memory that routes may hold for responses: limits.max-buffer-bytes or its default.", nil, nil)
+	bufferUsedDesc  = prometheus.NewDesc("cocache_buffer_budget_used_bytes", "Used part of the budget for responses.", nil, nil)
 )

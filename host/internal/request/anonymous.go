@@ -26,6 +26,7 @@ var anonymousCodes = map[string]string{
 	"not-found":           ownMessage,
 	"position-timeout":    ownMessage,
 	"rate-limited":        ownMessage,
+	"request-timeout":     ownMessage,
 	"starting":            ownMessage,
 
 	"join-failed":   sourceFailed,

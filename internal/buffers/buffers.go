@@ -1,0 +1,73 @@
+// Package buffers limits the memory that the proxy holds for responses on their way to Redis or to
+// clients. Nobody waits for that memory: a response that gets none is streamed from its origin.
+package buffers
+
+import "sync"
+
+// Budget is the limit of one instance. It is safe for concurrent use.
+type Budget struct {
+	mu          sync.Mutex
+	limit, used int64            // guarded by mu
+	byTenant    map[string]int64 // guarded by mu; only tenants that hold something
+}
+
+// New returns a budget of that many bytes.
+func New(limit int64) *Budget { return &Budget{limit: limit, byTenant: map[string]int64{}} }
+
+// SetLimit changes the limit. What is already held stays so.
+func (b *Budget) SetLimit(bytes int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.limit = bytes
+}
+
+// Usage returns the bytes that are held, and the limit.
+func (b *Budget) Usage() (used, limit int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.used, b.limit
+}
+
+// Share is the access of one tenant to a budget. The zero value is unlimited.
+type Share struct {
+	Budget *Budget
+	Tenant string // empty for the operator's namespaces
+}
+
+// TryTake takes bytes if there is room. A tenant must leave as much free as it then holds, so that
+// it cannot take the whole budget.
+func (s Share) TryTake(bytes int64) bool {
+	b := s.Budget
+	if b == nil {
+		return true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	free := b.limit - b.used - bytes
+	if free < 0 || s.Tenant != "" && b.byTenant[s.Tenant]+bytes > free {
+		return false
+	}
+	s.addLocked(bytes)
+	return true
+}
+
+// Take takes bytes even beyond the limit, for memory that is in use already.
+func (s Share) Take(bytes int64) {
+	if b := s.Budget; b != nil {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		s.addLocked(bytes)
+	}
+}
+
+// Release returns bytes that were taken.
+func (s Share) Release(bytes int64) { s.Take(-bytes) }
+
+func (s Share) addLocked(bytes int64) {
+	b := s.Budget
+	b.used += bytes
+	b.byTenant[s.Tenant] += bytes
+	if b.byTenant[s.Tenant] == 0 {
+		delete(b.byTenant, s.Tenant)
+	}
+}

@@ -1,0 +1,35 @@
+package buffers
+
+import "testing"
+
+func TestTenantLeavesRoomForOthers(t *testing.T) {
+	b := New(100)
+	fill := func(tenant string) (taken int64) {
+		for (Share{b, tenant}).TryTake(1) {
+			taken++
+		}
+		return taken
+	}
+	if first, second, operator := fill("a"), fill("b"), fill(""); first != 50 || second != 25 || operator != 25 {
+		t.Errorf("they took %d, %d and %d, want 50, 25 and 25", first, second, operator)
+	}
+	Share{b, "a"}.Release(50)
+	if used, _ := b.Usage(); used != 50 || len(b.byTenant) != 2 {
+		t.Errorf("%d bytes are in use, by %v", used, b.byTenant)
+	}
+}
+
+func TestValueCountsOnce(t *testing.T) {
+	b := New(7)
+	values := Values{Share: Share{Budget: b}}
+	held := []*Value{values.Hold("k", "old", false), values.Hold("k", "old", false), values.Hold("k", "new", false)}
+	if values.Hold("other", "abc", false) != nil || held[2].Data != "new" {
+		t.Errorf("a third value was admitted, or the second has become %q", held[2].Data)
+	}
+	for _, v := range held {
+		v.Release()
+	}
+	if used, _ := b.Usage(); used != 0 || len(values.byKey) != 0 {
+		t.Errorf("%d bytes and %d keys remain", used, len(values.byKey))
+	}
+}

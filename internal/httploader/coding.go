@@ -1,0 +1,44 @@
+package httploader
+
+// A response is stored in the coding in which it arrived, because its entity tag, its checksums and
+// its ranges refer to those bytes. Most loads ask for no coding, and their response suits every client.
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/internal/httpfield"
+)
+
+const identity = "identity"
+
+// knownCodings are those by which a response can vary.
+var knownCodings = [...]string{"br", "deflate", "gzip", "zstd"}
+
+// codings returns the known codings that the client accepts, or identity if there are none.
+func (r *Request) codings() []string {
+	var names []string
+	for _, name := range knownCodings {
+		if accepted, _ := httpfield.AcceptsCoding(r.Header()["Accept-Encoding"], name); accepted {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return []string{identity}
+	}
+	return names
+}
+
+// variesByCoding reports whether a response to a client's own Accept-Encoding suits only clients
+// that accept the same codings. It is not ok if codings cannot tell those clients apart.
+func (r *Request) variesByCoding(response http.Header) (varies, ok bool) {
+	for name := range httpfield.Members(response["Content-Encoding"]) {
+		name = strings.ToLower(name)
+		if name != identity && !slices.Contains(r.codings(), name) {
+			return false, false
+		}
+		varies = varies || name != identity
+	}
+	return varies, true
+}

@@ -1,0 +1,255 @@
+package httploader
+
+// This file is one load, in the order of its steps:
+//
+//  1. choose the request
+//  2. send it
+//  3. decide from the headers whether the response can be stored
+//  4. copy the body, while the leading client follows
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const (
+	// errorPassTTL limits the marker for a 5xx response, so that caching resumes when the origin recovers.
+	errorPassTTL = time.Second
+	// A marker lasts this many times as long as the origin took to answer. The clients of a long poll
+	// then seldom find no marker, and have to wait for each other.
+	passTTLPerWait = 10
+)
+
+// load is the state of one call of Load.
+type load struct {
+	*Loader
+	fill    *Fill
+	request *Request
+	// asSent reports that the origin gets the client's request unchanged. Otherwise it gets Fill.wholeRequest.
+	asSent bool
+	// answers reports that the origin's response can be the client's as it is.
+	answers bool
+}
+
+// Load implements loader.Loader. It sends the request of the context's Fill, or else a plain GET.
+func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
+	fill, err := l.fillOf(ctx, req.Key)
+	if err != nil {
+		return loader.Result{}, err
+	}
+	if fill.Depend != nil { // before the request, so that an invalidation during it is noticed
+		fill.Depend(ctx)
+	}
+	previous, revalidates := EntryOf(req.Previous, req.PreviousContentType)
+	revalidates = revalidates && previous.Kind == httpvalue.Complete && fill.request.fits(previous)
+
+	// Credentials may sign the method and any header. A partial request is changed only for a
+	// response that is known to be cacheable.
+	d := &load{Loader: l, fill: fill, request: &fill.request}
+	d.asSent = d.request.audience != anonymous || fill.IsPartial() && fill.Leader != nil && !revalidates
+	d.answers = d.asSent || !fill.IsPartial()
+	var out *http.Request
+	if d.asSent {
+		out = fill.ownRequest()
+	} else {
+		out = fill.wholeRequest()
+	}
+	conditional := revalidates && !d.asSent && addValidators(out.Header, previous)
+
+	resp, err := l.Send(fill.informing(ctx), out, d.request.target)
+	switch {
+	case err != nil:
+		return loader.Result{}, err
+	case revalidates && resp.StatusCode >= http.StatusInternalServerError && l.mayBeStale(previous):
+		err = loader.Failf("the origin answered with status %d", resp.StatusCode) // which keeps the stale response
+		d.deliver(resp, ReasonStatus)
+		return loader.Result{}, err
+	case conditional && resp.StatusCode == http.StatusNotModified:
+		resp.restore(previous)
+	case d.asSent && fill.IsPartial() && (out.Method == http.MethodHead || resp.StatusCode != http.StatusOK || resp.Header["Content-Range"] != nil):
+		return d.complete(ctx, resp)
+	}
+	return d.store(ctx, resp)
+}
+
+// complete handles a response that depends on the request's method, conditions or range. The client
+// gets it. If it shows that the whole response can be stored, a second request fetches that.
+func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, error) {
+	plan, status := d.plan(resp.asWhole()), resp.StatusCode
+	mayOmitLifetime := status == http.StatusNotModified || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
+	switch {
+	case plan.reason == ReasonNoLifetime && mayOmitLifetime:
+		return d.pass(resp, ReasonPartial, 0)
+	case plan.reason != Cacheable:
+		return d.pass(resp, plan.reason, plan.ttl)
+	case plan.meta.Flags&flagValidate != 0:
+		return d.pass(resp, ReasonNoCache, 0)
+	case d.request.audience != anonymous:
+		return d.pass(resp, ReasonPartial, 0)
+	}
+	resp.Reason = ReasonPartial
+	resp.unlink()
+	d.fill.stream(resp)
+	d.asSent, d.answers = false, false
+	whole, err := d.Send(ctx, d.fill.wholeRequest(), d.request.target)
+	if err != nil {
+		return loader.Result{}, err
+	}
+	return d.store(ctx, whole)
+}
+
+// asWhole returns what a partial response tells about the whole one. The result has no body.
+func (r *Response) asWhole() *Response {
+	whole := &http.Response{StatusCode: r.StatusCode, Header: r.Header, ContentLength: r.ContentLength}
+	if r.StatusCode == http.StatusPartialContent || r.StatusCode == http.StatusNotModified {
+		_, size, _ := strings.Cut(r.Header.Get("Content-Range"), "/")
+		whole.StatusCode = http.StatusOK
+		whole.ContentLength, _ = strconv.ParseInt(size, 10, 64) // 0 if it is unknown
+	}
+	return &Response{Response: whole, sent: r.sent, received: r.received}
+}
+
+// storagePlan is what the headers of a response decide.
+type storagePlan struct {
+	reason Reason
+	ttl    time.Duration // of the entry; with a reason, the least TTL of the marker
+	meta   httpvalue.Meta
+	tags   []string
+}
+
+func (d *load) plan(resp *Response) storagePlan {
+	directives := responseDirectives(resp.Header)
+	f := d.freshnessOf(resp, directives)
+	if reason := unshareable(resp, directives, f); reason != Cacheable {
+		return storagePlan{reason: reason}
+	}
+	tags, err := tagsOf(resp.Header)
+	p := storagePlan{ttl: f.lifetime - f.age, tags: tags, meta: httpvalue.Meta{Status: resp.StatusCode, Received: resp.received,
+		InitialAge: f.age, Lifetime: f.lifetime, Flags: flagsOf(resp.Header, directives)}}
+	switch stale := d.staleWindows(directives, -p.ttl); {
+	case err != nil:
+		return storagePlan{reason: ReasonInvalidHeaders}
+	case d.request.audience == unkeyed && p.meta.Flags&flagPublic == 0:
+		return storagePlan{reason: ReasonCredentials, ttl: p.ttl} // variants for anonymous requests cannot outlive the marker
+	case resp.ContentLength > d.config.MaxValueBytes:
+		return storagePlan{reason: ReasonTooLarge}
+	case p.ttl >= time.Millisecond, stale.whileRevalidate > 0:
+	case stale.ifError > 0:
+		p.meta.Flags |= flagOnlyIfError
+	case f.stated && resp.StatusCode == http.StatusOK && resp.Header.Get("Etag") != "":
+		p.ttl = d.config.PassTTL
+		p.meta.Flags |= flagValidate
+	case directives.noCache:
+		return storagePlan{reason: ReasonNoCache}
+	default:
+		return storagePlan{reason: ReasonExpired}
+	}
+	return p
+}
+
+// store returns the entry for a whole response, which is a pass marker if that cannot be stored.
+func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error) {
+	plan := d.plan(resp)
+	if plan.reason != Cacheable {
+		return d.pass(resp, plan.reason, plan.ttl)
+	}
+	head, reason := d.head(resp, plan.meta)
+	if reason != Cacheable {
+		return d.pass(resp, reason, 0)
+	}
+	s, reason := d.startSpool(resp, head)
+	if reason != Cacheable {
+		d.answers = d.answers && !resp.restored // its body is in memory that no budget counts
+		return d.pass(resp, reason, 0)
+	}
+
+	streams := false
+	value, reason, err := s.await(ctx, func() {
+		streams = d.answers && d.fill.Leader != nil
+		if streams {
+			d.fill.stream(s.follow())
+		}
+	})
+	switch {
+	case err != nil:
+		s.release()
+		return loader.Result{}, d.failure(ctx, fmt.Errorf("read the response of %s: %w", d.origin, err))
+	case reason != Cacheable:
+		defer s.release()
+		resp.unlink()
+		if streams {
+			return d.marker(resp, reason, 0)
+		}
+		return d.pass(s.follow(), reason, 0)
+	}
+	d.fill.releaseAfterRead(s)
+	// A TTL of 0 would mean the namespace's. A stale response expires at once, and its grace period begins.
+	ttl := max(plan.ttl-time.Since(resp.received), time.Millisecond)
+	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.withPathTag(plan.tags)}, nil
+}
+
+// head returns the start of a response's value, which its body follows.
+func (d *load) head(resp *Response, meta httpvalue.Meta) ([]byte, Reason) {
+	if len(resp.Header["Date"]) == 0 {
+		resp.Header.Set("Date", resp.received.UTC().Format(http.TimeFormat))
+	}
+	audience := d.request.audience
+	if audience == unkeyed {
+		audience = anonymous // it is public
+	}
+	byCoding, ok := d.request.variesByCoding(resp.Header)
+	if d.asSent && !ok {
+		return nil, ReasonVary
+	}
+	meta.Flags |= d.request.label(resp.Header, audience, varyNames(resp.Header, d.asSent && byCoding))
+	defer delete(resp.Header, selectorHeader)
+	head, err := httpvalue.Head(meta, resp.Header)
+	switch {
+	case errors.Is(err, httpvalue.ErrTooLarge):
+		return nil, ReasonHeadersTooLarge
+	case err != nil:
+		return nil, ReasonInvalidHeaders
+	}
+	return head, Cacheable
+}
+
+// pass gives a response to the client alone, and returns the marker for all others.
+func (d *load) pass(resp *Response, reason Reason, ttl time.Duration) (loader.Result, error) {
+	result, err := d.marker(resp, reason, ttl)
+	d.deliver(resp, reason)
+	return result, err
+}
+
+// deliver lets a response outlive the load, and hands it to the client. If it does not answer the
+// client's request, the client finds the marker and asks the origin itself.
+func (d *load) deliver(resp *Response, reason Reason) {
+	if !d.answers && resp.StatusCode == http.StatusOK {
+		resp.Close()
+		return
+	}
+	resp.Reason = reason
+	resp.unlink()
+	d.fill.deliver(resp)
+}
+
+// marker returns a pass marker that lasts for at least ttl. One whose reason says nothing about the
+// next request only releases the load's waiters, and is not stored.
+func (d *load) marker(resp *Response, reason Reason, ttl time.Duration) (loader.Result, error) {
+	ttl = max(ttl, d.config.PassTTL, passTTLPerWait*resp.received.Sub(resp.sent))
+	if resp.StatusCode >= http.StatusInternalServerError {
+		ttl = min(ttl, errorPassTTL)
+	}
+	header := http.Header{reasonHeader: {reason.String()}}
+	meta := httpvalue.Meta{Kind: httpvalue.Pass, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
+	value, err := httpvalue.Head(meta, header)
+	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.withPathTag(nil),
+		NoStore: reason == ReasonPartial || reason == ReasonBufferLimit}, err
+}

@@ -1,0 +1,99 @@
+package httploader
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+)
+
+// Reason says why a response comes from the origin and is not cached. Its name is the same in
+// Cache-Status, the access log, the metrics and explain.
+type Reason uint8
+
+// Cacheable is the zero Reason.
+const Cacheable Reason = 0
+
+// Reasons that lie in the request.
+const (
+	ReasonMethod         Reason = iota + 1 // it is neither GET nor HEAD
+	ReasonUpgrade                          // it asks for another protocol
+	ReasonPrecondition                     // it has If-Match or If-Unmodified-Since
+	ReasonMethodOverride                   // a header names another method
+	ReasonRequestBody                      // it has a body
+	ReasonRangeUnit                        // its range is not in bytes
+	ReasonClientNoStore                    // it has no-store, and the route has client-reload
+	ReasonURLTooLong                       // its key would exceed limits.max-key-bytes
+	ReasonCredentials                      // it has credentials, and the response is not public
+	ReasonPartial                          // its method, conditions or range made the response incomplete
+
+	// Reasons that lie in the response.
+
+	ReasonNoStore
+	ReasonPrivate
+	ReasonSetCookie
+	ReasonNoCache        // each use needs the origin's confirmation
+	ReasonNoLifetime     // it states none, and none may be assumed
+	ReasonExpired        // it was stale when it arrived
+	ReasonStatus         // its status must not be stored
+	ReasonVary           // it varies by more than request headers
+	ReasonEventStream    // it is one, or the request asks for one
+	ReasonInvalidHeaders // its tags or other headers cannot be stored
+
+	// Reasons that lie in a limit.
+
+	ReasonTooLarge        // limits.max-value-bytes
+	ReasonHeadersTooLarge // httpvalue.MaxFieldBytes
+	ReasonTooSlow         // its body took more than half of loads.timeout
+	ReasonTooManyVariants // MaxVariants
+	ReasonBufferLimit     // limits.max-buffer-bytes
+
+	// ReasonPassMarker is that of a marker from a release that did not record one.
+	ReasonPassMarker
+
+	// ReasonCount is above every Reason.
+	ReasonCount
+)
+
+// Markers store these names, so they must not change.
+var reasonNames = [ReasonCount]string{
+	ReasonMethod: "method", ReasonUpgrade: "upgrade", ReasonPrecondition: "precondition", ReasonMethodOverride: "method-override",
+	ReasonRequestBody: "request-body", ReasonRangeUnit: "range-unit", ReasonClientNoStore: "client-no-store", ReasonURLTooLong: "url-too-long",
+	ReasonCredentials: "credentials", ReasonPartial: "partial",
+	ReasonNoStore: "no-store", ReasonPrivate: "private", ReasonSetCookie: "set-cookie", ReasonNoCache: "no-cache", ReasonNoLifetime: "no-lifetime",
+	ReasonExpired: "expired", ReasonStatus: "status", ReasonVary: "vary", ReasonEventStream: "event-stream", ReasonInvalidHeaders: "invalid-headers",
+	ReasonTooLarge: "too-large", ReasonHeadersTooLarge: "headers-too-large", ReasonTooSlow: "too-slow", ReasonTooManyVariants: "too-many-variants",
+	ReasonBufferLimit: "buffer-limit", ReasonPassMarker: "pass-marker",
+}
+
+func (r Reason) String() string { return reasonNames[r] }
+
+// Reasons yields every reason except Cacheable.
+func Reasons() iter.Seq[Reason] {
+	return func(yield func(Reason) bool) {
+		for r := Cacheable + 1; r < ReasonCount; r++ {
+			if !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// reasonHeader is the field of a pass marker that names its Reason.
+const reasonHeader = "Cocache-Reason"
+
+// PassReason returns why a request that finds e may have to go to the origin.
+func (e Entry) PassReason() Reason {
+	switch {
+	case e.Kind != httpvalue.Complete:
+		if i := slices.Index(reasonNames[:], e.Get(reasonHeader)); i > 0 {
+			return Reason(i)
+		}
+		return ReasonPassMarker
+	case e.Flags&flagValidate != 0:
+		return ReasonNoCache
+	case e.OnlyIfError():
+		return ReasonExpired
+	}
+	return ReasonCredentials
+}
