@@ -186,6 +186,8 @@ limits:                                      # size and resource limits
   # max-loader-memory: 2GiB
   ## memory of all namespaces' in-process caches, shared fairly between tenants; default: a quarter of the container's or machine's memory
   # max-local-bytes: 1GiB
+  ## memory for the responses that routes are storing or sending; beyond it, they are streamed from the origin; default: a sixteenth of the container's or machine's memory
+  # max-buffer-bytes: 256MiB
   ## how often each tenant may start a scan of Redis, as invalidate-all and verify do, across all instances
   max-scans-per-minute: 10
 

@@ -149,7 +149,7 @@ func TestBrokenStreamIsNeitherStoredNorCompleted(t *testing.T) {
 			w.Error("the truncated response ended as if it were complete")
 		}
 		w.originSends(200, "whole", cacheable)
-		time.Sleep(time.Minute)
+		time.Sleep(10 * time.Second) // the key's backoff
 		a.get("/live", "whole")
 	})
 }
