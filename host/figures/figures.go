@@ -17,6 +17,7 @@ type Figures struct {
 	Reads           map[string]map[string]uint64 `json:"reads"`                  // by source, then outcome
 	DegradedReads   map[string]uint64            `json:"degradedReads"`          // by reason
 	ExpiredReads    map[string]uint64            `json:"expiredReads,omitempty"` // by the setting that allowed them
+	Passes          map[string]uint64            `json:"passes,omitempty"`       // requests through a route that were not cached, by reason
 	Loads           Loads                        `json:"loads"`
 	Leases          map[string]uint64            `json:"leases"`
 	RemoteLeases    map[string]uint64            `json:"remoteLeases,omitempty"` // of caches

@@ -45,7 +45,7 @@ type (
 func (f Figures) with(g Figures, c counter, now gauge) Figures {
 	return Figures{
 		Reads: c.nested(f.Reads, g.Reads), DegradedReads: c.words(f.DegradedReads, g.DegradedReads),
-		ExpiredReads: c.words(f.ExpiredReads, g.ExpiredReads),
+		ExpiredReads: c.words(f.ExpiredReads, g.ExpiredReads), Passes: c.words(f.Passes, g.Passes),
 		Loads: Loads{Outcomes: c.words(f.Loads.Outcomes, g.Loads.Outcomes),
 			Suppressed: c.words(f.Loads.Suppressed, g.Loads.Suppressed), OpenCircuits: now.int(f.Loads.OpenCircuits, g.Loads.OpenCircuits),
 			InFlight: now.int(f.Loads.InFlight, g.Loads.InFlight), Queued: now.int(f.Loads.Queued, g.Loads.Queued)},

@@ -8,7 +8,7 @@ import (
 )
 
 // Reason says why a response comes from the origin and is not cached. Its name is the same in
-// Cache-Status, the access log, the metrics and explain.
+// Cache-Status, the access log and the metrics.
 type Reason uint8
 
 // Cacheable is the zero Reason.

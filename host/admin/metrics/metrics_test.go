@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/memory"
 	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
@@ -274,6 +275,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	delete(told, "cocache_namespace") // the label
 	m, f := metrics.New(""), one(t)
 	f.Storage, f.RemoteLeases = &figures.Storage{Measured: true}, map[string]uint64{"granted": 1}
+	f.Passes = map[string]uint64{"private": 1}
 	f.Loader.Reruns = map[string]uint64{"interrupted": 1}
 	f.Loader.StandbyFallbacks = map[string]uint64{"lagging": 1}
 	m.Watch("n", func() figures.Figures { return f })
@@ -283,7 +285,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Script("read", 0)
 	m.Register(deployments(t))
 	m.Register(tenantManager(t))
-	m.Register(memory.BudgetMetrics(memshare.New(1)))
+	m.Register(memory.BudgetMetrics(memshare.New(1), buffers.New(1)))
 	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
 	m.Register(region.Metrics(func() (regionlog.LogStats, []region.PeerStatus) {
 		return regionlog.LogStats{}, []region.PeerStatus{{Name: "us"}}

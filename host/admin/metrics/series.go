@@ -26,6 +26,7 @@ var (
 	readTimeDesc   = desc("cocache_read_duration_seconds", "Read duration by source, excluding L2 hits.", "source")
 	degradedDesc   = desc("cocache_degraded_reads_total", "Reads that bypassed L1 (Redis), by reason.", "reason")
 	expiredDesc    = desc("cocache_expired_reads_total", "Reads answered with an expired value, by the setting that allowed it.", "reason")
+	passesDesc     = desc("cocache_passes_total", "Requests through a route whose responses came from the origin and were not cached, by reason.", "reason")
 	suppressedDesc = desc("cocache_loads_suppressed_total", "Loads that were not started because of earlier failures, by reason.", "reason")
 	circuitDesc    = desc("cocache_circuit_open", "1 while the namespace's circuit breaker is open on this instance.")
 	loadsDesc      = desc("cocache_loads_total", "Loader calls by outcome.", "outcome")
@@ -122,6 +123,7 @@ func (s sender) tiers(f figures.Figures) {
 	}
 	s.counters(degradedDesc, f.DegradedReads)
 	s.counters(expiredDesc, f.ExpiredReads)
+	s.counters(passesDesc, f.Passes)
 	s.counters(resetsDesc, f.Resets)
 	s.counter(messagesDesc, f.Invalidations.Sent, "sent")
 	s.counter(messagesDesc, f.Invalidations.Received, "received")

@@ -2,11 +2,14 @@ package httpcache_test
 
 import (
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/httploader"
 )
 
 var largeBody = strings.Repeat("x", 600<<10)
@@ -101,5 +104,22 @@ func TestRequestThatReachesTheOriginIsNoHit(t *testing.T) {
 		if hits != 4 || loads != 5 {
 			w.Errorf("%d hits and %d reads of the origin, want 4 and 5", hits, loads)
 		}
+		if passes := a.passes.Snapshot(); len(passes) != 1 || passes["credentials"] != 3 {
+			w.Errorf("passes: %v", passes)
+		}
 	})
+}
+
+func TestEveryReasonIsDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/http-caching.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(page), "## Reasons for not caching")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for reason := range httploader.Reasons() {
+		if !regexp.MustCompile("(?m)^\\|[^|]*`" + reason.String() + "`").MatchString(section) {
+			t.Errorf("the page has no row for the reason %q", reason)
+		}
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/http/httptrace"
 	"net/textproto"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -350,4 +351,29 @@ func TestMaxForwards(t *testing.T) {
 		w.expect(a.start("OPTIONS /", "Max-Forwards: 3"), 200, "2")
 		w.expect(a.start("POST /", "Max-Forwards: 0"), 200, "0")
 	})
+}
+
+func TestSlowUploadIsNoFailureOfTheOrigin(t *testing.T) {
+	for status, end := range map[int]error{200: io.EOF, 408: os.ErrDeadlineExceeded, 400: io.ErrUnexpectedEOF} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := w.instance()
+				body, sender := io.Pipe()
+				a.upload = body
+				w.originIs(func(r *http.Request) *http.Response {
+					if _, err := io.Copy(io.Discard, r.Body); err != nil || r.Context().Err() != nil {
+						return nil
+					}
+					return response(200, "")
+				})
+				c := a.start("POST /upload")
+				time.Sleep(2 * w.config.Timeout)
+				_ = sender.CloseWithError(end)
+				w.expect(c, status, "")
+				if n := w.failures.Load(); n > 0 {
+					w.Errorf("%d failures were logged", n)
+				}
+			})
+		})
+	}
 }

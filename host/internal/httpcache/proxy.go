@@ -32,6 +32,7 @@ type Proxy struct {
 	policy    policy.Policy
 	log       *slog.Logger
 	warnings  notice.Notice
+	passes    *Passes
 	sending   buffers.Values                                   // the large entries that clients are reading
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 }
@@ -51,8 +52,8 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 
 // Attach makes a Proxy the Reader, the Invalidator and the Prefixes of ns. c is the namespace's cache,
 // opened with o after Configure. The Logger, Failed and LoadFailed of o must be set.
-func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cache.Options) {
-	p := &Proxy{cache: c, loader: l, namespace: ns, policy: c.Policy(), log: o.Logger.With("namespace", ns.Name),
+func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cache.Options, passes *Passes) {
+	p := &Proxy{cache: c, passes: passes, loader: l, namespace: ns, policy: c.Policy(), log: o.Logger.With("namespace", ns.Name),
 		failed: func(ctx context.Context, key string, err error) {
 			o.Failed(err)
 			o.LoadFailed(ctx, key, err)
@@ -105,7 +106,7 @@ func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Op
 		return nil
 	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return problemOf(ctx, x.forward(ctx, httploader.ReasonMethod))
+		return x.pass(ctx, httploader.ReasonMethod)
 	}
 	if reason := x.bypassReason(o); reason != httploader.Cacheable {
 		return x.pass(ctx, reason)
@@ -200,15 +201,10 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	return x.pass(ctx, m.passReason())
 }
 
-// pass sends a GET or HEAD request to the origin, and stores nothing.
+// pass sends the request to the origin, and stores nothing.
 func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.Problem {
 	x.countPass(reason)
 	return problemOf(ctx, x.forward(ctx, reason))
-}
-
-// countPass counts a read that the origin answers. It is no hit, whichever entries it has looked at.
-func (x *exchange) countPass(httploader.Reason) {
-	x.cache.CountRead(&cache.Lookup{Kind: cache.Value, Source: cache.FromLoader}, nil)
 }
 
 // hold counts a large entry toward the budget for buffers until m.release, because a slow client

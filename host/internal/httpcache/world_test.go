@@ -131,9 +131,11 @@ type instance struct {
 	w       *world
 	cache   *cache.Cache
 	l1      *stagedL1
+	passes  *httpcache.Passes
 	options httploader.Options
 	trusted bool
 	stalled chan struct{} // for the next clients
+	upload  io.Reader     // likewise
 }
 
 // stagedL1 can run a function just before the next bookmark, which follows the read and precedes the load.
@@ -170,8 +172,9 @@ func (w *world) instance() *instance {
 		client.Close()
 	})
 	ns := &directory.Namespace{Name: "api", Offer: directory.OfCache(c), Codec: policy.Raw}
-	httpcache.Attach(ns, c, loader, o)
-	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: staged}
+	passes := new(httpcache.Passes)
+	httpcache.Attach(ns, c, loader, o, passes)
+	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: staged, passes: passes}
 }
 
 // client implements httpcache.Client.
@@ -207,7 +210,7 @@ func (i *instance) start(request string, headers ...string) *client {
 	method, target, _ := strings.Cut(request, " ")
 	ctx, leave := context.WithCancel(context.Background())
 	c := &client{ResponseRecorder: httptest.NewRecorder(), ctx: ctx, trusted: i.trusted, done: make(chan struct{}), leave: leave, stalled: i.stalled}
-	r := httptest.NewRequestWithContext(ctx, method, target, nil)
+	r := httptest.NewRequestWithContext(ctx, method, target, i.upload)
 	if r.Header = headerOf(headers); r.Header["Host"] != nil {
 		r.Host = r.Header.Get("Host")
 		delete(r.Header, "Host")

@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/httpcache"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/internal/usage"
@@ -35,6 +36,7 @@ type entry struct {
 	node     wire.NodeID   // identifies its writes to other instances
 	l1       *l1.Namespace // nil for a join
 	counters figures.Recorder
+	passes   httpcache.Passes
 	inflight *tenant.Inflight
 	log      *slog.Logger
 	closed   chan struct{}
@@ -153,6 +155,7 @@ func (e *entry) figures() figures.Figures {
 	if v.api.Leases != nil {
 		ofCache.RemoteLeases = v.api.Leases.Stats()
 	}
+	ofCache.Passes = e.passes.Snapshot()
 	all := e.counters.Figures().Plus(ofCache)
 	all.Storage = v.storage.Figures()
 	return all

@@ -142,7 +142,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 		v.api.Maintenance.Verify = v.Verify
 	}
 	if origin != nil {
-		httpcache.Attach(&v.api, space.(*cache.Cache), origin, o)
+		httpcache.Attach(&v.api, space.(*cache.Cache), origin, o, &e.passes)
 	}
 	if v.storage != nil {
 		v.storage.CleanUp = v.api.Keyspace.CleanUp
