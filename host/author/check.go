@@ -47,6 +47,12 @@ func (l *Loader) Check(ctx context.Context) (Report, error) {
 	if l.file != nil && l.file.name != "-" {
 		r.Name, r.Warnings = l.file.name, l.file.warnings
 	}
+	if source.Engine == config.JS {
+		if err := guest.CheckNesting(source.Name, source.Source); err != nil {
+			r.Reason = err.Error()
+			return r, ctx.Err()
+		}
+	}
 	if source.Engine == config.JS && !hasImports(source.Name, source.Source) { // an import would be reported as an undefined require
 		undefined, _ := guest.UndefinedGlobals(source.Name, source.Source) // open reports a syntax error
 		r.Warnings = slices.Concat(r.Warnings, undefined)

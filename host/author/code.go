@@ -74,6 +74,9 @@ func (c *code) setScript(a Artifact, bundleErr error) {
 
 // hasImports reports whether the engine refuses a script because of an import.
 func hasImports(name string, source []byte) bool {
+	if guest.CheckNesting(name, source) != nil { // compiling it could take minutes
+		return false
+	}
 	_, err := guest.Compile(name, source)
 	syntax, ok := errors.AsType[*guest.SyntaxError](err)
 	return ok && strings.HasPrefix(syntax.Message, `import "`)

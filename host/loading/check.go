@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -43,6 +44,16 @@ func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, li
 // and closes it. The loader reads other namespaces from among. Check waits for the tenant's turn,
 // and fails with a *fair.BusyError if the tenant has too many checks waiting.
 func (o *Opener) Check(ctx context.Context, ns config.Namespace, limits config.Deploy, among directory.Directory, keys []string) error {
+	if code := ns.Code(); code.Engine == config.JS {
+		if err := guest.CheckNesting(code.Name, code.Source); err != nil {
+			return err
+		}
+	}
+	return o.CheckStored(ctx, ns, limits, among, keys)
+}
+
+// CheckStored is Check for code that was accepted before, and so is exempt from the limits of new code.
+func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits config.Deploy, among directory.Directory, keys []string) error {
 	release, err := o.checks.Acquire(ctx, ownerOf(ns))
 	if err != nil {
 		return err

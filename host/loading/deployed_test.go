@@ -66,3 +66,28 @@ func TestModuleKeepsCompilerSlotWhileOpening(t *testing.T) {
 		t.Errorf("slot held while opening: %t; afterwards: %t", held.Load(), taken())
 	}
 }
+
+func TestOnlyNewCodeHasTheLowNestingLimits(t *testing.T) {
+	for limit, value := range map[string]string{
+		"limit of 500 levels": strings.Repeat("[", 600) + strings.Repeat("]", 600) + ".length",
+		"limit of 128 levels": "/" + strings.Repeat("(", 200) + "a" + strings.Repeat(")", 200) + "/.test(key)",
+	} {
+		text := "version: 1\nnamespaces: { u: { loader: { js: { isolation: trusted, inline: 'export default key => " + value + "' } } } }"
+		cfg, err := config.Load("test.yaml", strings.NewReader(text), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o, ns := NewOpener(slog.New(slog.DiscardHandler), []string{os.Args[0]}), cfg.Namespaces[0]
+		if err := o.Check(t.Context(), ns, cfg.Deploy, nil, nil); err == nil || !strings.Contains(err.Error(), limit) {
+			t.Errorf("the check returned %v, want the %s", err, limit)
+		}
+		s, err := o.OpenDeployed(t.Context(), ns, cfg.Deploy, nil)
+		if err != nil {
+			t.Fatalf("a script in use does not open: %v", err)
+		}
+		if err := s.try(t.Context(), "a"); err != nil {
+			t.Error(err)
+		}
+		_ = s.GiveWay(t.Context(), nil)
+	}
+}

@@ -105,11 +105,11 @@ func TestConcurrentCallsShareOneTopLevelAwait(t *testing.T) {
 }
 
 func TestDeepNestingIsRefusedAtOnce(t *testing.T) {
-	const patternLimit, codeLimit = "limit of 128 levels of nesting", "limit of 500 levels of nesting"
+	const patternLimit, codeLimit = "limit of 1000 levels of nesting", "limit of 10000 levels of nesting"
 	pattern := strings.Repeat("(", 1500) + "a" + strings.Repeat(")*", 1500)
 	for source, want := range map[string]string{
-		"export default () => /" + pattern + "/":                "a.js:1:22: the regular expression exceeds the " + patternLimit,
-		"export default " + strings.Repeat("a => ", 3000) + "1": codeLimit,
+		"export default () => /" + pattern + "/":                 "a.js:1:22: the regular expression exceeds the " + patternLimit,
+		"export default " + strings.Repeat("a => ", 10001) + "1": codeLimit,
 	} {
 		_, err := js.Open(t.Context(), js.Spec{Name: "a.js", Isolation: js.Trusted, Source: []byte(source)})
 		if err == nil || !strings.Contains(err.Error(), want) {

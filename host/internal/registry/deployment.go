@@ -28,7 +28,11 @@ func (t deployTarget) Check(ctx context.Context, release deploy.Release, keys []
 	if d.release = release; !d.namespace.Deployable() {
 		return deploy.ErrNotDeployable
 	}
-	return t.entry.registry.opts.Loaders.Check(ctx, d.effective(), d.settings, v.inputs, keys)
+	check := t.entry.registry.opts.Loaders.Check
+	if release.RollbackTo != nil {
+		check = t.entry.registry.opts.Loaders.CheckStored
+	}
+	return check(ctx, d.effective(), d.settings, v.inputs, keys)
 }
 
 // Activate starts again if a reload replaces the namespace while the loader is being opened,

@@ -77,7 +77,7 @@ func nestingErrors(file, root string) []api.Message {
 		return nil
 	}
 	source, _ := os.ReadFile(file)
-	v := nesting.CheckCode(string(source))
+	v := nesting.NewCode.CheckCode(string(source))
 	if v == nil {
 		return nil
 	}

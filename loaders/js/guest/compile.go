@@ -61,7 +61,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkNesting(name, source); err != nil {
+	if err := checkNesting(nesting.Engine, name, source); err != nil {
 		return nil, err
 	}
 	code, mapping, err := translate(name, source, language)
@@ -76,9 +76,15 @@ func Compile(name string, source []byte) (*Program, error) {
 	return &Program{main: main, platform: platform}, nil
 }
 
+// CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has
+// higher limits, so that scripts that are already in use keep running.
+func CheckNesting(name string, source []byte) error {
+	return checkNesting(nesting.NewCode, name, source)
+}
+
 // checkNesting must precede every use of a compiler.
-func checkNesting(name string, source []byte) error {
-	if v := nesting.CheckCode(string(source)); v != nil {
+func checkNesting(limits nesting.Limits, name string, source []byte) error {
+	if v := limits.CheckCode(string(source)); v != nil {
 		return &SyntaxError{File: name, Line: v.Line, Column: v.Column, Message: v.Message}
 	}
 	return nil

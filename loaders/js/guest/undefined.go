@@ -51,7 +51,7 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkNesting(name, source); err != nil {
+	if err := CheckNesting(name, source); err != nil {
 		return nil, err
 	}
 	code, mapping, err := transform(name, source, language, false)

@@ -64,7 +64,7 @@ func (r *Realm) rewriteCode(before string, code goja.Value, after string) goja.V
 		return code
 	}
 	source := text.String()
-	if v := nesting.CheckCode(source); v != nil {
+	if v := nesting.Engine.CheckCode(source); v != nil {
 		panic(r.newError("SyntaxError", "%s", v.Message))
 	}
 	// The parser reads UTF-8, so the engine also turns lone surrogates into escapes.

@@ -52,7 +52,7 @@ func (r *Realm) rewritePattern(pattern, flags goja.Value) goja.Value {
 		return pattern
 	}
 	source := text.String()
-	if err := nesting.CheckPattern(source); err != nil {
+	if err := nesting.Engine.CheckPattern(source); err != nil {
 		panic(r.newError("SyntaxError", "%v", err))
 	}
 	if !surrogates.MayOccur(source) {

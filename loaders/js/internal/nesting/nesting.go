@@ -10,20 +10,25 @@ import (
 	"strings"
 )
 
-const (
-	// MaxCode limits nested brackets, and functions and statements that nest without brackets.
-	MaxCode = 500
-	// MaxPattern limits the nested groups of a regular expression.
-	MaxPattern = 128
-)
+// Limits are the deepest nesting that a check accepts.
+type Limits struct {
+	Code    int // brackets, and functions and statements that nest without brackets
+	Pattern int // the groups of a regular expression
+}
 
 var (
-	errCode    = fmt.Errorf("the code exceeds the limit of %d levels of nesting", MaxCode)
-	errPattern = fmt.Errorf("the regular expression exceeds the limit of %d levels of nesting", MaxPattern)
+	// NewCode applies to code that is being built, checked or deployed.
+	NewCode = Limits{Code: 500, Pattern: 128}
+	// Engine applies to all code, including what was stored or configured under an earlier release.
+	Engine = Limits{Code: 10000, Pattern: 1000}
 )
 
+func tooDeep(what string, limit int) error {
+	return fmt.Errorf("the %s exceeds the limit of %d levels of nesting", what, limit)
+}
+
 // CheckPattern returns an error if the groups of a regular expression nest too deeply.
-func CheckPattern(pattern string) error {
+func (l Limits) CheckPattern(pattern string) error {
 	depth, inClass := 0, false
 	for i := 0; i < len(pattern); i++ {
 		switch c := pattern[i]; {
@@ -33,8 +38,8 @@ func CheckPattern(pattern string) error {
 			inClass = c != ']'
 		case c == ')':
 			depth--
-		case c == '(' && depth == MaxPattern:
-			return errPattern
+		case c == '(' && depth == l.Pattern:
+			return tooDeep("regular expression", l.Pattern)
 		case c == '(':
 			depth++
 		}
@@ -50,8 +55,8 @@ type Violation struct {
 
 // CheckCode finds the first place where JavaScript or TypeScript code, or one of its regular
 // expression literals, nests too deeply. It returns nil if there is none.
-func CheckCode(code string) *Violation {
-	s := scanner{code: code}
+func (l Limits) CheckCode(code string) *Violation {
+	s := scanner{limits: l, code: code}
 	if strings.HasPrefix(code, "#!") {
 		s.skipPast("\n")
 	}

@@ -14,15 +14,15 @@ func TestCodeNestsUpToTheLimit(t *testing.T) {
 		{"[", "]"}, {"(", ")"}, {"{", "}"}, {"f(", ")"}, {"`${", "}`"}, {"a => ", ""}, {"a =>\n", ""}, {"a => {", "}"},
 		{"a => // comment\n", ""}, {"do ", ";"}, {"[/[(]/, ']', a++ / 2, b! / 2, a.in / 2, /* ] */", "]"},
 	} {
-		if v := CheckCode(nest(shape[0], "1", shape[1], MaxCode)); v != nil {
+		if v := NewCode.CheckCode(nest(shape[0], "1", shape[1], NewCode.Code)); v != nil {
 			t.Errorf("%q at the limit: %+v", shape, v)
 		}
-		if v := CheckCode(nest(shape[0], "1", shape[1], MaxCode+1)); v == nil || !strings.Contains(v.Message, "limit of 500 levels") {
+		if v := NewCode.CheckCode(nest(shape[0], "1", shape[1], NewCode.Code+1)); v == nil || !strings.Contains(v.Message, "limit of 500 levels") {
 			t.Errorf("%q beyond the limit: %+v", shape, v)
 		}
 	}
 	for _, statement := range []string{"if (a) ", "if (a)\n", "for (;;) ", "while (a) {", "if (a) { /)/.test(a);"} {
-		if CheckCode(strings.Repeat(statement, MaxCode-1)) != nil || CheckCode(strings.Repeat(statement, MaxCode+1)) == nil {
+		if NewCode.CheckCode(strings.Repeat(statement, NewCode.Code-1)) != nil || NewCode.CheckCode(strings.Repeat(statement, NewCode.Code+1)) == nil {
 			t.Errorf("%q does not count as one level", statement)
 		}
 	}
@@ -33,7 +33,7 @@ func TestLongCodeIsNotDeep(t *testing.T) {
 		"f(() => 1);", "a = () => 1\n", "if (a) f()\n", "if (a) {} ", "if (a) f(); else ", "if (a) {} else ", "a => 1, ", "p.with(1).for(2).",
 		`"(" + '[' + "\"(" + `, "`(${a}[` + ", "// (\n", "/* ( */", `/\(/.test(a) || /[/(]/.test(a) || `, "if (a) /[{]/.test(a);", "do f(); while (a)\nf()\n",
 	} {
-		if v := CheckCode(strings.Repeat(piece, 2*MaxCode) + "x"); v != nil {
+		if v := NewCode.CheckCode(strings.Repeat(piece, 2*NewCode.Code) + "x"); v != nil {
 			t.Errorf("%q: %+v", piece, v)
 		}
 	}
@@ -41,10 +41,10 @@ func TestLongCodeIsNotDeep(t *testing.T) {
 
 func TestPatternsNestUpToTheLimit(t *testing.T) {
 	for _, opener := range []string{"(", "(?:", `(\)[)]`} {
-		if err := CheckPattern(nest(opener, `[(]\(`, ")*", MaxPattern) + strings.Repeat("(a)", 2*MaxPattern)); err != nil {
+		if err := NewCode.CheckPattern(nest(opener, `[(]\(`, ")*", NewCode.Pattern) + strings.Repeat("(a)", 2*NewCode.Pattern)); err != nil {
 			t.Errorf("%s at the limit: %v", opener, err)
 		}
-		v := CheckCode("#!/bin/it's\nf(a / 2,\n  /" + nest(opener, "a", ")*", MaxPattern+1) + "/)")
+		v := NewCode.CheckCode("#!/bin/it's\nf(a / 2,\n  /" + nest(opener, "a", ")*", NewCode.Pattern+1) + "/)")
 		if want := (Violation{3, 3, "the regular expression exceeds the limit of 128 levels of nesting"}); v == nil || *v != want {
 			t.Errorf("%s beyond the limit: %+v", opener, v)
 		}
@@ -54,7 +54,7 @@ func TestPatternsNestUpToTheLimit(t *testing.T) {
 func TestTruncatedCodeIsLeftToTheParser(t *testing.T) {
 	const code = "#!x\nf(`a\\`${b}`, '\\'', /[\\]]\\//, a++ => {}) /* c */ // d\n)"
 	for end := range len(code) + 1 {
-		if v := CheckCode(code[:end]); v != nil {
+		if v := NewCode.CheckCode(code[:end]); v != nil {
 			t.Errorf("%q: %+v", code[:end], v)
 		}
 	}

@@ -23,6 +23,7 @@ type bracket struct {
 
 // scanner follows the depth of code without parsing it.
 type scanner struct {
+	limits   Limits
 	code     string
 	at       int
 	previous token
@@ -51,7 +52,7 @@ func (s *scanner) next() error {
 		s.at++
 		s.skipPast("*/")
 	case c == '/' && s.previous != operand:
-		return CheckPattern(s.literal(c))
+		return s.limits.CheckPattern(s.literal(c))
 	case c == '"', c == '\'':
 		s.literal(c)
 	case c == '`':
@@ -59,8 +60,8 @@ func (s *scanner) next() error {
 	default:
 		s.punctuator(rest)
 	}
-	if s.depth > MaxCode {
-		return errCode
+	if s.depth > s.limits.Code {
+		return tooDeep("code", s.limits.Code)
 	}
 	return nil
 }
