@@ -100,6 +100,7 @@ func (c *Catalog) WatchPosition(advanced func()) {
 func (c *Catalog) installed(replaced *Entry, change Change) {
 	if active := c.active.Load(); active != nil && replaced != nil {
 		active.parsed.Delete(replaced)
+		active.faults.Delete(replaced)
 	}
 	for _, changed := range c.subscribers {
 		changed(change)

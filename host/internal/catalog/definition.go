@@ -37,6 +37,7 @@ type definitions struct {
 	cfg    *config.Config
 	basis  basis
 	parsed sync.Map // *definition by *Entry
+	faults sync.Map // func() []problem.Fault by *Entry; apart from parsed, so that asking keeps no idle tenant in memory
 }
 
 // definition is immutable, except for used.
@@ -61,8 +62,23 @@ func (c *Catalog) definitionOf(all *definitions, e *Entry) *definition {
 	return d
 }
 
-// releaseIdle forgets the definitions that were not used since its last call.
+// Faults returns why a stored definition, or a part of it, does not fit the configuration. Callers
+// share one result, and must not modify it.
+func (c *Catalog) Faults(e *Entry) []problem.Fault {
+	all := c.active.Load()
+	find, _ := all.faults.LoadOrStore(e, sync.OnceValue(func() []problem.Fault {
+		s, faults := c.open(all.cfg, e.Record())
+		if len(faults) == 0 {
+			_, faults = s.read(s.root)
+		}
+		return faults
+	}))
+	return find.(func() []problem.Fault)()
+}
+
+// releaseIdle forgets all faults, and the definitions that were not used since its last call.
 func (all *definitions) releaseIdle() {
+	all.faults.Clear()
 	for e, d := range all.parsed.Range {
 		if !d.(*definition).used.Swap(false) {
 			all.parsed.Delete(e)

@@ -52,15 +52,6 @@ func storedFaults(found *document.Faults) []problem.Fault {
 	return faults
 }
 
-// Faults returns why a stored definition, or a part of it, does not fit cfg.
-func (c *Catalog) Faults(cfg *config.Config, r Record) []problem.Fault {
-	s, faults := c.open(cfg, r)
-	if len(faults) == 0 {
-		_, faults = s.read(s.root)
-	}
-	return faults
-}
-
 // readServable returns the namespaces of a stored definition that fit cfg, and the first fault of each
 // of the others. A namespace does not fit if one that it reads does not. With faults, nothing can be served.
 func (c *Catalog) readServable(cfg *config.Config, r Record) (own *config.Config, offline map[string]problem.Fault, faults []problem.Fault) {

@@ -46,12 +46,13 @@ func (q *Queue) basis() string {
 }
 
 // judge returns this instance's verdict on a record.
-func (q *Queue) judge(r catalog.Record) Verdict {
+func (q *Queue) judge(e *catalog.Entry) Verdict {
+	r := e.Record()
 	v := Verdict{Revision: r.Revision}
 	if r.Deleted {
 		return v
 	}
-	if faults := q.opts.Catalog.Faults(q.opts.Catalog.Config(), r); len(faults) > 0 {
+	if faults := q.opts.Catalog.Faults(e); len(faults) > 0 {
 		text := faults[0].String()
 		v.Refusal = strings.ToValidUTF8(text[:min(len(text), maxRefusalBytes)], "")
 	}
@@ -61,12 +62,12 @@ func (q *Queue) judge(r catalog.Record) Verdict {
 // Rollout returns the state of each instance for the tenant with an ID, which must exist. It includes
 // this instance even with an error. An instance of release 0.3.0 is current once it has read the record.
 func (q *Queue) Rollout(ctx context.Context, id string) ([]Rollout, error) {
-	var r catalog.Record
+	var e *catalog.Entry
 	var end records.Position
-	if err := q.opts.Catalog.View(ctx, func(t catalog.Turn) { r, end = t.Entry(id).Record(), t.End(t.Entry(id)) }); err != nil {
+	if err := q.opts.Catalog.View(ctx, func(t catalog.Turn) { e, end = t.Entry(id), t.End(t.Entry(id)) }); err != nil {
 		return nil, err
 	}
-	basis, own := q.basis(), q.judge(r)
+	r, basis, own := e.Record(), q.basis(), q.judge(e)
 	read := func() (all []Rollout, undecided bool, _ error) {
 		reports, err := q.Reports(ctx)
 		for _, p := range reports {
@@ -132,7 +133,7 @@ func (q *Queue) answer(basis string, ids []string) {
 		var e *catalog.Entry
 		_ = q.opts.Catalog.View(q.ctx, func(t catalog.Turn) { e = t.Entry(id) }) // fails only after Close
 		if e != nil {
-			verdicts[id] = q.judge(e.Record())
+			verdicts[id] = q.judge(e)
 		}
 	}
 	q.mu.Lock()

@@ -81,7 +81,7 @@ func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *prob
 	r := e.Record()
 	t := describe(r)
 	if !r.Deleted {
-		t.Errors, t.Overlaps = m.catalog.Faults(m.catalog.Config(), r), m.overlaps(ctx, c, r)
+		t.Errors, t.Overlaps = m.catalog.Faults(e), m.overlaps(ctx, c, r)
 	}
 	if r.Replicated && m.opts.Rules != nil {
 		t.Warnings = catalog.FaultsOf(m.opts.Rules.Warnings(r.Name, r.ID))
@@ -163,7 +163,7 @@ func (m *Manager) List(ctx context.Context, c Caller, q Query) (Page, *problem.P
 		r := e.Record()
 		var faults []problem.Fault
 		if !r.Deleted {
-			faults = m.catalog.Faults(m.catalog.Config(), r)
+			faults = m.catalog.Faults(e)
 		}
 		var counters *Counters
 		if q.Usage && !r.Deleted {

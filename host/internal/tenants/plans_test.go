@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/problem"
 )
 
 const (
@@ -54,6 +55,29 @@ func TestWithdrawnGrantAffectsOnlyItsNamespaceAndDependents(t *testing.T) {
 		}
 		if _, shared := a.Shared("shop"); shared["users"] == nil || shared["carts"] != nil {
 			f.Errorf("other regions invalidate %v", shared)
+		}
+	})
+}
+
+func TestFaultsAreFoundOncePerRevisionAndConfiguration(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.Apply(f.Context(), a.configWith(originPlan, ""))
+		a.put("shop", withOrigin)
+		faults := func() []problem.Fault {
+			shop, _ := a.Manager.Get(f.Context(), operator, "shop") // a refusal has no faults
+			return shop.Errors
+		}
+		if got := faults(); len(got) > 0 {
+			f.Fatalf("got %v", got)
+		}
+		a.Apply(f.Context(), a.configWith("basic: "+hostsPlan, ""))
+		if first, second := faults(), faults(); len(first) == 0 || &first[0] != &second[0] {
+			f.Errorf("two requests do not share one result: %v", first)
+		}
+		a.put("shop", "{plan: basic, namespaces: {carts: {type: store}}}")
+		if got := faults(); len(got) > 0 {
+			f.Errorf("the next revision has %v", got)
 		}
 	})
 }
