@@ -99,6 +99,7 @@ func TestRelatedFieldCannotUndoAMaximum(t *testing.T) {
 		{"max: {rate-limit: {per-second: 10, burst: 50}}", burst, "a.rate-limit.burst=50"},
 		{"max: {rate-limit: {per-second: 10}}, defaults: {rate-limit: {per-second: 5, burst: 70}}", burst, "a.rate-limit.burst=70"},
 		{"max: {ttl: 1h}", "a: {stale-ttl: 9h, stale-while-revalidate: 9h, stale-if-error: 9h}", "a.stale-ttl=1h a.stale-while-revalidate=1h a.stale-if-error=1h"},
+		{"max: {ttl: 1h}", "a: {ttl: 9h}", "a.stale-ttl=off a.stale-while-revalidate=off a.stale-if-error=off"},
 		{"max: {ttl: 1h, stale-if-error: 5h}", "a: {stale-if-error: 9h}", "a.stale-if-error=5h a.stale-ttl=off"},
 		{"max: {local: {max-age: 1s}}", "a: {local: {degraded-max-age: 1h}}, b: {}", "a.local.degraded-max-age=1s b.local.degraded-max-age=1s"},
 	} {
