@@ -157,6 +157,22 @@ func TestStreamsEndWithTheirRoute(t *testing.T) {
 	}
 }
 
+func TestStreamsEndWithTheGrantOfTheirOrigin(t *testing.T) {
+	t.Parallel()
+	origin := startStreams(t, nil)
+	i := newFleet(t, servicetest.Build(t), "standalone").startWithTenants(t, origin)
+	i.wantStatus(i.tenant("PUT", "offline", siteOf("offline", origin, "/")), http.StatusCreated)
+	streams := []net.Conn{i.openStream("offline", webSocket), i.openStream("offline", eventStream)}
+	i.writeWithTenants("https://other.example.com", everyHost)
+	i.command("reload")
+	for n, conn := range streams {
+		_ = conn.SetDeadline(time.Now().Add(15 * time.Second))
+		if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) {
+			t.Fatalf("stream %d outlasts the grant of its origin", n)
+		}
+	}
+}
+
 // setWritable changes the permissions of the instance's state directory and all below it.
 func (i *instance) setWritable(writable bool) {
 	mode := map[bool]fs.FileMode{true: 0o700, false: 0o500}[writable]

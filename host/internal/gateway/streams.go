@@ -1,10 +1,14 @@
 package gateway
 
 import (
+	"context"
+	"net/http"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"time"
 
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/routes"
 )
@@ -17,23 +21,51 @@ const routeCheckInterval = 500 * time.Millisecond
 // removed tenant's origin could reach its visitors for ever.
 func (x *exchange) WatchStream(end func()) (stop func()) {
 	namespace := x.route.Namespace
-	if nsname.Parse(namespace).Tenant == "" { // a reload lets running requests finish
+	name := nsname.Parse(namespace)
+	if name.Tenant == "" { // a reload lets running requests finish
 		return func() {}
 	}
-	router, host := x.Router, routes.NormalizeHost(x.Request.Host)
+	router, namespaces, host := x.Router, x.Namespaces, routes.NormalizeHost(x.Request.Host)
 	path, _, _ := strings.Cut(x.target, "?")
-	var stopped atomic.Bool
+	response := http.NewResponseController(x.Unwrap())
+	var mu sync.Mutex
+	var stopped bool // guarded by mu; the response must not be touched afterwards
 	var check func()
 	check = func() {
-		if route, _ := router.Match(host, path, false); route == nil || route.Namespace != namespace {
+		route, _ := router.Match(host, path, false)
+		gone := route == nil || route.Namespace != namespace || offline(namespaces, name)
+		mu.Lock()
+		defer mu.Unlock()
+		switch {
+		case stopped:
+		case gone:
+			_ = response.SetWriteDeadline(time.Unix(1, 0)) // the client may have stopped reading; not every server supports it
 			end()
-		} else if !stopped.Load() {
+		default:
 			time.AfterFunc(routeCheckInterval, check)
 		}
 	}
 	first := time.AfterFunc(routeCheckInterval, check)
 	return func() {
-		stopped.Store(true)
+		mu.Lock()
+		defer mu.Unlock()
+		stopped = true
 		first.Stop()
 	}
+}
+
+// offline reports whether a namespace that was open can no longer be served. Its routes remain, so
+// that they can answer with the reason. A shutdown does not count.
+func offline(namespaces directory.Directory, name nsname.Name) bool {
+	acquirer, ok := namespaces.(access.Acquirer[*directory.Namespace])
+	if !ok {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), routeCheckInterval)
+	defer cancel()
+	_, handle, refused := acquirer.Acquire(ctx, name)
+	if refused == nil {
+		handle.Release()
+	}
+	return refused != nil && refused.Code == "namespace-unavailable"
 }
