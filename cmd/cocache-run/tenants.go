@@ -129,7 +129,9 @@ func (a tenantApply) Run(ctx context.Context, s *streams, api *apiClient) error 
 		return err
 	}
 	for _, warning := range state.Warnings {
-		warning.File = a.File
+		if warning.Line > 0 {
+			warning.File = a.File
+		}
 		_, _ = fmt.Fprintln(s.err, "warning:", escapeControls(warning.String()))
 	}
 	outcome := fmt.Sprintf("applied as version %d", state.Version)

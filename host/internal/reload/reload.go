@@ -176,6 +176,9 @@ func (r *Reloader) reloadLocked(ctx context.Context, dryRun bool) (admin.Reloade
 }
 
 func logAttrs(f config.Fault) []any {
+	if f.File == "" {
+		return []any{"path", f.Path, "fault", f.Message}
+	}
 	return []any{"at", fmt.Sprintf("%s:%d:%d", f.File, f.Line, f.Column), "path", f.Path, "fault", f.Message}
 }
 
