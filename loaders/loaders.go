@@ -80,6 +80,7 @@ type Spec struct {
 
 	SQL  *sqlloader.Spec    // of the engine SQL, whose database must be in Databases
 	HTTP *httploader.Config // of the built-in http loader
+	H2C  bool               // its origin speaks HTTP/2 without TLS
 
 	Settings   map[string]string
 	Secrets    map[string]capability.FetchSecret // for its requests
@@ -131,7 +132,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	}
 	fetch, err := capability.NewFetcher(capability.FetchConfig{
 		Origins: s.Origins, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
-		TLS: s.FetchTLS, Proxy: s.FetchProxy, Log: s.Log.With("namespace", s.Namespace),
+		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 	})
 	if err != nil {

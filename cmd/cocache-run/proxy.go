@@ -18,6 +18,8 @@ type proxyCommand struct {
 	Origin      string   `arg:"" help:"The server to cache, such as http://127.0.0.1:3000."`
 	Listen      string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address for clients (default: ${default})."`
 	Host        []string `placeholder:"NAME" help:"Serve only these host names."`
+	PassHost    bool     `help:"Send the client's Host header to the origin. Your own application usually needs this; a third-party API does not."`
+	Timeout     string   `placeholder:"DURATION" help:"How long to wait for the origin's response headers (default: 30s)."`
 	TTL         string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s. Users are told apart only by common credential headers and by --credential-header."`
 	Credentials []string `name:"credential-header" placeholder:"NAME" help:"Request headers that identify a user, besides Authorization, Cookie, X-Api-Key and other common ones."`
 	CORS        []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
@@ -71,6 +73,9 @@ func (p proxyCommand) configuration() string {
 	for _, host := range hosts {
 		add("  - path: /\n    namespace:", namespace)
 		add("    host:", host)
+		if p.PassHost {
+			b.WriteString("    pass-host: true\n")
+		}
 		if len(p.Credentials) > 0 {
 			b.WriteString("    credential-headers:\n")
 		}
@@ -87,13 +92,14 @@ func (p proxyCommand) configuration() string {
 	fmt.Fprintf(&b, "namespaces:\n  %s:\n    loader:\n      http:\n", namespace)
 	add("        origin:", p.Origin)
 	add("        default-ttl:", p.TTL)
+	add("    loads:\n      timeout:", p.Timeout)
 	return b.String()
 }
 
 // proxyFlags maps a part of a field's path to the argument that sets it. The first match counts.
 var proxyFlags = []struct{ field, flag string }{
 	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
-	{".credential-headers", "--credential-header"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {"namespaces", "ORIGIN"},
+	{".credential-headers", "--credential-header"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {".timeout", "--timeout"}, {"namespaces", "ORIGIN"},
 }
 
 // blameFlag reports a configuration error in terms of the command line.

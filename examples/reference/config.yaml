@@ -51,6 +51,7 @@ listen:                                      # network listeners (default: HTTP 
     # access-log: false                      # log a line for every request
     ## networks (CIDR) of load balancers whose Forwarded and X-Forwarded-* headers are kept
     # trusted-proxies: [10.0.0.0/8]
+    # trust-unix-socket: true                # keep those headers if the address is a Unix socket
   ## listener for health, metrics and the admin API (default: only health and metrics, on the http listener)
   # admin:
     # address: "127.0.0.1:9090"              # host:port or unix:/path
@@ -226,6 +227,9 @@ metrics:                                     # Prometheus metrics
   ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them
   #   credentials: key
   #   credential-headers: X-Api-Key          # other request headers that identify a user
+  #   credential-parameters: ticket          # other query parameters that identify a user or sign a URL
+  ## request headers that select a response although its Vary header omits them
+  #   vary-headers: X-Api-Version
   #   pass-host: true                        # send the client's Host header to the origin, and start the key with it
   ## let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin
   #   client-reload: true
@@ -314,6 +318,7 @@ namespaces:                                  # namespaces by name; required unle
       ## a shared HTTP cache in front of one origin; its keys are paths with their queries
       # http:
         # origin: "http://127.0.0.1:3000"    # the server to cache, as scheme://host[:port]
+        # h2c: true                          # use HTTP/2 without TLS, as a gRPC server needs
         ## lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers; or forever or off
         # default-ttl: off
         ## how long requests go straight to the origin after a response that cannot be shared

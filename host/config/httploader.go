@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/textproto"
+	"strings"
 	"time"
 
 	"golang.org/x/net/http/httpguts"
@@ -27,6 +28,9 @@ func (r *reader) httpLoader(n *document.Node, l *Loader) {
 		l.Limits.Timeout = 0 // it is meant for code
 	}
 	l.HTTP = &l.source.HTTP
+	if l.HTTP.H2C && strings.HasPrefix(strings.ToLower(l.HTTP.Origin), "https:") {
+		r.Fail(n.Get("http", "h2c"), "applies only to an http:// origin; with https, HTTP/2 is used if the origin offers it")
+	}
 	l.OriginGranted = true
 }
 
@@ -59,6 +63,10 @@ func httpRouteFields(o *httploader.Options) field.Section {
 				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
 		{Name: "credential-headers", Doc: "other request headers that identify a user", Example: "X-Api-Key",
 			Value: field.Texts(&o.CredentialHeaders, field.AnyText, headerName).When(len(o.CredentialHeaders) > 0)},
+		{Name: "credential-parameters", Doc: "other query parameters that identify a user or sign a URL", Example: "ticket",
+			Value: field.Texts(&o.CredentialParameters, field.AnyText, nil).When(len(o.CredentialParameters) > 0)},
+		{Name: "vary-headers", Doc: "request headers that select a response although its Vary header omits them", Example: "X-Api-Version",
+			Value: field.Texts(&o.VaryHeaders, field.AnyText, headerName).When(len(o.VaryHeaders) > 0)},
 		{Name: "pass-host", Doc: "send the client's Host header to the origin, and start the key with it", Example: "true",
 			Value: field.Unless(&o.PassHost, field.Switch(&o.PassHost))},
 		{Name: "client-reload", Doc: "let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin", Example: "true",

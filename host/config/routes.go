@@ -17,15 +17,18 @@ type Route = routes.Spec
 // ProxyListener is the listener of the routes.
 type ProxyListener struct {
 	Listener
-	AccessLog      bool
-	TrustedProxies []netip.Prefix // clients whose forwarding headers are kept
+	AccessLog       bool
+	TrustedProxies  []netip.Prefix // clients whose forwarding headers are kept
+	TrustUnixSocket bool           // the same for clients on a Unix socket
 }
 
 func (l *ProxyListener) value() field.Value {
 	return l.Listener.value("127.0.0.1:8000", true,
 		field.Field{Name: "access-log", Doc: "log a line for every request", Value: field.Switch(&l.AccessLog)},
 		field.Field{Name: "trusted-proxies", Doc: "networks (CIDR) of load balancers whose Forwarded and X-Forwarded-* headers are kept",
-			Example: "10.0.0.0/8", Value: endpoint.Networks(&l.TrustedProxies)})
+			Example: "10.0.0.0/8", Value: endpoint.Networks(&l.TrustedProxies)},
+		field.Field{Name: "trust-unix-socket", Doc: "keep those headers if the address is a Unix socket", Example: "true",
+			Value: field.Unless(&l.TrustUnixSocket, field.Switch(&l.TrustUnixSocket))})
 }
 
 // routesValue describes a list of routes, and checks everything that does not depend on the namespaces.

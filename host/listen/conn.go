@@ -10,9 +10,16 @@ import (
 )
 
 // progress is how many bytes of a body or an answer have to move while a client is
-// waited for: some 4 KiB a second. What the kernel holds back moves in lumps of a
-// megabyte and more, so that in fact an answer has to be taken five times as fast.
+// waited for: some 4 KiB a second.
 const progress = 256 << 10
+
+// The kernel wakes a blocked write only when much of its buffer is free, which takes a slow client
+// minutes. A write is therefore tried again triesPerTransfer times in the time for progress. A
+// client gets half as long again, because it acknowledges what it has read in lumps.
+const (
+	triesPerTransfer = 8
+	maxStalls        = triesPerTransfer * 3 / 2
+)
 
 // duplex is what both TCP and unix connections are.
 type duplex interface {
@@ -28,6 +35,8 @@ type conn struct {
 	idle     atomic.Int64 // since when, in Unix nanoseconds; 0: it is not
 	owned    atomic.Bool  // the server has set a deadline for writing
 	armed    atomic.Int64 // our own one, in Unix nanoseconds; 0: none
+	stalls   atomic.Int32 // deadlines that have passed since the client last took progress bytes
+	moved    atomic.Int64 // bytes written since the first of those
 	ended    atomic.Bool  // nothing more comes
 	closing  atomic.Bool
 }
@@ -56,7 +65,7 @@ func (c *conn) Write(b []byte) (written int, err error) {
 		}
 		n, err := c.duplex.Write(b[written:])
 		written += n
-		if n < progress || !errors.Is(err, os.ErrDeadlineExceeded) {
+		if !c.retries(int64(n), err) {
 			return written, err
 		}
 	}
@@ -73,20 +82,30 @@ func (c *conn) WriteBuffers(buffers *net.Buffers) (written int64, err error) {
 		}
 		n, err := buffers.WriteTo(c.duplex)
 		written += n
-		if n < progress || !errors.Is(err, os.ErrDeadlineExceeded) {
+		if !c.retries(n, err) {
 			return written, err
 		}
 	}
 }
 
+// retries counts the n bytes of a write, and reports whether that was blocked and may go on.
+// It counts across writes, because a stream consists of small ones.
+func (c *conn) retries(n int64, err error) bool {
+	if c.stalls.Load() > 0 && c.moved.Add(n) >= progress {
+		c.stalls.Store(0)
+		c.moved.Store(0)
+	}
+	return errors.Is(err, os.ErrDeadlineExceeded) && !c.owned.Load() && c.stalls.Add(1) <= maxStalls
+}
+
 // arm sets the deadline for a write. One of which half is left will do: that saves
 // most writes the call.
 func (c *conn) arm() error {
-	now := time.Now()
-	if time.Duration(c.armed.Load()-now.UnixNano()) > c.patience.transfer/2 {
+	now, wait := time.Now(), c.patience.transfer/triesPerTransfer
+	if time.Duration(c.armed.Load()-now.UnixNano()) > wait/2 {
 		return nil
 	}
-	end := now.Add(c.patience.transfer)
+	end := now.Add(wait)
 	c.armed.Store(end.UnixNano())
 	return c.duplex.SetWriteDeadline(end)
 }

@@ -2,6 +2,7 @@ package httploader
 
 import (
 	"net/textproto"
+	"net/url"
 	"slices"
 	"strings"
 )
@@ -26,22 +27,78 @@ func (r *Request) isCredential(name string) bool {
 	return isCommonCredential(name) || slices.ContainsFunc(r.options.CredentialHeaders, func(listed string) bool { return sameHeader(listed, name) })
 }
 
+// isOrdinary spares the most common headers the searches for credentials and forwarding headers.
+func isOrdinary(name string) bool {
+	switch name {
+	case "Accept", "Accept-Encoding", "Accept-Language", "Cache-Control", "Connection", "Content-Type", "If-Modified-Since", "If-None-Match",
+		"Origin", "Priority", "Referer", "Traceparent", "User-Agent", "Via", "X-Forwarded-For", "X-Request-Id":
+		return true
+	}
+	return strings.HasPrefix(name, "Sec-") // set by browsers, as Sec-Fetch-User is
+}
+
 func isCommonCredential(name string) bool {
 	switch name { // these cases spare most requests the search below
 	case "Authorization", "Cookie":
 		return true
-	case "Accept", "Accept-Encoding", "Accept-Language", "Cache-Control", "Connection", "Content-Type", "If-Modified-Since", "If-None-Match",
-		"Origin", "Priority", "Referer", "Traceparent", "User-Agent", "Via", "X-Forwarded-For", "X-Forwarded-Proto", "X-Request-Id":
+	case "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Port", "X-Real-Ip":
 		return false
 	case "Proxy-Authorization": // the origin never sees it
 		return false
 	}
-	if strings.HasPrefix(name, "Sec-") { // set by browsers, as Sec-Fetch-User is
+	if isOrdinary(name) {
 		return false
 	}
 	name = hyphenated(name)
-	return slices.ContainsFunc(credentialSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) }) ||
+	return slices.ContainsFunc(credentialSuffixes, func(suffix string) bool { return hasSuffixFold(name, suffix) }) ||
 		slices.ContainsFunc(credentialPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// hasSuffixFold ignores letter case, because a canonical name has no capital within a word, as in X-Rapidapi-Key.
+func hasSuffixFold(name, suffix string) bool {
+	start := len(name) - len(suffix)
+	return start >= 0 && lower(name[start]) == lower(suffix[0]) && strings.EqualFold(name[start:], suffix)
+}
+
+// hasCredentialParameter reports whether the query of a target has a signature or a token, or one of the listed parameters.
+func hasCredentialParameter(target string, listed []string) bool {
+	_, query, _ := strings.Cut(target, "?")
+	for query != "" {
+		pair := query
+		query = ""
+		if end := strings.IndexAny(pair, "&;"); end >= 0 {
+			pair, query = pair[:end], pair[end+1:]
+		}
+		name, _, _ := strings.Cut(pair, "=")
+		if decoded, err := url.QueryUnescape(name); err == nil {
+			name = decoded
+		}
+		if isCommonCredentialParameter(name) || slices.ContainsFunc(listed, func(other string) bool { return strings.EqualFold(other, name) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// isCommonCredentialParameter ignores letter case and punctuation, so that api_key and apiKey are one name.
+func isCommonCredentialParameter(name string) bool {
+	letters := make([]byte, 0, 64)
+	for i := range len(name) {
+		if c := name[i]; c != '-' && c != '_' && c != '.' {
+			letters = append(letters, lower(c))
+		}
+	}
+	switch string(letters) {
+	case "sig", "hmac", "hdnts", "token", "idtoken", "jwt", "auth", "authkey", "authorization", "sessionid":
+		return true
+	}
+	for _, suffix := range [...]string{"signature", "accesstoken", "apitoken", "authtoken", "privatetoken", "securitytoken", "sessiontoken",
+		"apikey", "accesskey", "subscriptionkey", "secret", "password"} {
+		if start := len(letters) - len(suffix); start >= 0 && string(letters[start:]) == suffix {
+			return true
+		}
+	}
+	return false
 }
 
 // sameHeader reports whether an origin may read two canonical names as one.

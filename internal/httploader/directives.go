@@ -46,6 +46,7 @@ func parseDirectives(lines []string, surrogate bool) directives {
 		seconds, _ := httpfield.Seconds(argument)
 		d.set(name, seconds)
 	}
+	d.noStore = d.noStore && !d.mustUnderstand // it is meant for caches that do not know must-understand (RFC 9111, section 5.2.2.3)
 	return d
 }
 

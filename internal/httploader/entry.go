@@ -22,6 +22,7 @@ const (
 	flagStaleWindows                      // it states stale-while-revalidate or stale-if-error
 	flagNoDefaultStale                    // it may be served stale only as it states
 	flagOnlyIfError                       // it arrived stale, and is stored only for stale-if-error
+	flagIdentified                        // its selector covers all of identity.go, which that of release 0.3.0 does not
 )
 
 // Entry is a cached response or a pass marker.
@@ -57,7 +58,7 @@ func flagsOf(h http.Header, d directives) (flags uint16) {
 	set(flagValidator, h["Etag"] != nil || h["Last-Modified"] != nil)
 	set(flagStaleWindows, d.staleWhileRevalidate != absent || d.staleIfError != absent)
 	set(flagNoDefaultStale, !d.allowsDefaultStale())
-	return flags
+	return flags | flagIdentified
 }
 
 // GraceOf returns the grace periods of a cached value. See cache.Options.GraceOf.
@@ -104,9 +105,10 @@ func addValidators(h http.Header, e Entry) bool {
 // 3.2). Those that describe the stored bytes or the connection do not.
 func (r *Response) Updates() iter.Seq2[string, []string] {
 	return func(yield func(string, []string) bool) {
+		hopByHop := hopByHopOf(r.Header)
 		for name, values := range r.Header {
 			describesBody := name == "Etag" || name == "Content-Length" || name == "Content-Encoding" || name == "Content-Range" || httpvalue.IsDigest(name)
-			if !describesBody && !isHopByHop(r.Header, name) && !yield(name, values) {
+			if !describesBody && !hopByHop.has(name) && !yield(name, values) {
 				return
 			}
 		}

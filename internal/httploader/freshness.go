@@ -21,27 +21,27 @@ type freshness struct {
 
 func (l *Loader) freshnessOf(resp *Response, d directives) freshness {
 	h := resp.Header
-	date, err := http.ParseTime(h.Get("Date"))
-	if err != nil {
+	date, ok := httpfield.Date(h.Get("Date"))
+	if !ok {
 		date = resp.received
 	}
 	f := freshness{age: initialAge(resp, date), stated: true, known: true}
 	switch expires := h["Expires"]; {
-	case d.noCache:
-	case d.sMaxAge != absent:
-		f.lifetime = d.sMaxAge
-	case d.maxAge != absent:
-		f.lifetime = d.maxAge
-	case len(expires) > 0 && !d.targeted:
-		if at, err := http.ParseTime(expires[0]); err == nil && len(expires) == 1 { // otherwise it has expired
-			f.lifetime = clampSeconds(at.Sub(date))
-		}
-	default:
+	case !statesLifetime(h, d):
 		f.stated = false
 		if d.public || cacheableByDefault(resp.StatusCode) {
 			f.lifetime = l.assumedLifetime(h, date)
 		}
 		f.known = f.lifetime > 0
+	case d.noCache:
+	case d.sMaxAge != absent:
+		f.lifetime = d.sMaxAge
+	case d.maxAge != absent:
+		f.lifetime = d.maxAge
+	default:
+		if at, ok := httpfield.Date(expires[0]); ok && len(expires) == 1 { // otherwise it has expired
+			f.lifetime = clampSeconds(at.Sub(date))
+		}
 	}
 	return f
 }
@@ -51,29 +51,31 @@ func (l *Loader) assumedLifetime(h http.Header, date time.Time) time.Duration {
 	if l.config.DefaultTTL > 0 {
 		return l.config.DefaultTTL
 	}
-	modified, err := http.ParseTime(h.Get("Last-Modified"))
-	if err != nil {
+	modified, ok := httpfield.Date(h.Get("Last-Modified"))
+	if !ok {
 		return 0
 	}
 	return clampSeconds(min(date.Sub(modified)/10, l.config.HeuristicTTL))
 }
 
-// initialAge returns the corrected initial age. A malformed Age makes the response stale.
+// initialAge returns the corrected initial age. Only the first Age counts, and a malformed one is ignored.
 func initialAge(resp *Response, date time.Time) time.Duration {
 	age := clampSeconds(resp.received.Sub(date) - time.Second) // Date was rounded down by up to a second
-	lines := resp.Header["Age"]
-	if len(lines) == 0 {
+	first, _, _ := strings.Cut(resp.Header.Get("Age"), ",")
+	stated, ok := httpfield.Seconds(strings.TrimSpace(first))
+	if !ok {
 		return age
-	}
-	stated, ok := httpfield.Seconds(lines[0])
-	if !ok || len(lines) > 1 {
-		return httpfield.MaxSeconds * time.Second
 	}
 	return max(age, stated+resp.received.Sub(resp.sent))
 }
 
 func clampSeconds(d time.Duration) time.Duration {
 	return min(max(d, 0), httpfield.MaxSeconds*time.Second)
+}
+
+// concernsOneClient lists the statuses that a cache must not store (RFC 6585).
+func concernsOneClient(status int) bool {
+	return status == 428 || status == 429 || status == 431 || status == 511
 }
 
 // cacheableByDefault lists the statuses of RFC 9110, section 15.1, except 206.
@@ -104,7 +106,7 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 		return ReasonInvalidHeaders
 	case status < 200, status > 599, status == http.StatusPartialContent, status == http.StatusNotModified:
 		return ReasonStatus
-	case d.mustUnderstand && http.StatusText(status) == "":
+	case concernsOneClient(status), d.mustUnderstand && http.StatusText(status) == "":
 		return ReasonStatus
 	}
 	for name := range httpfield.Members(h["Vary"]) {

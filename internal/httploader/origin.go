@@ -43,6 +43,11 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 	}
 	resp.received = time.Now()
 	resp.relativizeLocation(l.origin)
+	if scheme := req.Header.Get("X-Forwarded-Proto"); req.Host == "" && scheme != "" { // the origin may combine it with its own Host
+		scheme, _, _ = strings.Cut(scheme, ",")
+		_, host, _ := strings.Cut(httpfield.NormalOrigin(l.origin), "://")
+		resp.relativizeLocation(scheme + "://" + host)
+	}
 	return resp, nil
 }
 
@@ -76,6 +81,9 @@ func (r *Response) relativizeLocation(origin string) {
 
 // cutOrigin returns the path, query and fragment of a URL, and whether the URL belongs to origin.
 func cutOrigin(url, origin string) (path string, ok bool) {
+	if strings.HasPrefix(url, "//") {
+		url = origin[:strings.IndexByte(origin, ':')+1] + url
+	}
 	scheme, rest, _ := strings.Cut(url, "://")
 	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
 		rest, path = rest[:end], strings.TrimPrefix(rest[end:], "/")

@@ -27,6 +27,10 @@ type Options struct {
 	Credentials Credentials
 	// CredentialHeaders are the canonical names of credentials besides the common ones.
 	CredentialHeaders []string
+	// CredentialParameters are the names of query parameters that are credentials, besides the common ones.
+	CredentialParameters []string
+	// VaryHeaders are the canonical names of headers that select a response, whatever its Vary says.
+	VaryHeaders []string
 	// PassHost forwards the client's Host header, and makes it part of the key.
 	PassHost bool
 	// ClientReload lets a request's Cache-Control header bypass or replace the cached response.
@@ -43,16 +47,33 @@ type Request struct {
 	target   string
 	audience string
 	header   http.Header // nil until it is needed, which it is not for most hits
+
+	hopByHop hopByHop
+	location digest // see locationDigest
+	located  bool   // location is set
 }
 
 // NewRequest describes a client's request for target, a path and query. trusted reports that the
 // client is a proxy whose forwarding headers can be believed.
 func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o *Options) Request {
-	r := Request{loader: l, client: client, options: o, trusted: trusted, target: target}
+	r := Request{loader: l, client: client, options: o, trusted: trusted, target: target, hopByHop: hopByHopOf(client.Header)}
 	if o.PassHost {
 		r.host = NormalHost(client.Host)
 	}
-	r.audience = r.audienceOf(client.Header)
+	credentials, locating := make([]string, 0, 4), make([]string, 0, 4)
+	for name := range client.Header {
+		switch {
+		case isOrdinary(name) && len(o.CredentialHeaders) == 0, r.withholds(name):
+		case r.isCredential(name):
+			credentials = append(credentials, name)
+		case locates(name):
+			locating = append(locating, name)
+		}
+	}
+	r.audience = r.audienceOf(credentials)
+	if len(locating) > 0 || client.TLS != nil || len(o.VaryHeaders) > 0 {
+		r.location, r.located = r.locationDigest(locating)
+	}
 	return r
 }
 
@@ -78,6 +99,9 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 	}
 	r := Request{loader: l, host: NormalHost(key[:slash]), target: key[slash:], header: http.Header{
 		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
+	if hasCredentialParameter(r.target, nil) {
+		r.audience = unkeyed
+	}
 	return r, r.Valid()
 }
 
@@ -115,10 +139,9 @@ func (r *Request) Header() http.Header {
 		return r.header
 	}
 	client := r.client
-	strip := r.options.Credentials == StripCredentials && (client.Method == http.MethodGet || client.Method == http.MethodHead)
 	h := make(http.Header, len(client.Header)+4)
 	for name, values := range client.Header {
-		if !isHopByHop(client.Header, name) && (r.trusted || !isForwarding(name)) && (!strip || !r.isCredential(name)) {
+		if !r.withholds(name) {
 			h[name] = slices.Clip(values)
 		}
 	}
@@ -139,18 +162,30 @@ func (r *Request) Header() http.Header {
 	return h
 }
 
+// withholds reports whether a header of the client is kept from the origin.
+func (r *Request) withholds(name string) bool {
+	if r.hopByHop.has(name) || !r.trusted && isForwarding(name) {
+		return true
+	}
+	return r.options.Credentials == StripCredentials && (r.client.Method == http.MethodGet || r.client.Method == http.MethodHead) && r.isCredential(name)
+}
+
+// forwarded is Header()[name] without the allocations, for a header that Header never sets itself.
+func (r *Request) forwarded(name string) []string {
+	if r.header != nil {
+		return r.header[name]
+	}
+	values := r.client.Header[name]
+	if values == nil || r.withholds(name) {
+		return nil
+	}
+	return values
+}
+
 func setDefault(h http.Header, name, value string) {
 	if h[name] == nil {
 		h[name] = []string{value}
 	}
-}
-
-func isHopByHop(h http.Header, name string) bool {
-	switch name {
-	case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding", "Upgrade":
-		return true
-	}
-	return httpguts.HeaderValuesContainsToken(h["Connection"], name)
 }
 
 // isForwarding reports whether a header tells the origin another client, host or URL than the

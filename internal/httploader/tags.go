@@ -61,7 +61,7 @@ func (l *Loader) PathTag(key string) (string, bool) {
 }
 
 // pathTag uses a digest, because a key may be longer than a tag.
-func pathTag(target string) string { return "cocache-path:" + digestOf([]byte(target)) }
+func pathTag(target string) string { return "cocache-path:" + digestOf([]byte(target)).String() }
 
 func (r *Request) withPathTag(tags []string) []string {
 	if r.host == "" {

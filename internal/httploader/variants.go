@@ -61,9 +61,15 @@ func (r *Request) Judge(e Entry) Verdict {
 
 // fits reports whether the origin would have given this request the response in e.
 func (r *Request) fits(e Entry) bool {
+	if e.Status == 0 { // a value that a client has put
+		return r.audience == anonymous
+	}
+	if e.Flags&flagIdentified == 0 { // it may have been built from a header that it does not record
+		return false
+	}
 	audience, digest, names := e.selector()
 	isPublic := r.audience == unkeyed && audience == anonymous && e.Flags&flagPublic != 0
-	return (audience == r.audience || isPublic) && digest == r.varyDigest(names)
+	return (audience == r.audience || isPublic) && r.hasDigest(digest, names)
 }
 
 // VariantKey returns the key to try after the given number of mismatches, the last of them with e.
@@ -78,7 +84,7 @@ func (r *Request) VariantKey(e Entry, mismatches int) string {
 // label records in h which requests an entry is for, and returns the flag that says so.
 func (r *Request) label(h http.Header, audience string, vary []string) uint16 {
 	delete(h, selectorHeader) // the origin has no say in it
-	if audience == anonymous && len(vary) == 0 {
+	if audience == anonymous && len(vary) == 0 && !r.located {
 		return 0
 	}
 	names := strings.Join(vary, ",")
@@ -107,26 +113,64 @@ func varyNames(h http.Header, byCoding bool) (names []string) {
 		names = append(names, "Accept-Encoding")
 	}
 	slices.Sort(names)
+	if !statesLifetime(h, responseDirectives(h)) {
+		names = append(names, negotiation)
+	}
 	return slices.Compact(names)
 }
 
-// varyDigest identifies the forwarded values of the headers in a comma-separated list.
+// varyDigest identifies the request's location and the forwarded values of the headers in a
+// comma-separated list. It is empty if there are neither.
 func (r *Request) varyDigest(names string) string {
-	if names == "" {
+	if names == "" && !r.located {
 		return ""
 	}
-	text := make([]byte, 0, 256)
+	return r.selection(names).String()
+}
+
+// hasDigest reports whether varyDigest returns stored. Hits call it, so it makes no string.
+func (r *Request) hasDigest(stored, names string) bool {
+	if names == "" && !r.located {
+		return stored == ""
+	}
+	var text [2 * sha256.Size]byte
+	sum := r.selection(names)
+	hex.Encode(text[:], sum[:])
+	return stored == string(text[:])
+}
+
+func (r *Request) selection(names string) digest {
+	if names == "" {
+		return r.location
+	}
+	text := make([]byte, 0, 512)
 	for name := range strings.SplitSeq(names, ",") {
-		if name == "Accept-Encoding" {
-			text = appendField(text, name, r.codings())
+		if name == negotiation {
+			text = r.appendNegotiation(text)
 		} else {
-			text = appendField(text, name, r.Header()[name])
-		}
-		for _, alias := range r.aliasesOf(name) {
-			text = appendField(text, alias, r.Header()[alias])
+			text = r.appendSelected(text, name)
 		}
 	}
+	if r.located {
+		text = append(text, r.location[:]...)
+	}
 	return digestOf(text)
+}
+
+// appendSelected appends the lines for a header that selects a response.
+func (r *Request) appendSelected(text []byte, name string) []byte {
+	switch name {
+	case "Accept-Encoding":
+		text = appendField(text, name, r.codings())
+	case "Accept-Language":
+		text = appendLanguages(append(text, name...), r.Header()[name])
+	default:
+		text = appendField(text, name, r.Header()[name])
+	}
+	for _, alias := range r.aliasesOf(name) {
+		text = appendField(text, alias, r.Header()[alias])
+	}
+	return text
 }
 
 // aliasesOf returns the other forwarded headers that an origin may read as the named one, in order.
@@ -140,16 +184,10 @@ func (r *Request) aliasesOf(name string) (aliases []string) {
 	return aliases
 }
 
-// audienceOf returns the audience of a client with the given headers.
-func (r *Request) audienceOf(h http.Header) string {
-	names := make([]string, 0, 4)
-	for name := range h {
-		if r.isCredential(name) {
-			names = append(names, name)
-		}
-	}
+// audienceOf returns the audience of a client whose forwarded credentials are in the named headers, or in the query.
+func (r *Request) audienceOf(names []string) string {
 	switch {
-	case len(names) == 0, r.options.Credentials == StripCredentials:
+	case len(names) == 0 && !hasCredentialParameter(r.target, r.options.CredentialParameters):
 		return anonymous
 	case r.options.Credentials != KeyCredentials:
 		return unkeyed
@@ -157,21 +195,26 @@ func (r *Request) audienceOf(h http.Header) string {
 	text := append([]byte(r.Key()), '\n') // so that Redis does not reveal which URLs one user requested
 	slices.Sort(names)
 	for _, name := range names {
-		text = appendField(text, name, h[name])
+		text = appendField(text, name, r.client.Header[name])
 	}
-	return digestOf(text)
+	return digestOf(text).String()
 }
 
 // appendField appends one line. A header that is absent differs from an empty one.
 func appendField(text []byte, name string, values []string) []byte {
-	text, separator := append(text, name...), ":"
+	return append(appendValues(append(text, name...), values), '\n')
+}
+
+func appendValues(text []byte, values []string) []byte {
+	separator := ":"
 	for _, value := range values {
 		text, separator = append(append(text, separator...), value...), ", "
 	}
-	return append(text, '\n')
+	return text
 }
 
-func digestOf(text []byte) string {
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:])
-}
+type digest [sha256.Size]byte
+
+func digestOf(text []byte) digest { return sha256.Sum256(text) }
+
+func (d digest) String() string { return hex.EncodeToString(d[:]) }

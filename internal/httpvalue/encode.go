@@ -119,10 +119,11 @@ func storedFields(header map[string][]string) []field {
 			}
 		}
 	}
+	options := map[string]bool{}
 	for option := range httpfield.Members(connection) {
-		name := textproto.CanonicalMIMEHeaderKey(option)
-		fields = slices.DeleteFunc(fields, func(f field) bool { return f.name == name })
+		options[textproto.CanonicalMIMEHeaderKey(option)] = true
 	}
+	fields = slices.DeleteFunc(fields, func(f field) bool { return options[f.name] })
 	slices.SortStableFunc(fields, func(a, b field) int { return strings.Compare(a.name, b.name) })
 	return fields
 }

@@ -56,6 +56,8 @@ type FetchConfig struct {
 	TLS FetchTLS
 	// Proxy is the egress proxy. Proxy environment variables are ignored.
 	Proxy FetchProxy
+	// H2C makes requests use HTTP/2 without TLS. All Origins must then have the scheme http.
+	H2C bool
 	// Log receives warnings. Nil discards them.
 	Log *slog.Logger
 	// UnderPlan makes errors name the remedies of a tenant that is managed through the admin API.
@@ -123,7 +125,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 		f.maxBytes = defaultMaxBytes
 	}
 	f.log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	f.pool = &pool{dial: f.newDialer().DialContext, stub: c.Stub, tenant: c.Tenant}
+	f.pool = &pool{dial: f.newDialer().DialContext, stub: c.Stub, h2c: c.H2C, tenant: c.Tenant}
 	if f.pool.tls, err = openTLSFiles(c.TLS, f.log); err != nil {
 		return nil, fmt.Errorf("read loader.fetch.tls: %w", err)
 	}

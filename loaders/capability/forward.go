@@ -1,8 +1,10 @@
 package capability
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -19,6 +21,12 @@ func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string)
 	}
 	o := f.origins[0]
 	proxied := f.pool.proxy.handles(o)
+	if proxied && f.pool.h2c {
+		return nil, errors.New("forward request: loader.http.h2c does not work through an egress proxy")
+	}
+	if o.scheme == "https" || f.pool.h2c {
+		keepSmallBody(req)
+	}
 	path, query, hasQuery := strings.Cut(target, "?")
 	req.URL = &url.URL{Scheme: o.scheme, Host: strings.TrimSuffix(o.address(), ":"+httpfield.DefaultPort(o.scheme)), RawQuery: query, ForceQuery: hasQuery}
 	setPath(req.URL, path, proxied)
@@ -49,3 +57,25 @@ func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string)
 	ended(resp.StatusCode, nil)
 	return resp, nil
 }
+
+// maxKeptBody is the size of the largest request body that Forward can send again.
+const maxKeptBody = 64 << 10
+
+// keepSmallBody lets net/http repeat a request that an HTTP/2 server has dropped unprocessed.
+func keepSmallBody(req *http.Request) {
+	if req.Body == nil || req.ContentLength <= 0 || req.ContentLength > maxKeptBody || req.Header["Expect"] != nil {
+		return
+	}
+	body, err := io.ReadAll(req.Body)
+	_ = req.Body.Close()
+	if err != nil { // the transport reports it, as for any other body
+		req.Body = io.NopCloser(failedBody{err})
+		return
+	}
+	req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+	req.Body, _ = req.GetBody()
+}
+
+type failedBody struct{ err error }
+
+func (b failedBody) Read([]byte) (int, error) { return 0, b.err }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,8 @@ const (
 	stallTime = time.Second
 	// resetInterval keeps an origin that is merely slow from causing constant reconnects.
 	resetInterval = 5 * time.Second
+	// continueTimeout is how long a request with Expect: 100-continue waits for the origin before it sends its body.
+	continueTimeout = time.Second
 )
 
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
@@ -42,6 +45,7 @@ type pool struct {
 	dial  dialFunc
 	proxy *proxy    // nil without a proxy
 	tls   *tlsFiles // nil for the system defaults
+	h2c   bool      // see FetchConfig.H2C
 
 	tenant  Tenant
 	traffic traffic
@@ -61,7 +65,8 @@ type generation struct {
 	// net/http retries safe methods. Other methods must not be sent twice, so
 	// they use shortLived, whose connections expire before the server's do.
 	regular, shortLived *http.Transport
-	http2               sync.Map // set of hosts that use HTTP/2, which has no such race
+	http2               sync.Map        // set of hosts that use HTTP/2, which tells whether a request was processed
+	http1               *http.Transport // like shortLived, but never uses HTTP/2; see needsHTTP1
 }
 
 func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transport {
@@ -69,7 +74,11 @@ func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transp
 		DialContext: p.dial, TLSClientConfig: config.Clone(), TLSHandshakeTimeout: dialTimeout,
 		MaxIdleConns: maxIdleConns, MaxIdleConnsPerHost: maxIdleConns, IdleConnTimeout: idle,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
-		MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true,
+		MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true, ExpectContinueTimeout: continueTimeout,
+	}
+	if p.h2c {
+		t.Protocols = new(http.Protocols)
+		t.Protocols.SetUnencryptedHTTP2(true)
 	}
 	if p.proxy != nil {
 		p.proxy.configure(t)
@@ -90,6 +99,9 @@ func (p *pool) acquire() *generation {
 	}
 	g := &generation{created: time.Now(), tls: config,
 		regular: p.newTransport(config, idleTimeout), shortLived: p.newTransport(config, shortIdleTimeout)}
+	g.http1 = p.newTransport(config, shortIdleTimeout)
+	g.http1.Protocols = new(http.Protocols)
+	g.http1.Protocols.SetHTTP1(true)
 	p.current = g
 	p.mu.Unlock()
 	old.retire()
@@ -103,6 +115,12 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 	var reused atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused.Store(c.Reused) }})
 	start, transport := time.Now(), g.transportFor(req)
+	switch {
+	case p.needsHTTP1(req):
+		transport = g.http1
+	case p.h2c:
+		transport = g.regular
+	}
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		if reused.Load() && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(context.Cause(ctx), context.DeadlineExceeded) || time.Since(start) >= stallTime) {
@@ -114,6 +132,18 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 		g.http2.Store(req.URL.Host, nil)
 	}
 	return resp, nil
+}
+
+// needsHTTP1 reports whether a request must avoid HTTP/2. That has no upgrades, and a server that
+// recycles a connection drops the newest requests, which fail if their bodies cannot be sent again.
+// A client that needs HTTP/2, as gRPC does, streams its body over HTTP/2 itself.
+func (p *pool) needsHTTP1(req *http.Request) bool {
+	if req.Header["Upgrade"] != nil {
+		return p.h2c || req.URL.Scheme == "https"
+	}
+	sentOnce := req.Body != nil && req.Body != http.NoBody && req.GetBody == nil
+	needsHTTP2 := req.ProtoMajor == 2 && req.ContentLength < 0 || strings.HasPrefix(req.Header.Get("Content-Type"), "application/grpc")
+	return req.URL.Scheme == "https" && sentOnce && !needsHTTP2
 }
 
 // reset retires g after a timeout on a reused connection. A firewall or NAT that
@@ -176,4 +206,5 @@ func (g *generation) release() {
 func (g *generation) closeIdle() {
 	g.regular.CloseIdleConnections()
 	g.shortLived.CloseIdleConnections()
+	g.http1.CloseIdleConnections()
 }

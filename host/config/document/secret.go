@@ -28,7 +28,7 @@ var misplacedPassword = regexp.MustCompile(`(?i)((?:^|[{,])\s*(?:(?:password|req
 func publicKeys(path string) []string {
 	switch {
 	case strings.HasPrefix(path, "routes"):
-		return []string{"credentials", "credential-headers"}
+		return []string{"credentials", "credential-headers", "credential-parameters"}
 	case strings.HasPrefix(path, "tenants.plans.") && strings.Contains(path, ".limits") && !strings.Contains(path, ".loader"):
 		return []string{"tokens", "secrets"}
 	}

@@ -13,6 +13,7 @@ import (
 // HTTP has the settings of the built-in http loader.
 type HTTP struct {
 	Origin                    string
+	H2C                       bool
 	DefaultTTL, PassTTL, Keep time.Duration
 	// PassHost reports that a route to the namespace has pass-host. It is not a field of the file.
 	PassHost bool
@@ -26,6 +27,7 @@ func (h *HTTP) fields() field.Value {
 	return field.Nested(field.Section{
 		{Name: "origin", Required: true, Doc: "the server to cache, as scheme://host[:port]", Example: "http://127.0.0.1:3000",
 			Value: field.Unless(&h.Origin, field.Checked(&h.Origin, field.AnyText, checkOrigin))},
+		{Name: "h2c", Doc: "use HTTP/2 without TLS, as a gRPC server needs", Example: "true", Value: field.Unless(&h.H2C, field.Switch(&h.H2C))},
 		{Name: "default-ttl", Doc: "lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers", Value: field.LifeOrOff(&h.DefaultTTL)},
 		{Name: "pass-ttl", Doc: "how long requests go straight to the origin after a response that cannot be shared", Value: field.Time(&h.PassTTL)},
 		{Name: "keep", Doc: "how long an expired response stays in Redis for a conditional request", Value: field.TimeOrOff(&h.Keep)},

@@ -21,6 +21,7 @@ type exchange struct {
 	client    access.Request[*directory.Namespace]
 	namespace *directory.Namespace
 	want      cache.Want // zero unless the request presents a position
+	hidesHost bool       // the route leads to an origin, which gets its own address as Host
 
 	cacheStatus []string
 	bodyBytes   int64
@@ -35,6 +36,10 @@ func (*exchange) NamespaceForClient() string { return "" }
 func (x *exchange) setHeader(name, value string) { x.SetHeader(x.headerValues[:], name, value) }
 
 func (x *exchange) WriteHeader(status int) {
+	// The server sends its own 100 when the body is first read, which is after the origin's 100.
+	if status == http.StatusContinue || status < http.StatusOK && !x.Request.ProtoAtLeast(1, 1) {
+		return
+	}
 	if x.Status() != 0 || status < http.StatusOK {
 		x.Frame.WriteHeader(status)
 		return
@@ -46,6 +51,9 @@ func (x *exchange) WriteHeader(status int) {
 	if x.route != nil && x.route.CORS.Enabled() {
 		x.SetPosition() // so that pages may read it
 		x.setCORSHeaders(h)
+	}
+	if x.hidesHost && status >= http.StatusMultipleChoices {
+		x.warnOfWrongHost(status, h)
 	}
 	x.cacheStatus = h["Cache-Status"]
 	x.Frame.WriteHeader(status)

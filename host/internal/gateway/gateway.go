@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/runtime/notice"
 )
 
 // operation names these requests in metrics, traces and logs.
@@ -39,7 +40,9 @@ type Options struct {
 	Hosts    []string
 	// TrustedProxies are the clients whose forwarding headers are believed.
 	TrustedProxies []netip.Prefix
-	AccessLog      bool
+	// TrustUnixSocket believes those of clients on a Unix socket, which have no address.
+	TrustUnixSocket bool
+	AccessLog       bool
 
 	Log *slog.Logger
 	// Observe is called once per request, with the time until its response began.
@@ -50,8 +53,9 @@ type Options struct {
 
 type gateway struct {
 	Options
-	listener request.Listener
-	guard    browser.Guard
+	listener  request.Listener
+	guard     browser.Guard
+	wrongHost notice.Notice
 }
 
 // New returns a handler that is safe for concurrent use.

@@ -4,12 +4,11 @@ import (
 	"net/http"
 	"strings"
 
-	"golang.org/x/net/http/httpguts"
-
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/httpcache"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // Serve answers the request, or returns why it does not.
@@ -23,9 +22,7 @@ func (x *exchange) Serve() *problem.Problem {
 	if x.route.CORS.Enabled() && isPreflight(x.Request) {
 		return x.servePreflight()
 	}
-	if httpguts.HeaderValuesContainsToken(x.Request.Header["Upgrade"], "h2c") {
-		delete(x.Request.Header, "Upgrade") // an HTTP/2 tunnel to the origin would reach paths that have no route
-	}
+	dropUpgradeOffers(x.Request.Header)
 	if refused := x.acquire(); refused != nil {
 		return refused
 	}
@@ -33,6 +30,17 @@ func (x *exchange) Serve() *problem.Problem {
 		return refused
 	}
 	return x.serveNamespace()
+}
+
+// dropUpgradeOffers ignores an offer to continue with HTTP/2 or TLS (RFC 9110, section 7.8). Such a
+// tunnel to the origin would reach paths that have no route.
+func dropUpgradeOffers(h http.Header) {
+	for protocol := range httpfield.Members(h["Upgrade"]) {
+		name, _, _ := strings.Cut(strings.ToLower(protocol), "/")
+		if name == "h2c" || name == "h2" || name == "http" || name == "tls" {
+			delete(h, "Upgrade")
+		}
+	}
 }
 
 func (x *exchange) findRoute() *problem.Problem {
@@ -48,7 +56,7 @@ func (x *exchange) findRoute() *problem.Problem {
 		return problem.InvalidRequest(`the path must not have a "." or ".." segment, not even between encoded slashes`)
 	}
 	var known bool
-	x.route, known = x.Router.Match(routes.NormalizeHost(x.Request.Host), path, x.guard.AllowsHost(x.Request.Host))
+	x.route, known = x.match(path)
 	switch {
 	case !known:
 		return &problem.Problem{Status: http.StatusMisdirectedRequest, Code: "misdirected-host",
@@ -57,6 +65,21 @@ func (x *exchange) findRoute() *problem.Problem {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no route matches this path"}
 	}
 	return nil
+}
+
+func (x *exchange) match(path string) (_ *routes.Route, known bool) {
+	return x.Router.Match(routes.NormalizeHost(x.Request.Host), path, x.guard.AllowsHost(x.Request.Host))
+}
+
+// leavesRoute reports whether an origin may resolve the path to one that has another route, or none.
+func (x *exchange) leavesRoute() bool {
+	path, _, _ := strings.Cut(x.target, "?")
+	for _, spelling := range routes.OtherSpellings(path) {
+		if route, _ := x.match(spelling); route != x.route {
+			return true
+		}
+	}
+	return false
 }
 
 // acquire opens the route's namespace and applies its tenant's limits. The route is the permission, so
@@ -82,6 +105,10 @@ func (x *exchange) acquire() (refused *problem.Problem) {
 // serveNamespace answers from the acquired namespace.
 func (x *exchange) serveNamespace() *problem.Problem {
 	if proxy := httpcache.Of(x.namespace); proxy != nil {
+		if x.leavesRoute() {
+			return problem.InvalidRequest("the path belongs to another route, or to none, once its slashes are decoded and merged and its ;parameters are removed")
+		}
+		x.hidesHost = !x.route.HTTP.PassHost
 		return proxy.Serve(x, x.Request, x.route.URLOf(x.target), &x.route.HTTP, x.want)
 	}
 	if x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // response is the http.ResponseWriter of a connection. A response that fits the buffer, or
@@ -201,7 +203,7 @@ func (w *response) endHead(more []byte, last bool) {
 		const sniffed = 512 // bytes that DetectContentType considers
 		w.out.WriteString("Content-Type: " + http.DetectContentType(append(w.body, more[:min(len(more), sniffed)]...)) + "\r\n")
 	}
-	if last && w.length < 0 && (!w.isHead || w.written > 0) {
+	if last && w.length < 0 && w.header["Trailer"] == nil && (!w.isHead || w.written > 0) {
 		w.length = w.written
 	}
 	if w.length >= 0 && w.statusAllowsBody() {
@@ -235,11 +237,29 @@ func (w *response) send(more []byte, last bool) error {
 		w.out.WriteString("\r\n")
 	}
 	if w.chunked && last {
-		w.out.WriteString("0\r\n\r\n")
+		w.out.WriteString("0\r\n")
+		w.writeTrailers()
+		w.out.WriteString("\r\n")
 	}
 	w.flushOut(split, more)
 	w.body = w.body[:0]
 	return w.err
+}
+
+// writeTrailers writes the fields that the Trailer header announces, and those with [http.TrailerPrefix].
+func (w *response) writeTrailers() {
+	trailers := http.Header{}
+	for name := range httpfield.Members(w.header["Trailer"]) {
+		if httpguts.ValidTrailerHeader(name) {
+			trailers[http.CanonicalHeaderKey(name)] = w.header.Values(name)
+		}
+	}
+	for key, values := range w.header {
+		if name, ok := strings.CutPrefix(key, http.TrailerPrefix); ok {
+			trailers[name] = values
+		}
+	}
+	_ = trailers.Write(&w.out) // a bytes.Buffer never fails
 }
 
 // flushOut writes and empties w.out, with more inserted at split.

@@ -1,0 +1,52 @@
+package routes
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// respellings are the steps that common servers take before they resolve a path.
+var respellings = [...]struct {
+	find    *regexp.Regexp
+	replace string
+}{
+	{regexp.MustCompile(`%2[Ff]`), "/"},         // nginx, and servers in the tradition of CGI
+	{regexp.MustCompile(`\\|%5[Cc]`), "/"},      // IIS, and parsers that follow the URL Standard
+	{regexp.MustCompile(`(;|%3[Bb])[^/]*`), ""}, // servlet containers
+	{regexp.MustCompile(`//+`), "/"},
+}
+
+// OtherSpellings returns the paths for which an origin may take an encoded path. Most have none.
+func OtherSpellings(path string) []string {
+	if !mayBeRespelled(path) {
+		return nil
+	}
+	paths := []string{path}
+	for _, step := range respellings {
+		for _, before := range paths {
+			if after := step.find.ReplaceAllLiteralString(before, step.replace); !slices.Contains(paths, after) {
+				paths = append(paths, after)
+			}
+		}
+	}
+	return paths[1:]
+}
+
+func mayBeRespelled(path string) bool {
+	for i := range len(path) {
+		switch rest := path[i+1:]; path[i] {
+		case ';', '\\':
+			return true
+		case '/':
+			if strings.HasPrefix(rest, "/") {
+				return true
+			}
+		case '%':
+			if code := rest[:min(2, len(rest))]; strings.EqualFold(code, "2F") || strings.EqualFold(code, "5C") || strings.EqualFold(code, "3B") {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,108 @@
+package httploader
+
+// This file lists what selects a response although the origin's Vary header does not say so.
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// negotiation stands among an entry's Vary names for the headers by which origins usually choose a
+// representation. An origin that states no lifetime was not written for a cache, and may omit them
+// from Vary. No header can have this name, so an earlier release finds no request that fits.
+const negotiation = ":negotiation"
+
+func (r *Request) appendNegotiation(text []byte) []byte {
+	if accept := r.forwarded("Accept"); len(accept) != 1 || accept[0] != "*/*" { // which means the same as none
+		text = appendValues(text, accept)
+	}
+	text = appendLanguages(append(text, '\n'), r.forwarded("Accept-Language"))
+	return append(appendValues(text, r.forwarded("Origin")), '\n')
+}
+
+// appendLanguages appends a line for Accept-Language, in which spaces and letter case mean nothing.
+func appendLanguages(text []byte, lines []string) []byte {
+	separator := byte(':')
+	for _, line := range lines {
+		text, separator = append(text, separator), ','
+		for member := range strings.SplitSeq(line, ",") {
+			for _, c := range []byte(strings.Trim(member, " \t")) {
+				text = append(text, lower(c))
+			}
+			text = append(text, ',')
+		}
+		text = text[:len(text)-1]
+	}
+	return append(text, '\n')
+}
+
+func lower(c byte) byte {
+	if 'A' <= c && c <= 'Z' {
+		return c + 'a' - 'A'
+	}
+	return c
+}
+
+// locationDigest identifies what the origin is told about the request's scheme, host and URL, and
+// the values of the route's VaryHeaders. names are the forwarded headers for which locates is true.
+// It reports false for a plain HTTP request that has none of these.
+func (r *Request) locationDigest(names []string) (digest, bool) {
+	h, text := r.client.Header, make([]byte, 0, 256)
+	if r.client.TLS != nil && !slices.Contains(names, "X-Forwarded-Proto") {
+		text = appendField(text, "X-Forwarded-Proto", []string{"https"})
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		switch values := h[name]; {
+		case name == "Forwarded":
+			text = appendForwarded(text, values)
+		case name == "X-Forwarded-Proto" && len(values) == 1 && values[0] == "http":
+		case name == "X-Forwarded-Host" && len(values) == 1 && values[0] == r.host && r.host != "": // as Header would set it
+		default:
+			text = appendField(text, name, values)
+		}
+	}
+	for _, name := range r.options.VaryHeaders {
+		text = r.appendSelected(text, name)
+	}
+	if len(text) == 0 {
+		return digest{}, false
+	}
+	return digestOf(text), true
+}
+
+// appendForwarded appends the parameters of a Forwarded header (RFC 7239), except plain addresses.
+func appendForwarded(text []byte, lines []string) []byte {
+	for _, line := range lines {
+		for element := range strings.SplitSeq(line, ",") {
+			for pair := range strings.SplitSeq(element, ";") {
+				name, value, _ := strings.Cut(strings.TrimSpace(pair), "=")
+				isAddress := strings.EqualFold(name, "for") || strings.EqualFold(name, "by")
+				if !isAddress || strings.ContainsAny(value, "= \t\\") || strings.Count(value, `"`)%2 != 0 {
+					text = appendField(text, "Forwarded", []string{pair})
+				}
+			}
+		}
+	}
+	return text
+}
+
+// locates reports whether an origin may take the request's scheme, host, URL or method from a header.
+// Headers with the client's address do not count, because no two clients could share a response.
+func locates(name string) bool {
+	name = hyphenated(name)
+	switch name {
+	case "X-Forwarded-For", "X-Original-Forwarded-For", "X-Real-Ip", "X-Forwarded-Client-Ip", "X-Forwarded-Client-Port":
+		return false
+	case "Cf-Visitor", "Cloudfront-Forwarded-Proto", "Fastly-Ssl", "Front-End-Https", "X-Arr-Ssl", "X-Scheme", "X-Forwarded",
+		"X-Envoy-Original-Path", "X-Http-Host-Override", "X-Script-Name", "X-Http-Method-Override", "X-Http-Method", "X-Method-Override":
+		return true
+	}
+	return isForwarding(name)
+}
+
+// statesLifetime reports whether the origin has said how long a response is fresh.
+func statesLifetime(h http.Header, d directives) bool {
+	return d.noCache || d.sMaxAge != absent || d.maxAge != absent || len(h["Expires"]) > 0 && !d.targeted
+}
