@@ -137,7 +137,9 @@ func (r *reader) database(at *document.Node, name string) (Database, bool) {
 		return Database{}, false
 	}
 	hint := "define it under databases"
-	if meant := document.Closest(name, names); meant != "" {
+	if r.tenant {
+		hint = "ask the operator to define it" // a similar name could be another tenant's
+	} else if meant := document.Closest(name, names); meant != "" {
 		hint = "did you mean \"" + meant + "\"?"
 	}
 	r.Fail(at, "unknown database %q; %s", name, hint)

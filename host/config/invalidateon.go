@@ -51,7 +51,11 @@ func (rule *InvalidationRule) value(r *reader) field.Value {
 		rule.At = document.Place(n.At, n.Path)
 		if at := n.Get("database"); at != nil && !r.Failed(at) {
 			if d, ok := r.database(at, rule.Database); ok && d.Replication.Slot == "" {
-				r.Fail(at, "database %s has no replication section; add one, such as replication: { publication: cocache, slot: cocache }", d.Name)
+				hint := "add one, such as replication: { publication: cocache, slot: cocache }"
+				if r.tenant {
+					hint = "ask the operator to add one"
+				}
+				r.Fail(at, "database %s has no replication section; %s", d.Name, hint)
 			}
 		}
 	})

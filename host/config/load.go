@@ -85,6 +85,7 @@ type reader struct {
 	types   map[string]string // of namespaces, by name; empty after a fault
 	partial bool              // some files could not be read, and may have more
 	alone   bool              // an included file is read without its configuration
+	tenant  bool              // it reads a tenant's definition, whose author must not learn of the rest of the configuration
 	stored  bool              // it reads a tenant's stored definition, and adjusts fields that contradict each other
 	code    files.Library     // of loaders
 

@@ -125,7 +125,7 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 }
 
 func (c *Config) tenantReader(errors *field.Reader, namespaces *document.Node) *reader {
-	return &reader{Reader: errors, namespaces: namespaces, code: files.Library{}, databases: c.Databases}
+	return &reader{Reader: errors, namespaces: namespaces, tenant: true, code: files.Library{}, databases: c.Databases}
 }
 
 // screenNamespaces returns the namespaces as the reader may see them.
