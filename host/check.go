@@ -70,29 +70,29 @@ func CheckReplication(ctx context.Context, cfg *config.Config) (warnings []confi
 	return warnings, checkStatements(ctx, cfg)
 }
 
-// CheckTenants reads the stored tenants, and warns of each host, database or origin that two owners
-// would have under cfg. It changes nothing. Records that cannot be read are a warning too.
+// CheckTenants reads the stored tenants, and warns of those that cfg would not serve, and of each host,
+// database or origin that two owners would have under cfg. It changes nothing. Records that cannot be read are a warning too.
 func CheckTenants(ctx context.Context, cfg *config.Config) (warnings []config.Fault) {
 	if !cfg.Tenants.Enabled() {
 		return nil
 	}
-	warnings, err := storedConflicts(ctx, cfg)
+	warnings, err := storedWarnings(ctx, cfg)
 	if err != nil {
-		return []config.Fault{{Path: "tenants", Message: "cannot check the stored tenants for overlapping names: " + err.Error()}}
+		return []config.Fault{{Path: "tenants", Message: "cannot check the stored tenants: " + err.Error()}}
 	}
 	return warnings
 }
 
-func storedConflicts(ctx context.Context, cfg *config.Config) ([]config.Fault, error) {
+func storedWarnings(ctx context.Context, cfg *config.Config) ([]config.Fault, error) {
 	if cfg.Redis.Embedded() {
-		return catalog.StoredConflicts(ctx, cfg, nil)
+		return catalog.StoredWarnings(ctx, cfg, nil)
 	}
 	client, err := backend.Connect(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	return catalog.StoredConflicts(ctx, cfg, client)
+	return catalog.StoredWarnings(ctx, cfg, client)
 }
 
 // CheckCapacity warns of a maxmemory-policy that can evict data of the configuration or of its stored

@@ -26,16 +26,24 @@ const (
 
 // Warnings names the tenants and the namespaces that cfg does not serve. It also lists the names that
 // two owners claim under cfg. It parses only the definitions whose basis differs from the active one.
-func (c *Catalog) Warnings(ctx context.Context, cfg *config.Config) (warnings []config.Fault) {
+func (c *Catalog) Warnings(ctx context.Context, cfg *config.Config) []config.Fault {
 	if !c.serving() {
 		return nil
 	}
 	active, next := c.active.Load(), basisOf(cfg)
 	entries, _ := c.store.snapshot(ctx) // if ctx has ended, so has the reload
+	affected := slices.DeleteFunc(entries, func(e *Entry) bool {
+		return cfg.Tenants.Plans[e.Plan] != nil && next.byPlan[e.Plan] == active.basis.byPlan[e.Plan]
+	})
+	conflicts, _ := c.store.conflicts(ctx, cfg) // fails like the snapshot
+	return append(c.unserved(ctx, cfg, affected), conflictFaults(conflicts)...)
+}
+
+// unserved names those of the tenants, and of their namespaces, that cfg does not serve.
+func (c *Catalog) unserved(ctx context.Context, cfg *config.Config, entries []*Entry) (warnings []config.Fault) {
 	byCause := map[config.Fault][]string{}
 	for _, e := range entries {
-		p := cfg.Tenants.Plans[e.Plan]
-		if ctx.Err() != nil || c.store.current(e) == nil || p != nil && next.byPlan[e.Plan] == active.basis.byPlan[e.Plan] {
+		if ctx.Err() != nil || c.store.current(e) == nil {
 			continue
 		}
 		_, offline, faults := c.readServable(cfg, e.Record())
@@ -49,7 +57,7 @@ func (c *Catalog) Warnings(ctx context.Context, cfg *config.Config) (warnings []
 			faults = append(faults, offline[names[0]])
 		}
 		cause := "has tenants whose definitions become invalid (" + faults[0].Message + ")"
-		if p == nil {
+		if cfg.Tenants.Plans[e.Plan] == nil {
 			cause = "is missing, but these tenants use it"
 		} else if strings.Contains(faults[0].Message, plan.NotGranted) {
 			cause = "no longer grants what these tenants use"
@@ -65,8 +73,7 @@ func (c *Catalog) Warnings(ctx context.Context, cfg *config.Config) (warnings []
 	slices.SortFunc(warnings, func(a, b config.Fault) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Message, b.Message))
 	})
-	conflicts, _ := c.store.conflicts(ctx, cfg) // fails like the snapshot
-	return append(warnings, conflictFaults(conflicts)...)
+	return warnings
 }
 
 // CheckPlans refuses a configuration whose plans newly reserve for a tenant what another owner has.
@@ -83,10 +90,12 @@ func (c *Catalog) CheckPlans(ctx context.Context, cfg *config.Config) error {
 	return err
 }
 
-// StoredConflicts lists the names that two owners claim under cfg, without a running service. It reads
+// StoredWarnings is Warnings without a running service, so it parses every definition. It reads
 // the records from Redis, or from the disk copy if redis is nil, and changes none.
-func StoredConflicts(ctx context.Context, cfg *config.Config, redis records.Redis) ([]config.Fault, error) {
-	s := newStore(redis, slog.New(slog.DiscardHandler), func(*Entry, Change) {}, func() {})
+func StoredWarnings(ctx context.Context, cfg *config.Config, redis records.Redis) ([]config.Fault, error) {
+	c := New(Options{Enabled: true, Redis: redis, Log: slog.New(slog.DiscardHandler)})
+	defer c.cancel()
+	s := c.store
 	err := s.configure(ctx, cfg.Deploy)
 	if redis != nil {
 		err = s.redis.pull(ctx) // the disk copy is then optional
@@ -95,10 +104,18 @@ func StoredConflicts(ctx context.Context, cfg *config.Config, redis records.Redi
 		return nil, err
 	}
 	conflicts, err := s.conflicts(ctx, cfg)
-	return conflictFaults(conflicts), err
+	return append(c.unserved(ctx, cfg, slices.Collect(maps.Values(s.entries))), conflictFaults(conflicts)...), err
 }
 
-func conflictFaults(conflicts []ownership.Conflict) (faults []config.Fault) {
+// conflictFaults lists an overlap of two tenants once, although each of them has a conflict.
+func conflictFaults(all []ownership.Conflict) (faults []config.Fault) {
+	var conflicts []ownership.Conflict
+	listed := map[ownership.Conflict]bool{}
+	for _, conflict := range all {
+		if !listed[ownership.Conflict{Claim: conflict.Rival, Rival: conflict.Claim}] {
+			conflicts, listed[conflict] = append(conflicts, conflict), true
+		}
+	}
 	for _, conflict := range conflicts[:min(len(conflicts), maxNamed)] {
 		faults = append(faults, config.Fault{Path: "tenants", Message: conflict.String()})
 	}

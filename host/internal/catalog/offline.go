@@ -10,7 +10,7 @@ import (
 )
 
 // StoredTenants yields the valid tenants in Redis by name, under the plans of cfg. It needs no running
-// service and changes nothing. It skips what it cannot read, which StoredConflicts reports.
+// service and changes nothing. It skips what it cannot read, which StoredWarnings reports.
 func StoredTenants(ctx context.Context, cfg *config.Config, redis records.Redis) iter.Seq2[string, *Tenant] {
 	return func(yield func(string, *Tenant) bool) {
 		c := New(Options{Enabled: true, Redis: redis, Log: slog.New(slog.DiscardHandler)})

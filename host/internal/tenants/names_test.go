@@ -141,11 +141,11 @@ func TestExistingOverlapKeepsWorkingAndIsReported(t *testing.T) {
 		}
 		const want = "tenant a has a route for the host " + host + ", but a route of the configuration serves the host *.apps.example.com"
 		before := f.content()
-		stored, err := catalog.StoredConflicts(f.Context(), cfg, a)
+		stored, err := catalog.StoredWarnings(f.Context(), cfg, a)
 		if err != nil || f.content() != before {
 			f.Fatal("the check failed or changed Redis:", err)
 		}
-		onDisk, _ := catalog.StoredConflicts(f.Context(), cfg, nil)
+		onDisk, _ := catalog.StoredWarnings(f.Context(), cfg, nil)
 		for _, faults := range [][]config.Fault{a.Warnings(f.Context(), cfg), stored, onDisk} {
 			if len(faults) != 1 || faults[0].Message != want {
 				f.Errorf("warnings: %v", faults)
@@ -173,7 +173,7 @@ func TestReloadCannotReserveWhatAnotherOwnerHas(t *testing.T) {
 		}
 		a.Apply(f.Context(), a.namesConfig(namesPlans)) // as a restart does
 		next := a.namesConfig(namesPlans, "www.example.com")
-		if err := a.Check(f.Context(), next); err != nil || len(a.Warnings(f.Context(), next)) != 2 {
+		if err := a.Check(f.Context(), next); err != nil || len(a.Warnings(f.Context(), next)) != 1 {
 			f.Errorf("with an existing overlap: %v, %v", err, a.Warnings(f.Context(), next))
 		}
 		a.put("b", `{namespaces: {n: {ttl: 1m}}}`)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/problem"
@@ -104,7 +105,11 @@ func TestWarningsCoverEveryPartOfTheConfigurationAndEveryTenant(t *testing.T) {
 		a.Apply(f.Context(), a.configWith(originPlan+", other: {}", shopDatabase))
 		a.put("shop", `{plan: basic, namespaces: {carts: {type: store}, users: {invalidate-on: {database: shop, table: t, key: "{id}"}}}}`)
 		for sections, cause := range map[string]string{"": "unknown database", `databases: { shop: { url: "postgres://db.invalid/shop" } }`: "no replication section"} {
-			got := a.Warnings(f.Context(), a.configWith(originPlan, sections))
+			cfg := a.configWith(originPlan, sections)
+			got := a.Warnings(f.Context(), cfg)
+			if stored, err := catalog.StoredWarnings(f.Context(), cfg, a); err != nil || !slices.Equal(stored, got) {
+				f.Errorf("%s: without a service, got %+v, %v", cause, stored, err)
+			}
 			if len(got) != 1 || !strings.Contains(got[0].Message, cause) || !strings.HasSuffix(got[0].Message, ": shop (users)") {
 				f.Errorf("%s: got %+v", cause, got)
 			}
@@ -114,6 +119,32 @@ func TestWarningsCoverEveryPartOfTheConfigurationAndEveryTenant(t *testing.T) {
 		}
 		if got := a.Warnings(f.Context(), a.configWith(originPlan, shopDatabase)); len(got) != 1 || !strings.HasSuffix(got[0].Message, "t10, t11") {
 			f.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestErrorsRevealNoDatabaseOfAnotherTenant(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.Apply(f.Context(), a.configWith(`basic: {allow: {databases: ["{tenant}-db", common]}}`,
+			`databases: { shoe-db: { url: "postgres://db.invalid/shoe" }, common: { url: "postgres://db.invalid/common" } }`))
+		a.put("shop", "plan: basic")
+		refusal := func(use, database string) string {
+			refused := a.tryPut(self, "shop", "namespaces: {users: {"+fmt.Sprintf(use, database)+"}}")
+			f.wantCode(refused, "invalid-definition")
+			return fmt.Sprint(refused.Detail, refused.Errors)
+		}
+		const rule = `invalidate-on: {database: %s, table: t, key: "{id}"}`
+		for _, use := range []string{rule, `loader: {sql: {database: %s, query: "select $1"}}`, `loader: {deployable: true, allow: {databases: [%s]}}`} {
+			if got := refusal(use, "shop-db"); strings.Contains(got, "shoe") || !strings.Contains(got, "ask the operator") {
+				f.Errorf("a granted database that is not defined: %s", got)
+			}
+			if defined, undefined := refusal(use, "shoe-db"), refusal(use, "shoo-db"); defined != undefined {
+				f.Errorf("the errors show which database exists: %s, and %s", defined, undefined)
+			}
+		}
+		if got := refusal(rule, "common"); !strings.Contains(got, "no replication section; ask the operator") {
+			f.Errorf("a database without replication: %s", got)
 		}
 	})
 }
