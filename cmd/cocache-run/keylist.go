@@ -19,6 +19,8 @@ const maxKeyLine = 1 << 20
 type keyList struct {
 	text  []byte // the keys, separated by line feeds
 	count int
+	// firstPadded is the number of the first line that begins or ends with white space, or 0.
+	firstPadded int
 }
 
 // split returns up to n keys from the start of the list, and the list of the others.
@@ -26,7 +28,7 @@ func (l keyList) split(n int) ([]string, keyList) {
 	keys := make([]string, min(n, l.count))
 	for i := range keys {
 		key, rest, _ := bytes.Cut(l.text, []byte("\n"))
-		keys[i], l = string(key), keyList{rest, l.count - 1}
+		keys[i], l = string(key), keyList{text: rest, count: l.count - 1}
 	}
 	return keys, l
 }
@@ -46,7 +48,7 @@ func parseKeyList(data []byte) (keyList, error) {
 	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) {
 		data = []byte(files.Text(data))
 	}
-	lines := 0
+	lines, firstPadded := 0, 0
 	for number, line := range keyLines(data) {
 		if bytes.IndexByte(line, 0) >= 0 || bytes.ContainsRune(line, utf8.RuneError) {
 			return keyList{}, fmt.Errorf("line %d is not text in UTF-8, or in UTF-16 with a byte order mark", number)
@@ -54,12 +56,17 @@ func parseKeyList(data []byte) (keyList, error) {
 		if len(line) > maxKeyLine {
 			return keyList{}, fmt.Errorf("line %d is longer than %d MiB; write one key per line", number, maxKeyLine>>20)
 		}
+		if firstPadded == 0 && len(bytes.TrimSpace(line)) < len(line) {
+			firstPadded = number
+		}
 		lines++
 	}
 	if lines == 0 {
 		return keyList{}, errors.New("it has no keys; write one key per line")
 	}
-	return distinctKeys(data, lines), nil
+	list := distinctKeys(data, lines)
+	list.firstPadded = firstPadded
+	return list, nil
 }
 
 // keyLines yields the lines that are not blank, with their numbers.

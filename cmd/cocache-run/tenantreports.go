@@ -87,6 +87,7 @@ func (u usageCounts) row(name string) string {
 type usageReport struct {
 	usageCounts
 	Namespaces       map[string]usageCounts
+	AdminRequests    int64
 	Tenant, ID       string
 	Deleted, Expires time.Time
 	Earlier          []usageReport
@@ -101,7 +102,7 @@ func (r usageReport) rows() (rows []string) {
 	for _, name := range slices.Sorted(maps.Keys(r.Namespaces)) {
 		rows = append(rows, r.Namespaces[name].row(name))
 	}
-	return append(rows, r.row("(total)"))
+	return append(rows, r.row("(total)"), fmt.Sprintf("Admin requests: %d", r.AdminRequests))
 }
 
 // Run prints a row per namespace and the total, and then the same for each earlier tenant of that name.

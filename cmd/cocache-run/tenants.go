@@ -315,7 +315,7 @@ type tenantImport struct {
 	plane
 }
 
-// Run sends the backup.
+// Run sends the backup. It fails if a tenant is left out for another reason than that it exists.
 func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error {
 	backup, err := openInput(i.File, s)
 	if err != nil {
@@ -351,10 +351,13 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 	} else {
 		err = writeTable(s.out, append(lines, fmt.Sprintf("%d %s, %d skipped", done.Imported, word(i.DryRun, "would be imported", "imported"), done.Skipped)))
 	}
-	if err != nil || i.DryRun || i.Wait == 0 {
-		return err
+	if err == nil && !i.DryRun && i.Wait != 0 {
+		err = awaitRollouts(ctx, api, done.Created, i.Wait)
 	}
-	return awaitRollouts(ctx, api, done.Created, i.Wait)
+	if len(done.Conflicts) > 0 {
+		err = errors.Join(err, errors.New("another owner has a name that these tenants need: "+strings.Join(done.Conflicts, ", ")))
+	}
+	return err
 }
 
 type tenantDiscard struct {

@@ -99,6 +99,9 @@ func (c warmCommand) Run(ctx context.Context, s *streams, api *apiClient) error 
 	if err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
+	if keys.firstPadded > 0 {
+		_, _ = fmt.Fprintf(s.err, "warning: line %d of %s begins or ends with white space, which is part of the key\n", keys.firstPadded, name)
+	}
 	w.report.Keys = keys.count
 	err = w.run(ctx, keys, c.Concurrency)
 	r := &w.report

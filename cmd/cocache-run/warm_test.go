@@ -24,7 +24,17 @@ func parseKeys(data []byte) ([]string, error) {
 	return keys, err
 }
 
-func listOf(keys ...string) keyList { return keyList{[]byte(strings.Join(keys, "\n")), len(keys)} }
+func listOf(keys ...string) keyList {
+	return keyList{text: []byte(strings.Join(keys, "\n")), count: len(keys)}
+}
+
+func TestKeyListNamesTheFirstLineWithSpaceAroundItsKey(t *testing.T) {
+	for text, want := range map[string]int{"a\r\n \r\nnew york\r\n": 0, "a\n\nb \nc ": 3, "\ta": 1, "a\nb\u00a0": 2} {
+		if list, err := parseKeyList([]byte(text)); err != nil || list.firstPadded != want {
+			t.Errorf("%q: got line %d, %v; want line %d", text, list.firstPadded, err, want)
+		}
+	}
+}
 
 func allocated(f func()) int {
 	var before, after runtime.MemStats
