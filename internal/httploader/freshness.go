@@ -62,6 +62,7 @@ func (l *Loader) assumedLifetime(h http.Header, date time.Time) time.Duration {
 func initialAge(resp *Response, date time.Time) time.Duration {
 	age := clampSeconds(resp.received.Sub(date) - time.Second) // Date was rounded down by up to a second
 	first, _, _ := strings.Cut(resp.Header.Get("Age"), ",")
+	first, _, _ = strings.Cut(first, ";") // a parameter leaves no doubt about the number
 	stated, ok := httpfield.Seconds(strings.TrimSpace(first))
 	if !ok {
 		return age

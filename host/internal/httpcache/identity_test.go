@@ -183,6 +183,7 @@ func TestUnusualFreshnessHeaders(t *testing.T) {
 			{200, 1, []string{cacheable, "Age: 5, 900"}},
 			{200, 1, []string{cacheable, "Age: 5", "Age: 900"}},
 			{200, 2, []string{cacheable, "Age: 900, 5"}},
+			{200, 2, []string{cacheable, "Age: 900;a=b"}},
 			{200, 1, []string{cacheable, "Age: soon"}},
 			{200, 1, []string{cacheable, "Age: -5"}},
 			{200, 2, []string{"Expires: Fri, 01  Jan 2038 09:00:00 GMT"}},
