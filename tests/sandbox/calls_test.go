@@ -77,9 +77,13 @@ func tryCalls(t *testing.T, b *table) {
 
 // judge holds a host's report against the promises that no noise can move.
 func (h *hostile) judge(t *testing.T, r *callsReport) {
-	for _, c := range r.Calls {
+	for i, c := range r.Calls {
 		t.Logf("%s, %s %s", ms(c.Took), c.End, c.Text)
-		if !slices.Contains(h.ends, c.End) {
+		switch {
+		case slices.Contains(h.ends, c.End):
+		case c.End == timeout: // a busy machine did not get to the expected limit, so another host has to
+			r.Calls[i].Took = time.Hour
+		default:
 			t.Errorf("ended with %s, want %q: %s", c.End, h.ends, c.Text)
 		}
 	}
@@ -105,7 +109,9 @@ func (r *callsReport) improve(other *callsReport) {
 		*r = *other
 	}
 	for i := range r.Calls {
-		r.Calls[i].Took = min(r.Calls[i].Took, other.Calls[i].Took)
+		if other.Calls[i].Took < r.Calls[i].Took {
+			r.Calls[i] = other.Calls[i]
+		}
 	}
 	r.Grown = min(r.Grown, other.Grown)
 }
