@@ -20,6 +20,7 @@ package cache
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"slices"
 
 	"github.com/cocache/cocache/runtime/flight"
@@ -250,6 +251,7 @@ func (c *Cache) loadMissing(missing []*load) {
 	default:
 		for i := range missing {
 			c.tasks.Go(func() { c.loadAndFill(missing[i : i+1]) })
+			runtime.Gosched() // or other requests would queue behind all the goroutines of the batch
 		}
 	}
 }
