@@ -2,6 +2,7 @@ package purge
 
 import (
 	"bufio"
+	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -66,6 +67,9 @@ func startStreams(t *testing.T, posted chan<- struct{}) string {
 		} else if r.Header.Get("Upgrade") == "" {
 			w.Header().Set("Content-Type", "text/event-stream")
 			_ = http.NewResponseController(w).Flush()
+			if r.Header.Get("Flood") != "" {
+				_, _ = io.Copy(w, rand.Reader)
+			}
 			<-r.Context().Done()
 		} else if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
 			_, _ = io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
@@ -131,6 +135,7 @@ func TestStreamsEndWithTheirRoute(t *testing.T) {
 			streams[tenant] = append(streams[tenant], b.openStream(tenant, headers))
 		}
 	}
+	b.openStream("deleted", "Flood: yes\r\n") // nobody reads it, so the instance's write is blocked
 	upload := b.dial()
 	_, _ = io.WriteString(upload, "POST / HTTP/1.1\r\nHost: rerouted.example.com\r\nContent-Length: 4\r\nConnection: close\r\n\r\npi")
 	<-posted

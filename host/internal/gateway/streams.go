@@ -39,7 +39,7 @@ func (x *exchange) WatchStream(end func()) (stop func()) {
 		switch {
 		case stopped:
 		case gone:
-			_ = response.SetWriteDeadline(time.Unix(1, 0)) // the client may have stopped reading; not every server supports it
+			_ = response.SetWriteDeadline(time.Unix(1, 0)) // the client may have stopped reading
 			end()
 		default:
 			time.AfterFunc(routeCheckInterval, check)

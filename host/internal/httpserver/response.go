@@ -182,6 +182,11 @@ func (w *response) SetReadDeadline(deadline time.Time) error {
 	return w.conn.socket.SetReadDeadline(deadline)
 }
 
+// SetWriteDeadline serves http.ResponseController. It may be called while a Write is blocked.
+func (w *response) SetWriteDeadline(deadline time.Time) error {
+	return w.conn.socket.SetWriteDeadline(deadline)
+}
+
 // EnableFullDuplex serves http.ResponseController. If the request body has not been read to its
 // end when the response begins, the connection is not reused.
 func (w *response) EnableFullDuplex() error {
