@@ -80,10 +80,19 @@ type Claim struct {
 	// Routed is set if a route serves the name. Otherwise the tenant's plan reserves the name, or the
 	// operator's configuration uses it.
 	Routed bool
+	// ownDomain is set for an exact reserved name whose parent domain depends on the tenant's name.
+	ownDomain bool
+}
+
+// Reserve returns a tenant's claim on the name that a pattern of its plan gives it.
+func (k Kind) Reserve(tenant, pattern, text string) Claim {
+	name := k.Name(text)
+	return Claim{Name: name, Tenant: tenant, ownDomain: name.label != wildcard && name.zone != k.Name(pattern).zone}
 }
 
 // conflicts reports whether other stands in the way of a tenant's claim. A wildcard of the operator does not
 // if the tenant's plan reserves the claim's name, or it would leave the plan's tenants without any name.
+// That exception excludes a claim with ownDomain, because a tenant of another name avoids the wildcard.
 func (c Claim) conflicts(other Claim, reserved bool) bool {
 	if other.Tenant == "" && reserved {
 		return c.Name.Covers(other.Name)

@@ -18,7 +18,7 @@ func (p *Plan) Reserved(tenant string) (claims []ownership.Claim) {
 	for _, g := range []*grant{hosts, databases, origins} {
 		for _, pattern := range g.patterns(p) {
 			if strings.Contains(pattern, placeholder) {
-				claims = append(claims, ownership.Claim{Name: g.kind.Name(forTenant(pattern, tenant)), Tenant: tenant})
+				claims = append(claims, g.kind.Reserve(tenant, pattern, forTenant(pattern, tenant)))
 			}
 		}
 	}

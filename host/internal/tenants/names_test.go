@@ -115,6 +115,23 @@ func TestTenantDoesNotGetTheOperatorsNames(t *testing.T) {
 	})
 }
 
+// Validation cannot warn of these overlaps, because they depend on the tenant's name.
+func TestTenantsNameDoesNotReachUnderTheOperatorsWildcard(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.Apply(f.Context(), a.namesConfig(`
+  first: {allow: {hosts: ["{tenant}.example.com"]}},
+  second: {allow: {hosts: ["login.{tenant}.example.com"]}},
+  calls: {allow: {http: ["https://{tenant}.corp.example"]}},
+  shared: {allow: {http: ["https://*.public.corp.example"]}}`, "*.apps.example.com"))
+		f.wantCode(a.tryPut(operator, "login.apps", onPlan("first")), "host-taken")
+		f.wantCode(a.tryPut(operator, "apps", onPlan("second")), "host-taken")
+		f.wantCode(a.tryPut(operator, "api.public", onPlan("calls")), "name-taken")
+		a.put("eu.shop", onPlan("first", "eu.shop.example.com"))
+		a.put("shop", onPlan("second", "login.shop.example.com"))
+	})
+}
+
 func TestRefusalHidesOtherTenantsFromATenant(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a := f.startWithNames()
