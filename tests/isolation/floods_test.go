@@ -15,8 +15,17 @@ import (
 const (
 	oneCache = "namespaces: { n: {} }"
 	// share is the most connections that one tenant can hold.
-	share = maxConnections / 2
+	share       = maxConnections / 2
+	beyondShare = "overloaded: max-connections"
+	// turns is how many requests of one tenant may use or await a parser, and how many a check.
+	turns = 1 + 32
+	// These are the outcomes beyond that.
+	parsersBusy = "rate-limited: request bodies"
+	checksBusy  = "rate-limited: loader checks"
 )
+
+// onlyTurns raises the limits that would refuse a flood of definitions before it fills a queue.
+var onlyTurns = setup{connections: 1000, plan: "limits: { changes-per-minute: 100000, admin-requests-per-second: 10000 }"}
 
 // sixteen returns as many namespaces as an empty plan allows, named n0 to n15.
 func sixteen(fields string) string {

@@ -45,6 +45,8 @@ type scenario struct {
 	flood      flood
 	// outcomes are all that the noisy tenant may get. It must get the first.
 	outcomes []string
+	// atLimit is for a limit that no outcome shows. The flood continues until it returns true.
+	atLimit func(t *testing.T, instance *service, noisy client) bool
 	// maxChildren bounds the instance's child processes, unless it is 0.
 	maxChildren int
 }
@@ -105,14 +107,16 @@ func (s scenario) run(t *testing.T) string {
 		peak = instance.watchChildren(t)
 	}
 	enough, stop := startNoise(t, s, noisy)
-	for deadline, flooding := time.Now().Add(floodTimeout), true; flooding; q.round() {
+	limited := s.atLimit == nil
+	for deadline := time.Now().Add(floodTimeout); enough != nil || !limited; q.round() {
 		select {
 		case <-enough:
-			flooding = false
+			enough = nil
 		case <-time.After(roundInterval):
 		}
+		limited = limited || s.atLimit(t, instance, noisy)
 		if time.Now().After(deadline) {
-			t.Fatalf("the flood did not reach ten times the limit: %v", stop())
+			t.Fatalf("the flood has made its attempts: %v, and has reached the limit: %v; it got %v", enough == nil, limited, stop())
 		}
 	}
 	for range *rounds {
@@ -164,7 +168,7 @@ const reportHeading = `# A noisy tenant beside a quiet one
 %s; %d cores; %s, linux/%s. Redis, the service and both clients share the cores. The command is ` + "`./tests/run isolation`" + `.
 
 Each row has its own instance and Redis. Both tenants have an empty plan, except for the grants that a route or a database needs, and where the row names a setting.
-Every listener has ` + "`max-connections: 100`" + `. The noisy tenant's client runs at the lowest priority, so it gets only the CPU time that the others leave.
+Every listener has ` + "`max-connections: 100`" + `, except in the rows of parsers and checks. The noisy tenant's client runs at the lowest priority, so it gets only the CPU time that the others leave.
 
 In every row, the quiet tenant got no error and lost no data. It writes to a store, loads and invalidates keys, uses the Redis protocol, and changes its code.
 

@@ -38,6 +38,9 @@ type flood struct {
 	clients  int           // concurrent ones
 	pause    time.Duration // of each between two attempts
 	attempts int           // that make ten times the limit; the flood continues until the test ends it
+	// admitted, if it is set, is the only outcome that counts as an attempt. A client that gets another
+	// one stops, so the others keep a queue full.
+	admitted string
 	// attempt returns an outcome. n is unique.
 	attempt func(ctx context.Context, c client, n int) string
 }
@@ -92,12 +95,16 @@ func makeNoise(text string) error {
 		go func() { // ends with the process, because an attempt can take long
 			for ; ; time.Sleep(f.pause) {
 				result := f.attempt(ctx, o.Client, int(begun.Add(1)))
+				refused := f.admitted != "" && result != f.admitted
 				mu.Lock()
 				outcomes[result]++
-				if ended.Add(1) == int64(o.Attempts) {
+				if !refused && ended.Add(1) == int64(o.Attempts) {
 					fmt.Println()
 				}
 				mu.Unlock()
+				if refused {
+					return
+				}
 			}
 		}()
 	}
@@ -106,7 +113,7 @@ func makeNoise(text string) error {
 	return json.NewEncoder(os.Stdout).Encode(outcomes)
 }
 
-// startNoise starts a scenario's flood. enough is closed when that has reached ten times the limit.
+// startNoise starts a scenario's flood. enough is closed when that has made its attempts.
 func startNoise(t *testing.T, s scenario, c client) (enough <-chan struct{}, stop func() map[string]int) {
 	text, err := json.Marshal(order{slices.IndexFunc(scenarios, func(other scenario) bool { return other.name() == s.name() }), s.flood.attempts, c})
 	if err != nil {

@@ -22,7 +22,7 @@ var scenarios = []scenario{
 	{resource: "Scans", what: "`invalidate-all` in 16 namespaces", noisy: sixteen(""),
 		flood: flood{clients: 4, attempts: 100, attempt: inTurn("POST /admin/v1/namespaces/@/invalidate-all", "")}, outcomes: []string{"rate-limited", ok}},
 	{resource: "Connections", variant: "HTTP", what: "Uploads that stall", noisy: sixteen(""),
-		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: stalledUpload(100)}, outcomes: []string{"overloaded", held}},
+		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: stalledUpload(100)}, outcomes: []string{beyondShare, held}},
 	{resource: "Connections", variant: "Redis protocol", what: "Connections that stay idle", noisy: oneCache,
 		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: func(ctx context.Context, c client, _ int) string {
 			conn, reply := c.command("PING")
@@ -39,22 +39,29 @@ var scenarios = []scenario{
 		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: streams}, outcomes: []string{"overloaded", held}},
 	{resource: "Request bodies", what: "Stalled uploads of 8 MiB to 16 namespaces", noisy: sixteen(""),
 		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * 32, attempt: stalledUpload(8 << 20)}, outcomes: []string{"overloaded", held}},
-	{resource: "Parsers", what: "Ten definitions at once, each with 20,000 unknown fields", noisy: oneCache, maxChildren: 6,
-		flood:    flood{clients: 10, attempts: 10, attempt: send(dryRun, numbered(20_000, "k%d: 1\n", ""), "Content-Type: application/yaml")},
-		outcomes: []string{"invalid-definition", "rate-limited"}},
-	{resource: "Checks and compilers", what: "Ten scripts at once whose top level never ends", noisy: oneCache, maxChildren: 6,
-		flood:    flood{clients: 10, attempts: 3, attempt: send(dryRun, oneNamespace(script("for (;;) {} // #\nexport default k => k", "timeout: 500ms")))},
-		outcomes: []string{"invalid-definition", "rate-limited"}},
+	{resource: "Parsers", what: "330 definitions at once, each with 20,000 unknown fields, under raised request limits", setup: onlyTurns, noisy: oneCache, maxChildren: 6,
+		flood: flood{clients: 10 * turns, attempts: 10, admitted: "invalid-definition",
+			attempt: send(dryRun, numbered(20_000, "k%d: 1\n", ""), "Content-Type: application/yaml")},
+		outcomes: []string{parsersBusy, "invalid-definition"}},
+	{resource: "Checks and compilers", what: "330 scripts at once whose top level never ends, under raised request limits", setup: onlyTurns, noisy: oneCache, maxChildren: 6,
+		flood: flood{clients: 10 * turns, attempts: 3, admitted: "invalid-definition",
+			attempt: send(dryRun, oneNamespace(script("for (;;) {} // #\nexport default k => k", "timeout: 500ms")))},
+		outcomes: []string{checksBusy, "invalid-definition", parsersBusy}},
 	{resource: "CPU of loaders", what: "20 endless loads at once", noisy: oneNamespace(script("export default () => { for (;;) {} }", "timeout: 500ms")),
 		flood:    flood{clients: 20, pause: 10 * time.Millisecond, attempts: 40, attempt: send("GET n/keys/#", "")},
 		outcomes: []string{"load-timeout", "overloaded"}},
 	{resource: "Namespaces", what: "Definitions with 160 namespaces", noisy: oneCache,
 		flood:    flood{clients: 1, attempts: 10, attempt: send("PUT /admin/v1/tenants/noisy", "namespaces: {"+numbered(160, "n%d: {}", ", ")+"}")},
 		outcomes: []string{"invalid-definition", "rate-limited"}},
-	{resource: "Cached values in memory", what: "Puts of 100 kB under `limits.max-local-bytes: 2MiB`", noisy: sixteen(""),
-		setup: setup{sections: "limits: { max-local-bytes: 2MiB }", maxMemory: "256mb"}, quietRound: (*quiet).wantHitFromMemory,
+	{resource: "Cached values in memory", what: "Puts and reads of 100 kB under `limits.max-local-bytes: 2MiB`", noisy: sixteen(""),
+		// A namespace that has just opened keeps a value in memory for only two heartbeats.
+		setup:      setup{sections: "limits: { max-local-bytes: 2MiB }", maxMemory: "256mb", heartbeat: "5m"},
+		quietRound: (*quiet).wantHitFromMemory, atLimit: memoryIsFull,
 		flood: flood{clients: 4, attempts: 210, attempt: func(ctx context.Context, c client, n int) string {
-			return inTurn("PUT @/keys/#", largeValue)(ctx, c, n%1000)
+			if result := inTurn("PUT @/keys/#", largeValue)(ctx, c, n%1000); result != ok {
+				return result
+			}
+			return inTurn("GET @/keys/#", "")(ctx, c, n%1000) // only a read brings the value into memory
 		}}, outcomes: []string{ok}},
 	{resource: "Memory of loaders", what: "Loads that ask for ten times `max-memory`",
 		noisy:    oneNamespace(script("export default () => new Uint8Array(640 << 20).fill(1).length", "timeout: 10s")),
@@ -68,9 +75,9 @@ var scenarios = []scenario{
 	{resource: "Leases", what: "Slow loads of 2,500 keys of 4,000 bytes at once, under a quota of 1 MiB", setup: setup{plan: smallQuota, maxMemory: "10mb"},
 		prepare: withSlowOrigin, flood: flood{clients: 25, attempts: 25, attempt: send("POST n/batch/get", longKeys)}, outcomes: []string{ok}},
 	{resource: "Region log", what: "Invalidations of keys of 4,000 bytes, under `region.log-max-bytes: 1MiB`", noisy: oneCache,
-		setup: setup{sections: "region: { name: eu, log-max-bytes: 1MiB }", maxMemory: "8mb"},
+		setup: setup{sections: "region: { name: eu, log-max-bytes: 1MiB }", maxMemory: "8mb"}, atLimit: regionLogIsFull,
 		flood: flood{clients: 1, attempts: 27, attempt: send("POST n/batch/invalidate", longKeys)}, outcomes: []string{ok}},
-	{resource: "Logs", what: "Loads that each log 50 kB", setup: setup{maxMemory: "8mb"},
+	{resource: "Logs", what: "Loads that each log 50 kB", setup: setup{maxMemory: "8mb"}, atLimit: logIsFull,
 		noisy: oneNamespace(script("export default () => { for (let i = 0; i < 50; i++) console.log('x'.repeat(1000)); throw new Error('no value') }", "")),
 		flood: flood{clients: 4, attempts: 55, attempt: send("GET n/keys/#", "")}, outcomes: []string{"loader-failed"}},
 	{resource: "Origin connections", what: "Event streams under `limits.origin-connections: 4`", prepare: withRoutes, setup: setup{plan: "limits: { origin-connections: 4 }"},
@@ -78,6 +85,6 @@ var scenarios = []scenario{
 	{resource: "Database connections", what: "160 slow queries at once in 16 namespaces, on a server that admits 30 connections", prepare: withDatabase,
 		noisy: sixteen(`loader: { sql: { database: main, query: "select $1::text from pg_sleep(0.1)" } }`),
 		flood: flood{clients: 16, attempts: 16, attempt: inTurn("POST @/batch/get", `{"keys": [`+numbered(10, `"%d-#"`, ", ")+"]}")}, outcomes: []string{ok}},
-	{resource: "Database changes", what: "128 rules that make 128,000 invalidations of each transaction", prepare: withChanges,
+	{resource: "Database changes", what: "128 rules that make 128,000 invalidations of each transaction", prepare: withChanges, atLimit: changesExceedShare,
 		flood: flood{clients: 1, pause: 10 * time.Millisecond, attempts: 100, attempt: send("PUT n/keys/0:#", "1")}, outcomes: []string{ok}},
 }

@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -33,7 +34,7 @@ listen:
   resp: { address: "${RESP}", max-connections: %[1]d }
   admin: { address: "${ADMIN}", max-connections: %[1]d }
   proxy: { address: "${PROXY}", max-connections: %[1]d }
-redis: { addresses: [%[2]q], command-timeout: 20s }
+redis: { addresses: [%[2]q], command-timeout: 20s, heartbeat: %[7]s }
 auth: { tokens: { operator: { sha256: [%[3]x], scopes: [admin] } } }
 deploy: { key: 0123456789abcdef0123456789abcdef, dir: %[4]q }
 tenants: { plans: { basic: { %[5]s } } }
@@ -53,12 +54,15 @@ type setup struct {
 	plan      string // the fields of the plan basic
 	sections  string // of the file
 	maxMemory string // of Redis
+	heartbeat string // redis.heartbeat
+	// connections replaces maxConnections, unless it is 0.
+	connections int
 }
 
 func start(t *testing.T, s setup) *service {
 	servicetest.DependOnSources(t)
 	redis := redistest.Start(t, "--maxmemory", cmp.Or(s.maxMemory, "32mb"), "--maxmemory-policy", "noeviction")
-	config := fmt.Sprintf(configTemplate, maxConnections, redis.Addr, sha256.Sum256([]byte(operatorToken)), t.TempDir(), s.plan, s.sections)
+	config := fmt.Sprintf(configTemplate, cmp.Or(s.connections, maxConnections), redis.Addr, sha256.Sum256([]byte(operatorToken)), t.TempDir(), s.plan, s.sections, cmp.Or(s.heartbeat, "5s"))
 	p := servicetest.Shell{}.Start(t, binary, servicetest.WriteFile(t, t.TempDir(), "config.yaml", config))
 	return &service{p, redis, client{Service: p.Service, Token: operatorToken}}
 }
@@ -125,9 +129,12 @@ func (c client) must(t *testing.T, request, body string, headers ...string) stri
 
 const ok = "ok"
 
+// fullQueue finds the queue in a refusal, because several limits have the code rate-limited.
+var fullQueue = regexp.MustCompile(`limit of \d+ waiting (.+) on this instance`)
+
 // outcome is ok, the code of an error response, or a failure of the connection.
 func outcome(response servicetest.Response, err error) string {
-	var problem struct{ Code string }
+	var problem struct{ Code, Detail, Limit string }
 	switch {
 	case err != nil:
 		return "connection failed"
@@ -135,6 +142,11 @@ func outcome(response servicetest.Response, err error) string {
 		return ok
 	case json.Unmarshal([]byte(response.Body), &problem) != nil:
 		return fmt.Sprint("status ", response.Status)
+	case problem.Limit == "max-connections": // other limits have the same code
+		return problem.Code + ": " + problem.Limit
+	}
+	if queue := fullQueue.FindStringSubmatch(problem.Detail); queue != nil {
+		return problem.Code + ": " + queue[1]
 	}
 	return problem.Code
 }

@@ -5,6 +5,7 @@ package isolation
 // This file starts the origins and databases that both tenants of a scenario use.
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -37,17 +38,30 @@ func withRoutes(t *testing.T, s *scenario) {
 }
 
 // withSlowOrigin gives the noisy tenant a loader that takes a second for each batch of keys.
+// The origin answers only after the test has seen the leases at their limit.
 func withSlowOrigin(t *testing.T, s *scenario) {
-	origin := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(time.Second) }))
-	t.Cleanup(origin.Close)
+	gate, open := context.WithCancel(t.Context())
+	origin := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		time.Sleep(time.Second)
+		<-gate.Done()
+	}))
+	t.Cleanup(func() { open(); origin.Close() })
+	s.atLimit = func(t *testing.T, instance *service, _ client) bool {
+		exhausted := leasesAreExhausted(t, instance)
+		if exhausted {
+			open()
+		}
+		return exhausted
+	}
 	s.setup.plan += fmt.Sprintf(", allow: { http: [%q], networks: [127.0.0.0/8] }", origin.URL)
-	source := fmt.Sprintf("export const load = key => 1; export async function loadMany(keys) { await fetch(%q); return keys.map(load) }", origin.URL)
-	s.noisy = oneNamespace(fmt.Sprintf("loader: { js: { inline: %q }, allow: { http: %q } }", source, origin.URL))
+	source := fmt.Sprintf("export const load = key => 1; export async function loadAll(keys) { await fetch(%q); return keys.map(load) }", origin.URL)
+	s.noisy = oneNamespace(fmt.Sprintf("loader: { js: { inline: %q }, limits: { timeout: 10s }, allow: { http: %q } }", source, origin.URL))
 }
 
 // withDatabase gives both tenants one database on a server that admits 30 connections.
 func withDatabase(t *testing.T, s *scenario) {
-	startDatabase(t, s, "")
+	pg := startDatabase(t, s, "")
+	s.atLimit = func(t *testing.T, _ *service, _ client) bool { return connectionsAreExhausted(t, pg) }
 	s.quiet = "  rows: { loader: { sql: { database: main, query: 'select $1::int as id' } } }"
 	s.quietRound = func(q *quiet) { q.must(q.t, fmt.Sprint("GET rows/keys/", q.rounds), "") }
 }
