@@ -33,14 +33,14 @@ func memoryIsFull(t *testing.T, instance *service, _ client) bool {
 	return instance.metric(t, "cocache_l2_evictions_total") > 0
 }
 
-// connectionsAreExhausted reports whether the slow queries have as many connections as a tenant may have.
+// connectionsAreExhausted reports whether the slow queries use about as many connections as a tenant may have.
 func connectionsAreExhausted(t *testing.T, pg *pgtest.Server) bool {
 	const limit = 16
 	open := len(pg.Exec(t, "select pid from pg_stat_activity where query like '%pg_sleep%' and pid <> pg_backend_pid()"))
 	if open > limit {
 		t.Fatalf("the noisy tenant has %d connections, want at most %d", open, limit)
 	}
-	return open == limit
+	return open > limit*3/4 // some may be running another statement, such as a lookup of types
 }
 
 // countLeases counts the long keys whose entry has the kind of a lease.
