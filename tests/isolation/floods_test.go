@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"testing"
 )
 
 const (
@@ -50,6 +51,20 @@ func stalledUpload(size int) func(context.Context, client, int) string {
 // streams opens an event stream through the noisy tenant's route.
 func streams(ctx context.Context, c client, n int) string {
 	return hold(ctx, c.Proxy, fmt.Sprintf("GET /events/%d HTTP/1.1\r\nHost: noisy.example.com\r\n\r\n", n))
+}
+
+// downloads requests a large, cacheable response through the noisy tenant's route, and does not read its body.
+func downloads(ctx context.Context, c client, n int) string {
+	return hold(ctx, c.Proxy, fmt.Sprintf("GET /download/%d HTTP/1.1\r\nHost: noisy.example.com\r\n\r\n", n))
+}
+
+// withKeyLimit sets a limit that the quiet tenant stays below. Its measured hits need a higher one.
+func withKeyLimit(_ *testing.T, s *scenario) {
+	limit := "keys-per-second: 100"
+	if measuring() {
+		limit = "keys-per-second: 1000"
+	}
+	s.what, s.setup.plan = "The same in 16 namespaces, under `limits."+limit+"`", "limits: { "+limit+" }"
 }
 
 // script returns the fields of a namespace whose loader has that source.

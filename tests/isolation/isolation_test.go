@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"regexp"
 	"runtime"
 	"slices"
@@ -78,6 +79,12 @@ func TestNoisyTenant(t *testing.T) {
 				return
 			}
 			rows = append(rows, s.run(t))
+			t.Log(rows[len(rows)-1])
+		})
+	}
+	if measuring() {
+		t.Run("Control", func(t *testing.T) {
+			rows = append(rows, control(t))
 			t.Log(rows[len(rows)-1])
 		})
 	}
@@ -154,6 +161,27 @@ func (s scenario) run(t *testing.T) string {
 		median(idle).Seconds()*1000, median(beside).Seconds()*1000, ratio, missed(ratio > 3), q.slowestChange.Seconds(), missed(q.slowestChange >= 2*time.Second))
 }
 
+// control returns the row for a machine whose cores are busy with other programs.
+func control(t *testing.T) string {
+	q := newQuiet(t, start(t, setup{}), "", nil)
+	var idle, beside []time.Duration
+	for range *rounds {
+		idle = append(idle, q.p99OfHits(hitDuration))
+	}
+	for range runtime.NumCPU() {
+		busy := exec.CommandContext(t.Context(), "sh", "-c", "while :; do :; done")
+		if err := busy.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = busy.Wait() }) // the context has killed it
+	}
+	for range *rounds {
+		beside = append(beside, q.p99OfHits(hitDuration))
+	}
+	return fmt.Sprintf("| Control | There is no noisy tenant. A shell loop keeps each core busy. | | %.2f ms | %.2f ms | %.1f x | |",
+		median(idle).Seconds()*1000, median(beside).Seconds()*1000, float64(median(beside))/float64(median(idle)))
+}
+
 func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
 
 func missed(is bool) string {
@@ -174,6 +202,7 @@ In every row, the quiet tenant got no error and lost no data. It writes to a sto
 
 Its hits are sent a millisecond apart on one connection. Each p99 is the median of %d rounds of %s, first on the idle service and then during the flood.
 The target is 3 x. The last column has its slowest change of the definition, which compiles a script. The target is 2 s.
+The last row shows what the kernel adds to the p99 whenever no core is free, whichever program uses them.
 
 | Resource | The noisy tenant sends | It gets | Idle p99 | p99 | Ratio | Change |
 |---|---|---|---|---|---|---|

@@ -33,6 +33,11 @@ func memoryIsFull(t *testing.T, instance *service, _ client) bool {
 	return instance.metric(t, "cocache_l2_evictions_total") > 0
 }
 
+// buffersAreFull reports whether a download was streamed for lack of memory.
+func buffersAreFull(t *testing.T, instance *service, _ client) bool {
+	return instance.metric(t, `cocache_passes_total{reason="buffer-limit"}`) > 0
+}
+
 // connectionsAreExhausted reports whether the slow queries use about as many connections as a tenant may have.
 func connectionsAreExhausted(t *testing.T, pg *pgtest.Server) bool {
 	const limit = 16

@@ -13,7 +13,7 @@ const dryRun = "PUT /admin/v1/tenants/noisy?dry-run"
 var scenarios = []scenario{
 	{resource: "Keys", variant: "without a limit", what: "Hits on 16 connections, without a pause", noisy: oneNamespace(script("export default k => k", "")),
 		flood: flood{clients: 16, attempts: 5000, attempt: send("GET n/keys/k", "")}, outcomes: []string{ok}},
-	{resource: "Keys", variant: "with a limit", what: "The same in 16 namespaces, under `limits.keys-per-second: 100`", setup: setup{plan: "limits: { keys-per-second: 100 }"}, noisy: sixteen(""),
+	{resource: "Keys", variant: "with a limit", prepare: withKeyLimit, noisy: sixteen(""),
 		flood: flood{clients: 16, attempts: 1000, attempt: inTurn("GET @/keys/k", "")}, outcomes: []string{"rate-limited", "key-not-found"}},
 	{resource: "Admin requests", what: "Listings of 16 namespaces on 16 connections", noisy: sixteen(""),
 		flood: flood{clients: 16, attempts: 2000, attempt: send("GET /admin/v1/namespaces", "")}, outcomes: []string{"rate-limited", ok}},
@@ -63,6 +63,8 @@ var scenarios = []scenario{
 			}
 			return inTurn("GET @/keys/#", "")(ctx, c, n%1000) // only a read brings the value into memory
 		}}, outcomes: []string{ok}},
+	{resource: "Responses in memory", what: "Visitors that stall downloads of 7 MiB, under `limits.max-buffer-bytes: 16MiB`", prepare: withDownloads, atLimit: buffersAreFull,
+		flood: flood{clients: 2, pause: 50 * time.Millisecond, attempts: 12, attempt: downloads}, outcomes: []string{held, "overloaded"}},
 	{resource: "Memory of loaders", what: "Loads that ask for ten times `max-memory`",
 		noisy:    oneNamespace(script("export default () => new Uint8Array(640 << 20).fill(1).length", "timeout: 10s")),
 		flood:    flood{clients: 4, pause: 10 * time.Millisecond, attempts: 4, attempt: send("GET n/keys/#", "")},

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -17,10 +18,17 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-// withRoutes gives both tenants a route to an origin, whose path /events never ends.
+// withRoutes gives both tenants a route to an origin. Its path /events never ends, and /download and
+// /image are cacheable, with 7 MiB and 200 KiB.
 func withRoutes(t *testing.T, s *scenario) {
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, "/events") {
+		first, _, _ := strings.Cut(r.URL.Path[1:], "/")
+		if size := map[string]int{"download": 7 << 20, "image": 200 << 10}[first]; size > 0 {
+			w.Header().Set("Cache-Control", "max-age=600")
+			w.Header().Set("Content-Length", strconv.Itoa(size))
+			_, _ = w.Write(zeros[:size])
+		}
+		if first == "events" {
 			w.Header().Set("Content-Type", "text/event-stream")
 			_ = http.NewResponseController(w).Flush()
 			<-r.Context().Done()
@@ -33,6 +41,22 @@ func withRoutes(t *testing.T, s *scenario) {
 	s.quietRound = func(q *quiet) {
 		if got := outcome(servicetest.Try(q.Proxy, fmt.Sprint("GET /page/", q.rounds), "", "Host: quiet.example.com")); got != ok {
 			q.t.Fatalf("the quiet tenant's route: %s", got)
+		}
+	}
+}
+
+var zeros [7 << 20]byte
+
+// withDownloads leaves a tenant room for one download. The quiet tenant's images must still be cached.
+func withDownloads(t *testing.T, s *scenario) {
+	withRoutes(t, s)
+	s.setup.sections, s.setup.maxMemory = "limits: { max-buffer-bytes: 16MiB }", "256mb"
+	s.quietRound = func(q *quiet) {
+		for _, want := range []string{"fwd=uri-miss", "; hit"} {
+			response := servicetest.Do(q.t, q.Proxy, fmt.Sprint("GET /image/", q.rounds), "", "Host: quiet.example.com")
+			if status := response.Header.Get("Cache-Status"); !strings.Contains(status, want) {
+				q.t.Fatalf("the quiet tenant's image has the status %d and %q, want %s", response.Status, status, want)
+			}
 		}
 	}
 }
