@@ -66,7 +66,7 @@ func TestFaultsAreFoundOncePerRevisionAndConfiguration(t *testing.T) {
 		a.Apply(f.Context(), a.configWith(originPlan, ""))
 		a.put("shop", withOrigin)
 		faults := func() []problem.Fault {
-			shop, _ := a.Manager.Get(f.Context(), operator, "shop") // a refusal has no faults
+			shop, _ := a.Get(f.Context(), operator, "shop") // a refusal has no faults
 			return shop.Errors
 		}
 		if got := faults(); len(got) > 0 {
