@@ -20,7 +20,6 @@ package cache
 import (
 	"cmp"
 	"context"
-	"runtime"
 	"slices"
 
 	"github.com/cocache/cocache/runtime/flight"
@@ -251,7 +250,6 @@ func (c *Cache) loadMissing(missing []*load) {
 	default:
 		for i := range missing {
 			c.tasks.Go(func() { c.loadAndFill(missing[i : i+1]) })
-			runtime.Gosched() // or other requests would queue behind all the goroutines of the batch
 		}
 	}
 }
