@@ -30,7 +30,7 @@ func TestSpecHasEverything(t *testing.T) {
 	for field, value := range reflect.ValueOf(s).Fields() {
 		elsewhere := []string{"Modules", "Scripts", "Supervisor", "Namespaces", "Worker", "Late", "Log", "Lines", "CPU", // what only a host can give
 			"Stubs",       // what only a loader test has
-			"HTTP",        // what only an http loader has
+			"HTTP", "H2C", // what only an http loader has
 			"KeyFunction"} // what only a join has
 		if value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s is left out", field.Name)

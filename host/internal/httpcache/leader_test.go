@@ -1,6 +1,7 @@
 package httpcache_test
 
 import (
+	"compress/gzip"
 	"context"
 	"fmt"
 	"io"
@@ -16,6 +17,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // originStreams makes the next response's body a pipe, which ends with its request as a connection does.
@@ -339,6 +342,25 @@ func TestCodingsAreKept(t *testing.T) {
 		a.get("/user-first", "in identity", "Accept-Encoding: gzip")
 		w.expectRequests(2)
 		w.expectDetail(a.get("/unknown", "in dcb", "Cookie: u1", "Accept-Encoding: dcb"), "vary")
+	})
+}
+
+func TestReadersWithOnlyAKeyGetADecodedBody(t *testing.T) {
+	bubble(t, func(w *world) {
+		var archive strings.Builder
+		packer := gzip.NewWriter(&archive)
+		_, _ = io.WriteString(packer, "text")
+		_ = packer.Close()
+		a := w.instance()
+		w.originSends(200, archive.String(), cacheable, "Content-Encoding: gzip")
+		single, err := a.Get(context.Background(), "/f")
+		for _, item := range append(a.GetAll(context.Background(), []string{"/f"}), cache.Item{Lookup: single, Err: err}) {
+			if content, err := item.Lookup.Content(policy.Raw); item.Err != nil || err != nil || content.Value != "text" {
+				w.Errorf("got %q, %v, %v", content.Value, item.Err, err)
+			}
+		}
+		a.get("/f", archive.String())
+		w.expectRequests(1)
 	})
 }
 

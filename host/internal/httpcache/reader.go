@@ -39,6 +39,7 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 			item.Lookup, item.Err = p.Get(ctx, key)
 		} else {
 			p.cache.CountRead(&item.Lookup, item.Err)
+			p.decode(&item.Lookup)
 		}
 		if room -= int64(len(item.Lookup.Value)); room < 0 {
 			*item = cache.Item{Err: cache.TooMuch(p.policy.Limits.MaxBatchBytes)}
@@ -51,7 +52,20 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
 	found, err := p.readPlain(ctx, key, want)
 	p.cache.CountRead(&found, err)
+	p.decode(&found)
 	return found, err
+}
+
+// decode removes gzip from a response whose origin has only that coding. A Redis client or another
+// loader gets no headers, and could not tell that the body has one.
+func (p *Proxy) decode(found *cache.Lookup) {
+	e, _ := httploader.EntryOf(found.Value, found.ContentType)
+	if e.Get("Content-Encoding") == "" {
+		return
+	}
+	if value, err := httpvalue.Encode(e.Meta, e.Header(), []byte(e.Body), p.policy.Limits.MaxValueBytes); err == nil {
+		found.Value, found.Derived, found.LocalTTL = string(value), nil, 0 // it is no longer the copy in memory
+	}
 }
 
 func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
