@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // negotiation stands among an entry's Vary names for the headers by which origins usually choose a
@@ -100,6 +102,18 @@ func locates(name string) bool {
 		return true
 	}
 	return isForwarding(name)
+}
+
+// trustsEarlier reports whether the request can use an entry of release 0.3.0. That release recorded
+// nothing of this file, stored responses that concern one client, and kept the entity tag of a gzip
+// body that it had decoded.
+func (r *Request) trustsEarlier(e Entry) bool {
+	if r.trusted || r.located || concernsOneClient(e.Status) {
+		return false
+	}
+	h := http.Header(e.Header())
+	mayBeDecoded := h["Etag"] != nil && httpguts.HeaderValuesContainsToken(h["Vary"], "Accept-Encoding")
+	return statesLifetime(h, responseDirectives(h)) && !mayBeDecoded
 }
 
 // statesLifetime reports whether the origin has said how long a response is fresh.

@@ -62,7 +62,8 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	} else {
 		out = fill.wholeRequest()
 	}
-	conditional := revalidates && !d.asSent && addValidators(out.Header, previous)
+	isCurrent := previous.Flags&flagIdentified != 0 // a 304 must not prolong the entry of an earlier release
+	conditional := revalidates && isCurrent && !d.asSent && addValidators(out.Header, previous)
 
 	resp, err := l.Send(fill.informing(ctx), out, d.request.target)
 	switch {

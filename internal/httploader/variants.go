@@ -64,7 +64,7 @@ func (r *Request) fits(e Entry) bool {
 	if e.Status == 0 { // a value that a client has put
 		return r.audience == anonymous
 	}
-	if e.Flags&flagIdentified == 0 { // it may have been built from a header that it does not record
+	if e.Flags&flagIdentified == 0 && !r.trustsEarlier(e) {
 		return false
 	}
 	audience, digest, names := e.selector()

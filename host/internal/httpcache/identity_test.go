@@ -131,22 +131,40 @@ func TestStatusesForOneClient(t *testing.T) {
 	})
 }
 
+// An entry of release 0.3.0 is served only if it cannot have been built for another kind of request.
 func TestEntryOfAnEarlierReleaseIsLeftAlone(t *testing.T) {
-	bubble(t, func(w *world) {
-		a := w.instance()
-		old, err := httpvalue.Encode(httpvalue.Meta{Status: 200, Received: time.Now(), Lifetime: time.Minute}, nil, []byte("for Ada"), 1<<10)
-		if err != nil {
-			w.Fatal(err)
-		}
-		w.storeAsEarlierRelease("/a", loader.Result{Value: old, ContentType: httpvalue.ContentType, TTL: time.Minute})
-		w.originSends(200, "for all", cacheable)
-		a.get("/a", "for all")
-		a.get("/a", "for all")
-		w.expectRequests(1)
-		if found, err := a.cache.Peek(context.Background(), "/a"); err != nil || found.Value != string(old) {
-			w.Errorf("the earlier release's entry is %q, %v", found.Value, err)
-		}
-	})
+	for name, c := range map[string]struct {
+		status          int
+		stored, request []string
+		trusted         bool
+		want            string
+	}{
+		"stated lifetime":   {200, []string{cacheable}, nil, false, "old"},
+		"assumed lifetime":  {200, nil, nil, false, "new"},
+		"trusted proxy":     {200, []string{cacheable}, nil, true, "new"},
+		"another scheme":    {200, []string{cacheable}, []string{"Front-End-Https: on"}, false, "new"},
+		"too many requests": {429, []string{cacheable}, nil, false, "new"},
+		"tag of a coding":   {200, []string{cacheable, `ETag: "1-gzip"`, "Vary: accept-encoding"}, nil, false, "new"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := w.instance()
+				a.trusted = c.trusted
+				old, err := httpvalue.Encode(httpvalue.Meta{Status: c.status, Received: time.Now(), Lifetime: time.Minute}, headerOf(c.stored), []byte("old"), 1<<10)
+				if err != nil {
+					w.Fatal(err)
+				}
+				w.storeAsEarlierRelease("/a", loader.Result{Value: old, ContentType: httpvalue.ContentType, TTL: time.Minute})
+				w.originSends(200, "new", cacheable)
+				a.get("/a", c.want, c.request...)
+				w.originSends(200, "a second load", cacheable)
+				a.get("/a", c.want, c.request...)
+				if found, err := a.cache.Peek(context.Background(), "/a"); err != nil || found.Value != string(old) {
+					w.Errorf("the earlier release's entry is %q, %v", found.Value, err)
+				}
+			})
+		})
+	}
 }
 
 type fixedLoader loader.Result
