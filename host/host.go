@@ -46,7 +46,6 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/loaders/child"
 )
@@ -141,8 +140,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.logs = tenantlog.NewStore(h.backend.Logs, self.Name())
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
-	responses := buffers.New(cmp.Or(cfg.Limits.MaxBufferBytes, memory.BufferBudget()))
-	h.loaders.SetBuffers(responses)
+	h.loaders.SetBufferBudget(cfg.Limits.MaxBufferBytes)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
@@ -172,7 +170,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Usage: h.usage, Deployments: h.deployments, ChargeCPU: h.loaders.ChargeCPU, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Buffers: responses, Systemd: h.systemd, Log: log, Roster: h.roster})
+		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
 		Replication: h.replication, Region: h.region, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
 		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, Figures: m.Figures}, shared)
@@ -184,7 +182,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	if h.region != nil {
 		m.Register(region.Metrics(h.region.Stats))
 	}
-	m.Register(memory.BudgetMetrics(localBudget, responses))
+	m.Register(memory.BudgetMetrics(localBudget, h.loaders.BufferUsage))
 	m.State(h.operator.Metrics)
 	m.Replication(h.replication.Metrics)
 	if o.LogDropped != nil {

@@ -4,7 +4,6 @@ import (
 	"net/netip"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders"
 )
@@ -23,9 +22,6 @@ func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 		StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, Timeout: l.Limits.Timeout, MaxValueBytes: p.Limits.MaxValueBytes,
 		LimitsForwards: l.HTTP.LimitsForwards}
 }
-
-// SetBuffers limits the responses that the http loaders hold in memory. Call it before the first Open.
-func (o *Opener) SetBuffers(b *buffers.Budget) { o.buffers = b }
 
 // HTTP returns the source's loader if it is the built-in http loader, and otherwise nil.
 func (s *Source) HTTP() *httploader.Loader {

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js"
 )
@@ -15,6 +16,7 @@ func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 	o := NewOpener(log, worker)
 	o.supervisor = js.NewSupervisor(worker, memory.LoaderBudget())
 	o.scheduler = sched.NewForProcess()
+	o.buffers = buffers.New(memory.BufferBudget())
 	return o
 }
 
@@ -23,6 +25,22 @@ func (o *Opener) SetMemoryBudget(limit int64) {
 	if o.supervisor != nil {
 		o.supervisor.Budget().SetLimit(cmp.Or(limit, memory.LoaderBudget()))
 	}
+}
+
+// SetBufferBudget limits the responses that the http loaders of a supervised opener hold in memory.
+// 0 selects the default.
+func (o *Opener) SetBufferBudget(limit int64) {
+	if o.buffers != nil {
+		o.buffers.SetLimit(cmp.Or(limit, memory.BufferBudget()))
+	}
+}
+
+// BufferUsage returns the used bytes of that budget, and its limit.
+func (o *Opener) BufferUsage() (used, limit int64) {
+	if o.buffers == nil {
+		return 0, 0
+	}
+	return o.buffers.Usage()
 }
 
 // Close ends the spare workers of a supervised opener.

@@ -285,7 +285,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Script("read", 0)
 	m.Register(deployments(t))
 	m.Register(tenantManager(t))
-	m.Register(memory.BudgetMetrics(memshare.New(1), buffers.New(1)))
+	m.Register(memory.BudgetMetrics(memshare.New(1), buffers.New(1).Usage))
 	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
 	m.Register(region.Metrics(func() (regionlog.LogStats, []region.PeerStatus) {
 		return regionlog.LogStats{}, []region.PeerStatus{{Name: "us"}}

@@ -3,16 +3,15 @@ package memory
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/memshare"
 )
 
 // BudgetMetrics returns the gauges of the L2 budget and of the proxy's buffers.
-func BudgetMetrics(b *memshare.Budget, responses *buffers.Budget) prometheus.Collector {
+func BudgetMetrics(b *memshare.Budget, bufferUsage func() (used, limit int64)) prometheus.Collector {
 	return prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(limitDesc, prometheus.GaugeValue, float64(b.Limit()))
 		out <- prometheus.MustNewConstMetric(usedDesc, prometheus.GaugeValue, float64(b.Used()))
-		used, limit := responses.Usage()
+		used, limit := bufferUsage()
 		out <- prometheus.MustNewConstMetric(bufferLimitDesc, prometheus.GaugeValue, float64(limit))
 		out <- prometheus.MustNewConstMetric(bufferUsedDesc, prometheus.GaugeValue, float64(used))
 	})

@@ -36,7 +36,6 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/memshare"
 )
 
@@ -55,7 +54,6 @@ type Options struct {
 	Listeners   Listeners
 	Loaders     *loading.Opener
 	LocalBudget *memshare.Budget
-	Buffers     *buffers.Budget
 	Deployments *deploy.Manager
 	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
@@ -230,7 +228,7 @@ func (r *Reloader) ResizeBudgets() {
 	limits := r.opts.Registry.View().Config.Limits
 	r.opts.Loaders.SetMemoryBudget(limits.MaxLoaderMemory)
 	r.opts.LocalBudget.SetLimit(cmp.Or(limits.MaxLocalBytes, memory.LocalBudget()))
-	r.opts.Buffers.SetLimit(cmp.Or(limits.MaxBufferBytes, memory.BufferBudget()))
+	r.opts.Loaders.SetBufferBudget(limits.MaxBufferBytes)
 }
 
 // apply publishes the namespaces of cfg, and then passes on its service-wide settings. The
