@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"testing"
@@ -23,7 +24,9 @@ var hitResults = flag.String("hit-results", "", "run the benchmark of hits with 
 func TestHitsWithAToken(t *testing.T) {
 	prereq.OptIn(t, *hitResults != "", "-hit-results FILE")
 	if *binary == "" {
-		*binary = servicetest.Build(t) // without profile-guided optimization, as the release is built here
+		// harness.Build would use profile-guided optimization, which the release's build here does not.
+		*binary = filepath.Join(t.TempDir(), "cocache-run")
+		servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false", "-pgo=off", "-o", *binary, "./cmd/cocache-run")
 	}
 	const rounds = 15
 	load := harness.Wrk{Connections: 32, Seconds: 1}
