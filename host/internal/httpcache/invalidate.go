@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
@@ -28,12 +29,12 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	ctx := context.WithoutCancel(client)
 	resp, err := x.send(ctx, out)
 	if err != nil { // the origin may have committed
-		x.invalidate(ctx, []string{x.request.Key()}, nil)
+		x.invalidate(ctx, x.writtenKeys(), nil)
 		return nil, err
 	}
 	var keys []string
 	if status := resp.StatusCode; status < http.StatusBadRequest || status >= http.StatusInternalServerError {
-		keys = append(keys, x.request.Key())
+		keys = x.writtenKeys()
 		for _, ref := range slices.Concat(resp.Header["Location"], resp.Header["Content-Location"]) {
 			if target, ok := resolve(x.r.Host, x.target, ref); ok {
 				keys = append(keys, x.request.KeyOf(target))
@@ -45,6 +46,17 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	x.invalidate(ctx, keys, groups)
 	resp.CloseWith(client)
 	return resp, nil
+}
+
+// writtenKeys returns the keys that a write names by its URL. The query of a PUT, PATCH or DELETE often
+// holds only options or a signature, as in S3, and readers omit it. That of a POST often selects an
+// action instead, so such requests to "/" must not keep the home page out of the cache.
+func (x *exchange) writtenKeys() []string {
+	keys := []string{x.request.Key()}
+	if path, _, hasQuery := strings.Cut(x.target, "?"); hasQuery && x.r.Method != http.MethodPost {
+		keys = append(keys, x.request.KeyOf(path))
+	}
+	return keys
 }
 
 // resolve returns the path and query of a reference in the response for target, if it is on the same host.

@@ -23,20 +23,21 @@ func (i *instance) holds(key string) bool {
 }
 
 func TestWritesInvalidate(t *testing.T) {
-	urls := []string{"/shop/p?v=1", "/shop/q", "/r", "/grouped"}
+	urls := []string{"/shop/p?v=1", "/shop/q", "/r", "/grouped", "/shop/p"}
+	withoutQuery := []string{urls[0], urls[4]}
 	for name, c := range map[string]struct {
 		method      string
 		status      int // 0 for a broken connection
 		headers     []string
 		invalidated []string
 	}{
-		"url":               {"PATCH", 200, nil, urls[:1]},
+		"url":               {"PATCH", 200, nil, withoutQuery},
 		"locations":         {"POST", 201, []string{"Location: q", "Content-Location: http://example.com/r"}, urls[:3]},
 		"origin's location": {"POST", 303, []string{"Location: http://origin.test/shop/q"}, urls[:2]},
 		"other host":        {"POST", 201, []string{"Location: http://other.test/r", "Content-Location: //other.test/shop/q"}, urls[:1]},
-		"groups":            {"DELETE", 204, []string{`Cache-Group-Invalidation: "other", "g"`}, []string{urls[0], urls[3]}},
-		"server error":      {"PUT", 500, nil, urls[:1]},
-		"broken connection": {"PUT", 0, nil, urls[:1]},
+		"groups":            {"DELETE", 204, []string{`Cache-Group-Invalidation: "other", "g"`}, []string{urls[0], urls[3], urls[4]}},
+		"server error":      {"PUT", 500, nil, withoutQuery},
+		"broken connection": {"PUT", 0, nil, withoutQuery},
 		"refused":           {"PUT", 403, nil, nil},
 		"safe method":       {"OPTIONS", 200, []string{`Cache-Group-Invalidation: "g"`}, nil},
 	} {
