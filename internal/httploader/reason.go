@@ -1,7 +1,6 @@
 package httploader
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 
@@ -9,7 +8,7 @@ import (
 )
 
 // Reason says why a response comes from the origin and is not cached. Its name is the same in
-// Cache-Status, the access log, the metrics, explain and the admin page.
+// Cache-Status, the access log and the metrics.
 type Reason uint8
 
 // Cacheable is the zero Reason.
@@ -84,10 +83,7 @@ func Reasons() iter.Seq[Reason] {
 const reasonHeader = "Cocache-Reason"
 
 // PassReason returns why a request that finds e may have to go to the origin.
-func (e Entry) PassReason() Reason { return cmp.Or(e.Reason(), ReasonCredentials) }
-
-// Reason returns why even the requests that e is meant for go to the origin, or Cacheable.
-func (e Entry) Reason() Reason {
+func (e Entry) PassReason() Reason {
 	switch {
 	case e.Kind != httpvalue.Complete:
 		if i := slices.Index(reasonNames[:], e.Get(reasonHeader)); i > 0 {
@@ -99,5 +95,5 @@ func (e Entry) Reason() Reason {
 	case e.OnlyIfError():
 		return ReasonExpired
 	}
-	return Cacheable
+	return ReasonCredentials
 }
