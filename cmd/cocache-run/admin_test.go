@@ -70,6 +70,8 @@ func TestCommandsAskTheService(t *testing.T) {
 			"GET namespaces/users/keys/a%2Fb/explain", 0, "next read  l1: so\nl2         nothing\nl1         value, size 9, ttl forever\nlease      instance 01, ttl 1.5s\n", ""},
 		{"explain users --key-b64 AP8", 200, `{"next":"l2","l2":{"kind":"value","ttl":3,"refreshIn":1},"pendingInvalidation":true}`,
 			"GET namespaces/users/keys-b64/AP8/explain", 0, "l2         value, ttl 3s, refresh window starts in 1s\npending", ""},
+		{"explain site p", 200, `{"next":"origin","why":"so","notCached":{"reason":"private","meaning":"It is.","remedy":"Do."}}`,
+			"GET namespaces/site/keys/p/explain", 0, "origin: so\nnot cached private: It is.\nremedy     Do.\n", ""},
 		{"explain users --key-b64 = --json", 200, `{"next":"l2"}`, "GET namespaces/users/keys-b64/=/explain", 0, `"next": "l2"`, ""},
 	} {
 		s := newService(t, c.status, map[string]string{c.asked: c.answer})
@@ -80,6 +82,17 @@ func TestCommandsAskTheService(t *testing.T) {
 		if len(s.asked) != 1 || s.asked[0] != c.asked+" Bearer secret" {
 			t.Errorf("%s asked %q, want %s with the token", c.args, s.asked, c.asked)
 		}
+	}
+}
+
+func TestStatusListsFailingRoutesFirst(t *testing.T) {
+	s := newService(t, 200, map[string]string{"GET status": status, "GET fleet": `{"namespaces":[
+		{"name":"busy","traffic":{"reads":1000,"memoryHits":900,"redisHits":99,"responses":{"2xx":990,"3xx":10}}},
+		{"name":"failing","traffic":{"reads":200,"passes":200,"responses":{"2xx":163,"5xx":37}}},
+		{"name":"unrouted","traffic":{"reads":5}}]}`})
+	const want = "ready routes, in the last minute NAMESPACE 1XX 2XX 3XX 4XX 5XX NOT CACHED HIT RATIO failing 0 163 0 0 37 200 0% busy 0 990 10 0 0 0 99%"
+	if code, out, err := call(t, "", "status", "--admin", s.URL); code != 0 || strings.Join(strings.Fields(out), " ") != want {
+		t.Errorf("exit %d\n%s%s", code, out, err)
 	}
 }
 

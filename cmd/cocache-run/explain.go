@@ -77,6 +77,10 @@ func (s *sheet) entry(e entryDetails, state string) {
 func explained(e admin.Explanation) string {
 	var text sheet
 	text.line("next read", e.Next+": "+e.Why)
+	if n := e.NotCached; n != nil {
+		text.line("not cached", n.Reason+": "+n.Meaning)
+		text.line("remedy", n.Remedy)
+	}
 	text.line("l2", copied(e.L2)...)
 	if f := e.Flight; f != nil {
 		text.line("flight", fmt.Sprintf("%d readers waiting", f.Readers), word(f.Loading, "loader running", "loader not started"))

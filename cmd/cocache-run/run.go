@@ -50,7 +50,7 @@ type commands struct {
 	Warm       warmCommand       `cmd:"" help:"Load a list of keys into the cache, and report how many were stored."`
 
 	Explain       explain        `cmd:"" help:"Show a key's state in each cache tier of a running service, and what the next read would do."`
-	Status        statusCommand  `cmd:"" help:"Show whether a running service is ready, and list the instances of its fleet."`
+	Status        statusCommand  `cmd:"" help:"Show whether a running service is ready, how its routes answer, and the instances of its fleet."`
 	Top           topTable       `cmd:"" help:"Show live statistics for the namespaces of a running service, busiest first."`
 	Reload        reload         `cmd:"" help:"Reload the configuration of a running service."`
 	Drain         drain          `cmd:"" help:"Shut down a running service after its in-flight requests finish."`

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,14 +14,18 @@ import (
 
 type statusCommand struct{ plane }
 
-// Run prints the health of one instance and lists its fleet.
+// Run prints the health of one instance, the recent responses of routes, and the fleet's instances.
 func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	var status admin.Status
 	if _, err := api.call(ctx, request{method: http.MethodGet, path: "status"}, &status); err != nil {
 		return err
 	}
+	routes := routeTraffic(ctx, api)
 	if s.JSON {
-		return writeJSON(io.out, status)
+		return writeJSON(io.out, struct {
+			admin.Status
+			Routes []routedNamespace `json:"routes,omitempty"`
+		}{status, routes})
 	}
 	rows := []string{strings.TrimSuffix(status.Status+": "+status.Reason, ": ")}
 	if status.Redis.Warnings != nil {
@@ -31,6 +36,7 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 	if status.Region != nil {
 		rows = append(rows, peerRows(status.Region)...)
 	}
+	rows = append(rows, routeRows(routes)...)
 	if status.Instances == nil {
 		return writeTable(io.out, rows)
 	}
@@ -55,6 +61,54 @@ func peerRows(region *admin.Region) []string {
 			lag = "unknown"
 		}
 		rows = append(rows, fmt.Sprintf("%s\t%s\t%s\t%s", p.Name, p.State, lag, cmp.Or(p.Error, "-")))
+	}
+	return rows
+}
+
+// maxRouteRows is how many namespaces status prints without --json.
+const maxRouteRows = 20
+
+// routedNamespace is what the routes of a namespace did in the last minute, on all instances.
+type routedNamespace struct {
+	Name    string `json:"name"`
+	Traffic struct {
+		Responses  map[string]uint64 `json:"responses"`
+		Passes     uint64            `json:"passes"`
+		Reads      uint64            `json:"reads"`
+		MemoryHits uint64            `json:"memoryHits"`
+		RedisHits  uint64            `json:"redisHits"`
+	} `json:"traffic"`
+}
+
+// routeTraffic returns the namespaces whose routes have answered, those with the most 5xx first. It
+// returns none if the service reports no traffic, as an earlier release or a starting instance may.
+func routeTraffic(ctx context.Context, api *apiClient) []routedNamespace {
+	var fleet struct{ Namespaces []routedNamespace }
+	if _, err := api.call(ctx, request{method: http.MethodGet, path: "fleet"}, &fleet); err != nil {
+		return nil
+	}
+	routed := slices.DeleteFunc(fleet.Namespaces, func(n routedNamespace) bool { return len(n.Traffic.Responses) == 0 })
+	slices.SortStableFunc(routed, func(a, b routedNamespace) int {
+		return cmp.Or(cmp.Compare(b.Traffic.Responses["5xx"], a.Traffic.Responses["5xx"]), cmp.Compare(b.Traffic.Reads, a.Traffic.Reads))
+	})
+	return routed
+}
+
+func routeRows(routed []routedNamespace) []string {
+	if len(routed) == 0 {
+		return nil
+	}
+	rows := []string{"", "routes, in the last minute", "NAMESPACE\t1XX\t2XX\t3XX\t4XX\t5XX\tNOT CACHED\tHIT RATIO"}
+	for _, n := range routed[:min(len(routed), maxRouteRows)] {
+		t, hitRatio := n.Traffic, "-"
+		if t.Reads > 0 {
+			hitRatio = fmt.Sprint(100*(t.MemoryHits+t.RedisHits)/t.Reads, "%")
+		}
+		r := t.Responses
+		rows = append(rows, fmt.Sprintf("%s\t%d\t%d\t%d\t%d\t%d\t%d\t%s", n.Name, r["1xx"], r["2xx"], r["3xx"], r["4xx"], r["5xx"], t.Passes, hitRatio))
+	}
+	if len(routed) > maxRouteRows {
+		rows = append(rows, fmt.Sprintf("and %d more; --json prints all", len(routed)-maxRouteRows))
 	}
 	return rows
 }

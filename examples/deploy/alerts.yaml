@@ -68,6 +68,16 @@ groups:
           summary: "More than 5% of loads fail in {{ $labels.cocache_namespace }}"
           description: Check the origin, and look for the loader's errors in the log.
 
+      - alert: CocacheRouteFailing
+        expr: |
+          sum by (job, cocache_namespace) (rate(cocache_route_responses_total{class="5xx"}[5m]))
+            / sum by (job, cocache_namespace) (rate(cocache_route_responses_total[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "More than 5% of the responses of {{ $labels.cocache_namespace }} have a 5xx status"
+          description: Check the origin. The namespace's log has its failures, and cocache_route_limited_total the requests that a limit rejected.
+
       - alert: CocacheServingExpired
         expr: sum by (job, cocache_namespace) (rate(cocache_expired_reads_total{reason="stale-if-error"}[5m])) > 0
         for: 10m

@@ -20,6 +20,8 @@ type Explanation struct {
 	Key       any    `json:"key"`  // text, or {"b64": "…"}
 	Next      string `json:"next"` // where a read would be answered now: l2, flight, l1, stale, wait, loader, origin, none or error
 	Why       string `json:"why"`
+	// NotCached is set if the entry is a pass marker, or a response that requests cannot use as it is.
+	NotCached *NotCached `json:"notCached,omitempty"`
 	// PendingInvalidation: Redis could not be told yet that the value is old.
 	PendingInvalidation bool         `json:"pendingInvalidation"`
 	L2                  *ExplainedL2 `json:"l2,omitempty"` // nil: no copy in this process
@@ -110,6 +112,7 @@ func (c *call) keyAsAsked() any {
 
 func explained(namespace string, key any, e explain.Explanation) Explanation {
 	out := Explanation{Namespace: namespace, Key: key, Next: e.Where, Why: e.Why, PendingInvalidation: e.Pending}
+	out.addReason(e.ResponseHead)
 	if c := e.L2; c != nil {
 		out.L2 = &ExplainedL2{Kind: c.Kind.String(), TTL: seconds(c.Left), Degraded: c.Degraded, Size: c.Size, Version: digits(c.Version)}
 		if c.PassMarker {

@@ -47,13 +47,16 @@ func (c *call) list() *problem.Problem {
 func (c *call) describe() *problem.Problem {
 	state := c.stateOf(c.space)
 	state.Policy = c.space.Policy
+	if state.Figures != nil {
+		state.NotCached = describeReasons(state.Figures.Passes)
+	}
 	return c.answer(state)
 }
 
 func (c *call) stateOf(n *Namespace) NamespaceState {
 	state := NamespaceState{Name: c.client.NameOf(n.Name), Type: string(n.Type), Codec: string(n.Codec)}
 	counted := c.metrics.Figures(n.Name)
-	if n.Space != nil {
+	if n.Space != nil || counted.Responses != nil {
 		state.Figures = &counted
 	}
 	if n.Loader != nil {

@@ -111,7 +111,10 @@ type NamespaceState struct {
 	Type    string           `json:"type"`
 	Codec   string           `json:"codec,omitempty"`
 	Loader  *LoaderHealth    `json:"loader,omitempty"`  // nil without one
-	Figures *figures.Figures `json:"figures,omitempty"` // nil for a join
+	Figures *figures.Figures `json:"figures,omitempty"` // nil for a join, until a route has used it
+	// NotCached describes the reasons in Figures.Passes, in an answer about one namespace only.
+	// The pointer keeps NamespaceState comparable.
+	NotCached *[]NotCached `json:"notCached,omitempty"`
 	// Policy is the configuration in force; in an answer about one namespace only.
 	Policy any `json:"policy,omitempty"`
 }

@@ -31,6 +31,8 @@ type Namespace struct {
 	Inflight *tenant.Inflight
 	// Figures are this process's of the namespace; nil for a join, which has none.
 	Figures func() figures.Figures
+	// CountResponse counts a response of a route, and the setting of the limit that caused it, if any. It may be nil.
+	CountResponse func(status int, limit string)
 	// Keyspace updates and lists keys; nil for a join.
 	Keyspace *cache.Keyspace
 	// Leases grants remote leases; nil unless the namespace is a cache or a versioned cache.

@@ -14,24 +14,26 @@ import (
 
 // Figures are one namespace's in one process.
 type Figures struct {
-	Reads           map[string]map[string]uint64 `json:"reads"`                  // by source, then outcome
-	DegradedReads   map[string]uint64            `json:"degradedReads"`          // by reason
-	ExpiredReads    map[string]uint64            `json:"expiredReads,omitempty"` // by the setting that allowed them
-	Passes          map[string]uint64            `json:"passes,omitempty"`       // requests through a route that were not cached, by reason
-	Loads           Loads                        `json:"loads"`
-	Leases          map[string]uint64            `json:"leases"`
-	RemoteLeases    map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
-	Fills           map[string]uint64            `json:"fills"`
-	Writes          map[string]map[string]uint64 `json:"writes"`            // by operation, then outcome
-	Retries         uint64                       `json:"retries,omitempty"` // those of Writes that no client made
-	Refreshes       map[string]uint64            `json:"refreshes"`
-	Resets          map[string]uint64            `json:"resets"` // by cause
-	Invalidations   Invalidations                `json:"invalidations"`
-	Waiters         int                          `json:"waiters"` // readers who wait for an answer
-	L2              L2                           `json:"l2"`
-	RateLimited     uint64                       `json:"rateLimited"`     // requests
-	InflightLimited uint64                       `json:"inflightLimited"` // requests
-	Times           Times                        `json:"times"`
+	Reads            map[string]map[string]uint64 `json:"reads"`                      // by source, then outcome
+	DegradedReads    map[string]uint64            `json:"degradedReads"`              // by reason
+	ExpiredReads     map[string]uint64            `json:"expiredReads,omitempty"`     // by the setting that allowed them
+	Passes           map[string]uint64            `json:"passes,omitempty"`           // requests through a route that were not cached, by reason
+	Responses        map[string]uint64            `json:"responses,omitempty"`        // of routes, by status class; nil before the first
+	LimitedResponses map[string]uint64            `json:"limitedResponses,omitempty"` // those of them that a limit caused, by its setting
+	Loads            Loads                        `json:"loads"`
+	Leases           map[string]uint64            `json:"leases"`
+	RemoteLeases     map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
+	Fills            map[string]uint64            `json:"fills"`
+	Writes           map[string]map[string]uint64 `json:"writes"`            // by operation, then outcome
+	Retries          uint64                       `json:"retries,omitempty"` // those of Writes that no client made
+	Refreshes        map[string]uint64            `json:"refreshes"`
+	Resets           map[string]uint64            `json:"resets"` // by cause
+	Invalidations    Invalidations                `json:"invalidations"`
+	Waiters          int                          `json:"waiters"` // readers who wait for an answer
+	L2               L2                           `json:"l2"`
+	RateLimited      uint64                       `json:"rateLimited"`     // requests
+	InflightLimited  uint64                       `json:"inflightLimited"` // requests
+	Times            Times                        `json:"times"`
 	// Storage is nil without a storage quota.
 	Storage *Storage `json:"storage,omitempty"`
 	// Loader is nil without one.

@@ -22,9 +22,12 @@ func (f Figures) Minus(earlier Figures) Figures {
 	return f.with(earlier, since, func(now, _ int64) int64 { return now })
 }
 
-// Requests are all reads and writes.
+// Requests are all reads and writes, or the responses of routes if those are more.
 func (f Figures) Requests() uint64 {
-	var sum uint64
+	var sum, responses uint64
+	for _, n := range f.Responses {
+		responses += n
+	}
 	for _, words := range []map[string]map[string]uint64{f.Reads, f.Writes} {
 		for _, outcomes := range words {
 			for _, n := range outcomes {
@@ -32,7 +35,7 @@ func (f Figures) Requests() uint64 {
 			}
 		}
 	}
-	return sum
+	return max(sum, responses)
 }
 
 // counter and gauge put two numbers together.
@@ -46,6 +49,7 @@ func (f Figures) with(g Figures, c counter, now gauge) Figures {
 	return Figures{
 		Reads: c.nested(f.Reads, g.Reads), DegradedReads: c.words(f.DegradedReads, g.DegradedReads),
 		ExpiredReads: c.words(f.ExpiredReads, g.ExpiredReads), Passes: c.words(f.Passes, g.Passes),
+		Responses: c.words(f.Responses, g.Responses), LimitedResponses: c.words(f.LimitedResponses, g.LimitedResponses),
 		Loads: Loads{Outcomes: c.words(f.Loads.Outcomes, g.Loads.Outcomes),
 			Suppressed: c.words(f.Loads.Suppressed, g.Loads.Suppressed), OpenCircuits: now.int(f.Loads.OpenCircuits, g.Loads.OpenCircuits),
 			InFlight: now.int(f.Loads.InFlight, g.Loads.InFlight), Queued: now.int(f.Loads.Queued, g.Loads.Queued)},

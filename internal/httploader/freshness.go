@@ -101,6 +101,8 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 		return ReasonSetCookie
 	case strings.HasPrefix(contentType, "text/event-stream"), strings.HasPrefix(contentType, "multipart/x-mixed-replace"):
 		return ReasonEventStream
+	case !f.known && status >= http.StatusInternalServerError:
+		return ReasonStatus
 	case !f.known:
 		return ReasonNoLifetime
 	case isHopByHop(h, selectorHeader): // it would not be stored

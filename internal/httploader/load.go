@@ -249,7 +249,7 @@ func (d *load) marker(resp *Response, reason Reason, ttl time.Duration) (loader.
 		ttl = min(ttl, errorPassTTL)
 	}
 	header := http.Header{reasonHeader: {reason.String()}}
-	meta := httpvalue.Meta{Kind: httpvalue.Pass, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
+	meta := httpvalue.Meta{Kind: httpvalue.Pass, Status: resp.StatusCode, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
 	value, err := httpvalue.Head(meta, header)
 	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.withPathTag(nil),
 		NoStore: reason == ReasonPartial || reason == ReasonBufferLimit}, err

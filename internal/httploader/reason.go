@@ -1,6 +1,7 @@
 package httploader
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -8,7 +9,7 @@ import (
 )
 
 // Reason says why a response comes from the origin and is not cached. Its name is the same in
-// Cache-Status, the access log and the metrics.
+// Cache-Status, the access log, the metrics, explain and the admin page.
 type Reason uint8
 
 // Cacheable is the zero Reason.
@@ -83,7 +84,10 @@ func Reasons() iter.Seq[Reason] {
 const reasonHeader = "Cocache-Reason"
 
 // PassReason returns why a request that finds e may have to go to the origin.
-func (e Entry) PassReason() Reason {
+func (e Entry) PassReason() Reason { return cmp.Or(e.Reason(), ReasonCredentials) }
+
+// Reason returns why even the requests that e is meant for go to the origin, or Cacheable.
+func (e Entry) Reason() Reason {
 	switch {
 	case e.Kind != httpvalue.Complete:
 		if i := slices.Index(reasonNames[:], e.Get(reasonHeader)); i > 0 {
@@ -95,5 +99,5 @@ func (e Entry) PassReason() Reason {
 	case e.OnlyIfError():
 		return ReasonExpired
 	}
-	return ReasonCredentials
+	return Cacheable
 }

@@ -53,7 +53,11 @@ func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string)
 		ended(0, err)
 		return nil, err
 	}
-	f.counts.add(nil)
+	if resp.StatusCode >= http.StatusInternalServerError {
+		f.counts.failed.Add(1)
+	} else {
+		f.counts.add(nil)
+	}
 	ended(resp.StatusCode, nil)
 	return resp, nil
 }

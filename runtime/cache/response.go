@@ -49,3 +49,12 @@ func (found Lookup) Content(c policy.Codec) (Lookup, error) {
 func (k *Keyspace) Attach(key string, found *Lookup, d *httpvalue.Derived) {
 	k.cache.l2.Attach(key, found.ContentType, found.Value, d)
 }
+
+// responseStatus returns the status of an HTTP response or of its pass marker, and 0 for any other value.
+func responseStatus(found *Lookup) int {
+	if found.ContentType != httpvalue.ContentType {
+		return 0
+	}
+	r, _ := httpvalue.Parse(found.Value)
+	return r.Status
+}

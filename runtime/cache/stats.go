@@ -168,7 +168,11 @@ func (c *Cache) recordFill(reply l1.Filled, err error) {
 
 // recordLoad counts and times the load of one key, and reports a failure to Options.Failed.
 func (l *load) recordLoad(took time.Duration) {
-	outcome := l.outcome()
+	outcome, err := l.outcome(), l.Err
+	if status := responseStatus(&l.Lookup); outcome == &l.counts.loads.Value && status >= 500 {
+		// Readers get this response as it is, so it causes no backoff.
+		outcome, err = &l.counts.loads.Failed, loader.Failf("the response has status %d", status)
+	}
 	outcome.Add(1)
 	if outcome == &l.counts.loads.Rejected { // the loader did not run
 		return
@@ -176,8 +180,8 @@ func (l *load) recordLoad(took time.Duration) {
 	l.observer.Load(took)
 	if l.overdue {
 		l.reportFailure(l.timeoutError())
-	} else if l.Err != nil && outcome != &l.counts.loads.Canceled {
-		l.reportFailure(l.Err)
+	} else if err != nil && outcome != &l.counts.loads.Canceled {
+		l.reportFailure(err)
 	}
 }
 

@@ -46,6 +46,10 @@ type Explanation struct {
 
 	Validity    *Validity // nil if the entry in L1 depends on nothing
 	Suppression Suppression
+
+	// ResponseHead is a stored HTTP response or pass marker without its body: the one in L2, or else
+	// the one in L1. It is empty for any other value.
+	ResponseHead string
 }
 
 // Copy is this process's.
@@ -119,6 +123,7 @@ func Of(s Seen) Explanation {
 	if s.Unread == nil {
 		e.L1 = s.entry()
 	}
+	e.ResponseHead = s.responseHead()
 	if e.Where == "l2" && e.L2 != nil && e.L2.PassMarker || e.Where == "l1" && e.L1.State == passMarker {
 		e.Next = Next{Where: "origin", Why: "the entry is a pass marker: a response could not be shared, so requests like that one go to the origin"}
 	}
@@ -168,6 +173,23 @@ func (s Seen) entry() Entry {
 		e.State, e.Size, e.Codec = passMarker, 0, ""
 	}
 	return e
+}
+
+func (s Seen) responseHead() string {
+	var value string
+	switch {
+	case s.Copy != nil:
+		if s.Copy.Marks != nil && s.Copy.Marks.ContentType == httpvalue.ContentType {
+			value = s.Copy.Value
+		}
+	case s.Unread == nil && (s.L1.Kind == l1.Hit || s.L1.Kind == l1.Expired) && s.L1.Entry.Codec == httpvalue.Codec:
+		value = s.L1.Entry.Payload
+	}
+	r, err := httpvalue.Parse(value)
+	if err != nil {
+		return ""
+	}
+	return value[:len(value)-len(r.Body)]
 }
 
 func isPassMarker(value string) bool {

@@ -3,6 +3,8 @@ package deploy_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -86,10 +88,14 @@ func checkGroupings(t *testing.T, file, exposition string) {
 	}
 }
 
-// scrapeExample serves config.yaml on loopback, reads one key and returns /metrics.
+// scrapeExample serves config.yaml on loopback, reads one key, sends one request through a route, and returns /metrics.
 func scrapeExample(t *testing.T) string {
 	redis, binary := redistest.Start(t), servicetest.Build(t)
-	local := strings.NewReplacer("0.0.0.0:8080", "${HTTP}", "0.0.0.0:9090", "${ADMIN}", "delay: 5s", "delay: 0s")
+	origin := httptest.NewServer(http.NotFoundHandler()) // the series of routes exist only with one
+	t.Cleanup(origin.Close)
+	local := strings.NewReplacer("0.0.0.0:8080", "${HTTP}", "0.0.0.0:9090", "${ADMIN}", "delay: 5s", "delay: 0s",
+		"\nlisten:\n", "\nlisten:\n  proxy: { address: '${PROXY}' }\n",
+		"\nnamespaces:\n", "\nroutes: [{ path: /, namespace: site }]\nnamespaces:\n  site: { loader: { http: { origin: '"+origin.URL+"' } } }\n")
 	pg := pgtest.Start(t, "wal_level=logical") // the replication series exist only with a database
 	pg.Exec(t, "create publication p")
 	database := fmt.Sprintf("databases: { main: { url: %q, replication: { publication: p, slot: s } } }\n", pg.URL)
@@ -103,5 +109,6 @@ func scrapeExample(t *testing.T) string {
 	if r := servicetest.Do(t, service.HTTP, "GET /v1/namespaces/greetings/keys/world", "", "Authorization: Bearer app"); r.Body != `"Hello, world"` {
 		t.Fatalf("read = %d %s", r.Status, r.Body)
 	}
+	servicetest.Do(t, service.Proxy, "GET /", "")
 	return servicetest.Do(t, service.Admin, "GET /metrics", "", "Authorization: Bearer monitoring").Body
 }

@@ -276,6 +276,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m, f := metrics.New(""), one(t)
 	f.Storage, f.RemoteLeases = &figures.Storage{Measured: true}, map[string]uint64{"granted": 1}
 	f.Passes = map[string]uint64{"private": 1}
+	f.Responses, f.LimitedResponses = map[string]uint64{"4xx": 1}, map[string]uint64{"rate-limit.per-second": 1}
 	f.Loader.Reruns = map[string]uint64{"interrupted": 1}
 	f.Loader.StandbyFallbacks = map[string]uint64{"lagging": 1}
 	m.Watch("n", func() figures.Figures { return f })

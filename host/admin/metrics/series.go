@@ -18,6 +18,8 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 var (
 	limitedDesc         = desc("cocache_rate_limited_total", "Requests rejected by the namespace's rate limit.")
 	inflightLimitedDesc = desc("cocache_inflight_limited_total", "Requests rejected because the namespace reached limits.max-inflight-bytes.")
+	responsesDesc       = desc("cocache_route_responses_total", "Responses of the namespace's routes, by status class.", "class")
+	routeLimitedDesc    = desc("cocache_route_limited_total", "Requests through a route that a limit on rates or connections rejected, by limit name.", "limit")
 )
 
 // The series of a namespace that keeps something: which a join does not.
@@ -81,6 +83,8 @@ func collect(out chan<- prometheus.Metric, namespace string, f figures.Figures) 
 	s := sender{out, namespace}
 	s.counter(limitedDesc, f.RateLimited)
 	s.counter(inflightLimitedDesc, f.InflightLimited)
+	s.counters(responsesDesc, f.Responses)
+	s.counters(routeLimitedDesc, f.LimitedResponses)
 	if f.Reads != nil {
 		s.tiers(f)
 		s.loads(f)

@@ -37,7 +37,7 @@ type Row struct {
 	Loads    float64       `json:"loads"`
 	Failed   float64       `json:"failedLoads"`     // share of the loads
 	LoadTime time.Duration `json:"loadNanoseconds"` // of one, on average
-	Errors   float64       `json:"errors"`          // of reads
+	Errors   float64       `json:"errors"`          // of reads, or of routes
 	Waiting  int           `json:"waiting"`         // readers
 	Copies   int           `json:"copies"`
 	Loader   string        `json:"loader,omitempty"` // its health; empty without one
@@ -105,7 +105,7 @@ func rowOf(ns admin.NamespaceState, before figures.Figures, seconds float64) Row
 	t := totals.Of(f)
 	reads, loads := float64(t.Reads), float64(t.Loads)
 	row.Reads, row.Writes, row.Loads = reads/seconds, float64(t.Writes)/seconds, loads/seconds
-	row.Errors = float64(t.FailedReads) / seconds
+	row.Errors = float64(t.Errors()) / seconds
 	if loads > 0 {
 		row.Failed = float64(t.FailedLoads) / loads
 	}

@@ -2,10 +2,11 @@
 
 declare namespace Api {
   type Counter = "reads" | "memoryHits" | "redisHits" | "staleReads" | "failedReads" | "degradedReads" | "loads" | "failedLoads"
-    | "writes" | "failedWrites" | "limited" | "pendingInvalidations" | "openCircuits"
+    | "writes" | "failedWrites" | "limited" | "passes" | "pendingInvalidations" | "openCircuits"
   interface Percentiles { p50: number, p90: number, p99: number }
   interface Traffic extends Partial<Record<Counter, number>> {
     readsPerSecond: number, loadsPerSecond: number, writesPerSecond: number
+    responses?: Record<string, number>
     redisLatency?: Percentiles, loadLatency?: Percentiles
   }
   interface Instance {
@@ -37,8 +38,10 @@ declare namespace Api {
   }
 
   interface Storage { maxBytes: number, usedBytes: number, measured: boolean }
+  interface NotCached { reason: string, meaning: string, remedy: string }
   interface NamespaceState {
-    type: string, codec?: string, loader?: { engine: string }, figures?: { storage?: Storage }
+    type: string, codec?: string, loader?: { engine: string }, notCached?: NotCached[]
+    figures?: { storage?: Storage } & Partial<Record<"passes" | "responses" | "limitedResponses", Record<string, number>>>
     policy?: { left?: string, right?: string, loader?: { deployable?: unknown } }
   }
   interface Loader {
@@ -55,7 +58,7 @@ declare namespace Api {
   }
   interface Witness { namespace?: string, tag?: unknown, key?: unknown, state: string }
   interface Explanation {
-    next: string, why: string, pendingInvalidation: boolean, l2?: object, flight?: object, l1: object
+    next: string, why: string, notCached?: NotCached, pendingInvalidation: boolean, l2?: object, flight?: object, l1: object
     tags?: Witness[], dependencies?: Witness[], backoff?: number, circuitOpen?: number
   }
 

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -70,6 +71,14 @@ func (e *rateError) Unwrap() error { return e.cause }
 
 func (e *rateError) Error() string {
 	return fmt.Sprintf("the tenant's request rate exceeds limits.%s = %d", e.setting, e.perSecond)
+}
+
+// SettingOf returns the name of the plan's limit that err reports, or "" if it reports none.
+func SettingOf(err error) string {
+	if e, ok := errors.AsType[*rateError](err); ok {
+		return "limits." + e.setting
+	}
+	return ""
 }
 
 func take(from *tenant.Quota, n int, setting string, perSecond int) error {

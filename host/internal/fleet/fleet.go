@@ -141,7 +141,7 @@ type namespaceReport struct {
 // priority is 2 for a namespace with a problem, 1 for another that belongs in a report, and otherwise 0.
 func (n *namespaceReport) priority(now time.Time) int {
 	switch {
-	case n.LastError != nil, n.Deployment != nil && n.Deployment.Error != "", n.FailedReads+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
+	case n.LastError != nil, n.Deployment != nil && n.Deployment.Error != "", n.Errors()+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
 		return 2
 	case n.activity != activity{}, n.Deployment != nil && now.Sub(n.Deployment.Time) < eventRetention:
 		return 1

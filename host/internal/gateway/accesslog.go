@@ -3,6 +3,8 @@ package gateway
 import (
 	"log/slog"
 	"strings"
+
+	"github.com/cocache/cocache/internal/httploader"
 )
 
 // maxLoggedBytes bounds each text that the client chose.
@@ -11,7 +13,7 @@ const maxLoggedBytes = 1024
 // logAccess writes the request's line. It leaves out the query, which often holds credentials.
 func (x *exchange) logAccess() {
 	clip := func(text string) string { return text[:min(len(text), maxLoggedBytes)] }
-	x.Log.LogAttrs(x.Request.Context(), slog.LevelInfo, "request",
+	attrs := append(make([]slog.Attr, 0, 12),
 		slog.String("client", x.clientAddress()),
 		slog.String("method", clip(x.Request.Method)),
 		slog.String("host", clip(x.Request.Host)),
@@ -22,4 +24,11 @@ func (x *exchange) logAccess() {
 		slog.String("namespace", x.Acquired),
 		slog.String("cache", clip(strings.Join(x.cacheStatus, ", "))),
 		slog.String("requestId", x.ID()))
+	if x.notCached != httploader.Cacheable {
+		attrs = append(attrs, slog.String("reason", x.notCached.String()))
+	}
+	if x.limit != "" {
+		attrs = append(attrs, slog.String("limit", x.limit))
+	}
+	x.Log.LogAttrs(x.Request.Context(), slog.LevelInfo, "request", attrs...)
 }

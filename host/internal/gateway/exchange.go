@@ -1,12 +1,15 @@
 package gateway
 
 import (
+	"bufio"
+	"net"
 	"net/http"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -22,6 +25,8 @@ type exchange struct {
 	namespace *directory.Namespace
 	want      cache.Want // zero unless the request presents a position
 	hidesHost bool       // the route leads to an origin, which gets its own address as Host
+	notCached httploader.Reason
+	limit     string // the setting of the limit that has refused the request
 
 	cacheStatus []string
 	bodyBytes   int64
@@ -58,7 +63,34 @@ func (x *exchange) WriteHeader(status int) {
 	x.cacheStatus = h["Cache-Status"]
 	x.Frame.WriteHeader(status)
 	x.Count() // the response may be a stream
+	x.countResponse()
 }
+
+// Hijack serves http.ResponseController, for upgrades.
+func (x *exchange) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	conn, buffered, err := x.Frame.Hijack()
+	if err == nil {
+		x.countResponse()
+	}
+	return conn, buffered, err
+}
+
+// responseCounter is a directory that counts responses for a namespace that is not acquired.
+type responseCounter interface {
+	CountResponse(namespace string, status int, limit string)
+}
+
+// countResponse adds a response that has begun to the figures of the route's namespace.
+func (x *exchange) countResponse() {
+	if x.namespace != nil && x.namespace.CountResponse != nil {
+		x.namespace.CountResponse(x.Status(), x.limit)
+	} else if counter, ok := x.Namespaces.(responseCounter); ok && x.route != nil {
+		counter.CountResponse(x.route.Namespace, x.Status(), x.limit)
+	}
+}
+
+// NotCached implements httpcache.Client.
+func (x *exchange) NotCached(reason httploader.Reason) { x.notCached = reason }
 
 func (x *exchange) Write(p []byte) (int, error) {
 	x.WriteHeader(http.StatusOK)

@@ -1,12 +1,15 @@
 package gateway
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/httpcache"
 	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/host/internal/totals"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
 )
@@ -90,6 +93,7 @@ func (x *exchange) acquire() (refused *problem.Problem) {
 		return refused
 	}
 	if refused = x.client.AdmitVisitor(x.Namespaces, x.route.Namespace, x.Request); refused != nil {
+		x.limit = refused.Limit
 		return refused
 	}
 	if x.namespace, refused = x.client.Acquire(ctx, x.Namespaces, x.route.Namespace); refused != nil {
@@ -97,6 +101,7 @@ func (x *exchange) acquire() (refused *problem.Problem) {
 	}
 	x.Acquired = x.namespace.Name
 	if err := x.client.TakeKeys(x.namespace.Quota, 1); err != nil {
+		x.limit = cmp.Or(account.SettingOf(err), totals.NamespaceRateLimit)
 		return problem.Of(ctx, err)
 	}
 	return nil

@@ -52,6 +52,8 @@ func (x *exchange) send(ctx context.Context, out *http.Request) (*httploader.Res
 	resp, err := x.loader.Send(ctx, out, x.target)
 	if _, ofOrigin := errors.AsType[*loader.Error](err); ofOrigin && x.r.Context().Err() == nil {
 		x.failed(x.w.LoadContext(), x.request.Key(), err)
+	} else if err == nil && resp.StatusCode >= http.StatusInternalServerError {
+		x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the response has status %d", resp.StatusCode))
 	}
 	return resp, err
 }
@@ -140,6 +142,7 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 				resp.CloseWith(ctx)
 				stopWatching = x.w.WatchStream(cancel)
 			}
+			x.relayed = watch(ctx, resp.Response)
 			resp.Header["Cache-Status"] = append(resp.Header["Cache-Status"], cacheStatus(fwd, resp.StatusCode, reason))
 			return resp.Response, nil
 		}),

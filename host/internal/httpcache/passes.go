@@ -1,10 +1,16 @@
 package httpcache
 
 import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // Passes counts the requests whose responses were not cached. All versions of a namespace share it.
@@ -25,10 +31,53 @@ func (p *Passes) Snapshot() (counts map[string]uint64) {
 	return counts
 }
 
-// countPass counts a request that the origin answers. A read is then no hit, whichever entries it has found.
-func (p *Proxy) countPass(reason httploader.Reason) {
-	p.passes.byReason[reason].Add(1)
-	if reason != httploader.ReasonMethod {
-		p.cache.CountRead(&cache.Lookup{Kind: cache.Value, Source: cache.FromLoader}, nil)
-	}
+// countPass calls answer, which sends a response that the origin gives to this request, and counts it.
+// A read is then no hit, whichever entries it has found. It counts when the response has ended, because
+// only then is its outcome known. loadErr is the error of the request's load, which the cache has logged.
+func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, loadErr error, answer func() error) (refused *problem.Problem) {
+	x.passes.byReason[reason].Add(1)
+	x.w.NotCached(reason)
+	defer func() { // answer panics to abort a response
+		r := x.relayed
+		if r != nil && r.broken != nil && loadErr == nil {
+			x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the origin's response broke off: %v", r.broken))
+		}
+		switch {
+		case reason == httploader.ReasonMethod:
+		case refused != nil && refused.Status >= http.StatusInternalServerError, r != nil && r.failed():
+			x.cache.CountRead(&cache.Lookup{}, errOriginFailed)
+		default:
+			x.cache.CountRead(&cache.Lookup{Kind: cache.Value, Source: cache.FromLoader}, nil)
+		}
+	}()
+	return problemOf(ctx, answer())
 }
+
+var errOriginFailed = errors.New("the origin failed")
+
+// relayed is the outcome of a response that was passed on. It also stands in for that response's body.
+type relayed struct {
+	io.ReadCloser
+	ctx    context.Context // ends when the client leaves, or the listener ends the stream
+	status int
+	broken error // why the origin's body ended early
+}
+
+// watch replaces the body of resp, unless that is an upgraded connection.
+func watch(ctx context.Context, resp *http.Response) *relayed {
+	r := &relayed{ReadCloser: resp.Body, ctx: ctx, status: resp.StatusCode}
+	if resp.StatusCode != http.StatusSwitchingProtocols {
+		resp.Body = r
+	}
+	return r
+}
+
+func (r *relayed) Read(p []byte) (int, error) {
+	n, err := r.ReadCloser.Read(p)
+	if err != nil && err != io.EOF && r.ctx.Err() == nil {
+		r.broken = err
+	}
+	return n, err
+}
+
+func (r *relayed) failed() bool { return r.status >= http.StatusInternalServerError || r.broken != nil }

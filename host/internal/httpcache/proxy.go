@@ -78,6 +78,8 @@ type Client interface {
 	// WatchStream is called when a response of unknown length or an upgrade begins. The listener may
 	// call end from any goroutine, to cut it off. stop is called when the response has ended.
 	WatchStream(end func()) (stop func())
+	// NotCached is told why the response is not cached, for the access log.
+	NotCached(httploader.Reason)
 }
 
 // exchange is one client's request.
@@ -87,6 +89,7 @@ type exchange struct {
 	r       *http.Request
 	target  string
 	request httploader.Request
+	relayed *relayed // nil until a response of the origin is relayed
 }
 
 // Serve answers a request of any method for target, a path and query. If it returns a problem, it
@@ -172,11 +175,9 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	err := x.find(ctx, &x.request, want, &m)
 	switch {
 	case m.leader.isStreaming():
-		x.countPass(m.leader.reason(&m))
-		return problemOf(ctx, m.leader.wait())
+		return x.countPass(ctx, m.leader.reason(&m), err, m.leader.wait)
 	case m.private != nil:
-		x.countPass(m.private.Reason)
-		return problemOf(ctx, x.relayResponse(ctx, "uri-miss", m.private))
+		return x.countPass(ctx, m.private.Reason, err, func() error { return x.relayResponse(ctx, "uri-miss", m.private) })
 	case err != nil:
 		x.cache.CountRead(&m.found, err)
 		return problemOf(ctx, err)
@@ -195,16 +196,14 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
 	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, false):
 		defer m.release()
-		x.countPass(httploader.ReasonNoCache)
-		return problemOf(ctx, x.validate(ctx, &m))
+		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error { return x.validate(ctx, &m) })
 	}
 	return x.pass(ctx, m.passReason())
 }
 
 // pass sends the request to the origin, and stores nothing.
 func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.Problem {
-	x.countPass(reason)
-	return problemOf(ctx, x.forward(ctx, reason))
+	return x.countPass(ctx, reason, nil, func() error { return x.forward(ctx, reason) })
 }
 
 // hold counts a large entry toward the budget for buffers until m.release, because a slow client

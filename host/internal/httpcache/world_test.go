@@ -202,6 +202,7 @@ func (c *client) WriteHeader(status int) {
 }
 
 func (*client) WatchStream(func()) (stop func()) { return func() {} }
+func (*client) NotCached(httploader.Reason)      {}
 func (c *client) FromTrustedProxy() bool         { return c.trusted }
 func (c *client) LoadContext() context.Context   { return c.ctx }
 

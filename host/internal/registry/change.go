@@ -272,7 +272,7 @@ func (c *change) buildVersion(ctx context.Context, u *update) error {
 	e.setQuotas(ns)
 	u.version = &Version{entry: e, generation: c.view.Generation, definition: u.definition, config: ns, source: u.source,
 		inputs: inputs{}, storage: e.storage, requests: drain.NewGroup(), idle: make(chan struct{}),
-		api: directory.Namespace{Name: e.name, Codec: e.codec, CacheControl: ns.CacheControl, Quota: e.rate, Inflight: e.inflight}}
+		api: directory.Namespace{Name: e.name, Codec: e.codec, CacheControl: ns.CacheControl, Quota: e.rate, Inflight: e.inflight, CountResponse: e.countResponse}}
 	if u.base != nil {
 		u.version.predecessorIdle = u.base.idle
 	}

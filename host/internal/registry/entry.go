@@ -27,19 +27,20 @@ import (
 // entry is a namespace from the change that adds it until it is closed. A name that is removed
 // and added again gets a new entry.
 type entry struct {
-	registry *Registry
-	serial   uint64 // unique in this process
-	name     string // the storage name
-	id       nsname.Name
-	kind     policy.Type // empty for a join
-	codec    policy.Codec
-	node     wire.NodeID   // identifies its writes to other instances
-	l1       *l1.Namespace // nil for a join
-	counters figures.Recorder
-	passes   httpcache.Passes
-	inflight *tenant.Inflight
-	log      *slog.Logger
-	closed   chan struct{}
+	registry  *Registry
+	serial    uint64 // unique in this process
+	name      string // the storage name
+	id        nsname.Name
+	kind      policy.Type // empty for a join
+	codec     policy.Codec
+	node      wire.NodeID   // identifies its writes to other instances
+	l1        *l1.Namespace // nil for a join
+	counters  figures.Recorder
+	responses responses
+	passes    httpcache.Passes
+	inflight  *tenant.Inflight
+	log       *slog.Logger
+	closed    chan struct{}
 
 	// The entry is part of the generations from addedIn up to, but without, removedIn.
 	addedIn   int
@@ -147,16 +148,17 @@ func (e *entry) setQuotas(ns config.Namespace) {
 
 // figures returns the namespace's statistics. Its loaders have accounts of their own.
 func (e *entry) figures() figures.Figures {
-	v := e.active()
+	v, own := e.active(), e.counters.Figures()
+	own.Responses, own.LimitedResponses = e.responses.snapshot()
 	if v.Space == nil {
-		return e.counters.Figures()
+		return own
 	}
 	ofCache := figures.Of(v.Space.Stats())
 	if v.api.Leases != nil {
 		ofCache.RemoteLeases = v.api.Leases.Stats()
 	}
 	ofCache.Passes = e.passes.Snapshot()
-	all := e.counters.Figures().Plus(ofCache)
+	all := own.Plus(ofCache)
 	all.Storage = v.storage.Figures()
 	return all
 }

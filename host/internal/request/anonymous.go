@@ -10,7 +10,7 @@ const (
 
 // anonymousCodes lists the error codes that anonymous clients may see, each with its message.
 // Give a code ownMessage only if none of its messages can name a database, a region that the
-// client did not name, a host or a stored key, or quote a loader.
+// client did not name, a host, a stored key or a tenant's limit, or quote a loader.
 var anonymousCodes = map[string]string{
 	"cross-origin":        ownMessage,
 	"draining":            ownMessage,
@@ -25,7 +25,6 @@ var anonymousCodes = map[string]string{
 	"not-cached":          ownMessage,
 	"not-found":           ownMessage,
 	"position-timeout":    ownMessage,
-	"rate-limited":        ownMessage,
 	"request-timeout":     ownMessage,
 	"starting":            ownMessage,
 
@@ -41,6 +40,7 @@ var anonymousCodes = map[string]string{
 	"overloaded":            unavailable,
 	"write-failed":          unavailable,
 
+	"rate-limited":  "too many requests",
 	"value-corrupt": internalError,
 }
 

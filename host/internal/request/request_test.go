@@ -185,12 +185,12 @@ func TestAnonymousClientsSeeOnlyListedErrors(t *testing.T) {
 	}
 }
 
-func TestAnonymousClientsLearnAboutTheirOwnRequest(t *testing.T) {
+func TestAnonymousClientsLearnWhenToRetryButNotTheLimit(t *testing.T) {
 	l := newListener(t, "proxy")
 	limited := &tenant.LimitedError{PerSecond: 5, RetryAfter: 2 * time.Second}
 	l.failWith(limited)
 	w := l.serve(l.request(t.Context()))
-	if body := problemOf(t, w); body.Code != "rate-limited" || body.Detail != limited.Error() || w.Header().Get("Retry-After") != "2" {
+	if body := problemOf(t, w); body.Code != "rate-limited" || body.Detail != "too many requests" || w.Header().Get("Retry-After") != "2" {
 		t.Errorf("%s with %v", w.Body, w.Header())
 	}
 }

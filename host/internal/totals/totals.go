@@ -19,7 +19,22 @@ type Counts struct {
 	FailedWrites  uint64 `json:"failedWrites,omitempty"` // includes failed retries until Since limits it
 	// Limited counts what a rate limit, a full queue or a quota has rejected.
 	Limited uint64 `json:"limited,omitempty"`
+
+	Passes    uint64    `json:"passes,omitempty"` // requests through a route that were not cached
+	Responses Responses `json:"responses,omitzero"`
 }
+
+// Responses are those of routes, by status class.
+type Responses struct {
+	Informational uint64 `json:"1xx,omitempty"`
+	Successful    uint64 `json:"2xx,omitempty"`
+	Redirections  uint64 `json:"3xx,omitempty"`
+	ClientErrors  uint64 `json:"4xx,omitempty"`
+	ServerErrors  uint64 `json:"5xx,omitempty"`
+}
+
+// NamespaceRateLimit is the name in figures.Figures.LimitedResponses of the limit that RateLimited counts too.
+const NamespaceRateLimit = "rate-limit.per-second"
 
 // Of returns the totals of f.
 func Of(f figures.Figures) Counts {
@@ -33,7 +48,10 @@ func Of(f figures.Figures) Counts {
 		Loads:         sum(loads) - loads["rejected"],
 		FailedLoads:   loads["error"] + loads["timeout"] + loads["limit"],
 		Limited:       f.RateLimited + f.InflightLimited + loads["rejected"],
+		Passes:        sum(f.Passes),
+		Responses:     Responses{f.Responses["1xx"], f.Responses["2xx"], f.Responses["3xx"], f.Responses["4xx"], f.Responses["5xx"]},
 	}
+	c.Limited += sum(f.LimitedResponses) - f.LimitedResponses[NamespaceRateLimit]
 	for _, outcomes := range f.Reads {
 		c.Reads += sum(outcomes)
 	}
@@ -54,6 +72,10 @@ func sum(counts map[string]uint64) (total uint64) {
 	}
 	return total
 }
+
+// Errors returns the failed reads, or the 5xx responses of routes if those are more. They are not
+// added, because a read that fails on a route is both.
+func (c Counts) Errors() uint64 { return max(c.FailedReads, c.Responses.ServerErrors) }
 
 // Plus returns the sum of both.
 func (c Counts) Plus(other Counts) Counts {
@@ -77,7 +99,8 @@ func (c Counts) Since(earlier Counts) Counts {
 	return c
 }
 
-func (c *Counts) fields() [11]*uint64 {
+func (c *Counts) fields() [17]*uint64 {
 	return [...]*uint64{&c.Reads, &c.MemoryHits, &c.RedisHits, &c.StaleReads, &c.FailedReads, &c.DegradedReads,
-		&c.Loads, &c.FailedLoads, &c.Writes, &c.FailedWrites, &c.Limited}
+		&c.Loads, &c.FailedLoads, &c.Writes, &c.FailedWrites, &c.Limited, &c.Passes,
+		&c.Responses.Informational, &c.Responses.Successful, &c.Responses.Redirections, &c.Responses.ClientErrors, &c.Responses.ServerErrors}
 }

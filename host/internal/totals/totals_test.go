@@ -18,11 +18,17 @@ func TestDefinitions(t *testing.T) {
 		Writes:        map[string]map[string]uint64{"put": {"applied": 50, "refused": 20, "not-sent": 1}, "invalidate": {"applied": 9, "unknown": 2}},
 		Retries:       9,
 		RateLimited:   100, InflightLimited: 20, Storage: &figures.Storage{Refused: 3},
+		Passes:           map[string]uint64{"private": 2, "method": 1},
+		Responses:        map[string]uint64{"1xx": 1, "2xx": 2, "3xx": 3, "4xx": 4, "5xx": 9},
+		LimitedResponses: map[string]uint64{NamespaceRateLimit: 60, "limits.connections": 400},
 	})
 	const want = `{"reads":1246,"memoryHits":1001,"redisHits":200,"staleReads":30,"failedReads":5,"degradedReads":8,` +
-		`"loads":117,"failedLoads":7,"writes":73,"failedWrites":3,"limited":8123}`
+		`"loads":117,"failedLoads":7,"writes":73,"failedWrites":3,"limited":8523,"passes":3,"responses":{"1xx":1,"2xx":2,"3xx":3,"4xx":4,"5xx":9}}`
 	if text, err := json.Marshal(c); err != nil || string(text) != want {
 		t.Errorf("got %s, %v\nwant %s", text, err, want)
+	}
+	if got := c.Errors(); got != 9 {
+		t.Errorf("5 failed reads and 9 responses with a 5xx are %d errors", got)
 	}
 	if got := (Counts{}).Plus(c).Plus(c).Since(c); got != c {
 		t.Errorf("0 + c + c - c = %+v, want %+v", got, c)

@@ -59,6 +59,23 @@ tests:
           - { labels: '{alertname="CocacheRegionLagging",peer="eu"}', value: 1 }
           - { labels: '{alertname="CocacheRegionSweeping",peer="eu"}', value: 1 }
 
+  - name: the route alert names only the namespace with lasting server errors
+    interval: 1m
+    input_series:
+      - { series: 'cocache_route_responses_total{instance="a",cocache_namespace="fifth",class="2xx"}', values: 0+80x20 }
+      - { series: 'cocache_route_responses_total{instance="b",cocache_namespace="fifth",class="5xx"}', values: 0+20x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="few",class="2xx"}', values: 0+99x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="few",class="5xx"}', values: 0+1x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="brief",class="2xx"}', values: 0+100x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="brief",class="5xx"}', values: 0x12 500x8 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="clients",class="4xx"}', values: 0+100x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="clients",class="5xx"}', values: 0x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="idle",class="5xx"}', values: 7x20 }
+    promql_expr_test:
+      - expr: count by (alertname, cocache_namespace) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{alertname="CocacheRouteFailing",cocache_namespace="fifth"}', value: 1 }]
+
   - name: gone with a queue
     interval: 15s
     input_series:

@@ -8,8 +8,8 @@ import { bytes, count, flatten, percent, plural, secondsSince } from "./format.j
 import { logEntries, logsCard } from "./logs.js"
 import { lookupCard } from "./lookup.js"
 import { findingList, namespaceFindings } from "./problems.js"
-import { columns, trafficTiles } from "./traffic.js"
-import { badge, button, card, facts, heading, loaded, namespaceLink, note, table, tenantLink } from "./widgets.js"
+import { columns, routeResponses, trafficTiles } from "./traffic.js"
+import { badge, button, card, facts, heading, loaded, muted, namespaceLink, note, table, tenantLink } from "./widgets.js"
 
 const ERROR_RETENTION_SECONDS = 3600 // as in the fleet's reports
 const IDLE = { readsPerSecond: 0, loadsPerSecond: 0, writesPerSecond: 0 }
@@ -35,11 +35,11 @@ export function namespaceView({ fleet }, name) {
     heading(name, [[state.type, state.codec, state.loader?.engine && `${state.loader.engine} loader`].filter(Boolean).join(" · "), ...(tenant ? [" · tenant ", tenantLink(tenant)] : [])],
       [!isJoin && clearButton(name, fleet.instance), isCache && invalidateButton(name)]),
     findings.length > 0 && h("section", { id: "problems", class: "card", "aria-label": "Problems" }, findingList(findings)),
-    isJoin ? h("p", { id: "join", class: "card note" }, "This namespace joins ", sibling(left), " and ", sibling(right), ". It stores no data and has no traffic of its own.")
-      : trafficTiles(totals.traffic),
+    isJoin && h("p", { id: "join", class: "card note" }, "This namespace joins ", sibling(left), " and ", sibling(right), ". It stores no data, and its reads count in those two."),
+    (!isJoin || routeResponses(totals.traffic) > 0) && trafficTiles(totals.traffic),
     h("div", { id: "details", class: "columns" },
-      h("div", { class: "stack" }, String(loader?.deployable) === "true" && historyCard(name), state.loader && logsCard(name), !isJoin && sharesCard(totals, fleet.instance)),
-      h("div", { class: "stack" }, !isJoin && lookupCard(name, isCache), storageCard(state.figures?.storage), state.loader?.engine && loaderCard(name),
+      h("div", { class: "stack" }, String(loader?.deployable) === "true" && historyCard(name), notCachedCard(state), state.loader && logsCard(name), !isJoin && sharesCard(totals, fleet.instance)),
+      h("div", { class: "stack" }, !isJoin && lookupCard(name, isCache), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name),
         h("details", { id: "settings", class: "card" }, h("summary", {}, "Effective configuration"), facts(flatten(state.policy))))),
   ]
 }
@@ -78,7 +78,7 @@ const invalidateButton = (namespace) => button("Invalidate all…", () => confir
  * @param {Api.Namespace} totals
  * @param {string} connected
  */
-const sharesCard = ({ instances = [] }, connected) => instances.some(({ traffic }) => traffic.reads || traffic.writes) &&
+const sharesCard = ({ instances = [] }, connected) => instances.some(({ traffic }) => traffic.reads || traffic.writes || routeResponses(traffic)) &&
   card({ id: "shares", title: "By instance", aside: "last minute" }, table("Traffic by instance", [
     { title: "Instance", cell: (share) => [share.instance, " ", share.instance === connected && badge("neutral", "connected")] },
     columns.reads, columns.hitRatio, columns.errors, columns.loadP99,
@@ -97,6 +97,16 @@ function storageCard(storage) {
 
 /** @param {Record<string, number>} [counts] */
 const nonZero = (counts = {}) => Object.entries(counts).filter(([, n]) => n > 0).map(([label, n]) => `${label} ${count(n)}`).join(", ") || "none"
+
+/** @param {Api.NamespaceState} state */
+const notCachedCard = ({ notCached, figures }) => notCached &&
+  card({ id: "not-cached", title: "Not cached", aside: "this instance, since its start" }, h("ul", { class: "findings" }, notCached.map(({ reason, meaning, remedy }) =>
+    h("li", {}, badge("neutral", count(figures?.passes?.[reason] ?? 0)), h("div", {}, h("p", {}, h("strong", {}, reason), meaning), muted(remedy))))))
+
+/** @param {Api.NamespaceState} state */
+const responsesCard = ({ figures }) => figures?.responses &&
+  card({ id: "responses", title: "Route responses", aside: "this instance, since its start" },
+    facts([["By status", nonZero(figures.responses)], ["Over a limit", nonZero(figures.limitedResponses)]]))
 
 /** @param {string} name */
 const loaderCard = (name) => card({ id: "loader", title: "Loader", aside: "this instance, since its start" },

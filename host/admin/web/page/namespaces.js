@@ -4,7 +4,7 @@ import { setQuery } from "./address.js"
 import { h, valueOf } from "./dom.js"
 import { plural } from "./format.js"
 import { namespaceFindings } from "./problems.js"
-import { columns as traffic } from "./traffic.js"
+import { routeResponses, columns as traffic } from "./traffic.js"
 import { card, heading, muted, namespaceLink, note, pager, table } from "./widgets.js"
 
 const PAGE_SIZE = 50
@@ -40,7 +40,7 @@ function sorted(namespaces, sort) {
 
 /** @param {Api.Fleet} fleet */
 export function busiestCard({ namespaces }) {
-  const active = namespaces.filter(({ traffic }) => traffic.reads || traffic.writes)
+  const active = namespaces.filter(({ traffic }) => traffic.reads || traffic.writes || routeResponses(traffic))
   return active.length > 0 && card({ id: "namespaces", title: "Busiest namespaces", aside: h("a", { href: "#/namespaces" }, `All ${namespaces.length}`) },
     table("Busiest namespaces", columns, sorted(active, "-reads").slice(0, MAX_IN_OVERVIEW)))
 }

@@ -4,13 +4,14 @@ import { h } from "./dom.js"
 import { faultText, plural, timestamp } from "./format.js"
 import { instanceName, readinessOf } from "./instances.js"
 import { followerProblem } from "./regions.js"
-import { failedRequests } from "./traffic.js"
+import { failedRequests, serverErrors } from "./traffic.js"
 import { ago, badge, card, muted, namespaceLink, note } from "./widgets.js"
 
 /** @typedef {{tone: import("./widgets.js").Tone, subject: import("./dom.js").Content, summary: string, details?: (string | undefined)[], origin?: import("./dom.js").Content}} Finding */
 
-/** @type {[Api.Counter, (n: number) => string, boolean][]} The counter, its description, and whether it is an error. */
+/** @type {[Api.Counter | "serverErrors", (n: number) => string, boolean][]} The counter, its description, and whether it is an error. */
 const SYMPTOMS = [
+  ["serverErrors", (n) => `${plural(n, "response")} with a 5xx status`, true],
   ["failedReads", (n) => plural(n, "failed read"), true],
   ["failedLoads", (n) => plural(n, "failed load"), true],
   ["failedWrites", (n) => plural(n, "failed write"), true],
@@ -23,10 +24,11 @@ const SYMPTOMS = [
  * @returns {Finding[]}
  */
 export function namespaceFindings({ name, traffic, lastError, lastErrorInstance, deployment }) {
-  const symptoms = SYMPTOMS.filter(([counter]) => traffic[counter])
+  const counts = { ...traffic, serverErrors: serverErrors(traffic) }
+  const symptoms = SYMPTOMS.filter(([counter]) => counts[counter])
   const { openCircuits = 0, pendingInvalidations = 0 } = traffic
   const summary = [
-    symptoms.length > 0 && `${symptoms.map(([counter, describe]) => describe(traffic[counter] ?? 0)).join(", ")} in the last minute`,
+    symptoms.length > 0 && `${symptoms.map(([counter, describe]) => describe(counts[counter] ?? 0)).join(", ")} in the last minute`,
     openCircuits > 0 && `circuit breaker open on ${plural(openCircuits, "instance")}`,
     pendingInvalidations > 0 && plural(pendingInvalidations, "pending invalidation"),
   ].filter(Boolean).join("; ")

@@ -1,0 +1,52 @@
+package admin
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
+)
+
+// NotCached describes a reason for which a route's requests go to the origin.
+type NotCached struct {
+	Reason  string `json:"reason"` // as in Cache-Status, the access log and the metrics
+	Meaning string `json:"meaning"`
+	Remedy  string `json:"remedy"`
+}
+
+func describeReason(reason httploader.Reason) NotCached {
+	meaning, remedy := reason.Advice()
+	return NotCached{Reason: reason.String(), Meaning: meaning, Remedy: remedy}
+}
+
+// describeReasons returns the reasons that have occurred, the most frequent first, or nil if none has.
+func describeReasons(passes map[string]uint64) *[]NotCached {
+	var all []NotCached
+	for reason := range httploader.Reasons() {
+		if passes[reason.String()] > 0 {
+			all = append(all, describeReason(reason))
+		}
+	}
+	if all == nil {
+		return nil
+	}
+	slices.SortStableFunc(all, func(a, b NotCached) int { return cmp.Compare(passes[b.Reason], passes[a.Reason]) })
+	return &all
+}
+
+// addReason says why the entry with that head answers no request by itself, if that is so.
+func (e *Explanation) addReason(responseHead string) {
+	if responseHead == "" {
+		return
+	}
+	entry, _ := httploader.EntryOf(responseHead, httpvalue.ContentType)
+	reason := entry.Reason()
+	if reason == httploader.Cacheable {
+		return
+	}
+	e.NotCached = new(describeReason(reason))
+	if e.Next == "l2" || e.Next == "l1" { // a pass marker has "origin" already
+		e.Next, e.Why = "origin", "the response is stored, but each request for it asks the origin first"
+	}
+}

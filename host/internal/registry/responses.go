@@ -1,0 +1,72 @@
+package registry
+
+import (
+	"maps"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/runtime/notice"
+)
+
+var statusClasses = [...]string{"1xx", "2xx", "3xx", "4xx", "5xx"}
+
+// responses counts what the routes of a namespace have answered.
+type responses struct {
+	byClass     [len(statusClasses)]atomic.Uint64
+	limitNotice notice.Notice
+
+	mu      sync.Mutex
+	byLimit map[string]uint64 // guarded by mu
+}
+
+// snapshot returns nil before the first response, and then every class, so that the first 5xx is an increase.
+func (r *responses) snapshot() (byClass, byLimit map[string]uint64) {
+	var counts [len(statusClasses)]uint64
+	for i := range counts {
+		counts[i] = r.byClass[i].Load()
+	}
+	if counts == [len(statusClasses)]uint64{} {
+		return nil, nil
+	}
+	byClass = make(map[string]uint64, len(counts))
+	for i, class := range statusClasses {
+		byClass[class] = counts[i]
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return byClass, maps.Clone(r.byLimit)
+}
+
+// countResponse implements directory.Namespace.CountResponse. A status above 599 counts as 5xx (RFC 9110, section 15).
+func (e *entry) countResponse(status int, limit string) {
+	r := &e.responses
+	r.byClass[min(status/100, len(r.byClass))-1].Add(1)
+	if limit == "" {
+		return
+	}
+	if r.limitNotice.Due() { // the client is not told which limit it was
+		e.log.Warn("a route's requests exceed a limit", "limit", limit, "status", status)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.byLimit == nil {
+		r.byLimit = map[string]uint64{}
+	}
+	r.byLimit[limit]++
+}
+
+// CountResponse counts the response to a request that has not acquired its route's namespace. It
+// does not open a closed namespace, which has no figures.
+func (v *View) CountResponse(namespace string, status int, limit string) {
+	var e *entry
+	if name := nsname.Parse(namespace); name.Tenant == "" {
+		e = v.find(name.Local)
+	} else if t := v.registry.tenants.find(name.Tenant); t != nil {
+		e = t.current(name)
+	}
+	if e != nil {
+		e.countResponse(status, limit)
+		e.released.Store(true) // so that it is not Quiet
+	}
+}

@@ -1,0 +1,92 @@
+package routes_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+const loggingListeners = "listen: { proxy: { address: '127.0.0.1:0', access-log: true }, http: { address: '127.0.0.1:0' } }\n"
+
+func (in *instance) expectMetrics(lines ...string) {
+	in.t.Helper()
+	for _, line := range lines {
+		servicetest.Eventually(in.t, "the metrics have "+line, func() bool {
+			return strings.Contains(servicetest.Do(in.t, in.api, "GET /metrics", "").Body, "\n"+line+"\n")
+		})
+	}
+}
+
+func (in *instance) expectLog(text string) {
+	in.t.Helper()
+	servicetest.Eventually(in.t, "the log has "+text, func() bool { return strings.Contains(in.log.String(), text) })
+}
+
+func TestResponsesAreCountedByClass(t *testing.T) {
+	t.Parallel()
+	in := start(t, loggingListeners+embedded+everyType+`
+routes:
+  - { path: "/users/{id}", namespace: echo, key: "{id}", cors: { origins: ["https://app.test"] } }
+  - { path: "/joined/{id}", namespace: view, key: "{id}" }
+  - { path: "/tags/{id}", namespace: tags, key: "{id}" }
+  - { path: /limited, namespace: limited }
+`)
+	etag := in.expect("GET /users/7", 200, "7").Header.Get("ETag")
+	in.expect("GET /users/7", 304, "", "If-None-Match: "+etag)
+	in.expect("OPTIONS /users/7", 204, "", "Origin: https://app.test", "Access-Control-Request-Method: GET") // acquires no namespace
+	in.expect("GET /users/broken", 502, "loader-failed")
+	in.expect("GET /joined/none", 404, "key-not-found")
+	in.expect("GET /tags/a", 200, "[]")
+	in.expect("GET /nowhere", 404, "no route")
+	in.expectMetrics(`cocache_route_responses_total{class="4xx",cocache_namespace="view"} 1`,
+		`cocache_route_responses_total{class="2xx",cocache_namespace="tags"} 1`, `cocache_route_responses_total{class="5xx",cocache_namespace="tags"} 0`)
+	if stats := in.call("GET", "echo/stats", ""); !strings.Contains(stats, `"responses":{"1xx":0,"2xx":2,"3xx":1,"4xx":0,"5xx":1}`) {
+		t.Errorf("statistics: %s", stats)
+	}
+
+	var refused servicetest.Response
+	servicetest.Eventually(t, "the rate limit applies", func() bool {
+		refused = servicetest.Do(t, in.proxy, "GET /limited", "")
+		return refused.Status == http.StatusTooManyRequests
+	})
+	if !strings.Contains(refused.Body, `"detail":"too many requests"`) || strings.Contains(refused.Body, "per-second") || refused.Header.Get("Retry-After") == "" {
+		t.Errorf("the client got %v %s", refused.Header, refused.Body)
+	}
+	in.expectMetrics(`cocache_route_limited_total{cocache_namespace="limited",limit="rate-limit.per-second"} 1`)
+	in.expectLog(`namespace=limited limit=rate-limit.per-second status=429`)
+}
+
+func TestReasonHasOneName(t *testing.T) {
+	t.Parallel()
+	in := start(t, loggingListeners+embedded+"routes: [{ path: /, namespace: site }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", r.Header.Get("Answer"))
+		w.Header().Set("ETag", `"1"`)
+	}))
+	explain := func(name string) (e admin.Explanation) {
+		check(t, json.Unmarshal([]byte(in.call("GET", "site/keys/%2F"+name+"/explain", "")), &e))
+		return e
+	}
+	for reason, headers := range map[string][]string{
+		"private": {"Answer: private"}, "no-cache": {"Answer: no-cache"}, "credentials": {"Answer: max-age=60", "Cookie: _ga=1"},
+	} {
+		in.expect("GET /"+reason, 200, "", headers...)
+		if status := in.expect("GET /"+reason, 200, "", headers...).Header.Get("Cache-Status"); !strings.HasSuffix(status, "detail="+reason) {
+			t.Errorf("%s: Cache-Status is %q", reason, status)
+		}
+		if e := explain(reason); e.Next != "origin" || e.NotCached == nil || e.NotCached.Reason != reason || e.NotCached.Remedy == "" {
+			t.Errorf("%s: the next read is %s, because of %+v", reason, e.Next, e.NotCached)
+		}
+		in.expectLog(" reason=" + reason + "\n")
+	}
+	in.expectMetrics(`cocache_passes_total{cocache_namespace="site",reason="credentials"} 2`,
+		`cocache_reads_total{cocache_namespace="site",outcome="value",source="loader"} 6`)
+
+	in.expect("GET /cached", 200, "", "Answer: max-age=60")
+	if e := explain("cached"); e.Next != "l2" || e.NotCached != nil {
+		t.Errorf("the next read of a cached response is %s, because of %+v", e.Next, e.NotCached)
+	}
+}
