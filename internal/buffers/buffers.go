@@ -34,9 +34,21 @@ type Share struct {
 	Tenant string // empty for the operator's namespaces
 }
 
-// TryTake takes bytes if there is room. A tenant must leave as much free as it then holds, so that
+// Claim says how much of a budget a response may use.
+type Claim uint8
+
+const (
+	// Ordinary responses can come from the origin instead. They leave a quarter of the budget free.
+	Ordinary Claim = iota
+	// Essential responses may use that quarter too.
+	Essential
+	// Transferred memory was counted until just now, and is never refused.
+	Transferred
+)
+
+// Take takes bytes if there is room. A tenant must leave as much free as it then holds, so that
 // it cannot take the whole budget.
-func (s Share) TryTake(bytes int64) bool {
+func (s Share) Take(bytes int64, claim Claim) bool {
 	b := s.Budget
 	if b == nil {
 		return true
@@ -44,30 +56,19 @@ func (s Share) TryTake(bytes int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	free := b.limit - b.used - bytes
-	if free < 0 || s.Tenant != "" && b.byTenant[s.Tenant]+bytes > free {
+	if claim == Ordinary {
+		free -= b.limit / 4
+	}
+	if claim != Transferred && (free < 0 || s.Tenant != "" && b.byTenant[s.Tenant]+bytes > free) {
 		return false
 	}
-	s.addLocked(bytes)
-	return true
-}
-
-// Take takes bytes even beyond the limit, for memory that is in use already.
-func (s Share) Take(bytes int64) {
-	if b := s.Budget; b != nil {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		s.addLocked(bytes)
-	}
-}
-
-// Release returns bytes that were taken.
-func (s Share) Release(bytes int64) { s.Take(-bytes) }
-
-func (s Share) addLocked(bytes int64) {
-	b := s.Budget
 	b.used += bytes
 	b.byTenant[s.Tenant] += bytes
 	if b.byTenant[s.Tenant] == 0 {
 		delete(b.byTenant, s.Tenant)
 	}
+	return true
 }
+
+// Release returns bytes that were taken.
+func (s Share) Release(bytes int64) { s.Take(-bytes, Transferred) }

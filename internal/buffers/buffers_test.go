@@ -5,7 +5,7 @@ import "testing"
 func TestTenantLeavesRoomForOthers(t *testing.T) {
 	b := New(100)
 	fill := func(tenant string) (taken int64) {
-		for (Share{b, tenant}).TryTake(1) {
+		for (Share{b, tenant}).Take(1, Essential) {
 			taken++
 		}
 		return taken
@@ -22,8 +22,8 @@ func TestTenantLeavesRoomForOthers(t *testing.T) {
 func TestValueCountsOnce(t *testing.T) {
 	b := New(7)
 	values := Values{Share: Share{Budget: b}}
-	held := []*Value{values.Hold("k", "old", false), values.Hold("k", "old", false), values.Hold("k", "new", false)}
-	if values.Hold("other", "abc", false) != nil || held[2].Data != "new" {
+	held := []*Value{values.Hold("k", "old", Essential), values.Hold("k", "old", Essential), values.Hold("k", "new", Essential)}
+	if values.Hold("other", "abc", Essential) != nil || held[2].Data != "new" {
 		t.Errorf("a third value was admitted, or the second has become %q", held[2].Data)
 	}
 	for _, v := range held {
@@ -31,5 +31,12 @@ func TestValueCountsOnce(t *testing.T) {
 	}
 	if used, _ := b.Usage(); used != 0 || len(values.byKey) != 0 {
 		t.Errorf("%d bytes and %d keys remain", used, len(values.byKey))
+	}
+}
+
+func TestAQuarterIsReserved(t *testing.T) {
+	s := Share{Budget: New(100)}
+	if s.Take(76, Ordinary) || !s.Take(75, Ordinary) || s.Take(26, Essential) || !s.Take(25, Essential) {
+		t.Error("ordinary responses must get 75 bytes, and essential ones the other 25")
 	}
 }

@@ -21,17 +21,15 @@ type Value struct {
 }
 
 // Hold counts a key's value until Release. The caller sends the result's Data instead of its own
-// copy. Hold returns nil if there is no room, unless force is set.
-func (vs *Values) Hold(key, data string, force bool) *Value {
+// copy. Hold returns nil if there is no room.
+func (vs *Values) Hold(key, data string, claim Claim) *Value {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	if v := vs.byKey[key]; v != nil && v.Data == data {
 		v.readers++
 		return v
 	}
-	if force {
-		vs.Share.Take(int64(len(data)))
-	} else if !vs.Share.TryTake(int64(len(data))) {
+	if !vs.Share.Take(int64(len(data)), claim) {
 		return nil
 	}
 	if vs.byKey == nil {

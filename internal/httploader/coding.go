@@ -20,7 +20,7 @@ var knownCodings = [...]string{"br", "deflate", "gzip", "zstd"}
 func (r *Request) codings() []string {
 	var names []string
 	for _, name := range knownCodings {
-		if accepted, _ := httpfield.AcceptsCoding(r.Header()["Accept-Encoding"], name); accepted {
+		if accepted, _ := httpfield.AcceptsCoding(r.forwarded("Accept-Encoding"), name); accepted {
 			names = append(names, name)
 		}
 	}

@@ -60,8 +60,17 @@ func hasSuffixFold(name, suffix string) bool {
 	return start >= 0 && lower(name[start]) == lower(suffix[0]) && strings.EqualFold(name[start:], suffix)
 }
 
-// hasCredentialParameter reports whether the query of a target has a signature or a token, or one of the listed parameters.
-func hasCredentialParameter(target string, listed []string) bool {
+// credentialKind orders the credentials in a query by the care that they need.
+type credentialKind uint8
+
+const (
+	noCredential credentialKind = iota
+	token
+	signature // it usually expires at a time that the cache cannot tell
+)
+
+// credentialParameterOf returns the highest kind of credential in the query of a target. The listed parameters are tokens.
+func credentialParameterOf(target string, listed []string) (kind credentialKind) {
 	_, query, _ := strings.Cut(target, "?")
 	for query != "" {
 		pair := query
@@ -73,33 +82,43 @@ func hasCredentialParameter(target string, listed []string) bool {
 		if decoded, err := url.QueryUnescape(name); err == nil {
 			name = decoded
 		}
-		if isCommonCredentialParameter(name) || slices.ContainsFunc(listed, func(other string) bool { return strings.EqualFold(other, name) }) {
-			return true
+		kind = max(kind, kindOfParameter(name))
+		if slices.ContainsFunc(listed, func(other string) bool { return strings.EqualFold(other, name) }) {
+			kind = max(kind, token)
 		}
 	}
-	return false
+	return kind
 }
 
-// isCommonCredentialParameter ignores letter case and punctuation, so that api_key and apiKey are one name.
-func isCommonCredentialParameter(name string) bool {
+// kindOfParameter ignores letter case and punctuation, so that api_key and apiKey are one name.
+func kindOfParameter(name string) credentialKind {
 	letters := make([]byte, 0, 64)
 	for i := range len(name) {
 		if c := name[i]; c != '-' && c != '_' && c != '.' {
 			letters = append(letters, lower(c))
 		}
 	}
+	endsIn := func(suffix string) bool {
+		start := len(letters) - len(suffix)
+		return start >= 0 && string(letters[start:]) == suffix
+	}
 	switch string(letters) {
-	case "sig", "hmac", "hdnts", "token", "idtoken", "jwt", "auth", "authkey", "authorization", "sessionid":
-		return true
+	case "sig", "hmac", "hdnts":
+		return signature
+	case "token", "idtoken", "jwt", "auth", "authkey", "authorization", "sessionid":
+		return token
 	}
-	for _, suffix := range [...]string{"signature", "accesstoken", "apitoken", "authtoken", "privatetoken", "securitytoken", "sessiontoken",
-		"apikey", "accesskey", "subscriptionkey", "secret", "password"} {
-		if start := len(letters) - len(suffix); start >= 0 && string(letters[start:]) == suffix {
-			return true
-		}
+	switch {
+	case endsIn("signature"):
+		return signature
+	case slices.ContainsFunc(tokenSuffixes, endsIn):
+		return token
 	}
-	return false
+	return noCredential
 }
+
+var tokenSuffixes = []string{"accesstoken", "apitoken", "authtoken", "privatetoken", "securitytoken", "sessiontoken",
+	"apikey", "accesskey", "subscriptionkey", "secret", "password"}
 
 // sameHeader reports whether an origin may read two canonical names as one.
 func sameHeader(a, b string) bool {

@@ -13,22 +13,24 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// Leader is a client that can be answered while its load is still running. Its methods are called
-// one at a time on other goroutines than the client's, and never after Fill.Finish has begun.
-type Leader interface {
+// Receiver is a client that can be answered while its load is still running. Its methods are called
+// one at a time on any goroutine, and never after Fill.Finish has begun.
+type Receiver interface {
 	// Inform sends an informational response.
 	Inform(status int, header http.Header)
 	// Stream begins to send the final response, and must not wait for that. It takes over resp.
 	Stream(resp *Response)
 }
 
-// Fill offers one client's request to the load of a key. It is used only if that client leads the
-// load, because a load has its leader's context. The load may outlive the client.
+// Fill offers one client's request to the load of a key. The origin gets it only if that client leads
+// the load, because a load has its leader's context. The load may outlive the client.
 type Fill struct {
 	// Depend, if set, reads the entries that the result depends on, with the load's context.
 	Depend func(ctx context.Context)
-	// Leader is nil for a reader that has only a key.
-	Leader Leader
+	// Preview, if set, shows a body that is still arriving to the load's other readers. See cache.Preview.
+	Preview func(ctx context.Context, tags []string, preview any)
+	// Receiver is nil for a reader that has only a key.
+	Receiver Receiver
 
 	key           string
 	request       Request
@@ -67,7 +69,28 @@ func InheritFill(background, reader context.Context) context.Context {
 // HasLeader reports whether a load with this context forwards a client's request. See cache.Options.Forwards.
 func HasLeader(ctx context.Context) bool {
 	f, _ := ctx.Value(fillKey{}).(*Fill)
-	return f != nil && f.Leader != nil
+	return f != nil && f.Receiver != nil
+}
+
+// arrival is the preview of an entry whose body is still arriving.
+type arrival struct {
+	head  Entry
+	spool *spool
+}
+
+// Join streams a load's response to a client that waits for it, if the entry will suit that client.
+// See cache.Options.Previewed.
+func Join(reader context.Context, preview any) bool {
+	f, _ := reader.Value(fillKey{}).(*Fill)
+	a, ok := preview.(arrival)
+	if !ok || f == nil || f.Receiver == nil || f.IsPartial() || f.request.Judge(a.head) != Usable || a.head.OnlyIfError() {
+		return false
+	}
+	resp := a.spool.join()
+	if resp != nil {
+		f.stream(resp)
+	}
+	return resp != nil
 }
 
 // fillOf returns the Fill of a load. Without one, it makes a plain GET that nobody waits for.
@@ -125,16 +148,16 @@ func (f *Fill) wholeRequest() *http.Request {
 	return out
 }
 
-// informing returns a context whose request sends its informational responses to the Leader.
+// informing returns a context whose request sends its informational responses to the Receiver.
 func (f *Fill) informing(ctx context.Context) context.Context {
-	if f.Leader == nil {
+	if f.Receiver == nil {
 		return ctx
 	}
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(status int, header textproto.MIMEHeader) error {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if !f.answered {
-			f.Leader.Inform(status, http.Header(header))
+			f.Receiver.Inform(status, http.Header(header))
 		}
 		return nil
 	}})
@@ -147,9 +170,9 @@ func (f *Fill) deliver(resp *Response) {
 	}
 }
 
-// stream hands a response to the Leader at once, or closes it if that needs none any more.
+// stream hands a response to the Receiver at once, or closes it if that needs none any more.
 func (f *Fill) stream(resp *Response) {
-	if !f.answer(func() { f.Leader.Stream(resp) }) {
+	if !f.answer(func() { f.Receiver.Stream(resp) }) {
 		resp.Close()
 	}
 }

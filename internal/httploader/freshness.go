@@ -112,8 +112,10 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 	case concernsOneClient(status), d.mustUnderstand && http.StatusText(status) == "":
 		return ReasonStatus
 	}
+	count := 0
 	for name := range httpfield.Members(h["Vary"]) {
-		if name == "*" || !httpguts.ValidHeaderFieldName(name) {
+		count++
+		if name == "*" || count > maxVaryNames || !httpguts.ValidHeaderFieldName(name) {
 			return ReasonVary
 		}
 	}

@@ -5,7 +5,7 @@ package httploader
 //  1. choose the request
 //  2. send it
 //  3. decide from the headers whether the response can be stored
-//  4. copy the body, while the leading client follows
+//  4. copy the body, while the load's clients follow
 
 import (
 	"context"
@@ -32,7 +32,7 @@ const (
 type load struct {
 	*Loader
 	fill    *Fill
-	request *Request
+	request *Request // of fill
 	// asSent reports that the origin gets the client's request unchanged. Otherwise it gets Fill.wholeRequest.
 	asSent bool
 	// answers reports that the origin's response can be the client's as it is.
@@ -54,7 +54,7 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	// Credentials may sign the method and any header. A partial request is changed only for a
 	// response that is known to be cacheable.
 	d := &load{Loader: l, fill: fill, request: &fill.request}
-	d.asSent = d.request.audience != anonymous || fill.IsPartial() && fill.Leader != nil && !revalidates
+	d.asSent = d.request.audience != anonymous || fill.IsPartial() && fill.Receiver != nil && !revalidates
 	d.answers = d.asSent || !fill.IsPartial()
 	var out *http.Request
 	if d.asSent {
@@ -172,11 +172,16 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		return d.pass(resp, reason, 0)
 	}
 
-	streams := false
+	streams, tags := false, d.request.withPathTag(plan.tags)
 	value, reason, err := s.await(ctx, func() {
-		streams = d.answers && d.fill.Leader != nil
+		streams = d.answers && d.fill.Receiver != nil
 		if streams {
 			d.fill.stream(s.follow())
+		}
+	}, func() {
+		// Clients that share a body which is too large to store would have to keep the same pace.
+		if entry, _ := EntryOf(string(head), httpvalue.ContentType); d.fill.Preview != nil && s.isLikelyToFit() {
+			d.fill.Preview(ctx, tags, arrival{entry, s})
 		}
 	})
 	switch {
@@ -194,7 +199,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	d.fill.releaseAfterRead(s)
 	// A TTL of 0 would mean the namespace's. A stale response expires at once, and its grace period begins.
 	ttl := max(plan.ttl-time.Since(resp.received), time.Millisecond)
-	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.withPathTag(plan.tags)}, nil
+	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: tags}, nil
 }
 
 // head returns the start of a response's value, which its body follows.

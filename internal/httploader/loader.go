@@ -9,7 +9,7 @@
 //   - Any other request uses a variant: a second key that depends on the first, so that
 //     invalidating a URL invalidates all its variants.
 //   - A load forwards the request of the client that leads it, and that client gets the response as it
-//     arrives. Storing is a copy on the side, which can be given up at any time.
+//     arrives. So do the waiters of a slow response. Storing is a copy on the side, which can be given up at any time.
 //   - A load's result goes to every waiter. A response that must not be shared is therefore never
 //     a result. It is handed to the request that caused it, and the result is a pass marker, which
 //     sends all others to the origin.

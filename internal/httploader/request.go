@@ -48,9 +48,10 @@ type Request struct {
 	audience string
 	header   http.Header // nil until it is needed, which it is not for most hits
 
-	hopByHop hopByHop
-	location digest // see locationDigest
-	located  bool   // location is set
+	hopByHop      hopByHop
+	hasUnderscore bool   // in the name of a header
+	location      digest // see locationDigest
+	located       bool   // location is set
 }
 
 // NewRequest describes a client's request for target, a path and query. trusted reports that the
@@ -62,6 +63,7 @@ func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o
 	}
 	credentials, locating := make([]string, 0, 4), make([]string, 0, 4)
 	for name := range client.Header {
+		r.hasUnderscore = r.hasUnderscore || strings.Contains(name, "_")
 		switch {
 		case isOrdinary(name) && len(o.CredentialHeaders) == 0, r.withholds(name):
 		case r.isCredential(name):
@@ -99,7 +101,7 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 	}
 	r := Request{loader: l, host: NormalHost(key[:slash]), target: key[slash:], header: http.Header{
 		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
-	if hasCredentialParameter(r.target, nil) {
+	if credentialParameterOf(r.target, nil) != noCredential {
 		r.audience = unkeyed
 	}
 	return r, r.Valid()

@@ -14,43 +14,48 @@ import (
 const (
 	// UncountedBytes of a response are like the other buffers of its connection, and count toward no budget.
 	UncountedBytes = 64 << 10
-	// StreamDelay is how long a client waits for the rest of a body before it gets what has arrived.
+	// StreamDelay is how long the leading client waits for the rest of a body before it gets what has arrived.
 	StreamDelay = 50 * time.Millisecond
+	// JoinDelay is the same for the other clients of a load.
+	JoinDelay = 250 * time.Millisecond
 
 	firstCapacity = 4 << 10 // for a body of unknown length
 )
 
 // spool copies a response's body into the value that a load will store. It reads as fast as the
-// origin sends, and the leading client may follow at its own pace.
+// origin sends, and clients may follow at their own pace.
 //
-// The load can give the copy up at any time. The client then gets what was copied, and after that
-// the rest from the origin. The origin's response is closed when the load and the client are both done.
+// The load can give the copy up at any time. The followers then get what was copied, and after that
+// the rest, which the spool relays. The origin's response is closed when the load and all followers are done.
 type spool struct {
 	origin  *Response
 	client  http.Response // origin's, as it was before its body was read
 	share   buffers.Share
-	limit   int           // of len(data)
-	end     int           // len(data) when it is complete, or -1 if that is unknown
-	stopped chan struct{} // closed when copy has returned
+	start   int           // of the body in the value
+	limit   int           // of the value's length
+	end     int           // the value's length when it is complete, or -1 if that is unknown
+	settled chan struct{} // closed when the copy is complete, has failed, or was given up
+	stopped chan struct{} // closed when nothing reads the origin's body any more
 
-	mu       sync.Mutex
-	changed  sync.Cond
-	data     []byte // the value's head, and the body so far; only copy appends
-	counted  int64  // toward share
-	copying  bool
-	err      error  // of the origin's body; io.EOF if it is complete
-	reason   Reason // why the copy was given up
-	loading  bool   // the load has not yet called release
-	followed bool   // the client has not yet called Close
-	next     int    // the client's offset in data
+	mu          sync.Mutex
+	arrived     sync.Cond // followers wait for it
+	consumed    sync.Cond // relay waits for it
+	value       piece     // the head and the body so far; only copy appends
+	first, last *piece    // those that somebody still needs
+	held        int       // the memory of those pieces
+	counted     int       // the part of held that share has given
+	err         error     // of the origin's body; io.EOF if it is complete
+	reason      Reason    // why the copy was given up
+	loading     bool      // the load has not yet called release
+	followers   int
 }
 
 // startSpool begins to append resp's body to head. If there is no room, it returns only the reason.
 func (l *Loader) startSpool(resp *Response, head []byte) (*spool, Reason) {
-	s := &spool{origin: resp, client: *resp.Response, share: l.config.Buffers, limit: int(l.config.MaxValueBytes), end: -1,
-		stopped: make(chan struct{}), data: head, copying: true, loading: true, next: len(head)}
-	s.changed.L = &s.mu
-	s.client.Body, s.client.Trailer = s, maps.Clone(resp.Trailer)
+	s := &spool{origin: resp, client: *resp.Response, share: l.config.Buffers, start: len(head), limit: int(l.config.MaxValueBytes), end: -1,
+		settled: make(chan struct{}), stopped: make(chan struct{}), value: piece{data: head}, loading: true}
+	s.arrived.L, s.consumed.L = &s.mu, &s.mu
+	s.first, s.last, s.client.Trailer = &s.value, &s.value, maps.Clone(resp.Trailer)
 	capacity := min(len(head)+firstCapacity, s.limit)
 	if resp.ContentLength > l.config.MaxValueBytes-int64(len(head)) || len(head) > s.limit {
 		return nil, ReasonTooLarge
@@ -61,61 +66,80 @@ func (l *Loader) startSpool(resp *Response, head []byte) (*spool, Reason) {
 	if !s.growLocked(capacity) {
 		return nil, ReasonBufferLimit
 	}
-	go s.copy()
+	go func() {
+		defer close(s.stopped)
+		s.copy()
+		s.relay()
+	}()
 	return s, Cacheable
+}
+
+// holdLocked sets the memory that the spool may use. It reports false if the budget has no room for more.
+func (s *spool) holdLocked(bytes int) bool {
+	counted := max(bytes-UncountedBytes, 0)
+	if counted > s.counted && !s.share.Take(int64(counted-s.counted), buffers.Ordinary) {
+		return false
+	}
+	if counted < s.counted {
+		s.share.Release(int64(s.counted - counted))
+	}
+	s.held, s.counted = bytes, counted
+	return true
 }
 
 // growLocked makes room for a value of that size, and for one more byte to find its end.
 func (s *spool) growLocked(size int) bool {
-	if more := int64(size-UncountedBytes) - s.counted; more > 0 {
-		if !s.share.TryTake(more) {
-			return false
-		}
-		s.counted += more
+	if !s.holdLocked(size) {
+		return false
 	}
-	s.data = append(make([]byte, 0, size+1), s.data...)
+	s.value.data, s.value.cost = append(make([]byte, 0, size+1), s.value.data...), size
 	return true
 }
 
 func (s *spool) copy() {
-	defer close(s.stopped)
+	defer close(s.settled)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.err == nil && s.reason == Cacheable {
-		free := s.data[len(s.data):cap(s.data)]
+	for v := &s.value; s.err == nil && s.reason == Cacheable; s.arrived.Broadcast() {
+		free := v.data[len(v.data):cap(v.data)]
 		s.mu.Unlock()
 		n, err := s.origin.Body.Read(free)
 		s.mu.Lock()
-		s.data, s.err = s.data[:len(s.data)+n], err
+		v.data, s.err = v.data[:len(v.data)+n], err
 		switch {
 		case s.reason != Cacheable:
-		case len(s.data) > s.limit:
+		case len(v.data) > s.limit:
 			s.reason = ReasonTooLarge
-		case err == nil && n == len(free) && !s.growLocked(min(2*len(s.data), s.limit)):
+		case err == nil && n == len(free) && !s.growLocked(min(2*len(v.data), s.limit)):
 			s.reason = ReasonBufferLimit
 		}
-		s.changed.Broadcast()
 	}
-	s.copying = false
+}
+
+// settles reports whether the copy ends within that time.
+func (s *spool) settles(within time.Duration) bool {
+	timer := time.NewTimer(within)
+	defer timer.Stop()
+	select {
+	case <-s.settled:
+		return true
+	case <-timer.C:
+		return false
+	}
 }
 
 // await returns the whole value, or else the reason or the error that ended the copy. It calls slow
-// if the body takes longer than StreamDelay, and gives up after half of the time that ctx has left.
-func (s *spool) await(ctx context.Context, slow func()) (value []byte, _ Reason, _ error) {
-	timer := time.NewTimer(StreamDelay)
-	defer timer.Stop()
-	var giveUp <-chan time.Time
-	for waiting := true; waiting; {
-		select {
-		case <-s.stopped:
-			waiting = false
-		case <-giveUp:
-			waiting = false
-		case <-timer.C:
-			slow()
-			if deadline, ok := ctx.Deadline(); ok {
-				giveUp = time.After(time.Until(deadline) / 2)
-			}
+// after StreamDelay and slower after JoinDelay, and gives up after half of the time that ctx has left.
+func (s *spool) await(ctx context.Context, slow, slower func()) (value []byte, _ Reason, _ error) {
+	patience := time.Duration(1<<63 - 1)
+	if deadline, ok := ctx.Deadline(); ok {
+		patience = time.Until(deadline) / 2
+	}
+	if !s.settles(StreamDelay) {
+		slow()
+		if !s.settles(min(patience, JoinDelay-StreamDelay)) && patience > JoinDelay {
+			slower()
+			s.settles(patience - JoinDelay)
 		}
 	}
 	s.mu.Lock()
@@ -127,71 +151,31 @@ func (s *spool) await(ctx context.Context, slow func()) (value []byte, _ Reason,
 	case s.reason != Cacheable:
 		return nil, s.reason, nil
 	case s.err == io.EOF:
-		return s.data, Cacheable, nil
+		return s.value.data, Cacheable, nil
 	}
 	return nil, Cacheable, s.err
 }
 
-// follow returns the response for the client. It may be called once, before release.
-func (s *spool) follow() *Response {
+// isLikelyToFit reports whether the body has a known length, or has so far arrived slowly.
+func (s *spool) isLikelyToFit() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.followed = true
-	return &Response{Response: &s.client, sent: s.origin.sent, received: s.origin.received,
-		cancel: func(error) { _ = s.Close() }, unlink: func() bool { return false }}
-}
-
-// Read gives the client the body.
-func (s *spool) Read(p []byte) (n int, err error) {
-	n, err = s.readCopy(p)
-	if n == 0 && err == nil {
-		n, err = s.origin.Body.Read(p)
-	}
-	if err == io.EOF {
-		s.client.Trailer = s.origin.Trailer
-	}
-	return n, err
-}
-
-// readCopy returns neither bytes nor an error once the rest of the body has to come from the origin.
-func (s *spool) readCopy(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for ; s.followed; s.changed.Wait() {
-		available := len(s.data)
-		if s.loading && available == s.end {
-			available-- // so that a client that has the whole response finds it cached
-		}
-		if s.next < available {
-			n := copy(p, s.data[s.next:available])
-			s.next += n
-			return n, nil
-		}
-		if !s.copying && s.next >= len(s.data) {
-			if s.reason != Cacheable {
-				s.freeLocked()
-			}
-			return 0, s.err
-		}
-	}
-	return 0, context.Canceled
-}
-
-// Close ends the client's use of the spool.
-func (s *spool) Close() error {
-	s.leave(&s.followed)
-	return nil
+	return s.end >= 0 || len(s.value.data) < s.limit/8
 }
 
 // release ends the load's use of the spool.
-func (s *spool) release() { s.leave(&s.loading) }
-
-func (s *spool) leave(user *bool) {
+func (s *spool) release() {
 	s.mu.Lock()
-	wasUser := *user
-	*user = false
-	isLast := wasUser && !s.loading && !s.followed
-	s.changed.Broadcast()
+	wasLoading := s.loading
+	s.loading = false
+	s.leaveAndUnlock(wasLoading)
+}
+
+// leaveAndUnlock wakes those who may have waited for a user to leave, and cleans up after the last one.
+func (s *spool) leaveAndUnlock(wasUser bool) {
+	isLast := wasUser && !s.isUsedLocked()
+	s.arrived.Broadcast()
+	s.consumed.Signal()
 	s.mu.Unlock()
 	if !isLast {
 		return
@@ -200,12 +184,8 @@ func (s *spool) leave(user *bool) {
 	<-s.stopped
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.freeLocked()
+	s.value.data = nil
+	s.holdLocked(0)
 }
 
-func (s *spool) freeLocked() {
-	if s.counted > 0 {
-		s.share.Release(s.counted)
-	}
-	s.data, s.counted = nil, 0
-}
+func (s *spool) isUsedLocked() bool { return s.loading || s.followers > 0 }

@@ -19,6 +19,9 @@ import (
 // MaxVariants limits the variants of one URL, for anonymous requests and for each set of keyed credentials.
 const MaxVariants = 256
 
+// maxVaryNames limits the headers in a response's Vary, because every hit compares them.
+const maxVaryNames = 64
+
 // selectorHeader is a stored header that is never sent. It has an entry's audience, the digest of
 // the request headers that the response varies by, and their names.
 const selectorHeader = "Cocache-Selector"
@@ -163,9 +166,11 @@ func (r *Request) appendSelected(text []byte, name string) []byte {
 	case "Accept-Encoding":
 		text = appendField(text, name, r.codings())
 	case "Accept-Language":
-		text = appendLanguages(append(text, name...), r.Header()[name])
-	default:
+		text = appendLanguages(append(text, name...), r.forwarded(name))
+	case "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "User-Agent", "Via": // which Header may set
 		text = appendField(text, name, r.Header()[name])
+	default:
+		text = appendField(text, name, r.forwarded(name))
 	}
 	for _, alias := range r.aliasesOf(name) {
 		text = appendField(text, alias, r.Header()[alias])
@@ -175,6 +180,9 @@ func (r *Request) appendSelected(text []byte, name string) []byte {
 
 // aliasesOf returns the other forwarded headers that an origin may read as the named one, in order.
 func (r *Request) aliasesOf(name string) (aliases []string) {
+	if !r.hasUnderscore && !strings.Contains(name, "_") {
+		return nil
+	}
 	for other := range r.Header() {
 		if other != name && sameHeader(other, name) {
 			aliases = append(aliases, other)
@@ -186,10 +194,10 @@ func (r *Request) aliasesOf(name string) (aliases []string) {
 
 // audienceOf returns the audience of a client whose forwarded credentials are in the named headers, or in the query.
 func (r *Request) audienceOf(names []string) string {
-	switch {
-	case len(names) == 0 && !hasCredentialParameter(r.target, r.options.CredentialParameters):
+	switch inQuery := credentialParameterOf(r.target, r.options.CredentialParameters); {
+	case len(names) == 0 && inQuery == noCredential:
 		return anonymous
-	case r.options.Credentials != KeyCredentials:
+	case r.options.Credentials != KeyCredentials, inQuery == signature:
 		return unkeyed
 	}
 	text := append([]byte(r.Key()), '\n') // so that Redis does not reveal which URLs one user requested

@@ -134,6 +134,9 @@ type Options struct {
 	Forwards func(load context.Context) bool
 	// UnlimitedForwards exempts those loads from loads.max-concurrent.
 	UnlimitedForwards bool
+	// Previewed gives a waiting reader what the loader has passed to Preview, on the reader's goroutine.
+	// If it reports true, the reader still waits for that load, but must ignore the result. May be nil.
+	Previewed func(reader context.Context, preview any) bool
 	// CallerCountsReads leaves it to CountRead to count reads, for a caller that may read several keys
 	// for one answer, or may not use what it has read.
 	CallerCountsReads bool
@@ -192,7 +195,8 @@ type Cache struct {
 
 	maxLeaseBytes int64
 
-	forwards          func(load context.Context) bool // may be nil
+	forwards          func(load context.Context) bool                // may be nil
+	previewed         func(reader context.Context, preview any) bool // may be nil
 	unlimitedForwards bool
 	callerCountsReads bool
 
@@ -263,6 +267,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	p := &rules.Policy
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
+	c.previewed = o.Previewed
 	c.forwards, c.unlimitedForwards, c.callerCountsReads = o.Forwards, o.UnlimitedForwards, o.CallerCountsReads
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
 	c.batcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}

@@ -156,7 +156,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	}
 	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
 		call := loaderCallOf(ctx)
-		call.ofBatch, outcomes[0].inputs = l.slots != nil, call.inputs
+		call.load, call.ofBatch, outcomes[0].inputs = l, l.slots != nil, call.inputs
 		outcomes[0].Result, err = l.source().Load(ctx, req)
 		return err
 	})

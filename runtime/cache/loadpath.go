@@ -63,7 +63,7 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 		r, after := &reads[i], parent.start()
 		for checkInputs := r.latest; !r.answered; {
 			res := r.wait(ctx)
-			accepted := r.seat.Leads || r.accepts(res)
+			accepted := r.seat.Leads || r.tookPreview || r.accepts(res)
 			if accepted && checkInputs {
 				accepted, checkInputs = !r.inputsInvalidated(ctx, &res), false
 			}

@@ -17,6 +17,7 @@ type result struct {
 	basis        basis
 	epoch        uint64 // of the Cache that ran the flight
 	graceRefused bool   // L1 had an expired value that the leader did not accept
+	preview      any    // see Preview; nil for a result
 }
 
 func (r *read) result(item *Item) result {
@@ -50,6 +51,10 @@ func (r *read) wait(ctx context.Context) (res result) {
 			}
 		case <-offered:
 			if res, offered = r.group().Offered(r.flight); !r.accepts(res) {
+				continue
+			}
+			if res.preview != nil {
+				r.takePreview(ctx, res.preview)
 				continue
 			}
 		case <-r.seat.Overdue:
@@ -112,6 +117,7 @@ type loaderCall struct {
 	started flight.Serial
 	parent  *loaderCall
 	ofBatch bool            // the call loads for a GetAll
+	load    *load           // nil if the call is for several keys
 	inputs  *witness.Inputs // nil unless the namespace has tags
 }
 

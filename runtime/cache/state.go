@@ -42,6 +42,8 @@ type read struct {
 	latest       bool // rejects L1 reads sent before the caller arrived
 	fresh        bool // rejects expired values
 
+	tookPreview bool // the caller needs no result any more
+
 	answered bool // the caller's item is set
 	fastSent bool // fast is valid
 	fast     l1.Glance

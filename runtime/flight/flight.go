@@ -68,9 +68,28 @@ func (f *Flight[R]) awaitLocked() {
 // waiters are what a flight has for those who do not lead it.
 type waiters[R any] struct {
 	offered R             // the latest
+	lasting bool          // those who join later are offered it too
 	offer   chan struct{} // closed at the next
 	overdue chan struct{} // closed when it ran too long
 }
+
+func (f *Flight[R]) waitersLocked() *waiters[R] {
+	if f.waiters == nil {
+		f.waiters = &waiters[R]{offer: make(chan struct{}), overdue: make(chan struct{})}
+	}
+	return f.waiters
+}
+
+func (w *waiters[R]) show(answer R, lasting bool) {
+	close(w.offer)
+	w.offered, w.lasting, w.offer = answer, lasting, make(chan struct{})
+}
+
+var alreadyOffered = func() chan struct{} {
+	c := make(chan struct{})
+	close(c)
+	return c
+}()
 
 type stage uint8
 
@@ -103,10 +122,12 @@ func (g *Group[R]) Join(key string, noted stamp.Stamp, after Serial) (*Flight[R]
 	if f := g.flights[key]; f != nil && f.serial > after && (f.stage < stamped || !f.stamp.Before(noted)) {
 		f.callers++
 		f.awaitLocked()
-		if f.waiters == nil {
-			f.waiters = &waiters[R]{offer: make(chan struct{}), overdue: make(chan struct{})}
+		w := f.waitersLocked()
+		seat := Seat{Offered: w.offer, Overdue: w.overdue, asks: f.asks}
+		if w.lasting {
+			seat.Offered = alreadyOffered
 		}
-		return f, Seat{Offered: f.waiters.offer, Overdue: f.waiters.overdue, asks: f.asks}
+		return f, seat
 	}
 	f := &Flight[R]{Key: key, serial: Serial(serials.Add(1)), callers: 1}
 	if g.flights == nil {
@@ -138,9 +159,15 @@ func (g *Group[R]) Offer(f *Flight[R], answer R) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if w := f.waiters; w != nil {
-		close(w.offer)
-		w.offered, w.offer = answer, make(chan struct{})
+		w.show(answer, false)
 	}
+}
+
+// Announce is Offer for present and future waiters.
+func (g *Group[R]) Announce(f *Flight[R], answer R) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f.waitersLocked().show(answer, true)
 }
 
 // Offered tells a waiter the latest answer that was offered, and what is closed at the next.

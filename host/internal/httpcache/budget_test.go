@@ -14,9 +14,9 @@ import (
 
 var largeBody = strings.Repeat("x", 600<<10)
 
-// limitBuffers leaves room for one largeBody, and checks in the end that all of it was returned.
+// limitBuffers leaves room for one largeBody and a second in the reserve, and checks in the end that all of it was returned.
 func (w *world) limitBuffers() {
-	budget := buffers.New(1 << 20)
+	budget := buffers.New(1300 << 10)
 	w.config.Buffers = buffers.Share{Budget: budget}
 	w.Cleanup(func() {
 		if used, _ := budget.Usage(); used != 0 {
@@ -64,7 +64,8 @@ func TestHitBeyondTheBudgetGoesToTheOrigin(t *testing.T) {
 		w.originSends(200, largeBody, cacheable)
 		a.get("/first", largeBody)
 		a.get("/second", largeBody)
-		w.expectRequests(2)
+		a.get("/third", largeBody)
+		w.expectRequests(3)
 
 		resume := make(chan struct{})
 		a.stalled = resume
@@ -78,6 +79,13 @@ func TestHitBeyondTheBudgetGoesToTheOrigin(t *testing.T) {
 		w.expectDetail(a.get("/second", largeBody), "buffer-limit")
 		a.get("/second", largeBody, "Cache-Control: only-if-cached")
 		w.expectRequests(1)
+
+		a.stalled = resume
+		slow = append(slow, a.start("GET /second", "Cache-Control: only-if-cached"))
+		a.stalled = nil
+		w.expect(a.start("GET /third", "Cache-Control: only-if-cached"), 504, "")
+		w.expect(a.start("HEAD /third"), 200, "")
+		w.expectRequests(0)
 
 		close(resume)
 		for _, c := range slow {

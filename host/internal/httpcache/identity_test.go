@@ -108,7 +108,7 @@ func TestCredentialsInTheQuery(t *testing.T) {
 		for mode, requests := range map[httploader.Credentials]int{httploader.PassCredentials: 2, httploader.StripCredentials: 2, httploader.KeyCredentials: 1} {
 			a.options = httploader.Options{Credentials: mode, CredentialParameters: []string{"ticket"}}
 			w.originSends(200, "a", cacheable)
-			for query, want := range map[string]int{"a=1&X-Amz-Signature=f": requests, "access%5Ftoken=t": requests, "a;apiKey=k": requests,
+			for query, want := range map[string]int{"token=1&X-Amz-Signature=f": 2, "access%5Ftoken=t": requests, "a;apiKey=k": requests,
 				"Ticket=1": requests, "pageToken=2&q=sig": 1} {
 				a.get("/"+string(mode)+"?"+query, "a")
 				a.get("/"+string(mode)+"?"+query, "a")

@@ -118,7 +118,7 @@ func TestInvalidationDuringAStream(t *testing.T) {
 	})
 }
 
-// When the copy is given up, the leader's stream goes on, and the waiters ask the origin themselves.
+// When the copy is given up, the leader's stream goes on, and waiters that do not follow it ask the origin themselves.
 func TestStreamOutlastsItsCopy(t *testing.T) {
 	large := strings.Repeat("x", 2<<20)
 	for reason, exceed := range map[string]func(w *world, source io.Writer) string{
@@ -128,7 +128,7 @@ func TestStreamOutlastsItsCopy(t *testing.T) {
 		t.Run(reason, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				a, source := w.instance(), w.originStreams(-1, cacheable)
-				leader, waiter := a.start("GET /live"), a.start("GET /live")
+				leader, waiter := a.start("GET /live"), a.start("GET /live", `If-None-Match: "other"`)
 				w.originSends(200, "own", cacheable)
 				w.send(source, "one ")
 				middle := exceed(w, source)

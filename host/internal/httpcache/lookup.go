@@ -16,8 +16,8 @@ const maxMismatches = 5
 
 // match is the outcome of a lookup.
 type match struct {
-	client *exchange // nil for a reader that has only a key
-	leader *leader   // of the last read that could load for the client
+	client   *exchange // nil for a reader that has only a key
+	receiver *receiver // of the last read that could wait for a load
 
 	key     string
 	found   cache.Lookup
@@ -38,13 +38,26 @@ func (m *match) release() {
 
 // passReason returns why the entry that was found last does not answer the request.
 func (m *match) passReason() httploader.Reason {
-	if m.verdict == httploader.Mismatch {
+	switch {
+	case m.verdict == httploader.Usable:
+		return httploader.ReasonBufferLimit
+	case m.verdict == httploader.Mismatch:
 		return httploader.ReasonTooManyVariants
-	}
-	if m.found.Kind != cache.Value {
+	case m.found.Kind != cache.Value:
 		return httploader.ReasonPassMarker
 	}
 	return m.entry.PassReason()
+}
+
+// claim returns how much a client depends on the entry that was found.
+func (m *match) claim(want cache.Want) buffers.Claim {
+	switch {
+	case m.isOwnLoad():
+		return buffers.Transferred // from the copy that the load made
+	case want.Held, m.found.Source == cache.FromStale: // the origin must not be asked, or may be down
+		return buffers.Essential
+	}
+	return buffers.Ordinary
 }
 
 // find reads the URL's entry and then its variants, until one applies to the request. Every result
@@ -52,7 +65,7 @@ func (m *match) passReason() httploader.Reason {
 func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
 	m.key = r.Key()
 	for mismatches := 0; ; {
-		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil || m.leader.isStreaming() {
+		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil || m.receiver.isStreaming() {
 			return err
 		}
 		if m.found.Kind != cache.Value {
@@ -98,12 +111,13 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 	}
 	fill, ctx := httploader.NewFill(ctx, r, m.key)
 	if m.client != nil {
-		m.leader = &leader{exchange: m.client}
-		fill.Leader = m.leader
+		m.receiver = &receiver{exchange: m.client}
+		fill.Receiver = m.receiver
 	}
+	fill.Preview = cache.Preview
 	if m.client != nil && fill.IsPartial() {
 		var stop func()
-		ctx, stop = m.leader.stayAfterAnswer(ctx)
+		ctx, stop = m.receiver.stayAfterAnswer(ctx)
 		defer stop()
 	}
 	if url := r.Key(); isVariant {

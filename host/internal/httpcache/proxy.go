@@ -40,7 +40,7 @@ type Proxy struct {
 // Configure adapts the options of a cache whose loader is l.
 func Configure(o *cache.Options, l *httploader.Loader) {
 	caused := o.Caused
-	o.GraceOf, o.CallerCountsReads = l.GraceOf, true
+	o.GraceOf, o.CallerCountsReads, o.Previewed = l.GraceOf, true, httploader.Join
 	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards
 	o.Caused = func(background, reader context.Context) context.Context {
 		if caused != nil {
@@ -174,19 +174,14 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	m := match{client: x}
 	err := x.find(ctx, &x.request, want, &m)
 	switch {
-	case m.leader.isStreaming():
-		return x.countPass(ctx, m.leader.reason(&m), err, m.leader.wait)
+	case m.receiver.isStreaming():
+		return x.countPass(ctx, m.receiver.reason(&m), err, m.receiver.wait)
 	case m.private != nil:
 		return x.countPass(ctx, m.private.Reason, err, func() error { return x.relayResponse(ctx, "uri-miss", m.private) })
 	case err != nil:
 		x.cache.CountRead(&m.found, err)
 		return problemOf(ctx, err)
-	case m.verdict == httploader.Usable:
-		// Only the cache has a response for a client that has waited for the origin, or must not reach it.
-		force := want.Held || m.isOwnLoad() || m.found.Source == cache.FromStale
-		if !x.hold(&m, force) {
-			return x.pass(ctx, httploader.ReasonBufferLimit)
-		}
+	case m.verdict == httploader.Usable && x.hold(&m, m.claim(want)):
 		defer m.release()
 		x.cache.CountRead(&m.found, nil)
 		x.serveEntry(&m, caching.Status(m.found))
@@ -194,7 +189,7 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	case want.Held:
 		x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
 		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
-	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, false):
+	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, buffers.Ordinary):
 		defer m.release()
 		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error { return x.validate(ctx, &m) })
 	}
@@ -208,11 +203,11 @@ func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.
 
 // hold counts a large entry toward the budget for buffers until m.release, because a slow client
 // keeps it in memory. It reports false if there is no room.
-func (x *exchange) hold(m *match, force bool) bool {
-	if len(m.found.Value) <= httploader.UncountedBytes {
+func (x *exchange) hold(m *match, claim buffers.Claim) bool {
+	if len(m.found.Value) <= httploader.UncountedBytes || x.r.Method == http.MethodHead {
 		return true
 	}
-	m.held = x.sending.Hold(m.key, m.found.Value, force || x.r.Method == http.MethodHead)
+	m.held = x.sending.Hold(m.key, m.found.Value, claim)
 	if m.held == nil {
 		return false
 	}

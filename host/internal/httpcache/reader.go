@@ -6,6 +6,7 @@ package httpcache
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -60,7 +61,7 @@ func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lo
 // loader gets no headers, and could not tell that the body has one.
 func (p *Proxy) decode(found *cache.Lookup) {
 	e, _ := httploader.EntryOf(found.Value, found.ContentType)
-	if e.Get("Content-Encoding") == "" {
+	if !strings.Contains(strings.ToLower(e.Get("Content-Encoding")), "gzip") {
 		return
 	}
 	if value, err := httpvalue.Encode(e.Meta, e.Header(), []byte(e.Body), p.policy.Limits.MaxValueBytes); err == nil {

@@ -15,10 +15,13 @@ import (
 
 func TestOneOriginRequestPerFleet(t *testing.T) {
 	bubble(t, func(w *world) {
-		a, b := w.instance(), w.instance()
+		fleet := []*instance{w.instance(), w.instance(), w.instance()}
 		w.originSends(404, "no such product", cacheable, "X-Total-Count: 0", "Vary: Accept-Encoding")
 		release := w.hold()
-		clients := []*client{a.start("GET /p", "Accept-Encoding: gzip"), a.start("GET /p"), b.start("GET /p")}
+		clients := []*client{fleet[0].start("GET /p", "Accept-Encoding: gzip")}
+		for n := 1; n < 200; n++ {
+			clients = append(clients, fleet[n%3].start("GET /p"))
+		}
 		release()
 		for _, c := range clients {
 			if h := w.expect(c, 404, "no such product"); h.Get("X-Total-Count") != "0" {

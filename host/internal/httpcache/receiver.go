@@ -1,0 +1,80 @@
+package httpcache
+
+import (
+	"context"
+	"maps"
+	"net/http"
+
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
+)
+
+// receiver answers a client while the load that it leads or has joined is still running. The client's own goroutine
+// is then waiting for that load, and writes nothing.
+type receiver struct {
+	*exchange
+	stay func() bool // keeps the read going after the client has left; may be nil
+
+	streaming chan struct{} // nil until Stream; closed when the response has ended
+	streamed  httploader.Reason
+	err       error
+	panicked  any
+}
+
+// Inform implements httploader.Receiver.
+func (c *receiver) Inform(status int, header http.Header) {
+	h := c.w.Header()
+	final := h.Clone()
+	clear(h)
+	maps.Copy(h, header)
+	c.w.WriteHeader(status)
+	clear(h)
+	maps.Copy(h, final)
+}
+
+// Stream implements httploader.Receiver.
+func (c *receiver) Stream(resp *httploader.Response) {
+	if c.stay != nil {
+		c.stay()
+	}
+	c.streaming, c.streamed = make(chan struct{}), resp.Reason
+	go func() {
+		defer close(c.streaming)
+		defer func() { c.panicked = recover() }()
+		c.err = c.relayResponse(c.r.Context(), "uri-miss", resp)
+		if c.err == nil {
+			_ = http.NewResponseController(c.w).Flush() // the handler returns only after the load
+		}
+	}()
+}
+
+// stayAfterAnswer returns a context that ends with ctx, unless Stream has been called before. The
+// load of a partial request goes on to fetch the whole response, and its client may leave meanwhile.
+func (c *receiver) stayAfterAnswer(ctx context.Context) (_ context.Context, stop func()) {
+	read, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	c.stay = context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })
+	return read, func() {
+		c.stay()
+		cancel(nil)
+	}
+}
+
+// isStreaming reports whether Stream has been called. Call it after Fill.Finish. c may be nil.
+func (c *receiver) isStreaming() bool { return c != nil && c.streaming != nil }
+
+// reason returns why the streamed response was not stored, given the result of its load.
+func (c *receiver) reason(m *match) httploader.Reason {
+	if entry, _ := httploader.EntryOf(m.found.Value, m.found.ContentType); c.streamed == httploader.Cacheable && entry.Kind != httpvalue.Complete {
+		return entry.PassReason()
+	}
+	return c.streamed
+}
+
+// wait returns when the streamed response has ended. It repeats the panic that aborts a response.
+func (c *receiver) wait() error {
+	<-c.streaming
+	if c.panicked != nil {
+		panic(c.panicked)
+	}
+	return c.err
+}

@@ -1,0 +1,142 @@
+package httploader
+
+// This file is the clients' side of a spool.
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+)
+
+const (
+	relayBytes    = 32 << 10 // of one read after the copy was given up
+	pieceOverhead = 64
+)
+
+// piece is a part of a body. The first is the copy, and the others are relayed. The spool's mutex guards it.
+type piece struct {
+	data      []byte
+	cost      int // its part of spool.held
+	followers int // that are reading it
+	next      *piece
+}
+
+// relay reads the rest of a body whose copy was given up, at the pace of the fastest follower. It
+// keeps what slower followers still need, up to twice the limit of a value, and then waits for them.
+func (s *spool) relay() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var buffer []byte
+	for s.err == nil {
+		s.last.next = new(piece) // followers that have read everything wait in it
+		s.last = s.last.next
+		s.arrived.Broadcast()
+		if !s.awaitDemandLocked() {
+			return
+		}
+		s.mu.Unlock()
+		if buffer == nil {
+			buffer = make([]byte, relayBytes)
+		}
+		n, err := s.origin.Body.Read(buffer)
+		s.mu.Lock()
+		s.last.data, s.last.cost, s.err = bytes.Clone(buffer[:n]), n+pieceOverhead, err
+		s.holdLocked(s.held - (relayBytes - n))
+	}
+	s.arrived.Broadcast()
+}
+
+// awaitDemandLocked reserves memory for the next piece once a follower wants it. It reports false if all have left.
+func (s *spool) awaitDemandLocked() bool {
+	for ; s.isUsedLocked(); s.consumed.Wait() {
+		for !s.loading && s.first != s.last && s.first.followers == 0 {
+			done := s.first
+			s.holdLocked(s.held - done.cost)
+			s.first, done.data, done.next = done.next, nil, nil
+		}
+		hasRoom := s.first == s.last || s.held/2 < s.limit
+		if s.last.followers > 0 && hasRoom && s.holdLocked(s.held+relayBytes+pieceOverhead) {
+			return true
+		}
+	}
+	return false
+}
+
+// follower is the body of one client's response.
+type follower struct {
+	spool    *spool
+	response http.Response
+	piece    *piece // guarded by spool.mu; nil after Close
+	offset   int    // guarded by spool.mu; in piece
+}
+
+// follow returns a response for the leading client. It must precede release.
+func (s *spool) follow() *Response {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.followLocked()
+}
+
+// join returns a response for another client, or nil if the copy has ended.
+func (s *spool) join() *Response {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err != nil || s.reason != Cacheable {
+		return nil
+	}
+	return s.followLocked()
+}
+
+func (s *spool) followLocked() *Response {
+	f := &follower{spool: s, response: s.client, piece: &s.value, offset: s.start}
+	f.response.Header, f.response.Body = s.client.Header.Clone(), f
+	s.value.followers++
+	s.followers++
+	return &Response{Response: &f.response, sent: s.origin.sent, received: s.origin.received,
+		cancel: func(error) { _ = f.Close() }, unlink: func() bool { return false }}
+}
+
+func (f *follower) Read(p []byte) (int, error) {
+	s := f.spool
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for f.piece != nil {
+		available := len(f.piece.data)
+		if s.loading && s.reason == Cacheable && available == s.end {
+			available-- // so that a client that has the whole response finds it cached
+		}
+		switch {
+		case f.offset < available:
+			n := copy(p, f.piece.data[f.offset:available])
+			f.offset += n
+			return n, nil
+		case f.piece.next != nil:
+			f.piece.followers--
+			f.piece, f.offset = f.piece.next, 0
+			f.piece.followers++
+			s.consumed.Signal()
+		case s.err == nil || f.offset < len(f.piece.data):
+			s.arrived.Wait()
+		default:
+			if s.err == io.EOF {
+				f.response.Trailer = s.origin.Trailer
+			}
+			return 0, s.err
+		}
+	}
+	return 0, context.Canceled
+}
+
+func (f *follower) Close() error {
+	s := f.spool
+	s.mu.Lock()
+	wasOpen := f.piece != nil
+	if wasOpen {
+		f.piece.followers--
+		f.piece = nil
+		s.followers--
+	}
+	s.leaveAndUnlock(wasOpen)
+	return nil
+}
