@@ -76,7 +76,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "More than 5% of the responses of {{ $labels.cocache_namespace }} have a 5xx status"
-          description: Check the origin. The namespace's log has its failures, and cocache_route_limited_total the requests that a limit rejected.
+          description: Check the origin. The admin page shows the namespace's failures, and any limits that rejected requests.
 
       - alert: CocacheServingExpired
         expr: sum by (job, cocache_namespace) (rate(cocache_expired_reads_total{reason="stale-if-error"}[5m])) > 0

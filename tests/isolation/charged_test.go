@@ -29,6 +29,20 @@ func exhaustedTenant(t *testing.T) client {
 	return c
 }
 
+func TestOnlyTheTenantLearnsWhichLimitRefusedAVisitor(t *testing.T) {
+	s := start(t, setup{plan: `limits: { keys-per-second: 1 }, allow: { hosts: ["{tenant}.example.com"] }`})
+	c := s.addTenant(t, "shop", "namespaces: { site: {} }\nroutes: [{ host: shop.example.com, path: /, namespace: site }]\n")
+	c.must(t, "POST site/batch/invalidate", `{"keys": [`+strings.Repeat(`"k", `, 999)+`"k"]}`)
+	r := servicetest.Do(t, s.Proxy, "GET /", "", "Host: shop.example.com")
+	if r.Status != 429 || r.Header.Get("Retry-After") == "" || strings.Contains(r.Body, "tenant") || strings.Contains(r.Body, "per-second") {
+		t.Errorf("the visitor got %d %v %s", r.Status, r.Header, r.Body)
+	}
+	const want = `"responses":{"1xx":0,"2xx":0,"3xx":0,"4xx":1,"5xx":0},"limitedResponses":{"limits.keys-per-second":1}`
+	if state := c.must(t, "GET /admin/v1/namespaces/site", ""); !strings.Contains(state, want) {
+		t.Errorf("the tenant sees %s", state)
+	}
+}
+
 var batchBodies = map[string]string{
 	"get": `{"keys": ["k"]}`, "invalidate": `{"keys": ["k"]}`, "put": `{"items": [{"key": "k", "value": {"json": 1}}]}`,
 	"invalidate-tags": `{"tags": ["t"]}`, "invalidate-prefixes": `{"prefixes": ["p"]}`,

@@ -2,6 +2,7 @@ package routes_test
 
 import (
 	"encoding/json"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -89,4 +90,16 @@ func TestReasonHasOneName(t *testing.T) {
 	if e := explain("cached"); e.Next != "l2" || e.NotCached != nil {
 		t.Errorf("the next read of a cached response is %s, because of %+v", e.Next, e.NotCached)
 	}
+}
+
+func TestUpgradeIsCounted(t *testing.T) {
+	t.Parallel()
+	in := start(t, listeners+embedded+"routes: [{ path: /, namespace: site }]\n"+inFrontOf(t, func(w http.ResponseWriter, _ *http.Request) {
+		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+			_, _ = io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n")
+			_ = conn.Close()
+		}
+	}))
+	in.expect("GET /", 101, "", "Connection: Upgrade", "Upgrade: echo")
+	in.expectMetrics(`cocache_route_responses_total{class="1xx",cocache_namespace="site"} 1`)
 }

@@ -29,6 +29,7 @@ type stub struct {
 	mu     sync.Mutex // guards what follows
 	status admin.Status
 	view   fleet.View
+	site   admin.NamespaceState
 	away   bool // connections end without a response
 }
 
@@ -36,7 +37,7 @@ func newStub(t *testing.T) *stub {
 	s := &stub{status: admin.Status{Readiness: admin.Readiness{Status: admin.Ready}}, view: fleet.View{Instance: "host/a", Namespaces: []fleet.Namespace{}}}
 	mux := http.NewServeMux()
 	mux.Handle("/", web.Handler())
-	for path, body := range map[string]any{"status": &s.status, "fleet": &s.view} {
+	for path, body := range map[string]any{"status": &s.status, "fleet": &s.view, "namespaces/site": &s.site} {
 		mux.HandleFunc("GET /admin/v1/"+path, func(w http.ResponseWriter, _ *http.Request) {
 			s.change(func() {
 				if s.away {
@@ -82,9 +83,14 @@ func showFigures(t *testing.T, browser context.Context) {
 	s.change(func() { // 37 reads and 3 other requests have failed
 		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 200, FailedReads: 37, Passes: 203, Responses: totals.Responses{Successful: 163, ServerErrors: 40}}}
 		s.view.Namespaces = []fleet.Namespace{{Description: fleet.Description{Name: "site"}, Traffic: s.view.Total}}
+		s.site = admin.NamespaceState{Type: "cache", NotCached: &[]admin.NotCached{{Reason: "private", Meaning: "It is private.", Remedy: "Make it public."}},
+			Figures: &figures.Figures{Passes: map[string]uint64{"private": 7}, Responses: map[string]uint64{"1xx": 0, "4xx": 2}, LimitedResponses: map[string]uint64{"limits.keys-per-second": 2}}}
 	})
 	p.shows("#traffic", "Hit ratio 0%", "Failed requests 40 of 203", "Route responses 203 2xx 163 · 5xx 40", "Not cached 203")
 	p.shows("#problems", "40 responses with a 5xx status")
+	p.visit("#/namespaces/site", "site")
+	p.shows("#not-cached", "7", "private", "It is private.", "Make it public.")
+	p.shows("#responses", "By status 4xx 2", "Over a limit limits.keys-per-second 2")
 }
 
 func showProblems(t *testing.T, browser context.Context) {

@@ -43,7 +43,7 @@ export function trafficTiles(t) {
     responses > 0 && tile("Route responses", count(responses), statusClasses(t)),
     passes > 0 && tile("Not cached", count(passes), "requests went to the origin"),
     loads > 0 && tile("Loads per second", rate(t.loadsPerSecond), `${percent(failedLoads / loads)} failed`),
-    latencyTile("Load latency", t.loadLatency), latencyTile("Redis hit latency", t.redisLatency))
+    latencyTile("Load latency", t.loadLatency), redisHits > 0 && latencyTile("Redis hit latency", t.redisLatency))
 }
 
 /**
