@@ -7,8 +7,10 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -98,6 +100,41 @@ func TestNoWindow(t *testing.T) {
 		if _, ok := frame.(*http2.RSTStreamFrame); ok {
 			return
 		}
+	}
+}
+
+// A request of unknown length may fall silent once its response is streaming, as a gRPC stream does.
+func TestSilentRequestStream(t *testing.T) {
+	for path, want := range map[string]error{"/answered": nil, "/unanswered": os.ErrDeadlineExceeded} {
+		t.Run(path, func(t *testing.T) {
+			l, client := protocols[2].open(t, func(p *patience) { p.transfer = time.Second })
+			begun, read := make(chan struct{}), make(chan error, 1)
+			serve(t, l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == "/answered" {
+					w.(http.Flusher).Flush()
+				}
+				close(begun)
+				_, err := io.Copy(io.Discard, r.Body)
+				read <- err
+			}))
+			body, sender := io.Pipe()
+			go func() {
+				<-begun
+				if want == nil {
+					sender.Write(make([]byte, 2*progress)) // progress must not start the deadline again
+					time.Sleep(1500 * time.Millisecond)
+					sender.Close()
+				}
+			}()
+			resp, err := client.Post(client.url+path, "application/grpc", body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			if err := <-read; !errors.Is(err, want) {
+				t.Errorf("reading the request: got %v, want %v", err, want)
+			}
+		})
 	}
 }
 

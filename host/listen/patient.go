@@ -3,6 +3,7 @@ package listen
 import (
 	"io"
 	"net/http"
+	"sync"
 	"time"
 )
 
@@ -19,17 +20,21 @@ func (p *patient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if p.crowd.waiting.Load() > 0 {
 		w.Header().Set("Connection", "close")
 	}
+	var openEnded *upload
 	if r.ContentLength != 0 {
 		u := &upload{ReadCloser: r.Body, control: http.NewResponseController(w), transfer: p.transfer}
 		u.wait()
 		if r.ProtoMajor == 2 {
 			defer u.end()
 		}
+		if r.ContentLength < 0 {
+			openEnded = u
+		}
 		r = r.WithContext(r.Context()) // a copy: when its answer begins, the server looks how far its own was read
 		r.Body = u
 	}
 	if r.ProtoMajor == 2 { // whose streams can stall while their connection goes on
-		s := &stream{ResponseWriter: w, control: http.NewResponseController(w), transfer: p.transfer}
+		s := &stream{ResponseWriter: w, control: http.NewResponseController(w), transfer: p.transfer, request: openEnded}
 		defer s.end()
 		w = s
 	}
@@ -42,14 +47,30 @@ type upload struct {
 	control  *http.ResponseController
 	transfer time.Duration
 	arrived  int // since the client was last given time
+
+	mu    sync.Mutex
+	ended bool // guarded by mu
 }
 
 // wait gives the client time for a piece of the body. It fails only for a connection
 // that is gone.
-func (u *upload) wait() { _ = u.control.SetReadDeadline(time.Now().Add(u.transfer)) }
+func (u *upload) wait() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if !u.ended {
+		_ = u.control.SetReadDeadline(time.Now().Add(u.transfer))
+	}
+}
 
 // end takes the deadline back: over HTTP/2 its timer would keep the stream.
-func (u *upload) end() { _ = u.control.SetReadDeadline(time.Time{}) }
+func (u *upload) end() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if !u.ended {
+		u.ended = true
+		_ = u.control.SetReadDeadline(time.Time{})
+	}
+}
 
 func (u *upload) Read(b []byte) (int, error) {
 	n, err := u.ReadCloser.Read(b)
@@ -67,6 +88,7 @@ type stream struct {
 	control  *http.ResponseController
 	transfer time.Duration
 	begun    bool
+	request  *upload // nil unless the request has a body of unknown length
 }
 
 func (s *stream) Write(b []byte) (written int, err error) {
@@ -87,6 +109,9 @@ func (s *stream) cut() { _ = s.control.SetWriteDeadline(time.Unix(1, 0)) }
 
 // Flush is that of http.Flusher.
 func (s *stream) Flush() {
+	if s.request != nil { // both directions now stream, as in gRPC, and may be silent like a WebSocket
+		s.request.end()
+	}
 	defer time.AfterFunc(s.transfer, s.cut).Stop()
 	_ = s.control.Flush() // a client that does not take it has its own troubles
 }
