@@ -21,7 +21,7 @@ func TestGit(t *testing.T) {
 			"[http]\nreceivepack = true\n[maintenance]\nauto = false\n[receive]\nautogc = false\n")
 		s.run(git, "init", "--bare", "project.git")
 		serveGit(s, git)
-		s.proxy("--pass-host")
+		s.proxy()
 		remote := s.url + "/project.git"
 		history := func(clone string) string { return s.run(git, "-C", clone, "log", "--format=%s %H", "origin/main") }
 		push := func(message, content string) string {

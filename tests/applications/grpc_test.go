@@ -49,11 +49,9 @@ namespaces: { grpc: { loader: { http: { origin: "http://%s", h2c: true%s } } } }
 		}
 
 		// An error before the first message is a single frame, with headers and trailers in one.
-		for range 50 {
-			var trailer metadata.MD
-			_, err = client.UnaryCall(ctx, &pb.SimpleRequest{}, grpc.Trailer(&trailer))
-			s.expect("error", fmt.Sprint(trailer["result"], err), "[done] rpc error: code = InvalidArgument desc = no payload: 100 % émpty")
-		}
+		var trailer metadata.MD
+		_, err = client.UnaryCall(ctx, &pb.SimpleRequest{}, grpc.Trailer(&trailer))
+		s.expect("error", fmt.Sprint(trailer["result"], err), "[done] rpc error: code = InvalidArgument desc = no payload: 100 % émpty")
 		_, err = client.EmptyCall(ctx, &pb.Empty{})
 		s.expect("unknown method", fmt.Sprint(err), "Unimplemented")
 

@@ -22,16 +22,21 @@ func startS3(s *site, flags ...string) {
 	s.start(installed(s, "bin/rclone"), append([]string{"serve", "s3", filepath.Join(s.dir, "s3"), "--addr", s.origin}, flags...)...)
 }
 
+// rclone completes the arguments of the client. A retry would hide a failure of the first request for a URL.
+func rclone(s *site, args ...string) []string {
+	return append(args, "--s3-provider=Rclone", "--s3-endpoint="+s.url, "--retries=1", "--low-level-retries=1")
+}
+
 func TestSignedS3(t *testing.T) {
 	t.Parallel()
 	python, program := installed(t, "bin/python"), installed(t, "bin/rclone")
-	rclone := func(s *site, args ...string) []string {
-		return append(args, "--s3-provider=Rclone", "--s3-endpoint="+s.url, "--s3-access-key-id=test-id", "--s3-secret-access-key=test-secret",
-			"--retries=1", "--low-level-retries=1")
+	start := func(s *site, flags ...string) {
+		startS3(s, "--auth-key", "test-id,test-secret")
+		s.proxy(flags...)
+		s.env = append(s.env, "RCLONE_S3_ACCESS_KEY_ID=test-id", "RCLONE_S3_SECRET_ACCESS_KEY=test-secret")
 	}
 	compare(t, func(s *site) {
-		startS3(s, "--auth-key", "test-id,test-secret")
-		s.proxy("--pass-host")
+		start(s, "--pass-host")
 		results := servicetest.Decode[map[string]string](s, s.run(python, testdata(s, "s3_client.py"), s.url))
 		for step, want := range map[string]string{
 			"head": "15 bytes", "range": "bytes 4-9/16 object", "download": "the object download", "condition": "304", "missing": "404",
@@ -48,8 +53,7 @@ func TestSignedS3(t *testing.T) {
 		s.expectNoHits("/bucket/*")
 	})
 	withoutPassHost(t, func(s *site) {
-		startS3(s, "--auth-key", "test-id,test-secret")
-		s.proxy()
+		start(s)
 		output, _ := s.command(program, rclone(s, "lsf", ":s3:bucket")...).CombinedOutput() // the output tells of the failure
 		s.expect("list", string(output), "SignatureDoesNotMatch")
 	})
@@ -57,6 +61,7 @@ func TestSignedS3(t *testing.T) {
 
 func TestPublicS3(t *testing.T) {
 	t.Parallel()
+	program := installed(t, "bin/rclone")
 	compare(t, func(s *site) {
 		startS3(s)
 		s.proxy("--pass-host")
@@ -76,13 +81,10 @@ func TestPublicS3(t *testing.T) {
 		s.expect("overwrite", s.browser().send(http.MethodPut, "/bucket/old", "", "new content"), "200")
 		s.expect("get after it", request("GET /bucket/old")(), "new content")
 
-		// The AWS SDK adds the name of its operation to a write's query. rclone then checks the object with HEAD.
-		rclone := func(args ...string) string {
-			return s.run(installed(s, "bin/rclone"), append(args, "--s3-provider=Rclone", "--s3-endpoint="+s.url, "--retries=1", "--low-level-retries=1")...)
-		}
+		// The AWS SDK adds a query to the URL of an upload. rclone then checks the object with HEAD, and deletes it if it differs.
 		for _, object := range []string{"download", "new"} {
 			request("GET /bucket/" + object)()
-			rclone("copyto", servicetest.WriteFile(s, s.dir, "upload", "uploaded"), ":s3:bucket/"+object)
+			s.run(program, rclone(s, "copyto", servicetest.WriteFile(s, s.dir, "upload", "uploaded"), ":s3:bucket/"+object)...)
 			s.expect("get after rclone's upload of "+object, request("GET /bucket/"+object)(), "|uploaded|")
 		}
 	})

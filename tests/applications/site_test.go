@@ -2,6 +2,7 @@
 package applications_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"log"
@@ -13,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/prereq"
@@ -217,7 +219,9 @@ func (s *site) awaitListener(network, address string) {
 }
 
 func (s *site) command(program string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(s.Context(), program, args...)
+	ctx, cancel := context.WithTimeout(s.Context(), 8*time.Minute) // only to end a hang
+	s.Cleanup(cancel)
+	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	return cmd
 }

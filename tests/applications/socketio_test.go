@@ -12,7 +12,7 @@ func TestSocketIO(t *testing.T) {
 	prereq.NodeModules(t, ".")
 	compare(t, func(s *site) {
 		s.start(prereq.Node(s), testdata(s, "socketio-server.js"), s.origin)
-		s.proxy("--pass-host", "--timeout", "2m")
+		s.proxy("--timeout", "2m")
 		clients := s.start(prereq.Node(s), testdata(s, "socketio-clients.js"), s.url, "300")
 		ask := func(request string) string { return servicetest.Do(s, s.origin, request, "").Body }
 		awaitPolls := func() {
