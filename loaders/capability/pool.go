@@ -67,6 +67,7 @@ type generation struct {
 	regular, shortLived *http.Transport
 	http2               sync.Map        // set of hosts that use HTTP/2, which tells whether a request was processed
 	http1               *http.Transport // like shortLived, but never uses HTTP/2; see needsHTTP1
+	grpc                *http.Transport // like regular, but sends no pings: a gRPC server disconnects after a few
 }
 
 func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transport {
@@ -102,6 +103,8 @@ func (p *pool) acquire() *generation {
 	g.http1 = p.newTransport(config, shortIdleTimeout)
 	g.http1.Protocols = new(http.Protocols)
 	g.http1.Protocols.SetHTTP1(true)
+	g.grpc = p.newTransport(config, idleTimeout)
+	g.grpc.HTTP2 = nil
 	p.current = g
 	p.mu.Unlock()
 	old.retire()
@@ -118,6 +121,8 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 	switch {
 	case p.needsHTTP1(req):
 		transport = g.http1
+	case isGRPC(req) && (p.h2c || req.URL.Scheme == "https"):
+		transport = g.grpc
 	case p.h2c:
 		transport = g.regular
 	}
@@ -144,6 +149,12 @@ func (p *pool) needsHTTP1(req *http.Request) bool {
 	sentOnce := req.Body != nil && req.Body != http.NoBody && req.GetBody == nil
 	needsHTTP2 := req.ProtoMajor == 2 && req.ContentLength < 0 || strings.HasPrefix(req.Header.Get("Content-Type"), "application/grpc")
 	return req.URL.Scheme == "https" && sentOnce && !needsHTTP2
+}
+
+// isGRPC leaves out gRPC-Web, whose servers may speak HTTP/1.1.
+func isGRPC(req *http.Request) bool {
+	variant, ok := strings.CutPrefix(req.Header.Get("Content-Type"), "application/grpc")
+	return ok && !strings.HasPrefix(variant, "-web")
 }
 
 // reset retires g after a timeout on a reused connection. A firewall or NAT that
@@ -207,4 +218,5 @@ func (g *generation) closeIdle() {
 	g.regular.CloseIdleConnections()
 	g.shortLived.CloseIdleConnections()
 	g.http1.CloseIdleConnections()
+	g.grpc.CloseIdleConnections()
 }

@@ -142,6 +142,22 @@ func TestPoolPingsIdleConnections(t *testing.T) {
 	})
 }
 
+// A ping would be lost while the connection drops writes, and the second call would need a new one.
+func TestPoolSendsNoPingsToGRPCServers(t *testing.T) {
+	withFakeOrigin(t, 2, func(t *testing.T, o *fakeOrigin) {
+		for range 2 {
+			call := FetchRequest{Method: "POST", URL: o.url, Header: http.Header{"Content-Type": {"application/grpc+proto"}}}
+			if _, err := o.fetcher.Begin().Do(t.Context(), call); err != nil || o.dials.Load() != 1 {
+				t.Fatalf("%d connections, want 1; error: %v", o.dials.Load(), err)
+			}
+			synctest.Wait()
+			o.dropped.Store(1)
+			time.Sleep(2*pingTimeout + time.Second)
+			o.dropped.Store(0)
+		}
+	})
+}
+
 func TestPoolReplacesOldConnections(t *testing.T) {
 	for version := 1; version <= 2; version++ {
 		withFakeOrigin(t, version, func(t *testing.T, o *fakeOrigin) {
