@@ -3,7 +3,6 @@ package httploader
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -43,9 +42,6 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 		return nil, err
 	}
 	resp.received = time.Now()
-	if resp.ProtoMajor == 2 && req.Body != nil {
-		resp.Body = duplexBody{resp.Body, cancel}
-	}
 	resp.relativizeLocation(l.origin)
 	if scheme := req.Header.Get("X-Forwarded-Proto"); req.Host == "" && scheme != "" { // the origin may combine it with its own Host
 		scheme, _, _ = strings.Cut(scheme, ",")
@@ -53,18 +49,6 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 		resp.relativizeLocation(scheme + "://" + host)
 	}
 	return resp, nil
-}
-
-// duplexBody is a response that may end before its request does, as in gRPC. Closing an HTTP/2
-// response waits for a pending read of the request's body, unless the request has been canceled.
-type duplexBody struct {
-	io.ReadCloser
-	cancel context.CancelCauseFunc
-}
-
-func (b duplexBody) Close() error {
-	b.cancel(nil)
-	return b.ReadCloser.Close()
 }
 
 // CloseWith makes the end of ctx abort the response, in place of the context that did so before.

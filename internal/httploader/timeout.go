@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -28,7 +29,7 @@ type originTimer struct {
 func (l *Loader) startTimeout(req *http.Request, cancel context.CancelCauseFunc) (stop func()) {
 	t := &originTimer{timeout: l.config.Timeout, cancel: cancel, timer: time.AfterFunc(l.config.Timeout, func() { cancel(context.DeadlineExceeded) })}
 	if req.Body != nil && req.Body != http.NoBody {
-		req.Body = &upload{req.Body, t}
+		req.Body = &upload{ReadCloser: req.Body, origin: t}
 	}
 	return t.stop
 }
@@ -57,11 +58,22 @@ func (t *originTimer) resume(readErr error) {
 type upload struct {
 	io.ReadCloser
 	origin *originTimer
+	closed atomic.Bool
+}
+
+// Close may interrupt a read, whose error is then not the client's fault.
+func (u *upload) Close() error {
+	u.closed.Store(true)
+	return u.ReadCloser.Close()
 }
 
 func (u *upload) Read(p []byte) (int, error) {
 	u.origin.timer.Stop()
 	n, err := u.ReadCloser.Read(p)
-	u.origin.resume(err)
+	if u.closed.Load() {
+		u.origin.resume(nil)
+	} else {
+		u.origin.resume(err)
+	}
 	return n, err
 }

@@ -2,6 +2,7 @@ package applications_test
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"io"
 	"testing"
@@ -17,10 +18,12 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
+var silence = flag.Duration("silence", 0, "how long a gRPC stream stays idle; 70s outlasts the limits on uploads and pings")
+
 func TestGRPC(t *testing.T) {
 	t.Parallel()
 	compare(t, func(s *site) {
-		service := &echoService{abandoned: make(chan struct{})}
+		service := &echoService{started: make(chan struct{}), abandoned: make(chan struct{}, 2)}
 		server := grpc.NewServer()
 		pb.RegisterTestServiceServer(server, service)
 		s.serve(server.Serve, server.Stop)
@@ -38,7 +41,7 @@ namespaces: { grpc: { loader: { http: { origin: "http://%s", h2c: true%s } } } }
 		s.check(err)
 		defer func() { _ = conn.Close() }()
 		client := pb.NewTestServiceClient(conn)
-		ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(s.Context(), "note-bin", "\x00\xff"), time.Minute)
+		ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(s.Context(), "note-bin", "\x00\xff"), time.Minute+*silence)
 		defer cancel()
 
 		for _, body := range []string{"one", "two", noise(1 << 20)} {
@@ -72,6 +75,7 @@ namespaces: { grpc: { loader: { http: { origin: "http://%s", h2c: true%s } } } }
 			return stream
 		}
 		stream := converse(ctx)
+		time.Sleep(*silence)
 		s.check(stream.CloseSend())
 		s.expect("end by the client", receiveAll(stream), "EOF")
 		stream = converse(ctx)
@@ -81,10 +85,28 @@ namespaces: { grpc: { loader: { http: { origin: "http://%s", h2c: true%s } } } }
 		leaving, leave := context.WithCancel(ctx)
 		converse(leaving)
 		leave()
-		select {
-		case <-service.abandoned:
-		case <-ctx.Done():
-			s.Error("the cancellation did not reach the server")
+		await := func(event string, happened chan struct{}) {
+			select {
+			case <-happened:
+			case <-ctx.Done():
+				s.Fatalf("timed out waiting until %s", event)
+			}
+		}
+		await("the cancellation reaches the server", service.abandoned)
+
+		// Silent clients learn that the server is gone, before and after its headers.
+		stream = converse(ctx)
+		upload, err := client.StreamingInputCall(ctx)
+		s.check(err)
+		await("the call reaches the server", service.started)
+		server.Stop()
+		s.expect("lost server before the headers", status.Code(upload.RecvMsg(new(pb.StreamingInputCallResponse))).String(), "Unavailable")
+		lost := codes.Internal // the proxy can only reset the stream
+		if s.mode == direct {
+			lost = codes.Unavailable
+		}
+		if _, err := stream.Recv(); status.Code(err) != lost {
+			s.Errorf("lost server after the headers: got %v, want %s", err, lost)
 		}
 		servicetest.Eventually(s, "the calls are logged as forwarded", func() bool { return s.mode == direct || s.count("/*/*", "fwd=method") > 0 })
 	})
@@ -104,7 +126,8 @@ func receiveAll(stream grpc.ServerStreamingClient[pb.StreamingOutputCallResponse
 
 type echoService struct {
 	pb.UnimplementedTestServiceServer
-	abandoned chan struct{} // closed when a client cancels a bidirectional call
+	started   chan struct{} // closed when StreamingInputCall has begun
+	abandoned chan struct{} // gets a value when a bidirectional call breaks off
 }
 
 var errNoPayload = status.Error(codes.InvalidArgument, "no payload: 100 % émpty")
@@ -129,6 +152,12 @@ func (*echoService) StreamingOutputCall(_ *pb.StreamingOutputCallRequest, stream
 	return status.Error(codes.OutOfRange, "no more messages")
 }
 
+func (e *echoService) StreamingInputCall(stream pb.TestService_StreamingInputCallServer) error {
+	close(e.started)
+	_, err := stream.Recv()
+	return err
+}
+
 func (e *echoService) FullDuplexCall(stream pb.TestService_FullDuplexCallServer) error {
 	for {
 		request, err := stream.Recv()
@@ -136,7 +165,7 @@ func (e *echoService) FullDuplexCall(stream pb.TestService_FullDuplexCallServer)
 		case err == io.EOF:
 			return nil
 		case err != nil:
-			close(e.abandoned)
+			e.abandoned <- struct{}{}
 			return err
 		case request.Payload == nil:
 			return errNoPayload

@@ -40,6 +40,11 @@ func (x *exchange) forward(ctx context.Context, reason httploader.Reason) error 
 		}
 		respond.RestoreETags(header)
 		out.Header, out.Host = header, x.request.Host()
+		if out.Body != nil && x.r.ProtoMajor == 2 {
+			// The transport reports the end or failure of a stream only after its pending read of the body.
+			// It closes the body to interrupt that read, which ReverseProxy's wrapper would ignore.
+			out.Body = x.r.Body
+		}
 		if isSafe(out.Method) {
 			return x.send(out.Context(), out)
 		}
