@@ -16,6 +16,7 @@ const server = createServer(async (request, response) => {
   }
 })
 // A ping would end the polls, which must stay open while the test requests the page.
-const io = new Server(server, { pingInterval: 100_000 })
+// The default timeouts are too short for a busy machine.
+const io = new Server(server, { pingInterval: 100_000, pingTimeout: 100_000, upgradeTimeout: 100_000, connectTimeout: 100_000 })
 const [host, port] = process.argv[2].split(":")
 server.listen(Number(port), host)
