@@ -21,6 +21,7 @@ type proxyCommand struct {
 	PassHost    bool     `help:"Send the client's Host header to the origin. Your own application usually needs this; a third-party API does not."`
 	Timeout     string   `placeholder:"DURATION" help:"How long to wait for the origin's response headers (default: 30s)."`
 	TTL         string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s. Users are told apart only by common credential headers and by --credential-header."`
+	OverrideTTL string   `name:"override-ttl" placeholder:"DURATION" help:"Cache responses for this long even if they have no-cache or another lifetime. Those with private, no-store or Set-Cookie, and the answers to requests with credentials, are still not shared."`
 	Credentials []string `name:"credential-header" placeholder:"NAME" help:"Request headers that identify a user, besides Authorization, Cookie, X-Api-Key and other common ones."`
 	CORS        []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
 	Redis       string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
@@ -73,6 +74,7 @@ func (p proxyCommand) configuration() string {
 	for _, host := range hosts {
 		add("  - path: /\n    namespace:", namespace)
 		add("    host:", host)
+		add("    ttl:\n      override:", p.OverrideTTL)
 		if p.PassHost {
 			b.WriteString("    pass-host: true\n")
 		}
@@ -99,7 +101,7 @@ func (p proxyCommand) configuration() string {
 // proxyFlags maps a part of a field's path to the argument that sets it. The first match counts.
 var proxyFlags = []struct{ field, flag string }{
 	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
-	{".credential-headers", "--credential-header"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {".timeout", "--timeout"}, {"namespaces", "ORIGIN"},
+	{".credential-headers", "--credential-header"}, {".ttl.override", "--override-ttl"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {".timeout", "--timeout"}, {"namespaces", "ORIGIN"},
 }
 
 // blameFlag reports a configuration error in terms of the command line.

@@ -224,12 +224,21 @@ metrics:                                     # Prometheus metrics
   #   key: "{id}"
   ## lets pages of other origins use the route (default: cocache adds no CORS headers)
   #   cors: ""
+  ## lifetimes that replace the origin's; responses with private, no-store or Set-Cookie are still not shared
+  #   ttl: ""
+  #   tags: "product:{id}"                   # tags of the route's responses, with the path's parameters in braces
+  #   invalidates: "product:{id}"            # tags that a write through the route invalidates
+  #   query: ""                              # which query parameters belong to the key; a name may end in *
+  ## what cookies mean; a name may end in *, and other cookies count as credentials
+  #   cookies: ""
+  ## request headers that select a response although its Vary header omits them
+  #   vary: X-Api-Version
+  ## networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)
+  #   purge: 10.0.0.0/8
   ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them
   #   credentials: key
   #   credential-headers: X-Api-Key          # other request headers that identify a user
   #   credential-parameters: ticket          # other query parameters that identify a user or sign a URL
-  ## request headers that select a response although its Vary header omits them
-  #   vary-headers: X-Api-Version
   #   pass-host: true                        # send the client's Host header to the origin, and start the key with it
   ## let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin
   #   client-reload: true
@@ -268,6 +277,7 @@ metrics:                                     # Prometheus metrics
         ## tables whose invalidate-on rules may reveal rows that row-level security hides
         # row-security-tables: [public.orders]
         # hosts: ["{tenant}.example.com"]    # host names of routes; the first label may be *
+        # purge: true                        # let routes accept PURGE, which trusts client addresses instead of a token
 
 ## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control
 # defaults:

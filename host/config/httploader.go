@@ -2,15 +2,10 @@ package config
 
 import (
 	"cmp"
-	"fmt"
-	"net/textproto"
 	"strings"
 	"time"
 
-	"golang.org/x/net/http/httpguts"
-
 	"github.com/cocache/cocache/host/config/document"
-	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -55,36 +50,12 @@ func (r *reader) settleHTTP(n *document.Node, ns *Namespace) {
 	p.LeaseTTL = cmp.Or(p.LeaseTTL, min(max(l.Limits.Timeout, policy.Default().LeaseTTL), time.Hour))
 }
 
-// httpRouteFields are the fields of a route that apply only to a namespace with an http loader.
-func httpRouteFields(o *httploader.Options) field.Section {
-	return field.Section{
-		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them",
-			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
-				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
-		{Name: "credential-headers", Doc: "other request headers that identify a user", Example: "X-Api-Key",
-			Value: field.Texts(&o.CredentialHeaders, field.AnyText, headerName).When(len(o.CredentialHeaders) > 0)},
-		{Name: "credential-parameters", Doc: "other query parameters that identify a user or sign a URL", Example: "ticket",
-			Value: field.Texts(&o.CredentialParameters, field.AnyText, nil).When(len(o.CredentialParameters) > 0)},
-		{Name: "vary-headers", Doc: "request headers that select a response although its Vary header omits them", Example: "X-Api-Version",
-			Value: field.Texts(&o.VaryHeaders, field.AnyText, headerName).When(len(o.VaryHeaders) > 0)},
-		{Name: "pass-host", Doc: "send the client's Host header to the origin, and start the key with it", Example: "true",
-			Value: field.Unless(&o.PassHost, field.Switch(&o.PassHost))},
-		{Name: "client-reload", Doc: "let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin", Example: "true",
-			Value: field.Unless(&o.ClientReload, field.Switch(&o.ClientReload))},
-	}
-}
-
-func headerName(text string) (string, error) {
-	if !httpguts.ValidHeaderFieldName(text) {
-		return "", fmt.Errorf("%q is not a header name", text)
-	}
-	return textproto.CanonicalMIMEHeaderKey(text), nil
-}
-
-// checkHTTPRoute tells an http loader about pass-host, and refuses those fields on a route to any other namespace.
+// checkHTTPRoute tells an http loader about a route, and refuses those fields on a route to any other namespace.
 func (r *reader) checkHTTPRoute(item *document.Node, route Route, ns Namespace) {
 	if ns.Loader != nil && ns.Loader.Engine == HTTP {
 		ns.Loader.HTTP.PassHost = ns.Loader.HTTP.PassHost || route.HTTP.PassHost
+		ns.Loader.Routes = append(ns.Loader.Routes, route)
+		r.warnIneffectiveRules(item, &route.HTTP, ns)
 		return
 	}
 	for _, f := range httpRouteFields(new(httploader.Options)) {

@@ -2,6 +2,8 @@ package config
 
 import (
 	"net/netip"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
@@ -36,11 +38,23 @@ func routesValue(dst *[]Route) field.Value {
 	return field.RecordList(dst, routeValue).Then(func(r *field.Reader, n *document.Node) {
 		for _, e := range routes.Check(*dst) {
 			item := n.Items[e.Index]
-			if at := item.Get(strings.Split(e.Field, ".")...); at != nil && !r.Failed(at) && !r.Failed(item.Get("host")) {
+			if at := routeField(item, e.Field); at != nil && !r.Failed(at) && !r.Failed(item.Get("host")) {
 				r.Fail(at, "%s", e.Message)
 			}
 		}
 	})
+}
+
+// routeField returns the node for a routes.Error's Field, or nil.
+func routeField(n *document.Node, path string) *document.Node {
+	for name := range strings.SplitSeq(path, ".") {
+		if i, err := strconv.Atoi(name); err == nil && n != nil && i < len(n.Items) {
+			n = n.Items[i]
+		} else {
+			n = n.Get(name)
+		}
+	}
+	return n
 }
 
 func routeValue(route *Route) field.Value {
@@ -99,6 +113,12 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 			r.checkHTTPRoute(item, route, *ns)
 		}
 	}
+	for _, ns := range c.Namespaces {
+		if l := ns.Loader; l != nil && !slices.ContainsFunc(l.Routes, func(route Route) bool { return route.HTTP.ShapesEntries() }) {
+			l.Routes = nil // so that a change of such routes leaves the namespace alone
+		}
+	}
+	r.warnUnmatchedRouteTags(n, c)
 }
 
 // checkRouteKey compares a route's key with what its namespace's loader expects.

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders"
 )
@@ -21,6 +22,9 @@ func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 	s.HTTP = &httploader.Config{DefaultTTL: l.HTTP.DefaultTTL, HeuristicTTL: p.TTL, PassTTL: l.HTTP.PassTTL, Keep: l.HTTP.Keep, PassHost: l.HTTP.PassHost,
 		StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, Timeout: l.Limits.Timeout, MaxValueBytes: p.Limits.MaxValueBytes,
 		LimitsForwards: l.HTTP.LimitsForwards}
+	if l.Routes != nil {
+		s.HTTP.Routes = routes.ByKey(l.Routes)
+	}
 }
 
 // HTTP returns the source's loader if it is the built-in http loader, and otherwise nil.

@@ -2,7 +2,6 @@ package httploader
 
 import (
 	"net/textproto"
-	"net/url"
 	"slices"
 	"strings"
 )
@@ -24,7 +23,7 @@ var (
 
 // isCredential reports whether a request header identifies a user.
 func (r *Request) isCredential(name string) bool {
-	return isCommonCredential(name) || slices.ContainsFunc(r.options.CredentialHeaders, func(listed string) bool { return sameHeader(listed, name) })
+	return isCommonCredential(name) || slices.ContainsFunc(r.route.CredentialHeaders, func(listed string) bool { return sameHeader(listed, name) })
 }
 
 // isOrdinary spares the most common headers the searches for credentials and forwarding headers.
@@ -78,16 +77,18 @@ func credentialParameterOf(target string, listed []string) (kind credentialKind)
 		if end := strings.IndexAny(pair, "&;"); end >= 0 {
 			pair, query = pair[:end], pair[end+1:]
 		}
-		name, _, _ := strings.Cut(pair, "=")
-		if decoded, err := url.QueryUnescape(name); err == nil {
-			name = decoded
-		}
+		name := parameterName(pair)
 		kind = max(kind, kindOfParameter(name))
 		if slices.ContainsFunc(listed, func(other string) bool { return strings.EqualFold(other, name) }) {
 			kind = max(kind, token)
 		}
 	}
 	return kind
+}
+
+// IsCredentialParameter reports whether the route takes a query parameter for a credential.
+func (o *Options) IsCredentialParameter(name string) bool {
+	return credentialParameterOf("?"+name, o.CredentialParameters) != noCredential
 }
 
 // kindOfParameter ignores letter case and punctuation, so that api_key and apiKey are one name.

@@ -137,10 +137,9 @@ func (f *Fill) ownRequest() *http.Request {
 	return out
 }
 
-// wholeRequest returns a GET for the whole response without a coding. The answer to any client can
-// be derived from that.
-func (f *Fill) wholeRequest() *http.Request {
-	out := f.ownRequest()
+// makeWhole turns out into a GET for the whole response without a coding, and returns it. The answer
+// to any client can be derived from that.
+func makeWhole(out *http.Request) *http.Request {
 	for _, name := range [...]string{"If-None-Match", "If-Modified-Since", "If-Range", "Range"} {
 		delete(out.Header, name)
 	}

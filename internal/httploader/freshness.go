@@ -107,9 +107,7 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 		return ReasonNoLifetime
 	case isHopByHop(h, selectorHeader): // it would not be stored
 		return ReasonInvalidHeaders
-	case status < 200, status > 599, status == http.StatusPartialContent, status == http.StatusNotModified:
-		return ReasonStatus
-	case concernsOneClient(status), d.mustUnderstand && http.StatusText(status) == "":
+	case !IsStorable(status), d.mustUnderstand && http.StatusText(status) == "":
 		return ReasonStatus
 	}
 	count := 0

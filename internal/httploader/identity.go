@@ -46,17 +46,20 @@ func lower(c byte) byte {
 	return c
 }
 
-// locationDigest identifies what the origin is told about the request's scheme, host and URL, and
-// the values of the route's VaryHeaders. names are the forwarded headers for which locates is true.
-// It reports false for a plain HTTP request that has none of these.
-func (r *Request) locationDigest(names []string) (digest, bool) {
-	h, text := r.client.Header, make([]byte, 0, 256)
-	if r.client.TLS != nil && !slices.Contains(names, "X-Forwarded-Proto") {
+// locationDigest identifies what the origin is told about the request's scheme, host and URL, and the
+// headers and cookies by which its route varies. names are the forwarded headers for which locates
+// is true. It reports false for a plain HTTP request that has none of these.
+func (r *Request) locationDigest(names []string, encrypted bool) (digest, bool) {
+	if len(names)+len(r.route.Vary)+len(r.cookies.selecting) == 0 && !encrypted {
+		return digest{}, false
+	}
+	text := make([]byte, 0, 256)
+	if encrypted && !slices.Contains(names, "X-Forwarded-Proto") {
 		text = appendField(text, "X-Forwarded-Proto", []string{"https"})
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		switch values := h[name]; {
+		switch values := r.client.Header[name]; {
 		case name == "Forwarded":
 			text = appendForwarded(text, values)
 		case name == "X-Forwarded-Proto" && len(values) == 1 && values[0] == "http":
@@ -65,8 +68,11 @@ func (r *Request) locationDigest(names []string) (digest, bool) {
 			text = appendField(text, name, values)
 		}
 	}
-	for _, name := range r.options.VaryHeaders {
+	for _, name := range r.route.Vary {
 		text = r.appendSelected(text, name)
+	}
+	for _, cookie := range r.cookies.selecting {
+		text = append(append(append(text, ';'), cookie...), '\n')
 	}
 	if len(text) == 0 {
 		return digest{}, false
@@ -108,7 +114,7 @@ func locates(name string) bool {
 // nothing of this file, stored responses that concern one client, and kept the entity tag of a gzip
 // body that it had decoded.
 func (r *Request) trustsEarlier(e Entry) bool {
-	if r.trusted || r.located || concernsOneClient(e.Status) {
+	if r.trusted || r.located || r.route.changesMeaning() || concernsOneClient(e.Status) {
 		return false
 	}
 	h := http.Header(e.Header())

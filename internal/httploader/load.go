@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -33,7 +34,7 @@ type load struct {
 	*Loader
 	fill    *Fill
 	request *Request // of fill
-	// asSent reports that the origin gets the client's request unchanged. Otherwise it gets Fill.wholeRequest.
+	// asSent reports that the origin gets the client's request unchanged. Otherwise it gets the result of makeWhole.
 	asSent bool
 	// answers reports that the origin's response can be the client's as it is.
 	answers bool
@@ -56,16 +57,19 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	d := &load{Loader: l, fill: fill, request: &fill.request}
 	d.asSent = d.request.audience != anonymous || fill.IsPartial() && fill.Receiver != nil && !revalidates
 	d.answers = d.asSent || !fill.IsPartial()
-	var out *http.Request
-	if d.asSent {
-		out = fill.ownRequest()
-	} else {
-		out = fill.wholeRequest()
+	out, target := fill.ownRequest(), d.request.target
+	// A response to credentials is seldom stored, so their client keeps what the key leaves out.
+	passes := d.request.audience == unkeyed && d.request.leavesOut() && fill.Receiver != nil
+	if passes {
+		target = d.request.asked
+		maps.Copy(out.Header, d.request.PassedHeader())
+	} else if !d.asSent {
+		makeWhole(out)
 	}
 	isCurrent := previous.Flags&flagIdentified != 0 // a 304 must not prolong the entry of an earlier release
 	conditional := revalidates && isCurrent && !d.asSent && addValidators(out.Header, previous)
 
-	resp, err := l.Send(fill.informing(ctx), out, d.request.target)
+	resp, err := l.Send(fill.informing(ctx), out, target)
 	switch {
 	case err != nil:
 		return loader.Result{}, err
@@ -75,14 +79,15 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 		return loader.Result{}, err
 	case conditional && resp.StatusCode == http.StatusNotModified:
 		resp.restore(previous)
-	case d.asSent && fill.IsPartial() && (out.Method == http.MethodHead || resp.StatusCode != http.StatusOK || resp.Header["Content-Range"] != nil):
+	case passes, d.asSent && fill.IsPartial() && (out.Method == http.MethodHead || resp.StatusCode != http.StatusOK || resp.Header["Content-Range"] != nil):
 		return d.complete(ctx, resp)
 	}
 	return d.store(ctx, resp)
 }
 
-// complete handles a response that depends on the request's method, conditions or range. The client
-// gets it. If it shows that the whole response can be stored, a second request fetches that.
+// complete handles a response that depends on the request's method, conditions or range, or on what
+// the key leaves out. The client gets it. If it shows that the whole response for the key can be
+// stored, a second request fetches that.
 func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, error) {
 	plan, status := d.plan(resp.asWhole()), resp.StatusCode
 	mayOmitLifetime := status == http.StatusNotModified || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
@@ -93,14 +98,17 @@ func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, err
 		return d.pass(resp, plan.reason, plan.ttl)
 	case plan.meta.Flags&flagValidate != 0:
 		return d.pass(resp, ReasonNoCache, 0)
-	case d.request.audience != anonymous:
+	case d.request.audience != anonymous && d.fill.IsPartial():
 		return d.pass(resp, ReasonPartial, 0)
+	case d.request.audience != anonymous:
+		resp.Reason = ReasonCredentials
+	default:
+		resp.Reason = ReasonPartial
 	}
-	resp.Reason = ReasonPartial
 	resp.unlink()
 	d.fill.stream(resp)
 	d.asSent, d.answers = false, false
-	whole, err := d.Send(ctx, d.fill.wholeRequest(), d.request.target)
+	whole, err := d.Send(ctx, makeWhole(d.fill.ownRequest()), d.request.target)
 	if err != nil {
 		return loader.Result{}, err
 	}
@@ -124,16 +132,22 @@ type storagePlan struct {
 	ttl    time.Duration // of the entry; with a reason, the least TTL of the marker
 	meta   httpvalue.Meta
 	tags   []string
+	stated bool // the lifetime is the origin's
 }
 
 func (d *load) plan(resp *Response) storagePlan {
 	directives := responseDirectives(resp.Header)
 	f := d.freshnessOf(resp, directives)
+	if ttl, imposed := d.request.route.TTL.imposedOn(resp); imposed && ttl > 0 {
+		directives, f = directives.overridden(), freshness{lifetime: clampSeconds(f.age + ttl), age: f.age, known: true}
+	} else if imposed {
+		return storagePlan{reason: ReasonStatus}
+	}
 	if reason := unshareable(resp, directives, f); reason != Cacheable {
 		return storagePlan{reason: reason}
 	}
 	tags, err := tagsOf(resp.Header)
-	p := storagePlan{ttl: f.lifetime - f.age, tags: tags, meta: httpvalue.Meta{Status: resp.StatusCode, Received: resp.received,
+	p := storagePlan{ttl: f.lifetime - f.age, tags: tags, stated: f.stated, meta: httpvalue.Meta{Status: resp.StatusCode, Received: resp.received,
 		InitialAge: f.age, Lifetime: f.lifetime, Flags: flagsOf(resp.Header, directives)}}
 	switch stale := d.staleWindows(directives, -p.ttl); {
 	case err != nil:
@@ -162,7 +176,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	if plan.reason != Cacheable {
 		return d.pass(resp, plan.reason, plan.ttl)
 	}
-	head, reason := d.head(resp, plan.meta)
+	head, reason := d.head(resp, plan)
 	if reason != Cacheable {
 		return d.pass(resp, reason, 0)
 	}
@@ -172,7 +186,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		return d.pass(resp, reason, 0)
 	}
 
-	streams, tags := false, d.request.withPathTag(plan.tags)
+	streams, tags := false, d.request.WithTags(plan.tags)
 	value, reason, err := s.await(ctx, func() {
 		streams = d.answers && d.fill.Receiver != nil
 		if streams {
@@ -203,7 +217,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 }
 
 // head returns the start of a response's value, which its body follows.
-func (d *load) head(resp *Response, meta httpvalue.Meta) ([]byte, Reason) {
+func (d *load) head(resp *Response, plan storagePlan) ([]byte, Reason) {
 	if len(resp.Header["Date"]) == 0 {
 		resp.Header.Set("Date", resp.received.UTC().Format(http.TimeFormat))
 	}
@@ -215,9 +229,9 @@ func (d *load) head(resp *Response, meta httpvalue.Meta) ([]byte, Reason) {
 	if d.asSent && !ok {
 		return nil, ReasonVary
 	}
-	meta.Flags |= d.request.label(resp.Header, audience, varyNames(resp.Header, d.asSent && byCoding))
+	plan.meta.Flags |= d.request.label(resp.Header, audience, varyNames(resp.Header, d.asSent && byCoding, plan.stated))
 	defer delete(resp.Header, selectorHeader)
-	head, err := httpvalue.Head(meta, resp.Header)
+	head, err := httpvalue.Head(plan.meta, resp.Header)
 	switch {
 	case errors.Is(err, httpvalue.ErrTooLarge):
 		return nil, ReasonHeadersTooLarge
@@ -256,6 +270,6 @@ func (d *load) marker(resp *Response, reason Reason, ttl time.Duration) (loader.
 	header := http.Header{reasonHeader: {reason.String()}}
 	meta := httpvalue.Meta{Kind: httpvalue.Pass, Status: resp.StatusCode, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
 	value, err := httpvalue.Head(meta, header)
-	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.withPathTag(nil),
+	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.WithTags(nil),
 		NoStore: reason == ReasonPartial || reason == ReasonBufferLimit}, err
 }

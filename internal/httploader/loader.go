@@ -3,8 +3,9 @@
 //
 // The rules:
 //
-//   - A key is a path and query, after the host if the route passes it on. Its entry holds the
-//     response to whichever request came first, and records which requests it applies to.
+//   - A key is a path and query, after the host if the route passes it on. What a route's rules leave
+//     out of the key, they also leave out of a request that may fill.
+//   - A key's entry holds the response to whichever request came first, and records which requests it applies to.
 //   - An entry whose key has a host is tagged with its path, so that the path invalidates all hosts.
 //   - Any other request uses a variant: a second key that depends on the first, so that
 //     invalidating a URL invalidates all its variants.
@@ -42,6 +43,8 @@ type Config struct {
 	MaxValueBytes int64
 	// PassHost reports that a route has Options.PassHost, so that a key may start with a host.
 	PassHost bool
+	// Routes is nil unless a route of the namespace has Options.ShapesEntries.
+	Routes Routes
 	// LimitsForwards makes clients' requests count toward loads.max-concurrent.
 	LimitsForwards bool
 	// Buffers limits the memory of responses that are being stored or sent.
@@ -87,7 +90,7 @@ func (l *Loader) Uncached(ctx context.Context, r *Request, resp *Response) (valu
 	defer cancel()
 	if resp == nil {
 		plain := Fill{request: *r}
-		if resp, err = l.Send(ctx, plain.wholeRequest(), r.target); err != nil {
+		if resp, err = l.Send(ctx, makeWhole(plain.ownRequest()), r.target); err != nil {
 			return nil, err
 		}
 	}

@@ -6,14 +6,14 @@ import "strings"
 // URL's key can start with the prefix.
 func (l *Loader) NormalPrefix(prefix string) (string, bool) {
 	if strings.Contains(prefix, "/") {
-		r, ok := l.PlainRequest(prefix)
-		return r.Key(), ok
+		host, rest, ok := l.splitKey(prefix)
+		return host + rest, ok
 	}
-	r, ok := l.PlainRequest(prefix + "/") // the prefix ends within the host
-	return r.Host(), ok
+	host, _, ok := l.splitKey(prefix + "/") // the prefix ends within the host
+	return host, ok
 }
 
-// OnAllHosts reports whether a prefix has no host, although keys of the namespace may have one.
+// OnAllHosts reports whether a key or a prefix has no host, although keys of the namespace may have one.
 func (l *Loader) OnAllHosts(prefix string) bool {
 	return l.config.PassHost && strings.HasPrefix(prefix, "/")
 }

@@ -26,6 +26,7 @@ const (
 	ReasonClientNoStore                    // it has no-store, and the route has client-reload
 	ReasonURLTooLong                       // its key would exceed limits.max-key-bytes
 	ReasonCredentials                      // it has credentials, and the response is not public
+	ReasonBypassCookie                     // it has a cookie of the route's cookies.bypass
 	ReasonPartial                          // its method, conditions or range made the response incomplete
 
 	// Reasons that lie in the response.
@@ -60,7 +61,7 @@ const (
 var reasonNames = [ReasonCount]string{
 	ReasonMethod: "method", ReasonUpgrade: "upgrade", ReasonPrecondition: "precondition", ReasonMethodOverride: "method-override",
 	ReasonRequestBody: "request-body", ReasonRangeUnit: "range-unit", ReasonClientNoStore: "client-no-store", ReasonURLTooLong: "url-too-long",
-	ReasonCredentials: "credentials", ReasonPartial: "partial",
+	ReasonCredentials: "credentials", ReasonBypassCookie: "bypass-cookie", ReasonPartial: "partial",
 	ReasonNoStore: "no-store", ReasonPrivate: "private", ReasonSetCookie: "set-cookie", ReasonNoCache: "no-cache", ReasonNoLifetime: "no-lifetime",
 	ReasonExpired: "expired", ReasonStatus: "status", ReasonVary: "vary", ReasonEventStream: "event-stream", ReasonInvalidHeaders: "invalid-headers",
 	ReasonTooLarge: "too-large", ReasonHeadersTooLarge: "headers-too-large", ReasonTooSlow: "too-slow", ReasonTooManyVariants: "too-many-variants",

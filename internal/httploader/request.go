@@ -1,6 +1,7 @@
 package httploader
 
 import (
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -9,42 +10,16 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// Credentials says what a route does with the credentials of a GET or HEAD request.
-type Credentials string
-
-const (
-	// PassCredentials sends the request to the origin, and shares only public responses with it.
-	// The empty string means the same.
-	PassCredentials Credentials = "pass"
-	// StripCredentials removes them.
-	StripCredentials Credentials = "strip"
-	// KeyCredentials caches separately for each set of credentials.
-	KeyCredentials Credentials = "key"
-)
-
-// Options are the settings of one route.
-type Options struct {
-	Credentials Credentials
-	// CredentialHeaders are the canonical names of credentials besides the common ones.
-	CredentialHeaders []string
-	// CredentialParameters are the names of query parameters that are credentials, besides the common ones.
-	CredentialParameters []string
-	// VaryHeaders are the canonical names of headers that select a response, whatever its Vary says.
-	VaryHeaders []string
-	// PassHost forwards the client's Host header, and makes it part of the key.
-	PassHost bool
-	// ClientReload lets a request's Cache-Control header bypass or replace the cached response.
-	ClientReload bool
-}
-
 // Request is a client's request as the origin sees it. It is not safe for concurrent use.
 type Request struct {
 	loader   *Loader
 	client   *http.Request // nil once it is no longer needed
-	options  *Options
+	route    *Route
 	trusted  bool
 	host     string // to forward; empty for the origin's own
-	target   string
+	asked    string // the client's path and query
+	target   string // those of the key, and of a request that may fill
+	cookies  cookies
 	audience string
 	header   http.Header // nil until it is needed, which it is not for most hits
 
@@ -56,12 +31,18 @@ type Request struct {
 
 // NewRequest describes a client's request for target, a path and query. trusted reports that the
 // client is a proxy whose forwarding headers can be believed.
-func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o *Options) Request {
-	r := Request{loader: l, client: client, options: o, trusted: trusted, target: target, hopByHop: hopByHopOf(client.Header)}
+func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o *Route) Request {
+	r := Request{loader: l, client: client, route: o, trusted: trusted, asked: target, target: o.normalize(target), hopByHop: hopByHopOf(client.Header)}
 	if o.PassHost {
 		r.host = NormalHost(client.Host)
 	}
 	credentials, locating := make([]string, 0, 4), make([]string, 0, 4)
+	if o.Cookies.isSet() && isRead(client.Method) && !r.hopByHop.has("Cookie") {
+		r.cookies = o.Cookies.apply(client.Header["Cookie"], o.Credentials == StripCredentials)
+	}
+	if r.cookies.identifies {
+		credentials = append(credentials, "Cookie")
+	}
 	for name := range client.Header {
 		r.hasUnderscore = r.hasUnderscore || strings.Contains(name, "_")
 		switch {
@@ -73,11 +54,11 @@ func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o
 		}
 	}
 	r.audience = r.audienceOf(credentials)
-	if len(locating) > 0 || client.TLS != nil || len(o.VaryHeaders) > 0 {
-		r.location, r.located = r.locationDigest(locating)
-	}
+	r.location, r.located = r.locationDigest(locating, client.TLS != nil)
 	return r
 }
+
+func isRead(method string) bool { return method == http.MethodGet || method == http.MethodHead }
 
 // NormalHost returns a host as keys have it: in lower case, and without a default port.
 func NormalHost(host string) string {
@@ -95,34 +76,56 @@ func (l *Loader) KeySyntax() string {
 // PlainRequest describes a GET without credentials for a key. It reports false if no route could
 // have that key. The request's own Key is the normal spelling.
 func (l *Loader) PlainRequest(key string) (Request, bool) {
-	slash := strings.IndexByte(key, '/')
-	if slash < 0 || slash > 0 && (!l.config.PassHost || key[slash-1] == ':') || strings.Contains(key, "#") {
+	host, target, ok := l.splitKey(key)
+	if !ok {
 		return Request{}, false
 	}
-	r := Request{loader: l, host: NormalHost(key[:slash]), target: key[slash:], header: http.Header{
+	route := l.routeOf(host, target)
+	r := Request{loader: l, route: route, host: host, asked: target, target: route.normalize(target), header: http.Header{
 		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
-	if credentialParameterOf(r.target, nil) != noCredential {
+	if credentialParameterOf(target, route.CredentialParameters) != noCredential {
 		r.audience = unkeyed
 	}
-	return r, r.Valid()
+	r.location, r.located = r.locationDigest(nil, false)
+	return r, true
+}
+
+// splitKey returns a key's normalized host, and the rest. It reports false if no route could have that key.
+func (l *Loader) splitKey(key string) (host, target string, ok bool) {
+	slash := strings.IndexByte(key, '/')
+	if slash < 0 || slash > 0 && (!l.config.PassHost || key[slash-1] == ':') || strings.Contains(key, "#") {
+		return "", "", false
+	}
+	host, target = NormalHost(key[:slash]), key[slash:]
+	return host, target, isValid(host, target)
 }
 
 // Valid reports whether the request can be forwarded. The key of a valid request is never that of
 // a variant, or of another host's URL.
-func (r *Request) Valid() bool {
-	for i := range len(r.target) {
-		if c := r.target[i]; c <= ' ' || c == 0x7f {
+func (r *Request) Valid() bool { return isValid(r.host, r.asked) }
+
+func isValid(host, target string) bool {
+	for i := range len(target) {
+		if c := target[i]; c <= ' ' || c == 0x7f {
 			return false
 		}
 	}
-	return strings.HasPrefix(r.target, "/") && httpguts.ValidHostHeader(r.host)
+	return strings.HasPrefix(target, "/") && httpguts.ValidHostHeader(host)
 }
 
 // Key returns the key of the request's URL.
-func (r *Request) Key() string { return r.KeyOf(r.target) }
+func (r *Request) Key() string { return r.host + r.target }
 
-// KeyOf returns the key of another path and query on the same host.
-func (r *Request) KeyOf(target string) string { return r.host + target }
+// KeyOf returns the key of another path and query on the same host, which may have another route.
+func (r *Request) KeyOf(target string) string {
+	return r.host + r.loader.routeOf(r.host, target).normalize(target)
+}
+
+// HasBypassCookie reports whether the route sends the request to the origin because of a cookie.
+func (r *Request) HasBypassCookie() bool { return r.cookies.bypass }
+
+// leavesOut reports whether a request that may fill lacks something that the client sent.
+func (r *Request) leavesOut() bool { return r.asked != r.target || r.cookies.leavesOut }
 
 // Host returns the Host header to forward, or "" for the origin's own.
 func (r *Request) Host() string { return r.host }
@@ -135,7 +138,16 @@ func (r *Request) Looped() bool {
 	return slices.ContainsFunc(r.client.Header["Via"], func(via string) bool { return strings.Contains(via, r.loader.via) })
 }
 
-// Header returns the end-to-end headers to forward. The caller must not change them.
+// PassedHeader returns the end-to-end headers of a request whose response is not stored. The caller may change the map.
+func (r *Request) PassedHeader() http.Header {
+	h := maps.Clone(r.Header())
+	if r.cookies.leavesOut {
+		h["Cookie"] = r.cookies.forPass
+	}
+	return h
+}
+
+// Header returns the end-to-end headers of a request that may fill. The caller must not change them.
 func (r *Request) Header() http.Header {
 	if r.header != nil {
 		return r.header
@@ -146,6 +158,9 @@ func (r *Request) Header() http.Header {
 		if !r.withholds(name) {
 			h[name] = slices.Clip(values)
 		}
+	}
+	if r.cookies.forFill != nil {
+		h["Cookie"] = slices.Clip(r.cookies.forFill)
 	}
 	if address, _, err := net.SplitHostPort(client.RemoteAddr); err == nil {
 		h["X-Forwarded-For"] = []string{strings.Join(append(h["X-Forwarded-For"], address), ", ")}
@@ -166,16 +181,19 @@ func (r *Request) Header() http.Header {
 
 // withholds reports whether a header of the client is kept from the origin.
 func (r *Request) withholds(name string) bool {
-	if r.hopByHop.has(name) || !r.trusted && isForwarding(name) {
+	if r.hopByHop.has(name) || !r.trusted && isForwarding(name) || r.cookies.filtered && name == "Cookie" {
 		return true
 	}
-	return r.options.Credentials == StripCredentials && (r.client.Method == http.MethodGet || r.client.Method == http.MethodHead) && r.isCredential(name)
+	return r.route.Credentials == StripCredentials && isRead(r.client.Method) && !r.cookies.bypass && r.isCredential(name)
 }
 
 // forwarded is Header()[name] without the allocations, for a header that Header never sets itself.
 func (r *Request) forwarded(name string) []string {
 	if r.header != nil {
 		return r.header[name]
+	}
+	if r.cookies.filtered && name == "Cookie" {
+		return r.cookies.forFill
 	}
 	values := r.client.Header[name]
 	if values == nil || r.withholds(name) {

@@ -51,21 +51,37 @@ func Groups(lines []string) (groups []string, err error) {
 	return groups, err
 }
 
-// PathTag returns the tag that the entries for a path and query have on all hosts. It reports false
-// if the key has a host itself, or if no key of the namespace has one.
-func (l *Loader) PathTag(key string) (string, bool) {
-	if !l.config.PassHost || !strings.HasPrefix(key, "/") {
-		return "", false
+// Invalidated returns the key and the tags whose invalidation removes a URL in any spelling. A URL
+// without a host stands for all hosts, whose routes may give it different forms.
+func (l *Loader) Invalidated(url string) (key string, tags []string, ok bool) {
+	host, target, ok := l.splitKey(url)
+	if !ok {
+		return "", nil, false
 	}
-	return pathTag(key), true
+	key = host + l.routeOf(host, target).normalize(target)
+	if !l.OnAllHosts(url) {
+		return key, nil, true
+	}
+	tags = []string{pathTag(key)}
+	if l.config.Routes != nil {
+		for _, route := range l.config.Routes.All(pathOf(target)) {
+			tags = append(tags, pathTag(route.normalize(target)))
+		}
+	}
+	return key, asSet(tags), true
 }
 
-// pathTag uses a digest, because a key may be longer than a tag.
+// pathTag returns the tag that the entries for a path and query have on all hosts. It uses a digest,
+// because a key may be longer than a tag.
 func pathTag(target string) string { return "cocache-path:" + digestOf([]byte(target)).String() }
 
-func (r *Request) withPathTag(tags []string) []string {
-	if r.host == "" {
-		return tags
+// WithTags appends the tags that every entry for the request's URL has.
+func (r *Request) WithTags(tags []string) []string {
+	if len(r.route.Tags) > 0 {
+		tags = append(tags, r.route.tagger.TagsOf(pathOf(r.target))...)
 	}
-	return append(tags, pathTag(r.target))
+	if r.host != "" {
+		tags = append(tags, pathTag(r.target))
+	}
+	return tags
 }

@@ -23,7 +23,7 @@ const MaxVariants = 256
 const maxVaryNames = 64
 
 // selectorHeader is a stored header that is never sent. It has an entry's audience, the digest of
-// the request headers that the response varies by, and their names.
+// the request headers that the response varies by, their names, and Route.rules if there are any.
 const selectorHeader = "Cocache-Selector"
 
 // An audience is the set of clients that share entries. For keyed credentials it is their digest.
@@ -47,12 +47,12 @@ const (
 
 // Judge returns what e means for the request.
 func (r *Request) Judge(e Entry) Verdict {
-	switch audience, _, _ := e.selector(); {
-	case e.Kind != httpvalue.Complete && audience == r.audience:
+	switch s := e.selector(); {
+	case e.Kind != httpvalue.Complete && s.audience == r.audience && s.rules == r.route.rules:
 		return Pass
 	case e.Kind != httpvalue.Complete:
 		return Mismatch
-	case r.audience == unkeyed && audience == anonymous && e.Flags&flagPublic == 0:
+	case r.audience == unkeyed && s.audience == anonymous && e.Flags&flagPublic == 0:
 		return Pass
 	case !r.fits(e):
 		return Mismatch
@@ -67,19 +67,21 @@ func (r *Request) fits(e Entry) bool {
 	if e.Status == 0 { // a value that a client has put
 		return r.audience == anonymous
 	}
-	if e.Flags&flagIdentified == 0 && !r.trustsEarlier(e) {
+	s, isEarlier := e.selector(), e.Flags&flagIdentified == 0
+	if isEarlier && !r.trustsEarlier(e) {
 		return false
 	}
-	audience, digest, names := e.selector()
-	isPublic := r.audience == unkeyed && audience == anonymous && e.Flags&flagPublic != 0
-	return (audience == r.audience || isPublic) && r.hasDigest(digest, names)
+	if !isEarlier && s.rules != r.route.rules {
+		return false
+	}
+	isPublic := r.audience == unkeyed && s.audience == anonymous && e.Flags&flagPublic != 0
+	return (s.audience == r.audience || isPublic) && r.hasDigest(s.digest, s.names)
 }
 
 // VariantKey returns the key to try after the given number of mismatches, the last of them with e.
 // Variants share a fixed number of slots, which limits them across all instances without a counter.
 func (r *Request) VariantKey(e Entry, mismatches int) string {
-	_, _, names := e.selector()
-	sum := sha256.Sum256(append([]byte(r.varyDigest(names)), byte(mismatches)))
+	sum := sha256.Sum256(append([]byte(r.varyDigest(e.selector().names)+r.route.rules), byte(mismatches)))
 	slot := binary.BigEndian.Uint32(sum[:]) % MaxVariants
 	return r.Key() + " " + r.audience + "#" + strconv.Itoa(int(slot))
 }
@@ -87,26 +89,35 @@ func (r *Request) VariantKey(e Entry, mismatches int) string {
 // label records in h which requests an entry is for, and returns the flag that says so.
 func (r *Request) label(h http.Header, audience string, vary []string) uint16 {
 	delete(h, selectorHeader) // the origin has no say in it
-	if audience == anonymous && len(vary) == 0 && !r.located {
+	if audience == anonymous && len(vary) == 0 && !r.located && r.route.rules == "" {
 		return 0
 	}
 	names := strings.Join(vary, ",")
-	h[selectorHeader] = []string{audience + ";" + r.varyDigest(names) + ";" + names}
+	text := audience + ";" + r.varyDigest(names) + ";" + names
+	if r.route.rules != "" { // release 0.3.0 takes them for a name, and then finds that no request fits
+		text += ";" + r.route.rules
+	}
+	h[selectorHeader] = []string{text}
 	return flagSelector
 }
 
-func (e Entry) selector() (audience, digest, names string) {
+// selector is the content of selectorHeader.
+type selector struct{ audience, digest, names, rules string }
+
+func (e Entry) selector() (s selector) {
 	if e.Flags&flagSelector == 0 {
-		return anonymous, "", ""
+		return selector{}
 	}
-	audience, rest, _ := strings.Cut(e.Get(selectorHeader), ";")
-	digest, names, _ = strings.Cut(rest, ";")
-	return audience, digest, names
+	rest := e.Get(selectorHeader)
+	s.audience, rest, _ = strings.Cut(rest, ";")
+	s.digest, rest, _ = strings.Cut(rest, ";")
+	s.names, s.rules, _ = strings.Cut(rest, ";")
+	return s
 }
 
 // varyNames returns the request headers that select a response, in canonical form and order.
-// Accept-Encoding is one of them only with byCoding.
-func varyNames(h http.Header, byCoding bool) (names []string) {
+// Accept-Encoding is one of them only with byCoding. stated reports that the lifetime is the origin's.
+func varyNames(h http.Header, byCoding, stated bool) (names []string) {
 	for name := range httpfield.Members(h["Vary"]) {
 		if name = textproto.CanonicalMIMEHeaderKey(name); name != "Accept-Encoding" {
 			names = append(names, name)
@@ -116,7 +127,7 @@ func varyNames(h http.Header, byCoding bool) (names []string) {
 		names = append(names, "Accept-Encoding")
 	}
 	slices.Sort(names)
-	if !statesLifetime(h, responseDirectives(h)) {
+	if !stated {
 		names = append(names, negotiation)
 	}
 	return slices.Compact(names)
@@ -194,16 +205,16 @@ func (r *Request) aliasesOf(name string) (aliases []string) {
 
 // audienceOf returns the audience of a client whose forwarded credentials are in the named headers, or in the query.
 func (r *Request) audienceOf(names []string) string {
-	switch inQuery := credentialParameterOf(r.target, r.options.CredentialParameters); {
+	switch inQuery := credentialParameterOf(r.target, r.route.CredentialParameters); {
 	case len(names) == 0 && inQuery == noCredential:
 		return anonymous
-	case r.options.Credentials != KeyCredentials, inQuery == signature:
+	case r.route.Credentials != KeyCredentials, inQuery == signature:
 		return unkeyed
 	}
 	text := append([]byte(r.Key()), '\n') // so that Redis does not reveal which URLs one user requested
 	slices.Sort(names)
 	for _, name := range names {
-		text = appendField(text, name, r.client.Header[name])
+		text = appendField(text, name, r.forwarded(name))
 	}
 	return digestOf(text).String()
 }

@@ -54,6 +54,9 @@ func NewTags(tags ...string) Tags {
 	return Tags{entry.EncodeWitnesses(list)}
 }
 
+// With returns a list that has the given tags too.
+func (t Tags) With(tags ...string) Tags { return NewTags(append(t.list(), tags...)...) }
+
 func (t Tags) list() (tags []string) {
 	for _, w := range t.packed.List() {
 		tags = append(tags, w.Name)

@@ -19,7 +19,7 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-var seeds = flag.Uint64("seeds", 4, "the number of origins that TestProxyIsTransparent generates")
+var seeds = flag.Uint64("seeds", 6, "the number of origins that TestProxyIsTransparent generates")
 
 // The headers that the proxy may add or change, as docs/reference/http-caching.md lists them.
 var (
@@ -31,6 +31,7 @@ var (
 type comparison struct {
 	*testing.T
 	origin        *generatedOrigin
+	rules         rules
 	direct, proxy string
 	transport     *http.Transport
 	probes, hits  atomic.Int64
@@ -44,7 +45,7 @@ func TestProxyIsTransparent(t *testing.T) {
 			d := dice{rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // it must be repeatable
 			c := newComparison(t, d)
 			for n := 0; n < 150 && !t.Failed(); n++ {
-				target := fmt.Sprint("/", d.IntN(len(c.origin.resources)), oneOf(d, "", "", "?a=1&b=%2F"))
+				target := fmt.Sprint("/", d.IntN(len(c.origin.resources)), oneOf(d, "", "", "", "?a=1&b=%2F", "?b=%2F&utm_id=1&a=1", "?a=2&a=1", "?utm_id=2"))
 				if d.oneIn(8) {
 					c.compare(d.request(oneOf(d, "POST", "PUT", "DELETE", "OPTIONS"), target, `"none"`))
 				}
@@ -65,14 +66,15 @@ func TestProxyIsTransparent(t *testing.T) {
 
 func newComparison(t *testing.T, d dice) *comparison {
 	o := &generatedOrigin{resources: map[string]resource{}, written: map[string]string{}, received: map[string][]received{}}
-	for n := range 16 {
-		o.resources[fmt.Sprint("/", n)] = d.resource()
+	rules := d.rules()
+	for n := range 12 {
+		o.resources[fmt.Sprint("/", n)] = d.resource(rules)
 	}
 	server := httptest.NewServer(o)
 	t.Cleanup(server.Close)
-	in := start(t, listeners+embedded+fmt.Sprintf("routes: [{ path: /, namespace: site, credentials: %s }]\n"+
-		"namespaces: { site: { loader: { http: { origin: '%s', default-ttl: %s } } } }\n", oneOf(d, "pass", "key"), server.URL, oneOf(d, "10m", "off")))
-	c := &comparison{T: t, origin: o, direct: server.Listener.Addr().String(), proxy: in.proxy, transport: &http.Transport{DisableCompression: true}}
+	in := start(t, listeners+embedded+fmt.Sprintf("routes: [{ path: '/{id}', namespace: site, tags: '{id}', invalidates: '{id}', credentials: %s, %s }]\n"+
+		"namespaces: { site: { loader: { http: { origin: '%s', default-ttl: %s } } } }\n", oneOf(d, "pass", "key"), rules, server.URL, oneOf(d, "10m", "off")))
+	c := &comparison{T: t, origin: o, rules: rules, direct: server.Listener.Addr().String(), proxy: in.proxy, transport: &http.Transport{DisableCompression: true}}
 	t.Cleanup(c.transport.CloseIdleConnections)
 	return c
 }
@@ -109,11 +111,14 @@ func (c *comparison) compare(r generatedRequest) {
 	var fault string
 	if res.storable && (r.method == http.MethodGet || r.method == http.MethodHead) {
 		fault = c.judgeStorable(r, got)
+		if fault != "" && c.judgeStorable(c.rules.filling(r), got) == "" {
+			fault = ""
+		}
 	} else {
 		fault = c.judgeUnstorable(r, got, forwarded)
 	}
 	if fault != "" {
-		c.Errorf("%s\nrequest: %+v\nresource: %+v\ngot: %d %v %.200q", fault, r, res, got.Status, got.Header, got.Body)
+		c.Errorf("%s\nrules: %v\nrequest: %+v\nresource: %+v\ngot: %d %v %.200q", fault, c.rules, r, res, got.Status, got.Header, got.Body)
 	}
 	if etag := got.Header.Get("Etag"); etag != "" {
 		c.etags.Store(r.target, etag)
@@ -125,7 +130,10 @@ func (c *comparison) judgeUnstorable(r generatedRequest, got servicetest.Respons
 	if len(forwarded) != 1 {
 		return fmt.Sprintf("the origin got %d requests", len(forwarded))
 	}
-	if forwarded[0].header.Get("Accept-Encoding") == "identity" && !r.has("Authorization", "Cookie", "X-Api-Key") && r.method == http.MethodGet {
+	if strings.Contains(got.Header.Get("Cache-Status"), "fwd=uri-miss") && forwarded[0].differsFrom(r) {
+		r = c.rules.filling(r)
+	}
+	if forwarded[0].header.Get("Accept-Encoding") == "identity" && !r.has("Authorization", "X-Api-Key") && !r.hasValue("Cookie", "user=") && r.method == http.MethodGet {
 		r = r.without("Accept-Encoding") // as in an anonymous request that may fill
 		r.headers = append(r.headers, "Accept-Encoding: identity")
 	}
@@ -186,6 +194,12 @@ func (c *comparison) judgeStorable(r generatedRequest, got servicetest.Response)
 		return fmt.Sprintf("want the headers %v", want.Header)
 	}
 	return ""
+}
+
+// differsFrom reports whether the origin got another URL or other cookies than the client sent.
+func (got received) differsFrom(r generatedRequest) bool {
+	cookie := got.header.Get("Cookie")
+	return got.line != r.method+" "+r.target || r.has("Cookie") && !slices.Contains(r.headers, "Cookie: "+cookie)
 }
 
 func gunzip(body string) string {

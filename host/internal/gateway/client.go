@@ -22,22 +22,30 @@ func (g *gateway) trusts(addr netip.Addr) bool {
 	return slices.ContainsFunc(g.TrustedProxies, func(network netip.Prefix) bool { return network.Contains(addr.Unmap()) })
 }
 
-// clientAddress returns the nearest address in the forwarding chain that is not a trusted proxy.
-// Whatever precedes it was written by the client.
-func (x *exchange) clientAddress() string {
+// nearestClient returns the nearest address in the forwarding chain that is not a trusted proxy.
+// Whatever precedes it was written by the client. The result is invalid on a Unix socket. isProxy
+// reports that the address is still that of a proxy, whose own client is unknown.
+func (x *exchange) nearestClient() (client netip.Addr, isProxy bool) {
 	peer, _ := netip.ParseAddrPort(x.Request.RemoteAddr)
-	client := peer.Addr()
-	for _, hop := range slices.Backward(strings.Split(strings.Join(x.Request.Header["X-Forwarded-For"], ","), ",")) {
+	client, h := peer.Addr(), x.Request.Header
+	isProxy = h["X-Forwarded-For"] != nil || h["Forwarded"] != nil || h["X-Real-Ip"] != nil
+	hops := strings.Split(strings.Join(h["X-Forwarded-For"], ","), ",")
+	for i, hop := range slices.Backward(hops) {
 		previous := parseHop(strings.TrimSpace(hop))
 		if !previous.IsValid() || !x.trusts(client) {
 			break
 		}
-		client = previous
+		client, isProxy = previous, i > 0
 	}
-	if !client.IsValid() {
-		return x.Request.RemoteAddr
+	return client.Unmap().WithZone(""), isProxy
+}
+
+// clientAddress returns nearestClient for the log.
+func (x *exchange) clientAddress() string {
+	if client, _ := x.nearestClient(); client.IsValid() {
+		return client.String()
 	}
-	return client.Unmap().WithZone("").String()
+	return x.Request.RemoteAddr
 }
 
 // parseHop reads a member of X-Forwarded-For, to which some load balancers add the port. The result may be invalid.

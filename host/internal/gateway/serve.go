@@ -51,7 +51,7 @@ func (x *exchange) findRoute() *problem.Problem {
 	if !strings.HasPrefix(x.target, "/") { // an absolute URL, "*" or CONNECT
 		x.target = x.Request.URL.RequestURI()
 	}
-	path, _, _ := strings.Cut(x.target, "?")
+	path := pathOf(x.target)
 	switch {
 	case x.Request.Method == http.MethodConnect || !strings.HasPrefix(path, "/") || strings.Contains(x.target, "#"):
 		return problem.InvalidRequest("the request target must be a path with an optional query")
@@ -76,7 +76,7 @@ func (x *exchange) match(path string) (_ *routes.Route, known bool) {
 
 // leavesRoute reports whether an origin may resolve the path to one that has another route, or none.
 func (x *exchange) leavesRoute() bool {
-	path, _, _ := strings.Cut(x.target, "?")
+	path := pathOf(x.target)
 	for _, spelling := range routes.OtherSpellings(path) {
 		if route, _ := x.match(spelling); route != x.route {
 			return true
@@ -113,8 +113,11 @@ func (x *exchange) serveNamespace() *problem.Problem {
 		if x.leavesRoute() {
 			return problem.InvalidRequest("the path belongs to another route, or to none, once its slashes are decoded and merged and its ;parameters are removed")
 		}
+		if x.Request.Method == methodPurge && len(x.route.HTTP.Purge) > 0 {
+			return x.servePurge(proxy)
+		}
 		x.hidesHost = !x.route.HTTP.PassHost
-		return proxy.Serve(x, x.Request, x.route.URLOf(x.target), &x.route.HTTP, x.want)
+		return proxy.Serve(x, x.Request, x.route.URLOf(x.target), x.route.Rules, x.want)
 	}
 	if x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead {
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: "this route is read-only; use GET or HEAD", Allow: "GET, HEAD"}
@@ -124,4 +127,12 @@ func (x *exchange) serveNamespace() *problem.Problem {
 		return x.serveSet(key)
 	}
 	return x.serveValue(key)
+}
+
+// InvalidatedTags implements httpcache.Client.
+func (x *exchange) InvalidatedTags() []string { return x.route.InvalidatedTags(pathOf(x.target)) }
+
+func pathOf(target string) string {
+	path, _, _ := strings.Cut(target, "?")
+	return path
 }

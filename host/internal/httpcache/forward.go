@@ -8,7 +8,6 @@ import (
 	"errors"
 	"io"
 	"log"
-	"maps"
 	"net/http"
 	"net/http/httputil"
 	"strconv"
@@ -32,7 +31,7 @@ func (x *exchange) forward(ctx context.Context, reason httploader.Reason) error 
 		_ = http.NewResponseController(x.w).EnableFullDuplex() // HTTP/2 always is
 	}
 	return x.relay(ctx, fwd, reason, func(out *http.Request) (*httploader.Response, error) {
-		header := maps.Clone(x.request.Header())
+		header := x.request.PassedHeader()
 		for _, name := range [...]string{"Connection", "Upgrade", "Te"} { // as ReverseProxy has set them
 			if values := out.Header[name]; values != nil {
 				header[name] = values
@@ -85,7 +84,7 @@ func (x *exchange) countHop() bool {
 // validate asks the origin whether the entry is also the response to this request. Validations run
 // in parallel and store nothing.
 func (x *exchange) validate(ctx context.Context, m *match) error {
-	out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: maps.Clone(x.request.Header())}
+	out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: x.request.PassedHeader()}
 	out.Header["If-None-Match"] = []string{m.entry.Get("Etag")}
 	resp, err := x.send(ctx, out)
 	if err != nil {

@@ -74,7 +74,7 @@ func TestRouteNamesSelectingHeaders(t *testing.T) {
 		a := w.instance()
 		w.originEchoes("", "X-Version", cacheable)
 		a.get("/b", "7", "X-Version: 7")
-		a.options.VaryHeaders = []string{"X-Version"}
+		a.options.Vary = []string{"X-Version"}
 		a.get("/b", "")
 		w.expectRequests(2)
 		expectVariants(w, a, "X-Version", "7", "", cacheable)

@@ -1,7 +1,6 @@
 package httpcache
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -10,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/runtime/cache"
 )
 
 func isSafe(method string) bool {
@@ -29,12 +27,12 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	ctx := context.WithoutCancel(client)
 	resp, err := x.send(ctx, out)
 	if err != nil { // the origin may have committed
-		x.invalidate(ctx, x.writtenKeys(), nil)
+		x.invalidate(ctx, x.writtenKeys(), x.w.InvalidatedTags())
 		return nil, err
 	}
-	var keys []string
+	var keys, tags []string
 	if status := resp.StatusCode; status < http.StatusBadRequest || status >= http.StatusInternalServerError {
-		keys = x.writtenKeys()
+		keys, tags = x.writtenKeys(), x.w.InvalidatedTags()
 		for _, ref := range slices.Concat(resp.Header["Location"], resp.Header["Content-Location"]) {
 			if target, ok := resolve(x.r.Host, x.target, ref); ok {
 				keys = append(keys, x.request.KeyOf(target))
@@ -43,7 +41,7 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	}
 	groups, err := httploader.Groups(resp.Header["Cache-Group-Invalidation"])
 	x.warn(err)
-	x.invalidate(ctx, keys, groups)
+	x.invalidate(ctx, keys, append(tags, groups...))
 	resp.CloseWith(client)
 	return resp, nil
 }
@@ -86,52 +84,4 @@ func (p *Proxy) warn(err error) {
 	if err != nil && p.warnings.Due() {
 		p.log.Warn("could not invalidate after a write to the origin; cached responses may be outdated until they expire", "error", err)
 	}
-}
-
-// InvalidateAll implements directory.Invalidator. It refuses a key that no route could have, because
-// success would hide the mistake.
-func (p *Proxy) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
-	outcomes := make([]cache.Invalidation, len(keys))
-	var valid []string
-	var at []int
-	for i, key := range keys {
-		if _, ok := p.loader.PlainRequest(key); ok {
-			valid, at = append(valid, key), append(at, i)
-		} else {
-			outcomes[i].Err = &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
-		}
-	}
-	for j, outcome := range p.URLs().InvalidateAll(ctx, valid) {
-		outcomes[at[j]] = outcome
-	}
-	return outcomes
-}
-
-// URLs is the namespace's cache for writers whose keys come from data, such as invalidate-on rules.
-type URLs struct {
-	*cache.Cache
-	loader *httploader.Loader
-}
-
-// URLs returns the namespace's cache, with invalidations that understand hosts.
-func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader} }
-
-// InvalidateAll accepts any spelling of a host, and invalidates a path without a host on all hosts.
-func (u URLs) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
-	keys = slices.Clone(keys)
-	var tags []string
-	var at []int
-	for i, key := range keys {
-		if tag, ok := u.loader.PathTag(key); ok {
-			tags, at = append(tags, tag), append(at, i)
-		} else if r, ok := u.loader.PlainRequest(key); ok {
-			keys[i] = r.Key()
-		}
-	}
-	outcomes := u.Cache.InvalidateAll(ctx, keys)
-	for j, ofTag := range u.InvalidateTags(ctx, tags) {
-		o := &outcomes[at[j]]
-		o.Queued, o.Err = o.Queued || ofTag.Queued, cmp.Or(o.Err, ofTag.Err)
-	}
-	return outcomes
 }

@@ -2,6 +2,7 @@ package httpcache
 
 import (
 	"context"
+	"strings"
 
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -12,12 +13,17 @@ func (p *Proxy) InvalidatePrefixes(ctx context.Context, prefixes []string) []cac
 }
 
 // InvalidatePrefixes accepts any spelling of a host, and invalidates a path without a host on all
-// hosts. It refuses a prefix that no URL could have, because success would hide the mistake.
+// hosts. A path and a question mark stand for that path with any query, or none.
+// It refuses a prefix that no URL could have, because success would hide the mistake.
 func (u URLs) InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation {
 	outcomes := make([]cache.Invalidation, len(prefixes))
-	var ofKeys, ofPaths prefixBatch
+	var ofKeys, ofPaths, withoutQuery batch
 	for i, prefix := range prefixes {
-		switch normal, ok := u.loader.NormalPrefix(prefix); {
+		normal, ok := u.loader.NormalPrefix(prefix)
+		if path, query, hasQuery := strings.Cut(normal, "?"); ok && hasQuery && query == "" {
+			withoutQuery.add(i, path)
+		}
+		switch {
 		case !ok:
 			outcomes[i].Err = &cache.InvalidError{What: "prefix", Text: u.loader.PrefixSyntax()}
 		case u.loader.OnAllHosts(normal):
@@ -28,25 +34,6 @@ func (u URLs) InvalidatePrefixes(ctx context.Context, prefixes []string) []cache
 	}
 	ofKeys.send(ctx, u.Cache.InvalidatePrefixes, outcomes)
 	ofPaths.send(ctx, u.InvalidatePathPrefixes, outcomes)
+	withoutQuery.send(ctx, u.InvalidateAll, outcomes)
 	return outcomes
-}
-
-// prefixBatch is some of a call's prefixes, with their indexes in the call.
-type prefixBatch struct {
-	prefixes []string
-	indexes  []int
-}
-
-func (b *prefixBatch) add(index int, prefix string) {
-	b.prefixes, b.indexes = append(b.prefixes, prefix), append(b.indexes, index)
-}
-
-// send invalidates the prefixes, and stores each outcome at its prefix's index.
-func (b *prefixBatch) send(ctx context.Context, invalidate func(context.Context, []string) []cache.Invalidation, outcomes []cache.Invalidation) {
-	if len(b.prefixes) == 0 {
-		return
-	}
-	for i, outcome := range invalidate(ctx, b.prefixes) {
-		outcomes[b.indexes[i]] = outcome
-	}
 }

@@ -50,7 +50,7 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 	}
 }
 
-// Attach makes a Proxy the Reader, the Invalidator and the Prefixes of ns. c is the namespace's cache,
+// Attach makes a Proxy the Reader, the Invalidator, the Prefixes and the Cache of ns. c is the namespace's cache,
 // opened with o after Configure. The Logger, Failed and LoadFailed of o must be set.
 func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cache.Options, passes *Passes) {
 	p := &Proxy{cache: c, passes: passes, loader: l, namespace: ns, policy: c.Policy(), log: o.Logger.With("namespace", ns.Name),
@@ -59,7 +59,7 @@ func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cac
 			o.LoadFailed(ctx, key, err)
 		}}
 	p.sending.Share = l.Config().Buffers
-	ns.Reader, ns.Invalidator, ns.Prefixes = p, p, p
+	ns.Reader, ns.Invalidator, ns.Prefixes, ns.Cache = p, p, p, p
 }
 
 // Of returns the Proxy of a namespace, or nil if it has no http loader.
@@ -75,6 +75,8 @@ type Client interface {
 	FromTrustedProxy() bool
 	// LoadContext returns the context for a read that may load. A hit does not call it.
 	LoadContext() context.Context
+	// InvalidatedTags returns the tags that the route invalidates if the request is a write.
+	InvalidatedTags() []string
 	// WatchStream is called when a response of unknown length or an upgrade begins. The listener may
 	// call end from any goroutine, to cut it off. stop is called when the response has ended.
 	WatchStream(end func()) (stop func())
@@ -95,7 +97,7 @@ type exchange struct {
 // Serve answers a request of any method for target, a path and query. If it returns a problem, it
 // has written nothing. It panics with http.ErrAbortHandler if the origin fails in the middle of a body.
 // want limits the age of a cached response.
-func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Options, want cache.Want) *problem.Problem {
+func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Route, want cache.Want) *problem.Problem {
 	ctx := r.Context()
 	x := exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.NewRequest(r, target, w.FromTrustedProxy(), o)}
 	switch {
@@ -133,7 +135,7 @@ func problemOf(ctx context.Context, err error) *problem.Problem {
 
 // bypassReason returns why the response to a GET depends on something that no entry records, or is
 // known to be a stream. Otherwise it returns Cacheable.
-func (x *exchange) bypassReason(o *httploader.Options) httploader.Reason {
+func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
 	h := x.r.Header
 	for name, values := range h {
 		switch name {
@@ -150,6 +152,8 @@ func (x *exchange) bypassReason(o *httploader.Options) httploader.Reason {
 		}
 	}
 	switch {
+	case x.request.HasBypassCookie():
+		return httploader.ReasonBypassCookie
 	case x.r.ContentLength != 0:
 		return httploader.ReasonRequestBody
 	case slices.ContainsFunc(h["Accept"], func(line string) bool { return strings.Contains(strings.ToLower(line), "text/event-stream") }):
@@ -163,7 +167,7 @@ func (x *exchange) bypassReason(o *httploader.Options) httploader.Reason {
 }
 
 // wanted adds a request's Cache-Control header to want. By default a client cannot cause a load.
-func wanted(want cache.Want, h http.Header, o *httploader.Options) cache.Want {
+func wanted(want cache.Want, h http.Header, o *httploader.Route) cache.Want {
 	asked := caching.Wanted(h)
 	want.Held, want.Anew = asked.Held, o.ClientReload && (asked.Anew || asked.MaxAge == policy.Off)
 	return want

@@ -188,6 +188,8 @@ type client struct {
 	stalled  chan struct{} // if set, the response waits until it is closed
 	informed []string      // the status and Link of each informational response
 	aborted  bool
+
+	invalidates []string
 }
 
 func (c *client) WriteHeader(status int) {
@@ -201,6 +203,13 @@ func (c *client) WriteHeader(status int) {
 	c.ResponseRecorder.WriteHeader(status)
 }
 
+// fixedTags implements httploader.Tagger for tags without parameters.
+type fixedTags []string
+
+func (t fixedTags) TagsOf(string) []string { return t }
+func (fixedTags) Sources() string          { return "" }
+
+func (c *client) InvalidatedTags() []string      { return c.invalidates }
 func (*client) WatchStream(func()) (stop func()) { return func() {} }
 func (*client) NotCached(httploader.Reason)      {}
 func (c *client) FromTrustedProxy() bool         { return c.trusted }
@@ -216,7 +225,8 @@ func (i *instance) start(request string, headers ...string) *client {
 		r.Host = r.Header.Get("Host")
 		delete(r.Header, "Host")
 	}
-	options := i.options
+	route := httploader.NewRoute(i.options, fixedTags(i.options.Tags))
+	c.invalidates = i.options.Invalidates
 	go func() {
 		defer close(c.done)
 		defer leave()
@@ -227,7 +237,7 @@ func (i *instance) start(request string, headers ...string) *client {
 				panic(p)
 			}
 		}()
-		if p := i.Serve(c, r, target, &options, cache.Want{}); p != nil {
+		if p := i.Serve(c, r, target, route, cache.Want{}); p != nil {
 			c.WriteHeader(p.Status)
 		}
 	}()

@@ -48,7 +48,7 @@ func (s service) Acquire(ctx context.Context, name nsname.Name) (*admin.Namespac
 		return nil, nil, refused
 	}
 	ns := v.Config()
-	out := &admin.Namespace{Name: ns.Name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.Space, Quota: v.RateLimit()}
+	out := &admin.Namespace{Name: ns.Name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.KeyedSpace(), Quota: v.RateLimit()}
 	if !ns.Policy.Type.Sole() {
 		out.Derived, _ = v.Space.(admin.Derived)
 	}

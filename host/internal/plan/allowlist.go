@@ -29,7 +29,9 @@ var namespaceFields = allow(`
 		"loader.allow.databases": databases, "loader.sql.database": databases, "invalidate-on.database": databases})
 
 // routeFields are the fields that tenants may set in a route.
-var routeFields = allow(`path namespace key cors.origins cors.credentials credentials credential-headers credential-parameters vary-headers pass-host client-reload`, map[string]*grant{"host": hosts})
+var routeFields = allow(`
+	ttl.override ttl.status.* tags invalidates query.ignore query.only query.sort cookies.bypass cookies.key cookies.ignore vary purge
+	path namespace key cors.origins cors.credentials credentials credential-headers credential-parameters pass-host client-reload`, map[string]*grant{"host": hosts})
 
 // alternatives tell a tenant what to use in place of a forbidden field, by the field's name.
 var alternatives = map[string]string{
@@ -121,7 +123,46 @@ func (s Screen) Routes(n *document.Node, known field.Section) *document.Node {
 			s.Reader.Add(item.Key, document.Join(item.Path, "host"), "is required in a tenant's route")
 		}
 	}
-	return s.filter(n, routeFields, field.Nested(known))
+	n = s.filter(n, routeFields, field.Nested(known))
+	if n.Kind == document.Mapping {
+		return s.limitRoute(n)
+	}
+	for i, item := range n.Items {
+		n.Items[i] = s.limitRoute(item)
+	}
+	return n
+}
+
+// limitRoute applies the plan to a route's rules. A stored route loses purge with its grant, and keeps serving.
+func (s Screen) limitRoute(n *document.Node) *document.Node {
+	if at := n.Get("purge"); at != nil && !s.purge {
+		if s.Strict {
+			s.Reader.FailKey(at, "plan %s %s purge; the operator can grant it with allow.purge", s.Name, NotGranted)
+		}
+		n = n.Without("purge")
+	}
+	ttl, maximums := n.Get("ttl"), s.ownMaximums()
+	if ttl == nil || ttl.Kind != document.Mapping {
+		return n
+	}
+	for _, limit := range []*document.Node{maximums.Get("max-ttl"), maximums.Get("loader", "http", "default-ttl")} {
+		if limit != nil {
+			ttl = s.Limit(ttl, everywhere(ttl, limit))
+		}
+	}
+	return n.With("ttl", ttl)
+}
+
+// everywhere returns maximums of the shape of n, with one limit for all its values.
+func everywhere(n, limit *document.Node) *document.Node {
+	if n.Kind != document.Mapping {
+		return limit
+	}
+	out := n.Only()
+	for _, e := range n.Entries {
+		out.Entries = append(out.Entries, document.Entry{Name: e.Name, Value: everywhere(e.Value, limit)})
+	}
+	return out
 }
 
 func (s Screen) filter(n *document.Node, rule *allowed, known field.Value) *document.Node {

@@ -37,6 +37,7 @@ type Plan struct {
 
 	origins, databases, hosts []string // may contain placeholder
 	rowSecurityTables         []string
+	purge                     bool
 	defaults, maximums        *document.Node // as the operator wrote them, after substitution; may be nil
 }
 
@@ -131,6 +132,7 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 			{Name: "row-security-tables", Doc: "tables whose invalidate-on rules may reveal rows that row-level security hides", Example: "public.orders",
 				Value: field.Texts(&p.rowSecurityTables, field.AnyText, tableName)},
 			{Name: "hosts", Doc: "host names of routes; the first label may be *", Example: "{tenant}.example.com", Value: field.Texts(&p.hosts, field.AnyText, hostPattern)},
+			{Name: "purge", Doc: "let routes accept PURGE, which trusts client addresses instead of a token", Example: "true", Value: field.Unless(&p.purge, field.Switch(&p.purge))},
 		})},
 	}
 }

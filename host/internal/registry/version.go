@@ -90,8 +90,8 @@ func (v *Version) Verify(ctx context.Context, o verify.Options) (verify.Report, 
 	return report, err
 }
 
-// InvalidationTarget returns the Space through which invalidate-on rules must invalidate keys.
-func (v *Version) InvalidationTarget() cache.Space {
+// KeyedSpace returns the Space for keys that users or invalidate-on rules have spelled.
+func (v *Version) KeyedSpace() cache.Space {
 	if proxy := httpcache.Of(&v.api); proxy != nil {
 		return proxy.URLs()
 	}
@@ -143,6 +143,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	}
 	if origin != nil {
 		httpcache.Attach(&v.api, space.(*cache.Cache), origin, o, &e.passes)
+		v.api.Maintenance.Space = v.KeyedSpace()
 	}
 	if v.storage != nil {
 		v.storage.CleanUp = v.api.Keyspace.CleanUp

@@ -204,7 +204,7 @@ var _, _ cdc.Cache = (*cache.Cache)(nil), (*cache.Versioned)(nil)
 func (c *Consumers) withCache(name string, use func(cdc.Cache) error) error {
 	if v, refused := c.registry.View().AcquireVersion(c.ctx, nsname.Parse(name)); refused == nil {
 		defer v.Release()
-		if target, ok := v.InvalidationTarget().(cdc.Cache); ok {
+		if target, ok := v.KeyedSpace().(cdc.Cache); ok {
 			return use(target)
 		}
 	}

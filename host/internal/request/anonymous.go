@@ -25,6 +25,7 @@ var anonymousCodes = map[string]string{
 	"not-cached":          ownMessage,
 	"not-found":           ownMessage,
 	"position-timeout":    ownMessage,
+	"purge-forbidden":     ownMessage,
 	"request-timeout":     ownMessage,
 	"starting":            ownMessage,
 

@@ -16,7 +16,6 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/keytemplate"
 )
 
 // Spec is a route as users write it.
@@ -32,16 +31,20 @@ type Spec struct {
 // Route is a valid Spec. It is immutable.
 type Route struct {
 	Spec
+	// Rules are those of Spec.HTTP.
+	Rules *httploader.Route
+
 	index       int // in the list of specs
 	pattern     pattern
-	key         keytemplate.Template
-	keySegments []int // the segment for each column of key
+	key         template
+	urls        pattern // see urlPattern
+	invalidates tagList
 }
 
 // Error is a fault in one field of a list of routes.
 type Error struct {
 	Index   int
-	Field   string // as users write it, such as "path" or "cors.origins"
+	Field   string // as users write it, such as "path", "cors.origins" or, for an item, "tags.0"
 	Message string
 }
 
@@ -76,6 +79,7 @@ const maxAmbiguities = 100
 
 func compile(specs []Spec) (s *Set, faults []*Error) {
 	s = &Set{byHost: map[string][]*Route{}}
+	var valid []*Route
 	for i, spec := range specs {
 		route, fault := newRoute(spec)
 		if fault != nil {
@@ -83,7 +87,7 @@ func compile(specs []Spec) (s *Set, faults []*Error) {
 			faults = append(faults, fault)
 			continue
 		}
-		route.index = i
+		route.index, valid = i, append(valid, route)
 		s.byHost[route.Host] = append(s.byHost[route.Host], route)
 	}
 	rivals := map[*Route]*Route{}
@@ -95,7 +99,7 @@ func compile(specs []Spec) (s *Set, faults []*Error) {
 	for _, r := range ambiguous[:min(len(ambiguous), maxAmbiguities)] {
 		faults = append(faults, r.ambiguity(rivals[r]))
 	}
-	return s, faults
+	return s, append(faults, s.findQueryConflicts(valid)...)
 }
 
 func newRoute(spec Spec) (_ *Route, fault *Error) {
@@ -108,29 +112,17 @@ func newRoute(spec Spec) (_ *Route, fault *Error) {
 		return nil, &Error{Field: "path", Message: err.Error()}
 	}
 	if spec.Key != "" {
-		if err := r.parseKey(); err != nil {
+		if r.key, err = bind(r.Key, r.pattern, r.notInPath); err != nil {
 			return nil, &Error{Field: "key", Message: err.Error()}
 		}
 	}
 	if err := spec.CORS.check(); err != nil {
 		return nil, &Error{Field: "cors.origins", Message: err.Error()}
 	}
+	if fault := r.prepareRules(); fault != nil {
+		return nil, fault
+	}
 	return r, nil
-}
-
-func (r *Route) parseKey() (err error) {
-	if r.key, err = keytemplate.Parse(r.Key); err != nil {
-		return err
-	}
-	parameters := r.pattern.parameters()
-	for _, name := range r.key.Columns {
-		i, ok := parameters[name]
-		if !ok {
-			return fmt.Errorf("{%s} is not a parameter of the path %q", name, r.Path)
-		}
-		r.keySegments = append(r.keySegments, i)
-	}
-	return nil
 }
 
 // KeyOf returns the key for a request target that r matches: the path and query as they were sent,
@@ -153,12 +145,7 @@ func (r *Route) URLOf(target string) string {
 }
 
 func (r *Route) expand(path string, convert func(string) string) string {
-	texts := r.pattern.values(make([]string, 0, 8), path)
-	values := make([][]byte, len(r.keySegments))
-	for i, segment := range r.keySegments {
-		values[i] = []byte(convert(texts[segment]))
-	}
-	return r.key.Expand(values)
+	return r.key.expand(r.pattern.values(make([]string, 0, 8), path), convert)
 }
 
 // IsURLTemplate reports whether a key template yields a path that can be sent to an origin.

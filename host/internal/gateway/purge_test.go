@@ -1,0 +1,51 @@
+package gateway
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+)
+
+func TestParsePurge(t *testing.T) {
+	for request, want := range map[[2]string]string{
+		{"/2026/hello/", "X-Purge-Method: default"}: "/2026/hello/",
+		{"/p?a=1+2", ""}:                            "/p?a=1+2",
+		{"/.*", "X-Purge-Method: regex"}:            "prefix /",
+		{"/.*", ""}:                                 "prefix /",
+		{`/a\.b/c.d?x=.*`, "X-Purge-Method: Regex"}: "prefix /a.b/c.d?x=",
+		{"/news/", "X-Purge-Method: regex"}:         "prefix /news/",
+		{"/news/*", ""}:                             "prefix /news/",
+		{"/*/feed", ""}:                             "error",
+		{"/(a|b)/.*", ""}:                           "error",
+		{`/.*\.css$`, "X-Purge-Method: regex"}:      "error",
+		{"/", "X-Purge-Method: tags"}:               "error",
+		{"/", "X-Magento-Tags-Pattern: .*"}:         "error",
+		{"/", "X-Purge-Regex: /a"}:                  "error",
+		{"/", "Surrogate-Key: a"}:                   "error",
+	} {
+		h := http.Header{}
+		if name, value, ok := strings.Cut(request[1], ": "); ok {
+			h.Set(name, value)
+		}
+		got, isPrefix, err := parsePurge(request[0], h)
+		if err != nil {
+			got = "error"
+		} else if isPrefix {
+			got = "prefix " + got
+		}
+		if got != want {
+			t.Errorf("%q: %s (%v), want %s", request, got, err, want)
+		}
+	}
+}
+
+// FuzzPurge checks that an exact URL is never changed, and that a prefix has no pattern left in its path.
+func FuzzPurge(f *testing.F) {
+	f.Add(`/a\.b/.*`, "regex")
+	f.Fuzz(func(t *testing.T, target, method string) {
+		got, isPrefix, err := parsePurge(target, http.Header{"X-Purge-Method": {method}})
+		if err == nil && (!isPrefix && got != target || strings.Contains(pathOf(got), "*")) {
+			t.Fatalf("got %q, as a prefix: %t", got, isPrefix)
+		}
+	})
+}

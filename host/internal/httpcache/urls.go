@@ -1,0 +1,130 @@
+package httpcache
+
+// This file serves the writers that have only a key. They may spell a URL as a client would.
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/explain"
+)
+
+// InvalidateAll implements directory.Invalidator. It refuses a key that no route could have, because
+// success would hide the mistake.
+func (p *Proxy) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
+	outcomes := make([]cache.Invalidation, len(keys))
+	var valid []string
+	var at []int
+	for i, key := range keys {
+		if _, ok := p.loader.PlainRequest(key); ok {
+			valid, at = append(valid, key), append(at, i)
+		} else {
+			outcomes[i].Err = &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
+		}
+	}
+	for j, outcome := range p.URLs().InvalidateAll(ctx, valid) {
+		outcomes[at[j]] = outcome
+	}
+	return outcomes
+}
+
+// Put implements directory.Cache.
+func (p *Proxy) Put(ctx context.Context, key string, value []byte, o cache.PutOptions) error {
+	put := p.normalPut(cache.Put{Key: key, Value: value, PutOptions: o})
+	return p.cache.Put(ctx, put.Key, put.Value, put.PutOptions)
+}
+
+// PutAll implements directory.Cache.
+func (p *Proxy) PutAll(ctx context.Context, puts []cache.Put) []error {
+	puts = slices.Clone(puts)
+	for i, put := range puts {
+		puts[i] = p.normalPut(put)
+	}
+	return p.cache.PutAll(ctx, puts)
+}
+
+// normalPut gives a value the key and the tags that a response for its URL would have.
+func (p *Proxy) normalPut(put cache.Put) cache.Put {
+	if r, ok := p.loader.PlainRequest(put.Key); ok {
+		put.Key, put.Tags = r.Key(), put.Tags.With(r.WithTags(nil)...)
+	}
+	return put
+}
+
+// Purge invalidates a URL or a prefix of a route, on the given hosts if keys have one.
+func (p *Proxy) Purge(ctx context.Context, route *httploader.Route, hosts []string, target string, isPrefix bool) []cache.Invalidation {
+	urls := []string{target}
+	if route.PassHost {
+		urls = nil
+		for _, host := range hosts {
+			urls = append(urls, host+target)
+		}
+	}
+	if isPrefix {
+		return p.InvalidatePrefixes(ctx, urls)
+	}
+	return p.InvalidateAll(ctx, urls)
+}
+
+// URLs is the namespace's cache for explain, and for writers whose keys come from data, such as invalidate-on rules.
+type URLs struct {
+	*cache.Cache
+	loader *httploader.Loader
+}
+
+// URLs returns the namespace's cache, with operations that understand hosts and the routes' query rules.
+func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader} }
+
+// NormalKey returns the key under which a URL is stored.
+func (u URLs) NormalKey(url string) string {
+	if r, ok := u.loader.PlainRequest(url); ok {
+		return r.Key()
+	}
+	return url
+}
+
+// Explain accepts any spelling of a URL.
+func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, error) {
+	return u.Cache.Explain(ctx, u.NormalKey(url))
+}
+
+// InvalidateAll accepts any spelling of a URL, and invalidates a path without a host on all hosts.
+func (u URLs) InvalidateAll(ctx context.Context, urls []string) []cache.Invalidation {
+	keys := slices.Clone(urls)
+	var tags batch
+	for i, url := range urls {
+		if key, ofURL, ok := u.loader.Invalidated(url); ok {
+			keys[i] = key
+			tags.add(i, ofURL...)
+		}
+	}
+	outcomes := u.Cache.InvalidateAll(ctx, keys)
+	tags.send(ctx, u.InvalidateTags, outcomes)
+	return outcomes
+}
+
+// batch is what some of a call's items need invalidated, with the items' indexes in the call.
+type batch struct {
+	names   []string
+	indexes []int
+}
+
+func (b *batch) add(index int, names ...string) {
+	for _, name := range names {
+		b.names, b.indexes = append(b.names, name), append(b.indexes, index)
+	}
+}
+
+// send invalidates the names, and merges each outcome into that of its item.
+func (b *batch) send(ctx context.Context, invalidate func(context.Context, []string) []cache.Invalidation, outcomes []cache.Invalidation) {
+	if len(b.names) == 0 {
+		return
+	}
+	for i, part := range invalidate(ctx, b.names) {
+		o := &outcomes[b.indexes[i]]
+		o.Queued, o.Err = o.Queued || part.Queued, cmp.Or(o.Err, part.Err)
+	}
+}
