@@ -137,7 +137,7 @@ func lifetimesValue(l *httploader.Lifetimes) field.Value {
 	v := field.Nested(field.Section{
 		{Name: "override", Doc: "lifetime of the responses that are cacheable by default, whatever their no-cache, max-age and Expires say", Example: "5m",
 			Value: field.Unless(&l.Override, field.Time(&l.Override))},
-		{Name: "status", Doc: "lifetimes by status, such as 404, or by class, such as 5xx; off caches none", Example: "10s", Value: statusLifetimes(&l.Status)},
+		{Name: "status", Doc: "lifetimes by status, such as 404, or by class, such as 5xx; off caches none", Value: statusLifetimes(&l.Status)},
 	}).When(l.Override > 0 || len(l.Status) > 0)
 	read := v.Read
 	v.Read = func(r *field.Reader, n *document.Node) {

@@ -86,6 +86,15 @@ func credentialParameterOf(target string, listed []string) (kind credentialKind)
 	return kind
 }
 
+// WithoutCredentials returns a key for a log. It drops a query that has a credential.
+func (l *Loader) WithoutCredentials(key string) string {
+	url, _, _ := strings.Cut(key, " ") // of a variant
+	if r, ok := l.PlainRequest(url); ok && !r.IsAnonymous() {
+		return pathOf(key) + "?(credentials)"
+	}
+	return key
+}
+
 // IsCredentialParameter reports whether the route takes a query parameter for a credential.
 func (o *Options) IsCredentialParameter(name string) bool {
 	return credentialParameterOf("?"+name, o.CredentialParameters) != noCredential

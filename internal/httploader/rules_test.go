@@ -69,3 +69,12 @@ func FuzzCookies(f *testing.F) {
 		}
 	})
 }
+
+func TestKeysInLogsHaveNoCredentials(t *testing.T) {
+	l := New("", nil, Config{})
+	for key, want := range map[string]string{"/a?page=2": "/a?page=2", "/a?page=2&api_key=k": "/a?(credentials)", "/a?sig=f auth#3": "/a?(credentials)"} {
+		if got := l.WithoutCredentials(key); got != want {
+			t.Errorf("%s is logged as %s, want %s", key, got, want)
+		}
+	}
+}

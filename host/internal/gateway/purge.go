@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -57,6 +58,9 @@ func (x *exchange) purgedHosts() []string {
 	return hosts
 }
 
+// encodedOperator matches the operators that HTTP clients encode, and that paths hardly ever have: | \ ^ *
+var encodedOperator = regexp.MustCompile(`(?i)%(7C|5C|5E|2A)`)
+
 // parsePurge returns the URL or the prefix that a request names. It fails for any other pattern,
 // because success would hide that nothing was invalidated.
 func parsePurge(target string, h http.Header) (_ string, isPrefix bool, _ error) {
@@ -84,6 +88,9 @@ func parsePurge(target string, h http.Header) (_ string, isPrefix bool, _ error)
 	prefix = strings.NewReplacer(`\.`, ".", `\?`, "?", `\/`, "/", `\-`, "-").Replace(prefix)
 	if at := strings.IndexAny(prefix, `*+^$|\()[]{}`); at >= 0 {
 		return "", false, fmt.Errorf("the character %q of a regular expression is not supported", prefix[at])
+	}
+	if encodedOperator.MatchString(prefix) {
+		return "", false, errors.New("a percent-encoded operator of a regular expression is not supported")
 	}
 	return prefix, true, nil
 }

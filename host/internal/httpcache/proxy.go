@@ -37,9 +37,10 @@ type Proxy struct {
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 }
 
-// Configure adapts the options of a cache whose loader is l.
+// Configure adapts the options of a cache whose loader is l. Their LoadFailed must be set.
 func Configure(o *cache.Options, l *httploader.Loader) {
-	caused := o.Caused
+	caused, loadFailed := o.Caused, o.LoadFailed
+	o.LoadFailed = func(ctx context.Context, key string, err error) { loadFailed(ctx, l.WithoutCredentials(key), err) }
 	o.GraceOf, o.CallerCountsReads, o.Previewed = l.GraceOf, true, httploader.Join
 	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards
 	o.Caused = func(background, reader context.Context) context.Context {
@@ -51,7 +52,7 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 }
 
 // Attach makes a Proxy the Reader, the Invalidator, the Prefixes and the Cache of ns. c is the namespace's cache,
-// opened with o after Configure. The Logger, Failed and LoadFailed of o must be set.
+// opened with o after Configure. The Logger and Failed of o must be set.
 func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cache.Options, passes *Passes) {
 	p := &Proxy{cache: c, passes: passes, loader: l, namespace: ns, policy: c.Policy(), log: o.Logger.With("namespace", ns.Name),
 		failed: func(ctx context.Context, key string, err error) {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"net/http"
 	"sync"
 	"time"
 )
@@ -53,6 +54,9 @@ func (c *requestContext) Err() error {
 // Value exposes inner to package context, which then links derived contexts to it without
 // starting a goroutine for each.
 func (c *requestContext) Value(key any) any {
+	if key == http.LocalAddrContextKey {
+		return c.conn.socket.LocalAddr()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inner == nil {

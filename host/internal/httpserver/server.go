@@ -14,7 +14,7 @@
 //
 // Handlers see these differences from http.Server:
 //   - A request's context notices a disconnect only after its Done method was called.
-//   - The context has no [http.ServerContextKey] or [http.LocalAddrContextKey].
+//   - The context has no [http.ServerContextKey].
 //   - Hijacking needs a request with Upgrade. A hijacked connection
 //     counts as a running request until its handler returns.
 //   - There is no write deadline, and the server alone chooses the Transfer-Encoding.

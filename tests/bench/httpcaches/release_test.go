@@ -43,7 +43,11 @@ end`
 	manyOptions = `wrk.headers["Connection"] = "keep-alive" .. string.rep(",z", 14000)` + "\n"
 )
 
-const plainRoute = "{ path: /, namespace: site }"
+const (
+	plainRoute     = "{ path: /, namespace: site }"
+	routeWithRules = `{ path: "/{kind}/{id}", namespace: site, ttl: { override: 10m, status: { 404: 10s } }, tags: [items, "item:{id}"], invalidates: items,
+  query: { ignore: "utm_*", sort: true }, cookies: { ignore: "_ga*", bypass: session, key: currency }, vary: Accept-Language, purge: 127.0.0.1/32 }`
+)
 
 // routeBench has the origin of TestRoutes. The first segment of a path is its Cache-Control header.
 type routeBench struct {
@@ -78,6 +82,9 @@ func TestRoutes(t *testing.T) {
 	} {
 		b.compare(w.name+", relative to release 0.3.0", 0.95, b.rate(current, w.path, w.script), b.rate(old, w.path, w.script))
 	}
+	const visitor = browserHeaders + `wrk.headers["Cookie"] = "_ga=GA1.1.123456789.1700000000; currency=EUR"` + "\n"
+	b.compare("Hits that use every rule, relative to those on a route without rules", 0.9,
+		b.rate(b.start(*binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor), b.rate(current, "/s-maxage=600/item?page=2&utm_source=news&cat=a", visitor))
 	b.compare("Requests with 4,000 headers and 14,000 options in `Connection`, relative to those without the options", 0.5,
 		b.rate(current, "/no-store/item", manyHeaders+manyOptions), b.rate(current, "/no-store/item", manyHeaders))
 

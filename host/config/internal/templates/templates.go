@@ -2,6 +2,8 @@
 package templates
 
 import (
+	"slices"
+
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/internal/keytemplate"
@@ -24,7 +26,10 @@ func check(text string) (string, error) {
 func quoted(v field.Value) field.Value {
 	read := v.Read
 	v.Read = func(r *field.Reader, n *document.Node) {
-		if n.Kind == document.Mapping {
+		if at := slices.IndexFunc(n.Items, isMapping); at >= 0 {
+			n = n.Items[at]
+		}
+		if isMapping(n) {
 			r.Fail(n, `YAML reads unquoted braces as a mapping; write the template in quotes, such as "{id}"`)
 			return
 		}
@@ -32,3 +37,5 @@ func quoted(v field.Value) field.Value {
 	}
 	return v
 }
+
+func isMapping(n *document.Node) bool { return n.Kind == document.Mapping }
