@@ -18,7 +18,7 @@ func TestRulesOfATenantsRoute(t *testing.T) {
 	if err != nil || len(own.Routes[0].HTTP.Purge) != 1 || own.Namespaces[0].Loader.Routes[0].HTTP.TTL.Override != time.Hour {
 		t.Fatalf("got %+v, %v", own, err)
 	}
-	for _, maximum := range []string{"ttl: 2m", "ttl: 1m, max-ttl: 2m", "loader: { http: { default-ttl: 2m } }"} {
+	for _, maximum := range []string{"ttl: 2m", "ttl: 1m, max-ttl: 2m"} {
 		lowered := "{ max: { " + maximum + " }, " + grants + " } }"
 		_, err = readUnder(t, lowered, definition, true)
 		for _, want := range []string{"ttl.override: exceeds the maximum of plan basic", "ttl.status.5xx: exceeds", "plan basic does not grant purge"} {

@@ -41,8 +41,13 @@ func (s *spool) relay() {
 		}
 		n, err := s.origin.Body.Read(buffer)
 		s.mu.Lock()
-		s.last.data, s.last.cost, s.err = bytes.Clone(buffer[:n]), n+pieceOverhead, err
-		s.holdLocked(s.held - (relayBytes - n))
+		if n > relayBytes/2 {
+			s.last.data, buffer, s.spare = buffer[:n], s.spare, nil
+		} else {
+			s.last.data = bytes.Clone(buffer[:n])
+		}
+		s.last.cost, s.err = cap(s.last.data)+pieceOverhead, err
+		s.holdLocked(s.held - (relayBytes + pieceOverhead - s.last.cost))
 	}
 	s.arrived.Broadcast()
 }
@@ -53,6 +58,9 @@ func (s *spool) awaitDemandLocked() bool {
 		for !s.loading && s.first != s.last && s.first.followers == 0 {
 			done := s.first
 			s.holdLocked(s.held - done.cost)
+			if cap(done.data) == relayBytes {
+				s.spare = done.data[:relayBytes]
+			}
 			s.first, done.data, done.next = done.next, nil, nil
 		}
 		hasRoom := s.first == s.last || s.held/2 < s.limit

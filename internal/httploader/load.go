@@ -152,6 +152,8 @@ func (d *load) plan(resp *Response) storagePlan {
 	switch stale := d.staleWindows(directives, -p.ttl); {
 	case err != nil:
 		return storagePlan{reason: ReasonInvalidHeaders}
+	case d.request.redirectsToOwnKey(resp):
+		return storagePlan{reason: ReasonStatus}
 	case d.request.audience == unkeyed && p.meta.Flags&flagPublic == 0:
 		return storagePlan{reason: ReasonCredentials, ttl: p.ttl} // variants for anonymous requests cannot outlive the marker
 	case resp.ContentLength > d.config.MaxValueBytes:

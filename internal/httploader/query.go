@@ -1,6 +1,7 @@
 package httploader
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -47,6 +48,20 @@ func (r *Route) normalize(target string) string {
 		return target
 	}
 	return string(normal)
+}
+
+// redirectsToOwnKey reports whether a response leads to another spelling of the request's key. Stored,
+// it would answer that spelling too, and its clients would be redirected without end.
+func (r *Request) redirectsToOwnKey(resp *Response) bool {
+	if !r.route.Query.isSet() || resp.StatusCode/100 != 3 {
+		return false
+	}
+	to, err := url.Parse(resp.Header.Get("Location"))
+	if err != nil {
+		return false
+	}
+	target := cmp.Or(to.EscapedPath(), pathOf(r.target)) + "?" + to.RawQuery
+	return to.RawQuery != "" && target != r.target && r.route.normalize(target) == r.target
 }
 
 // parameterName returns the decoded name of a name=value pair.

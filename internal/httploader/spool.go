@@ -42,6 +42,7 @@ type spool struct {
 	consumed    sync.Cond // relay waits for it
 	value       piece     // the head and the body so far; only copy appends
 	first, last *piece    // those that somebody still needs
+	spare       []byte    // the memory of a relayed piece that all have read; may be nil
 	held        int       // the memory of those pieces
 	counted     int       // the part of held that share has given
 	err         error     // of the origin's body; io.EOF if it is complete

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 const (
@@ -121,7 +123,7 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 	switch {
 	case p.needsHTTP1(req):
 		transport = g.http1
-	case isGRPC(req) && (p.h2c || req.URL.Scheme == "https"):
+	case httpfield.IsGRPC(req.Header) && (p.h2c || req.URL.Scheme == "https"):
 		transport = g.grpc
 	case p.h2c:
 		transport = g.regular
@@ -149,12 +151,6 @@ func (p *pool) needsHTTP1(req *http.Request) bool {
 	sentOnce := req.Body != nil && req.Body != http.NoBody && req.GetBody == nil
 	needsHTTP2 := req.ProtoMajor == 2 && req.ContentLength < 0 || strings.HasPrefix(req.Header.Get("Content-Type"), "application/grpc")
 	return req.URL.Scheme == "https" && sentOnce && !needsHTTP2
-}
-
-// isGRPC leaves out gRPC-Web, whose servers may speak HTTP/1.1.
-func isGRPC(req *http.Request) bool {
-	variant, ok := strings.CutPrefix(req.Header.Get("Content-Type"), "application/grpc")
-	return ok && !strings.HasPrefix(variant, "-web")
 }
 
 // reset retires g after a timeout on a reused connection. A firewall or NAT that

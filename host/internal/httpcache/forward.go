@@ -136,7 +136,8 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 			resp.Close()
 		}
 	}()
-	proxy := httputil.ReverseProxy{
+	var proxy httputil.ReverseProxy
+	proxy = httputil.ReverseProxy{
 		Rewrite: func(*httputil.ProxyRequest) {},
 		Transport: roundTripper(func(out *http.Request) (_ *http.Response, err error) {
 			if resp, err = send(out); err != nil {
@@ -147,6 +148,9 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 				stopWatching = x.w.WatchStream(cancel)
 			}
 			x.relayed = watch(ctx, resp.Response)
+			if resp.ContentLength == 0 { // a flush would keep HTTP/2 from ending the stream with the headers, as a gRPC error must
+				proxy.FlushInterval = 0
+			}
 			resp.Header["Cache-Status"] = append(resp.Header["Cache-Status"], cacheStatus(fwd, resp.StatusCode, reason))
 			return resp.Response, nil
 		}),

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
 )
 
@@ -25,7 +26,11 @@ func isSafe(method string) bool {
 func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	client := out.Context()
 	ctx := context.WithoutCancel(client)
-	resp, err := x.send(ctx, out)
+	sending := ctx
+	if httpfield.IsGRPC(out.Header) { // canceling a call is part of that protocol
+		sending = client
+	}
+	resp, err := x.send(sending, out)
 	if err != nil { // the origin may have committed
 		x.invalidate(ctx, x.writtenKeys(), x.w.InvalidatedTags())
 		return nil, err
@@ -46,12 +51,12 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	return resp, nil
 }
 
-// writtenKeys returns the keys that a write names by its URL. The query of a PUT, PATCH or DELETE often
-// holds only options or a signature, as in S3, and readers omit it. That of a POST often selects an
-// action instead, so such requests to "/" must not keep the home page out of the cache.
+// writtenKeys returns the keys that a write names by its URL. A write's query often holds only options
+// or a signature, as in S3, and readers omit it. In a POST to "/" it usually selects an action
+// instead, and such requests must not keep the home page out of the cache.
 func (x *exchange) writtenKeys() []string {
 	keys := []string{x.request.Key()}
-	if path, _, hasQuery := strings.Cut(x.target, "?"); hasQuery && x.r.Method != http.MethodPost {
+	if path, _, hasQuery := strings.Cut(x.target, "?"); hasQuery && (x.r.Method != http.MethodPost || path != "/") {
 		keys = append(keys, x.request.KeyOf(path))
 	}
 	return keys

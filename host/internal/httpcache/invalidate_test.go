@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
@@ -32,9 +33,9 @@ func TestWritesInvalidate(t *testing.T) {
 		invalidated []string
 	}{
 		"url":               {"PATCH", 200, nil, withoutQuery},
-		"locations":         {"POST", 201, []string{"Location: q", "Content-Location: http://example.com/r"}, urls[:3]},
-		"origin's location": {"POST", 303, []string{"Location: http://origin.test/shop/q"}, urls[:2]},
-		"other host":        {"POST", 201, []string{"Location: http://other.test/r", "Content-Location: //other.test/shop/q"}, urls[:1]},
+		"locations":         {"POST", 201, []string{"Location: q", "Content-Location: http://example.com/r"}, append(urls[:3:3], urls[4])},
+		"origin's location": {"POST", 303, []string{"Location: http://origin.test/shop/q"}, append(urls[:2:2], urls[4])},
+		"other host":        {"POST", 201, []string{"Location: http://other.test/r", "Content-Location: //other.test/shop/q"}, withoutQuery},
 		"groups":            {"DELETE", 204, []string{`Cache-Group-Invalidation: "other", "g"`}, []string{urls[0], urls[3], urls[4]}},
 		"server error":      {"PUT", 500, nil, withoutQuery},
 		"broken connection": {"PUT", 0, nil, withoutQuery},
@@ -84,6 +85,19 @@ func TestWriteInvalidatesAfterItsClientHasLeft(t *testing.T) {
 		commit()
 		<-writer.done
 		a.get("/p", "v2")
+	})
+}
+
+func TestGRPCCallEndsWithItsClient(t *testing.T) {
+	bubble(t, func(w *world) {
+		var call context.Context
+		w.originIs(func(r *http.Request) *http.Response { call = r.Context(); return nil })
+		w.hold()
+		w.instance().start("POST /shop.Orders/Watch", "Content-Type: application/grpc+proto").leave()
+		synctest.Wait()
+		if call.Err() == nil {
+			w.Error("the origin's call continues")
+		}
 	})
 }
 

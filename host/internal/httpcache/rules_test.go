@@ -205,3 +205,18 @@ func TestCookieRulesWithOtherModes(t *testing.T) {
 		w.expectRequests(2)
 	})
 }
+
+func TestRedirectToAnIgnoredParameterIsNotStored(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		a.options = httploader.Options{TTL: override, Query: httploader.QueryRule{Only: httploader.Names{"page"}}}
+		w.originIs(func(r *http.Request) *http.Response {
+			if r.RequestURI == "/p" {
+				return response(301, "", "Location: /p?lang=en")
+			}
+			return response(200, "page")
+		})
+		w.expect(a.start("GET /p"), 301, "")
+		a.get("/p?lang=en", "page")
+	})
+}

@@ -141,16 +141,11 @@ func (s Screen) limitRoute(n *document.Node) *document.Node {
 		}
 		n = n.Without("purge")
 	}
-	ttl, maximums := n.Get("ttl"), s.ownMaximums()
-	if ttl == nil || ttl.Kind != document.Mapping {
+	ttl, limit := n.Get("ttl"), s.ownMaximums().Get("max-ttl")
+	if ttl == nil || limit == nil {
 		return n
 	}
-	for _, limit := range []*document.Node{maximums.Get("max-ttl"), maximums.Get("loader", "http", "default-ttl")} {
-		if limit != nil {
-			ttl = s.Limit(ttl, everywhere(ttl, limit))
-		}
-	}
-	return n.With("ttl", ttl)
+	return n.With("ttl", s.Limit(ttl, everywhere(ttl, limit)))
 }
 
 // everywhere returns maximums of the shape of n, with one limit for all its values.
