@@ -7,6 +7,7 @@
 package loaders
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/internal/sqlloader"
@@ -134,6 +136,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		Origins: s.Origins, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
+		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
@@ -222,7 +225,14 @@ type guarded struct {
 }
 
 func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
+	who := caller.From(ctx)
+	for _, value := range caller.Headers(ctx) { // readers choose them, as they do keys
+		ctx = capability.WithKey(ctx, value)
+	}
 	r, err := g.Loader.Load(capability.WithKey(ctx, req.Key), req)
+	if err != nil && who != nil {
+		err = redact.New(who.Secrets()...).Error(err)
+	}
 	return r, g.secrets.Error(err)
 }
 

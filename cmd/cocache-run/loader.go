@@ -88,12 +88,13 @@ func (c loaderCheck) Run(ctx context.Context, io *streams) error {
 // subject is what a command loads: keys, by the loader of a file or of a
 // configuration's namespace.
 type subject struct {
-	File      *string  `arg:"" optional:"" help:"Wasm module, script or process plug-in, or - for a script on standard input. With --config, this is the first key."`
-	Keys      []string `arg:"" optional:"" help:"Keys to load."`
-	KeyB64    []string `name:"key-b64" placeholder:"KEY" help:"Binary key in unpadded base64url; use = for the empty key."`
-	Config    string   `placeholder:"FILE" help:"Take the loader and its settings from this configuration file."`
-	Namespace string   `placeholder:"NAME" help:"Namespace whose loader to use with --config."`
-	JSON      bool     `name:"json" help:"Print JSON."`
+	File      *string           `arg:"" optional:"" help:"Wasm module, script or process plug-in, or - for a script on standard input. With --config, this is the first key."`
+	Keys      []string          `arg:"" optional:"" help:"Keys to load."`
+	KeyB64    []string          `name:"key-b64" placeholder:"KEY" help:"Binary key in unpadded base64url; use = for the empty key."`
+	Config    string            `placeholder:"FILE" help:"Take the loader and its settings from this configuration file."`
+	Namespace string            `placeholder:"NAME" help:"Namespace whose loader to use with --config."`
+	Header    map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"Request header to pass to the loader, as a route with loader-headers does. Repeatable."`
+	JSON      bool              `name:"json" help:"Print JSON."`
 	grants
 }
 
@@ -198,7 +199,10 @@ func (c loaderCall) Run(ctx context.Context, io *streams) error {
 	if err != nil {
 		return err
 	}
-	calls, err := l.Call(ctx, keys, c.Batch)
+	if c.Batch && len(c.Header) > 0 {
+		return misuse("--header cannot be combined with --batch, because a load for a caller has one key")
+	}
+	calls, err := l.Call(author.WithHeaders(ctx, c.Header), keys, c.Batch)
 	if err != nil {
 		return err
 	}
@@ -258,7 +262,7 @@ func (b loaderBench) Run(ctx context.Context, io *streams) error {
 	if err != nil {
 		return err
 	}
-	result, err := l.Bench(ctx, keys[0], b.For)
+	result, err := l.Bench(author.WithHeaders(ctx, b.Header), keys[0], b.For)
 	if err != nil {
 		return err
 	}

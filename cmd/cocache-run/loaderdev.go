@@ -9,11 +9,13 @@ import (
 )
 
 type loaderDev struct {
-	File      string   `arg:"" help:"Script, Wasm module or process plug-in."`
-	Listen    string   `default:"127.0.0.1:8080" placeholder:"ADDRESS" help:"Address of the HTTP API, which needs no token (default: ${default})."`
-	Namespace string   `placeholder:"NAME" help:"Name of the namespace (default: the name of the file's directory)."`
-	Store     []string `placeholder:"NAME" help:"Add an empty namespace that you can write to and the loader can read. Repeatable."`
-	JSON      bool     `name:"json" help:"Write each message as a line of JSON."`
+	File         string   `arg:"" help:"Script, Wasm module or process plug-in."`
+	Listen       string   `default:"127.0.0.1:8080" placeholder:"ADDRESS" help:"Address of the HTTP API, which needs no token (default: ${default})."`
+	Namespace    string   `placeholder:"NAME" help:"Name of the namespace (default: the name of the file's directory)."`
+	Store        []string `placeholder:"NAME" help:"Add an empty namespace that you can write to and the loader can read. Repeatable."`
+	LoaderHeader []string `placeholder:"NAME" help:"Request header to pass to the loader, through a route on --proxy-listen whose paths are the keys. Repeatable."`
+	ProxyListen  string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address of that route (default: ${default})."`
+	JSON         bool     `name:"json" help:"Write each message as a line of JSON."`
 	grants
 }
 
@@ -27,5 +29,6 @@ func (d loaderDev) Run(ctx context.Context, io *streams) error {
 	if d.JSON {
 		write = func(message string) { _ = json.NewEncoder(io.err).Encode(map[string]string{"message": message}) }
 	}
-	return author.Dev(ctx, d.File, d.parsed(), worker, author.DevOptions{Listen: d.Listen, Namespace: d.Namespace, Stores: d.Store, Print: write})
+	return author.Dev(ctx, d.File, d.parsed(), worker, author.DevOptions{Listen: d.Listen, Namespace: d.Namespace, Stores: d.Store,
+		Headers: d.LoaderHeader, ProxyListen: d.ProxyListen, Print: write})
 }

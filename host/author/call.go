@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
@@ -81,6 +82,11 @@ func (l *Loader) Call(ctx context.Context, keys []string, batch bool) ([]Call, e
 		}
 	}
 	return calls, err
+}
+
+// WithHeaders returns a context in which Call and Bench pass request headers to the loader.
+func WithHeaders(ctx context.Context, headers map[string]string) context.Context {
+	return caller.WithHeaders(ctx, headers)
 }
 
 func (l *Loader) call(ctx context.Context, h *household, log *lines, keys []string, batch bool) ([]Call, error) {

@@ -27,6 +27,9 @@ type DevOptions struct {
 	Namespace string
 	// Stores are further namespaces, which start empty and which the loader may read.
 	Stores []string
+	// Headers are passed to the loader by a route on ProxyListen, whose paths are the keys.
+	Headers     []string
+	ProxyListen string
 	// Print receives each message. It is called by one goroutine at a time.
 	Print func(message string)
 }
@@ -109,6 +112,10 @@ func (d *devServer) extend(root, ns tree) {
 		root["auth"] = tree{"anonymous": true}
 	}
 	ns["tags"] = true
+	if len(d.Headers) > 0 {
+		root["listen"].(tree)["proxy"] = tree{"address": d.ProxyListen}
+		root["routes"] = []tree{{"path": "/{key...}", "key": "{key}", "namespace": d.Namespace, "loader-headers": d.Headers}}
+	}
 	if d.grants.Timeout > 0 {
 		ns["loads"] = tree{"timeout": max(2*d.grants.Timeout, 30*time.Second).String()}
 	}
@@ -166,6 +173,9 @@ func (d *devServer) start(ctx context.Context) error {
 		d.printf("warning: anyone who can reach %s can run the loader with its grants and secrets, without a token", d.Listen)
 	}
 	d.printf("serving %s at http://%s/v1/namespaces/%s/keys/KEY", d.file, h.Addr("http"), d.Namespace)
+	if len(d.Headers) > 0 {
+		d.printf("passing %s to the loader at http://%s/KEY", strings.Join(d.Headers, ", "), h.Addr("proxy"))
+	}
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/cache"
@@ -68,6 +69,9 @@ func (h *household) close() error {
 
 // load is one load of a namespace, whose result passed the checks of the cache.
 func (h *household) load(ctx context.Context, ns config.Namespace, key string) (loader.Result, error) {
+	if reasonOf(ctx) != nil { // as in a service, what a loader reads is not loaded for its caller
+		ctx = caller.With(ctx, nil)
+	}
 	ctx, err := enter(ctx, ns.Name, key)
 	if err != nil {
 		return loader.Result{}, err

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/testcase"
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/loader"
@@ -195,7 +196,7 @@ func (s *suite) load(ctx context.Context, h *household, test *testcase.Test) (di
 		return nil, errors.New("stubs do not apply to a process plug-in, which makes its own connections")
 	}
 	if !test.Batch {
-		result, err := h.load(ctx, ns, test.Loads[0].Key)
+		result, err := h.load(caller.WithHeaders(ctx, test.Headers), ns, test.Loads[0].Key)
 		return test.Loads[0].Differences(loader.Outcome{Result: result, Err: err}, s.Codec), nil
 	}
 	if _, ok := h.open[ns.Name].(loader.BatchLoader); !ok {

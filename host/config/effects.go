@@ -49,7 +49,7 @@ func (r *reader) idleFields(n *document.Node, ns *Namespace) {
 			}
 		}
 	}
-	if l := ns.Loader; l != nil && l.Engine != Process && len(l.AllowHTTP) == 0 {
+	if l := ns.Loader; l != nil && l.Engine != Process && l.Engine != HTTP && len(l.AllowHTTP) == 0 {
 		for name, s := range l.Secrets {
 			if at := n.Get("loader", "secrets", name); !s.Expose && !inherited(at) {
 				r.Warn(at, "has no effect: expose is false and loader.allow.http is empty, so the secret cannot be used")

@@ -14,9 +14,9 @@ import (
 func (r *reader) httpLoader(n *document.Node, l *Loader) {
 	allow, limits := n.Get("allow"), n.Get("limits")
 	r.without("does not apply to the http loader, which runs no code and reaches only its origin",
-		n.Get("settings"), n.Get("secrets"), allow.Get("http"), allow.Get("namespaces"), allow.Get("databases"), limits.Get("max-memory"),
+		n.Get("settings"), allow.Get("http"), allow.Get("namespaces"), allow.Get("databases"), limits.Get("max-memory"),
 		limits.Get("max-instances"), limits.Get("max-output-bytes"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
-	l.Name, l.Settings, l.Secrets = l.source.HTTP.Origin, nil, nil
+	l.Name, l.Settings, l.Secrets = l.source.HTTP.Origin, nil, r.originSecrets(n, l)
 	l.AllowHTTP, l.AllowNamespaces, l.AllowDatabases = nil, nil, nil
 	l.Limits = LoaderLimits{Timeout: l.Limits.Timeout}
 	if timeout := limits.Get("timeout"); timeout != nil && inherited(timeout) {

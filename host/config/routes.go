@@ -64,6 +64,7 @@ func routeValue(route *Route) field.Value {
 		{Name: "path", Required: true, Doc: "path prefix; with a key or a {parameter}, the whole path", Example: "/users/{id}", Value: field.Text(&route.Path)},
 		{Name: "namespace", Required: true, Doc: "namespace that answers", Example: "users", Value: field.Text(&route.Namespace)},
 		{Name: "key", Doc: "key to read, with the path's parameters in braces (default: the path and the query)", Example: "{id}", Value: templates.One(&route.Key)},
+		loaderHeadersField(&route.LoaderHeaders),
 		{Name: "cors", Doc: "lets pages of other origins use the route (default: cocache adds no CORS headers)", Value: field.Nested(field.Section{
 			{Name: "origins", Required: true, Doc: "allowed origins as scheme://host[:port], or * for all", Example: "https://app.example.com",
 				Value: field.Texts(&cors.Origins, field.AnyText, nil)},
@@ -109,6 +110,7 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 			continue
 		}
 		if ns := named(c.Namespaces, route.Namespace); ns != nil {
+			r.checkLoaderHeaders(item, route, *ns)
 			r.checkRouteKey(item, route, *ns)
 			r.checkHTTPRoute(item, route, *ns)
 		}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -41,6 +42,8 @@ func (r *reader) warnUnmatchedRules(c *Config) {
 			if at != nil {
 				if why := unmatchedKey(ns.Loader, produced.key, keys); why != "" {
 					r.Warn(at, "matches no entry, because %s", why)
+				} else if column := leadingID(ns.Loader, keys); column != "" {
+					r.Warn(at, `matches no entry unless column %s holds a path, because the keys of an http loader are paths, such as "/products/{%[1]s}"`, column)
 				}
 			} else if at := list.Items[i].Get("tag"); at != nil && ns.Policy.Tags && unmatchedTag(produced.tags, rule.Tag) {
 				r.Warn(at, "matches no loaded entry, because no template in loader.sql.tags gives such a tag")
@@ -74,10 +77,25 @@ func unmatchedKey(l *Loader, own *keytemplate.Template, text string) string {
 	case err != nil:
 	case l.HTTP != nil && (strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://") || !l.HTTP.PassHost && !mayEqual(rule, "/{path}")):
 		return `the keys of an http loader are paths, such as "/products/{id}"`
+	case l.HTTP != nil && strings.HasSuffix(text, "*"):
+		return "a key takes * as plain text; to match every key that starts with the rest, write prefix in place of key, and leave out the *"
 	case own != nil && (!rule.MayEqual(*own) || slices.Equal(rule.Columns, own.Columns) && text != l.SQL.Key):
 		return fmt.Sprintf("loader.sql.key gives a row the key %q", l.SQL.Key)
 	}
 	return ""
+}
+
+// idColumn matches a template that starts with a column whose name says that it is an identifier.
+var idColumn = regexp.MustCompile(`^\{((?:\w*_)?(?i:id|uuid|sku|slug|number)|\w*[a-z]I[dD])\}`)
+
+// leadingID returns the identifier that a template for an http loader has in place of a path, or "".
+// Only the database knows a column's type, and package cdc checks that.
+func leadingID(l *Loader, text string) string {
+	m := idColumn.FindStringSubmatch(text)
+	if m == nil || l.HTTP == nil || l.HTTP.PassHost && strings.Contains(text, "/") {
+		return ""
+	}
+	return m[1]
 }
 
 func unmatchedTag(tags []keytemplate.Template, text string) bool {

@@ -47,6 +47,8 @@ type Config struct {
 	Routes Routes
 	// LimitsForwards makes clients' requests count toward loads.max-concurrent.
 	LimitsForwards bool
+	// Headers are added to every request by the Transport, and replace the client's. Their names are canonical.
+	Headers map[string]string
 	// Buffers limits the memory of responses that are being stored or sent.
 	Buffers buffers.Share
 }

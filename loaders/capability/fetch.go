@@ -52,6 +52,8 @@ type FetchConfig struct {
 	// Secrets may be named as {{secret:name}} in header values, query values and
 	// the values of a form body.
 	Secrets map[string]FetchSecret
+	// ForwardHeaders replace those of a request to Forward. Their secrets are masked in its response.
+	ForwardHeaders map[string]string
 	// TLS adds a private certificate authority or a client certificate.
 	TLS FetchTLS
 	// Proxy is the egress proxy. Proxy environment variables are ignored.
@@ -93,6 +95,7 @@ type Fetcher struct {
 	maxRequests int
 	maxBytes    int64
 	secrets     map[string]secret
+	forwarded   *forwardedHeaders // may be nil
 	underPlan   bool
 	pool        *pool
 	log         *slog.Logger
@@ -124,6 +127,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if f.maxBytes == 0 {
 		f.maxBytes = defaultMaxBytes
 	}
+	f.forwarded = f.prepareHeaders(c.ForwardHeaders)
 	f.log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	f.pool = &pool{dial: f.newDialer().DialContext, stub: c.Stub, h2c: c.H2C, tenant: c.Tenant}
 	if f.pool.tls, err = openTLSFiles(c.TLS, f.log); err != nil {

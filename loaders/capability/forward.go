@@ -14,8 +14,15 @@ import (
 
 // Forward sends req to the Fetcher's only origin, for a reverse proxy. target is the path and query,
 // and replaces req.URL. The address rules, TLS settings and egress proxy apply as in Do. Redirects
-// are not followed, the body is neither read nor decoded, and secrets are not substituted.
+// are not followed, the body is not read, and secrets are substituted only in FetchConfig.ForwardHeaders.
 func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
+	if f.forwarded != nil {
+		return f.forwardWith(ctx, f.forwarded, req, target)
+	}
+	return f.forward(ctx, req, target)
+}
+
+func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
 	if len(f.origins) != 1 || !strings.HasPrefix(target, "/") {
 		return nil, errors.New("forward request: it needs exactly one origin and an absolute path")
 	}

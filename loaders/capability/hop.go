@@ -224,10 +224,15 @@ func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read loader.secrets.%s.origins: %w", name, err)
 		}
-		out[name] = secret{name: name, value: s.Value, only: only, params: s.Params,
-			echo: sync.OnceValue(func() *regexp.Regexp { return echoPattern(s.Value) })}
+		checked := newSecret(name, s.Value)
+		checked.only, checked.params = only, s.Params
+		out[name] = checked
 	}
 	return out, nil
+}
+
+func newSecret(name, value string) secret {
+	return secret{name: name, value: value, echo: sync.OnceValue(func() *regexp.Regexp { return echoPattern(value) })}
 }
 
 // expand is the header to send, secrets filled in.

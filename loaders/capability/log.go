@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/loaders/redact"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -39,6 +41,9 @@ func NewLog(to *slog.Logger, every time.Duration) *Log {
 func (l *Log) Line(ctx context.Context, level slog.Level, text string) {
 	switch n := l.count(); {
 	case n <= maxLogLines:
+		if who := caller.From(ctx); who != nil {
+			text = redact.New(who.Secrets()...).Text(loader.Clean(text))
+		}
 		l.to.Log(ctx, level, loader.Clean(text))
 	case n == maxLogLines+1:
 		l.to.Log(ctx, slog.LevelWarn, "the loader logs too much; dropping lines beyond the limit of 200")

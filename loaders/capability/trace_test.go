@@ -12,21 +12,21 @@ import (
 
 const (
 	traceID = "4bf92f3577b34da6a3ce929d0e0e4736"
-	caller  = "00-" + traceID + "-00f067aa0ba902b7-01"
+	callerTrace  = "00-" + traceID + "-00f067aa0ba902b7-01"
 )
 
 func TestTrace(t *testing.T) {
 	for header, want := range map[string]string{
-		caller: caller,
-		"cc-" + traceID + "-00f067aa0ba902b7-01-what-the-future-brings": caller,
+		callerTrace: callerTrace,
+		"cc-" + traceID + "-00f067aa0ba902b7-01-what-the-future-brings": callerTrace,
 		"":                     "",
-		caller + "-":           "",
-		caller + " ":           "",
-		caller + "\r\nX: 1":    "",
-		"ff" + caller[2:]:      "",
-		"00-" + caller:         "",
-		"0" + caller:           "",
-		caller[:len(caller)-1]: "",
+		callerTrace + "-":           "",
+		callerTrace + " ":           "",
+		callerTrace + "\r\nX: 1":    "",
+		"ff" + callerTrace[2:]:      "",
+		"00-" + callerTrace:         "",
+		"0" + callerTrace:           "",
+		callerTrace[:len(callerTrace)-1]: "",
 		"00-4BF92F3577B34DA6A3CE929D0E0E4736-00f067aa0ba902b7-01": "",
 		"00-00000000000000000000000000000000-00f067aa0ba902b7-01": "",
 		"00-" + traceID + "-0000000000000000-01":                  "",
@@ -45,7 +45,7 @@ func TestTraceState(t *testing.T) {
 		strings.Repeat("x", maxTraceState+1):   "",
 		"a=1\r\nX: 1":                          "",
 	} {
-		if parent, got := Trace(WithTrace(t.Context(), Place{Parent: caller, State: state})); got != want || parent != caller {
+		if parent, got := Trace(WithTrace(t.Context(), Place{Parent: callerTrace, State: state})); got != want || parent != callerTrace {
 			t.Errorf("%.40q: %.40q in %q", state, got, parent)
 		}
 	}
@@ -59,7 +59,7 @@ func TestTraceState(t *testing.T) {
 func TestFetchTraces(t *testing.T) {
 	home := newMirror(t, httptest.NewServer)
 	f := newFetcher(t, FetchConfig{Origins: []string{home.URL}, Networks: loopback})
-	load := Place{Parent: caller, State: "a=1"}
+	load := Place{Parent: callerTrace, State: "a=1"}
 	followed := load
 	var told []any
 	const own = "00-" + traceID + "-1111111111111111-01"
@@ -72,7 +72,7 @@ func TestFetchTraces(t *testing.T) {
 		header        http.Header
 		parent, state string
 	}{
-		"in a trace":        {WithTrace(t.Context(), load), nil, caller, "a=1"},
+		"in a trace":        {WithTrace(t.Context(), load), nil, callerTrace, "a=1"},
 		"followed":          {WithTrace(t.Context(), followed), nil, own, ""},
 		"the guest's own":   {WithTrace(t.Context(), load), http.Header{"traceparent": {"its own"}}, "its own", ""},
 		"from nowhere":      {t.Context(), nil, "", ""},
@@ -101,7 +101,7 @@ func TestRequestsThatFailAreFollowed(t *testing.T) {
 	f.pool.dial = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
 	var to string
 	var ended error
-	ctx := WithTrace(t.Context(), Place{Parent: caller, Request: func(_, origin string) (Place, func(int, error)) {
+	ctx := WithTrace(t.Context(), Place{Parent: callerTrace, Request: func(_, origin string) (Place, func(int, error)) {
 		to = origin
 		return Place{}, func(_ int, err error) { ended = err }
 	}})

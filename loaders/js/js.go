@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -248,7 +249,7 @@ var _ loader.BatchLoader = (*batch)(nil)
 
 // Load calls the script's load.
 func (l *single) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
-	out, err := l.run(ctx, guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}})
+	out, err := l.run(ctx, guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}, Headers: caller.Headers(ctx)})
 	if err != nil {
 		return loader.Result{}, err
 	}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/tetratelabs/wazero"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/loadertest"
 	"github.com/cocache/cocache/loaders/wasm/gate"
@@ -36,6 +37,7 @@ import (
 //	secret/<name>  the secret, absent without one
 //	post/<url>     status and body of two requests that ran side by side
 //	traceparent    the trace, absent without one
+//	header         the request header X-User, absent without one
 //	random         16 random bytes
 //	deadline       when the call ends, in milliseconds since 1970
 //	type           "x", as image/png
@@ -100,6 +102,18 @@ func (orgs) Read(_ context.Context, namespace, key string) (capability.Read, boo
 		return capability.Read{}, false, capability.ErrDenied
 	}
 	return capability.Read{Value: strings.Repeat(key, 2000), Codec: "raw"}, key != "none", nil
+}
+
+func TestKitsReadRequestHeaders(t *testing.T) {
+	eachKit(t, func(t *testing.T, _ string, module []byte) {
+		l := mustOpen(t, Spec{Module: module, Capabilities: capability.Set{Log: slog.New(slog.DiscardHandler)}})
+		for _, headers := range []map[string]string{{"x-user": "alice"}, nil, {"x-user": ""}, {"x-org": "a"}} {
+			got, err := l.Load(caller.WithHeaders(t.Context(), headers), loader.Request{Key: "header"})
+			if want, present := headers["x-user"]; err != nil || string(got.Value) != want || present != (got.Status == loader.Value) {
+				t.Errorf("with %v: %+v, %v", headers, got, err)
+			}
+		}
+	})
 }
 
 func TestKitsReachTheHost(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/internal/witness"
@@ -70,9 +71,10 @@ func (l *load) usesLoadAll() bool { return l.batch && !l.deferred && l.batchLoad
 
 // coalesces reports whether the key waits for others during loads.batch-window. Reads
 // made by a loader do not, because detecting recursion requires their own context.
+// Neither does a caller's entry, because a call has one set of headers.
 func (l *load) coalesces() bool {
 	enabled := l.policy.Loads.BatchWindow != policy.Off && l.batchLoader != nil
-	return enabled && !l.batch && l.mode != modeRefresh && l.callerLoader == nil && loaderCallOf(l.ctx) == nil
+	return enabled && !l.batch && l.mode != modeRefresh && l.callerLoader == nil && loaderCallOf(l.ctx) == nil && !caller.IsEntryKey(l.key)
 }
 
 // loaded is what a loader call produced for one key.
@@ -157,6 +159,10 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
 		call := loaderCallOf(ctx)
 		call.load, call.ofBatch, outcomes[0].inputs = l, l.slots != nil, call.inputs
+		if caller.IsEntryKey(l.key) {
+			outcomes[0].Result, err = l.loadForCaller(ctx, req)
+			return err
+		}
 		outcomes[0].Result, err = l.source().Load(ctx, req)
 		return err
 	})
@@ -188,6 +194,7 @@ func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Cont
 		running.inputs = new(witness.Inputs)
 	}
 	ctx = context.WithValue(ctx, loaderCallKey{}, running)
+	ctx = caller.With(ctx, nil) // what a caller's loader reads is shared with other callers
 	ctx, cancel := context.WithTimeout(ctx, c.policy.Loads.Timeout)
 	defer cancel()
 	defer context.AfterFunc(c.loads, cancel)()

@@ -15,13 +15,14 @@ package cache
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
 // (expired values), prefixes.go (invalidated prefixes), protect.go (backoff and circuit breaker), turns.go (batches that
-// wait for slots), previous.go (revalidation by the loader) and lag.go (max-lag).
+// wait for slots), previous.go (revalidation by the loader), callers.go (entries for one caller) and lag.go (max-lag).
 
 import (
 	"cmp"
 	"context"
 	"slices"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
@@ -35,7 +36,7 @@ import (
 // checkL2 is step 1. It writes to found because returning a Lookup would take a
 // large share of a hit's time. Loaders skip L2, which may lag behind L1 (I9).
 func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own loader.Loader, found *Lookup) bool {
-	if inLoader {
+	if inLoader || caller.IsEntryKey(key) && c.callerOf(ctx, key) == nil {
 		return false
 	}
 	local, now, ok := c.l2.Get(key)
@@ -88,7 +89,7 @@ func (c *Cache) joinFlights(ctx context.Context, parent *loaderCall, after fligh
 	leads := false
 	for i := range reads {
 		r := &reads[i]
-		if err := c.checkRead(parent, r.key); err != nil {
+		if err := c.checkRead(parent, c.plainKey(ctx, r.key)); err != nil {
 			r.answer(items, Item{Err: err})
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
@@ -134,6 +135,9 @@ func (c *Cache) checkKey(key string) error {
 	if limit := c.policy.Limits.MaxKeyBytes; len(key) > limit {
 		return &InvalidError{What: "key", Limit: "limits.max-key-bytes", Value: fmt.Sprint(limit),
 			Text: fmt.Sprintf("%d bytes exceed limits.max-key-bytes = %d", len(key), limit)}
+	}
+	if caller.IsEntryKey(key) {
+		return errReservedKey
 	}
 	return nil
 }

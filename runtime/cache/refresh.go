@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
@@ -21,10 +22,11 @@ func (c *Cache) startRefresh(reader context.Context, key string, copy *l2.Copy) 
 
 // backgroundContext returns the context of a load that a reader causes but does not wait for.
 func (c *Cache) backgroundContext(reader context.Context) context.Context {
+	ctx := caller.With(c.life, caller.From(reader))
 	if c.caused != nil {
-		return c.caused(c.life, reader)
+		return c.caused(ctx, reader)
 	}
-	return c.life
+	return ctx
 }
 
 // refresh reads L1 asking for the refresh token: the one instance of the

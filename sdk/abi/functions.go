@@ -50,6 +50,7 @@ func Functions() []Function {
 		{"log", "Writes one line to the namespace's log at the given level.", []Param{{"level", Number}, {"line", Bytes}}, Nothing},
 		{"setting", "Returns a value from loader.settings.", []Param{name, room}, Length},
 		{"secret", "A secret that the configuration exposes to the loader.", []Param{name, room}, Length},
+		{"request_header", "Returns a request header that the route lists in loader-headers. The name is not case-sensitive.", []Param{name, room}, Length},
 		{"now_ms", "The time, in milliseconds since 1970.", nil, Long},
 		{"random", "Fills all of buf with random bytes and returns 0.", []Param{room}, Length},
 		{"traceparent", "Returns the load's W3C traceparent header.", []Param{room}, Length},

@@ -77,6 +77,9 @@ export declare function hostSetting(name: usize, nameSize: u32, buf: usize, bufS
 /** A secret that the configuration exposes to the loader. */
 @external("cocache", "secret")
 export declare function hostSecret(name: usize, nameSize: u32, buf: usize, bufSize: u32): i32;
+/** Returns a request header that the route lists in loader-headers. The name is not case-sensitive. */
+@external("cocache", "request_header")
+export declare function hostRequestHeader(name: usize, nameSize: u32, buf: usize, bufSize: u32): i32;
 /** The time, in milliseconds since 1970. */
 @external("cocache", "now_ms")
 export declare function hostNowMs(): i64;

@@ -22,6 +22,7 @@ import {
   hostQuery,
   hostRandom,
   hostRead,
+  hostRequestHeader,
   hostSecret,
   hostSetting,
   hostTraceparent,
@@ -42,6 +43,11 @@ export function setting(name: string): string | null {
 /** A secret that the configuration exposes to the loader, null when it does not. */
 export function secret(name: string): string | null {
   return lookUp(hostSecret, name);
+}
+
+/** Returns a request header that the route lists in loader-headers, or null. The name is not case-sensitive. */
+export function header(name: string): string | null {
+  return lookUp(hostRequestHeader, name);
 }
 
 // A host function says how long its text is and writes it once there is room.

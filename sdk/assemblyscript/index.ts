@@ -44,6 +44,7 @@ export {
   Table,
   fetch,
   get,
+  header,
   log,
   now,
   query,

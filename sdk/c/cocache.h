@@ -99,6 +99,9 @@ int32_t cocache_setting(const void *name, uint32_t name_size, void *buf, uint32_
 /* A secret that the configuration exposes to the loader. */
 COCACHE_IMPORT(secret)
 int32_t cocache_secret(const void *name, uint32_t name_size, void *buf, uint32_t buf_size);
+/* Returns a request header that the route lists in loader-headers. The name is not case-sensitive. */
+COCACHE_IMPORT(request_header)
+int32_t cocache_request_header(const void *name, uint32_t name_size, void *buf, uint32_t buf_size);
 /* The time, in milliseconds since 1970. */
 COCACHE_IMPORT(now_ms)
 uint64_t cocache_now_ms(void);

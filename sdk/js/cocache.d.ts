@@ -31,6 +31,8 @@ export interface Context {
   readonly deadline: number
   /** The version of the value being replaced, or null if it is unknown. */
   readonly previousVersion: bigint | null
+  /** The request headers that the route lists in loader-headers, by lowercase name. One that the request lacks is undefined. */
+  readonly headers: Readonly<Record<string, string | undefined>>
   readonly settings: Readonly<Record<string, string>>
   /** The secrets configured with expose: true. */
   readonly secrets: Readonly<Record<string, string>>

@@ -276,6 +276,8 @@ mod host {
         pub fn setting(name: *const u8, name_size: usize, buf: *mut u8, buf_size: usize) -> i32;
         /// A secret that the configuration exposes to the loader.
         pub fn secret(name: *const u8, name_size: usize, buf: *mut u8, buf_size: usize) -> i32;
+        /// Returns a request header that the route lists in loader-headers. The name is not case-sensitive.
+        pub fn request_header(name: *const u8, name_size: usize, buf: *mut u8, buf_size: usize) -> i32;
         /// The time, in milliseconds since 1970.
         pub fn now_ms() -> u64;
         /// Fills all of buf with random bytes and returns 0.
@@ -345,6 +347,11 @@ pub fn setting(name: &str) -> Option<String> {
 /// A secret, if the configuration exposes it to the loader.
 pub fn secret(name: &str) -> Option<String> {
     text(|buf, size| unsafe { host::secret(name.as_ptr(), name.len(), buf, size) }).ok()
+}
+
+/// Returns a request header that the route lists in loader-headers. The name is not case-sensitive.
+pub fn header(name: &str) -> Option<String> {
+    text(|buf, size| unsafe { host::request_header(name.as_ptr(), name.len(), buf, size) }).ok()
 }
 
 /// Returns the load's W3C traceparent header.

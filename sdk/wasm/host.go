@@ -71,6 +71,14 @@ func Secret(name string) (string, bool) {
 	return s, err == nil
 }
 
+// Header returns a request header that the route lists in loader-headers. The name is not case-sensitive.
+func Header(name string) (string, bool) {
+	s, err := fill(func(buf unsafe.Pointer, room uint32) int32 {
+		return hostRequestHeader(text(name), uint32(len(name)), buf, room)
+	})
+	return s, err == nil
+}
+
 // Traceparent returns the load's W3C traceparent header.
 func Traceparent() (string, bool) {
 	s, err := fill(hostTraceparent)

@@ -21,6 +21,11 @@ func hostSetting(name unsafe.Pointer, nameSize uint32, buf unsafe.Pointer, bufSi
 //go:wasmimport cocache secret
 func hostSecret(name unsafe.Pointer, nameSize uint32, buf unsafe.Pointer, bufSize uint32) int32
 
+// Returns a request header that the route lists in loader-headers. The name is not case-sensitive.
+//
+//go:wasmimport cocache request_header
+func hostRequestHeader(name unsafe.Pointer, nameSize uint32, buf unsafe.Pointer, bufSize uint32) int32
+
 // The time, in milliseconds since 1970.
 //
 //go:wasmimport cocache now_ms

@@ -19,6 +19,8 @@ type HTTP struct {
 	PassHost bool
 	// LimitsForwards reports that loads.max-concurrent is set, and so applies to the requests of a route.
 	LimitsForwards bool
+
+	headers *map[string]string // a pointer, so that HTTP stays comparable; nil without any
 }
 
 var defaultHTTP = HTTP{DefaultTTL: policy.Off, PassTTL: 10 * time.Second, Keep: 10 * time.Minute}
@@ -28,6 +30,7 @@ func (h *HTTP) fields() field.Value {
 		{Name: "origin", Required: true, Doc: "the server to cache, as scheme://host[:port]", Example: "http://127.0.0.1:3000",
 			Value: field.Unless(&h.Origin, field.Checked(&h.Origin, field.AnyText, checkOrigin))},
 		{Name: "h2c", Doc: "use HTTP/2 without TLS, as a gRPC server needs", Example: "true", Value: field.Unless(&h.H2C, field.Switch(&h.H2C))},
+		{Name: "headers", Doc: "headers to add to every request, in place of the client's; a value may contain {{secret:name}}", Value: h.headersValue()},
 		{Name: "default-ttl", Doc: "lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers", Value: field.LifeOrOff(&h.DefaultTTL)},
 		{Name: "pass-ttl", Doc: "how long requests go straight to the origin after a response that cannot be shared", Value: field.Time(&h.PassTTL)},
 		{Name: "keep", Doc: "how long an expired response stays in Redis for a conditional request", Value: field.TimeOrOff(&h.Keep)},

@@ -40,7 +40,8 @@ type table struct {
 	OID        uint32 // 0 if it does not exist
 	Kind       string // pg_class.relkind
 	Logged     bool
-	Columns    []string // without generated columns, which rules cannot use
+	Columns    []string          // without generated columns, which rules cannot use
+	Slashless  map[string]string // the types of the columns whose values are never a path
 	Published  bool
 	Membership uint32   // changes when the table is removed from the publication and added again
 	ColumnList []string // of the publication; nil before PostgreSQL 15
@@ -97,6 +98,8 @@ select coalesce(json_object_agg(wanted.number - 1, json_build_object(
   'Kind', c.relkind,
   'Logged', c.relpersistence = 'p',
   'Columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped and attgenerated = ''),
+  'Slashless', (select json_object_agg(attname, format_type(atttypid, null)) from pg_attribute join pg_type y on y.oid = atttypid
+                where attrelid = c.oid and attnum > 0 and (typcategory in ('N', 'B', 'D', 'T') or 'uuid'::regtype in (y.oid, typbasetype))),
   'Membership', (select r.oid::bigint from pg_publication_rel r join pg_publication on pg_publication.oid = prpubid
                  where prrelid = c.oid and pubname = $3),
   'Identities', array(

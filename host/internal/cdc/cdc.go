@@ -43,6 +43,7 @@ type Rule struct {
 	Table     rowkey.Table
 	Template  keytemplate.Template
 	Kind      invalidation.Kind // what the template builds: KindKey, KindTag or KindPrefix
+	Keys      KeyForm           // of the namespace
 	// OfTenant marks a rule that the operator did not write. It is applied only while the loaders' role
 	// can select what it uses. If it cannot work, that stops its namespace's watermark, but does not
 	// count as a problem or as lag of the database.
@@ -50,6 +51,16 @@ type Rule struct {
 	// IgnoresRowSecurity lets a tenant's rule see the rows that policies hide from the loaders' role.
 	IgnoresRowSecurity bool
 }
+
+// KeyForm says which keys a namespace can have.
+type KeyForm uint8
+
+// The forms other than AnyKeys are those of an http loader.
+const (
+	AnyKeys KeyForm = iota
+	Paths
+	HostsAndPaths
+)
 
 // Cache is a namespace that rules invalidate.
 type Cache interface {

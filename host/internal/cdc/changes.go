@@ -116,6 +116,7 @@ func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string,
 	}
 	for _, batch := range set.Batches(batchSize) {
 		outcomes, counter := c.send(ctx, to, batch)
+		applied := len(batch)
 		for _, outcome := range outcomes {
 			// No entry can have an invalid key or tag, such as one that is too long. An invalid
 			// prefix can match entries.
@@ -127,8 +128,12 @@ func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string,
 			if err != nil && !invalid {
 				return err
 			}
+			if invalid {
+				applied--
+				c.boundedLog.Warn("an invalidate-on rule gave a key or tag that no entry can have, so the change invalidated nothing", "namespace", namespace, "error", err)
+			}
 		}
-		counter.Add(uint64(len(batch)))
+		counter.Add(uint64(applied))
 	}
 	return nil
 }

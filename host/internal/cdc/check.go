@@ -159,6 +159,9 @@ func (c *catalog) ruleProblems(s Source, rule *Rule) (problems []Problem) {
 		add(Partial, nil, "table %s has no replicated column %s; it has: %s", rule.Table, unknown[0], strings.Join(t.Columns, ", "))
 		return problems
 	}
+	if why := t.unmatchedURL(rule); why != "" {
+		add(Warning, nil, "the rule for %s matches no entry, because %s", rule.Table, why)
+	}
 	if fixes := t.identityFixes(columns); len(fixes) > 0 {
 		addChange(true, fixes, fmt.Sprintf("the replica identity of %s is missing or does not cover the template's columns (%s)", rule.Table, strings.Join(columns, ", ")))
 	}

@@ -53,6 +53,8 @@ func (c *catalog) ruleWarnings(rule *Rule) (warnings []RuleWarning) {
 		return warnings
 	case !t.Published:
 		add(NoEffect, "table %s is not in the database's publication; ask the operator to add it", rule.Table)
+	case t.unmatchedURL(rule) != "":
+		add(NoEffect, "%s", t.unmatchedURL(rule))
 	case !c.publication.AllActions:
 		add(MissesChanges, "the database's publication omits some kinds of changes; ask the operator to publish all")
 	case t.RowFilter:

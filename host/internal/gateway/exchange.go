@@ -57,6 +57,9 @@ func (x *exchange) WriteHeader(status int) {
 		x.SetPosition() // so that pages may read it
 		x.setCORSHeaders(h)
 	}
+	if x.route != nil && len(x.route.LoaderHeaders) > 0 {
+		markPrivate(h, x.route.LoaderHeaders)
+	}
 	if x.hidesHost && status >= http.StatusMultipleChoices {
 		x.warnOfWrongHost(status, h)
 	}

@@ -15,8 +15,12 @@ import (
 
 // serveValue answers with a key's value.
 func (x *exchange) serveValue(key string) *problem.Problem {
+	reader, refused := x.reader(key)
+	if refused != nil {
+		return refused
+	}
 	var found cache.Lookup
-	if err := x.Lookup(x.namespace.Reader, key, x.want, &found); err != nil {
+	if err := x.Lookup(reader, key, x.want, &found); err != nil {
 		return problem.OfRead(x.Request.Context(), err, !x.namespace.Type().Sole())
 	}
 	x.setHeader("Cache-Status", caching.Status(found))

@@ -12,23 +12,9 @@ import (
 	"github.com/cocache/cocache/runtime/explain"
 )
 
-// InvalidateAll implements directory.Invalidator. It refuses a key that no route could have, because
-// success would hide the mistake.
+// InvalidateAll implements directory.Invalidator.
 func (p *Proxy) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
-	outcomes := make([]cache.Invalidation, len(keys))
-	var valid []string
-	var at []int
-	for i, key := range keys {
-		if _, ok := p.loader.PlainRequest(key); ok {
-			valid, at = append(valid, key), append(at, i)
-		} else {
-			outcomes[i].Err = &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
-		}
-	}
-	for j, outcome := range p.URLs().InvalidateAll(ctx, valid) {
-		outcomes[at[j]] = outcome
-	}
-	return outcomes
+	return p.URLs().InvalidateAll(ctx, keys)
 }
 
 // Put implements directory.Cache.
@@ -91,17 +77,20 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	return u.Cache.Explain(ctx, u.NormalKey(url))
 }
 
-// InvalidateAll accepts any spelling of a URL, and invalidates a path without a host on all hosts.
+// InvalidateAll accepts any spelling of a URL, and invalidates a path without a host on all hosts. It
+// refuses a key that no route could have, because success would hide the mistake.
 func (u URLs) InvalidateAll(ctx context.Context, urls []string) []cache.Invalidation {
-	keys := slices.Clone(urls)
-	var tags batch
+	outcomes := make([]cache.Invalidation, len(urls))
+	var keys, tags batch
 	for i, url := range urls {
 		if key, ofURL, ok := u.loader.Invalidated(url); ok {
-			keys[i] = key
+			keys.add(i, key)
 			tags.add(i, ofURL...)
+		} else {
+			outcomes[i].Err = &cache.InvalidError{What: "key", Text: u.loader.KeySyntax()}
 		}
 	}
-	outcomes := u.Cache.InvalidateAll(ctx, keys)
+	keys.send(ctx, u.Cache.InvalidateAll, outcomes)
 	tags.send(ctx, u.InvalidateTags, outcomes)
 	return outcomes
 }

@@ -23,7 +23,7 @@ var namespaceFields = allow(`
 	loader.limits.timeout loader.limits.max-memory loader.limits.max-instances loader.limits.max-output-bytes
 	loader.limits.max-http-requests loader.limits.max-http-bytes
 	loader.sql.query loader.sql.result loader.sql.key loader.sql.tags loader.sql.batch-query
-	loader.http.h2c loader.http.default-ttl loader.http.pass-ttl loader.http.keep
+	loader.http.h2c loader.http.headers loader.http.default-ttl loader.http.pass-ttl loader.http.keep
 	invalidate-on.table invalidate-on.key invalidate-on.tag invalidate-on.prefix`,
 	map[string]*grant{"loader.allow.http": origins, "loader.http.origin": origins,
 		"loader.allow.databases": databases, "loader.sql.database": databases, "invalidate-on.database": databases})
@@ -31,7 +31,7 @@ var namespaceFields = allow(`
 // routeFields are the fields that tenants may set in a route.
 var routeFields = allow(`
 	ttl.override ttl.status.* tags invalidates query.ignore query.only query.sort cookies.bypass cookies.key cookies.ignore vary purge
-	path namespace key cors.origins cors.credentials credentials credential-headers credential-parameters pass-host client-reload`, map[string]*grant{"host": hosts})
+	path namespace key loader-headers cors.origins cors.credentials credentials credential-headers credential-parameters pass-host client-reload`, map[string]*grant{"host": hosts})
 
 // alternatives tell a tenant what to use in place of a forbidden field, by the field's name.
 var alternatives = map[string]string{

@@ -90,11 +90,21 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 			table, _ := rowkey.ParseTable(rule.Table)
 			kind, text := templateOf(rule)
 			template, _ := keytemplate.Parse(text)
-			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Path: rule.At.Path, Table: table, Template: template, Kind: kind})
+			s.Rules = append(s.Rules, cdc.Rule{Namespace: ns.Name, Path: rule.At.Path, Table: table, Template: template, Kind: kind, Keys: keyFormOf(ns)})
 			positions = append(positions, rule.At)
 		}
 	}
 	return s, positions
+}
+
+func keyFormOf(ns config.Namespace) cdc.KeyForm {
+	switch {
+	case ns.Loader == nil || ns.Loader.HTTP == nil:
+		return cdc.AnyKeys
+	case ns.Loader.HTTP.PassHost:
+		return cdc.HostsAndPaths
+	}
+	return cdc.Paths
 }
 
 func namespacesOf(s cdc.Source) (names []string) {

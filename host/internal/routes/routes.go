@@ -26,6 +26,8 @@ type Spec struct {
 	Key       string // a template of the path's parameters; empty for the path and query
 	CORS      CORS
 	HTTP      httploader.Options // for a namespace with an http loader
+	// LoaderHeaders are the canonical names of the request headers that a JS or Wasm loader gets, sorted.
+	LoaderHeaders []string
 }
 
 // Route is a valid Spec. It is immutable.

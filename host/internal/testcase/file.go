@@ -38,7 +38,8 @@ type Test struct {
 	Name     string
 	Position string // file:line
 	Batch    bool
-	Loads    []Load // one, unless Batch is set
+	Headers  map[string]string // as a route with loader-headers would pass them
+	Loads    []Load            // one, unless Batch is set
 
 	logs    []string
 	fetches []fetchStub
@@ -106,6 +107,7 @@ func (t *Test) value() field.Value {
 	return field.Choice([]string{"key", "key-base64", "batch"}, slices.Concat(single.fields(false), field.Section{
 		{Name: "name", Required: true, Doc: "what the test shows", Value: field.Text(&t.Name)},
 		{Name: "batch", Value: nonEmpty(&t.Loads, func(l *Load) field.Value { return field.Choice([]string{"key", "key-base64"}, l.fields(true)) })},
+		{Name: "headers", Value: field.Settings(&t.Headers)},
 		{Name: "fetch", Value: field.RecordList(&t.fetches, (*fetchStub).value)},
 		{Name: "get", Value: field.RecordList(&t.gets, (*getStub).value)},
 		{Name: "query", Value: field.RecordList(&t.queries, (*queryStub).value)},
@@ -115,6 +117,8 @@ func (t *Test) value() field.Value {
 		switch expect := n.Get("expect"); {
 		case t.Batch && expect != nil:
 			r.FailKey(expect, "cannot be combined with batch; give each key of the batch its own expect")
+		case t.Batch && n.Get("headers") != nil:
+			r.FailKey(n.Get("headers"), "cannot be combined with batch, because a load for a caller has one key")
 		case !t.Batch && expect == nil:
 			r.FailKey(n, "requires expect")
 		case !t.Batch:

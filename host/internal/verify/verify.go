@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -141,6 +142,9 @@ func sample(ctx context.Context, in L1, n int) ([]string, error) {
 	scanned := 0
 	err := in.EachKey(ctx, func(keys []string) error {
 		for _, key := range keys {
+			if caller.IsEntryKey(key) { // only its caller has the headers to load it
+				continue
+			}
 			if scanned++; len(chosen) < n {
 				chosen = append(chosen, key)
 			} else if at := rand.IntN(scanned); at < n {

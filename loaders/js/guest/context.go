@@ -27,14 +27,14 @@ var _ goja.DynamicObject = (*scriptContext)(nil)
 // Members are the names of ctx's members.
 func Members() []string {
 	return []string{
-		"namespace", "background", "deadline", "previousVersion", "settings", "secrets",
+		"namespace", "background", "deadline", "previousVersion", "headers", "settings", "secrets",
 		"value", "bytes", "absent", "retry", "fetch", "get", "query", "log", "sleep",
 	}
 }
 
 func (c *scriptContext) Get(name string) goja.Value {
 	switch name {
-	case "background", "deadline", "previousVersion": // these differ between the calls of a pooled runtime
+	case "background", "deadline", "previousVersion", "headers": // these differ between the calls of a pooled runtime
 		return c.member(name)
 	}
 	v := c.made[name]
@@ -59,6 +59,8 @@ func (c *scriptContext) member(name string) goja.Value {
 		return c.rt.ToValue(c.call.Deadline.UnixMilli())
 	case "previousVersion":
 		return c.previousVersion()
+	case "headers":
+		return c.newTexts(c.call.Headers)
 	case "settings":
 		return c.newTexts(c.script.Settings)
 	case "secrets":

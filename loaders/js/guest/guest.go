@@ -63,6 +63,8 @@ type Call struct {
 	// is; it returns another key.
 	Derive   bool
 	Requests []loader.Request
+	// Headers are those that a route passes on, by lowercase name.
+	Headers map[string]string
 }
 
 // Exports is what a script offers.

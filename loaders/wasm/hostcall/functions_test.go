@@ -24,6 +24,7 @@ func TestArguments(t *testing.T) {
 	}{
 		{"cocache", "setting", 4, abi.ErrBadArgument},
 		{"cocache", "secret", 4, abi.ErrBadArgument},
+		{"cocache", "request_header", 4, abi.ErrBadArgument},
 		{"cocache", "random", 2, abi.ErrBadArgument},
 		{"cocache", "fetch", 2, abi.ErrLimit},
 		{"cocache", "get", 4, abi.ErrLimit},

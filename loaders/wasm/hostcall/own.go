@@ -4,10 +4,12 @@ import (
 	"crypto/rand"
 	"log/slog"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
@@ -22,6 +24,7 @@ func ownFunctions() []function {
 		{abi.HostModule, "log", types(3), nil, hostLog},
 		fn("setting", 4, hostSetting),
 		fn("secret", 4, hostSecret),
+		fn("request_header", 4, hostHeader),
 		{abi.HostModule, "now_ms", nil, []api.ValueType{i64}, hostNow},
 		fn("random", 2, hostRandom),
 		fn("traceparent", 2, hostTraceparent),
@@ -85,6 +88,18 @@ func hostSetting(c *Call, mem api.Memory, a []uint32) int32 {
 // exist.
 func hostSecret(c *Call, mem api.Memory, a []uint32) int32 {
 	return lookUp(c.capabilities().Secrets, mem, a, abi.ErrDenied)
+}
+
+func hostHeader(c *Call, mem api.Memory, a []uint32) int32 {
+	name, ok := readText(mem, a[0], min(a[1], maxName+1))
+	if !ok {
+		return abi.ErrBadArgument
+	}
+	value, ok := caller.Headers(c)[strings.ToLower(name)]
+	if !ok {
+		return abi.ErrNotFound
+	}
+	return answer(mem, value, a[2], a[3])
 }
 
 // maxName is how long a name of a setting, secret or namespace may be before

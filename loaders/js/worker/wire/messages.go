@@ -183,6 +183,11 @@ func (m *Call) code(c *coder) {
 		c.uint(&r.PreviousVersion)
 		c.flag(&r.Background)
 	})
+	hasHeaders := len(m.Headers) > 0
+	c.flag(&hasHeaders)
+	if hasHeaders {
+		table(c, &m.Headers, c.text)
+	}
 }
 
 // Stop ends a call. Its Result still comes.

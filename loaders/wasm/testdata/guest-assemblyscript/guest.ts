@@ -13,6 +13,7 @@ import {
   failure,
   fetch,
   get,
+  header,
   handle,
   handleAll,
   log,
@@ -93,6 +94,7 @@ function fixed(key: string, ctx: Context): Result {
   if (key == "background") return value(ctx.background.toString());
   if (key == "previous") return value(ctx.previousVersion.toString());
   if (key == "deadline") return value(ctx.deadline.toString());
+  if (key == "header") return found(header("X-User"));
   if (key == "traceparent") return found(traceparent());
   if (key == "random") return value(random(16));
   if (key == "type") return value("x").contentType("image/png");

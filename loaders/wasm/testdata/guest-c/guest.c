@@ -96,6 +96,13 @@ static void traceparent(cocache_answer *a) {
   else cocache_value(a, buf, n);
 }
 
+static void header(cocache_answer *a) {
+  static uint8_t buf[64];
+  int32_t n = cocache_request_header("X-User", 6, buf, sizeof buf);
+  if (n < 0 || n > (int32_t)sizeof buf) cocache_absent(a);
+  else cocache_value(a, buf, n);
+}
+
 static void random(cocache_answer *a) {
   static uint8_t buf[16];
   cocache_random(buf, sizeof buf);
@@ -186,6 +193,7 @@ void cocache_handle(const cocache_request *r, cocache_answer *a) {
   else if (cocache_is(key, "background")) text(a, r->background ? "true" : "false");
   else if (cocache_is(key, "previous")) decimal(a, r->previous_version);
   else if (cocache_is(key, "deadline")) decimal(a, r->deadline);
+  else if (cocache_is(key, "header")) header(a);
   else if (cocache_is(key, "traceparent")) traceparent(a);
   else if (cocache_is(key, "random")) random(a);
   else if (cocache_is(key, "spin")) spin();

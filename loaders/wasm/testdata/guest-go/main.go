@@ -76,6 +76,8 @@ func load(key []byte, c *guest.Context) guest.Result {
 		return found(guest.Secret(rest))
 	case "random":
 		return guest.Value(random())
+	case "header":
+		return found(guest.Header("X-User"))
 	case "traceparent":
 		return found(guest.Traceparent())
 	case "deadline":

@@ -66,6 +66,7 @@ fn fixed(key: &[u8], context: &Context) -> cocache::Result {
         b"previous" => value(context.previous_version.to_string()),
         b"spin" => loop {},
         b"deadline" => value(context.deadline.to_string()),
+        b"header" => cocache::header("X-User").map_or_else(absent, value),
         b"traceparent" => cocache::traceparent().map_or_else(absent, value),
         b"random" => value(random()),
         b"crash" => panic!("out of luck"),

@@ -1,0 +1,105 @@
+// Package caller carries the request headers that a route passes to a loader, and names the entry
+// that they select.
+//
+// The key of that entry is the plain key, a marker and a digest of the headers. The cache refuses
+// such a key unless the context has the Caller that it was made for, so knowing it is of no use.
+package caller
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"strings"
+)
+
+// Limits of one route and of one request.
+const (
+	MaxHeaders = 16
+	MaxBytes   = 8 << 10 // of all values together
+)
+
+const (
+	marker     = "\x00caller:"
+	suffixSize = len(marker) + 2*sha256.Size
+)
+
+// Caller is one client's read of a key. It must not be changed.
+type Caller struct {
+	// Key is the plain key, which the loader gets.
+	Key string
+	// EntryKey is the key under which the result is cached.
+	EntryKey string
+	// Headers has the values by lowercase name. It omits those that the request does not have.
+	Headers map[string]string
+}
+
+// New returns the Caller for a key. names are all that the route lists, in lower case. They are part
+// of the digest, because a header that is not listed is not known to be absent.
+func New(key string, names []string, headers map[string]string) *Caller {
+	text := appendField(make([]byte, 0, 512), key) // so that Redis does not reveal which keys one caller has read
+	for _, name := range names {
+		text = appendField(text, name)
+		if value, ok := headers[name]; ok {
+			text = appendField(append(text, 1), value)
+		} else {
+			text = append(text, 0)
+		}
+	}
+	sum := sha256.Sum256(text)
+	return &Caller{Key: key, EntryKey: key + marker + hex.EncodeToString(sum[:]), Headers: headers}
+}
+
+func appendField(text []byte, field string) []byte {
+	return append(binary.AppendUvarint(text, uint64(len(field))), field...)
+}
+
+// IsEntryKey reports whether key has the form of an EntryKey.
+func IsEntryKey(key string) bool {
+	return len(key) >= suffixSize && strings.HasPrefix(key[len(key)-suffixSize:], marker)
+}
+
+// Secrets returns the texts to remove from messages: each value, and its credentials without a scheme such as Bearer.
+func (c *Caller) Secrets() (texts []string) {
+	for _, value := range c.Headers {
+		_, credentials, _ := strings.Cut(value, " ")
+		texts = append(texts, value, credentials)
+	}
+	return texts
+}
+
+type contextKey struct{}
+
+// With returns a context whose Caller is c. A nil c hides the Caller of ctx.
+func With(ctx context.Context, c *Caller) context.Context {
+	if c == From(ctx) {
+		return ctx
+	}
+	return context.WithValue(ctx, contextKey{}, c)
+}
+
+// WithHeaders returns a context for calling a loader directly, without a cache. Names may be in any case.
+func WithHeaders(ctx context.Context, headers map[string]string) context.Context {
+	if len(headers) == 0 {
+		return ctx
+	}
+	c := &Caller{Headers: make(map[string]string, len(headers))}
+	for name, value := range headers {
+		c.Headers[strings.ToLower(name)] = value
+	}
+	return With(ctx, c)
+}
+
+// From returns the Caller of a read or a load, or nil.
+func From(ctx context.Context) *Caller {
+	c, _ := ctx.Value(contextKey{}).(*Caller)
+	return c
+}
+
+// Headers returns the headers of a load, which has none without a Caller.
+func Headers(ctx context.Context) map[string]string {
+	if c := From(ctx); c != nil {
+		return c.Headers
+	}
+	return nil
+}

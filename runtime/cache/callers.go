@@ -1,0 +1,118 @@
+package cache
+
+// This file has the entries that are loaded for one caller's headers (package internal/caller).
+//
+// Such an entry depends on the entry of its plain key (I23), so every way of invalidating that key
+// reaches it. A missing entry cannot show an invalidation, so the first load stores an anchor there.
+// An anchor has a write ID, but is obsolete for every reader. A read of the plain key replaces it.
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const (
+	// anchorTTLs is the life of an anchor in multiples of the namespace's TTL. No entry outlives its anchor.
+	anchorTTLs = 4
+	// anchorAttempts limits the reads of a plain key whose lease another load holds.
+	anchorAttempts = 4
+	// anchorTag is the tag of an anchor. Its ID is zero, which no tag's is.
+	anchorTag = "anchor of the entries for loader-headers"
+)
+
+var errReservedKey = &InvalidError{What: "key", Text: "it has the form that is reserved for the entries of routes with loader-headers"}
+
+// callerOf returns the Caller in ctx if key is that of its entry. A loader's reads are never a caller's.
+func (c *Cache) callerOf(ctx context.Context, key string) *caller.Caller {
+	who := caller.From(ctx)
+	if who == nil || who.EntryKey != key || loaderCallOf(ctx) != nil || !c.policy.Tags {
+		return nil
+	}
+	return who
+}
+
+// plainKey returns the key to validate for a read. That of another caller's entry stays as it is, and is refused.
+func (c *Cache) plainKey(ctx context.Context, key string) string {
+	if !caller.IsEntryKey(key) {
+		return key
+	}
+	if who := c.callerOf(ctx, key); who != nil {
+		return who.Key
+	}
+	return key
+}
+
+// loadForCaller calls the loader with the plain key and the caller's headers.
+func (l *load) loadForCaller(ctx context.Context, req loader.Request) (loader.Result, error) {
+	who := l.callerOf(l.ctx, l.key)
+	if who == nil {
+		return loader.Result{}, errReservedKey
+	}
+	input, ttl, inL1 := l.anchor(ctx, who.Key) // before the load, so that an invalidation during it is noticed
+	loaderCallOf(ctx).inputs.Add(ttl, inL1, input)
+	req.Key = who.Key
+	return l.source().Load(caller.With(ctx, who), req)
+}
+
+// anchor returns a witness for whatever entry the key has in L1, and that entry's remaining life. If
+// there is none and none can be stored, the witness guards only this instance's copy.
+func (l *load) anchor(ctx context.Context, key string) (input entry.Witness, ttl time.Duration, inL1 bool) {
+	input = entry.Witness{Namespace: l.tiers.Self.Name, Name: key, Generation: l.rules.Generation}
+	if !l.leased || l.pending.Find(key) != nil {
+		return input, Forever, false
+	}
+	prefixes, err := l.tiers.CurrentPrefixes(ctx)
+	if err != nil {
+		return input, Forever, false
+	}
+	input.Mark = l.markOf(prefixes, key)
+	id, ttl := l.readOrStoreAnchor(ctx, key, input.Mark)
+	if id == (entry.Token{}) {
+		return input, Forever, false
+	}
+	input.ID = string(id[:])
+	return input, ttl, true
+}
+
+// readOrStoreAnchor returns the write ID of the key's entry and its remaining life, or zeros.
+func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Mark) (entry.Token, time.Duration) {
+	ask := l1.Ask{Lease: true, LeaseTTL: c.policy.LeaseTTL, MaxValueBytes: c.policy.Limits.MaxValueBytes}
+	for attempt := 1; ; attempt++ {
+		reading, err := c.l1.Read(ctx, key, ask)
+		switch {
+		case err == nil && reading.Kind == l1.Hit:
+			return reading.Entry.WriteID, reading.Left
+		case err == nil && reading.Granted():
+			return c.storeAnchor(context.WithoutCancel(ctx), key, reading.Token, mark)
+		case err != nil, reading.Kind != l1.Held, attempt == anchorAttempts:
+			return entry.Token{}, 0
+		}
+		select {
+		case <-time.After(c.policy.LeasePoll.Min):
+		case <-ctx.Done():
+			return entry.Token{}, 0
+		}
+	}
+}
+
+func (c *Cache) storeAnchor(ctx context.Context, key string, lease entry.Token, mark entry.Mark) (entry.Token, time.Duration) {
+	anchor := l1.Fill{State: entry.Negative, TTL: c.policy.MaxTTL, Renews: mark == ""}
+	if c.policy.TTL < anchor.TTL/anchorTTLs {
+		anchor.TTL = anchorTTLs * c.policy.TTL
+	}
+	never := entry.Witness{Tag: true, Namespace: c.tiers.Self.Name, Name: anchorTag, ID: string(make([]byte, len(lease)))}
+	anchor.Body.Validity = entry.Validity{Tracked: true, Generation: c.rules.Generation, Mark: mark, Witnesses: entry.EncodeWitnesses([]entry.Witness{never})}
+	if c.reserve == nil || c.reserve(c.sizeOf(key, anchor)) == nil {
+		if reply, err := c.l1.Fill(ctx, key, lease, anchor); err == nil && reply.Stored {
+			return cmp.Or(reply.RenewalID, lease), anchor.TTL
+		}
+	}
+	c.logRelease(c.l1.Release(ctx, key, lease))
+	return entry.Token{}, 0
+}
