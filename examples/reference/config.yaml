@@ -222,6 +222,8 @@ metrics:                                     # Prometheus metrics
   #   namespace: users                       # namespace that answers
   ## key to read, with the path's parameters in braces (default: the path and the query)
   #   key: "{id}"
+  ## request headers that a JS or Wasm loader receives, and whose values select the entry
+  #   loader-headers: X-User
   ## lets pages of other origins use the route (default: cocache adds no CORS headers)
   #   cors: ""
   ## lifetimes that replace the origin's; responses with private, no-store or Set-Cookie are still not shared
@@ -329,6 +331,9 @@ namespaces:                                  # namespaces by name; required unle
       # http:
         # origin: "http://127.0.0.1:3000"    # the server to cache, as scheme://host[:port]
         # h2c: true                          # use HTTP/2 without TLS, as a gRPC server needs
+        ## headers to add to every request, in place of the client's; a value may contain {{secret:name}}
+        # headers:
+          # : users
         ## lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers; or forever or off
         # default-ttl: off
         ## how long requests go straight to the origin after a response that cannot be shared

@@ -10,8 +10,8 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-func TestWordPress(t *testing.T) {
-	t.Parallel()
+// installWordPress returns the directory of its code, and a function that creates and starts a site.
+func installWordPress(t *testing.T) (code string, start func(*site)) {
 	php := prereq.Program(t, "php", "install the packages php-cli, php-mysql and php-xml")
 	mariadb := prereq.Program(t, "/usr/sbin/mariadbd", "install the package mariadb-server-core")
 
@@ -24,14 +24,19 @@ func TestWordPress(t *testing.T) {
 		"--skip-innodb", "--default-storage-engine=MyISAM", "--user=root") // only root needs --user, and others ignore it
 	shared.awaitListener("unix", socket)
 
-	start := func(s *site, flags ...string) {
+	return code, func(s *site) {
 		s.env = append(s.env, "SITE_URL="+s.url, "DB_SOCKET="+socket, "DB_NAME=site_"+digest(s.Name())[:8])
 		s.run(php, testdata(s, "wp-install.php"), code)
 		s.start(php, "-d", "max_execution_time=0", "-S", s.origin, "-t", code)
-		s.proxy(flags...)
 	}
+}
+
+func TestWordPress(t *testing.T) {
+	t.Parallel()
+	_, start := installWordPress(t)
 	compare(t, func(s *site) {
-		start(s, "--pass-host")
+		start(s)
+		s.proxy("--pass-host")
 		const post = "/hello-world/"
 		visitor, ada := s.browser(), s.browser()
 		s.expectCachedWithTTL("home page", "/", visitor.reload("/"), "Hello world!")
@@ -60,6 +65,7 @@ func TestWordPress(t *testing.T) {
 	})
 	withoutPassHost(t, func(s *site) {
 		start(s)
+		s.proxy()
 		s.expect("home page", s.browser().get("/"), "stopped after 10 redirects")
 	})
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // startJSONServer runs json-server with json-server-auth, and returns its URL. Notes belong to their users.
-func startJSONServer(t *testing.T) string {
+func startJSONServer(t *testing.T, flags ...string) string {
 	modules, err := filepath.Abs(prereq.NodeModules(t, "."))
 	check(t, err)
 	dir, port := t.TempDir(), strconv.Itoa(redistest.FreePort(t))
@@ -30,10 +30,10 @@ func startJSONServer(t *testing.T) string {
 	servicetest.WriteFile(t, dir, "db.json", `{"users": [],
 		"products": [{"id": 1, "name": "lamp"}, {"id": 2, "name": "desk"}, {"id": 3, "name": "rug"}],
 		"notes": [{"id": 1, "userId": 1, "text": "for Ada"}, {"id": 2, "userId": 2, "text": "for Lin"}]}`)
-	// json-server forbids reuse of its responses. An API that is to be cached says otherwise.
+	// json-server forbids reuse of its responses. This middleware allows it.
 	servicetest.WriteFile(t, dir, "cacheable.js", `module.exports = (_, response, next) => { response.set("CDN-Cache-Control", "max-age=3600"); next() }`)
-	cmd := exec.CommandContext(t.Context(), prereq.Node(t), filepath.Join(modules, "json-server-auth/dist/bin.js"), "db.json",
-		"--host", "127.0.0.1", "--port", port, "--routes", "routes.json", "--quiet", "--middlewares", "cacheable.js")
+	cmd := exec.CommandContext(t.Context(), prereq.Node(t), append([]string{filepath.Join(modules, "json-server-auth/dist/bin.js"), "db.json",
+		"--host", "127.0.0.1", "--port", port, "--routes", "routes.json", "--quiet"}, flags...)...)
 	cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), "TMPDIR="+dir), t.Output()
 	check(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
@@ -88,7 +88,7 @@ func TestExistingAPIFromAPage(t *testing.T) {
 		t.Skip("starts Chromium, Node.js, PostgreSQL and Redis")
 	}
 	t.Parallel()
-	api, pg := startJSONServer(t), pgtest.Start(t, "wal_level=logical")
+	api, pg := startJSONServer(t, "--middlewares", "cacheable.js"), pgtest.Start(t, "wal_level=logical")
 	pg.Exec(t, schema)
 	origin, evaluate := openPage(t)
 	sections := listeners + database(pg) + fmt.Sprintf(`
