@@ -126,7 +126,7 @@ func TestOriginGetsASecretThatClientsNeverSee(t *testing.T) {
 	in.expect("POST /", 200, "range=.", "Range: bytes=1-3")
 	in.expect("GET /br", 502, "")
 	in.expect("TRACE /", 501, "")
-	raw := converse(t, "tcp", in.proxy, "POST /stream HTTP/1.1\nHost: localhost\nTe: trailers\nConnection: close\n\n")
+	raw := converse(t, "tcp", in.proxy, "POST /stream HTTP/1.1\r\nTe: trailers\r\n\r\n")
 	if !strings.Contains(raw, "X-Key: {{secret:api}}") || strings.Contains(raw+in.log.String(), "first-key") {
 		t.Errorf("the secret is not masked: %s", raw)
 	}
