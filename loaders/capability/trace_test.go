@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	traceID = "4bf92f3577b34da6a3ce929d0e0e4736"
-	callerTrace  = "00-" + traceID + "-00f067aa0ba902b7-01"
+	traceID     = "4bf92f3577b34da6a3ce929d0e0e4736"
+	callerTrace = "00-" + traceID + "-00f067aa0ba902b7-01"
 )
 
 func TestTrace(t *testing.T) {
 	for header, want := range map[string]string{
 		callerTrace: callerTrace,
 		"cc-" + traceID + "-00f067aa0ba902b7-01-what-the-future-brings": callerTrace,
-		"":                     "",
-		callerTrace + "-":           "",
-		callerTrace + " ":           "",
-		callerTrace + "\r\nX: 1":    "",
-		"ff" + callerTrace[2:]:      "",
-		"00-" + callerTrace:         "",
-		"0" + callerTrace:           "",
+		"":                               "",
+		callerTrace + "-":                "",
+		callerTrace + " ":                "",
+		callerTrace + "\r\nX: 1":         "",
+		"ff" + callerTrace[2:]:           "",
+		"00-" + callerTrace:              "",
+		"0" + callerTrace:                "",
 		callerTrace[:len(callerTrace)-1]: "",
 		"00-4BF92F3577B34DA6A3CE929D0E0E4736-00f067aa0ba902b7-01": "",
 		"00-00000000000000000000000000000000-00f067aa0ba902b7-01": "",

@@ -33,7 +33,7 @@ func (h *HTTP) headersValue() field.Value {
 	v.Entries = func() field.Section {
 		all := entries()
 		for i := range all { // a value may come from a variable
-			all[i].Value.Secret = isCredential(all[i].Name) && !strings.Contains((*dst)[all[i].Name], "{{secret:")
+			all[i].Secret = isCredential(all[i].Name) && !strings.Contains((*dst)[all[i].Name], "{{secret:")
 		}
 		return all
 	}
