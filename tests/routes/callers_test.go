@@ -72,7 +72,7 @@ func TestLoaderHeadersSelectTheEntry(t *testing.T) {
 
 func TestMisplacedHeadersAreRefused(t *testing.T) {
 	t.Parallel()
-	const site = "namespaces: { me: { loader: { http: { origin: 'http://127.0.0.1:1', headers: { %s } } } } }\n"
+	const site = "namespaces: { me: { loader: { http: { origin: 'http://origin.test', headers: { %s } } } } }\n"
 	for sections, want := range map[string]string{
 		strings.Replace(personalLoader, "tags: true", "", 1) + passing("X-User"): "routes[0].loader-headers: requires tags: true",
 		personalLoader + passing("Connection"):                                   "cannot be passed to a loader",

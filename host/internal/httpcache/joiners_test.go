@@ -115,3 +115,18 @@ func TestFollowersOfAnEndlessStream(t *testing.T) {
 		}
 	})
 }
+
+func TestLoadEndsWithTheStreamsThatTheListenerEnds(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, source := w.instance(), w.originStreams(-1, cacheable)
+		clients := []*client{a.start("GET /live"), a.start("GET /live")}
+		w.sendSlowly(source, "one ")
+		for _, c := range clients {
+			c.endStream()
+		}
+		synctest.Wait()
+		if _, err := io.WriteString(source, "two"); err == nil || !clients[0].aborted || !clients[1].aborted {
+			w.Errorf("the origin's write gave %v, and the clients were aborted: %t, %t", err, clients[0].aborted, clients[1].aborted)
+		}
+	})
+}

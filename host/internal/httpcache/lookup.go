@@ -113,13 +113,11 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 	if m.client != nil {
 		m.receiver = &receiver{exchange: m.client}
 		fill.Receiver = m.receiver
-	}
-	fill.Preview = cache.Preview
-	if m.client != nil && fill.IsPartial() {
 		var stop func()
-		ctx, stop = m.receiver.stayAfterAnswer(ctx)
+		ctx, stop = m.receiver.readContext(ctx, fill.IsPartial())
 		defer stop()
 	}
+	fill.Preview = cache.Preview
 	if url := r.Key(); isVariant {
 		// The cache records the read as a dependency, and stores nothing if it fails or finds nothing.
 		fill.Depend = func(ctx context.Context) { _, _ = p.cache.Peek(ctx, url) }

@@ -13,7 +13,8 @@ import (
 // is then waiting for that load, and writes nothing.
 type receiver struct {
 	*exchange
-	stay func() bool // keeps the read going after the client has left; may be nil
+	stay  func() bool // keeps the read going after the client has left; may be nil
+	leave func()      // ends the read
 
 	streaming chan struct{} // nil until Stream; closed when the response has ended
 	streamed  httploader.Reason
@@ -40,7 +41,12 @@ func (c *receiver) Stream(resp *httploader.Response) {
 	c.streaming, c.streamed = make(chan struct{}), resp.Reason
 	go func() {
 		defer close(c.streaming)
-		defer func() { c.panicked = recover() }()
+		defer func() {
+			c.panicked = recover()
+			if c.panicked != nil && (c.relayed == nil || c.relayed.broken == nil) {
+				c.leave() // the listener has ended the stream, so this client no longer keeps the load going
+			}
+		}()
 		c.err = c.relayResponse(c.r.Context(), "uri-miss", resp)
 		if c.err == nil {
 			_ = http.NewResponseController(c.w).Flush() // the handler returns only after the load
@@ -48,11 +54,15 @@ func (c *receiver) Stream(resp *httploader.Response) {
 	}()
 }
 
-// stayAfterAnswer returns a context that ends with ctx, unless Stream has been called before. The
-// load of a partial request goes on to fetch the whole response, and its client may leave meanwhile.
-func (c *receiver) stayAfterAnswer(ctx context.Context) (_ context.Context, stop func()) {
+// readContext returns the context of the client's read, which ends with ctx. The load of a partial
+// request goes on to fetch the whole response, so its client may leave once Stream has been called.
+func (c *receiver) readContext(ctx context.Context, isPartial bool) (_ context.Context, stop func()) {
+	if !isPartial {
+		ctx, c.leave = context.WithCancel(ctx)
+		return ctx, c.leave
+	}
 	read, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	c.stay = context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })
+	c.stay, c.leave = context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) }), func() {}
 	return read, func() {
 		c.stay()
 		cancel(nil)

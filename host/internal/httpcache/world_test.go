@@ -190,6 +190,7 @@ type client struct {
 	aborted  bool
 
 	invalidates []string
+	endStream   func() // as the listener calls it when a tenant is deleted
 }
 
 func (c *client) WriteHeader(status int) {
@@ -209,11 +210,15 @@ type fixedTags []string
 func (t fixedTags) TagsOf(string) []string { return t }
 func (fixedTags) Sources() string          { return "" }
 
-func (c *client) InvalidatedTags() []string      { return c.invalidates }
-func (*client) WatchStream(func()) (stop func()) { return func() {} }
-func (*client) NotCached(httploader.Reason)      {}
-func (c *client) FromTrustedProxy() bool         { return c.trusted }
-func (c *client) LoadContext() context.Context   { return c.ctx }
+func (c *client) InvalidatedTags() []string { return c.invalidates }
+func (c *client) WatchStream(end func()) (stop func()) {
+	c.endStream = end
+	return func() {}
+}
+
+func (*client) NotCached(httploader.Reason)    {}
+func (c *client) FromTrustedProxy() bool       { return c.trusted }
+func (c *client) LoadContext() context.Context { return c.ctx }
 
 // start sends a request such as "GET /a", and returns when it has finished or is waiting.
 func (i *instance) start(request string, headers ...string) *client {
