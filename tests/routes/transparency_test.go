@@ -147,6 +147,9 @@ func (c *comparison) judgeUnstorable(r generatedRequest, got servicetest.Respons
 		delete(got.Header, name)
 		delete(want.Header, name)
 	}
+	if want.Header["Content-Length"] == nil && got.Header.Get("Content-Length") == fmt.Sprint(len(got.Body)) && r.method != http.MethodHead {
+		delete(got.Header, "Content-Length") // a chunked body that has ended at once needs no chunks
+	}
 	switch {
 	case !reflect.DeepEqual(forwarded, sent):
 		return fmt.Sprintf("the origin got %v, want %v", forwarded, sent)
