@@ -275,8 +275,8 @@ type Loader struct {
 	Limits          LoaderLimits
 
 	HTTP *engines.HTTP // nil unless Engine is HTTP
-	// Routes lead to the namespace of an http loader. They are nil unless one has rules for keys or entries.
-	Routes []Route
+	// routes lead to the namespace of an http loader. They are nil unless one has rules for keys or entries.
+	routes []Route
 	// OriginGranted lets the origin of an http loader have a private address without AllowNetworks.
 	// It is set for the operator's files only.
 	OriginGranted bool

@@ -54,7 +54,7 @@ func (r *reader) settleHTTP(n *document.Node, ns *Namespace) {
 func (r *reader) checkHTTPRoute(item *document.Node, route Route, ns Namespace) {
 	if ns.Loader != nil && ns.Loader.Engine == HTTP {
 		ns.Loader.HTTP.PassHost = ns.Loader.HTTP.PassHost || route.HTTP.PassHost
-		ns.Loader.Routes = append(ns.Loader.Routes, route)
+		ns.Loader.routes = append(ns.Loader.routes, route)
 		r.warnIneffectiveRules(item, &route.HTTP, ns)
 		return
 	}

@@ -15,7 +15,7 @@ func TestRulesOfATenantsRoute(t *testing.T) {
     query: { only: page, sort: true }, cookies: { ignore: "*", bypass: s, key: c }, vary: Accept, purge: 10.0.0.0/8 }] }`
 	)
 	own, err := readUnder(t, "{ "+grants+", purge: true } }", definition, true)
-	if err != nil || len(own.Routes[0].HTTP.Purge) != 1 || own.Namespaces[0].Loader.Routes[0].HTTP.TTL.Override != time.Hour {
+	if err != nil || len(own.Routes[0].HTTP.Purge) != 1 || own.Namespaces[0].Loader.routes[0].HTTP.TTL.Override != time.Hour {
 		t.Fatalf("got %+v, %v", own, err)
 	}
 	for _, maximum := range []string{"ttl: 2m", "ttl: 1m, max-ttl: 2m"} {

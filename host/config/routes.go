@@ -16,6 +16,14 @@ import (
 // Route serves a host and a path from a namespace.
 type Route = routes.Spec
 
+// RouteRules returns what an http loader needs to apply its routes' rules to keys, or nil. Only package loading can use the result.
+func (l *Loader) RouteRules() any {
+	if l.routes == nil {
+		return nil
+	}
+	return routes.ByKey(l.routes)
+}
+
 // ProxyListener is the listener of the routes.
 type ProxyListener struct {
 	Listener
@@ -116,8 +124,8 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 		}
 	}
 	for _, ns := range c.Namespaces {
-		if l := ns.Loader; l != nil && !slices.ContainsFunc(l.Routes, func(route Route) bool { return route.HTTP.ShapesEntries() }) {
-			l.Routes = nil // so that a change of such routes leaves the namespace alone
+		if l := ns.Loader; l != nil && !slices.ContainsFunc(l.routes, func(route Route) bool { return route.HTTP.ShapesEntries() }) {
+			l.routes = nil // so that a change of such routes leaves the namespace alone
 		}
 	}
 	r.warnUnmatchedRouteTags(n, c)

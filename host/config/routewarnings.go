@@ -31,7 +31,7 @@ func (r *reader) warnUnmatchedRouteTags(n *document.Node, c *Config) {
 		if ns.Loader == nil {
 			continue
 		}
-		tags[ns.Name] = routeTags(ns.Loader.Routes)
+		tags[ns.Name] = routeTags(ns.Loader.routes)
 		rules := r.namespaces.Get(ns.Name, "invalidate-on")
 		if ns.InvalidateOn == nil || rules == nil || len(rules.Items) != len(ns.InvalidateOn.Rules) {
 			continue

@@ -4,7 +4,6 @@ import (
 	"net/netip"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders"
 )
@@ -22,9 +21,7 @@ func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 	s.HTTP = &httploader.Config{DefaultTTL: l.HTTP.DefaultTTL, HeuristicTTL: p.TTL, PassTTL: l.HTTP.PassTTL, Keep: l.HTTP.Keep, PassHost: l.HTTP.PassHost,
 		StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, Timeout: l.Limits.Timeout, MaxValueBytes: p.Limits.MaxValueBytes,
 		LimitsForwards: l.HTTP.LimitsForwards, Headers: l.HTTP.HeadersToAdd()}
-	if l.Routes != nil {
-		s.HTTP.Routes = routes.ByKey(l.Routes)
-	}
+	s.HTTP.Routes, _ = l.RouteRules().(httploader.Routes)
 }
 
 // HTTP returns the source's loader if it is the built-in http loader, and otherwise nil.

@@ -191,12 +191,12 @@ func (f *Fill) answer(handOver func()) bool {
 // releaseAfterRead releases a spool once the cache has stored its value, as far as the Fill can tell.
 func (f *Fill) releaseAfterRead(s *spool) {
 	f.mu.Lock()
-	finished := f.finished
-	if !finished {
-		f.spool = s
+	done := s
+	if !f.finished {
+		done, f.spool = f.spool, s // a read that is repeated leads a second load
 	}
 	f.mu.Unlock()
-	if finished {
-		s.release()
+	if done != nil {
+		done.release()
 	}
 }

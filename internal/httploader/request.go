@@ -29,9 +29,9 @@ type Request struct {
 	located       bool   // location is set
 }
 
-// NewRequest describes a client's request for target, a path and query. trusted reports that the
+// RequestThrough describes a client's request for target, a path and query. trusted reports that the
 // client is a proxy whose forwarding headers can be believed.
-func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o *Route) Request {
+func (l *Loader) RequestThrough(client *http.Request, target string, trusted bool, o *Route) Request {
 	r := Request{loader: l, client: client, route: o, trusted: trusted, asked: target, target: o.normalize(target), hopByHop: hopByHopOf(client.Header)}
 	if o.PassHost {
 		r.host = NormalHost(client.Host)

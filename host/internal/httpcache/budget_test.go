@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 var largeBody = strings.Repeat("x", 600<<10)
@@ -143,4 +144,21 @@ func TestEveryReasonIsDocumented(t *testing.T) {
 	if len(listed) > 0 {
 		t.Errorf("the page lists reasons that do not exist: %v", listed)
 	}
+}
+
+// A read of the latest value is repeated after an invalidation, and then leads a second load.
+func TestFillThatServesTwoLoadsReturnsBothCopies(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.limitBuffers()
+		w.originSends(200, largeBody[:100<<10], cacheable)
+		l := httploader.New("http://origin.test", w, w.config)
+		r, _ := l.PlainRequest("/a")
+		fill, ctx := httploader.NewFill(w.Context(), &r, "/a")
+		defer fill.Finish()
+		for range 2 {
+			if result, err := l.Load(ctx, loader.Request{Key: "/a"}); err != nil || len(result.Value) < 100<<10 {
+				w.Fatalf("got %d bytes, %v", len(result.Value), err)
+			}
+		}
+	})
 }

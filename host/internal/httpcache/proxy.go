@@ -100,7 +100,7 @@ type exchange struct {
 // want limits the age of a cached response.
 func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Route, want cache.Want) *problem.Problem {
 	ctx := r.Context()
-	x := exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.NewRequest(r, target, w.FromTrustedProxy(), o)}
+	x := exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.RequestThrough(r, target, w.FromTrustedProxy(), o)}
 	switch {
 	case !x.request.Valid():
 		return problem.InvalidRequest("the request target must not contain spaces or control characters")
