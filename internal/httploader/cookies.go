@@ -21,15 +21,15 @@ type cookies struct {
 	bypass     bool
 	filtered   bool     // the following fields apply
 	forFill    []string // the Cookie header of a request that may fill, or nil
-	forPass    []string // that of any other
+	forPass    []string // that of any other, if leavesOut is set
 	selecting  []string // the cookies of Key, by name
 	identifies bool     // forFill has a credential
-	leavesOut  bool     // forFill differs from forPass
+	leavesOut  bool     // only a request that may fill lacks some cookies
 }
 
 // apply sorts the cookies of a request's Cookie header. strip removes credentials, unless the request bypasses the cache.
 func (c *CookieRule) apply(lines []string, strip bool) cookies {
-	result, kept := cookies{filtered: true}, make([]string, 0, 8)
+	result, kept := cookies{filtered: true, forPass: lines}, make([]string, 0, 8)
 	for _, line := range lines {
 		for cookie := range strings.SplitSeq(line, ";") {
 			cookie = textproto.TrimString(cookie)
@@ -54,10 +54,7 @@ func (c *CookieRule) apply(lines []string, strip bool) cookies {
 	default:
 		result.forFill = lines
 	}
-	result.forPass = lines
-	if strip {
-		result.forPass, result.leavesOut = result.forFill, false
-	}
+	result.leavesOut = result.leavesOut && !strip
 	return result
 }
 

@@ -16,14 +16,25 @@ type QueryRule struct {
 
 func (q *QueryRule) isSet() bool { return q.Sort || len(q.Ignore)+len(q.Only) > 0 }
 
-// normalize returns a path and query as a key has them. Parameters keep their spelling. A query
-// with a credential stays as it is, because a signature may cover all of it.
+// normalize returns a path and query as a key has them.
 func (r *Route) normalize(target string) string {
-	if !r.Query.isSet() {
-		return target
+	normal, _ := r.inspect(target)
+	return normal
+}
+
+// inspect is normalize, and also returns the highest kind of credential in the query. A query with
+// a credential stays as it is, because a signature may cover all of it.
+func (r *Route) inspect(target string) (normal string, _ credentialKind) {
+	if kind := credentialParameterOf(target, r.CredentialParameters); kind != noCredential || !r.Query.isSet() {
+		return target, kind
 	}
+	return r.Query.apply(target), noCredential
+}
+
+// apply drops and sorts the parameters of a target. They keep their spelling.
+func (q *QueryRule) apply(target string) string {
 	path, query, hasQuery := strings.Cut(target, "?")
-	if !hasQuery || credentialParameterOf(target, r.CredentialParameters) != noCredential {
+	if !hasQuery {
 		return target
 	}
 	type parameter struct{ name, text string }
@@ -33,11 +44,11 @@ func (r *Route) normalize(target string) string {
 		// PHP, Rails and qs read tags[] and tags[0] as values of tags, whose order matters.
 		base, _, _ := strings.Cut(name, "[")
 		listedIn := func(names Names) bool { return names.Match(name) || names.Match(base) }
-		if text != "" && !listedIn(r.Query.Ignore) && (len(r.Query.Only) == 0 || listedIn(r.Query.Only)) {
+		if text != "" && !listedIn(q.Ignore) && (len(q.Only) == 0 || listedIn(q.Only)) {
 			kept = append(kept, parameter{base, text})
 		}
 	}
-	if r.Query.Sort {
+	if q.Sort {
 		slices.SortStableFunc(kept, func(a, b parameter) int { return strings.Compare(a.name, b.name) })
 	}
 	normal, separator := append(make([]byte, 0, 256), path...), byte('?')

@@ -32,7 +32,8 @@ type Request struct {
 // RequestThrough describes a client's request for target, a path and query. trusted reports that the
 // client is a proxy whose forwarding headers can be believed.
 func (l *Loader) RequestThrough(client *http.Request, target string, trusted bool, o *Route) Request {
-	r := Request{loader: l, client: client, route: o, trusted: trusted, asked: target, target: o.normalize(target), hopByHop: hopByHopOf(client.Header)}
+	normal, inQuery := o.inspect(target)
+	r := Request{loader: l, client: client, route: o, trusted: trusted, asked: target, target: normal, hopByHop: hopByHopOf(client.Header)}
 	if o.PassHost {
 		r.host = NormalHost(client.Host)
 	}
@@ -53,7 +54,7 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 			locating = append(locating, name)
 		}
 	}
-	r.audience = r.audienceOf(credentials)
+	r.audience = r.audienceOf(credentials, inQuery)
 	r.location, r.located = r.locationDigest(locating, client.TLS != nil)
 	return r
 }
@@ -81,9 +82,10 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 		return Request{}, false
 	}
 	route := l.routeOf(host, target)
-	r := Request{loader: l, route: route, host: host, asked: target, target: route.normalize(target), header: http.Header{
+	normal, inQuery := route.inspect(target)
+	r := Request{loader: l, route: route, host: host, asked: target, target: normal, header: http.Header{
 		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
-	if credentialParameterOf(target, route.CredentialParameters) != noCredential {
+	if inQuery != noCredential {
 		r.audience = unkeyed
 	}
 	r.location, r.located = r.locationDigest(nil, false)

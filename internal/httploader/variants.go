@@ -62,6 +62,11 @@ func (r *Request) Judge(e Entry) Verdict {
 	return Usable
 }
 
+// IsMarkerForCredentials reports whether e is a pass marker that requests without credentials look past.
+func (e Entry) IsMarkerForCredentials() bool {
+	return e.Kind != httpvalue.Complete && e.selector().audience != anonymous
+}
+
 // fits reports whether the origin would have given this request the response in e.
 func (r *Request) fits(e Entry) bool {
 	if e.Status == 0 { // a value that a client has put
@@ -204,8 +209,8 @@ func (r *Request) aliasesOf(name string) (aliases []string) {
 }
 
 // audienceOf returns the audience of a client whose forwarded credentials are in the named headers, or in the query.
-func (r *Request) audienceOf(names []string) string {
-	switch inQuery := credentialParameterOf(r.target, r.route.CredentialParameters); {
+func (r *Request) audienceOf(names []string, inQuery credentialKind) string {
+	switch {
 	case len(names) == 0 && inQuery == noCredential:
 		return anonymous
 	case r.route.Credentials != KeyCredentials, inQuery == signature:
