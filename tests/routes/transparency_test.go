@@ -110,10 +110,7 @@ func (c *comparison) compare(r generatedRequest) {
 	res := c.origin.resources[path]
 	var fault string
 	if res.storable && (r.method == http.MethodGet || r.method == http.MethodHead) {
-		fault = c.judgeStorable(r, got)
-		if fault != "" && c.judgeStorable(c.rules.filling(r), got) == "" {
-			fault = ""
-		}
+		fault = c.judgeStorable(c.answered(r, got, forwarded), got)
 	} else {
 		fault = c.judgeUnstorable(r, got, forwarded)
 	}
@@ -125,14 +122,24 @@ func (c *comparison) compare(r generatedRequest) {
 	}
 }
 
+// answered returns the request whose response the client must get. An entry never depends on what the
+// rules leave out of its key, and a request that goes straight to the origin keeps all of that.
+func (c *comparison) answered(r generatedRequest, got servicetest.Response, forwarded []received) generatedRequest {
+	status := got.Header.Get("Cache-Status")
+	isEntry := strings.HasPrefix(status, "cocache-l") || strings.HasSuffix(status, "detail=storing")
+	ledALoad := strings.Contains(status, "fwd=uri-miss") && len(forwarded) > 0
+	if isEntry || ledALoad && forwarded[0].differsFrom(r) {
+		return c.rules.filling(r)
+	}
+	return r
+}
+
 // judgeUnstorable requires that neither side can tell the proxy from the other side.
 func (c *comparison) judgeUnstorable(r generatedRequest, got servicetest.Response, forwarded []received) string {
 	if len(forwarded) != 1 {
 		return fmt.Sprintf("the origin got %d requests", len(forwarded))
 	}
-	if strings.Contains(got.Header.Get("Cache-Status"), "fwd=uri-miss") && forwarded[0].differsFrom(r) {
-		r = c.rules.filling(r)
-	}
+	r = c.answered(r, got, forwarded)
 	if forwarded[0].header.Get("Accept-Encoding") == "identity" && !r.has("Authorization", "X-Api-Key") && !r.hasValue("Cookie", "user=") && r.method == http.MethodGet {
 		r = r.without("Accept-Encoding") // as in an anonymous request that may fill
 		r.headers = append(r.headers, "Accept-Encoding: identity")
