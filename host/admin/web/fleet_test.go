@@ -158,7 +158,7 @@ func (f *realFleet) limitedTokens(t *testing.T) {
 	p.shows("h1", "team-03")
 	p.activate("shop")
 	send(t, f.b.HTTP, "PUT /v1/namespaces/team-03%2Fshop/keys/k", "1")
-	p.shows("#traffic", "Failed requests 0 of 1 ")
+	p.shows("#traffic", "Failed writes 0 of 1,")
 }
 
 func (f *realFleet) namespace(t *testing.T) {

@@ -80,13 +80,13 @@ func showFigures(t *testing.T, browser context.Context) {
 	p.shows("#traffic", "Reads per second 1.67 k 0 writes", "Hit ratio 99.9% memory 90.0% · Redis 10.0%", "Failed requests 1 of 100 k",
 		"Loads per second <0.1 25.0% failed", "Load latency, p99 2.50 s p50 400 µs · p90 12.5 ms")
 	p.counts(".tile", 5)
-	s.change(func() { // 37 reads and 3 other requests have failed
-		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 200, FailedReads: 37, Passes: 203, Responses: totals.Responses{Successful: 163, ServerErrors: 40}}}
+	s.change(func() { // 37 reads and 3 other requests have failed, and those have caused 9 invalidations
+		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 200, FailedReads: 37, Writes: 9, FailedWrites: 1, Passes: 203, Responses: totals.Responses{Successful: 163, ServerErrors: 40}}}
 		s.view.Namespaces = []fleet.Namespace{{Description: fleet.Description{Name: "site"}, Traffic: s.view.Total}}
 		s.site = admin.NamespaceState{Type: "cache", NotCached: &[]admin.NotCached{{Reason: "private", Meaning: "It is private.", Remedy: "Make it public."}},
 			Figures: &figures.Figures{Passes: map[string]uint64{"private": 7}, Responses: map[string]uint64{"1xx": 0, "4xx": 2}, LimitedResponses: map[string]uint64{"limits.keys-per-second": 2}}}
 	})
-	p.shows("#traffic", "Hit ratio 0%", "Failed requests 40 of 203", "Route responses 203 2xx 163 · 5xx 40", "Not cached 203")
+	p.shows("#traffic", "Hit ratio 0%", "Failed requests 40 of 203", "Failed writes 1 of 9", "Route responses 203 2xx 163 · 5xx 40", "Not cached 203")
 	p.shows("#problems", "40 responses with a 5xx status")
 	p.visit("#/namespaces/site", "site")
 	p.shows("#not-cached", "7", "private", "It is private.", "Make it public.")

@@ -4,7 +4,7 @@ import { h } from "./dom.js"
 import { faultText, plural, timestamp } from "./format.js"
 import { instanceName, readinessOf } from "./instances.js"
 import { followerProblem } from "./regions.js"
-import { failedRequests, serverErrors } from "./traffic.js"
+import { failures, serverErrors } from "./traffic.js"
 import { ago, badge, card, muted, namespaceLink, note } from "./widgets.js"
 
 /** @typedef {{tone: import("./widgets.js").Tone, subject: import("./dom.js").Content, summary: string, details?: (string | undefined)[], origin?: import("./dom.js").Content}} Finding */
@@ -93,7 +93,7 @@ const MAX_FINDINGS = 6
 
 /** @param {Context} context */
 export function problemsCard(context) {
-  const worstFirst = context.fleet.namespaces.toSorted((a, b) => failedRequests(b.traffic) - failedRequests(a.traffic))
+  const worstFirst = context.fleet.namespaces.toSorted((a, b) => failures(b.traffic) - failures(a.traffic))
   const findings = [...serviceFindings(context), ...worstFirst.flatMap(namespaceFindings)]
     .sort((a, b) => TONES.indexOf(a.tone) - TONES.indexOf(b.tone))
   const shown = context.query.has("problems") ? findings : findings.slice(0, MAX_FINDINGS)

@@ -17,7 +17,10 @@ export const routeResponses = ({ responses = {} }) => Object.values(responses).r
  * Failed loads and 5xx responses are not added to the failed reads, because they usually are such reads.
  * @param {Api.Traffic} t
  */
-export const failedRequests = (t) => Math.max(t.failedReads ?? 0, serverErrors(t)) + (t.failedWrites ?? 0)
+const failedRequests = (t) => Math.max(t.failedReads ?? 0, serverErrors(t))
+
+/** @param {Api.Traffic} t */
+export const failures = (t) => failedRequests(t) + (t.failedWrites ?? 0)
 
 /** @param {Api.Traffic} t */
 const statusClasses = ({ responses = {} }) => Object.entries(responses).map(([name, n]) => `${name}\u00a0${count(n)}`).join(" · ")
@@ -33,13 +36,15 @@ const latencyTile = (label, p) => p && tile(`${label}, p99`, latency(p.p99), `p5
  * @param {Api.Traffic} t
  */
 export function trafficTiles(t) {
-  const { reads = 0, writes = 0, loads = 0, memoryHits = 0, redisHits = 0, failedLoads = 0, passes = 0 } = t
+  const { reads = 0, writes = 0, loads = 0, memoryHits = 0, redisHits = 0, failedLoads = 0, failedWrites = 0, passes = 0 } = t
   const responses = routeResponses(t)
+  const requests = Math.max(reads, responses) // not the writes, because one request through a route can invalidate several keys and tags
   if (reads + writes + loads + responses === 0) return h("p", { id: "traffic", class: "card note" }, "No reads or writes in the last minute.")
   return h("dl", { id: "traffic", class: "tiles", "aria-label": "Traffic in the last minute" },
     tile("Reads per second", rate(t.readsPerSecond), `${rate(t.writesPerSecond)} writes per second`),
     reads > 0 && tile("Hit ratio", percent(hitRatio(t)), `memory ${percent(memoryHits / reads)} · Redis\u00a0${percent(redisHits / reads)}`),
-    tile("Failed requests", count(failedRequests(t)), `of ${count(Math.max(reads, responses) + writes)} in the last minute`, failedRequests(t) > 0),
+    requests > 0 && tile("Failed requests", count(failedRequests(t)), `of ${count(requests)} in the last minute`, failedRequests(t) > 0),
+    writes > 0 && tile("Failed writes", count(failedWrites), `of ${count(writes)}, including invalidations`, failedWrites > 0),
     responses > 0 && tile("Route responses", count(responses), statusClasses(t)),
     passes > 0 && tile("Not cached", count(passes), "requests went to the origin"),
     loads > 0 && tile("Loads per second", rate(t.loadsPerSecond), `${percent(failedLoads / loads)} failed`),
@@ -69,7 +74,7 @@ function column(id, title, read, format, options = {}) {
 export const columns = {
   reads: column("reads", "Reads/s", (t) => t.readsPerSecond, rate),
   hitRatio: column("hits", "Hit ratio", hitRatio, percent, { hint: "Reads answered from memory or Redis", class: "secondary" }),
-  errors: column("errors", "Failed", failedRequests, count, { hint: "Failed reads, writes and requests through routes in the last minute", alarm: true }),
+  errors: column("errors", "Failed", failures, count, { hint: "Failed reads, writes and requests through routes in the last minute", alarm: true }),
   limited: column("limited", "Limited", (t) => t.limited ?? 0, count, { hint: "Rejected by a limit or quota in the last minute", class: "tertiary" }),
   writes: column("writes", "Writes/s", (t) => t.writesPerSecond, rate, { hint: "Including invalidations", class: "tertiary" }),
   loads: column("loads", "Loads/s", (t) => t.loadsPerSecond, rate, { class: "tertiary" }),
