@@ -168,3 +168,34 @@ func TestTokens(t *testing.T) {
 		}
 	}
 }
+
+func TestInvalidateAndTailOnTheAdminListener(t *testing.T) {
+	t.Parallel()
+	const keys = "POST namespaces/shop/keys/"
+	working := newService(t, 200, map[string]string{keys + "%2Fa/invalidate": `{"queued":false}`, keys + "%2Fb/invalidate": `{"queued":true}`,
+		"GET namespaces/shop/logs?limit=10000": `{"entries":[{"message":"it failed"}]}`})
+	refusing := newService(t, 400, map[string]string{keys + "a/invalidate": `{"status":400,"code":"invalid-key","detail":"no path"}`})
+	stopped := "http://" + decoy.Refusing(t)
+	for _, c := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"invalidate shop /a /b --admin " + working.URL, exitOK, "\"/a\": invalidated\n\"/b\": queued"},
+		{"invalidate shop /a /unanswered --admin " + working.URL, exitUnavailable, "stopped at key 2 of 2"},
+		{"invalidate shop a a --admin " + refusing.URL, exitFailed, "2 of 2 keys were not invalidated"},
+		{"tail shop --no-follow --admin " + working.URL, exitOK, "| it failed"},
+		{"tail shop --admin " + working.URL + " --address " + stopped, exitUsage, "--admin"},
+		{"invalidate shop --prefix /a --admin " + working.URL, exitUsage, "--print-config"},
+		{"invalidate shop --prefix /a --address " + stopped, exitUnavailable, "--print-config"},
+		{"invalidate-tag shop a --address " + stopped, exitUnavailable, "--print-config"},
+		{"invalidate shop /a --address " + stopped, exitUnavailable, "the same --admin"},
+		{"tail shop --address " + stopped, exitUnavailable, "the same --admin"},
+		{"explain shop /a --admin " + stopped, exitUnavailable, "the same --admin"},
+	} {
+		code, stdout, stderr := call(t, "", strings.Fields(c.args)...)
+		if code != c.code || !strings.Contains(stdout+stderr, c.want) {
+			t.Errorf("%s: exit %d, want %d with %q\n%s%s", c.args, code, c.code, c.want, stdout, stderr)
+		}
+	}
+}

@@ -148,7 +148,11 @@ func (c *apiClient) addressHint(err error) string {
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
 		return "to trust a private CA, set SSL_CERT_FILE to its certificate"
 	}
-	return fmt.Sprintf("check that %s or %s is the service's %s address", c.flag, c.addressVariable, c.setting)
+	hint := fmt.Sprintf("check that %s or %s is the service's %s address", c.flag, c.addressVariable, c.setting)
+	if c.proxyHint != "" {
+		hint += "; " + c.proxyHint
+	}
+	return hint
 }
 
 // problemCode returns the code of the service's error response, or "" for another error.

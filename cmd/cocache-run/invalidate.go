@@ -2,8 +2,10 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -17,12 +19,12 @@ import (
 type invalidateCommand struct {
 	Namespace string   `arg:"" help:"Namespace of type cache, versioned-cache or join."`
 	Keys      []string `arg:"" name:"key" sep:"none" help:"Keys to invalidate, or prefixes with --prefix."`
-	Prefix    bool     `help:"Invalidate every key that starts with one of the arguments. A prefix is text, not a pattern. Not for a join."`
+	Prefix    bool     `help:"Invalidate every key that starts with one of the arguments. A prefix is text, not a pattern. Not for a join, and not with --admin."`
 	B64       bool     `name:"b64" help:"The keys are in unpadded base64url."`
-	tenantAPI
+	tenantOrAdminAPI
 }
 
-// Run invalidates the keys or prefixes in one batch.
+// Run invalidates the keys or prefixes. The HTTP listener gets them in one batch.
 func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient) (err error) {
 	for n := 0; i.B64 && n < len(i.Keys); n++ {
 		if i.Keys[n], err = keyFromB64(i.Keys[n]); err != nil {
@@ -30,10 +32,16 @@ func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient)
 		}
 	}
 	var hint string
-	if i.Prefix {
-		hint = i.starHint()
+	switch {
+	case i.Prefix && i.Admin != "":
+		return misuse("--prefix needs the HTTP listener (--address); %s", proxyNeedsFile)
+	case i.Prefix:
+		hint, api.proxyHint = i.starHint(), proxyNeedsFile
 		err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-prefixes", "prefixes", i.Keys), "prefixes")
-	} else {
+	case i.Admin != "":
+		hint = i.patternHint(ctx, api)
+		err = api.invalidateEach(ctx, io, i.Namespace, i.Keys)
+	default:
 		hint = i.patternHint(ctx, api) // first, because the invalidation removes the entries
 		err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
 	}
@@ -85,6 +93,7 @@ type invalidateTag struct {
 
 // Run invalidates the tags in one batch.
 func (i invalidateTag) Run(ctx context.Context, io *streams, api *apiClient) error {
+	api.proxyHint = proxyNeedsFile
 	return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-tags", "tags", i.Tags), "tags")
 }
 
@@ -101,16 +110,18 @@ func batchRequest(namespace, operation, field string, list []string) request {
 
 // invalidations is the response to a batch of keys, tags or prefixes, with its position header.
 type invalidations struct {
-	Items []struct {
-		Key            json.RawMessage `json:"key,omitempty"`
-		Tag            json.RawMessage `json:"tag,omitempty"`
-		Prefix         json.RawMessage `json:"prefix,omitempty"`
-		Status         int             `json:"status"`
-		Code           string          `json:"code,omitempty"`
-		Detail         string          `json:"detail,omitempty"`
-		OutcomeUnknown *bool           `json:"outcomeUnknown,omitempty"`
-	} `json:"items"`
-	Position string `json:"position,omitempty"`
+	Items    []invalidation `json:"items"`
+	Position string         `json:"position,omitempty"`
+}
+
+type invalidation struct {
+	Key            json.RawMessage `json:"key,omitempty"`
+	Tag            json.RawMessage `json:"tag,omitempty"`
+	Prefix         json.RawMessage `json:"prefix,omitempty"`
+	Status         int             `json:"status"`
+	Code           string          `json:"code,omitempty"`
+	Detail         string          `json:"detail,omitempty"`
+	OutcomeUnknown *bool           `json:"outcomeUnknown,omitempty"`
 }
 
 // readableName quotes a key, tag or prefix as other commands do. The service's JSON escapes &, < and >.
@@ -122,7 +133,7 @@ func readableName(name json.RawMessage) string {
 	return strconv.Quote(text)
 }
 
-// invalidate sends a batch, and fails unless each of its items was invalidated or queued.
+// invalidate sends a batch, and shows its outcomes.
 func (c *apiClient) invalidate(ctx context.Context, io *streams, r request, what string) error {
 	response, body, err := c.read(ctx, r)
 	if err != nil {
@@ -132,6 +143,39 @@ func (c *apiClient) invalidate(ctx context.Context, io *streams, r request, what
 	if err := c.decode(body, &outcomes); err != nil {
 		return err
 	}
+	return c.showInvalidations(io, outcomes, what)
+}
+
+// invalidateEach is invalidate for the admin listener, which takes one key at a time. It goes on
+// after a key that is invalid, and stops at any other failure.
+func (c *apiClient) invalidateEach(ctx context.Context, io *streams, namespace string, keys []string) error {
+	var outcomes invalidations
+	for n, key := range keys {
+		item := invalidation{Status: http.StatusNoContent}
+		item.Key, _ = json.Marshal(jsonform.NameOf(key)) // every name can be encoded
+		var answer struct{ Queued bool }
+		response, body, err := c.read(ctx, request{method: http.MethodPost, path: client.Key(namespace, key) + "/invalidate"})
+		if err == nil {
+			outcomes.Position = cmp.Or(response.Header.Get(positionHeader), outcomes.Position)
+			err = c.decode(body, &answer)
+		}
+		switch p, refused := errors.AsType[*client.Problem](err); {
+		case refused && (p.Status == http.StatusBadRequest || p.Status == http.StatusRequestURITooLong):
+			item.Status, item.Code, item.Detail = p.Status, p.Code, p.Detail
+		case err != nil && n > 0:
+			return fmt.Errorf("stopped at key %d of %d: %w", n+1, len(keys), err)
+		case err != nil:
+			return err
+		case answer.Queued:
+			item.Status = http.StatusAccepted
+		}
+		outcomes.Items = append(outcomes.Items, item)
+	}
+	return c.showInvalidations(io, outcomes, "keys")
+}
+
+// showInvalidations prints the outcomes, and fails unless each item was invalidated or queued.
+func (c *apiClient) showInvalidations(io *streams, outcomes invalidations, what string) (err error) {
 	var text strings.Builder
 	failed := 0
 	for _, item := range outcomes.Items {

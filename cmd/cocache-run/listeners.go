@@ -19,12 +19,24 @@ type listener struct {
 	addressVariable string
 	tokenVariable   string // a token is never an argument, because other users can see those
 	pathPrefix      string
-	badResponseExit int // the exit code for a response that is not the service's
+	badResponseExit int    // the exit code for a response that is not the service's
+	proxyHint       string // what a user of the proxy command must do if the listener cannot be reached; may be empty
+}
+
+// The proxy command has no HTTP listener, and an admin listener only on request.
+const (
+	proxyNeedsAdmin = "for cocache-run proxy, give both commands the same --admin, such as --admin 127.0.0.1:9090"
+	proxyNeedsFile  = "cocache-run proxy has no HTTP listener, so use invalidate-all --admin, or serve the file from its --print-config with listen.http added"
+)
+
+func (l listener) withProxyHint(hint string) listener {
+	l.proxyHint = hint
+	return l
 }
 
 var (
-	adminListener = listener{"listen.admin", "--admin", "COCACHE_ADMIN", "COCACHE_ADMIN_TOKEN", "/admin/v1/", exitUnavailable}
-	httpListener  = listener{"listen.http", "--address", "COCACHE_ADDRESS", "COCACHE_TOKEN", "/v1/", exitFailed}
+	adminListener = listener{"listen.admin", "--admin", "COCACHE_ADMIN", "COCACHE_ADMIN_TOKEN", "/admin/v1/", exitUnavailable, proxyNeedsAdmin}
+	httpListener  = listener{"listen.http", "--address", "COCACHE_ADDRESS", "COCACHE_TOKEN", "/v1/", exitFailed, ""}
 )
 
 // inEnvironment reports whether one of the listener's variables is set.
@@ -57,6 +69,23 @@ type tenantAPI struct {
 
 func (t tenantAPI) connect() (*apiClient, error) {
 	return newAPIClient(httpListener, t.Address, t.TokenFile, t.JSON)
+}
+
+// tenantOrAdminAPI has the flags of the commands that use the HTTP listener unless they get --admin.
+// COCACHE_ADMIN has no effect, because scripts that have it rely on the HTTP listener for these commands.
+type tenantOrAdminAPI struct {
+	Address   string `xor:"listener" aliases:"url" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default: COCACHE_ADDRESS or 127.0.0.1:8080)."`
+	Admin     string `xor:"listener" placeholder:"ADDR" help:"Use the admin listener at this address instead, such as that of cocache-run proxy --admin."`
+	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN, or in COCACHE_ADMIN_TOKEN with --admin)."`
+	JSON      bool   `name:"json" help:"Print JSON."`
+}
+
+func (t tenantOrAdminAPI) connect() (*apiClient, error) {
+	if t.Admin != "" {
+		return plane{t.Admin, t.TokenFile, t.JSON}.connect()
+	}
+	address := cmp.Or(t.Address, os.Getenv(httpListener.addressVariable), defaultAddress)
+	return newAPIClient(httpListener.withProxyHint(proxyNeedsAdmin), address, t.TokenFile, t.JSON)
 }
 
 // eitherAPI has the flags of the commands that tenants run against the HTTP listener, and operators

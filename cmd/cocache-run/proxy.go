@@ -25,7 +25,7 @@ type proxyCommand struct {
 	Credentials []string `name:"credential-header" placeholder:"NAME" help:"Request headers that identify a user, besides Authorization, Cookie, X-Api-Key and other common ones."`
 	CORS        []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
 	Redis       string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
-	Admin       string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics and the admin API."`
+	Admin       string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics, the admin page, and commands such as explain, invalidate and tail."`
 	AccessLog   bool     `help:"Log a line for every request."`
 	PrintConfig bool     `help:"Print the equivalent configuration file and exit."`
 	logFlags

@@ -24,7 +24,7 @@ type tail struct {
 	Namespace string `arg:"" help:"Name of the namespace."`
 	Lines     uint   `short:"n" default:"100" help:"Number of earlier entries to print first (default ${default})."`
 	Follow    bool   `default:"true" negatable:"" help:"Wait for new entries until interrupted (the default)."`
-	tenantAPI
+	tenantOrAdminAPI
 }
 
 // logPage is a response of GET logs. Entries stay encoded, so that --json keeps unknown fields.
