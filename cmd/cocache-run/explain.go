@@ -78,7 +78,7 @@ func explained(e admin.Explanation) string {
 	var text sheet
 	text.line("next read", e.Next+": "+e.Why)
 	if n := e.NotCached; n != nil {
-		text.line("not cached", n.Reason+": "+n.Meaning)
+		text.line("not cached", word(n.OnlyWithCredentials, "only for requests with credentials; ", "")+n.Reason+": "+n.Meaning)
 		text.line("remedy", n.Remedy)
 	}
 	text.line("l2", copied(e.L2)...)

@@ -13,6 +13,8 @@ type NotCached struct {
 	Reason  string `json:"reason"` // as in Cache-Status, the access log and the metrics
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy"`
+	// OnlyWithCredentials is set in an Explanation if requests without credentials are not affected.
+	OnlyWithCredentials bool `json:"onlyWithCredentials,omitempty"`
 }
 
 func describeReason(reason httploader.Reason) NotCached {
@@ -46,7 +48,8 @@ func (e *Explanation) addReason(responseHead string) {
 		return
 	}
 	e.NotCached = new(describeReason(reason))
-	if e.Next == "l2" || e.Next == "l1" { // a pass marker has "origin" already
+	e.NotCached.OnlyWithCredentials = entry.IsMarkerForCredentials()
+	if entry.Kind == httpvalue.Complete && (e.Next == "l2" || e.Next == "l1") {
 		e.Next, e.Why = "origin", "the response is stored, but each request for it asks the origin first"
 	}
 }

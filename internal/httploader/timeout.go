@@ -46,10 +46,9 @@ func (t *originTimer) resume(readErr error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case t.stopped:
 	case readErr != nil && readErr != io.EOF:
 		t.cancel(&UploadError{readErr})
-	default:
+	case !t.stopped:
 		t.timer.Reset(t.timeout)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // FetchCounts are a Fetcher's requests since it was made, redirects not counted.
 type FetchCounts struct {
-	OK     uint64 // there was a response; for Forward, one with a status below 500
+	OK     uint64 // there was a response; for Forward, one with a status below 500 that did not break off
 	Denied uint64 // the configuration does not allow it
 	Failed uint64 // all others
 	// Of those that failed: how many the limits ended.

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 
 	"github.com/cocache/cocache/internal/httpfield"
 )
@@ -54,20 +55,58 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 	}
 	if err != nil {
 		err = fetchError(o, err)
-		if ctx.Err() == nil || errors.Is(context.Cause(ctx), context.DeadlineExceeded) { // otherwise the client has ended it
+		if !isAbandoned(ctx) {
 			f.counts.add(err)
 		}
 		ended(0, err)
 		return nil, err
 	}
-	if resp.StatusCode >= http.StatusInternalServerError {
+	switch {
+	case resp.StatusCode >= http.StatusInternalServerError:
 		f.counts.failed.Add(1)
-	} else {
+	case resp.ContentLength == 0, resp.StatusCode == http.StatusSwitchingProtocols:
 		f.counts.add(nil)
+	default:
+		resp.Body = &countedBody{ReadCloser: resp.Body, ctx: ctx, counts: &f.counts}
 	}
 	ended(resp.StatusCode, nil)
 	return resp, nil
 }
+
+// isAbandoned reports whether the caller has ended a request, for another reason than its timeout.
+func isAbandoned(ctx context.Context) bool {
+	return ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded)
+}
+
+// countedBody counts its request when it ends, because the origin may still break it off.
+type countedBody struct {
+	io.ReadCloser
+	ctx    context.Context
+	counts *fetchCounts
+	once   sync.Once
+}
+
+func (b *countedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	switch {
+	case err == nil:
+	case err == io.EOF:
+		b.count(nil)
+	case isAbandoned(b.ctx):
+		b.count(nil)
+		err = context.Cause(b.ctx) // the transport may report only its effect
+	default:
+		b.count(err)
+	}
+	return n, err
+}
+
+func (b *countedBody) Close() error {
+	b.count(nil)
+	return b.ReadCloser.Close()
+}
+
+func (b *countedBody) count(err error) { b.once.Do(func() { b.counts.add(err) }) }
 
 // maxKeptBody is the size of the largest request body that Forward can send again.
 const maxKeptBody = 64 << 10

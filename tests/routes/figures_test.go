@@ -1,9 +1,13 @@
 package routes_test
 
 import (
+	"bufio"
 	"encoding/json"
+	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -25,6 +29,12 @@ func (in *instance) expectMetrics(lines ...string) {
 func (in *instance) expectLog(text string) {
 	in.t.Helper()
 	servicetest.Eventually(in.t, "the log has "+text, func() bool { return strings.Contains(in.log.String(), text) })
+}
+
+func (in *instance) explain(key string) (e admin.Explanation) {
+	in.t.Helper()
+	check(in.t, json.Unmarshal([]byte(in.call("GET", "site/keys/"+url.PathEscape(key)+"/explain", "")), &e))
+	return e
 }
 
 func TestResponsesAreCountedByClass(t *testing.T) {
@@ -67,10 +77,6 @@ func TestReasonHasOneName(t *testing.T) {
 		w.Header().Set("Cache-Control", r.Header.Get("Answer"))
 		w.Header().Set("ETag", `"1"`)
 	}))
-	explain := func(name string) (e admin.Explanation) {
-		check(t, json.Unmarshal([]byte(in.call("GET", "site/keys/%2F"+name+"/explain", "")), &e))
-		return e
-	}
 	for reason, headers := range map[string][]string{
 		"private": {"Answer: private"}, "no-cache": {"Answer: no-cache"}, "credentials": {"Answer: max-age=60", "Cookie: _ga=1"},
 	} {
@@ -78,7 +84,7 @@ func TestReasonHasOneName(t *testing.T) {
 		if status := in.expect("GET /"+reason, 200, "", headers...).Header.Get("Cache-Status"); !strings.HasSuffix(status, "detail="+reason) {
 			t.Errorf("%s: Cache-Status is %q", reason, status)
 		}
-		if e := explain(reason); e.Next != "origin" || e.NotCached == nil || e.NotCached.Reason != reason || e.NotCached.Remedy == "" {
+		if e := in.explain("/" + reason); (e.Next == "origin") == (reason == "credentials") || e.NotCached == nil || e.NotCached.Reason != reason || e.NotCached.Remedy == "" {
 			t.Errorf("%s: the next read is %s, because of %+v", reason, e.Next, e.NotCached)
 		}
 		in.expectLog(" reason=" + reason + "\n")
@@ -87,7 +93,7 @@ func TestReasonHasOneName(t *testing.T) {
 		`cocache_reads_total{cocache_namespace="site",outcome="value",source="loader"} 6`)
 
 	in.expect("GET /cached", 200, "", "Answer: max-age=60")
-	if e := explain("cached"); e.Next != "l2" || e.NotCached != nil {
+	if e := in.explain("/cached"); e.Next != "l2" || e.NotCached != nil {
 		t.Errorf("the next read of a cached response is %s, because of %+v", e.Next, e.NotCached)
 	}
 }
@@ -102,4 +108,94 @@ func TestUpgradeIsCounted(t *testing.T) {
 	}))
 	in.expect("GET /", 101, "", "Connection: Upgrade", "Upgrade: echo")
 	in.expectMetrics(`cocache_route_responses_total{class="1xx",cocache_namespace="site"} 1`)
+}
+
+func TestExplainAsksForAHost(t *testing.T) {
+	t.Parallel()
+	in := start(t, listeners+embedded+"routes: [{ path: /, namespace: site, pass-host: true }]\n"+inFrontOf(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Cache-Control", "max-age=600")
+	}))
+	in.expect("GET /a", 200, "")
+	if e := in.explain("/a"); !strings.Contains(e.Why, "Host header") {
+		t.Errorf("without a host: %s", e.Why)
+	}
+	if e := in.explain(in.proxy + "/a"); e.Next != "l2" || strings.Contains(e.Why, "Host header") {
+		t.Errorf("with a host: %s: %s", e.Next, e.Why)
+	}
+}
+
+func TestExplainLooksPastAMarkerForCredentials(t *testing.T) {
+	t.Parallel()
+	in := start(t, listeners+embedded+"routes: [{ path: /, namespace: site }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", r.Header.Get("Answer"))
+	}))
+	for i, c := range []struct {
+		user, visitor, next, reason string
+		onlyUsers                   bool
+	}{
+		{"max-age=600", "max-age=600", "l2", "credentials", true},
+		{"private", "max-age=600", "l2", "private", true},
+		{"max-age=600", "no-store", "origin", "no-store", false},
+	} {
+		path := fmt.Sprint("/", i)
+		in.expect("GET "+path, 200, "", "Answer: "+c.user, "Cookie: user=1")
+		in.expect("GET "+path, 200, "", "Answer: "+c.visitor)
+		if e := in.explain(path); e.Next != c.next || e.NotCached == nil || e.NotCached.Reason != c.reason || e.NotCached.OnlyWithCredentials != c.onlyUsers {
+			t.Errorf("%+v: the next read is %s, and not cached is %+v", c, e.Next, e.NotCached)
+		}
+	}
+}
+
+func TestUnfinishedBodyCountsAgainstWhoEndedIt(t *testing.T) {
+	t.Parallel()
+	const (
+		get    = "GET /%s HTTP/1.1\r\nHost: localhost\r\n\r\n"
+		upload = "POST /%s HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n"
+	)
+	for _, c := range []struct{ request, cacheControl, end string }{
+		{get, "max-age=600", "origin"}, {get, "no-store", "origin"}, {upload, "no-store", "origin"},
+		{get, "max-age=600", "client"}, {get, "no-store", "client"}, {upload, "no-store", "client"}, {upload, "no-store", "malformed upload"},
+	} {
+		t.Run(fmt.Sprint(c.request[:4], c.cacheControl, " ", c.end), func(t *testing.T) {
+			t.Parallel()
+			breakOff := make(chan struct{})
+			in := start(t, loggingListeners+embedded+"routes: [{ path: /, namespace: site }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
+				conn, _, err := http.NewResponseController(w).Hijack()
+				if err != nil {
+					return
+				}
+				_, _ = fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nCache-Control: %s\r\nContent-Length: 9\r\n\r\npart", r.URL.Path[1:])
+				select {
+				case <-breakOff:
+				case <-t.Context().Done():
+				}
+				_ = conn.Close()
+			}))
+			conn, err := net.Dial("tcp", in.proxy)
+			check(t, err)
+			defer func() { _ = conn.Close() }()
+			_, err = fmt.Fprintf(conn, c.request, c.cacheControl)
+			check(t, err)
+			_, err = http.ReadResponse(bufio.NewReader(conn), nil) //nolint:bodyclose // conn is closed
+			check(t, err)
+
+			outcome, class := "ok", "2xx"
+			switch c.end {
+			case "origin":
+				outcome, class = "error", "5xx"
+				close(breakOff)
+			case "client":
+				check(t, conn.Close())
+			default:
+				_, err = io.WriteString(conn, "no size\r\n")
+				check(t, err)
+			}
+			in.expectMetrics(`cocache_loader_fetches_total{cocache_namespace="site",outcome="`+outcome+`"} 1`,
+				`cocache_route_responses_total{class="`+class+`",cocache_namespace="site"} 1`)
+			in.expectLog(" status=200 ")
+			if strings.Contains(in.log.String(), " error=origin-broke-off") != (c.end == "origin") {
+				t.Error("the access log blames the wrong side")
+			}
+		})
+	}
 }

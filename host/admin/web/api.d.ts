@@ -38,7 +38,7 @@ declare namespace Api {
   }
 
   interface Storage { maxBytes: number, usedBytes: number, measured: boolean }
-  interface NotCached { reason: string, meaning: string, remedy: string }
+  interface NotCached { reason: string, meaning: string, remedy: string, onlyWithCredentials?: boolean }
   interface NamespaceState {
     type: string, codec?: string, loader?: { engine: string }, notCached?: NotCached[]
     figures?: { storage?: Storage } & Partial<Record<"passes" | "responses" | "limitedResponses", Record<string, number>>>

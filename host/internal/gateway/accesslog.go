@@ -30,5 +30,8 @@ func (x *exchange) logAccess() {
 	if x.limit != "" {
 		attrs = append(attrs, slog.String("limit", x.limit))
 	}
+	if x.brokeOff {
+		attrs = append(attrs, slog.String("error", "origin-broke-off"))
+	}
 	x.Log.LogAttrs(x.Request.Context(), slog.LevelInfo, "request", attrs...)
 }

@@ -26,6 +26,8 @@ type exchange struct {
 	want      cache.Want // zero unless the request presents a position
 	hidesHost bool       // the route leads to an origin, which gets its own address as Host
 	notCached httploader.Reason
+	uncounted bool   // the response has begun, and is not yet in the namespace's figures
+	brokeOff  bool   // the origin has failed in the middle of the body
 	limit     string // the setting of the limit that has refused the request
 
 	cacheStatus []string
@@ -66,14 +68,14 @@ func (x *exchange) WriteHeader(status int) {
 	x.cacheStatus = h["Cache-Status"]
 	x.Frame.WriteHeader(status)
 	x.Count() // the response may be a stream
-	x.countResponse()
+	x.uncounted = true
 }
 
 // Hijack serves http.ResponseController, for upgrades.
 func (x *exchange) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, buffered, err := x.Frame.Hijack()
 	if err == nil {
-		x.countResponse()
+		x.countResponse(x.Status())
 	}
 	return conn, buffered, err
 }
@@ -83,17 +85,32 @@ type responseCounter interface {
 	CountResponse(namespace string, status int, limit string)
 }
 
-// countResponse adds a response that has begun to the figures of the route's namespace.
-func (x *exchange) countResponse() {
+// countEnded counts a response whose outcome is known. One that broke off is a 502, as it would
+// have been for the client if it had not yet begun.
+func (x *exchange) countEnded() {
+	switch {
+	case !x.uncounted:
+	case x.brokeOff:
+		x.countResponse(http.StatusBadGateway)
+	default:
+		x.countResponse(x.Status())
+	}
+}
+
+// countResponse adds a response to the figures of the route's namespace.
+func (x *exchange) countResponse(status int) {
 	if x.namespace != nil && x.namespace.CountResponse != nil {
-		x.namespace.CountResponse(x.Status(), x.limit)
+		x.namespace.CountResponse(status, x.limit)
 	} else if counter, ok := x.Namespaces.(responseCounter); ok && x.route != nil {
-		counter.CountResponse(x.route.Namespace, x.Status(), x.limit)
+		counter.CountResponse(x.route.Namespace, status, x.limit)
 	}
 }
 
 // NotCached implements httpcache.Client.
 func (x *exchange) NotCached(reason httploader.Reason) { x.notCached = reason }
+
+// BrokeOff implements httpcache.Client.
+func (x *exchange) BrokeOff() { x.brokeOff = true }
 
 func (x *exchange) Write(p []byte) (int, error) {
 	x.WriteHeader(http.StatusOK)

@@ -71,5 +71,6 @@ func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer x.logAccess()
 	}
 	defer x.client.Release()
+	defer x.countEnded()
 	x.Run(&g.listener, w, r, x)
 }

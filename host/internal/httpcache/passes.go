@@ -39,8 +39,11 @@ func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, load
 	x.w.NotCached(reason)
 	defer func() { // answer panics to abort a response
 		r := x.relayed
-		if r != nil && r.broken != nil && loadErr == nil {
-			x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the origin's response broke off: %v", r.broken))
+		if r != nil && r.broken != nil {
+			x.w.BrokeOff()
+			if loadErr == nil {
+				x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the origin's response broke off: %v", r.broken))
+			}
 		}
 		switch {
 		case reason == httploader.ReasonMethod:
@@ -74,7 +77,7 @@ func watch(ctx context.Context, resp *http.Response) *relayed {
 
 func (r *relayed) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
-	if err != nil && err != io.EOF && r.ctx.Err() == nil {
+	if err != nil && err != io.EOF && r.ctx.Err() == nil && !errors.As(err, new(*httploader.UploadError)) {
 		r.broken = err
 	}
 	return n, err

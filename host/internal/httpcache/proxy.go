@@ -83,6 +83,8 @@ type Client interface {
 	WatchStream(end func()) (stop func())
 	// NotCached is told why the response is not cached, for the access log.
 	NotCached(httploader.Reason)
+	// BrokeOff is called if the origin has failed after the response began.
+	BrokeOff()
 }
 
 // exchange is one client's request.

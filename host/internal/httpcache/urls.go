@@ -9,7 +9,6 @@ import (
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
-	"github.com/cocache/cocache/runtime/explain"
 )
 
 // InvalidateAll implements directory.Invalidator.
@@ -70,11 +69,6 @@ func (u URLs) NormalKey(url string) string {
 		return r.Key()
 	}
 	return url
-}
-
-// Explain accepts any spelling of a URL.
-func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, error) {
-	return u.Cache.Explain(ctx, u.NormalKey(url))
 }
 
 // InvalidateAll accepts any spelling of a URL, and invalidates a path without a host on all hosts. It

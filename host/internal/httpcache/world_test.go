@@ -216,6 +216,7 @@ func (c *client) WatchStream(end func()) (stop func()) {
 	return func() {}
 }
 
+func (*client) BrokeOff()                      {}
 func (*client) NotCached(httploader.Reason)    {}
 func (c *client) FromTrustedProxy() bool       { return c.trusted }
 func (c *client) LoadContext() context.Context { return c.ctx }

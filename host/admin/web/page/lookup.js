@@ -47,7 +47,7 @@ function entry(fields) {
 function explanation(key, e) {
   const all = {
     "Key": key, "Next read": SOURCES[e.next] ?? e.next, "Why": e.why,
-    "Not cached": e.notCached && `${e.notCached.reason}: ${e.notCached.meaning}`, "Remedy": e.notCached?.remedy,
+    [e.notCached?.onlyWithCredentials ? "Not cached with credentials" : "Not cached"]: e.notCached && `${e.notCached.reason}: ${e.notCached.meaning}`, "Remedy": e.notCached?.remedy,
     "Invalidation": e.pendingInvalidation ? "pending" : undefined,
     "Memory": entry(e.l2) ?? "no entry", "Redis": entry(e.l1), "In progress": entry(e.flight),
     "Backoff": e.backoff && `${e.backoff} s`, "Circuit open": e.circuitOpen && `${e.circuitOpen} s`,
