@@ -188,7 +188,7 @@ func (f *Fill) answer(handOver func()) bool {
 	return true
 }
 
-// releaseAfterRead releases a spool once the cache has stored its value, as far as the Fill can tell.
+// releaseAfterRead releases the spool of a load that has ended, once the reader has taken its value.
 func (f *Fill) releaseAfterRead(s *spool) {
 	f.mu.Lock()
 	done := s

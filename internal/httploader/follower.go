@@ -5,14 +5,24 @@ package httploader
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net/http"
+	"time"
 )
 
 const (
 	relayBytes    = 32 << 10 // of one read after the copy was given up
 	pieceOverhead = 64
+
+	// MaxHoldUp is how long, in total, a follower may keep faster ones waiting before it is cut off.
+	MaxHoldUp = 5 * time.Second
+	// recheckDelay is how often a relay that is held up asks the budget again, which wakes nobody.
+	recheckDelay = 50 * time.Millisecond
 )
+
+// ErrCutOff ends the body of a client that has exceeded MaxHoldUp.
+var ErrCutOff = errors.New("the client was too slow for the others that share its response")
 
 // piece is a part of a body. The first is the copy, and the others are relayed. The spool's mutex guards it.
 type piece struct {
@@ -23,7 +33,8 @@ type piece struct {
 }
 
 // relay reads the rest of a body whose copy was given up, at the pace of the fastest follower. It
-// keeps what slower followers still need, up to twice the limit of a value, and then waits for them.
+// keeps what slower followers still need, up to twice the limit of a value, and then waits for them
+// for up to MaxHoldUp.
 func (s *spool) relay() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,7 +65,7 @@ func (s *spool) relay() {
 
 // awaitDemandLocked reserves memory for the next piece once a follower wants it. It reports false if all have left.
 func (s *spool) awaitDemandLocked() bool {
-	for ; s.isUsedLocked(); s.consumed.Wait() {
+	for s.isUsedLocked() {
 		for !s.loading && s.first != s.last && s.first.followers == 0 {
 			done := s.first
 			s.holdLocked(s.held - done.cost)
@@ -64,19 +75,63 @@ func (s *spool) awaitDemandLocked() bool {
 			s.first, done.data, done.next = done.next, nil, nil
 		}
 		hasRoom := s.first == s.last || s.held/2 < s.limit
-		if s.last.followers > 0 && hasRoom && s.holdLocked(s.held+relayBytes+pieceOverhead) {
+		switch {
+		case s.last.followers == 0:
+			s.consumed.Wait()
+		case hasRoom && s.holdLocked(s.held+relayBytes+pieceOverhead):
 			return true
+		case !s.cutOffLaggardsLocked():
+			s.awaitLaggardsLocked()
 		}
 	}
 	return false
+}
+
+// awaitLaggardsLocked waits briefly for room, and charges that time to all followers that are still
+// behind. Those that stall together are thus cut off together.
+func (s *spool) awaitLaggardsLocked() {
+	began := time.Now()
+	recheck := time.AfterFunc(recheckDelay, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.consumed.Signal()
+	})
+	s.consumed.Wait()
+	recheck.Stop()
+	waited := time.Since(began)
+	for f := range s.followers {
+		if f.piece != s.last {
+			f.heldUp += waited
+		}
+	}
+}
+
+// cutOffLaggardsLocked drops the followers of the oldest piece that have exceeded MaxHoldUp, and
+// reports whether there were any. If so, it has unlocked the spool in between.
+func (s *spool) cutOffLaggardsLocked() bool {
+	before := len(s.followers)
+	for f := range s.followers {
+		if f.piece == s.first && f.heldUp >= MaxHoldUp {
+			f.leaveLocked(ErrCutOff)
+		}
+	}
+	if len(s.followers) == before {
+		return false
+	}
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	s.cutOff()
+	return true
 }
 
 // follower is the body of one client's response.
 type follower struct {
 	spool    *spool
 	response http.Response
-	piece    *piece // guarded by spool.mu; nil after Close
-	offset   int    // guarded by spool.mu; in piece
+	piece    *piece        // guarded by spool.mu; nil once it has left
+	offset   int           // guarded by spool.mu; in piece
+	heldUp   time.Duration // guarded by spool.mu; how long others have waited for it
+	err      error         // guarded by spool.mu; why it has left
 }
 
 // follow returns a response for the leading client. It must precede release.
@@ -100,7 +155,7 @@ func (s *spool) followLocked() *Response {
 	f := &follower{spool: s, response: s.client, piece: &s.value, offset: s.start}
 	f.response.Header, f.response.Body = s.client.Header.Clone(), f
 	s.value.followers++
-	s.followers++
+	s.followers[f] = struct{}{}
 	return &Response{Response: &f.response, sent: s.origin.sent, received: s.origin.received,
 		cancel: func(error) { _ = f.Close() }, unlink: func() bool { return false }}
 }
@@ -133,7 +188,7 @@ func (f *follower) Read(p []byte) (int, error) {
 			return 0, s.err
 		}
 	}
-	return 0, context.Canceled
+	return 0, f.err
 }
 
 func (f *follower) Close() error {
@@ -141,10 +196,14 @@ func (f *follower) Close() error {
 	s.mu.Lock()
 	wasOpen := f.piece != nil
 	if wasOpen {
-		f.piece.followers--
-		f.piece = nil
-		s.followers--
+		f.leaveLocked(context.Canceled)
 	}
 	s.leaveAndUnlock(wasOpen)
 	return nil
+}
+
+func (f *follower) leaveLocked(why error) {
+	f.piece.followers--
+	f.piece, f.err = nil, why
+	delete(f.spool.followers, f)
 }

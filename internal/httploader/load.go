@@ -212,7 +212,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		}
 		return d.pass(s.follow(), reason, 0)
 	}
-	d.fill.releaseAfterRead(s)
+	d.hooks.Load().AfterFill(ctx, func() { d.fill.releaseAfterRead(s) })
 	// A TTL of 0 would mean the namespace's. A stale response expires at once, and its grace period begins.
 	ttl := max(plan.ttl-time.Since(resp.received), time.Millisecond)
 	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: tags}, nil

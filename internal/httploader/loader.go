@@ -22,6 +22,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/buffers"
@@ -66,12 +67,26 @@ type Loader struct {
 	fetch  Transport
 	via    string // identifies this loader in Via headers
 	tally  tally.Tally
+	hooks  atomic.Pointer[Hooks]
+}
+
+// Hooks connect a loader to the cache that calls it. Both must be set.
+type Hooks struct {
+	// AfterFill calls done once the result of a load has been written to Redis. See cache.AfterFill.
+	AfterFill func(load context.Context, done func())
+	// CutOff is called when slow clients of a shared response were cut off. See MaxHoldUp.
+	CutOff func()
 }
 
 // New returns a loader for origin, which fetch reaches. Close closes fetch.
 func New(origin string, fetch Transport, c Config) *Loader {
-	return &Loader{config: c, origin: origin, fetch: fetch, via: "cocache-" + rand.Text()[:10]}
+	l := &Loader{config: c, origin: origin, fetch: fetch, via: "cocache-" + rand.Text()[:10]}
+	l.SetHooks(Hooks{AfterFill: func(_ context.Context, done func()) { done() }, CutOff: func() {}})
+	return l
 }
+
+// SetHooks replaces the loader's hooks.
+func (l *Loader) SetHooks(h Hooks) { l.hooks.Store(&h) }
 
 // Config returns the loader's settings.
 func (l *Loader) Config() Config { return l.config }

@@ -36,6 +36,7 @@ type spool struct {
 	end     int           // the value's length when it is complete, or -1 if that is unknown
 	settled chan struct{} // closed when the copy is complete, has failed, or was given up
 	stopped chan struct{} // closed when nothing reads the origin's body any more
+	cutOff  func()        // reports that followers were cut off
 
 	mu          sync.Mutex
 	arrived     sync.Cond // followers wait for it
@@ -48,13 +49,14 @@ type spool struct {
 	err         error     // of the origin's body; io.EOF if it is complete
 	reason      Reason    // why the copy was given up
 	loading     bool      // the load has not yet called release
-	followers   int
+	followers   map[*follower]struct{}
 }
 
 // startSpool begins to append resp's body to head. If there is no room, it returns only the reason.
 func (l *Loader) startSpool(resp *Response, head []byte) (*spool, Reason) {
 	s := &spool{origin: resp, client: *resp.Response, share: l.config.Buffers, start: len(head), limit: int(l.config.MaxValueBytes), end: -1,
-		settled: make(chan struct{}), stopped: make(chan struct{}), value: piece{data: head}, loading: true}
+		settled: make(chan struct{}), stopped: make(chan struct{}), value: piece{data: head}, loading: true,
+		followers: map[*follower]struct{}{}, cutOff: l.hooks.Load().CutOff}
 	s.arrived.L, s.consumed.L = &s.mu, &s.mu
 	s.first, s.last, s.client.Trailer = &s.value, &s.value, maps.Clone(resp.Trailer)
 	capacity := min(len(head)+firstCapacity, s.limit)
@@ -189,4 +191,4 @@ func (s *spool) leaveAndUnlock(wasUser bool) {
 	s.holdLocked(0)
 }
 
-func (s *spool) isUsedLocked() bool { return s.loading || s.followers > 0 }
+func (s *spool) isUsedLocked() bool { return s.loading || len(s.followers) > 0 }

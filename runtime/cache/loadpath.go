@@ -422,6 +422,9 @@ func (c *Cache) fill(loads []*load) {
 	c.discardSuperseded(ctx, loads)
 	c.release(ctx, loads)
 	for _, l := range loads {
+		if l.afterFill != nil {
+			l.afterFill()
+		}
 		l.finish(l.Lookup, l.Err)
 	}
 }

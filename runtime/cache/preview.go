@@ -20,6 +20,18 @@ func Preview(ctx context.Context, tags []string, preview any) {
 	l.group().Announce(l.flight, res)
 }
 
+// AfterFill calls done when the load's result has been written to L1 or has been discarded, and before
+// its readers get it. ctx is the loader's, which may call it once. If the load has several keys, or
+// stores nothing as in LoadUncached, done is called at once.
+func AfterFill(ctx context.Context, done func()) {
+	call := loaderCallOf(ctx)
+	if call == nil || call.load == nil {
+		done()
+		return
+	}
+	call.load.afterFill = done
+}
+
 // takePreview hands an acceptable preview to the reader. A read of the latest value must wait for
 // the result, whose inputs it checks in L1 (I17).
 func (r *read) takePreview(ctx context.Context, preview any) {

@@ -120,8 +120,9 @@ type load struct {
 	postponed time.Duration // how long all instances pause after this refresh failed
 	localOnly bool          // the result must not be stored in L1
 	noStore   bool
-	overdue   bool // the call exceeded loads.timeout: only the leader gets the result
-	outdated  bool // L1 refused the value's version
+	overdue   bool   // the call exceeded loads.timeout: only the leader gets the result
+	outdated  bool   // L1 refused the value's version
+	afterFill func() // see AfterFill; may be nil
 }
 
 // loadUnder advances the key to the loader with the token that L1 granted.

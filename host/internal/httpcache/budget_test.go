@@ -1,12 +1,14 @@
 package httpcache_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
@@ -161,4 +163,40 @@ func TestFillThatServesTwoLoadsReturnsBothCopies(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestCopyCountsUntilRedisHasIt(t *testing.T) {
+	for name, load := range map[string]func(*world, *instance){
+		"in the background": func(w *world, a *instance) {
+			time.Sleep(2 * time.Minute)
+			a.start("HEAD /old")
+		},
+		"for a batch": func(_ *world, a *instance) { go a.GetAll(context.Background(), []string{"/new"}) },
+		"after its leader has left": func(w *world, a *instance) {
+			release := w.hold()
+			leader := a.start("GET /new")
+			a.start("GET /new")
+			leader.leave()
+			<-leader.done
+			release()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.limitBuffers()
+				a := w.instance()
+				w.originSends(200, largeBody, cacheable+", stale-while-revalidate=600")
+				a.get("/old", largeBody)
+				written := make(chan struct{})
+				a.l1.beforeFill = func() { <-written }
+				load(w, a)
+				w.expectRequests(2)
+				if used, _ := w.config.Buffers.Budget.Usage(); used < int64(len(largeBody)-httploader.UncountedBytes) {
+					w.Errorf("%d bytes count during the write", used)
+				}
+				close(written)
+				synctest.Wait()
+			})
+		})
+	}
 }

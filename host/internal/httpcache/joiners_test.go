@@ -130,3 +130,99 @@ func TestLoadEndsWithTheStreamsThatTheListenerEnds(t *testing.T) {
 		}
 	})
 }
+
+// shareLargeBody lets a fast client and some others share a body that then proves too large to store.
+// The others come from startOther. It returns when the stream can go no further without time passing.
+func (w *world) shareLargeBody(a *instance, others int, startOther func() *client) (fast *client, slow []*client, body string) {
+	source := w.originStreams(-1, cacheable)
+	fast = a.start("GET /live")
+	for range others {
+		slow = append(slow, startOther())
+	}
+	w.sendSlowly(source, "one ")
+	rest := strings.Repeat("0123456789", 600_000)
+	go func() {
+		_, _ = io.WriteString(source, rest)
+		_ = source.Close()
+	}()
+	synctest.Wait()
+	return fast, slow, "one " + rest
+}
+
+func TestClientThatHoldsUpOthersIsCutOff(t *testing.T) {
+	for name, pauses := range map[string][]time.Duration{
+		"stalled":  {time.Minute},
+		"dripping": {100 * time.Millisecond},
+		"several":  {time.Minute, 20 * time.Second, 10 * time.Second},
+	} {
+		for _, limit := range []int64{100 << 20, 0} {
+			t.Run(fmt.Sprint(name, " with a budget of ", limit), func(t *testing.T) {
+				bubble(t, func(w *world) {
+					budget := buffers.New(limit)
+					w.config.Buffers = buffers.Share{Budget: budget}
+					a, started := w.instance(), 0
+					fast, slow, body := w.shareLargeBody(a, len(pauses), func() *client {
+						a.pause = pauses[started]
+						started++
+						return a.start("GET /live")
+					})
+					time.Sleep(httploader.MaxHoldUp + 2*time.Second)
+					synctest.Wait()
+					w.expectSoFar(fast, body)
+					if used, _ := budget.Usage(); used != 0 || !strings.Contains(w.log.String(), "cut off a slow client") {
+						w.Errorf("%d bytes are still in use, and the log has %q", used, w.log.String())
+					}
+					for _, c := range slow {
+						<-c.done
+						if !c.aborted || !strings.HasPrefix(body, c.Body.String()) {
+							w.Errorf("a slow client got %d bytes, and was aborted: %t", c.Body.Len(), c.aborted)
+						}
+					}
+					if n := w.failures.Load(); n > 0 {
+						w.Errorf("%d failures of the origin were logged", n)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestSlowClientsThatHoldUpNobodyAreNotCutOff(t *testing.T) {
+	for _, others := range []int{0, 2} {
+		t.Run(fmt.Sprint(others, " others"), func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.limitBuffers()
+				a := w.instance()
+				a.stalled = make(chan struct{})
+				first, rest, body := w.shareLargeBody(a, others, func() *client { return a.start("GET /live") })
+				time.Sleep(10 * httploader.MaxHoldUp)
+				close(a.stalled)
+				for _, c := range append(rest, first) {
+					w.expect(c, 200, body)
+				}
+			})
+		})
+	}
+}
+
+func TestSharedBodyContinuesWhenTheBudgetHasRoomAgain(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.config.MaxValueBytes = 4 << 20
+		w.config.Buffers = buffers.Share{Budget: buffers.New(100 << 20)}
+		w.config.Buffers.Take(100<<20, buffers.Transferred)
+		a, resume := w.instance(), make(chan struct{})
+		fast, slow, body := w.shareLargeBody(a, 1, func() *client {
+			a.stalled = resume
+			return a.start("GET /live")
+		})
+		w.config.Buffers.Release(100 << 20)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		got := fast.Body.Len()
+		close(resume)
+		if got != len(body) {
+			w.Errorf("the fast client has %d of %d bytes", got, len(body))
+		}
+		w.expect(slow[0], 200, body)
+	})
+}

@@ -77,10 +77,15 @@ func watch(ctx context.Context, resp *http.Response) *relayed {
 
 func (r *relayed) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
-	if err != nil && err != io.EOF && r.ctx.Err() == nil && !errors.As(err, new(*httploader.UploadError)) {
+	if err != nil && err != io.EOF && r.ctx.Err() == nil && !isOfClient(err) {
 		r.broken = err
 	}
 	return n, err
+}
+
+// isOfClient reports whether the client caused an error of the response's body.
+func isOfClient(err error) bool {
+	return errors.Is(err, httploader.ErrCutOff) || errors.As(err, new(*httploader.UploadError))
 }
 
 func (r *relayed) failed() bool { return r.status >= http.StatusInternalServerError || r.broken != nil }

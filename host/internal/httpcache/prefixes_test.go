@@ -3,11 +3,14 @@ package httpcache_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 func (i *instance) invalidatePrefix(prefix string) {
@@ -94,4 +97,50 @@ func TestPrefixThatNoURLCanHaveIsRefused(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A read of the latest variant is repeated if a prefix invalidates its URL during the load. Its client
+// may already have the first response, which the origin computed after that client's request began.
+func TestRepeatedReadGivesItsFirstResponseToNoLaterRequest(t *testing.T) {
+	const vary, french = "Vary: Accept-Language", "Accept-Language: fr"
+	for _, reader := range []cache.Want{{}, {MaxAge: policy.Off}} {
+		t.Run(fmt.Sprint("max age ", reader.MaxAge), func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.limitBuffers()
+				a, b := w.instance(), w.instance()
+				w.originSends(200, "default", cacheable, vary)
+				a.get("/p/1", "default")
+				a.want = cache.Want{MaxAge: policy.Off}
+				first := w.originStreams(-1, cacheable, vary)
+				earlier := a.start("GET /p/1", french)
+				w.sendSlowly(first, "old")
+				w.expectRequests(2)
+
+				b.invalidatePrefix("/p/")
+				synctest.Wait()
+				w.originSends(200, "default", cacheable, vary)
+				a.want = reader
+				a.get("/p/1", "default")
+				w.expectRequests(1)
+				w.originSends(200, "new", cacheable, vary)
+				release := w.hold()
+				duringFirst := a.start("GET /p/1", french)
+				_ = first.Close()
+				synctest.Wait()
+				select {
+				case <-earlier.done:
+					w.Error("the read was not repeated")
+				default:
+				}
+				duringSecond := a.start("GET /p/1", french)
+				release()
+
+				w.expect(earlier, 200, "old")
+				w.expect(duringFirst, 200, "new")
+				w.expect(duringSecond, 200, "new")
+				a.get("/p/1", "new", french)
+				b.get("/p/1", "new", french)
+			})
+		})
+	}
 }

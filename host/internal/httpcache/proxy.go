@@ -37,7 +37,7 @@ type Proxy struct {
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 }
 
-// Configure adapts the options of a cache whose loader is l. Their LoadFailed must be set.
+// Configure adapts the options of a cache whose loader is l. Their Logger and LoadFailed must be set.
 func Configure(o *cache.Options, l *httploader.Loader) {
 	caused, loadFailed := o.Caused, o.LoadFailed
 	o.LoadFailed = func(ctx context.Context, key string, err error) { loadFailed(ctx, l.WithoutCredentials(key), err) }
@@ -49,6 +49,14 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 		}
 		return httploader.InheritFill(background, reader)
 	}
+	log, name, warnings := o.Logger, o.Name, new(notice.Notice)
+	l.SetHooks(httploader.Hooks{AfterFill: cache.AfterFill, CutOff: func() {
+		if warnings.Due() {
+			log.Warn("cut off a slow client, because it kept others waiting for a shared response that could not be stored; "+
+				"a higher limits.max-value-bytes or limits.max-buffer-bytes lets clients fall further behind",
+				"namespace", name, "waited", httploader.MaxHoldUp.String())
+		}
+	}})
 }
 
 // Attach makes a Proxy the Reader, the Invalidator, the Prefixes and the Cache of ns. c is the namespace's cache,

@@ -23,6 +23,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/tests/capture"
 )
 
 // world has one Redis and one origin in virtual time, and any number of instances.
@@ -32,6 +33,7 @@ type world struct {
 	policy   policy.Policy
 	config   httploader.Config
 	failures atomic.Int32 // that instances have logged
+	log      capture.Buffer
 
 	mu       sync.Mutex
 	answer   func(*http.Request) *http.Response // guarded by mu; nil from it breaks the connection
@@ -134,14 +136,25 @@ type instance struct {
 	passes  *httpcache.Passes
 	options httploader.Options
 	trusted bool
+	want    cache.Want
 	stalled chan struct{} // for the next clients
+	pause   time.Duration // likewise
 	upload  io.Reader     // likewise
 }
 
-// stagedL1 can run a function just before the next bookmark, which follows the read and precedes the load.
+// stagedL1 can run a function just before the next bookmark, which follows the read and precedes the load,
+// and one before each fill.
 type stagedL1 struct {
 	*l1.Namespace
 	beforeBookmark func()
+	beforeFill     func()
+}
+
+func (s *stagedL1) Fill(ctx context.Context, key string, token entry.Token, f l1.Fill) (l1.Filled, error) {
+	if s.beforeFill != nil {
+		s.beforeFill()
+	}
+	return s.Namespace.Fill(ctx, key, token, f)
 }
 
 func (s *stagedL1) Bookmark(ctx context.Context) (l1.Bookmark, error) {
@@ -153,7 +166,7 @@ func (s *stagedL1) Bookmark(ctx context.Context) (l1.Bookmark, error) {
 }
 
 func (w *world) instance() *instance {
-	log, node := slog.New(slog.DiscardHandler), entry.NewNodeID()
+	log, node := slog.New(slog.NewTextHandler(&w.log, nil)), entry.NewNodeID()
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: log})
 	feed := channel.Open(client, channel.Options{Logger: log})
 	loader, staged := httploader.New("http://origin.test", w, w.config), &stagedL1{Namespace: client.Namespace("api", node)}
@@ -186,6 +199,7 @@ type client struct {
 	leave   func()
 
 	stalled  chan struct{} // if set, the response waits until it is closed
+	pause    time.Duration // before each write of the body but the first
 	informed []string      // the status and Link of each informational response
 	aborted  bool
 
@@ -202,6 +216,13 @@ func (c *client) WriteHeader(status int) {
 		<-c.stalled
 	}
 	c.ResponseRecorder.WriteHeader(status)
+}
+
+func (c *client) Write(p []byte) (int, error) {
+	if c.Body.Len() > 0 { // ReverseProxy's first flush would wait for a mutex, which stops virtual time
+		time.Sleep(c.pause)
+	}
+	return c.ResponseRecorder.Write(p)
 }
 
 // fixedTags implements httploader.Tagger for tags without parameters.
@@ -225,7 +246,7 @@ func (c *client) LoadContext() context.Context { return c.ctx }
 func (i *instance) start(request string, headers ...string) *client {
 	method, target, _ := strings.Cut(request, " ")
 	ctx, leave := context.WithCancel(context.Background())
-	c := &client{ResponseRecorder: httptest.NewRecorder(), ctx: ctx, trusted: i.trusted, done: make(chan struct{}), leave: leave, stalled: i.stalled}
+	c := &client{ResponseRecorder: httptest.NewRecorder(), ctx: ctx, trusted: i.trusted, done: make(chan struct{}), leave: leave, stalled: i.stalled, pause: i.pause}
 	r := httptest.NewRequestWithContext(ctx, method, target, i.upload)
 	if r.Header = headerOf(headers); r.Header["Host"] != nil {
 		r.Host = r.Header.Get("Host")
@@ -233,6 +254,7 @@ func (i *instance) start(request string, headers ...string) *client {
 	}
 	route := httploader.NewRoute(i.options, fixedTags(i.options.Tags))
 	c.invalidates = i.options.Invalidates
+	want := i.want
 	go func() {
 		defer close(c.done)
 		defer leave()
@@ -243,7 +265,7 @@ func (i *instance) start(request string, headers ...string) *client {
 				panic(p)
 			}
 		}()
-		if p := i.Serve(c, r, target, route, cache.Want{}); p != nil {
+		if p := i.Serve(c, r, target, route, want); p != nil {
 			c.WriteHeader(p.Status)
 		}
 	}()
