@@ -7,7 +7,7 @@ import "net/http"
 func EndToEnd(h http.Header, trusted bool) func(name string) []string {
 	hop := hopByHopOf(h)
 	return func(name string) []string {
-		if hop.has(name) || !trusted && isForwarding(name) {
+		if hop.stops(name, trusted) {
 			return nil
 		}
 		return h[name]

@@ -36,5 +36,10 @@ func (names hopByHop) has(name string) bool {
 	return names[name]
 }
 
+// stops reports whether a client's header is hop-by-hop, or an untrusted client's forwarding header.
+func (names hopByHop) stops(name string, trusted bool) bool {
+	return names.has(name) || !trusted && isForwarding(name)
+}
+
 // isHopByHop judges one header. For several, call hopByHopOf once.
 func isHopByHop(h http.Header, name string) bool { return hopByHopOf(h).has(name) }

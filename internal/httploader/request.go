@@ -183,7 +183,7 @@ func (r *Request) Header() http.Header {
 
 // withholds reports whether a header of the client is kept from the origin.
 func (r *Request) withholds(name string) bool {
-	if r.hopByHop.has(name) || !r.trusted && isForwarding(name) || r.cookies.filtered && name == "Cookie" || r.loader.replaces(name) {
+	if r.hopByHop.stops(name, r.trusted) || r.cookies.filtered && name == "Cookie" || r.loader.replaces(name) {
 		return true
 	}
 	return r.route.Credentials == StripCredentials && isRead(r.client.Method) && !r.cookies.bypass && r.isCredential(name)

@@ -39,6 +39,7 @@ func TestForwardToHTTP2Origin(t *testing.T) {
 	expect("/", 1, http.Header{"Connection": {"Upgrade"}, "Upgrade": {"SPDY/3.1"}}, "HTTP/1.1")
 	expect("/", maxKeptBody+1, http.Header{}, "HTTP/1.1")
 	expect("/", maxKeptBody+1, http.Header{"Content-Type": {"application/grpc"}}, "HTTP/2.0")
+	expect("/", maxKeptBody+1, http.Header{"Content-Type": {"application/grpc-web"}}, "HTTP/1.1")
 	var clients sync.WaitGroup
 	for client := range 8 {
 		clients.Go(func() {

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -149,7 +148,7 @@ func (p *pool) needsHTTP1(req *http.Request) bool {
 		return p.h2c || req.URL.Scheme == "https"
 	}
 	sentOnce := req.Body != nil && req.Body != http.NoBody && req.GetBody == nil
-	needsHTTP2 := req.ProtoMajor == 2 && req.ContentLength < 0 || strings.HasPrefix(req.Header.Get("Content-Type"), "application/grpc")
+	needsHTTP2 := req.ProtoMajor == 2 && req.ContentLength < 0 || httpfield.IsGRPC(req.Header)
 	return req.URL.Scheme == "https" && sentOnce && !needsHTTP2
 }
 
