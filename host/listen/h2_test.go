@@ -10,12 +10,14 @@ import (
 	"os"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/httpserver"
 )
 
 // raw speaks HTTP/2 frame by frame.
@@ -107,33 +109,45 @@ func TestNoWindow(t *testing.T) {
 func TestSilentRequestStream(t *testing.T) {
 	for path, want := range map[string]error{"/answered": nil, "/unanswered": os.ErrDeadlineExceeded} {
 		t.Run(path, func(t *testing.T) {
-			l, client := protocols[2].open(t, func(p *patience) { p.transfer = time.Second })
-			begun, read := make(chan struct{}), make(chan error, 1)
-			serve(t, l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path == "/answered" {
-					w.(http.Flusher).Flush()
+			synctest.Test(t, func(t *testing.T) {
+				l, p := inner()
+				begun, read := make(chan struct{}), make(chan error, 1)
+				server := httpserver.New(l.HTTP(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					if r.URL.Path == "/answered" {
+						w.(http.Flusher).Flush()
+					}
+					close(begun)
+					_, err := io.Copy(io.Discard, r.Body)
+					read <- err
+				})))
+				served := make(chan error)
+				go func() { served <- server.Serve(l) }()
+				transport := &http.Transport{DialContext: p.dial, Protocols: new(http.Protocols)}
+				transport.Protocols.SetUnencryptedHTTP2(true)
+				body, sender := io.Pipe()
+				go func() {
+					<-begun
+					if want == nil {
+						sender.Write(make([]byte, 2*progress)) // progress must not start the deadline again
+						time.Sleep(10 * l.patience.transfer)
+						sender.Close()
+					}
+				}()
+				resp, err := (&http.Client{Transport: transport}).Post("http://localhost"+path, "application/grpc", body)
+				if err != nil {
+					t.Fatal(err)
 				}
-				close(begun)
-				_, err := io.Copy(io.Discard, r.Body)
-				read <- err
-			}))
-			body, sender := io.Pipe()
-			go func() {
-				<-begun
-				if want == nil {
-					sender.Write(make([]byte, 2*progress)) // progress must not start the deadline again
-					time.Sleep(1500 * time.Millisecond)
-					sender.Close()
+				if err := <-read; !errors.Is(err, want) {
+					t.Errorf("reading the request: got %v, want %v", err, want)
 				}
-			}()
-			resp, err := client.Post(client.url+path, "application/grpc", body)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer resp.Body.Close()
-			if err := <-read; !errors.Is(err, want) {
-				t.Errorf("reading the request: got %v, want %v", err, want)
-			}
+				resp.Body.Close()
+				transport.CloseIdleConnections()
+				if err := server.Shutdown(t.Context()); err != nil {
+					t.Error(err)
+				}
+				<-served
+				l.Wait()
+			})
 		})
 	}
 }
