@@ -39,7 +39,8 @@ func TestMemoryOfResponsesIsBounded(t *testing.T) {
 		header        string
 		warm          bool
 	}{
-		"misses of 7 MiB":             {200, 200, content[:7*mib], "Content-Length: " + strconv.Itoa(7*mib), false},
+		"100 misses of 7 MiB":         {100, 100, content[:7*mib], "Content-Length: " + strconv.Itoa(7*mib), false},
+		"200 misses of 7 MiB":         {200, 200, content[:7*mib], "Content-Length: " + strconv.Itoa(7*mib), false},
 		"streams of 20 MiB":           {300, 300, content, "Content-Type: text/plain", false},
 		"hits of 7 MiB":               {300, 20, content[:7*mib], "Content-Length: " + strconv.Itoa(7*mib), true},
 		"misses that expand to 7 MiB": {100, 100, packed.Bytes(), "Content-Encoding: gzip", false},
