@@ -139,15 +139,21 @@ func TestLogNamesPassHost(t *testing.T) {
 		case "/cookie":
 			w.Header().Set("Set-Cookie", "a=1; Domain=app.internal")
 			w.WriteHeader(http.StatusSeeOther)
+		case "/draft":
+			w.WriteHeader(http.StatusBadGateway)
+		case "/crash":
+			panic(http.ErrAbortHandler)
 		default:
 			w.WriteHeader(http.StatusForbidden)
 		}
 	})
 	for request, header := range map[string]string{"GET /loop": "Accept: */*", "POST /login": "Origin: http://localhost",
-		"GET /bucket": "Authorization: AWS4-HMAC-SHA256 x", "POST /cookie": "Accept: */*"} {
+		"GET /bucket": "Authorization: AWS4-HMAC-SHA256 x", "POST /cookie": "Accept: */*", "MOVE /draft": "Destination: http://localhost/page"} {
 		in := start(t, listeners+embedded+allOfSite+site)
 		in.expect("POST /login", 403, "", "Host: localhost", "Origin: http://other.test")
 		converse(t, "tcp", in.proxy, "GET /moved HTTP/1.1\r\n\r\n")
+		converse(t, "tcp", in.proxy, "MOVE /draft HTTP/1.1\r\nDestination: http://other.test/page\r\n\r\n")
+		converse(t, "tcp", in.proxy, "MOVE /crash HTTP/1.1\r\nDestination: http://localhost/page\r\n\r\n")
 		early := strings.Contains(in.log.String(), "--pass-host")
 		converse(t, "tcp", in.proxy, request+" HTTP/1.1\r\n"+header+"\r\n\r\n")
 		if early || !strings.Contains(in.log.String(), "--pass-host") {

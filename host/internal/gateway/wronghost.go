@@ -27,6 +27,8 @@ func wrongHostSymptom(r *http.Request, status int, response http.Header) string 
 		return "it refuses a request from the site's own page"
 	case refused && (strings.HasPrefix(r.Header.Get("Authorization"), "AWS4-") || strings.Contains(r.URL.RawQuery, "X-Amz-Signature=")):
 		return "it refuses a request whose signature covers the host"
+	case status == http.StatusBadGateway && response["Cache-Status"] != nil && hasOwnDestination(r): // cocache's own 502 has no Cache-Status
+		return "it takes the Destination of a WebDAV request for another server"
 	case setsForeignCookie(routes.NormalizeHost(r.Host), response):
 		return "it sets a cookie for another domain"
 	}
@@ -40,6 +42,11 @@ func redirectsToItself(r *http.Request, location string) bool {
 	}
 	upgradesScheme := to.Scheme == "https" && r.TLS == nil && r.Header.Get("X-Forwarded-Proto") != "https"
 	return to.Host == "" || strings.EqualFold(to.Host, r.Host) && !upgradesScheme
+}
+
+func hasOwnDestination(r *http.Request) bool {
+	to, err := url.Parse(r.Header.Get("Destination"))
+	return (r.Method == "MOVE" || r.Method == "COPY") && err == nil && strings.EqualFold(to.Host, r.Host)
 }
 
 func setsForeignCookie(host string, response http.Header) bool {
