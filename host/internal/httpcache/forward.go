@@ -58,6 +58,8 @@ func (x *exchange) send(ctx context.Context, out *http.Request) (*httploader.Res
 		x.failed(x.w.LoadContext(), x.request.Key(), err)
 	} else if err == nil && resp.StatusCode >= http.StatusInternalServerError {
 		x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the response has status %d", resp.StatusCode))
+	} else if err == nil {
+		x.noteWebDAV(resp.StatusCode)
 	}
 	return resp, err
 }

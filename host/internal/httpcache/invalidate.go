@@ -32,12 +32,12 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	}
 	resp, err := x.send(sending, out)
 	if err != nil { // the origin may have committed
-		x.invalidate(ctx, x.writtenKeys(), x.w.InvalidatedTags())
+		x.invalidate(ctx, x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(0))
 		return nil, err
 	}
-	var keys, tags []string
+	var keys, tags, collections []string
 	if status := resp.StatusCode; status < http.StatusBadRequest || status >= http.StatusInternalServerError {
-		keys, tags = x.writtenKeys(), x.w.InvalidatedTags()
+		keys, tags, collections = x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(status)
 		for _, ref := range slices.Concat(resp.Header["Location"], resp.Header["Content-Location"]) {
 			if target, ok := resolve(x.r.Host, x.target, ref); ok {
 				keys = append(keys, x.request.KeyOf(target))
@@ -46,18 +46,21 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	}
 	groups, err := httploader.Groups(resp.Header["Cache-Group-Invalidation"])
 	x.warn(err)
-	x.invalidate(ctx, keys, append(tags, groups...))
+	x.invalidate(ctx, keys, append(tags, groups...), collections)
 	resp.CloseWith(client)
 	return resp, nil
 }
 
-// writtenKeys returns the keys that a write names by its URL. A write's query often holds only options
-// or a signature, as in S3, and readers omit it. In a POST to "/" it usually selects an action
-// instead, and such requests must not keep the home page out of the cache.
+// writtenKeys returns the keys that a write names by its URL or Destination. A write's query often holds
+// only options or a signature, as in S3, and readers omit it. In a POST to "/" it usually selects an
+// action instead, and such requests must not keep the home page out of the cache.
 func (x *exchange) writtenKeys() []string {
 	keys := []string{x.request.Key()}
 	if path, _, hasQuery := strings.Cut(x.target, "?"); hasQuery && (x.r.Method != http.MethodPost || path != "/") {
 		keys = append(keys, x.request.KeyOf(path))
+	}
+	if target, ok := x.destination(); ok {
+		keys = append(keys, x.request.KeyOf(target))
 	}
 	return keys
 }
@@ -76,10 +79,18 @@ func resolve(host, target, ref string) (string, bool) {
 }
 
 // invalidate only logs failures, because the client needs the origin's response in any case.
-func (p *Proxy) invalidate(ctx context.Context, keys, tags []string) {
-	keys = slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return len(key) > p.policy.Limits.MaxKeyBytes })
+func (p *Proxy) invalidate(ctx context.Context, keys, tags, collections []string) {
+	var prefixes []string
+	for _, key := range collections {
+		prefixes = append(prefixes, key+"/")
+		if strings.Contains(key, "/") { // the root has no spelling without its slash
+			keys = append(keys, key)
+		}
+	}
+	isTooLong := func(key string) bool { return len(key) > p.policy.Limits.MaxKeyBytes }
+	keys, prefixes = slices.DeleteFunc(slices.Compact(keys), isTooLong), slices.DeleteFunc(prefixes, isTooLong)
 	var errs []error
-	for _, outcome := range append(p.URLs().InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, tags)...) {
+	for _, outcome := range slices.Concat(p.URLs().InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, tags), p.InvalidatePrefixes(ctx, prefixes)) {
 		errs = append(errs, outcome.Err)
 	}
 	p.warn(errors.Join(errs...))

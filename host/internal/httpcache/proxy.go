@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/caching"
@@ -35,6 +36,8 @@ type Proxy struct {
 	passes    *Passes
 	sending   buffers.Values                                   // the large entries that clients are reading
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
+
+	servesWebDAV atomic.Bool // see noteWebDAV
 }
 
 // Configure adapts the options of a cache whose loader is l. Their Logger and LoadFailed must be set.
