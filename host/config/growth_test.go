@@ -144,6 +144,8 @@ func TestExcerptShowsFieldsThatOnlySoundSecret(t *testing.T) {
 		"routes: [{path: /, credentials: key, credential-headers: X-A, namespace: b}]": "X-A, namespace: b}",
 		"routes: [{path: /, namespace: a, credentials: key, password: hunter2}]":       "key, password: (secret)",
 		"tenants: {plans: {a: {limits: {secrets: 5, tokens: many}}}}":                  "secrets: 5, tokens: many}",
+		"routes: [{path: 'Bearer {{secret:api}}', password: hunter2}]":                 "{{secret:api}}', password: (secret)",
+		"routes: [{path: a, namespace: " + strings.Repeat("a", 100) + "}]":             "aaa…\n",
 		"redis: {credentials: hunter2}":                                                "credentials: (secret)",
 	} {
 		_, err := Load("config.yaml", strings.NewReader("version: 1\nnamespaces: {a: {}}\n"+line), nil)

@@ -45,6 +45,9 @@ func TestCommonMistakesGetOneMessage(t *testing.T) {
 		cache + proxy + "routes: [{ path: /users/{id}, namespace: a }]": "must be quoted",
 		cache + proxy + "routes:\n  - { path: /users/{id} }":            "must be quoted",
 
+		cache + proxy + "routes:\n  - path: /\n    tags: [product:{id}]":               "quote",
+		cache + proxy + "routes:\n  - path: /\n    invalidates: [\"a\", product:{id}]": "quote",
+
 		ruled(sql, "key: '{user_id}'"):                     "",
 		ruled(sql, "tag: 'org:{org_id}'"):                  "",
 		ruled(keyed, "prefix: 'u:{org}:'"):                 "",

@@ -50,9 +50,9 @@ func (r *reader) checkOriginSecret(at *document.Node, name string, l *Loader) bo
 	case !ok && r.tenant:
 		r.Warn(at, "requests to the origin fail until the secret %s is stored, as a single line, with cocache-run secret put", name)
 	case !ok:
-		r.Fail(at, "unknown secret %s; add it to loader.secrets", name)
+		r.Fail(at, `unknown secret %s; add it to loader.secrets, such as { %[1]s: { value: "${API_KEY}" } }`, name)
 	case len(strings.TrimSpace(s.Value)) < minOriginSecret:
-		r.Warn(at, "requests to the origin fail, because the secret %s has fewer than %d bytes and could not be masked in responses", name, minOriginSecret)
+		r.Warn(at, "requests to the origin fail, because the secret %s has fewer than %d bytes and could not be masked in responses; use a longer one", name, minOriginSecret)
 	}
 	return ok
 }

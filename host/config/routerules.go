@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"net/textproto"
 	"regexp"
 	"slices"
@@ -29,15 +30,15 @@ func httpRouteFields(o *httploader.Options) field.Section {
 	return field.Section{
 		{Name: "ttl", Doc: "lifetimes that replace the origin's; responses with private, no-store or Set-Cookie are still not shared", Value: lifetimesValue(&o.TTL)},
 		{Name: "tags", Doc: "tags of the route's responses, with the path's parameters in braces", Example: "product:{id}",
-			Value: ruleList(&o.Tags, templates.List(&o.Tags))},
+			Value: tagsValue(&o.Tags)},
 		{Name: "invalidates", Doc: "tags that a write through the route invalidates", Example: "product:{id}",
-			Value: ruleList(&o.Invalidates, templates.List(&o.Invalidates))},
+			Value: tagsValue(&o.Invalidates)},
 		{Name: "query", Doc: "which query parameters belong to the key; a name may end in *", Value: queryValue(&o.Query)},
 		{Name: "cookies", Doc: "what cookies mean; a name may end in *, and other cookies count as credentials", Value: cookiesValue(&o.Cookies)},
 		{Name: "vary", Doc: "request headers that select a response although its Vary header omits them", Example: "X-Api-Version",
 			Value: ruleList(&o.Vary, field.Texts(&o.Vary, field.AnyText, varyName))},
 		{Name: "purge", Doc: "networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)", Example: "10.0.0.0/8",
-			Value: ruleList(&o.Purge, endpoint.Networks(&o.Purge))},
+			Value: purgeValue(&o.Purge)},
 		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them",
 			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
 				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
@@ -62,6 +63,33 @@ func ruleList[T any](dst *[]T, v field.Value) field.Value {
 	}).When(len(*dst) > 0)
 }
 
+// tagsValue is a list of tag templates. It refuses a single text that was probably not meant as one tag.
+func tagsValue(dst *[]string) field.Value {
+	v := ruleList(dst, templates.List(dst))
+	read := v.Read
+	v.Read = func(r *field.Reader, n *document.Node) {
+		switch {
+		case n.Kind == document.Scalar && (strings.EqualFold(n.Text, "true") || strings.EqualFold(n.Text, "false")):
+			r.Fail(n, "must be a list of tags, such as [products]; a namespace with an http loader needs no tags: true")
+		case n.Kind == document.Scalar && strings.Contains(n.Text, ","):
+			r.Fail(n, "%q would be one tag; write several values as a list: [a, b]", n.Text)
+		default:
+			read(r, n)
+		}
+	}
+	return v
+}
+
+func purgeValue(dst *[]netip.Prefix) field.Value {
+	return ruleList(dst, endpoint.Networks(dst)).Then(func(r *field.Reader, n *document.Node) {
+		for i, network := range *dst {
+			if network.Bits() == 0 {
+				r.Warn(n.Items[i], "lets every client empty the cache, without a token; list only the addresses of your application")
+			}
+		}
+	})
+}
+
 func headerName(text string) (string, error) {
 	if !httpguts.ValidHeaderFieldName(text) {
 		return "", fmt.Errorf("%q is not a header name", text)
@@ -82,6 +110,9 @@ func varyName(text string) (string, error) {
 	}
 }
 
+// otherPattern matches a name that is meant as a regular expression, or has a * before its end.
+var otherPattern = regexp.MustCompile(`^\^|[|\\()]|[$+]$|\*.|(^|[_-])\.\*$`)
+
 // namesValue is a list of names that may end in *.
 func namesValue(dst *httploader.Names, separators string) field.Value {
 	list := (*[]string)(dst)
@@ -89,11 +120,17 @@ func namesValue(dst *httploader.Names, separators string) field.Value {
 		switch {
 		case text == "" || strings.ContainsAny(text, separators):
 			return "", fmt.Errorf("%q is not a name", text)
-		case strings.Contains(strings.TrimSuffix(text, "*"), "*"), strings.HasPrefix(text, "^"):
-			return "", fmt.Errorf(`%q is not supported; only a final * is a wildcard, as in "utm_*"`, text)
+		case otherPattern.MatchString(text):
+			return "", fmt.Errorf(`%q is not supported, because names are not regular expressions; list each name, or end one with *, as in "utm_*"`, text)
 		}
 		return text, nil
-	}))
+	})).Then(func(r *field.Reader, n *document.Node) {
+		for i, name := range *list {
+			if start, ok := strings.CutSuffix(name, ".*"); ok { // names such as .AspNetCore.Session exist
+				r.Warn(n.Items[i], "matches only names that have a dot after %q, because it is not a regular expression; to match any rest, write %q", start, start+"*")
+			}
+		}
+	})
 }
 
 func queryValue(q *httploader.QueryRule) field.Value {
@@ -130,6 +167,9 @@ func cookiesValue(c *httploader.CookieRule) field.Value {
 		warnShadowed("key", c.Key, "bypass", c.Bypass)
 		warnShadowed("ignore", c.Ignore, "bypass", c.Bypass)
 		warnShadowed("ignore", c.Ignore, "key", c.Key)
+		if i := slices.Index(c.Ignore, "*"); i >= 0 && n.Get("bypass") == nil {
+			r.Warn(n.Get("ignore").Items[i], "also ignores session cookies, so signed-in users get the visitors' responses; name those cookies in cookies.bypass, or write bypass: [] if there are none")
+		}
 	}).When(len(c.Bypass)+len(c.Key)+len(c.Ignore) > 0)
 }
 

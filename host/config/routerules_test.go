@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +40,15 @@ func TestRulesWithoutEffectAreReported(t *testing.T) {
 	t.Parallel()
 	for rule, want := range map[string]string{
 		`tags: "product:{id}", invalidates: ["product:{id}", "product:7"]`: "",
-		`invalidates: any`: "",
+		`invalidates: any`:                                   "matches none of the tags",
+		`tags: "p:{id}", invalidates: "p:*"`:                 "takes as plain text",
+		`tags: "p:*", invalidates: "p:*"`:                    "",
+		`tags: ["a,b", "true"]`:                              "",
+		`cookies: { bypass: "session.*" }`:                   `write "session*"`,
+		`cookies: { ignore: "*" }`:                           "signed-in users",
+		`cookies: { ignore: "*", bypass: [] }`:               "",
+		`query: { only: ["$filter", "page[size]"] }`:         "",
+		`purge: [10.0.0.0/8, "::/0"]`:                        "every client",
 		`tags: "product:{id}", invalidates: "products:{id}"`: "matches none of the tags",
 		`cookies: { bypass: "wp_*", ignore: wp_lang }`:       "cookies.bypass takes precedence",
 		`query: { ignore: token }`:                           "has credentials",
@@ -52,6 +61,43 @@ func TestRulesWithoutEffectAreReported(t *testing.T) {
 		}
 		if want == "" && len(c.Warnings) > 0 || want != "" && (len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0].Message, want)) {
 			t.Errorf("%s: got %v, want %q", rule, c.Warnings, want)
+		}
+	}
+}
+
+func TestMistakesInRulesGetOneMessage(t *testing.T) {
+	t.Parallel()
+	const item = `}, { path: "/p/{id}", namespace: a`
+	for rule, want := range map[string]string{
+		`cookies: { bypass: "wp_.*" }`: "not regular expressions",
+		`cookies: { bypass: "a|b" }`:   "not regular expressions",
+		`query: { ignore: 'a\d' }`:     "not regular expressions",
+		`query: { ignore: "a[0-9]+" }`: "not regular expressions",
+		`tags: true`:                   "must be a list of tags",
+		`tags: "a, b"`:                 "would be one tag",
+		`tags: "p:{id"`:                "write {name}",
+		`purge: 127.0.0.1`:             "write 127.0.0.1/32",
+		`purge: "::1"`:                 "write ::1/128",
+
+		`query: { sort: true }, vary: X-A` + item:                   `does not inherit query and vary from the route "/p"`,
+		`cookies: { bypass: s }` + item + `, host: a.test`:          "does not inherit cookies",
+		`cookies: { bypass: s }` + item + `, cookies: {}`:           "",
+		`cookies: {}` + item:                                        "",
+		`cookies: { bypass: s }, host: a.test` + item:               "",
+		`cookies: { bypass: s } }, { path: /q, namespace: a`:        "",
+		`cookies: { bypass: s } }, { path: /p/q, namespace: b`:      "",
+		`purge: 10.0.0.0/8 }, { path: /q, namespace: a`:             `has no purge, unlike the route "/p"`,
+		`purge: 10.0.0.0/8` + item + `, purge: []`:                  "",
+		`purge: 10.0.0.0/8, host: a.test` + item + `, host: b.test`: "",
+	} {
+		c, err := Load("config.yaml", strings.NewReader("version: 1\nlisten: { proxy: { address: '127.0.0.1:8000' } }\n"+
+			"routes: [{ path: /p, namespace: a, "+rule+" }]\nnamespaces: { a: { loader: { http: { origin: 'http://api.test' } } }, b: {} }"), testEnv)
+		got := c.Warnings
+		if invalid, ok := errors.AsType[*Error](err); ok {
+			got = append(got, invalid.Faults...)
+		}
+		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Message, want)) {
+			t.Errorf("%s: got %v, want %q", rule, got, want)
 		}
 	}
 }

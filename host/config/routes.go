@@ -129,6 +129,7 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 		}
 	}
 	r.warnUnmatchedRouteTags(n, c)
+	r.warnOmittedRules(n, c.Routes)
 }
 
 // checkRouteKey compares a route's key with what its namespace's loader expects.

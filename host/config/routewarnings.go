@@ -3,9 +3,12 @@ package config
 // This file warns about the rules of routes that cannot have their effect.
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/policy"
@@ -22,37 +25,81 @@ func (r *reader) warnIneffectiveRules(item *document.Node, o *httploader.Options
 	}
 }
 
-// warnUnmatchedRouteTags looks for misspelled tags in the namespaces whose routes have tags.
-// n is the list of routes.
+// warnOmittedRules finds the routes whose author may expect another route's rules to apply. An empty
+// rule says that none is wanted. n is the list of routes.
+func (r *reader) warnOmittedRules(n *document.Node, list []Route) {
+	type site struct{ namespace, host string }
+	purging := map[site]string{}
+	for _, route := range list {
+		if len(route.HTTP.Purge) > 0 {
+			purging[site{route.Namespace, route.Host}] = route.Path
+		}
+	}
+	for i, outer := range routes.Enclosing(list) {
+		item, route := n.Items[i], list[i]
+		if item.Get("path") == nil {
+			continue
+		}
+		other := cmp.Or(purging[site{route.Namespace, route.Host}], purging[site{route.Namespace, ""}])
+		if other != "" && item.Get("purge") == nil {
+			r.Warn(item.Get("path"), "has no purge, unlike the route %q, so a PURGE of its URLs goes to the origin; repeat the list, or write purge: []", other)
+		}
+		if outer < 0 {
+			continue
+		}
+		var omitted, empty []string
+		for _, rule := range [...]struct{ name, none string }{
+			{"query", "{}"}, {"cookies", "{}"}, {"vary", "[]"}, {"credential-headers", "[]"}, {"credential-parameters", "[]"},
+		} {
+			if at := n.Items[outer].Get(rule.name); at != nil && len(at.Items)+len(at.Entries) > 0 && item.Get(rule.name) == nil {
+				omitted, empty = append(omitted, rule.name), append(empty, rule.name+": "+rule.none)
+			}
+		}
+		if omitted != nil {
+			r.Warn(item.Get("path"), "does not inherit %s from the route %q; repeat what applies here too, or write %s",
+				strings.Join(omitted, " and "), list[outer].Path, strings.Join(empty, " and "))
+		}
+	}
+}
+
+// warnUnmatchedRouteTags looks for invalidations of tags that no route sets. n is the list of routes.
 func (r *reader) warnUnmatchedRouteTags(n *document.Node, c *Config) {
-	const message = "matches none of the tags of the routes to namespace %s, so it has an effect only if the origin sends such a tag"
 	tags := map[string][]keytemplate.Template{}
+	check := func(at *document.Node, namespace, tag string) {
+		endsInStar := func(t keytemplate.Template) bool {
+			return strings.HasSuffix(t.Expand(make([][]byte, len(t.Columns))), "*")
+		}
+		switch set := tags[namespace]; {
+		case set != nil && strings.HasSuffix(tag, "*") && !slices.ContainsFunc(set, endsInStar):
+			r.Warn(at, "ends in *, which a tag takes as plain text; to invalidate many responses, give them a common tag")
+		case unmatchedTag(set, tag):
+			r.Warn(at, "matches none of the tags of the routes to namespace %s, so it has an effect only if the origin sends such a tag", namespace)
+		}
+	}
 	for _, ns := range c.Namespaces {
-		if ns.Loader == nil {
+		if ns.Loader == nil || ns.Loader.Engine != HTTP {
 			continue
 		}
 		tags[ns.Name] = routeTags(ns.Loader.routes)
 		rules := r.namespaces.Get(ns.Name, "invalidate-on")
-		if ns.InvalidateOn == nil || rules == nil || len(rules.Items) != len(ns.InvalidateOn.Rules) {
+		// Without tags on routes, a rule is meant for those of the origin.
+		if len(tags[ns.Name]) == 0 || ns.InvalidateOn == nil || rules == nil || len(rules.Items) != len(ns.InvalidateOn.Rules) {
 			continue
 		}
 		for i, rule := range ns.InvalidateOn.Rules {
-			if unmatchedTag(tags[ns.Name], rule.Tag) {
-				r.Warn(rules.Items[i].Get("tag"), message, ns.Name)
-			}
+			check(rules.Items[i].Get("tag"), ns.Name, rule.Tag)
 		}
 	}
 	for i, route := range c.Routes {
 		for j, tag := range route.HTTP.Invalidates {
-			if unmatchedTag(tags[route.Namespace], tag) {
-				r.Warn(n.Items[i].Get("invalidates").Items[j], message, route.Namespace)
-			}
+			check(n.Items[i].Get("invalidates").Items[j], route.Namespace, tag)
 		}
 	}
 }
 
 // routeTags returns the distinct tags of routes, or nil if there are too many to compare.
-func routeTags(list []Route) (tags []keytemplate.Template) {
+func routeTags(list []Route) []keytemplate.Template {
+	tags := []keytemplate.Template{}
 	var texts []string
 	for _, route := range list {
 		texts = append(texts, route.HTTP.Tags...)

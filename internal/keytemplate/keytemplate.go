@@ -29,7 +29,7 @@ func Parse(text string) (Template, error) {
 		case part == "{{" || part == "}}":
 			literal.WriteByte(part[0])
 		case part == "{" || part == "}":
-			return Template{}, fmt.Errorf("%q has a %s that does not enclose a column name; write {column}, or %[2]s%[2]s for a literal brace", text, part)
+			return Template{}, fmt.Errorf("%q has a %s that does not enclose a name; write {name}, or %[2]s%[2]s for a literal brace", text, part)
 		case part[0] == '{':
 			t.Columns, t.literals = append(t.Columns, part[1:len(part)-1]), append(t.literals, literal.String())
 			literal.Reset()

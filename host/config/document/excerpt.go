@@ -35,6 +35,12 @@ func (f *File) excerpt(at Position, path string) string {
 		start = column - maxExcerpt/2
 	}
 	shown := line[start:min(start+maxExcerpt, len(line))]
+	if start > 0 {
+		shown[0] = '…'
+	}
+	if start+len(shown) < len(line) {
+		shown[len(shown)-1] = '…'
+	}
 	// Tabs are kept, so that the caret stands below its column everywhere.
 	pad := strings.Map(func(r rune) rune {
 		if r == '\t' {

@@ -10,7 +10,9 @@ var (
 	keyPattern = regexp.MustCompile(`([\w-]+)["']?\s*:\s*`)
 	// reference is a value that names where a secret is and holds none.
 	reference = regexp.MustCompile(`^["']?\$\{(\w+|file:[^}]*)\}["']?\s*(,|\}|$|#)`)
-	secretish = regexp.MustCompile(`(?i)secret|pas+w|^(require)?pass$|pwd|token|credential|^value$|^sha256$`)
+	// placeholder is {{secret:NAME}} without its opening braces.
+	placeholder = regexp.MustCompile(`^secret:[\w.-]+\}\}`)
+	secretish   = regexp.MustCompile(`(?i)secret|pas+w|^(require)?pass$|pwd|token|credential|^value$|^sha256$`)
 	// harmless are tokens with fields of their own, and digests: what stands where a
 	// digest should may be the token.
 	harmless = regexp.MustCompile(`^(tokens["']?\s*:\s*\{|sha256["']?\s*:[\s\["',]*(sha256:)?[0-9a-fA-F]+["',\s]*((sha256:)?[0-9a-fA-F]+["',\s]*)*([]}#]|$|[\w-]+["']?\s*:))`)
@@ -43,6 +45,9 @@ func mask(line string, public ...string) string {
 	for _, m := range keyPattern.FindAllStringSubmatchIndex(line, -1) {
 		key, value := line[m[2]:m[3]], line[m[1]:]
 		if slices.Contains(public, key) || !secretish.MatchString(key) && !misspelt(key, "password") {
+			continue
+		}
+		if strings.HasSuffix(line[:m[2]], "{{") && placeholder.MatchString(line[m[2]:]) {
 			continue
 		}
 		if value != "" && !reference.MatchString(value) && !harmless.MatchString(line[m[2]:]) {

@@ -24,8 +24,8 @@ var syntax = []struct{ found, means string }{
 
 const noField = "expected name: value, with a space after the colon"
 
-// unquotedTemplate matches a field of a flow mapping whose plain value has a {parameter}.
-var unquotedTemplate = regexp.MustCompile(`[{,]\s*(path|key|tag):\s+[^\s"'{},$]+\{[\w.$-]+\}`)
+// unquotedTemplate matches a plain value with a {parameter}, in a flow mapping or a flow list.
+var unquotedTemplate = regexp.MustCompile(`(?:[{,]\s*(?:path|key|tag|tags|invalidates|prefix):\s+|(?:tags|invalidates):\s+\[(?:[^]]*,)?\s*)[^\s"'{},$[]+\{[\w.$-]+\}`)
 
 // libraryFault rewords an error of the library.
 func libraryFault(at *token.Token, message string) syntaxFault {
@@ -52,10 +52,8 @@ func (c converter) likelyCause(at Position, message string) (Position, string) {
 			return Position{c.file, i + 1, 1}, "this is a Markdown code fence; remove this line and the other end of the fence"
 		}
 	}
-	if at.Line <= len(c.file.lines) {
-		if m := unquotedTemplate.FindStringSubmatch(c.file.lines[at.Line-1]); m != nil {
-			return at, "a string that contains braces must be quoted inside { } or [ ], as in " + m[1] + `: "…{id}"`
-		}
+	if at.Line <= len(c.file.lines) && unquotedTemplate.MatchString(c.file.lines[at.Line-1]) {
+		return at, `a string that contains braces must be quoted inside { } or [ ], as in "…{id}"`
 	}
 	if strings.HasPrefix(message, invalidYAML) && at.Line <= len(c.file.lines) && strings.Contains(c.file.lines[at.Line-1], "${") {
 		message += " (${…} inside { } or [ ] must be quoted)"

@@ -48,6 +48,9 @@ func Networks(dst *[]netip.Prefix) field.Value {
 }
 
 func network(s string) (netip.Prefix, error) {
+	if a, err := netip.ParseAddr(s); err == nil {
+		return netip.Prefix{}, fmt.Errorf("%q is an address, not a network in CIDR notation; for this address alone, write %s", s, netip.PrefixFrom(a, a.BitLen()))
+	}
 	p, err := netip.ParsePrefix(s)
 	if err != nil {
 		return p, fmt.Errorf("%q is not in CIDR notation; use for example 10.0.0.0/8", s)
