@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/client"
 )
 
@@ -92,6 +93,11 @@ func (c warmCommand) Run(ctx context.Context, s *streams, api *apiClient) error 
 		}
 		return response.Items, err
 	}
+	w.notCached = func(ctx context.Context, key string) *admin.NotCached {
+		var e admin.Explanation
+		_, _ = api.call(ctx, request{method: http.MethodGet, path: client.Key(c.Namespace, key) + "/explain"}, &e) // without it, the report has the general reason
+		return e.NotCached
+	}
 	if _, err := w.readPatiently(ctx, nil); err != nil { // checks the namespace and the token before a long list is read
 		return err
 	}
@@ -140,9 +146,11 @@ func (i warmItem) reason() string {
 
 // warmer reads one batch at a time, so the size of a batch bounds the load on the origin.
 type warmer struct {
-	read     func(ctx context.Context, keys []string) ([]warmItem, error)
-	progress io.Writer
-	report   warmReport
+	read func(ctx context.Context, keys []string) ([]warmItem, error)
+	// notCached returns why an http loader did not cache a response, or nil.
+	notCached func(ctx context.Context, key string) *admin.NotCached
+	progress  io.Writer
+	report    warmReport
 }
 
 func (w *warmer) run(ctx context.Context, keys keyList, batchSize int) error {
@@ -189,7 +197,7 @@ func (w *warmer) settle(ctx context.Context, keys []string, items []warmItem) (e
 				again = append(again, keys[n])
 			default:
 				if r.Failed++; r.Failed <= maxWarmListed {
-					r.Failures = append(r.Failures, warmFailure{keys[n], item.reason()})
+					r.Failures = append(r.Failures, warmFailure{keys[n], w.reason(ctx, keys[n], item)})
 				}
 			}
 		}
@@ -206,6 +214,16 @@ func (w *warmer) settle(ctx context.Context, keys []string, items []warmItem) (e
 			return err
 		}
 	}
+}
+
+// reason prefers what the origin's response says to the item's own reason.
+func (w *warmer) reason(ctx context.Context, key string, item warmItem) string {
+	if item.Status == http.StatusOK {
+		if n := w.notCached(ctx, key); n != nil {
+			return fmt.Sprintf("%s %s (%s)", n.Meaning, n.Remedy, n.Reason)
+		}
+	}
+	return item.reason()
 }
 
 // readPatiently waits as long as rate limits require, and outlasts a brief outage.

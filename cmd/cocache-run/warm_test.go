@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -126,6 +127,7 @@ func TestWarmCountsEachKeyOnce(t *testing.T) {
 		replies := map[string][]warmItem{ // a further read of a key would panic
 			"new": {loadedItem}, "old": {cached}, "gone": {{Status: 404}}, "broken": {{Status: 502, Code: "loader-failed", Detail: "boom"}},
 			"leased": {unstored, cached}, "busy": {{Status: 503}, loadedItem}, "never": slices.Repeat([]warmItem{unstored}, 2+maxWarmAttempts),
+			"/no-cache": slices.Repeat([]warmItem{unstored}, 2+maxWarmAttempts),
 		}
 		w := warmer{progress: new(strings.Builder), report: warmReport{Keys: len(replies)}}
 		w.read = func(_ context.Context, keys []string) (items []warmItem, _ error) {
@@ -134,9 +136,12 @@ func TestWarmCountsEachKeyOnce(t *testing.T) {
 			}
 			return items, nil
 		}
-		err := w.run(t.Context(), listOf("new", "old", "gone", "broken", "leased", "busy", "never"), 10)
-		want := warmReport{Keys: 7, Stored: 3, Cached: 1, NotFound: 1, Failed: 2, NotFoundKeys: []string{"gone"},
-			Failures: []warmFailure{{"broken", "boom (loader-failed)"}, {"never", unstored.reason()}}}
+		w.notCached = func(_ context.Context, key string) *admin.NotCached {
+			return map[string]*admin.NotCached{"/no-cache": {Reason: "no-cache", Meaning: "Why.", Remedy: "How."}}[key]
+		}
+		err := w.run(t.Context(), listOf("new", "old", "gone", "broken", "leased", "busy", "never", "/no-cache"), 10)
+		want := warmReport{Keys: 8, Stored: 3, Cached: 1, NotFound: 1, Failed: 3, NotFoundKeys: []string{"gone"},
+			Failures: []warmFailure{{"broken", "boom (loader-failed)"}, {"never", unstored.reason()}, {"/no-cache", "Why. How. (no-cache)"}}}
 		if err != nil || !reflect.DeepEqual(w.report, want) {
 			t.Errorf("%+v, %v", w.report, err)
 		}

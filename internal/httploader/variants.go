@@ -67,6 +67,15 @@ func (e Entry) IsMarkerForCredentials() bool {
 	return e.Kind != httpvalue.Complete && e.selector().audience != anonymous
 }
 
+// SelectedBy returns the request headers that must have the same values as in the request that filled e.
+func (e Entry) SelectedBy() []string {
+	names := strings.Replace(e.selector().names, negotiation, "Accept,Accept-Language,Origin", 1)
+	if names == "" || e.Kind != httpvalue.Complete {
+		return nil
+	}
+	return asSet(strings.Split(names, ","))
+}
+
 // fits reports whether the origin would have given this request the response in e.
 func (r *Request) fits(e Entry) bool {
 	if e.Status == 0 { // a value that a client has put

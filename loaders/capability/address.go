@@ -14,12 +14,12 @@ const (
 // deniedError names what was refused and what would allow it.
 type deniedError struct {
 	what, setting string
-	remedy        string // replaces the advice to change the setting
+	remedy        string // replaces all that follows what
 }
 
 func (e *deniedError) Error() string {
 	if e.remedy != "" {
-		return fmt.Sprintf("%s: %v; %s", e.what, ErrDenied, e.remedy)
+		return e.what + ": " + e.remedy
 	}
 	if e.setting == "" {
 		return fmt.Sprintf("%s: %v, and cannot be allowed", e.what, ErrDenied)
@@ -92,7 +92,7 @@ func (f *Fetcher) judge(a netip.Addr) error {
 	if slices.ContainsFunc(reached, isSpecial) {
 		denied.setting = settingNetworks
 		if f.underPlan {
-			denied.remedy = "to allow it, the operator must change allow.networks in the tenant's plan"
+			denied.remedy = ErrDenied.Error() + "; to allow it, the operator must change allow.networks in the tenant's plan"
 		}
 		return denied
 	}

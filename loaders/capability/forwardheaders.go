@@ -42,7 +42,7 @@ func (f *Fetcher) prepareHeaders(templates map[string]string) *forwardedHeaders 
 			s := f.secrets[m[1]]
 			value := strings.TrimSpace(s.value) // as the origin receives it
 			if len(value) < minMaskLength {
-				own.err = fmt.Errorf("forward request: secret %s must have at least %d bytes, so that it can be masked in responses", s.name, minMaskLength)
+				own.err = fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
 			}
 			own.mask = append(own.mask, newSecret(s.name, value))
 			own.forms = append(own.forms, bodyForms(value)...)

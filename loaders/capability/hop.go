@@ -266,7 +266,7 @@ func (f *Fetcher) secretFor(h *hop, name string) (secret, error) {
 	if !ok {
 		denied := &deniedError{what: fmt.Sprintf("secret %.64q", name), setting: "loader.secrets"}
 		if f.underPlan {
-			denied.remedy = "store it, as a single line, with cocache-run secret put"
+			denied.remedy = "the tenant has no such secret; store it, as a single line, with cocache-run secret put"
 		}
 		return secret{}, denied
 	}

@@ -129,8 +129,15 @@ func (x *exchange) serveNamespace() *problem.Problem {
 	return x.serveValue(key)
 }
 
-// InvalidatedTags implements httpcache.Client.
-func (x *exchange) InvalidatedTags() []string { return x.route.InvalidatedTags(pathOf(x.target)) }
+// InvalidatedTags implements httpcache.Client. A write to /products/2/ may change what /products/{id} serves.
+func (x *exchange) InvalidatedTags() []string {
+	path := pathOf(x.target)
+	tags, other := x.route.InvalidatedTags(path), routes.WithOtherEnd(path)
+	if route, _ := x.match(other); route != nil && !route.IsPrefix() && route.Namespace == x.route.Namespace {
+		tags = append(tags, route.InvalidatedTags(other)...)
+	}
+	return tags
+}
 
 func pathOf(target string) string {
 	path, _, _ := strings.Cut(target, "?")

@@ -2,6 +2,7 @@ package httpcache
 
 import (
 	"context"
+	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -15,7 +16,7 @@ const hostNeeded = "this key has no host, but a route with pass-host (--pass-hos
 func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, error) {
 	r, ok := u.loader.PlainRequest(url)
 	if !ok {
-		return u.Cache.Explain(ctx, url)
+		return u.explainInvalid(ctx, url)
 	}
 	e, err := u.Cache.Explain(ctx, r.Key())
 	if err != nil {
@@ -24,10 +25,30 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	if entry := entryIn(e); r.IsAnonymous() && entry.IsMarkerForCredentials() {
 		e = u.explainPast(ctx, e, r.VariantKey(entry, 1))
 	}
+	if names := entryIn(e).SelectedBy(); names != nil {
+		e.Why += "; the response is one variant, and a request with other values of " + alternatives(names) + " has an entry of its own"
+	}
 	if u.loader.OnAllHosts(url) {
 		e.Why = hostNeeded + e.Why
 	}
 	return e, nil
+}
+
+// explainInvalid is for a key that no request has. It can still have an entry, such as a variant.
+func (u URLs) explainInvalid(ctx context.Context, key string) (explain.Explanation, error) {
+	e, err := u.Cache.Explain(ctx, key)
+	if err == nil && e.Where == "loader" {
+		e.Next = explain.Next{Where: "error", Why: "no request has this key; " + u.loader.KeySyntax()}
+	}
+	return e, err
+}
+
+func alternatives(names []string) string {
+	last := len(names) - 1
+	if last == 0 {
+		return names[0]
+	}
+	return strings.Join(names[:last], ", ") + " or " + names[last]
 }
 
 // explainPast takes the next read from the variant, which requests without credentials use instead of the marker.

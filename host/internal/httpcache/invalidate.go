@@ -56,8 +56,12 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 // action instead, and such requests must not keep the home page out of the cache.
 func (x *exchange) writtenKeys() []string {
 	keys := []string{x.request.Key()}
-	if path, _, hasQuery := strings.Cut(x.target, "?"); hasQuery && (x.r.Method != http.MethodPost || path != "/") {
+	path, _, hasQuery := strings.Cut(x.target, "?")
+	if hasQuery && (x.r.Method != http.MethodPost || path != "/") {
 		keys = append(keys, x.request.KeyOf(path))
+	}
+	if bare := strings.TrimRight(path, "/"); bare != path && bare != "" { // many origins ignore a final slash
+		keys = append(keys, x.request.KeyOf(bare))
 	}
 	if target, ok := x.destination(); ok {
 		keys = append(keys, x.request.KeyOf(target))

@@ -23,14 +23,14 @@ func TestWebDAVWritesInvalidate(t *testing.T) {
 		"move to another host": {false, "MOVE /a/", "Destination: http://other.test/x%20y/", 201, source},
 		"move refused":         {true, "MOVE /a/", to, 412, nil},
 		"move broken off":      {true, "MOVE /a/", to, 0, both},
-		"move without WebDAV":  {false, "MOVE /a/", to, 200, []string{"/a/", "/x%20y"}},
-		"copy":                 {false, "COPY /a/", to, 207, append([]string{"/a/"}, destination...)},
+		"move without WebDAV":  {false, "MOVE /a/", to, 200, []string{"/a", "/a/", "/x%20y"}},
+		"copy":                 {false, "COPY /a/", to, 207, append([]string{"/a", "/a/"}, destination...)},
 		"delete with a depth":  {false, "DELETE /a", "Depth: infinity", 204, source},
 		"delete after listing": {true, "DELETE /a/", "Accept: */*", 204, source},
 		"delete by rclone":     {false, "DELETE /a/", "User-Agent: rclone/v1.73.3", 204, source},
 		"delete a file":        {true, "DELETE /a", "User-Agent: rclone/v1.73.3", 204, []string{"/a"}},
-		"delete through REST":  {false, "DELETE /a/", "Accept: */*", 204, []string{"/a/"}},
-		"another method":       {true, "POST /a/", to, 201, []string{"/a/"}},
+		"delete through REST":  {false, "DELETE /a/", "Accept: */*", 204, []string{"/a", "/a/"}},
+		"another method":       {true, "POST /a/", to, 201, []string{"/a", "/a/"}},
 	} {
 		for _, passHost := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " ", passHost), func(t *testing.T) {

@@ -127,6 +127,9 @@ func newRoute(spec Spec) (_ *Route, fault *Error) {
 	return r, nil
 }
 
+// IsPrefix reports whether the route matches any rest of a path.
+func (r *Route) IsPrefix() bool { return r.pattern[len(r.pattern)-1].kind == remainder }
+
 // KeyOf returns the key for a request target that r matches: the path and query as they were sent,
 // or the key template with decoded parameters.
 func (r *Route) KeyOf(target string) string {

@@ -6,6 +6,31 @@ import (
 	"strings"
 )
 
+var (
+	integerSpelling = regexp.MustCompile(`^\s*(?:\+|(-))?0*(\d+)(?:\.0*)?\s*$`)
+	uuidSpelling    = regexp.MustCompile(`(?i)^\{?([\da-f]{8})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{12})\}?$`)
+)
+
+// plainID decodes a parameter, and spells an integer or a UUID as a database prints it.
+func plainID(text string) string {
+	text = unescape(text)
+	if m := integerSpelling.FindStringSubmatch(text); m != nil {
+		return m[1] + m[2]
+	}
+	if m := uuidSpelling.FindStringSubmatch(text); m != nil {
+		return strings.ToLower(strings.Join(m[1:], "-"))
+	}
+	return text
+}
+
+// WithOtherEnd returns a path with a final slash added or removed. Many origins ignore that slash.
+func WithOtherEnd(path string) string {
+	if bare, ok := strings.CutSuffix(path, "/"); ok && bare != "" {
+		return bare
+	}
+	return path + "/"
+}
+
 // respellings are the steps that common servers take before they resolve a path.
 var respellings = [...]struct {
 	find    *regexp.Regexp

@@ -2,6 +2,7 @@ package routes
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keytemplate"
@@ -68,8 +69,11 @@ func (l tagList) TagsOf(path string) (tags []string) {
 	}
 	texts := l.pattern.values(make([]string, 0, 8), path)
 	for _, t := range l.templates {
-		if tag := t.expand(texts, unescape); tag != "" {
-			tags = append(tags, tag)
+		// The origin may read 02 as 2, or as a text of its own, so it gets both tags.
+		for _, convert := range [...]func(string) string{unescape, plainID} {
+			if tag := t.expand(texts, convert); tag != "" && !slices.Contains(tags, tag) {
+				tags = append(tags, tag)
+			}
 		}
 	}
 	return tags
