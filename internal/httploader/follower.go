@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"net/http"
 	"time"
 )
@@ -15,7 +16,8 @@ const (
 	relayBytes    = 32 << 10 // of one read after the copy was given up
 	pieceOverhead = 64
 
-	// MaxHoldUp is how long, in total, a follower may keep faster ones waiting before it is cut off.
+	// MaxHoldUp is how much longer, in total, a follower may keep others waiting than the fastest one
+	// has. It is relative, because clients of the same speed take turns at being behind.
 	MaxHoldUp = 5 * time.Second
 	// recheckDelay is how often a relay that is held up asks the budget again, which wakes nobody.
 	recheckDelay = 50 * time.Millisecond
@@ -87,9 +89,12 @@ func (s *spool) awaitDemandLocked() bool {
 	return false
 }
 
-// awaitLaggardsLocked waits briefly for room, and charges that time to all followers that are still
-// behind. Those that stall together are thus cut off together.
+// awaitLaggardsLocked waits briefly for room, and charges that time to all followers that were behind.
+// Those that stall together are thus cut off together.
 func (s *spool) awaitLaggardsLocked() {
+	for f := range s.followers {
+		f.behind = f.piece != s.last // one that catches up ends the wait, so this cannot be told afterwards
+	}
 	began := time.Now()
 	recheck := time.AfterFunc(recheckDelay, func() {
 		s.mu.Lock()
@@ -100,7 +105,7 @@ func (s *spool) awaitLaggardsLocked() {
 	recheck.Stop()
 	waited := time.Since(began)
 	for f := range s.followers {
-		if f.piece != s.last {
+		if f.behind {
 			f.heldUp += waited
 		}
 	}
@@ -109,9 +114,12 @@ func (s *spool) awaitLaggardsLocked() {
 // cutOffLaggardsLocked drops the followers of the oldest piece that have exceeded MaxHoldUp, and
 // reports whether there were any. If so, it has unlocked the spool in between.
 func (s *spool) cutOffLaggardsLocked() bool {
-	before := len(s.followers)
+	before, least := len(s.followers), time.Duration(math.MaxInt64)
 	for f := range s.followers {
-		if f.piece == s.first && f.heldUp >= MaxHoldUp {
+		least = min(least, f.heldUp)
+	}
+	for f := range s.followers {
+		if f.piece == s.first && f.heldUp-least >= MaxHoldUp {
 			f.leaveLocked(ErrCutOff)
 		}
 	}
@@ -131,6 +139,7 @@ type follower struct {
 	piece    *piece        // guarded by spool.mu; nil once it has left
 	offset   int           // guarded by spool.mu; in piece
 	heldUp   time.Duration // guarded by spool.mu; how long others have waited for it
+	behind   bool          // guarded by spool.mu; when the relay last began to wait
 	err      error         // guarded by spool.mu; why it has left
 }
 

@@ -153,6 +153,7 @@ func TestClientThatHoldsUpOthersIsCutOff(t *testing.T) {
 	for name, pauses := range map[string][]time.Duration{
 		"stalled":  {time.Minute},
 		"dripping": {100 * time.Millisecond},
+		"trailing": {45 * time.Millisecond}, // it catches up within each wait of the relay
 		"several":  {time.Minute, 20 * time.Second, 10 * time.Second},
 	} {
 		for _, limit := range []int64{100 << 20, 0} {
@@ -162,7 +163,8 @@ func TestClientThatHoldsUpOthersIsCutOff(t *testing.T) {
 					w.config.Buffers = buffers.Share{Budget: budget}
 					a, started := w.instance(), 0
 					fast, slow, body := w.shareLargeBody(a, len(pauses), func() *client {
-						a.pause = pauses[started]
+						pause := pauses[started]
+						a.pause = func(int) { time.Sleep(pause) }
 						started++
 						return a.start("GET /live")
 					})
@@ -199,6 +201,38 @@ func TestSlowClientsThatHoldUpNobodyAreNotCutOff(t *testing.T) {
 				close(a.stalled)
 				for _, c := range append(rest, first) {
 					w.expect(c, 200, body)
+				}
+			})
+		})
+	}
+}
+
+// stallInTurn returns a pause for client.pause. The turns 0 and 1 stall in different parts of a body.
+func stallInTurn(turn int) func(int) {
+	return func(written int) {
+		if written/(256<<10)%2 == turn {
+			time.Sleep(230 * time.Millisecond)
+		}
+	}
+}
+
+func TestClientsThatStallInTurnAreCutOffOnlyForAFasterOne(t *testing.T) {
+	for _, others := range []int{1, 2} {
+		t.Run(fmt.Sprint(others, " others"), func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.config.Buffers = buffers.Share{Budget: buffers.New(0)}
+				a, pauses := w.instance(), []func(int){stallInTurn(1), nil}
+				a.pause = stallInTurn(0)
+				first, rest, body := w.shareLargeBody(a, others, func() *client {
+					a.pause, pauses = pauses[0], pauses[1:]
+					return a.start("GET /live")
+				})
+				w.expect(rest[others-1], 200, body)
+				for _, c := range []*client{first, rest[0]} {
+					<-c.done
+					if c.aborted != (others == 2) {
+						w.Errorf("a client that stalls was aborted: %t", c.aborted)
+					}
 				}
 			})
 		})

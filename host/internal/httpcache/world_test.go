@@ -137,9 +137,9 @@ type instance struct {
 	options httploader.Options
 	trusted bool
 	want    cache.Want
-	stalled chan struct{} // for the next clients
-	pause   time.Duration // likewise
-	upload  io.Reader     // likewise
+	stalled chan struct{}     // for the next clients
+	pause   func(written int) // likewise
+	upload  io.Reader         // likewise
 }
 
 // stagedL1 can run a function just before the next bookmark, which follows the read and precedes the load,
@@ -198,9 +198,9 @@ type client struct {
 	done    chan struct{}
 	leave   func()
 
-	stalled  chan struct{} // if set, the response waits until it is closed
-	pause    time.Duration // before each write of the body but the first
-	informed []string      // the status and Link of each informational response
+	stalled  chan struct{}     // if set, the response waits until it is closed
+	pause    func(written int) // if set, runs before each write of the body but the first
+	informed []string          // the status and Link of each informational response
 	aborted  bool
 
 	invalidates []string
@@ -219,8 +219,8 @@ func (c *client) WriteHeader(status int) {
 }
 
 func (c *client) Write(p []byte) (int, error) {
-	if c.Body.Len() > 0 { // ReverseProxy's first flush would wait for a mutex, which stops virtual time
-		time.Sleep(c.pause)
+	if c.pause != nil && c.Body.Len() > 0 { // ReverseProxy's first flush would wait for a mutex, which stops virtual time
+		c.pause(c.Body.Len())
 	}
 	return c.ResponseRecorder.Write(p)
 }
