@@ -30,7 +30,7 @@ func (c *call) batchGet() *problem.Problem {
 	if want != (cache.Want{}) {
 		found = c.readEach(bytesOf(keys), want)
 	} else {
-		found = c.space.Reader.GetAll(c.LoadContext(), bytesOf(keys))
+		found = c.space.Reader.GetAll(c.ReadContext(), bytesOf(keys))
 	}
 	if err := c.Request.Context().Err(); err != nil {
 		return problem.Of(c.Request.Context(), err)
@@ -44,7 +44,7 @@ const peeksPerBatch = 16
 
 // readEach reads the keys one by one, because GetAll takes no cache.Want.
 func (c *call) readEach(keys []string, want cache.Want) []cache.Item {
-	ctx := c.LoadContext()
+	ctx := c.ReadContext()
 	items := make([]cache.Item, len(keys))
 	var taken atomic.Int64
 	queue := make(chan int, len(keys))

@@ -171,7 +171,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
 	if spec.HTTP != nil {
-		spec.HTTP.Buffers = buffers.Share{Budget: o.buffers, Tenant: ns.TenantName()}
+		spec.HTTP.Buffers = o.bufferShare(ns)
 	}
 	if how.check && js.Isolation(spec.Isolation) == js.Shared {
 		// A worker of its own can be measured, slowed down and killed without affecting other tenants.

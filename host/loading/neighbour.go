@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
@@ -30,7 +31,8 @@ func (n *neighbours) Read(ctx context.Context, namespace, key string) (capabilit
 	if err != nil {
 		return capability.Read{}, false, err
 	}
-	found, err := space.Reader.Get(ctx, key)
+	// The value goes to the loader's own memory, so the request that leads the load does not hold it.
+	found, err := space.Reader.Get(buffers.WithHolder(ctx, nil), key)
 	if err == nil {
 		found, err = found.Content(space.CodecOf())
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/respapi/pipeline"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -37,6 +38,8 @@ type session struct {
 	spare *burst // released, for reuse; may be nil
 
 	now call // the command that is being begun
+
+	lastHolder *buffers.Holder // of the last command that went on beside others; may be nil
 
 	held tenant.Held // for one that is long
 	full error       // there is no room for it
@@ -148,9 +151,15 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 	}
 	k = k.lasting()
 	k.held, s.held = s.held, tenant.Held{}
+	holder := s.lastHolder.Next()
+	s.lastHolder, k.ctx = holder, buffers.WithHolder(k.ctx, holder)
 	return pipeline.Step{Weight: weight, Run: func() pipeline.Answer {
 		defer k.held.Release()
-		return k.answer(k.run())
+		answer := k.answer(k.run())
+		return func(w *resp.Writer) {
+			defer holder.End()
+			answer(w)
+		}
 	}}
 }
 

@@ -1,5 +1,6 @@
 // Package buffers limits the memory that the proxy holds for responses on their way to Redis or to
-// clients. Nobody waits for that memory: a response that gets none is streamed from its origin.
+// clients. A response that gets none is streamed from its origin. Where that is impossible, its
+// request waits for a Room.
 package buffers
 
 import "sync"
@@ -9,17 +10,15 @@ type Budget struct {
 	mu          sync.Mutex
 	limit, used int64            // guarded by mu
 	byTenant    map[string]int64 // guarded by mu; only tenants that hold something
+	waiters     []*waiter        // guarded by mu; in the order of their arrival
+	exceeding   *Holder          // guarded by mu; the one that may exceed the limit, or nil
 }
 
 // New returns a budget of that many bytes.
 func New(limit int64) *Budget { return &Budget{limit: limit, byTenant: map[string]int64{}} }
 
 // SetLimit changes the limit. What is already held stays so.
-func (b *Budget) SetLimit(bytes int64) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.limit = bytes
-}
+func (b *Budget) SetLimit(bytes int64) { b.change(func() { b.limit = bytes }) }
 
 // Usage returns the bytes that are held, and the limit.
 func (b *Budget) Usage() (used, limit int64) {
@@ -31,7 +30,7 @@ func (b *Budget) Usage() (used, limit int64) {
 // Share is the access of one tenant to a budget. The zero value is unlimited.
 type Share struct {
 	Budget *Budget
-	Tenant string // empty for the operator's namespaces
+	Tenant string // empty for the operator's own namespaces, which may use all of it
 }
 
 // Claim says how much of a budget a response may use.
@@ -55,20 +54,32 @@ func (s Share) Take(bytes int64, claim Claim) bool {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	free := b.limit - b.used - bytes
-	if claim == Ordinary {
-		free -= b.limit / 4
-	}
-	if claim != Transferred && (free < 0 || s.Tenant != "" && b.byTenant[s.Tenant]+bytes > free) {
+	if !b.hasRoomLocked(s.Tenant, bytes, claim) {
 		return false
 	}
-	b.used += bytes
-	b.byTenant[s.Tenant] += bytes
-	if b.byTenant[s.Tenant] == 0 {
-		delete(b.byTenant, s.Tenant)
-	}
+	b.addLocked(s.Tenant, bytes)
 	return true
 }
 
 // Release returns bytes that were taken.
-func (s Share) Release(bytes int64) { s.Take(-bytes, Transferred) }
+func (s Share) Release(bytes int64) {
+	if b := s.Budget; b != nil {
+		b.change(func() { b.addLocked(s.Tenant, -bytes) })
+	}
+}
+
+func (b *Budget) hasRoomLocked(tenant string, bytes int64, claim Claim) bool {
+	free := b.limit - b.used - bytes
+	if claim == Ordinary {
+		free -= b.limit / 4
+	}
+	return claim == Transferred || free >= 0 && (tenant == "" || b.byTenant[tenant]+bytes <= free)
+}
+
+func (b *Budget) addLocked(tenant string, bytes int64) {
+	b.used += bytes
+	b.byTenant[tenant] += bytes
+	if b.byTenant[tenant] == 0 {
+		delete(b.byTenant, tenant)
+	}
+}

@@ -1,6 +1,10 @@
 package buffers
 
-import "testing"
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+)
 
 func TestTenantLeavesRoomForOthers(t *testing.T) {
 	b := New(100)
@@ -39,4 +43,33 @@ func TestAQuarterIsReserved(t *testing.T) {
 	if s.Take(76, Ordinary) || !s.Take(75, Ordinary) || s.Take(26, Essential) || !s.Take(25, Essential) {
 		t.Error("ordinary responses must get 75 bytes, and essential ones the other 25")
 	}
+}
+
+func TestLaterAnswerOfAConnectionLeavesTheExcessToTheFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		share, first := Share{Budget: New(10)}, new(Holder)
+		var order []string
+		ask := func(name string, h *Holder) {
+			go func() {
+				var room Room
+				for _, size := range []int64{20, 30} {
+					if err := room.Grow(WithHolder(t.Context(), h), share, size); err != nil {
+						t.Error(err)
+					}
+				}
+				order = append(order, name)
+				h.Defer(room.Release)
+			}()
+			synctest.Wait()
+		}
+		second := first.Next()
+		ask("second", second)
+		ask("first", first)
+		first.End()
+		synctest.Wait()
+		second.End()
+		if used, _ := share.Budget.Usage(); used != 0 || !slices.Equal(order, []string{"first", "second"}) {
+			t.Errorf("they got room in the order %q, and %d bytes remain", order, used)
+		}
+	})
 }

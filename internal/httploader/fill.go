@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -36,6 +37,7 @@ type Fill struct {
 	request       Request
 	method        string
 	wantsTrailers bool
+	batch         *buffers.Holder // keeps the spool of a load that no single read waits for; may be nil
 
 	mu       sync.Mutex
 	response *Response // guarded by mu
@@ -55,6 +57,15 @@ func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Contex
 	}
 	f.request.client = nil
 	return f, context.WithValue(ctx, fillKey{}, f)
+}
+
+type batchKey struct{}
+
+// NewBatch returns the context for a read of several keys. The copies that its loads make count
+// toward the budget until finish, because the read keeps them until its last key has a result.
+func NewBatch(ctx context.Context) (_ context.Context, finish func()) {
+	batch := new(buffers.Holder)
+	return context.WithValue(ctx, batchKey{}, batch), batch.End
 }
 
 // InheritFill passes a reader's request on to the background load that it causes. See cache.Options.Caused.
@@ -102,7 +113,8 @@ func (l *Loader) fillOf(ctx context.Context, key string) (*Fill, error) {
 	if !ok {
 		return nil, &loader.Error{Kind: loader.BadKey, Message: l.KeySyntax()}
 	}
-	return &Fill{key: key, request: r, method: http.MethodGet, answered: true, finished: true}, nil
+	batch, _ := ctx.Value(batchKey{}).(*buffers.Holder)
+	return &Fill{key: key, request: r, method: http.MethodGet, batch: batch, answered: true, finished: true}, nil
 }
 
 // Finish returns the response that was meant for this client alone, or nil. The caller must close it.
@@ -197,6 +209,6 @@ func (f *Fill) releaseAfterRead(s *spool) {
 	}
 	f.mu.Unlock()
 	if done != nil {
-		done.release()
+		f.batch.Defer(done.release)
 	}
 }

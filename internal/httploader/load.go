@@ -10,7 +10,6 @@ package httploader
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"strconv"
@@ -203,7 +202,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	switch {
 	case err != nil:
 		s.release()
-		return loader.Result{}, d.failure(ctx, fmt.Errorf("read the response of %s: %w", d.origin, err))
+		return loader.Result{}, d.unreadable(ctx, err)
 	case reason != Cacheable:
 		defer s.release()
 		resp.unlink()

@@ -19,14 +19,11 @@ package httploader
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
-	"io"
 	"net/http"
 	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/buffers"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/tally"
 )
@@ -98,27 +95,4 @@ func (l *Loader) Close() error { return l.fetch.Close() }
 func (l *Loader) Figures() tally.Figures {
 	fetcher, _ := l.fetch.(*capability.Fetcher)
 	return l.tally.Figures(fetcher)
-}
-
-// Uncached returns the response to r, a PlainRequest, as a value for one reader, whether or not it could be stored.
-// It requests the response unless resp already is that.
-func (l *Loader) Uncached(ctx context.Context, r *Request, resp *Response) (value []byte, err error) {
-	ctx, cancel := context.WithTimeout(ctx, l.config.Timeout)
-	defer cancel()
-	if resp == nil {
-		plain := Fill{request: *r}
-		if resp, err = l.Send(ctx, makeWhole(plain.ownRequest()), r.target); err != nil {
-			return nil, err
-		}
-	}
-	defer resp.Close()
-	resp.CloseWith(ctx)
-	body, err := io.ReadAll(io.LimitReader(resp.Body, l.config.MaxValueBytes)) // Encode refuses that much
-	if err == nil {
-		value, err = httpvalue.Encode(httpvalue.Meta{Status: resp.StatusCode, Received: resp.received}, resp.Header, body, l.config.MaxValueBytes)
-	}
-	if err != nil {
-		return nil, l.failure(ctx, fmt.Errorf("read the response of %s: %w", l.origin, err))
-	}
-	return value, nil
 }

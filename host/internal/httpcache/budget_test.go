@@ -86,7 +86,7 @@ func TestHitBeyondTheBudgetGoesToTheOrigin(t *testing.T) {
 		a.stalled = resume
 		slow = append(slow, a.start("GET /second", "Cache-Control: only-if-cached"))
 		a.stalled = nil
-		w.expect(a.start("GET /third", "Cache-Control: only-if-cached"), 504, "")
+		a.get("/third", largeBody, "Cache-Control: only-if-cached") // one request may exceed the budget
 		w.expect(a.start("HEAD /third"), 200, "")
 		w.expectRequests(0)
 

@@ -29,35 +29,15 @@ type match struct {
 	held    *buffers.Value // keeps found.Value within the budget; may be nil
 }
 
-// release ends exchange.hold.
-func (m *match) release() {
-	if m.held != nil {
-		m.held.Release()
-	}
-}
-
 // passReason returns why the entry that was found last does not answer the request.
 func (m *match) passReason() httploader.Reason {
 	switch {
-	case m.verdict == httploader.Usable:
-		return httploader.ReasonBufferLimit
 	case m.verdict == httploader.Mismatch:
 		return httploader.ReasonTooManyVariants
 	case m.found.Kind != cache.Value:
 		return httploader.ReasonPassMarker
 	}
 	return m.entry.PassReason()
-}
-
-// claim returns how much a client depends on the entry that was found.
-func (m *match) claim(want cache.Want) buffers.Claim {
-	switch {
-	case m.isOwnLoad():
-		return buffers.Transferred // from the copy that the load made
-	case want.Held, m.found.Source == cache.FromStale: // the origin must not be asked, or may be down
-		return buffers.Essential
-	}
-	return buffers.Ordinary
 }
 
 // find reads the URL's entry and then its variants, until one applies to the request. Every result

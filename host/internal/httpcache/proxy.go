@@ -106,6 +106,10 @@ type exchange struct {
 	target  string
 	request httploader.Request
 	relayed *relayed // nil until a response of the origin is relayed
+
+	// See serveWithoutRoom.
+	awaited      buffers.Room
+	originFailed bool
 }
 
 // Serve answers a request of any method for target, a path and query. If it returns a problem, it
@@ -191,6 +195,9 @@ func wanted(want cache.Want, h http.Header, o *httploader.Route) cache.Want {
 func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
 	m := match{client: x}
 	err := x.find(ctx, &x.request, want, &m)
+	if m.verdict != httploader.Usable || m.private != nil || m.receiver.isStreaming() {
+		x.awaited.Release() // the entry has gone meanwhile
+	}
 	switch {
 	case m.receiver.isStreaming():
 		return x.countPass(ctx, m.receiver.reason(&m), err, m.receiver.wait)
@@ -199,39 +206,38 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	case err != nil:
 		x.cache.CountRead(&m.found, err)
 		return problemOf(ctx, err)
-	case m.verdict == httploader.Usable && x.hold(&m, m.claim(want)):
-		defer m.release()
-		x.cache.CountRead(&m.found, nil)
-		x.serveEntry(&m, caching.Status(m.found))
-		return nil
+	case m.verdict == httploader.Usable:
+		return x.serveUsable(ctx, want, &m)
 	case want.Held:
 		x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
 		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
-	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, buffers.Ordinary):
+	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, buffers.Ordinary, &x.awaited):
 		defer m.release()
 		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error { return x.validate(ctx, &m) })
 	}
 	return x.pass(ctx, m.passReason())
 }
 
+// serveUsable answers a request from the entry that suits it.
+func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *problem.Problem {
+	if !x.hold(m, m.claim(want), &x.awaited) {
+		return x.serveWithoutRoom(ctx, want, m.drop())
+	}
+	defer m.release()
+	if x.originFailed { // a request that has reached the origin is no hit
+		return x.countPass(ctx, httploader.ReasonBufferLimit, nil, func() error {
+			x.serveEntry(m, "cocache; fwd=bypass; detail="+httploader.ReasonBufferLimit.String())
+			return nil
+		})
+	}
+	x.cache.CountRead(&m.found, nil)
+	x.serveEntry(m, caching.Status(m.found))
+	return nil
+}
+
 // pass sends the request to the origin, and stores nothing.
 func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.Problem {
 	return x.countPass(ctx, reason, nil, func() error { return x.forward(ctx, reason) })
-}
-
-// hold counts a large entry toward the budget for buffers until m.release, because a slow client
-// keeps it in memory. It reports false if there is no room.
-func (x *exchange) hold(m *match, claim buffers.Claim) bool {
-	if len(m.found.Value) <= httploader.UncountedBytes || x.r.Method == http.MethodHead {
-		return true
-	}
-	m.held = x.sending.Hold(m.key, m.found.Value, claim)
-	if m.held == nil {
-		return false
-	}
-	m.found.Value = m.held.Data
-	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
-	return true
 }
 
 func (x *exchange) serveEntry(m *match, status string) {

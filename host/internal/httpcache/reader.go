@@ -2,12 +2,15 @@ package httpcache
 
 // This file serves readers that have only a key: the key API, Redis clients, joins, other loaders
 // and verify. They get the response to a plain GET, and never a marker or another client's variant.
+// They cannot stream, so they wait for room in the budget. A value counts until the buffers.Holder
+// of the reader's context ends. Without one, it counts until the read returns.
 
 import (
 	"context"
 	"slices"
-	"strings"
+	"unsafe"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
@@ -24,50 +27,85 @@ func (p *Proxy) Peek(ctx context.Context, key string) (cache.Lookup, error) {
 	return p.Read(ctx, key, cache.Want{Held: true})
 }
 
-// GetAll implements directory.Reader. Keys whose entries do not suit a plain GET are read one by one.
+// GetAll implements directory.Reader. Keys whose entries do not suit a plain GET, or get no room, are read one by one.
 func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
+	ctx, end := buffers.EnsureHolder(ctx)
+	defer end()
 	keys = slices.Clone(keys)
 	for i, key := range keys {
 		if r, ok := p.loader.PlainRequest(key); ok {
 			keys[i] = r.Key()
 		}
 	}
-	items, room := p.cache.GetAll(ctx, keys), p.policy.Limits.MaxBatchBytes
+	items, isDone := p.readTogether(ctx, keys)
+	room := p.policy.Limits.MaxBatchBytes
 	for i, key := range keys {
 		item := &items[i]
-		entry, _ := httploader.EntryOf(item.Lookup.Value, item.Lookup.ContentType)
-		if r, ok := p.loader.PlainRequest(key); item.Err == nil && (!ok || r.Judge(entry) != httploader.Usable) {
+		if isDone[i] {
+			item.Lookup, item.Err = p.finish(ctx, item.Lookup, item.Err)
+		} else if room >= 0 {
 			item.Lookup, item.Err = p.Get(ctx, key)
-		} else {
-			p.cache.CountRead(&item.Lookup, item.Err)
-			p.decode(&item.Lookup)
 		}
-		if room -= int64(len(item.Lookup.Value)); room < 0 {
+		room -= int64(len(item.Lookup.Value))
+		if room < 0 {
 			*item = cache.Item{Err: cache.TooMuch(p.policy.Limits.MaxBatchBytes)}
 		}
 	}
 	return items
 }
 
+// readTogether returns the results that answer a plain GET and have room. It leaves the other items empty.
+func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.Item, isDone []bool) {
+	batch, finish := httploader.NewBatch(ctx)
+	defer finish()
+	items, isDone = p.cache.GetAll(batch, keys), make([]bool, len(keys))
+	for i, key := range keys {
+		m := match{key: key, found: items[i].Lookup}
+		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+		r, ok := p.loader.PlainRequest(key)
+		isDone[i] = items[i].Err != nil || ok && r.Judge(m.entry) == httploader.Usable && p.holdForReader(ctx, &m, new(buffers.Room))
+		if !isDone[i] {
+			m.drop()
+		}
+		items[i].Lookup = m.found
+	}
+	return items, isDone
+}
+
+// holdForReader is hold until the reader's answer has been written.
+func (p *Proxy) holdForReader(ctx context.Context, m *match, awaited *buffers.Room) bool {
+	ok := p.hold(m, m.claim(cache.Want{}), awaited)
+	if m.held != nil {
+		buffers.HolderOf(ctx).Defer(m.held.Release)
+	}
+	return ok
+}
+
 // Read implements directory.Reader.
 func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
+	ctx, end := buffers.EnsureHolder(ctx)
+	defer end()
 	found, err := p.readPlain(ctx, key, want)
+	return p.finish(ctx, found, err)
+}
+
+// finish counts a read, and removes gzip from a response whose origin has only that coding. A Redis
+// client or another loader gets no headers, and could not tell that the body has one.
+func (p *Proxy) finish(ctx context.Context, found cache.Lookup, err error) (cache.Lookup, error) {
 	p.cache.CountRead(&found, err)
-	p.decode(&found)
+	if err != nil {
+		return found, err
+	}
+	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
+	value, err := httploader.Decoded(ctx, p.loader, entry)
+	if value != nil {
+		found.Value, found.Derived, found.LocalTTL = stringOf(value), nil, 0 // it is no longer the copy in memory
+	}
 	return found, err
 }
 
-// decode removes gzip from a response whose origin has only that coding. A Redis client or another
-// loader gets no headers, and could not tell that the body has one.
-func (p *Proxy) decode(found *cache.Lookup) {
-	e, _ := httploader.EntryOf(found.Value, found.ContentType)
-	if !strings.Contains(strings.ToLower(e.Get("Content-Encoding")), "gzip") {
-		return
-	}
-	if value, err := httpvalue.Encode(e.Meta, e.Header(), []byte(e.Body), p.policy.Limits.MaxValueBytes); err == nil {
-		found.Value, found.Derived, found.LocalTTL = string(value), nil, 0 // it is no longer the copy in memory
-	}
-}
+// stringOf takes over value, because a copy would count toward no budget.
+func stringOf(value []byte) string { return unsafe.String(unsafe.SliceData(value), len(value)) }
 
 func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
 	r, ok := p.loader.PlainRequest(key)
@@ -77,7 +115,7 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 		return cache.Lookup{}, &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
 	}
 	var m match
-	switch err := p.find(ctx, &r, want, &m); {
+	switch err := p.findWithRoom(ctx, &r, want, &m); {
 	case m.private != nil:
 	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value:
 		return m.found, err
@@ -88,7 +126,23 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 	if err != nil {
 		return cache.Lookup{}, err
 	}
-	return cache.Lookup{Kind: cache.Value, Source: cache.FromLoader, Value: string(value), ContentType: httpvalue.ContentType}, nil
+	return cache.Lookup{Kind: cache.Value, Source: cache.FromLoader, Value: stringOf(value), ContentType: httpvalue.ContentType}, nil
+}
+
+// findWithRoom is find, and holds a usable entry. If that gets no room, it waits for room and looks again.
+func (p *Proxy) findWithRoom(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
+	var awaited buffers.Room
+	defer awaited.Release()
+	for {
+		err := p.find(ctx, r, want, m)
+		if err != nil || m.private != nil || m.verdict != httploader.Usable || p.holdForReader(ctx, m, &awaited) {
+			return err
+		}
+		if err := awaited.Grow(ctx, p.sending.Share, m.drop()); err != nil {
+			return err
+		}
+		want.Anew = false
+	}
 }
 
 // Policy implements verify.Cache.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -53,6 +54,7 @@ type Frame struct {
 	began    time.Duration      // since start
 	id       string             // empty until it is needed
 	receipt  *regionlog.Receipt // nil unless the request may write in a region
+	holder   *buffers.Holder    // nil until ReadContext
 	status   int16              // 0 until the response begins
 	counted  bool
 	backed   uint8 // how much of its backing array SetHeader has used
@@ -79,6 +81,7 @@ func (f *Frame) Run(l *Listener, w http.ResponseWriter, r *http.Request, h Handl
 	span := f.startTrace(r)
 	var refused *problem.Problem
 	defer func() {
+		f.holder.End()
 		if f.status == 0 { // aborted before the response began
 			f.status = problem.StatusGone
 		}
@@ -111,6 +114,15 @@ func (f *Frame) Count() {
 	f.counted = true
 }
 
+// ReadContext is LoadContext for reads whose values the response contains. A value of the http
+// loader then counts toward limits.max-buffer-bytes until the request ends.
+func (f *Frame) ReadContext() context.Context {
+	if f.holder == nil {
+		f.holder = new(buffers.Holder)
+	}
+	return buffers.WithHolder(f.LoadContext(), f.holder)
+}
+
 // Reader is the part of a namespace that Lookup needs.
 type Reader interface {
 	Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error)
@@ -127,7 +139,7 @@ func (f *Frame) Lookup(from Reader, key string, want cache.Want, found *cache.Lo
 		*found, hit = local.AtHand(f.Request.Context(), key)
 	}
 	if !hit {
-		*found, err = from.Read(f.LoadContext(), key, want)
+		*found, err = from.Read(f.ReadContext(), key, want)
 	}
 	f.RecordLookup(found, err)
 	return err
