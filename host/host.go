@@ -31,6 +31,7 @@ import (
 	"github.com/cocache/cocache/host/internal/frontend"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/operator"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/quota"
@@ -74,6 +75,7 @@ type Host struct {
 	replication *replication.Consumers
 	fileNames   *purge.Names
 	removals    *purge.Queue
+	mirror      *mirror.Mirror // nil without a region section
 	tenants     *tenants.Manager
 	reloader    *reload.Reloader
 	operator    *operator.Operator
@@ -166,21 +168,24 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		CompiledDir: h.loaders.UploadCacheDir()})
 	h.fileNames = purge.NewNames(purger, log)
 	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage, Redis: shared, Self: self, Log: log})
+	h.mirror = mirror.New(cfg, mirror.Options{Peers: h.region, Redis: h.backend.Redis, Catalog: h.catalog, Deployments: h.deployments,
+		Rollouts: h.removals, Usage: h.usage, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Capacity: h.capacity, Removals: h.removals,
-		Usage: h.usage, Deployments: h.deployments, ChargeCPU: h.loaders.ChargeCPU, Log: log})
+		Usage: h.usage, Deployments: h.deployments, Mirror: h.mirror, ChargeCPU: h.loaders.ChargeCPU, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Region: h.region, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
+		Region: h.region, Mirror: h.mirror, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
-		Replication: h.replication, Region: h.region, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
+		Replication: h.replication, Region: h.region, Mirror: h.mirror, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
 		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, Figures: m.Figures}, shared)
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
-		Region: h.region, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
+		Region: h.region, Mirror: h.mirror, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
 	m.Register(h.deployments)
 	m.Register(h.tenants)
 	if h.region != nil {
 		m.Register(region.Metrics(h.region.Stats))
+		m.Register(h.mirror)
 	}
 	m.Register(memory.BudgetMetrics(localBudget, h.loaders.BufferUsage))
 	m.State(h.operator.Metrics)
@@ -243,6 +248,7 @@ func (h *Host) Close() error {
 	h.lifecycle.Stop()
 	err := h.stopListening()
 	h.reloader.Wait() // it could start consumers and followers
+	h.mirror.Close()
 	h.region.Close()
 	h.removals.Close()
 	h.catalog.Close()

@@ -27,6 +27,7 @@ type rolloutFlags struct {
 	Try        []string      `sep:"none" placeholder:"KEY" help:"Load this key with the new code first, and change nothing if that fails. Repeatable."`
 	DryRun     bool          `help:"Run the checks without changing anything."`
 	Wait       time.Duration `default:"1m" help:"How long to wait for all instances to switch; 0 does not wait."`
+	regionFlags
 }
 
 func (f rolloutFlags) query() url.Values {
@@ -122,10 +123,15 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, n
 				f.discardCommand(namespace, d.Version))
 		}()
 	}
-	if f.DryRun || f.Wait <= 0 {
+	if f.DryRun {
 		return nil
 	}
-	return followRollout(ctx, api, namespace, d.Version, f.Wait, progress)
+	if f.Wait > 0 {
+		if err := followRollout(ctx, api, namespace, d.Version, f.Wait, progress); err != nil {
+			return err
+		}
+	}
+	return f.followRegions(ctx, io, api, deploymentRegions(namespace), f.Wait)
 }
 
 // discardCommand returns the command that deploys a version again with --invalidate. Unlike

@@ -29,6 +29,7 @@ type deployment struct {
 	Token      string    `json:"token,omitempty"`
 	Invalidate bool      `json:"invalidate,omitempty"`
 	RollbackTo *uint64   `json:"rollbackTo,omitempty"`
+	Region     string    `json:"region,omitempty"`
 }
 
 func (d deployment) code() string {

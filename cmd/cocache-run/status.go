@@ -34,7 +34,7 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 		}
 	}
 	if status.Region != nil {
-		rows = append(rows, peerRows(status.Region)...)
+		rows = append(rows, regionRows(status.Region)...)
 	}
 	rows = append(rows, routeRows(routes)...)
 	if status.Instances == nil {
@@ -51,18 +51,6 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 		rows = append(rows, fmt.Sprintf("%s/%s\t%s\t%s\t%s%s", i.Host, i.ID, i.Version, i.Started.Format(time.RFC3339), i.ConfigDigest, note))
 	}
 	return writeTable(io.out, rows)
-}
-
-func peerRows(region *admin.Region) []string {
-	rows := []string{"", "region " + region.Name, "PEER\tSTATE\tLAG\tERROR"}
-	for _, p := range region.Peers {
-		lag := time.Duration(p.LagSeconds * float64(time.Second)).Round(time.Millisecond).String()
-		if p.LagUnknown {
-			lag = "unknown"
-		}
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%s\t%s", p.Name, p.State, lag, cmp.Or(p.Error, "-")))
-	}
-	return rows
 }
 
 // maxRouteRows is how many namespaces status prints without --json.

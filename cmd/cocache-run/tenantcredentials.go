@@ -16,6 +16,7 @@ type tokenIssue struct {
 	Namespaces       []string `aliases:"namespace" placeholder:"NAME" help:"Namespaces that it may access (default: all of the tenant's)."`
 	DefaultNamespace string   `placeholder:"NAME" help:"Namespace of the keys that a Redis client sends without a prefix."`
 	Expires          string   `placeholder:"TIME" help:"RFC 3339 time after which it is rejected (default: never)."`
+	credentialFlags
 }
 
 // Run prints the new token, which the service does not keep.
@@ -31,18 +32,22 @@ func (t tokenIssue) Run(ctx context.Context, s *streams, api *apiClient) error {
 		return fmt.Errorf("encode request: %w", err)
 	}
 	var issued struct{ Token string }
-	return api.report(ctx, s, request{method: http.MethodPost, path: t.path("tokens"), header: contentType("application/json"), body: bytes.NewReader(body)},
-		&issued, func() string { return escapeControls(issued.Token) })
+	if err := api.report(ctx, s, request{method: http.MethodPost, path: t.path("tokens"), header: contentType("application/json"), body: bytes.NewReader(body)},
+		&issued, func() string { return escapeControls(issued.Token) }); err != nil {
+		return err
+	}
+	return t.followRegions(ctx, s, api, t.regions(), t.Wait)
 }
 
 type tokenRevoke struct {
 	oneTenant
 	Name string `arg:"" help:"Name of the token."`
+	credentialFlags
 }
 
 // Run revokes the token.
 func (t tokenRevoke) Run(ctx context.Context, s *streams, api *apiClient) error {
-	return t.change(ctx, s, api, request{method: http.MethodDelete, path: t.path("tokens", t.Name)}, "token "+t.Name+" revoked")
+	return t.change(ctx, s, api, t.oneTenant, request{method: http.MethodDelete, path: t.path("tokens", t.Name)}, "token "+t.Name+" revoked")
 }
 
 type secretCommands struct {
@@ -56,6 +61,7 @@ const maxSecretInput = 64 << 10
 type secretPut struct {
 	oneTenant
 	Name string `arg:"" help:"Name of the secret."`
+	credentialFlags
 }
 
 // Run takes the value from standard input, because other users can see arguments.
@@ -64,24 +70,28 @@ func (p secretPut) Run(ctx context.Context, s *streams, api *apiClient) error {
 	if err != nil {
 		return err
 	}
-	return p.change(ctx, s, api, request{method: http.MethodPut, path: p.path("secrets", p.Name),
+	return p.change(ctx, s, api, p.oneTenant, request{method: http.MethodPut, path: p.path("secrets", p.Name),
 		header: contentType("application/octet-stream"), body: strings.NewReader(value)}, "secret "+p.Name+" stored")
 }
 
 type secretDelete struct {
 	oneTenant
 	Name string `arg:"" help:"Name of the secret."`
+	credentialFlags
 }
 
 // Run deletes the secret.
 func (d secretDelete) Run(ctx context.Context, s *streams, api *apiClient) error {
-	return d.change(ctx, s, api, request{method: http.MethodDelete, path: d.path("secrets", d.Name)}, "secret "+d.Name+" deleted")
+	return d.change(ctx, s, api, d.oneTenant, request{method: http.MethodDelete, path: d.path("secrets", d.Name)}, "secret "+d.Name+" deleted")
 }
 
-// change sends a request that has no response body, and prints its outcome.
-func (t oneTenant) change(ctx context.Context, s *streams, api *apiClient, r request, outcome string) error {
+// change sends a request that has no response body, and prints its outcome in each region.
+func (f credentialFlags) change(ctx context.Context, s *streams, api *apiClient, t oneTenant, r request, outcome string) error {
 	if _, err := api.call(ctx, r, nil); err != nil {
 		return err
 	}
-	return api.show(s, map[string]bool{"ok": true}, escapeControls("tenant "+t.Tenant+": "+outcome))
+	if err := api.show(s, map[string]bool{"ok": true}, escapeControls("tenant "+t.Tenant+": "+outcome)); err != nil {
+		return err
+	}
+	return f.followRegions(ctx, s, api, t.regions(), f.Wait)
 }

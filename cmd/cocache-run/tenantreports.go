@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -72,7 +74,10 @@ func (g tenantGet) Run(ctx context.Context, s *streams, api *apiClient) error {
 	return writeJSON(s.out, text)
 }
 
-type tenantUsage struct{ oneTenant }
+type tenantUsage struct {
+	oneTenant
+	AllRegions bool `help:"Add a row for each region, and their total. It fails if a region does not answer."`
+}
 
 type usageCounts struct {
 	Reads, Writes, Loads, EgressBytes, StorageBytes int64
@@ -91,6 +96,28 @@ type usageReport struct {
 	Tenant, ID       string
 	Deleted, Expires time.Time
 	Earlier          []usageReport
+	Regions          []struct {
+		Region, Error string
+		Usage         usageCounts
+	}
+	Total usageCounts
+}
+
+const usageColumns = "\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES"
+
+// regionRows returns the table of regions. The error names those that the total lacks.
+func (r usageReport) regionRows() (rows []string, err error) {
+	for _, region := range r.Regions {
+		if region.Error != "" {
+			err = errors.Join(err, fmt.Errorf("the total lacks region %s: %s", region.Region, escapeControls(region.Error)))
+		} else {
+			rows = append(rows, region.Usage.row(cmp.Or(region.Region, "(this one)")))
+		}
+	}
+	if len(rows) > 0 {
+		rows = slices.Concat([]string{"", "REGION" + usageColumns}, rows, []string{r.Total.row("(total)")})
+	}
+	return rows, err
 }
 
 func (r usageReport) rows() (rows []string) {
@@ -98,7 +125,7 @@ func (r usageReport) rows() (rows []string) {
 		rows = append(rows, fmt.Sprintf("Final usage of tenant %s (ID %s), deleted at %s and kept until %s:",
 			r.Tenant, r.ID, r.Deleted.Format(time.RFC3339), r.Expires.Format(time.DateOnly)))
 	}
-	rows = append(rows, "NAMESPACE\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES")
+	rows = append(rows, "NAMESPACE"+usageColumns)
 	for _, name := range slices.Sorted(maps.Keys(r.Namespaces)) {
 		rows = append(rows, r.Namespaces[name].row(name))
 	}
@@ -108,16 +135,21 @@ func (r usageReport) rows() (rows []string) {
 // Run prints a row per namespace and the total, and then the same for each earlier tenant of that name.
 func (u tenantUsage) Run(ctx context.Context, s *streams, api *apiClient) error {
 	var report usageReport
-	text, err := api.call(ctx, request{method: http.MethodGet, path: u.path("usage")}, &report)
+	query := url.Values{}
+	if u.AllRegions {
+		query.Set("regions", "true")
+	}
+	text, err := api.call(ctx, request{method: http.MethodGet, path: u.path("usage"), query: query}, &report)
 	if err != nil {
 		return err
 	}
+	regions, incomplete := report.regionRows()
 	if u.JSON {
-		return writeJSON(s.out, text)
+		return cmp.Or(writeJSON(s.out, text), incomplete)
 	}
-	rows := report.rows()
+	rows := append(report.rows(), regions...)
 	for _, earlier := range report.Earlier {
 		rows = append(append(rows, ""), earlier.rows()...)
 	}
-	return writeTable(s.out, rows)
+	return cmp.Or(writeTable(s.out, rows), incomplete)
 }

@@ -29,6 +29,7 @@ type tenantCommands struct {
 	Delete tenantDelete `cmd:"" help:"Delete a tenant with all its data, code, logs, tokens and secrets."`
 	Export tenantExport `cmd:"" help:"Write a backup of all tenants to standard output. Secrets stay encrypted under deploy.key."`
 	Import tenantImport `cmd:"" help:"Restore the tenants of a backup that do not exist."`
+	Adopt  tenantAdopt  `cmd:"" help:"In a follower, put a tenant of its own under the home region, or dismiss a tenant's unsent changes."`
 
 	DiscardUnreadable tenantDiscard `cmd:"" help:"Remove stored tenant records that have another deploy.key or an unknown format."`
 }
@@ -120,6 +121,7 @@ type tenantApply struct {
 	IfMatch    string        `placeholder:"ETAG" help:"Apply only if the tenant still has this etag, as printed by tenant get."`
 	DropStores []string      `placeholder:"NAME" help:"Confirm the deletion of these stores, which the definition no longer has."`
 	Wait       time.Duration `default:"1m" help:"How long to wait for all instances; 0 does not wait."`
+	regionFlags
 }
 
 // Run sends the definition and follows its rollout.
@@ -146,13 +148,15 @@ func (a tenantApply) Run(ctx context.Context, s *streams, api *apiClient) error 
 	if len(state.Purging) > 0 && !a.DryRun {
 		outcome += "; the data of " + strings.Join(state.Purging, ", ") + " is being deleted in the background"
 	}
-	if err := api.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome)); err != nil || a.DryRun || a.Wait == 0 {
+	if err := api.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome)); err != nil || a.DryRun {
 		return err
 	}
-	if err := a.await(ctx, api, a.Wait, rolloutObstacle); err != nil {
-		return fmt.Errorf("the definition is stored, but its rollout is incomplete: %w", err)
+	if a.Wait != 0 {
+		if err := a.await(ctx, api, a.Wait, rolloutObstacle); err != nil {
+			return fmt.Errorf("the definition is stored, but its rollout is incomplete: %w", err)
+		}
 	}
-	return nil
+	return a.followRegions(ctx, s, api, a.regions(), a.Wait)
 }
 
 func (a tenantApply) put(ctx context.Context, s *streams, api *apiClient) (text json.RawMessage, state tenantState, err error) {
@@ -236,6 +240,7 @@ type tenantDelete struct {
 	IfMatch    string        `placeholder:"ETAG" help:"Delete only if the tenant still has this etag, as printed by tenant get."`
 	DropStores []string      `placeholder:"NAME" help:"Confirm the deletion of these stores. Every store of the tenant must be named."`
 	Wait       time.Duration `default:"5m" help:"How long to wait until its data is removed; 0 does not wait."`
+	regionFlags
 }
 
 // Run deletes the tenant. The service finishes a deletion even if this command does not wait for it.
@@ -254,7 +259,10 @@ func (d tenantDelete) Run(ctx context.Context, s *streams, api *apiClient) error
 		}
 		state.Deleting = false
 	}
-	return api.show(s, map[string]bool{"deleting": state.Deleting}, "tenant "+d.Tenant+word(state.Deleting, ": being deleted", ": deleted"))
+	if err := api.show(s, map[string]bool{"deleting": state.Deleting}, "tenant "+d.Tenant+word(state.Deleting, ": being deleted", ": deleted")); err != nil {
+		return err
+	}
+	return d.followRegions(ctx, s, api, d.regions(), d.Wait)
 }
 
 // confirmStores refuses to delete a store that the command does not name. It returns the etag of the

@@ -134,6 +134,22 @@ groups:
           summary: "Invalidations from region {{ $labels.peer }} are {{ $value | humanizeDuration }} behind"
           description: Cached values can be this stale. Check the network between the regions, and the Redis of both.
 
+      - alert: CocacheFollowerBehind
+        expr: max by (job, follower) (cocache_follower_lag_seconds) > 30
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Region {{ $labels.follower }} does not copy the tenants of the home region"
+          description: Revoked tokens and deleted tenants can still work there. cocache-run status reports the cause.
+
+      - alert: CocacheFollowerDiffers
+        expr: max by (job, follower, kind) (cocache_follower_problems) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Region {{ $labels.follower }} differs from the home region ({{ $labels.kind }})"
+          description: cocache-run status lists each plan, tenant or namespace, and what to do.
+
       - alert: CocacheRegionSweeping
         expr: sum by (job, peer) (increase(cocache_region_sweeps_total[1h])) > 2
         labels: { severity: warning }

@@ -6,7 +6,8 @@
 
 version: 1                                   # version of the configuration format
 
-include: []                                  # paths or glob patterns of files with more namespaces and auth.tokens
+## paths or glob patterns of files with more namespaces, auth.tokens and tenants.plans
+include: []
 
 watch: false                                 # reload when this file or any file it refers to changes
 
@@ -125,11 +126,13 @@ redis:
 ## exchange invalidations with fleets that have another Redis; adding or removing this section needs a restart
 # region:
   # name: eu                                 # name of this region, by which its peers know it
+  ## the region where tenants and deployments are changed, and from which the others copy them; the same in every region (default: each region has its own)
+  # home: eu
   # peers:                                   # all other regions, by name
     # us:
       ## URL of the peer's HTTP listener, or of a load balancer in front of its instances
       # url: "https://cache.us.internal:8443"
-      ## a token of the peer that has the replicate scope, usually given as ${VAR} or ${file:/path}
+      ## a token of the peer that has the replicate scope, and replicate-tenants if there is a home; usually given as ${VAR} or ${file:/path}
       # token: cck_example
       # ca-file: ca.pem                      # PEM file of the certificate authorities to trust instead of the system's
   ## records that the log keeps; a peer that falls further behind invalidates all shared namespaces (default: 200000; embedded: 10000)
@@ -149,7 +152,7 @@ auth:
     # shop:
       ## SHA-256 digests of the token; list two while rotating it
       # sha256: ["sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"]
-      ## read | write | observe | admin | deploy | manage | replicate: permissions of the token; admin includes observe and manage, but not read, write, deploy or replicate
+      ## read | write | observe | admin | deploy | manage | replicate | replicate-tenants: permissions of the token; admin includes observe and manage, but not read, write, deploy or replicate
       # scopes: [read]
       # namespaces: ["*"]                    # namespaces that the token may access; "*" means all
       ## namespace of the keys that a Redis client sends without a namespace prefix

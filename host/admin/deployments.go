@@ -22,6 +22,9 @@ func (c *call) listDeployments() *problem.Problem {
 }
 
 func (c *call) deploymentsProblem(err error) *problem.Problem {
+	if refused, ok := errors.AsType[*problem.Problem](err); ok {
+		return refused
+	}
 	limited, isLimited := errors.AsType[*deploy.RateError](err)
 	switch {
 	case isLimited:

@@ -17,12 +17,20 @@ type redisChecker interface {
 	RedisWarnings(ctx context.Context) []string
 }
 
-// detailed returns the status as the client may see it, with the warnings that probes and metrics omit.
+// followerLister is a Service that knows how regions follow the home region.
+type followerLister interface {
+	Followers(ctx context.Context) []RegionFollower
+}
+
+// detailed returns the status as the client may see it, with the warnings and followers that probes and metrics omit.
 func (c *call) detailed(status Status) Status {
 	if checker, ok := c.service.(redisChecker); ok && c.client.SeesAll() && status.Redis.Up {
 		if warnings := checker.RedisWarnings(c.Request.Context()); warnings != nil {
 			status.Redis.Warnings = &warnings
 		}
+	}
+	if lister, ok := c.service.(followerLister); ok && c.client.SeesAll() && status.Region != nil {
+		status.Region.Followers = lister.Followers(c.Request.Context())
 	}
 	return c.visible(status)
 }

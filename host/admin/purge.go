@@ -40,8 +40,8 @@ func (c *call) purge() *problem.Problem {
 	}
 	ctx := c.Request.Context()
 	report, err := p.Purge(ctx, c.Namespace)
-	if starting, ok := errors.AsType[*problem.Problem](err); ok {
-		return starting
+	if refused, ok := errors.AsType[*problem.Problem](err); ok {
+		return refused
 	}
 	if space, refused := c.acquire(c.Namespace); refused == nil && space.Space != nil {
 		space.Space.ClearLocal() // without waiting for the broadcast

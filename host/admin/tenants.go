@@ -27,7 +27,7 @@ const (
 func tenantRoutes() map[place]methods {
 	all := map[place]methods{}
 	add := func(at place, method string, status int, o operation) {
-		o.scope, o.status, o.whole = tenant.Manage, status, !strings.HasPrefix(string(at), string(aTenant))
+		o.scope, o.status, o.whole = tenant.Manage, status, o.whole || !strings.HasPrefix(string(at), string(aTenant))
 		switch method {
 		case http.MethodPut, http.MethodPost:
 			o.kind = account.Change
@@ -58,8 +58,13 @@ func tenantRoutes() map[place]methods {
 	add(aTenant, http.MethodDelete, http.StatusNoContent, operation{name: "admin-delete-tenant", run: (*call).deleteTenant,
 		headers: []string{"If-Match"}, also: map[int]any{http.StatusAccepted: tenants.Deletion{}},
 		does: "Delete a tenant with all its data. After 202, the removal of the data continues."})
-	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", run: (*call).tenantUsage, gives: tenants.UsageHistory{},
-		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also gets the final usage of deleted tenants of that name."})
+	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", params: []string{"regions"}, run: (*call).tenantUsage, gives: tenants.UsageHistory{},
+		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also gets the final usage of deleted tenants of that name. regions adds the other regions and the total."})
+	add(aTenant+"/regions", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-regions", run: (*call).tenantRegions, gives: tenants.Regions{},
+		does: "Ask each other region whether it has the tenant's latest change, which may be its deletion. The list is empty in a follower."})
+	add(aTenant+"/adopt", http.MethodPost, http.StatusOK, operation{name: "admin-adopt-tenant", whole: true, params: []string{"tokens", "drop-stores", "dry-run"},
+		run: (*call).adoptTenant, gives: tenants.Adoption{},
+		does: "Put a follower's own tenant under the home region, or dismiss a tenant's unsent changes. Only the operator may do that."})
 	add(aTenant+"/tokens", http.MethodPost, http.StatusCreated, operation{name: "admin-issue-token", run: (*call).issueToken, takes: tenants.TokenRequest{}, yaml: true, gives: tenants.IssuedToken{},
 		does: "Issue a token of the tenant. It is returned only once."})
 	add(aTenant+"/tokens/{name}", http.MethodDelete, http.StatusNoContent, operation{name: "admin-revoke-token", run: (*call).revokeToken,
@@ -135,7 +140,20 @@ func (c *call) getTenant() *problem.Problem {
 }
 
 func (c *call) tenantUsage() *problem.Problem {
-	return c.answerUnless(c.tenants.Usage(c.Request.Context(), c.caller(), c.path.tenant))
+	history, refused := c.tenants.Usage(c.Request.Context(), c.caller(), c.path.tenant)
+	if refused == nil && c.flag("regions") {
+		c.tenants.AddRegions(c.Request.Context(), c.caller(), &history)
+	}
+	return c.answerUnless(history, refused)
+}
+
+func (c *call) tenantRegions() *problem.Problem {
+	return c.answerUnless(c.tenants.Regions(c.Request.Context(), c.caller(), c.path.tenant))
+}
+
+func (c *call) adoptTenant() *problem.Problem {
+	return c.answerUnless(c.tenants.Adopt(c.Request.Context(), c.caller(), tenants.AdoptRequest{Name: c.path.tenant,
+		Tokens: c.query.Get("tokens"), DropStores: strings.Split(c.query.Get("drop-stores"), ","), DryRun: c.flag("dry-run")}))
 }
 
 func (c *call) putTenant() *problem.Problem {

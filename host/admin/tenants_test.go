@@ -40,7 +40,7 @@ func (noNamespaces) Report(_ context.Context, tenant, _ string, _ []string) (usa
 
 func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 	t.Parallel()
-	cfg, err := config.Load("config.yaml", strings.NewReader("{version: 1, tenants: {plans: {basic: {}}}, deploy: {key: k, dir: '"+t.TempDir()+"'}}"), nil)
+	cfg, err := config.Load("config.yaml", strings.NewReader("{version: 1, region: {name: eu, home: eu}, tenants: {plans: {basic: {}}}, deploy: {key: k, dir: '"+t.TempDir()+"'}}"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,6 +70,8 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 		{"put", "/{tenant}/secrets/{name}", `{"value": "v"}`, 204},
 		{"get", "/{tenant}", "", 200},
 		{"get", "/{tenant}/usage", "", 200},
+		{"get", "/{tenant}/regions", "", 200},
+		{"post", "/{tenant}/adopt", "", 200},
 		{"get", "", "", 200},
 		{"get", ":export", "", 200},
 		{"delete", "/{tenant}/secrets/{name}", "", 204},

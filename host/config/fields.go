@@ -34,7 +34,9 @@ func IncludedFields() field.Value {
 	all := Fields().Fields
 	auth := *all.Find("auth")
 	auth.Value = field.Nested(field.Section{*auth.Fields.Find("tokens")})
-	return field.Nested(field.Section{auth, *all.Find("namespaces")})
+	tenants := *all.Find("tenants")
+	tenants.Value = field.Nested(field.Section{*tenants.Fields.Find("plans")})
+	return field.Nested(field.Section{auth, tenants, *all.Find("namespaces")})
 }
 
 // Value has the fields of a whole file, with what the configuration holds.
@@ -48,7 +50,7 @@ func (c *Config) Written() *document.Node { return c.written }
 func (c *Config) value(r *reader) field.Value {
 	return field.AtLeast([]string{"namespaces", "include", "tenants"}, field.Section{
 		{Name: "version", Required: true, Doc: "version of the configuration format", Value: version()},
-		{Name: "include", Doc: "paths or glob patterns of files with more namespaces and auth.tokens", Value: included()},
+		{Name: "include", Doc: "paths or glob patterns of files with more namespaces, auth.tokens and tenants.plans", Value: included()},
 		{Name: "watch", Doc: "reload when this file or any file it refers to changes", Value: field.Switch(&c.Watch)},
 		{Name: "listen", Restart: true, Doc: "network listeners (default: HTTP on loopback)", Value: c.Listen.value()},
 		{Name: "redis", Doc: "the shared Redis (default: embedded and not persistent; stores require an explicit setting)", Value: c.Redis.value()},

@@ -94,13 +94,15 @@ type reader struct {
 
 func (r *reader) all(root *document.Node, c *Config) {
 	r.namespaces, r.tokens = nothing(root, "namespaces"), nothing(root, "auth.tokens")
+	others := r.loadIncluded(root)
+	root = r.withPlans(root, others)
 	c.value(r).Read(r.Reader, root)
 	if root.Kind != document.Mapping {
 		return
 	}
 	r.leaveRoom(root.Get("limits", "max-inflight-bytes"), &c.Limits)
 	r.databases = c.Databases
-	r.include(root)
+	r.include(others)
 	if root.Get("namespaces") != nil && len(root.Only("include", "tenants").Entries) == 0 { // a fleet may start before its first tenant exists
 		r.atLeastOne(r.namespaces)
 	}

@@ -31,6 +31,8 @@ type Region struct {
 	PositionTimeout time.Duration
 	MaxLag          time.Duration // 0 means no limit
 	FailOnMaxLag    bool          // reads beyond MaxLag fail instead of bypassing the cache
+	// Home is the region where tenants and deployments are changed. If it is empty, each region has its own.
+	Home string
 }
 
 // Peer is another region, whose invalidations this one applies.
@@ -79,6 +81,8 @@ func (g *Region) value() field.Value {
 	return field.Nested(append(field.Section{
 		{Name: "name", Required: true, Restart: true, Doc: "name of this region, by which its peers know it", Example: "eu",
 			Value: field.Checked(&g.Name, regionName, regionName.Check("use "+regionNames.Rule))},
+		{Name: "home", Doc: "the region where tenants and deployments are changed, and from which the others copy them; the same in every region (default: each region has its own)",
+			Example: "eu", Value: field.Unless(&g.Home, field.Checked(&g.Home, regionName, regionName.Check("use "+regionNames.Rule)))},
 		{Name: "peers", Doc: "all other regions, by name", Value: g.peersValue()},
 		{Name: "log-length", Restart: true, Doc: "records that the log keeps; a peer that falls further behind invalidates all shared namespaces (default: 200000; embedded: 10000)",
 			Example: "1000000", Value: field.Unless(&g.LogLength, field.Count(&g.LogLength, minLogLength))},
@@ -135,7 +139,7 @@ func (p *Peer) fields() field.Section {
 	return field.Section{
 		{Name: "url", Required: true, Doc: "URL of the peer's HTTP listener, or of a load balancer in front of its instances",
 			Example: "https://cache.us.internal:8443", Value: field.Checked(&p.URL, field.AnyText, peerURL)},
-		{Name: "token", Required: true, Doc: "a token of the peer that has the replicate scope, usually given as ${VAR} or ${file:/path}",
+		{Name: "token", Required: true, Doc: "a token of the peer that has the replicate scope, and replicate-tenants if there is a home; usually given as ${VAR} or ${file:/path}",
 			Example: "cck_example", Value: field.SecretText(&p.Token).Then(func(r *field.Reader, n *document.Node) {
 				if !r.Failed(n) && (p.Token == "" || !httpguts.ValidHeaderFieldValue(p.Token)) {
 					r.Fail(n, "must be one line, and not empty")
@@ -172,12 +176,33 @@ func (r *reader) checkRegion(root *document.Node, c *Config) {
 			r.Warn(at.Get("url"), "the token and the invalidated keys are sent unencrypted; use https unless the network is private")
 		}
 	}
-	readable := c.Auth.Anonymous || len(c.Auth.OIDC) > 0 || slices.ContainsFunc(c.Auth.Tokens, func(t tenant.Token) bool { return t.May(tenant.Replicate) })
+	grants := func(scope tenant.Scope) bool {
+		return r.partial || c.Auth.Anonymous || len(c.Auth.OIDC) > 0 || slices.ContainsFunc(c.Auth.Tokens, func(t tenant.Token) bool { return t.May(scope) })
+	}
 	switch {
 	case c.Listen.HTTP.Address == "":
 		r.Warn(n, "other regions cannot read the log from this instance, because it has no listen.http")
-	case !readable && !r.partial:
+	case !grants(tenant.Replicate):
 		r.Warn(n, "other regions cannot read the log, because no token in auth.tokens has the replicate scope")
+	case c.Region.Home != "" && !grants(tenant.ReplicateTenants):
+		r.Warn(n, "other regions cannot read the tenants and deployments, because no token in auth.tokens has the replicate-tenants scope")
+	}
+	r.checkHome(root, c)
+}
+
+func (r *reader) checkHome(root *document.Node, c *Config) {
+	at := root.Get("region", "home")
+	if c.Region.Home == "" || r.Failed(at) {
+		return
+	}
+	names := []string{c.Region.Name}
+	for _, p := range c.Region.Peers {
+		names = append(names, p.Name)
+	}
+	if !slices.Contains(names, c.Region.Home) {
+		r.Fail(at, "must be this region or one of its peers; use %s", field.OrList(names))
+	} else if root.Get("deploy") == nil {
+		r.Fail(at, "requires deploy.key, a secret that all regions share")
 	}
 }
 

@@ -18,6 +18,8 @@ func TestRegionErrors(t *testing.T) {
 	const reader = `page: { loader: { js: { inline: "export function load() {}" }, allow: { namespaces: [input] } } }`
 	for text, want := range map[string]string{
 		"region: {}" + users:                                                         "region.name: is required",
+		"region: { name: eu, home: us }" + users:                                     "must be this region or one of its peers; use eu",
+		"region: { name: eu, home: eu }" + users:                                     "requires deploy.key",
 		"region: { name: e.u }" + users:                                              "lowercase letters",
 		"region: { name: eu, max-lag: 1s }" + users:                                  "at least 2s",
 		"region: { name: eu, log-max-bytes: 1KiB }" + users:                          "at least 1MiB",

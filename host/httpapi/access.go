@@ -28,7 +28,7 @@ func (c *call) admit(op operation) *problem.Problem {
 
 // acquire finds the namespace, if the path names one.
 func (c *call) acquire() *problem.Problem {
-	if c.Resource == target.Listing || c.Resource == target.RegionLog {
+	if c.Resource == target.Listing || c.Resource == target.RegionLog || c.Resource == target.RegionRecords {
 		return nil
 	}
 	space, refused := c.client.Acquire(c.Request.Context(), c.namespaces, c.Namespace)

@@ -30,7 +30,7 @@ const (
 
 func deploymentOperations() map[string]operation {
 	return map[string]operation{
-		http.MethodGet: {name: "list-deployments", reads: true, run: (*call).listDeployments,
+		http.MethodGet: {name: "list-deployments", reads: true, params: []string{"regions"}, run: (*call).listDeployments,
 			scopes: []tenant.Scope{tenant.Deploy, tenant.Observe}},
 		http.MethodPost: {name: "deploy", params: []string{"invalidate", trialParameter, "dry-run"}, run: (*call).deploy,
 			scopes: []tenant.Scope{tenant.Deploy}},
@@ -48,11 +48,23 @@ func (c *call) listDeployments() *problem.Problem {
 	if c.deployments == nil {
 		return c.deploymentProblem(deploy.ErrNotDeployable)
 	}
-	status, err := c.deployments.Status(c.Request.Context(), c.space.Name)
+	withRegions, refused := c.booleanParameter("regions")
+	if refused != nil {
+		return refused
+	}
+	var answer struct {
+		deploy.Status
+		Regions any `json:"regions,omitempty"`
+	}
+	var err error
+	answer.Status, err = c.deployments.Status(c.Request.Context(), c.space.Name)
+	if err == nil && withRegions && c.regionRollout != nil {
+		answer.Regions, err = c.regionRollout(c.Request.Context(), c.space.Name, c.client.SeesAll())
+	}
 	if err != nil {
 		return c.deploymentProblem(err)
 	}
-	c.writeJSON(status)
+	c.writeJSON(answer)
 	return nil
 }
 
@@ -171,6 +183,9 @@ func (c *call) deployed(req deploy.Request, d deploy.Deployment, err error) *pro
 }
 
 func (c *call) deploymentProblem(err error) *problem.Problem {
+	if refused, ok := errors.AsType[*problem.Problem](err); ok {
+		return refused
+	}
 	p := &problem.Problem{Status: http.StatusConflict, Detail: loader.Clean(err.Error())}
 	var limited *deploy.RateError
 	switch {

@@ -17,6 +17,7 @@ import (
 	_ "embed"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
@@ -27,6 +28,7 @@ import (
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/explain"
 )
@@ -44,6 +46,11 @@ type Options struct {
 	Deployments *deploy.Manager
 	// Region serves the region log and waits for positions; nil: there is no region.
 	Region *region.Region
+	// RegionRecords answers another region's request for tenants and deployments, with a []byte or a value
+	// to send as JSON; nil: there is no home region.
+	RegionRecords func(ctx context.Context, query url.Values) (any, *problem.Problem)
+	// RegionRollout returns the state of a namespace's deployments in the other regions; nil: there are none.
+	RegionRollout func(ctx context.Context, namespace string, operator bool) (any, error)
 	// Access knows the tokens; nil: everybody may do everything.
 	Access *tenant.Access
 	// Latest is the Access of the moment, asked for when a body has arrived; nil: it stays
@@ -84,6 +91,7 @@ var document []byte
 func New(o Options) http.Handler {
 	a := &api{
 		namespaces: o.Namespaces, limits: o.Limits.WithDefaults(), fallback: o.Fallback, logs: o.Logs, deployments: o.Deployments, region: o.Region,
+		regionRecords: o.RegionRecords, regionRollout: o.RegionRollout,
 		explanation: o.Explain,
 		guard:       browser.New(o.Loopback, o.Hosts), access: o.Access, latest: o.Latest, stranger: o.Failed,
 		starting: o.Starting, draining: o.Draining, table: table(),
@@ -118,10 +126,12 @@ type api struct {
 	listener   request.Listener
 	table      map[target.Resource]map[string]operation // by method
 
-	deployments *deploy.Manager
-	region      *region.Region
-	explanation func(string, any, explain.Explanation, access.Viewer, any) any
-	untilStop   func(context.Context) (context.Context, context.CancelFunc)
+	deployments   *deploy.Manager
+	region        *region.Region
+	regionRecords func(context.Context, url.Values) (any, *problem.Problem) // may be nil
+	regionRollout func(context.Context, string, bool) (any, error)          // may be nil
+	explanation   func(string, any, explain.Explanation, access.Viewer, any) any
+	untilStop     func(context.Context) (context.Context, context.CancelFunc)
 }
 
 // ServeHTTP judges the path before anything else sees it.

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -19,6 +20,26 @@ func (c *call) pullRegionLog() *problem.Problem {
 		c.writeJSON(batch)
 	}
 	return refused
+}
+
+var regionRecordsOperation = operation{name: "region-records", reads: true, params: mirror.Parameters, run: (*call).pullRegionRecords,
+	scopes: []tenant.Scope{tenant.ReplicateTenants}}
+
+func (c *call) pullRegionRecords() *problem.Problem {
+	if c.regionRecords == nil {
+		return mirror.NoHome()
+	}
+	result, refused := c.regionRecords(c.Request.Context(), c.query)
+	if refused != nil {
+		return refused
+	}
+	if code, isCode := result.([]byte); isCode {
+		c.start("application/octet-stream", "no-store")
+		_, _ = c.Write(code) // the peer may have gone
+	} else {
+		c.writeJSON(result)
+	}
+	return nil
 }
 
 // wanted returns what the request's Cache-Control header asks for, after awaitPosition.

@@ -129,7 +129,7 @@ func (c *call) route() (op operation, refused *problem.Problem) {
 	if c.Resource == target.OpenAPI {
 		return op, nil
 	}
-	if c.Resource == target.RegionLog && c.access.Open() {
+	if (c.Resource == target.RegionLog || c.Resource == target.RegionRecords) && c.access.Open() {
 		return op, c.region.AllowAnonymous()
 	}
 	c.scope = op.scope(c.client.Token())

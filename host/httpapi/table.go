@@ -62,9 +62,10 @@ func table() map[target.Resource]map[string]operation {
 		target.Stats:     {http.MethodGet: stats, http.MethodHead: stats},
 		target.Logs: {http.MethodGet: {name: "logs", reads: true, params: []string{"limit", "cursor"}, run: (*call).readLogs,
 			scopes: []tenant.Scope{tenant.Deploy, tenant.Observe}}},
-		target.RegionLog:   {http.MethodGet: regionLogOperation},
-		target.Deployments: deploymentOperations(),
-		target.Rollback:    rollbackOperations(),
+		target.RegionLog:     {http.MethodGet: regionLogOperation},
+		target.RegionRecords: {http.MethodGet: regionRecordsOperation},
+		target.Deployments:   deploymentOperations(),
+		target.Rollback:      rollbackOperations(),
 		target.Key: {
 			http.MethodGet: {name: "get", reads: true, does: rows{
 				condition.None:    {get, get, get, get, no, get},

@@ -24,6 +24,8 @@ const (
 	Manage  Scope = "manage"  // change a tenant's definition, tokens and secrets; Admin implies it
 	// Replicate reads the region log. No other scope implies it, and a tenant's token never has it.
 	Replicate Scope = "replicate"
+	// ReplicateTenants reads the records of all tenants and deployments. It is as exclusive as Replicate.
+	ReplicateTenants Scope = "replicate-tenants"
 )
 
 // All is the namespace of a token that may reach every one.
@@ -63,7 +65,7 @@ func (t *Token) Principal() string {
 
 // May reports whether the token has a scope.
 func (t *Token) May(s Scope) bool {
-	if t.Tenant != "" && s == Replicate {
+	if t.Tenant != "" && (s == Replicate || s == ReplicateTenants) {
 		return false
 	}
 	return slices.Contains(t.Scopes, s) || (s == Observe || s == Manage) && slices.Contains(t.Scopes, Admin)

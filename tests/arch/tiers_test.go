@@ -57,10 +57,11 @@ var tiers = []string{
 	"host/internal/records host/internal/backend host/internal/fdlimit host/config/effective host/listen",
 	"host/internal/roster host/internal/cdc host/internal/quota",
 	"host/internal/fleet host/internal/usage host/problem",
-	"host/internal/account",
+	"host/internal/account host/internal/homeregion",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
 	"host/internal/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
 	"host/internal/capacity host/internal/deploy host/internal/maintenance host/internal/region",
+	"host/internal/mirror",
 
 	// Serving a namespace.
 	"host/directory host/internal/request",

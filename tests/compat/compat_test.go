@@ -61,6 +61,7 @@ func testRelease(t *testing.T, release released.Release, current string) {
 			"key rotation": testKeyRotation, "deletion": testDeletion, "missed deletion": testMissedDeletion,
 			"usage": testUsage, "responses": testResponses, "region cursor": testRegionCursor,
 		})
+		parallel(t, "peer without a home region", func(t *testing.T) { testPeerWithoutHome(t, old, current) })
 	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) { wantSuperset(t, list(t, old), list(t, current)) })

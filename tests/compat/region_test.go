@@ -18,14 +18,15 @@ type region struct {
 	name  string
 	redis *redistest.Server
 	link  *servicetest.Link // over which the peer pulls the log
+	more  string            // ends its configuration, starting in the region section
 }
 
 func newRegion(t *testing.T, name string) region {
-	return region{name, redistest.Start(t), servicetest.NewLink(t, 0)}
+	return region{name: name, redis: redistest.Start(t), link: servicetest.NewLink(t, 0)}
 }
 
 func (r region) launch(t *testing.T, binary string, peer region) process {
-	config := strings.Replace(servicetest.ReadFile(t, "testdata/region.yaml"), "PEER:", peer.name+":", 1)
+	config := strings.Replace(servicetest.ReadFile(t, "testdata/region.yaml"), "PEER:", peer.name+":", 1) + r.more
 	p := launch(t, binary, servicetest.WriteFile(t, t.TempDir(), "region.yaml", config),
 		"REGION="+r.name, "REDIS="+r.redis.Addr, "PEER_ADDRESS="+peer.link.Addr,
 		"PEER_TOKEN="+peerToken, fmt.Sprintf("PEER_SHA256=%x", sha256.Sum256([]byte(peerToken))))
@@ -84,4 +85,19 @@ func testRegionCursor(t *testing.T, writerBinary, readerBinary string) {
 			t.Errorf("%s: sweeps for %s = %v, want 0", p.binary, peer, sweeps)
 		}
 	}
+}
+
+// testPeerWithoutHome gives the current build a home region, which its released peer knows nothing of.
+func testPeerWithoutHome(t *testing.T, old, current string) {
+	eu, us := newRegion(t, "eu"), newRegion(t, "us")
+	eu.more = fmt.Sprintf("  home: eu\ndeploy: { key: the-key-of-the-home-region, dir: %q }\n", t.TempDir())
+	home, peer := startRegions(t, eu, us, current, old)
+	for _, p := range [][2]process{{home, peer}, {peer, home}} {
+		p[1].expect(write("PUT keyed/keys/k", `"stored"`, ""))
+		position := p[0].expect(write("DELETE keyed/keys/k", "", "")).Header.Get("Cocache-Position")
+		p[1].expect(absent("keyed/keys/k").with("Cocache-Position: " + position))
+	}
+	servicetest.Eventually(t, "the peer is shown as not following", func() bool {
+		return strings.Contains(home.admin("GET /admin/v1/status"), `"name":"us","state":"not-following"`)
+	})
 }

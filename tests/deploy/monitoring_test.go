@@ -101,7 +101,7 @@ func scrapeExample(t *testing.T) string {
 	database := fmt.Sprintf("databases: { main: { url: %q, replication: { publication: p, slot: s } } }\n", pg.URL)
 	peer := servicetest.Shell{}.Serve(t, binary, servicetest.WriteFile(t, t.TempDir(), "peer.yaml", // and the region series with a peer
 		`{ version: 1, listen: { http: { address: "${HTTP}" } }, auth: { anonymous: true }, region: { name: us }, namespaces: { greetings: {} } }`))
-	region := fmt.Sprintf("region: { name: eu, peers: { us: { url: %q, token: unused } } }\n", "http://"+peer.HTTP)
+	region := fmt.Sprintf("deploy: { key: the-key-of-both-regions, dir: %q }\nregion: { name: eu, home: eu, peers: { us: { url: %q, token: unused } } }\n", t.TempDir(), "http://"+peer.HTTP)
 	config := servicetest.WriteFile(t, t.TempDir(), "config.yaml", local.Replace(servicetest.ReadFile(t, examples+"config.yaml"))+database+region)
 	service := servicetest.Shell{Env: append([]string{"REDIS_ADDRESS=" + redis.Addr}, tokenDigests...)}.Serve(t, binary, config)
 

@@ -30,7 +30,10 @@ func TestRegions(t *testing.T) {
 		t.Skip("starts several servers")
 	}
 	binary := servicetest.Build(t)
-	for name, test := range map[string]func(*testing.T, string){"faults": testFaults, "example": testExample} {
+	for name, test := range map[string]func(*testing.T, string){
+		"faults": testFaults, "example": testExample,
+		"follower": testFollower, "invalidating deployment": testInvalidatingDeployment, "restored home": testRestoredHome, "promotion": testPromotion,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, binary)

@@ -29,12 +29,13 @@ declare namespace Api {
 
   interface Fault { file?: string, line?: number, column?: number, path?: string, message: string }
   interface Follower { state: string, up: boolean, lagSeconds: number, lagUnknown?: boolean, error?: string }
+  interface RegionFollower extends Omit<Follower, "up"> { name: string, problemCount: number, problems?: { kind: string, name: string, message: string }[] }
   interface Status {
     status: string, reason?: string, version: string
     redis?: { warnings?: string[] }
     configuration: { digest?: string, lastReload?: { at: string, ok: boolean, errors?: Fault[] } }
     replication?: { databases: (Follower & { database: string, lagBytes: number })[], inactiveRules?: { namespace: string, table: string, reason: string }[] }
-    region?: { name: string, peers?: (Follower & { name: string })[] }
+    region?: { name: string, home?: string, peers?: (Follower & { name: string })[], followers?: RegionFollower[] }
   }
 
   interface Storage { maxBytes: number, usedBytes: number, measured: boolean }

@@ -100,7 +100,9 @@ func showProblems(t *testing.T, browser context.Context) {
 	s.status.Replication = &admin.Replication{Databases: []admin.ReplicatedDatabase{{Database: "main", State: "streaming", Up: true},
 		{Database: "billing", State: "failed", LagSeconds: 42, LagBytes: 3 << 20, Error: "table <b>x</b> does not exist"}}}
 	s.status.Region = &admin.Region{Name: "eu", Peers: []admin.RegionPeer{{Name: "us", State: "following", Up: true, LagSeconds: 0.08},
-		{Name: "asia", State: "failed", LagUnknown: true, Error: markup}, {Name: "sa", State: "standby", Up: true, LagSeconds: 95}}}
+		{Name: "asia", State: "failed", LagUnknown: true, Error: markup}, {Name: "sa", State: "standby", Up: true, LagSeconds: 95}},
+		Home: "eu", Followers: []admin.RegionFollower{{Name: "asia", State: "not-following", LagUnknown: true, Error: markup},
+			{Name: "us", State: "following", LagSeconds: 0.5, ProblemCount: 3, Problems: []admin.RegionProblem{{Kind: "differs", Name: "shop", Message: markup}}}}}
 	s.view.Instances = []fleet.Instance{
 		{Member: fleet.Member{Instance: roster.Instance{Host: "host", ID: "a", ConfigDigest: "one", Self: true}}, Health: fleet.Health{Status: admin.Ready}},
 		{Member: fleet.Member{Instance: roster.Instance{Host: markup, ID: "b", ConfigDigest: "two"}}, Health: fleet.Health{Status: admin.Degraded, Reason: "<i>why</i>"}},
@@ -110,11 +112,14 @@ func showProblems(t *testing.T, browser context.Context) {
 	p := open(t, browser, s.URL+"/#/?problems")
 	p.shows("#problems", "config.yaml:12:5: namespaces.users.ttl: "+markup, "2 different configurations", "Degraded <i>why</i>", "table <b>x</b> does not exist",
 		"3 requests over a limit in the last minute; circuit breaker open on 2 instances", "host/b: no artifact",
-		"Region asia", "the lag is unknown", "the lag is 1 min")
+		"Region asia", "the lag is unknown", "the lag is 1 min", "It is not copying tenants and deployments", "3 differences from the home region")
 	p.shows("#instances", "two differs")
 	p.isReadable()
 	p.activate("Regions")
 	p.shows("#regions", "us Up 80.0 ms following", "asia Down unknown failed "+markup, "sa Behind 1 min standby")
+	p.shows("#home-region", "the home region eu")
+	p.shows("#followers", "asia Not following unknown 0 "+markup, "us Up 500 ms 3")
+	p.shows("#differences", "us differs shop "+markup, "2 further differences")
 	p.shows("#databases", "main Up 0 s 0 B streaming", "billing Down 42.0 s 3.00 MiB failed")
 	p.isReadable()
 }

@@ -26,7 +26,7 @@ var Names = field.Names{
 
 var (
 	timeKind = field.Kind{Name: "time", Pattern: regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ][0-9:.]+([Zz]|[+-][0-9]{2}:?[0-9]{2}))?$`)}
-	scopes   = []string{string(tenant.Read), string(tenant.Write), string(tenant.Observe), string(tenant.Admin), string(tenant.Deploy), string(tenant.Manage), string(tenant.Replicate)}
+	scopes   = []string{string(tenant.Read), string(tenant.Write), string(tenant.Observe), string(tenant.Admin), string(tenant.Deploy), string(tenant.Manage), string(tenant.Replicate), string(tenant.ReplicateTenants)}
 )
 
 // Tokens are the tokens by name. They are read with Read, when every namespace is known;
@@ -164,6 +164,8 @@ func checkReach(r *field.Reader, n *document.Node, t tenant.Token, known func(at
 	}
 	if t.May(tenant.Replicate) && len(t.Namespaces) > 0 && !t.Sees(tenant.All) {
 		r.Warn(list, "does not limit the replicate scope, which reads the invalidated keys of all namespaces")
+	} else if t.May(tenant.ReplicateTenants) && len(t.Namespaces) > 0 && !t.Sees(tenant.All) {
+		r.Warn(list, "does not limit the replicate-tenants scope, which reads all tenants and deployments")
 	}
 	for i, name := range t.Namespaces {
 		if at := list.Items[i]; name != tenant.All && !r.Failed(at) {

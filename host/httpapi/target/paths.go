@@ -13,6 +13,8 @@ func (r Resource) Paths() []string {
 		return []string{"/v1/openapi.json"}
 	case RegionLog:
 		return []string{"/v1/region/log"}
+	case RegionRecords:
+		return []string{"/v1/region/records"}
 	case Listing:
 		return []string{listing}
 	case Namespace:

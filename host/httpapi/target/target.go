@@ -50,6 +50,7 @@ const (
 	Verify                           // verify
 	Prefix                           // prefixes/{p}; the prefix is in Target.Key
 	BatchInvalidatePrefixes          // batch/invalidate-prefixes
+	RegionRecords                    // /v1/region/records
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
@@ -160,7 +161,7 @@ func locate(escaped string) (Target, *Error) {
 	if refused := checkClean(parts, found.Resource); refused != nil {
 		return Target{}, refused.of(found.Resource)
 	}
-	if found.Resource < Namespace || found.Resource == RegionLog {
+	if found.Resource < Namespace || found.Resource == RegionLog || found.Resource == RegionRecords {
 		return found, nil
 	}
 	found.Namespace = parts[namespaceAt]
@@ -203,6 +204,8 @@ func resourceOf(parts []string) Resource {
 		return OpenAPI
 	case slices.Equal(parts, []string{"v1", "region", "log"}):
 		return RegionLog
+	case slices.Equal(parts, []string{"v1", "region", "records"}):
+		return RegionRecords
 	case len(parts) < 2 || len(parts) > maxParts || parts[0] != "v1" || parts[1] != "namespaces":
 		return Nothing
 	case len(parts) == 2:

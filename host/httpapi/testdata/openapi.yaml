@@ -65,6 +65,15 @@ operations:
                 gap: { type: boolean, description: "The log does not have the given cursor, so records may have been missed" }
                 more: { type: boolean, description: More records are ready }
                 records: { type: [array, "null"], description: Opaque to clients, items: { type: string, contentEncoding: base64 } }
+  region-records:
+    summary: Read this region's tenants and deployments
+    description: Other regions call this operation if there is a home region. Its messages are opaque to clients. Requires the replicate-tenants scope.
+    responses:
+      "200":
+        description: Signed records, a state, or deployed code
+        content:
+          application/json: { schema: { type: object, required: [format, region, home], properties: { format: { type: integer }, region: { type: string }, home: { type: string } } } }
+          application/octet-stream: {}
   explain:
     summary: Show what each tier holds of a key, when it was loaded, and what the next read would do
     description: Never loads the key. Requires the observe or deploy scope. The value is included only if the token also has the read scope.
@@ -377,6 +386,11 @@ parameters:
   settle: { in: query, description: How long an invalidation may take before a difference counts as stale; at most 10m, schema: { type: string, default: 2s } }
   repair: { in: query, description: Invalidate the stale entries, schema: { type: boolean, default: false } }
   dry-run: { in: query, description: Run the checks without changing anything, schema: { type: boolean, default: false } }
+  regions: { in: query, description: Also ask the other regions whether they run the live version, schema: { type: boolean, default: false } }
+  view: { in: query, description: What to read, schema: { enum: [tenants, deployments, artifact, status, tenant, deployment, usage] } }
+  digests: { in: query, description: The digests of the buckets that the caller has, schema: { type: string } }
+  name: { in: query, description: The tenant or namespace, schema: { type: string } }
+  sha256: { in: query, description: The checksum of deployed code, schema: { type: string } }
   try: { in: query, description: Keys that the code must load without an error, schema: { type: array, maxItems: 16, items: { type: string } } }
   version: { in: query, description: The version to restore; 0 is the loader in the configuration, schema: { type: integer, minimum: 0 } }
   If-Match: { in: header, description: Entity tags that the current value may have; * matches any value, schema: { type: string } }
@@ -397,7 +411,7 @@ problem:
     - 403 forbidden, cross-origin
     - 404 key-not-found, member-not-found, namespace-not-found, not-found
     - 405 method-not-allowed; 408 request-timeout; 415 unsupported-media-type; 421 misdirected-host
-    - 409 not-deployable, version-unavailable, deployment-conflict, wrong-type, version-not-newer, fill-refused, verify-in-progress; 412 precondition-failed; 428 version-required
+    - 409 not-deployable, not-home-region, version-unavailable, deployment-conflict, wrong-type, version-not-newer, fill-refused, verify-in-progress; 412 precondition-failed; 428 version-required
     - 413 value-too-large, set-too-large, batch-too-large, artifact-too-large
     - 422 invalid-artifact
     - 429 rate-limited
@@ -595,6 +609,7 @@ components:
         token: { type: string, description: The name of the token that deployed it }
         invalidate: { type: boolean }
         rollbackTo: { type: integer, description: The version whose code this one restored }
+        region: { type: string, description: The home region in which it was made }
     Deployments:
       type: object
       required: [version, deployments, instances]
@@ -616,6 +631,16 @@ components:
               error: { type: string, description: Why it cannot }
               seen: { type: string, format: date-time }
         absent: { type: array, description: The instances that have another configuration and do not report this namespace, items: { type: string } }
+        regions:
+          type: array
+          description: The other regions, if the request has asked for them. It is empty in a follower
+          items:
+            type: object
+            required: [region, state]
+            properties:
+              region: { type: string }
+              state: { enum: [current, behind, differs, refused, unreachable, not-following] }
+              error: { type: string }
     Counters: { type: object, additionalProperties: { type: integer, minimum: 0 } }
     Problem:
       type: object

@@ -16,6 +16,7 @@ import (
 type basis struct {
 	all    string
 	byPlan map[string]string
+	plans  map[string]string // of the plans alone, which regions can have in common
 }
 
 func basisOf(cfg *config.Config) basis {
@@ -24,9 +25,9 @@ func basisOf(cfg *config.Config) basis {
 	sections := effective.Of(&small)
 	common := []effective.Value{fieldOf(sections, "databases"), fieldOf(sections, "limits")}
 	plans := fieldOf(fieldOf(sections, "tenants"), "plans")
-	b := basis{all: digestOf(plans, common), byPlan: map[string]string{}}
+	b := basis{all: digestOf(plans, common), byPlan: map[string]string{}, plans: map[string]string{}}
 	for _, p := range plans.Fields {
-		b.byPlan[p.Name] = digestOf(p, common)
+		b.byPlan[p.Name], b.plans[p.Name] = digestOf(p, common), digestOf(p, nil)
 	}
 	return b
 }
@@ -59,4 +60,12 @@ func (c *Catalog) Basis() string {
 		return active.basis.all
 	}
 	return ""
+}
+
+// Plans returns a digest of each plan, by name. The caller must not modify it.
+func (c *Catalog) Plans() map[string]string {
+	if active := c.active.Load(); active != nil {
+		return active.basis.plans
+	}
+	return nil
 }

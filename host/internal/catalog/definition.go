@@ -100,6 +100,9 @@ func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
 	}
 	for name, fault := range offline {
 		d.tenant.Offline[name] = fmt.Errorf("the definition of namespace %s is no longer valid: %s", name, fault)
+		if fault == beingReplaced {
+			d.tenant.Offline[name] = fmt.Errorf("namespace %s is not ready: %s", name, fault)
+		}
 		// Its entries remain in Redis, so other regions must still invalidate them.
 		if kind := policy.Type(r.Namespaces[name]); d.shared != nil && (kind == policy.Cache || kind == policy.VersionedCache) {
 			d.shared[name] = c.offlineCache(cfg, r, name, kind)

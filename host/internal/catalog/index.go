@@ -17,6 +17,7 @@ type Entry struct {
 	Plan     string
 	Stored   string // the signed record
 	created  int64
+	copied   bool // it belongs to a home region
 
 	copies [2]records.Span // where each replica has a revision of it; guarded by the store's turn
 
@@ -54,7 +55,7 @@ func (e *Entry) use() *usedEntry {
 // claims maps keys to the entries that claim them. Lookups take no lock; changes need the store's turn.
 //
 // A key has several claims only if instances created them independently while Redis had lost data.
-// The oldest tenant then owns the key.
+// The oldest tenant then owns the key. A region's own tenant keeps its keys when copied ones claim them.
 type claims[K comparable] struct{ m sync.Map }
 
 // claim is an immutable list, ordered by age.
@@ -90,7 +91,7 @@ func (c *claims[K]) set(key K, id string, e *Entry) {
 	if e != nil {
 		entries = append(entries, e)
 	}
-	slices.SortFunc(entries, func(a, b *Entry) int { return cmp.Or(cmp.Compare(b.created, a.created), cmp.Compare(b.ID, a.ID)) })
+	slices.SortFunc(entries, func(a, b *Entry) int { return comparePrecedence(b, a) })
 	var first *claim
 	for _, e := range entries {
 		first = &claim{e, first}
@@ -100,6 +101,17 @@ func (c *claims[K]) set(key K, id string, e *Entry) {
 	} else {
 		c.m.Store(key, first)
 	}
+}
+
+// comparePrecedence is negative if a rather than b owns a key that both claim.
+func comparePrecedence(a, b *Entry) int {
+	switch {
+	case a.copied == b.copied:
+		return cmp.Or(cmp.Compare(a.created, b.created), cmp.Compare(a.ID, b.ID))
+	case a.copied:
+		return +1
+	}
+	return -1
 }
 
 // replace moves a tenant from its old keys to its new ones. A key that it keeps is never unclaimed.

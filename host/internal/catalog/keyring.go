@@ -49,6 +49,9 @@ func (k keyring) decode(stored string) (r Record, err error) {
 	if json.Unmarshal([]byte(body), &r) != nil || r.ID == "" {
 		return Record{}, records.ErrCorrupt
 	}
+	if r.Link.Format > linkFormat {
+		return Record{}, records.ErrNewerFormat
+	}
 	return r, nil
 }
 
@@ -111,7 +114,9 @@ func (k keyring) encrypt(tenantID, name, value string) map[string][]byte {
 func (k keyring) encryptAll(r Record, values map[string]string) map[string]Secret {
 	secrets := make(map[string]Secret, len(values))
 	for name, value := range values {
-		secrets[name] = Secret{Updated: r.Secrets[name].Updated, Sealed: k.encrypt(r.ID, name, value)}
+		secret := r.Secrets[name]
+		secret.Sealed = k.encrypt(r.ID, name, value)
+		secrets[name] = secret
 	}
 	return secrets
 }
@@ -134,11 +139,16 @@ func (k keyring) decryptAll(r Record) (map[string]string, error) {
 	return values, nil
 }
 
-// Verify checks that a stored record is authentic. Its errors are those of records.Signer.Verify.
-func (c *Catalog) Verify(stored string) error {
-	_, err := c.store.keys.Load().decode(stored)
-	return err
+// withID returns a record with another ID, for which its secrets are encrypted.
+func (k keyring) withID(r Record, id string) (Record, error) {
+	values, err := k.decryptAll(r)
+	r.ID = id
+	r.Secrets = k.encryptAll(r, values)
+	return r, err
 }
+
+// Decode returns a stored record if it is authentic. Its errors are those of records.Signer.Verify.
+func (c *Catalog) Decode(stored string) (Record, error) { return c.store.keys.Load().decode(stored) }
 
 // Secrets returns the values of a record's secrets by name.
 func (c *Catalog) Secrets(r Record) (map[string]string, error) {
@@ -155,9 +165,7 @@ func (c *Catalog) SetSecret(r *Record, name, value string) {
 
 // WithNewID returns a record as that of a new tenant, which inherits no data.
 func (c *Catalog) WithNewID(r Record) (Record, error) {
-	keys := c.store.keys.Load()
-	values, err := keys.decryptAll(r)
-	r.ID, r.Created, r.Purge = NewID(), time.Now().UnixMicro(), nil
-	r.Secrets = keys.encryptAll(r, values)
-	return r, err
+	r.Created, r.Purge, r.Unsent = time.Now().UnixMicro(), nil, Unsent{}
+	r.Link.ID, r.Link.Home = "", ""
+	return c.store.keys.Load().withID(r, NewID())
 }

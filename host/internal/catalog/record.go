@@ -49,6 +49,14 @@ type Record struct {
 	// Changes counts the tenant's own changes in the minute that began at ChangesSince.
 	Changes      int   `json:"changes,omitempty"`
 	ChangesSince int64 `json:"since,omitempty"`
+
+	// These are set only in regions with a home region. Release 0.3.0 drops them when it writes the record.
+	Link Link `json:"link,omitzero"`
+	// Adopted is the last revision in which the tenant was this region's own. Decided is set if the
+	// operator has ended that, so that the home region's deployments may replace this region's.
+	Adopted int64  `json:"adopted,omitempty"`
+	Decided bool   `json:"decided,omitempty"`
+	Unsent  Unsent `json:"unsent,omitzero"`
 }
 
 // Kind is what cannot change while a namespace has data: its type and, in a store, its codec.
@@ -65,7 +73,8 @@ type Token struct {
 	Namespaces       []string       `json:"ns,omitempty"` // empty: all of the tenant's
 	DefaultNamespace string         `json:"default,omitempty"`
 	Expires          int64          `json:"expires,omitempty"`
-	Issued           int64          `json:"issued"` // the revision that added it
+	Issued           int64          `json:"issued"`           // the revision that added it
+	Region           string         `json:"region,omitempty"` // where that was; see Link.Seen
 }
 
 func (t Token) digest() (d tenant.Digest) {
@@ -76,7 +85,8 @@ func (t Token) digest() (d tenant.Digest) {
 // Secret is an encrypted value.
 type Secret struct {
 	Updated int64             `json:"updated"`
-	Sealed  map[string][]byte `json:"sealed"` // by key ID
+	Sealed  map[string][]byte `json:"sealed"`           // by key ID
+	Region  string            `json:"region,omitempty"` // where it was written; see Link.Seen
 }
 
 // NewID returns the ID for a new tenant.
@@ -92,7 +102,7 @@ func TimeOf(microseconds int64) time.Time {
 
 // Next returns a copy of r with a new revision, which the caller may modify.
 func (r Record) Next() Record {
-	r.Revision = max(r.Revision+1, time.Now().UnixMicro())
+	r.Revision = r.nextRevision()
 	r.Purge, r.Tokens, r.Secrets = slices.Clone(r.Purge), slices.Clone(r.Tokens), maps.Clone(r.Secrets)
 	return r
 }
@@ -124,5 +134,6 @@ func (r Record) NeedsPurge() bool { return len(r.Purge) > 0 || r.Deleted && r.Na
 
 // Deletion returns the record that deletes the tenant.
 func (r Record) Deletion() Record {
-	return Record{ID: r.ID, Revision: r.Next().Revision, Name: r.Name, Deleted: true, Purge: slices.Concat(r.Purge, r.NamespaceNames())}
+	return Record{ID: r.ID, Revision: r.Next().Revision, Name: r.Name, Deleted: true, Purge: slices.Concat(r.Purge, r.NamespaceNames()),
+		Link: Link{Format: r.Link.Format, ID: r.Link.ID, Home: r.Link.Home}}
 }

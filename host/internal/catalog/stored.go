@@ -13,6 +13,9 @@ import (
 	"github.com/cocache/cocache/host/problem"
 )
 
+// beingReplaced takes a namespace offline until the data of its predecessor is gone.
+var beingReplaced = problem.Fault{Message: "the data of an earlier namespace is still being deleted in this region"}
+
 // stored is the document of a definition, with what is needed to read it.
 type stored struct {
 	cfg     *config.Config
@@ -61,15 +64,18 @@ func (c *Catalog) readServable(cfg *config.Config, r Record) (own *config.Config
 	}
 	own, faults = s.read(s.root)
 	all := s.root.Get("namespaces")
-	if len(faults) == 0 || all == nil {
+	if len(faults) == 0 && !slices.ContainsFunc(r.Purge, r.IsBeingReplaced) || all == nil {
 		return own, nil, faults
 	}
 	// A fault's path does not always name its namespace, so each is tried with only its inputs.
 	offline = map[string]problem.Fault{}
 	for _, e := range all.Entries {
-		_, faults := s.read(s.root.Only().With("namespaces", all.Only(withInputs(all, e.Name)...)))
+		inputs := withInputs(all, e.Name)
+		_, faults := s.read(s.root.Only().With("namespaces", all.Only(inputs...)))
 		if len(faults) > 0 {
 			offline[e.Name] = faults[0]
+		} else if slices.ContainsFunc(inputs, r.IsBeingReplaced) {
+			offline[e.Name] = beingReplaced
 		}
 	}
 	s.screen.Offline = slices.Collect(maps.Keys(offline))

@@ -39,7 +39,8 @@ type Follower struct {
 
 	// Used only in the namespace's turn.
 	saved   savedCopy
-	resting bool // the last report said so
+	resting bool    // the last report said so
+	noted   *uint64 // the revision in Redis of which the manager's watcher was told last
 
 	settings     atomic.Pointer[settings]
 	watch        watch

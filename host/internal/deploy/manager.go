@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/runtime/notice"
 )
 
 const (
@@ -73,6 +74,10 @@ type Manager struct {
 	stopRotation atomic.Pointer[context.CancelFunc]
 	resigned     atomic.Pointer[config.Deploy] // whose keys have signed the tenants' deployments
 
+	region     atomic.Pointer[config.Region]
+	watcher    atomic.Pointer[func(namespace string)] // see Watch
+	copyNotice notice.Notice
+
 	held      sync.Map // the reason by namespace; see Hold
 	maxSeries atomic.Int64
 	pauses    pauseDetector
@@ -96,6 +101,7 @@ func NewManager(redis records.Redis, instances *roster.Roster, log *slog.Logger)
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.withdrawing, m.stopWithdrawing = context.WithCancel(context.Background())
 	m.pauses.start = time.Now()
+	m.SetRegion(config.Region{})
 	return m
 }
 
@@ -180,11 +186,14 @@ func (m *Manager) poller() func() {
 		changed, complete := changedBetween(m.ctx, m.redis, last, current)
 		if !complete {
 			m.restoreDue.notify()
+			m.notifyWatcher("")
+			m.announced(current.namespace)
 		}
 		if wasOffline || !complete {
 			m.syncAll()
 		}
 		for _, namespace := range changed {
+			m.announced(namespace)
 			if f, err := m.follower(namespace); err == nil {
 				f.watch.begin(m.pauses.now())
 				f.wake(urgent)

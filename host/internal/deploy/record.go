@@ -23,6 +23,7 @@ type Deployment struct {
 	Token      string        `json:"token,omitempty"` // the token's name
 	Invalidate bool          `json:"invalidate,omitempty"`
 	RollbackTo *uint64       `json:"rollbackTo,omitempty"`
+	Region     string        `json:"region,omitempty"` // the home region in which it was made, if there was one
 }
 
 // record is the deployment history of a namespace. The zero record has no deployments.
@@ -36,6 +37,9 @@ type record struct {
 	// Former is the history of an earlier namespace with this name. It is kept for Inherit until the
 	// next deployment.
 	Former []Deployment `json:"former,omitempty"`
+	// These are set in a record that was last written for another region. Earlier releases drop them.
+	Source  Source  `json:"source,omitzero"`
+	Dispute Dispute `json:"dispute,omitzero"`
 }
 
 // live returns the current deployment, which has version 0 if there is none.
@@ -54,7 +58,7 @@ func (r record) with(d Deployment, maxHistory int) record {
 	if d.Invalidate {
 		r.Generation = max(r.Generation+1, now)
 	}
-	r.Former = nil
+	r.Former, r.Source, r.Dispute = nil, Source{}, Dispute{}
 	r.History = slices.Concat([]Deployment{d}, r.History[:min(len(r.History), maxHistory-1)])
 	return r
 }
@@ -159,12 +163,19 @@ func (s signer) resign(stored string) (signed string, needed bool) {
 
 // decode returns an authentic record, and whether every key has signed it.
 func (s signer) decode(stored string) (r record, signedByAll bool, err error) {
+	if signedByAll, err = s.decodeInto(stored, &r); err != nil {
+		return record{}, false, err
+	}
+	return r, signedByAll, nil
+}
+
+func (s signer) decodeInto(stored string, target any) (signedByAll bool, err error) {
 	header, body, _ := strings.Cut(stored, "\n")
-	if signedByAll, err = s.Verify(header, body); err == nil && json.Unmarshal([]byte(body), &r) != nil {
+	if signedByAll, err = s.Verify(header, body); err == nil && json.Unmarshal([]byte(body), target) != nil {
 		err = errCorrupt
 	}
 	if err != nil {
-		return record{}, false, fmt.Errorf("the deployment record is %w", err)
+		return false, fmt.Errorf("the deployment record is %w", err)
 	}
-	return r, signedByAll, nil
+	return signedByAll, nil
 }

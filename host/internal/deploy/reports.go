@@ -37,20 +37,23 @@ func (s store) reports() roster.Reports[report] {
 	return roster.Reports[report]{Redis: s.redis, Key: records.DeployReports.Key(s.namespace)}
 }
 
-// instances returns this instance's current report, and those of the others that are still running.
-func (f *Follower) instances(ctx context.Context) ([]Instance, error) {
-	reports, err := f.store.reports().Read(ctx)
+func (i Instance) runs(d Deployment) bool {
+	return i.Version == d.Version && i.SHA256 == d.SHA256 && i.Error == ""
+}
+
+// reportsOf returns the reports of the instances that are still running.
+func (m *Manager) reportsOf(ctx context.Context, namespace string) (all []Instance, _ error) {
+	reports, err := store{m.redis, namespace}.reports().Read(ctx)
 	var present []presence
 	if err == nil && slices.ContainsFunc(reports, func(r report) bool { return r.Resting }) {
-		present, err = f.m.presences().Read(ctx)
+		present, err = m.presences().Read(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
-	all := []Instance{f.instance()}
 	for _, r := range reports {
 		at := slices.IndexFunc(present, func(p presence) bool { return p.ID == r.ID })
-		if r.ID == f.m.id || r.Resting && at < 0 {
+		if r.Resting && at < 0 {
 			continue
 		}
 		if r.Resting {
@@ -58,6 +61,16 @@ func (f *Follower) instances(ctx context.Context) ([]Instance, error) {
 		}
 		all = append(all, r.Instance)
 	}
+	return all, nil
+}
+
+// instances is reportsOf with this instance's current report.
+func (f *Follower) instances(ctx context.Context) ([]Instance, error) {
+	all, err := f.m.reportsOf(ctx, f.name)
+	if err != nil {
+		return nil, err
+	}
+	all = append(slices.DeleteFunc(all, func(i Instance) bool { return i.ID == f.m.id }), f.instance())
 	slices.SortFunc(all, func(a, b Instance) int { return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.ID, b.ID)) })
 	return all, nil
 }

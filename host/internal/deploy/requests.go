@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -90,7 +90,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 	r := f.known()
 	live := r.live()
 	for i, instance := range instances {
-		instances[i].Current = instance.Version == live.Version && instance.SHA256 == live.SHA256 && instance.Error == ""
+		instances[i].Current = instance.runs(live)
 	}
 	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances, Absent: m.absent(ctx, instances)}, nil
 }
@@ -100,6 +100,9 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 	f, err := m.follower(req.Namespace)
 	if err != nil {
 		return Deployment{}, err
+	}
+	if refused := homeregion.Refuse(*m.region.Load()); refused != nil && !req.DryRun {
+		return Deployment{}, refused
 	}
 	if err := f.attempts.take(f.settings.Load().MaxPerMinute); err != nil {
 		m.counters.attempt(outcomeLimited)
@@ -150,6 +153,7 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 		return Deployment{}, &RejectedError{err}
 	}
 	release.Token, release.Invalidate, release.Time = req.Token, req.Invalidate, time.Now().UTC().Truncate(time.Millisecond)
+	release.Region = f.m.region.Load().Home
 	if req.DryRun {
 		return release.Deployment, nil
 	}
@@ -221,13 +225,7 @@ func (f *Follower) readForUpdate(ctx context.Context) (storedRecord, error) {
 // settleArtifacts keeps the new artifact and deletes those that left the history. If a concurrent
 // deployment has just reused one of those, the next sync restores it.
 func (f *Follower) settleArtifacts(ctx context.Context, old, next record) {
-	err := f.restoreArtifact(ctx, next.live())
-	for _, d := range slices.Concat(old.History, old.Former) {
-		if d.SHA256 != "" && !next.uses(d.SHA256) {
-			err = errors.Join(err, f.store.deleteArtifact(ctx, d.SHA256))
-		}
-	}
-	if err != nil {
+	if err := errors.Join(f.restoreArtifact(ctx, next.live()), f.store.deleteUnused(ctx, old, next)); err != nil {
 		f.log.Warn("failed to clean up deployment artifacts in Redis", "error", err)
 	}
 }

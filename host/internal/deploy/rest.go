@@ -84,6 +84,7 @@ func (f *Follower) askForRepair(ctx context.Context) {
 func (m *Manager) suspectLoss() {
 	if !m.watch.active(m.pauses.now()) {
 		m.restoreDue.notify()
+		m.notifyWatcher("")
 		m.syncAll()
 	}
 }

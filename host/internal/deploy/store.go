@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -80,6 +81,23 @@ func (s store) keep(ctx context.Context, sum string) (bool, error) {
 
 func (s store) deleteArtifact(ctx context.Context, sum string) error {
 	_, err := deleteKey(ctx, s.redis, s.artifactKey(sum))
+	return err
+}
+
+// has reports whether an artifact exists with the size that d states.
+func (s store) has(ctx context.Context, d Deployment) (bool, error) {
+	last := strconv.Itoa(d.Bytes - 1)
+	reply, err := s.redis.Eval(ctx, chunkScript, s.artifactKey(d.SHA256), last, last)
+	return len(reply) > 0 && reply[0] != "", err
+}
+
+// deleteUnused deletes the artifacts that a record's successor no longer has.
+func (s store) deleteUnused(ctx context.Context, old, next record) (err error) {
+	for _, d := range slices.Concat(old.History, old.Former) {
+		if d.SHA256 != "" && !next.uses(d.SHA256) {
+			err = errors.Join(err, s.deleteArtifact(ctx, d.SHA256))
+		}
+	}
 	return err
 }
 

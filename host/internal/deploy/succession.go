@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -124,6 +125,9 @@ func (m *Manager) Inherit(ctx context.Context, namespace string) (Deployment, er
 	f, err := m.follower(namespace)
 	if err != nil {
 		return Deployment{}, err
+	}
+	if refused := homeregion.Refuse(*m.region.Load()); refused != nil {
+		return Deployment{}, refused
 	}
 	stored, err := f.readForUpdate(ctx)
 	if err != nil {

@@ -26,6 +26,10 @@ func (m *Manager) enqueue(namespace string, p priority) {
 // sync brings an open namespace up to date, reports the result, and schedules the next sync.
 func (f *Follower) sync(ctx context.Context) {
 	stored, err := f.read(ctx)
+	if err == nil && (f.noted == nil || *f.noted != stored.revision) { // also if its announcement was lost
+		f.noted = &stored.revision
+		f.m.notifyWatcher(f.name)
+	}
 	f.advance(ctx)
 	err = f.restore(ctx, stored, err)
 	if _, ofRedis := errors.AsType[*l1.Error](err); err != nil && !ofRedis && f.recordNotice.Due() { // l1 logs its own errors

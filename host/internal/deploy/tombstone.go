@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/records"
 )
 
@@ -41,6 +42,10 @@ func (s store) unlessPurged(ctx context.Context, signer signer, r record, stored
 func (h *History) Revoke(ctx context.Context) error {
 	if len(h.record.History)+len(h.record.Former) == 0 {
 		return nil
+	}
+	_, closed := h.m.follower(h.store.namespace)
+	if refused := homeregion.Refuse(*h.m.region.Load()); refused != nil && closed == nil && h.record.Source.Home != "" {
+		return refused // the history would be copied again at once
 	}
 	tombstone := h.record.replaced(nil, nil)
 	tombstone.Revision = h.record.Revision + 1 // a fast clock must not outrank later deployments

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"context"
 	"log/slog"
 	"net/http"
 	"reflect"
@@ -20,6 +21,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/jwtauth"
 	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/tenantlog"
@@ -46,6 +48,7 @@ type Handlers struct {
 	Deployments *deploy.Manager
 	Logs        *tenantlog.Store
 	Region      *region.Region // may be nil
+	Mirror      *mirror.Mirror // may be nil
 	Lifecycle   *lifecycle.Lifecycle
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
@@ -129,6 +132,10 @@ func (h *Handlers) build(view *registry.View) *protocols {
 		Loopback: isLoopback(cfg.Listen.HTTP), Hosts: cfg.Listen.HTTP.Hosts,
 		Deployments: h.Deployments, Logs: h.Logs, Region: h.Region, Fallback: admin.Probes(adminOptions),
 		Logger: h.Log, Observe: h.Metrics.Request, Trace: h.traceRequest(), Explain: admin.Explain, UntilStop: h.Lifecycle.UntilStop,
+		RegionRecords: h.Mirror.Serve,
+		RegionRollout: func(ctx context.Context, namespace string, operator bool) (any, error) {
+			return h.Mirror.DeploymentRollout(ctx, namespace, operator)
+		},
 		Latest:   func() *tenant.Access { return h.active().tokens },
 		Failed:   func() { h.Metrics.AuthFailed("http") },
 		Draining: func() bool { return h.Lifecycle.Stage() == lifecycle.Draining },

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/fleet"
 	"github.com/cocache/cocache/host/internal/lifecycle"
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region"
@@ -27,7 +28,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 )
 
-// Parts are what an Operator reports on. All are required, except Region.
+// Parts are what an Operator reports on. All are required, except Region and Mirror.
 type Parts struct {
 	Lifecycle   *lifecycle.Lifecycle
 	Backend     *backend.Backend
@@ -36,6 +37,7 @@ type Parts struct {
 	Reloader    *reload.Reloader
 	Replication *replication.Consumers
 	Region      *region.Region
+	Mirror      *mirror.Mirror
 	FileNames   *purge.Names
 	Removals    *purge.Queue
 	Deployments *deploy.Manager

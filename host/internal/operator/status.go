@@ -26,7 +26,7 @@ func (o *Operator) Status(ctx context.Context) admin.Status {
 	if last := o.Reloader.Last(); last != nil {
 		status.Configuration.LastReload = &admin.Reload{At: last.At, OK: last.Err == nil, Errors: faultsOf(last.Err)}
 	}
-	return o.addRegion(o.Replication.AddStatus(status), view.Config.Region.Name)
+	return o.addRegion(o.Replication.AddStatus(status), view.Config.Region)
 }
 
 // Instances returns the fleet, or nil if Redis does not answer.

@@ -16,6 +16,8 @@ func CheckToken(r *field.Reader, n *document.Node, t tenant.Token) {
 	}
 	if slices.Contains(t.Scopes, tenant.Replicate) {
 		r.Fail(n.Get("scopes"), "a tenant's token cannot have the replicate scope, which reads the invalidated keys of all tenants")
+	} else if slices.Contains(t.Scopes, tenant.ReplicateTenants) {
+		r.Fail(n.Get("scopes"), "a tenant's token cannot have the replicate-tenants scope, which reads the records of all tenants")
 	}
 	switch list := n.Get("namespaces"); {
 	case list == nil || r.Failed(list) || slices.Contains(t.Namespaces, tenant.All):

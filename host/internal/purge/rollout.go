@@ -7,6 +7,7 @@ package purge
 // report, and the others answer in theirs. No instance parses a definition that nobody asks about.
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -142,4 +143,14 @@ func (q *Queue) answer(basis string, ids []string) {
 		q.verdicts, q.verdictsBasis = verdicts, basis
 		notify(q.reportDue)
 	}
+}
+
+// Served sums up Rollout: whether every instance serves the tenant, or else why one cannot.
+func (q *Queue) Served(ctx context.Context, id string) (complete bool, refusal string, _ error) {
+	all, err := q.Rollout(ctx, id)
+	complete = err == nil
+	for _, r := range all {
+		complete, refusal = complete && r.Current, cmp.Or(refusal, r.Refusal)
+	}
+	return complete, refusal, err
 }

@@ -61,6 +61,7 @@ var (
 	Instances        = Kind{"!instances", Service}
 	Activity         = Kind{"!activity:v1:{instance}", Service}
 	RegionPeers      = Kind{"!region:peers", Service}
+	RegionCopies     = Kind{"!region:copies:{peer}", Service}
 
 	// Package internal/regionlog builds these keys.
 	RegionLog      = Kind{"!region:log", Service}
@@ -71,7 +72,7 @@ var (
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension, Usage,
 		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
-		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionCopies, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

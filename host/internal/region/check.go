@@ -28,6 +28,9 @@ func Check(ctx context.Context, cfg *config.Config) error {
 			c := newClient(cfg.Region.Name, p)
 			defer c.close()
 			_, results[i] = c.pull(ctx, "", 0)
+			if home := cfg.Region.Home; results[i] == nil && (home == p.Name || home == cfg.Region.Name) {
+				results[i] = c.checkRecords(ctx)
+			}
 		})
 	}
 	pulls.Wait()

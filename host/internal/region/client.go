@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/regionlog"
 )
 
@@ -22,9 +23,11 @@ const (
 	// maxResponseBytes leaves room for later releases to send larger batches.
 	maxResponseBytes = 4 * regionlog.MaxBatchBytes
 	connectTimeout   = 5 * time.Second
+	// maxIdleConnections covers the parallel downloads of deployed code.
+	maxIdleConnections = 32
 )
 
-// client reads the log of one peer.
+// client reads the log and the records of one peer.
 type client struct {
 	self string // this region's name
 	peer config.Peer
@@ -40,7 +43,8 @@ func newClient(self string, p config.Peer) *client {
 		settings.RootCAs.AppendCertsFromPEM([]byte(p.CA)) // package config has checked it
 	}
 	return &client{self: self, peer: p, transport: &http.Transport{TLSClientConfig: settings, TLSHandshakeTimeout: connectTimeout,
-		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: 64 << 10}}
+		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: maxIdleConnections,
+		MaxResponseHeaderBytes: 64 << 10}}
 }
 
 // close may be called on nil, and during a pull.
@@ -64,12 +68,12 @@ func wrongSetting(field, format string, args ...any) error {
 
 // pull returns the records after cursor. Its errors quote what the peer has sent.
 func (c *client) pull(ctx context.Context, cursor string, wait time.Duration) (regionlog.Batch, error) {
-	status, body, err := c.get(ctx, url.Values{"cursor": {cursor}, "wait": {fmt.Sprintf("%dms", wait.Milliseconds())}})
+	status, body, err := c.get(ctx, logPath, url.Values{"cursor": {cursor}, "wait": {fmt.Sprintf("%dms", wait.Milliseconds())}}, maxResponseBytes)
 	if err != nil {
 		return regionlog.Batch{}, err
 	}
 	if status != http.StatusOK {
-		return regionlog.Batch{}, c.refusal(status, body)
+		return regionlog.Batch{}, c.refusal(status, body, tenant.Replicate)
 	}
 	var batch regionlog.Batch
 	switch err := json.Unmarshal(body, &batch); {
@@ -83,8 +87,8 @@ func (c *client) pull(ctx context.Context, cursor string, wait time.Duration) (r
 	return batch, nil
 }
 
-func (c *client) get(ctx context.Context, query url.Values) (status int, body []byte, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.peer.URL+logPath+"?"+query.Encode(), nil)
+func (c *client) get(ctx context.Context, path string, query url.Values, maxBytes int) (status int, body []byte, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.peer.URL+path+"?"+query.Encode(), nil)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -98,16 +102,16 @@ func (c *client) get(ctx context.Context, query url.Values) (status int, body []
 		return 0, nil, fmt.Errorf("request %s: %w", c.peer.URL, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if body, err = io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1)); err != nil {
+	if body, err = io.ReadAll(io.LimitReader(resp.Body, int64(maxBytes)+1)); err != nil {
 		return 0, nil, fmt.Errorf("read the response of %s: %w", c.peer.URL, err)
 	}
-	if len(body) > maxResponseBytes {
-		return 0, nil, wrongSetting("url", "the response of %s exceeds %d bytes", c.peer.URL, maxResponseBytes)
+	if len(body) > maxBytes {
+		return 0, nil, wrongSetting("url", "the response of %s exceeds %d bytes", c.peer.URL, maxBytes)
 	}
 	return resp.StatusCode, body, nil
 }
 
-func (c *client) refusal(status int, body []byte) error {
+func (c *client) refusal(status int, body []byte, scope tenant.Scope) error {
 	var p struct{ Detail string }
 	answer := fmt.Sprintf("%s answered %d", c.peer.URL, status)
 	if json.Unmarshal(body, &p) == nil && p.Detail != "" {
@@ -115,7 +119,7 @@ func (c *client) refusal(status int, body []byte) error {
 	}
 	switch {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return wrongSetting("token", "%s; the peer's auth.tokens must list this token with the replicate scope", answer)
+		return wrongSetting("token", "%s; the peer's auth.tokens must list this token with the %s scope", answer, scope)
 	case status == http.StatusNotFound:
 		return wrongSetting("url", "%s; it must be the HTTP listener of cocache 0.3.0 or later, with a region section", answer)
 	case status >= 300 && status < 400:

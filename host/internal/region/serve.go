@@ -22,7 +22,7 @@ func (r *Region) AllowAnonymous() *problem.Problem {
 		return nil
 	}
 	return &problem.Problem{Status: http.StatusForbidden, Code: "forbidden",
-		Detail: "the region log requires a token with the replicate scope, and this service has no auth.tokens"}
+		Detail: "other regions need a token with the replicate scope, and this service has no auth.tokens"}
 }
 
 // Pull answers a peer's request for the log. It holds no namespace, and ends when the service is

@@ -28,6 +28,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/lifecycle"
 	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/registry"
@@ -59,6 +60,7 @@ type Options struct {
 	Tenants     *tenants.Manager
 	Replication *replication.Consumers
 	Region      *region.Region
+	Mirror      *mirror.Mirror
 	Metrics     *metrics.Metrics
 	Lifecycle   *lifecycle.Lifecycle
 	Systemd     *notify.Manager
@@ -255,6 +257,7 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	r.opts.Tenants.RotateKeys()
 	r.opts.Replication.Apply(cfg)
 	r.opts.Region.Apply(cfg)
+	r.opts.Mirror.Apply(cfg)
 	r.opts.Roster.SetConfigDigest(cfg.Digest())
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/usage"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -35,6 +36,8 @@ type Tenant struct {
 	Purging []string `json:"purging,omitempty"`
 	// Undeleted names the instances that cannot delete their files of the removed data. They keep trying.
 	Undeleted []string `json:"undeleted,omitempty"`
+	// Unsent is what this region had, and its new home region never got.
+	Unsent *Unsent `json:"unsent,omitempty"`
 	// Errors explain why the definition no longer fits its plan, on the instance that answers.
 	Errors []problem.Fault `json:"errors,omitempty"`
 	// Overlaps describe the tenant's names that another owner also has. Only the operator sees them.
@@ -42,6 +45,15 @@ type Tenant struct {
 	// Warnings name the invalidate-on rules that are not applied.
 	Warnings []problem.Fault `json:"warnings,omitempty"`
 	Rollout  Rollout         `json:"rollout,omitzero"`
+}
+
+// Unsent describes changes that a promotion has undone.
+type Unsent struct {
+	Changes []string `json:"changes"`
+	// Definition is set if it was one of them. It can be applied in the home region.
+	Definition json.RawMessage `json:"definition,omitempty"`
+	// Stores are those that only that definition had. This region still has their data.
+	Stores []string `json:"stores,omitempty"`
 }
 
 // Rollout tells which instances serve the latest change of a tenant.
@@ -117,6 +129,9 @@ type UsageHistory struct {
 	usage.Statement
 	// Earlier has the deleted tenants that had the name before, latest first. Only the operator sees them.
 	Earlier []usage.Statement `json:"earlier,omitempty"`
+	// Regions and Total are set on request. Regions starts with this one. Total leaves out those with an error.
+	Regions []mirror.RegionUsage `json:"regions,omitempty"`
+	Total   *usage.Usage         `json:"total,omitempty"`
 }
 
 // TokenRequest is the body of a request that issues a token.

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/problem"
@@ -56,6 +57,9 @@ type ImportOptions struct {
 func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o ImportOptions) (result Imported, _ *problem.Problem) {
 	cfg, refused := m.config()
 	if refused != nil {
+		return result, refused
+	}
+	if refused := homeregion.Refuse(cfg.Region); refused != nil {
 		return result, refused
 	}
 	result.DryRun, result.Reasons = o.DryRun, map[string]string{}
@@ -126,11 +130,14 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, unw
 				// The record keeps its ID and revision, so that the tenant finds its data and a later copy
 				// still outranks it. Only a tenant that was deleted since the export gets a new ID.
 				result.Created = append(result.Created, r.Name)
-				if t.Entry(r.ID) != nil {
+				if t.Entry(r.ID) != nil || m.opts.Mirror.Knows(r) {
 					result.Revived = append(result.Revived, r.Name)
 					if r, err = m.catalog.WithNewID(r); err != nil {
 						return nil, err
 					}
+				}
+				if cfg.Region.Home != "" {
+					r.Claim(cfg.Region.Home)
 				}
 				created = append(created, r)
 			}

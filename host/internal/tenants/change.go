@@ -99,6 +99,8 @@ type change struct {
 	caller         Caller
 	// removal exempts it from the limit on changes, so that a leaked token can always be revoked.
 	removal bool
+	// regional allows it in a follower, because it writes nothing or concerns only this region.
+	regional bool
 	// edit modifies the next revision of the record, whose ID is empty if the tenant does not exist.
 	// It returns false if there is nothing to write. It may be called several times.
 	edit func(t catalog.Turn, r *catalog.Record) (write bool, _ *problem.Problem)
@@ -128,8 +130,11 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 		if refused := c.caller.Reauthorize(); refused != nil {
 			return nil, refused
 		}
-		var refused *problem.Problem
 		r = m.latest(c.tenant).Next()
+		refused := checkRegion(cfg.Region, c, r)
+		if refused != nil {
+			return nil, refused
+		}
 		written, refused = c.edit(t, &r)
 		if written && refused == nil && !c.removal && !c.caller.Operator {
 			refused = countChange(&r, cfg.Tenants.Plans[r.Plan])
@@ -140,6 +145,7 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 		case !written:
 			return nil, nil
 		}
+		link(cfg.Region, &r)
 		return append(displaced(t, r), r), nil
 	}))
 	attrs := []any{"tenant", c.tenant, "plan", r.Plan, "version", r.Version}

@@ -29,6 +29,9 @@ func describe(r catalog.Record) Tenant {
 		_ = json.Unmarshal(r.Definition, &t.Definition) // it was valid when it was stored
 		t.Plan, t.ETag = r.Plan, etagOf(r)
 	}
+	if u := r.Unsent; len(u.Changes)+len(u.Stores) > 0 {
+		t.Unsent = &Unsent{Changes: u.Changes, Definition: u.Definition, Stores: slices.Sorted(maps.Keys(u.Stores))}
+	}
 	for _, token := range r.Tokens {
 		t.Tokens = append(t.Tokens, describeToken(token))
 	}

@@ -54,7 +54,7 @@ func (m *Manager) readExport(export io.Reader, maxLine int) (records []string, _
 		case strings.HasPrefix(line, exportEnd):
 			return nil, problem.InvalidRequest(fmt.Sprintf("the export has %d records, but line %d states another number; to import only some tenants, name them instead of editing it", len(records), number))
 		default:
-			if err := m.catalog.Verify(line); err != nil {
+			if _, err := m.catalog.Decode(line); err != nil {
 				return nil, problem.InvalidRequest(fmt.Sprintf("line %d of the export is %v", number, err))
 			}
 			records = append(records, strings.Clone(line))

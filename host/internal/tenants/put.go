@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/purge"
@@ -32,7 +33,7 @@ const (
 )
 
 // readOnlyFields are ignored in a definition, so that a response can be edited and sent back.
-var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted errors overlaps rollout changed dryRun dropped warnings")
+var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted unsent errors overlaps rollout changed dryRun dropped warnings")
 
 var configFields = sync.OnceValue(config.Fields)
 
@@ -62,6 +63,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if !access.Names.Pattern.MatchString(req.Name) {
 		return Applied{}, problem.InvalidRequest("invalid tenant name; use " + access.Names.Rule)
 	}
+	if refused := homeregion.Refuse(cfg.Region); refused != nil && !req.DryRun { // before any work
+		return Applied{}, refused
+	}
 	if err := m.catalog.Refresh(ctx); err != nil {
 		return Applied{}, explain(err)
 	}
@@ -82,7 +86,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if before.ID == "" {
 		action = "create"
 	}
-	r, refused := m.applyReusingNames(ctx, change{action: action, tenant: req.Name, caller: c, edit: func(t catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
+	r, refused := m.applyReusingNames(ctx, change{action: action, tenant: req.Name, caller: c, regional: req.DryRun, edit: func(t catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
 		if refused := req.check(*r); refused != nil {
 			return false, refused
 		}
@@ -278,18 +282,24 @@ func checkReplacement(r, next catalog.Record, confirmed []string) (dropped []str
 			return nil, refusal(http.StatusConflict, "namespace-deleting", "the data of the removed namespace %s is still being deleted; try again in a minute, because the deletion may wait for limits.max-scans-per-minute; if the tenant lists an instance as undeleted, the operator must repair that first", name)
 		}
 	}
-	var unconfirmed []string
+	var stores []string
 	for _, name := range r.NamespaceNames() {
 		if _, kept := next.Namespaces[name]; kept {
 			continue
 		}
 		dropped = append(dropped, name)
-		if r.Namespaces[name].IsStore() && !slices.Contains(confirmed, name) {
-			unconfirmed = append(unconfirmed, name)
+		if r.Namespaces[name].IsStore() {
+			stores = append(stores, name)
 		}
 	}
+	return dropped, confirmStores(stores, confirmed)
+}
+
+// confirmStores refuses to remove stores that the request does not name.
+func confirmStores(stores, confirmed []string) *problem.Problem {
+	unconfirmed := slices.DeleteFunc(slices.Clone(stores), func(name string) bool { return slices.Contains(confirmed, name) })
 	if len(unconfirmed) > 0 {
-		return nil, refusal(http.StatusConflict, "confirmation-required", "removing a store deletes its data; confirm that with drop-stores=%s", strings.Join(unconfirmed, ","))
+		return refusal(http.StatusConflict, "confirmation-required", "removing a store deletes its data; confirm that with drop-stores=%s", strings.Join(unconfirmed, ","))
 	}
-	return dropped, nil
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/usage"
@@ -50,6 +51,7 @@ type Options struct {
 	Removals    *purge.Queue
 	Usage       Usage
 	Deployments Deployments
+	Mirror      *mirror.Mirror // nil without a region section
 	// ChargeCPU receives the time spent on parsing for an existing tenant. It may be nil.
 	ChargeCPU func(tenant, id string, cpu time.Duration)
 	Log       *slog.Logger

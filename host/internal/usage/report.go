@@ -69,6 +69,18 @@ func (l *Ledger) Report(ctx context.Context, tenant, id string, namespaces []str
 	return report, nil
 }
 
+// Add adds other's figures to u's.
+func (u *Usage) Add(other Usage) {
+	u.Reads += other.Reads
+	u.Writes += other.Writes
+	u.Loads += other.Loads
+	u.CPUSeconds += other.CPUSeconds
+	u.EgressBytes += other.EgressBytes
+	u.EgressSentBytes += other.EgressSentBytes
+	u.EgressReceivedBytes += other.EgressReceivedBytes
+	u.StorageBytes += other.StorageBytes
+}
+
 // report returns the counts of a record, without storage.
 func (r record) report(tenant string) Report {
 	report := Report{Tenant: tenant, Since: r.since, Updated: r.updated, Namespaces: map[string]Usage{}}

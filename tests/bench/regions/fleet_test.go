@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -40,9 +39,7 @@ type fleet struct {
 	client        http.Client
 }
 
-func startFleet(t *testing.T) *fleet {
-	binary := filepath.Join(t.TempDir(), "cocache-run")
-	servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false", "-o", binary, "./cmd/cocache-run")
+func startFleet(t *testing.T, binary string) *fleet {
 	launch := func(region string) *servicetest.Process {
 		text := fmt.Sprintf(config, sha256.Sum256([]byte(token)), sha256.Sum256([]byte(peerToken))) + region
 		return servicetest.Shell{Env: []string{"REDIS=" + redistest.Start(t).Addr}}.Launch(t, binary, servicetest.WriteFile(t, t.TempDir(), "config.yaml", text))

@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package regions measures invalidation across regions through cocache-run. It takes about two
-// minutes and needs redis-server:
+// Package regions measures how invalidations and tenants cross regions, through cocache-run. It takes
+// about five minutes and needs redis-server:
 //
 //	go test -C tests/bench ./regions -v -results RESULTS.md
 //
@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -31,6 +32,7 @@ var (
 	duration = flag.Duration("duration", 30*time.Second, "duration of the latency measurement, and of each comparison of costs")
 	rate     = flag.Int("rate", 1000, "invalidations per second")
 	backlog  = flag.Int("backlog", 100_000, "invalidations during the partition")
+	tenants  = flag.Int("tenants", 10_000, "tenants that a new follower copies")
 )
 
 const (
@@ -49,19 +51,27 @@ type bench struct {
 
 func TestRegions(t *testing.T) {
 	prereq.OptIn(t, *results != "", "-results FILE")
-	b := &bench{fleet: startFleet(t)}
-	t.Run("latency", b.latency)
-	t.Run("backlog", b.backlog)
-	t.Run("cost", b.cost)
+	b, binary := new(bench), filepath.Join(t.TempDir(), "cocache-run")
+	servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false", "-o", binary, "./cmd/cocache-run")
+	t.Run("invalidations", func(t *testing.T) {
+		b.fleet = startFleet(t, binary)
+		t.Run("latency", b.latency)
+		t.Run("backlog", b.backlog)
+		t.Run("cost", b.cost)
+	})
+	t.Run("tenants", func(t *testing.T) { b.tenants(t, binary) })
 	if t.Failed() {
 		return
 	}
-	page := fmt.Sprintf("# Invalidation across regions\n\n`go test -C tests/bench ./regions -v -results RESULTS.md` with %s on %d %s CPUs, which all instances share\n"+
+	page := fmt.Sprintf("# Invalidations and tenants across regions\n\n`go test -C tests/bench ./regions -v -results RESULTS.md` with %s on %d %s CPUs, which all instances share\n"+
 		"with their servers of %s and the load generator. A proxy adds %s of round-trip time between the regions.\n\n"+
 		"- **Latency.** One invalidation in %d is timed, from sending its `DELETE` until a read in the other region no longer finds the value, which was in memory.\n"+
 		"- **Backlog.** Every key is cached in the other region. The time runs from the end of a partition until the last key is gone, and includes the follower's pause before it reconnects.\n"+
 		"- **Cost.** An instance with `region` and one without take turns at `DELETE` over HTTP. The figure is the elapsed time per invalidation, as the median of %d turns.\n"+
-		"  The peer does not pull meanwhile, because its work would use the same CPUs.\n\n| workload | result | target | met |\n|---|---|---|---|\n%s",
+		"  The peer does not pull meanwhile, because its work would use the same CPUs.\n"+
+		"- **Tenants.** Three regions have one instance each. A change is timed from its request to the home region until the last region shows it. A new tenant gets a definition with a script, and a token.\n"+
+		"- **A new follower** starts with an empty Redis and disk, and gets a read every 10 ms. Each tenant has a token and a secret, and one in ten has deployed code. The time ends when the follower reports that it has everything.\n"+
+		"- **Idle cost.** Redis counts the commands of the same instance with and without `home`, including those in scripts.\n\n| workload | result | target | met |\n|---|---|---|---|\n%s",
 		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, redistest.Version(t), roundTrip, probeEvery, turns, &b.table)
 	t.Log("\n" + page)
 	if err := os.WriteFile(*results, []byte(page), 0o644); err != nil {

@@ -19,6 +19,8 @@ tests:
       - { series: 'cocache_region_up{peer="eu"}', values: 1x20 0x20 }
       - { series: 'cocache_region_lag_seconds{peer="eu"}', values: 30x20 60+60x20 }
       - { series: 'cocache_region_sweeps_total{peer="eu"}', values: 0x10 1x9 2+1x20 }
+      - { series: 'cocache_follower_lag_seconds{follower="us"}', values: 30x20 Inf Inf Inf 60+60x20 }
+      - { series: 'cocache_follower_problems{follower="us",kind="plan"}', values: 0x10 1x5 0x4 1x20 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 20m, exp_samples: [] }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -38,6 +40,8 @@ tests:
           - { labels: '{alertname="CocacheRegionDown"}', value: 1 }
           - { labels: '{alertname="CocacheRegionLagging"}', value: 1 }
           - { labels: '{alertname="CocacheRegionSweeping"}', value: 1 }
+          - { labels: '{alertname="CocacheFollowerBehind"}', value: 1 }
+          - { labels: '{alertname="CocacheFollowerDiffers"}', value: 1 }
 
   - name: region alerts name only the peer with a lasting problem
     interval: 1m

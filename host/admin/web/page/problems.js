@@ -3,7 +3,7 @@
 import { h } from "./dom.js"
 import { faultText, plural, timestamp } from "./format.js"
 import { instanceName, readinessOf } from "./instances.js"
-import { followerProblem } from "./regions.js"
+import { copyProblem, followerProblem } from "./regions.js"
 import { failures, serverErrors } from "./traffic.js"
 import { ago, badge, card, muted, namespaceLink, note } from "./widgets.js"
 
@@ -75,6 +75,12 @@ function serviceFindings({ status, fleet }) {
   for (const follower of followers) {
     const summary = followerProblem(follower)
     if (summary) findings.push({ tone: "error", subject: link("regions", follower.label), summary, details: [follower.error] })
+  }
+  for (const follower of status.region?.followers ?? []) {
+    const subject = () => link("regions", `Region ${follower.name}`)
+    const summary = copyProblem(follower)
+    if (summary) findings.push({ tone: "error", subject: subject(), summary, details: [follower.error] })
+    if (follower.problemCount > 0) findings.push({ tone: "warning", subject: subject(), summary: `${plural(follower.problemCount, "difference")} from the home region` })
   }
   return findings
 }
