@@ -51,8 +51,8 @@ func fitIntoTombstone(p *policy.Policy) {
 }
 
 // withRequiredFields gives the namespace n the codec and the tags that it needs, if it has left them
-// to the plan's defaults. all are the tenant's namespaces.
-func withRequiredFields(n *document.Node, name string, all *document.Node) *document.Node {
+// to the plan's defaults. all are the tenant's namespaces, and routes are its routes or nil.
+func withRequiredFields(n *document.Node, name string, all, routes *document.Node) *document.Node {
 	require := func(field, text string) {
 		if n.Get(field) == nil {
 			n = n.With(field, &document.Node{Kind: document.Scalar, Path: document.Join(n.Path, field), At: n.At, Key: n.Key, Text: text, Literal: true})
@@ -64,12 +64,26 @@ func withRequiredFields(n *document.Node, name string, all *document.Node) *docu
 	if joined || n.Get("loader", "sql") != nil {
 		require("codec", string(policy.JSON))
 	}
-	tags, rules := n.Get("loader", "sql", "tags"), n.Get("invalidate-on")
 	hasTag := func(rule *document.Node) bool { return rule.Get("tag") != nil }
-	if tags != nil && (tags.Kind == document.Scalar || len(tags.Items) > 0) || rules != nil && (hasTag(rules) || slices.ContainsFunc(rules.Items, hasTag)) {
+	passesHeaders := func(route *document.Node) bool {
+		to := route.Get("namespace")
+		return to != nil && to.Text == name && len(itemsOf(route.Get("loader-headers"))) > 0
+	}
+	if len(itemsOf(n.Get("loader", "sql", "tags"))) > 0 || slices.ContainsFunc(itemsOf(n.Get("invalidate-on")), hasTag) || slices.ContainsFunc(itemsOf(routes), passesHeaders) {
 		require("tags", "true")
 	}
 	return n
+}
+
+// itemsOf returns the items of an optional list, which may be written as its only item.
+func itemsOf(n *document.Node) []*document.Node {
+	switch {
+	case n == nil:
+		return nil
+	case n.Kind == document.Scalar, n.Kind == document.Mapping:
+		return []*document.Node{n}
+	}
+	return n.Items
 }
 
 // withoutLostDefaults removes the limits of a namespace whose main number came from a default that no longer exists.

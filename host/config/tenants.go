@@ -94,7 +94,7 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 		if !s.Rules(n) {
 			return own
 		}
-		r.namespaces = c.screenNamespaces(s, n, secrets)
+		r.namespaces = c.screenNamespaces(s, n, root.Get("routes"), secrets)
 	}
 	r.defaults, r.stored = s.Defaults(), !s.Strict
 	r.readNamespaces(own)
@@ -129,13 +129,13 @@ func (c *Config) tenantReader(errors *field.Reader, namespaces *document.Node) *
 }
 
 // screenNamespaces returns the namespaces as the reader may see them.
-func (c *Config) screenNamespaces(s plan.Screen, all *document.Node, secrets map[string]string) *document.Node {
+func (c *Config) screenNamespaces(s plan.Screen, all, routes *document.Node, secrets map[string]string) *document.Node {
 	known, limits := namespaceFields(nil, newNamespace("", policies.Cache, policy.Default())), s.AllMaximums()
 	screened, defaults := all.Only(), s.Defaults()
 	for _, e := range all.Entries {
 		n := s.Namespace(e.Value, known)
 		if !s.Strict {
-			n = withoutLostDefaults(withRequiredFields(n, e.Name, all), defaults)
+			n = withoutLostDefaults(withRequiredFields(n, e.Name, all, routes), defaults)
 		}
 		n = withSecrets(s.Reader, s.Limit(n, applicable(limits, n)), secrets)
 		screened.Entries = append(screened.Entries, document.Entry{Name: e.Name, Value: n})
