@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -15,7 +16,7 @@ func readWithDatabase(t *testing.T, planFields, namespaces string, strict bool) 
 	c, err := Load("config.yaml", strings.NewReader(`version: 1
 deploy: { key: 0123456789abcdef }
 databases: { main: { url: "postgres://db.invalid/main", replication: { publication: p, slot: s } } }
-tenants: { plans: { basic: { allow: { databases: main, http: "http://origin.invalid" }, `+planFields+" } } }"), nil)
+tenants: { plans: { basic: { allow: { databases: main, hosts: a.test, http: "http://origin.invalid" }, `+planFields+" } } }"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,6 +79,40 @@ func TestStoredDefinitionFollowsAChangedPlan(t *testing.T) {
 			}
 			wantValues(t, own, c.want)
 		})
+	}
+}
+
+func TestStoredRouteKeepsTheTagsThatItNeeds(t *testing.T) {
+	t.Parallel()
+	const route = "{host: a.test, path: /, namespace: a, loader-headers: X-User}"
+	for _, routes := range []string{route, "[" + route + ", {host: a.test, path: /b, namespace: b, loader-headers: []}]"} {
+		own, err := readUnder(t, "{allow: {hosts: a.test}}", "{namespaces: {a: {loader: {deployable: true}}, b: {}}, routes: "+routes+"}", false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantValues(t, own, "a.tags=true b.tags=false")
+	}
+}
+
+func TestOnlyNewTemplatesHaveALimitOfParameters(t *testing.T) {
+	t.Parallel()
+	const route = `a: {loader: {http: {origin: "http://origin.invalid"}}}}
+routes: {host: a.test, path: "/{id}", namespace: a, `
+	for _, definition := range []string{
+		route + "key: %s", route + "tags: [a, %s]", route + "invalidates: %s",
+		"a: {invalidate-on: [{database: main, table: t, prefix: %s}]}",
+		`a: {tags: true, loader: {sql: {database: main, query: "select $1", tags: %s}}}`,
+	} {
+		read := func(parameters int, strict bool) error {
+			_, err := readWithDatabase(t, "", fmt.Sprintf(definition, `"/`+strings.Repeat("{id}", parameters)+`"`), strict)
+			return err
+		}
+		if err := errors.Join(read(32, true), read(33, false)); err != nil {
+			t.Error(err)
+		}
+		if err := read(33, true); err == nil || !strings.Contains(err.Error(), "has 33 parameters, but the limit is 32") {
+			t.Errorf("%s: got %v", definition, err)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ package keytemplate
 import (
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"strings"
 )
@@ -41,14 +42,20 @@ func Parse(text string) (Template, error) {
 	return t, nil
 }
 
-// Expand returns the template's text, given one value for each of Columns.
-func (t Template) Expand(values [][]byte) string {
+// Expand returns the template's text, given one value for each of Columns. It is for values of a known size.
+func (t Template) Expand(values [][]byte) string { return t.ExpandUpTo(math.MaxInt-1, values) }
+
+// ExpandUpTo is Expand for values from requests or rows, which a template can repeat many times. It cuts a
+// text of more than limit bytes after one more, so that the result still fails a check of that limit.
+func (t Template) ExpandUpTo(limit int, values [][]byte) string {
 	var text strings.Builder
-	for i, value := range values {
-		text.WriteString(t.literals[i])
-		text.Write(value)
+	room := func(wanted int) int { return min(wanted, limit+1-text.Len()) }
+	for i := 0; i <= len(values) && text.Len() <= limit; i++ {
+		text.WriteString(t.literals[i][:room(len(t.literals[i]))])
+		if i < len(values) {
+			text.Write(values[i][:room(len(values[i]))])
+		}
 	}
-	text.WriteString(t.literals[len(values)])
 	return text.String()
 }
 

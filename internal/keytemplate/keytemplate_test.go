@@ -28,6 +28,16 @@ func TestTemplate(t *testing.T) {
 	}
 }
 
+func TestExpansionIsCutAfterItsLimit(t *testing.T) {
+	const whole = "a:123/123!"
+	template, _ := Parse("a:{x}/{x}!")
+	for limit := range len(whole) + 2 {
+		if got, want := template.ExpandUpTo(limit, [][]byte{[]byte("123"), []byte("123")}), whole[:min(limit+1, len(whole))]; got != want {
+			t.Errorf("up to %d: got %q, want %q", limit, got, want)
+		}
+	}
+}
+
 // FuzzTemplate checks that parsing loses nothing: the parts of a template spell its text again.
 func FuzzTemplate(f *testing.F) {
 	for _, seed := range []string{"org:{org_id}", "{{{a}}}{b}", "all", "{", "{}", "\xff{\n}"} {

@@ -48,9 +48,12 @@ func (l *BatchLoader) loadInto(ctx context.Context, reqs []loader.Request, out [
 		l.loadInto(ctx, reqs[half:], out[half:])
 		return
 	}
-	byKey := map[string][]row{}
+	byKey, longest := map[string][]row{}, 0
+	for _, req := range reqs {
+		longest = max(longest, len(req.Key))
+	}
 	for _, r := range rows {
-		if key, ok := l.templates.key.render("", r); ok {
+		if key, ok := l.templates.key.render(nil, r, longest); ok {
 			byKey[key] = append(byKey[key], r)
 		}
 	}

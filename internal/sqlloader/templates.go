@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/cocache/cocache/internal/keytemplate"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // KeyName stands for the requested key in a tag, so that a result without rows can have tags too.
@@ -65,36 +67,40 @@ func (t *templates) add(text string) (parsed template, err error) {
 	return parsed, err
 }
 
-// render expands a template. It returns false if one of its columns is NULL, or r is the zero row.
-func (t *template) render(key string, r row) (string, bool) {
+// render expands a template up to limit. It returns false if one of its columns is NULL, or r is the zero row.
+func (t *template) render(key []byte, r row, limit int) (string, bool) {
 	values := make([][]byte, len(t.indexes))
 	for i, at := range t.indexes {
 		switch {
 		case at < 0:
-			values[i] = []byte(key)
+			values[i] = key
 		case at < len(r.columns) && r.columns[at] != nil:
 			values[i] = r.columns[at]
 		default:
 			return "", false
 		}
 	}
-	return t.Expand(values), true
+	return t.ExpandUpTo(limit, values), true
 }
 
-// tagsOf returns the distinct tags of a key's rows, and those that need no row.
-func (t *templates) tagsOf(key string, rows []row) (tags []string) {
+// tagsOf returns the distinct tags of a key's rows, and those that need no row. It stops when there
+// are too many for the result to be cached.
+func (t *templates) tagsOf(key string, rows []row) []string {
+	if len(t.tags) == 0 {
+		return nil
+	}
 	if len(rows) == 0 {
 		rows = []row{{}}
 	}
+	tags, keyBytes := map[string]bool{}, []byte(key)
 	for _, template := range t.tags {
-		for _, r := range rows {
-			if tag, ok := template.render(key, r); ok && tag != "" {
-				tags = append(tags, tag)
+		for i := 0; i < len(rows) && len(tags) <= loader.MaxEntryTags; i++ {
+			if tag, ok := template.render(keyBytes, rows[i], loader.MaxTagBytes); ok && tag != "" {
+				tags[tag] = true
 			}
 		}
 	}
-	slices.Sort(tags)
-	return slices.Compact(tags)
+	return slices.Sorted(maps.Keys(tags))
 }
 
 // rowsOf drops the rows whose key is spelled differently from the requested one.
@@ -103,7 +109,7 @@ func (t *templates) rowsOf(key string, rows []row) []row {
 		if t.key == nil {
 			return string(r.canonicalKey) != key || t.rulesRespell(key, r)
 		}
-		own, ok := t.key.render(key, r)
+		own, ok := t.key.render([]byte(key), r, len(key))
 		return !ok || own != key
 	})
 }
@@ -126,14 +132,17 @@ func (t *templates) rulesRespell(key string, r row) (respelled bool) {
 			}
 			trimmed[i] = bytes.TrimRight(values[i], " ")
 		}
-		own := rule.Expand(values)
-		if own == key || rule.Expand(trimmed) == key { // a rule invalidates char(n) with all of its padding, and with none
+		own := rule.ExpandUpTo(len(key)+maxPadding, values)
+		if own == key || rule.ExpandUpTo(len(key), trimmed) == key { // a rule invalidates char(n) with all of its padding, and with none
 			return false
 		}
 		respelled = respelled || strings.EqualFold(unpadded(own), unpadded(key)) || sameNumber(own, key)
 	}
 	return respelled
 }
+
+// maxPadding is by how many bytes another spelling of a key may be longer.
+const maxPadding = 4096
 
 // padding matches the spaces at the end of a key, or before a separator in it.
 var padding = regexp.MustCompile(` +($|[^ \pL\pN])`)

@@ -123,3 +123,10 @@ func TestPurge(t *testing.T) {
 		t.Errorf("without purge, the origin did not answer: %d %s", r.Status, r.Body)
 	}
 }
+
+func TestKeyTemplateHasALimit(t *testing.T) {
+	t.Parallel()
+	in := start(t, listeners+embedded+unchangedAPI(t)+`routes: [{ path: "/{i}", key: "/`+strings.Repeat("{i}", 100)+`", namespace: site }]`+"\n")
+	in.expect("GET /x", http.StatusOK, "GET /xxx")
+	in.expect("GET /"+strings.Repeat("x", 2000), http.StatusBadRequest, "exceeds the limit of 131072 bytes")
+}

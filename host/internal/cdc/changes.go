@@ -22,7 +22,7 @@ const (
 
 // invalidationOf returns the rule's invalidation for the values of its template's columns.
 func (r *Rule) invalidationOf(values [][]byte) invalidation.Invalidation {
-	name := r.Template.Expand(values)
+	name := r.Template.ExpandUpTo(maxTargetBytes, values) // a longer one sweeps the namespace
 	if r.Kind == invalidation.KindPrefix {
 		return invalidation.KeyPrefix(name).Invalidation()
 	}

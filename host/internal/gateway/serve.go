@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -66,6 +67,9 @@ func (x *exchange) findRoute() *problem.Problem {
 			Detail: "no route serves this host; name it in a route or, for routes without a host, in listen.proxy.hosts"}
 	case x.route == nil:
 		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no route matches this path"}
+	case !x.route.KeyFits(path):
+		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-key",
+			Detail: fmt.Sprintf("invalid key: the route's key for this path exceeds the limit of %d bytes", routes.MaxKeyBytes)}
 	}
 	return nil
 }

@@ -88,6 +88,8 @@ func (s Screen) Namespace(n *document.Node, known field.Section) *document.Node 
 	if at := n.Get("loader", "js", "isolation"); s.Strict && at != nil && at.Text != s.Isolation {
 		s.Reader.Fail(at, "must be %s under plan %s", s.Isolation, s.Name)
 	}
+	s.checkTemplates(n.Get("loader", "sql"), "key", "tags")
+	s.checkTemplates(n.Get("invalidate-on"), "key", "tag", "prefix")
 	return s.filter(n, namespaceFields, field.Nested(known))
 }
 
@@ -123,6 +125,7 @@ func (s Screen) Routes(n *document.Node, known field.Section) *document.Node {
 			s.Reader.Add(item.Key, document.Join(item.Path, "host"), "is required in a tenant's route")
 		}
 	}
+	s.checkTemplates(n, "key", "tags", "invalidates")
 	n = s.filter(n, routeFields, field.Nested(known))
 	if n.Kind == document.Mapping {
 		return s.limitRoute(n)

@@ -130,6 +130,14 @@ func newRoute(spec Spec) (_ *Route, fault *Error) {
 // IsPrefix reports whether the route matches any rest of a path.
 func (r *Route) IsPrefix() bool { return r.pattern[len(r.pattern)-1].kind == remainder }
 
+// MaxKeyBytes limits what a key template makes of a path. A namespace has its own limit for what it caches.
+const MaxKeyBytes = 128 << 10
+
+// KeyFits reports whether the key for a path is within MaxKeyBytes. KeyOf and URLOf require that.
+func (r *Route) KeyFits(path string) bool {
+	return len(r.Key)+len(r.key.segments)*len(path) <= MaxKeyBytes || len(r.URLOf(path)) <= MaxKeyBytes
+}
+
 // KeyOf returns the key for a request target that r matches: the path and query as they were sent,
 // or the key template with decoded parameters.
 func (r *Route) KeyOf(target string) string {
@@ -150,7 +158,7 @@ func (r *Route) URLOf(target string) string {
 }
 
 func (r *Route) expand(path string, convert func(string) string) string {
-	return r.key.expand(r.pattern.values(make([]string, 0, 8), path), convert)
+	return r.key.expand(r.pattern.values(make([]string, 0, 8), path), convert, MaxKeyBytes)
 }
 
 // IsURLTemplate reports whether a key template yields a path that can be sent to an origin.

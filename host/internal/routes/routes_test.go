@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 func mustCompile(t *testing.T, specs ...Spec) *Set {
@@ -119,6 +121,19 @@ func TestURLKeepsEncodingAndQuery(t *testing.T) {
 	route, _ := Router{Configured: mustCompile(t, Spec{Path: "/u/{id}", Key: "/v2/users/{id}"})}.Match("", "/u/a%2Fb%3F", true)
 	if got, want := route.URLOf("/u/a%2Fb%3F?x=%20"), "/v2/users/a%2Fb%3F?x=%20"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestRepeatedParameterIsNotExpandedBeyondTheLimits(t *testing.T) {
+	repeated, path := strings.Repeat("{i}", 500), "/"+strings.Repeat("x", 4000)
+	spec := Spec{Path: "/{i}", Key: "/" + repeated}
+	spec.HTTP.Invalidates = []string{repeated}
+	route, _ := Router{Configured: mustCompile(t, spec)}.Match("", path, true)
+	if got := len(route.InvalidatedTags(path)[0]); got != loader.MaxTagBytes+1 {
+		t.Errorf("the tag has %d bytes", got)
+	}
+	if got := len(route.KeyOf(path)); got != MaxKeyBytes+1 || route.KeyFits(path) || !route.KeyFits(path[:200]) {
+		t.Errorf("the key has %d bytes, and fits: %t", got, route.KeyFits(path))
 	}
 }
 

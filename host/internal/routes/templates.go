@@ -31,13 +31,16 @@ func bind(text string, p pattern, missing func(name string) error) (t template, 
 	return t, nil
 }
 
-// expand fills in the values of a path's segments, after converting them.
-func (t template) expand(texts []string, convert func(string) string) string {
-	values := make([][]byte, len(t.segments))
+// expand fills in the values of a path's segments. See ExpandUpTo for limit.
+func (t template) expand(texts []string, convert func(string) string, limit int) string {
+	values, converted := make([][]byte, len(t.segments)), make([][]byte, len(texts))
 	for i, at := range t.segments {
-		values[i] = []byte(convert(texts[at]))
+		if converted[at] == nil {
+			converted[at] = []byte(convert(texts[at]))
+		}
+		values[i] = converted[at]
 	}
-	return t.Expand(values)
+	return t.ExpandUpTo(limit, values)
 }
 
 // tagList has the templates of tags whose parameters are those of a pattern. It implements httploader.Tagger.
@@ -62,7 +65,7 @@ func bindTags(field string, texts []string, p pattern, missing func(name string)
 }
 
 // TagsOf returns the tags for a path that the pattern matches. Parameters are decoded, so that they equal
-// the values in a database. An empty result is no tag.
+// the values in a database. An empty result is no tag. One that is too long is cut, and stays too long.
 func (l tagList) TagsOf(path string) (tags []string) {
 	if len(l.templates) == 0 {
 		return nil
@@ -71,7 +74,7 @@ func (l tagList) TagsOf(path string) (tags []string) {
 	for _, t := range l.templates {
 		// The origin may read 02 as 2, or as a text of its own, so it gets both tags.
 		for _, convert := range [...]func(string) string{unescape, plainID} {
-			if tag := t.expand(texts, convert); tag != "" && !slices.Contains(tags, tag) {
+			if tag := t.expand(texts, convert, loader.MaxTagBytes); tag != "" && !slices.Contains(tags, tag) {
 				tags = append(tags, tag)
 			}
 		}
