@@ -96,6 +96,11 @@ func NewRoute(o Options, tagger Tagger) *Route {
 	return r
 }
 
+// Shape is equal for routes that give a URL the same key and the same entries.
+func (r *Route) Shape() string {
+	return fmt.Sprintf("%q %q %q %q", r.rules, r.Normalization(), asSet(r.Vary), asSet(r.CredentialParameters))
+}
+
 // plainRoute serves the keys that no route has.
 var plainRoute = new(Route)
 
@@ -105,6 +110,8 @@ type Routes interface {
 	Of(host, path string) *Route
 	// All returns the routes that lead to a path on any host.
 	All(path string) []*Route
+	// Digest identifies the rules that shape the namespace's entries. It is empty without any.
+	Digest() string
 }
 
 // routeOf returns the route whose rules apply to a key.

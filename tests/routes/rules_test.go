@@ -130,3 +130,22 @@ func TestKeyTemplateHasALimit(t *testing.T) {
 	in.expect("GET /x", http.StatusOK, "GET /xxx")
 	in.expect("GET /"+strings.Repeat("x", 2000), http.StatusBadRequest, "exceeds the limit of 131072 bytes")
 }
+
+func TestRollbackBringsNoResponseBack(t *testing.T) {
+	t.Parallel()
+	for before, after := range map[string]string{"tags: t, invalidates: t": "tags: u, invalidates: u", "tags: t": "tags: t, query: { sort: true }"} {
+		sections := listeners + embedded + unchangedAPI(t) + "routes: [{ path: /, namespace: site, ttl: { override: 5m }, "
+		in := start(t, sections+before+" }]\n")
+		reload := func(rules string) {
+			in.sections = sections + rules + " }]\n"
+			_, err := in.host.Reload(t.Context(), false)
+			check(t, err)
+		}
+		in.expectHits("!/a?y&x /a?y&x")
+		reload(after)
+		in.expect("PUT /a/1", http.StatusOK, "")
+		in.call("DELETE", "site/keys/"+url.PathEscape("/a?y&x"), "")
+		reload(before)
+		in.expectHits("!/a?y&x")
+	}
+}

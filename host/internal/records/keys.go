@@ -42,6 +42,7 @@ var (
 	LoaderLog     = Kind{"!logs:{namespace}", Namespace}
 	Storage       = Kind{"!storage:{namespace}", Namespace}
 	Suspension    = Kind{"{namespace}!suspension", Namespace}
+	RouteRules    = Kind{"{namespace}!route-rules", Namespace}
 
 	Usage = Kind{"{tenant}!usage", Tenant}
 
@@ -70,7 +71,7 @@ var (
 	RegionCursor   = Kind{"!region:cursor:{peer}", Service}
 
 	// Kinds lists all of the above.
-	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension, Usage,
+	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension, RouteRules, Usage,
 		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
 		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionCopies, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )

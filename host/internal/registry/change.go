@@ -62,6 +62,10 @@ type update struct {
 	follower   *deploy.Follower // nil unless the namespace is deployable
 	source     *loading.Source  // set in step 2
 	version    *Version         // set in step 3
+
+	// Set in step 4; see routerules.go.
+	rulesUnrecorded bool // Redis has failed
+	rulesLinger     bool // requests still run under the rules of base, which have changed
 }
 
 // Apply makes cfg the active configuration, or changes nothing. The caller has checked that it
@@ -233,7 +237,9 @@ func (c *change) commit(ctx context.Context) error {
 	if err := c.build(ctx); err != nil {
 		return errors.Join(err, c.abort())
 	}
+	c.beginRules(ctx)
 	c.publish()
+	c.endRules(c.registry.deadline)
 	c.registry.background.Go(func() {
 		if err := c.retire(); err != nil {
 			c.registry.opts.Log.Warn("failed to close the previous configuration's namespaces or loaders", "generation", c.view.Generation, "error", err)
@@ -374,6 +380,9 @@ func (c *change) retire() error {
 		tasks = append(tasks, func() error {
 			defer close(u.base.idle)
 			u.base.awaitRequests(requestDeadline)
+			if u.rulesLinger {
+				_ = u.version.invalidateForRules(deadline) // it is queued if Redis fails
+			}
 			return u.base.source.GiveWay(deadline, u.source) // refreshes that start later use the new loader
 		})
 	}
@@ -414,6 +423,7 @@ func (v *Version) awaitRequests(ctx context.Context) {
 func (e *entry) Close(ctx context.Context) (err error) {
 	r, last := e.registry, e.active()
 	if last.Space != nil {
+		last.leaveRules(ctx)
 		var backlog cache.Backlog
 		if backlog, err = cache.Retire(ctx, last.Space); backlog.Len() > 0 {
 			e.log.Warn("namespace closed with pending invalidations; still retrying", "pending", backlog.Len())

@@ -39,6 +39,7 @@ type Version struct {
 	batches    bool             // Space knows that source takes batches
 	inputs     inputs
 	storage    *quota.Quota // nil without storage.max-bytes
+	routeRules string       // see rulesOf; empty without an http loader
 	api        directory.Namespace
 
 	requests *drain.Group
@@ -122,6 +123,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	origin := v.source.HTTP()
 	if origin != nil {
 		httpcache.Configure(&o, origin)
+		v.routeRules = rulesOf(origin.Config().Routes)
 	}
 	space, offer, err := r.newSpace(ctx, e.l1, v.storage, o)
 	if err != nil {
