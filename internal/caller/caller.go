@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"net/url"
 	"strings"
 )
 
@@ -59,11 +60,17 @@ func IsEntryKey(key string) bool {
 	return len(key) >= suffixSize && strings.HasPrefix(key[len(key)-suffixSize:], marker)
 }
 
-// Secrets returns the texts to remove from messages: each value, and its credentials without a scheme such as Bearer.
+// Secrets returns the texts to remove from messages: each value, its credentials without a scheme such
+// as Bearer, and the value of each cookie or parameter in it, also decoded.
 func (c *Caller) Secrets() (texts []string) {
 	for _, value := range c.Headers {
 		_, credentials, _ := strings.Cut(value, " ")
 		texts = append(texts, value, credentials)
+		for pair := range strings.FieldsFuncSeq(value, func(c rune) bool { return c == ';' || c == ',' }) {
+			part := strings.Trim(pair[strings.IndexByte(pair, '=')+1:], ` "`)
+			decoded, _ := url.PathUnescape(part)
+			texts = append(texts, part, decoded)
+		}
 	}
 	return texts
 }

@@ -21,8 +21,8 @@ import (
 type forwardedHeaders struct {
 	header http.Header
 	mask   secretMask
-	forms  [][]byte // of the secrets in a body
-	err    error    // why no request can be sent
+	forms  []bodyForm // of the secrets in a body
+	err    error      // why no request can be sent
 }
 
 // prepareHeaders returns nil without any. A tenant may store a secret later, so a missing one fails only requests.
@@ -40,6 +40,9 @@ func (f *Fetcher) prepareHeaders(templates map[string]string) *forwardedHeaders 
 	for _, template := range templates {
 		for _, m := range secretPattern.FindAllStringSubmatch(template, -1) {
 			s := f.secrets[m[1]]
+			if slices.ContainsFunc(own.mask, func(earlier secret) bool { return earlier.name == s.name }) {
+				continue
+			}
 			value := strings.TrimSpace(s.value) // as the origin receives it
 			if len(value) < minMaskLength {
 				own.err = fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
@@ -93,7 +96,9 @@ func (own *forwardedHeaders) maskHeader(h http.Header) {
 		for i, value := range values {
 			values[i] = own.mask.text(value)
 		}
-		if slices.ContainsFunc(own.mask, func(s secret) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(s.value)) }) {
+		if slices.ContainsFunc(own.mask, func(s secret) bool {
+			return len(name) >= len(s.value) && strings.Contains(strings.ToLower(name), strings.ToLower(s.value))
+		}) {
 			delete(h, name)
 		}
 	}

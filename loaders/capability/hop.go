@@ -213,8 +213,8 @@ func (h *hop) dropCredentials() {
 type secret struct {
 	name, value string
 	params      []string
-	echo        func() *regexp.Regexp // see echoPattern
-	only        origins               // nil: every allowed one
+	echo        func() func(string) string // see echoReplacer
+	only        origins                    // nil: every allowed one
 }
 
 func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
@@ -232,7 +232,7 @@ func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
 }
 
 func newSecret(name, value string) secret {
-	return secret{name: name, value: value, echo: sync.OnceValue(func() *regexp.Regexp { return echoPattern(value) })}
+	return secret{name: name, value: value, echo: sync.OnceValue(func() func(string) string { return echoReplacer(value, "{{secret:"+name+"}}") })}
 }
 
 // expand is the header to send, secrets filled in.

@@ -35,10 +35,42 @@ func echoPattern(value string) *regexp.Regexp {
 	return regexp.MustCompile("()" + p.String() + "()")
 }
 
+// endLength is how many characters at each end of a long secret identify it. The time of a match
+// can be the length of the text times that of the pattern.
+const endLength = 64
+
+// echoReplacer returns a function that replaces the echoes of value with a placeholder.
+func echoReplacer(value, placeholder string) func(text string) string {
+	chars := strings.Split(value, "")
+	if len(chars) <= 2*endLength {
+		whole := echoPattern(value)
+		return func(text string) string { return whole.ReplaceAllString(text, "${1}"+placeholder+"${2}") }
+	}
+	head, tail := echoPattern(strings.Join(chars[:endLength], "")), echoPattern(strings.Join(chars[len(chars)-endLength:], ""))
+	tailOffset := len(strings.Join(chars[:len(chars)-endLength], "")) // no encoding makes it less
+	return func(text string) string {
+		var out strings.Builder
+		for {
+			first := head.FindStringIndex(text)
+			if first == nil {
+				break
+			}
+			rest := text[min(first[0]+tailOffset, len(text)):]
+			last := tail.FindStringIndex(rest)
+			if last == nil {
+				break
+			}
+			out.WriteString(text[:first[0]] + placeholder)
+			text = rest[last[1]:]
+		}
+		return out.String() + text
+	}
+}
+
 func (m secretMask) text(s string) string {
 	for _, secret := range m {
-		if secret.value != "" {
-			s = secret.echo().ReplaceAllString(s, "${1}{{secret:"+secret.name+"}}${2}")
+		if secret.value != "" && len(s) >= len(secret.value) {
+			s = secret.echo()(s)
 		}
 	}
 	return s

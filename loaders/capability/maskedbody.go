@@ -3,33 +3,11 @@ package capability
 import (
 	"bytes"
 	"compress/gzip"
-	"encoding/json"
 	"errors"
-	"html"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 )
-
-// bodyForms returns the spellings of a secret in text, URLs, JSON and HTML.
-func bodyForms(value string) (forms [][]byte) {
-	var quoted strings.Builder
-	encoder := json.NewEncoder(&quoted)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value) // a string always encodes
-	inJSON := quoted.String()[1 : quoted.Len()-len("\"\n")]
-	var forScripts bytes.Buffer
-	json.HTMLEscape(&forScripts, []byte(inJSON))
-	inQuery := url.QueryEscape(value)
-	texts := []string{value, inQuery, strings.ReplaceAll(inQuery, "+", "%20"), strings.ReplaceAll(inQuery, "%2F", "/"), url.PathEscape(value),
-		inJSON, strings.ReplaceAll(inJSON, "/", `\/`), forScripts.String(), html.EscapeString(value)}
-	for _, text := range slices.Compact(slices.Sorted(slices.Values(texts))) {
-		forms = append(forms, []byte(text))
-	}
-	return forms
-}
 
 // maskedBody overwrites secrets with asterisks, so that the body keeps its length.
 //
@@ -43,9 +21,10 @@ type maskedBody struct {
 	// interactive bodies have messages that do not end with a line break, so nothing can wait.
 	interactive bool
 
-	plain, masked []byte // the same part of the body
-	sent, ready   int    // offsets in masked
-	err           error
+	scans       []scan // one for each of own.forms
+	masked      []byte // a part of the body
+	sent, ready int    // offsets in masked
+	err         error
 }
 
 func (b *maskedBody) Read(p []byte) (int, error) {
@@ -62,20 +41,27 @@ func (b *maskedBody) Read(p []byte) (int, error) {
 
 // advance reads once into scratch, and masks what has arrived.
 func (b *maskedBody) advance(scratch []byte) {
-	overlap := len(slices.MaxFunc(b.own.forms, func(x, y []byte) int { return len(x) - len(y) })) - 1
-	done := max(len(b.plain)-overlap, 0)
-	b.plain, b.masked, b.sent = slices.Delete(b.plain, 0, done), slices.Delete(b.masked, 0, done), b.sent-done
-
+	if b.scans == nil {
+		b.scans = make([]scan, len(b.own.forms))
+	}
+	if b.sent >= len(b.masked)-b.sent { // so that small reads do not move all that waits
+		b.masked, b.sent = slices.Delete(b.masked, 0, b.sent), 0
+	}
 	n, err := b.from.Read(scratch)
-	b.plain, b.masked = append(b.plain, scratch[:n]...), append(b.masked, scratch[:n]...)
-	clear(scratch[:n])
-	for _, form := range b.own.forms {
-		b.overwrite(form)
+	arrived, earlier, overlap := scratch[:n], len(b.masked), 0
+	b.masked = append(b.masked, arrived...)
+	for i, form := range b.own.forms {
+		b.scans[i].overwrite(form, arrived, b.masked)
+		overlap = max(overlap, len(form.text)-1)
 	}
-	b.ready = len(b.plain)
+	b.ready = len(b.masked)
 	if !b.interactive && err != io.EOF { // a body that breaks off may do so within a secret
-		b.ready = max(b.sent, len(b.plain)-overlap, bytes.LastIndexByte(b.plain, '\n')+1)
+		b.ready = max(b.sent, len(b.masked)-overlap)
+		if at := bytes.LastIndexByte(arrived, '\n'); at >= 0 {
+			b.ready = max(b.ready, earlier+at+1)
+		}
 	}
+	clear(arrived)
 	switch {
 	case err == io.EOF:
 		b.own.maskHeader(b.resp.Trailer)
@@ -83,19 +69,6 @@ func (b *maskedBody) advance(scratch []byte) {
 	case err != nil:
 		clear(b.resp.Trailer)
 		b.err = b.own.mask.error(err)
-	}
-}
-
-func (b *maskedBody) overwrite(form []byte) {
-	for from := 0; ; from++ {
-		i := bytes.Index(b.plain[from:], form)
-		if i < 0 {
-			return
-		}
-		from += i
-		for j := range form {
-			b.masked[from+j] = '*'
-		}
 	}
 }
 

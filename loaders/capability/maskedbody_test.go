@@ -3,17 +3,94 @@ package capability
 import (
 	"io"
 	"net/http"
+	"net/url"
+	"strconv"
 	"strings"
 	"testing"
+	"testing/iotest"
 )
+
+func maskBody(secret string, from io.Reader) (string, error) {
+	got, err := io.ReadAll(&maskedBody{own: &forwardedHeaders{forms: bodyForms(secret)}, resp: new(http.Response), from: from})
+	return string(got), err
+}
 
 func TestSecretIsMaskedWhereverTheBodyIsSplit(t *testing.T) {
 	const text, want = "a s3/cret+x b\ns3%2Fcret%2Bx \"s3\\/cret+x\" s3/cret", "a ********* b\n************* \"**********\" s3/cret"
-	own := &forwardedHeaders{forms: bodyForms("s3/cret+x")}
 	for i := range len(text) {
 		from := io.MultiReader(strings.NewReader(text[:i]), strings.NewReader(text[i:]))
-		if got, err := io.ReadAll(&maskedBody{own: own, resp: new(http.Response), from: from}); err != nil || string(got) != want {
+		if got, err := maskBody("s3/cret+x", from); err != nil || got != want {
 			t.Errorf("split at %d: %q, %v", i, got, err)
 		}
 	}
+}
+
+func TestSecretIsMaskedAsHTMLEscapesIt(t *testing.T) {
+	for _, echo := range []string{`&lt;&#34;&#39;+/=`, `&lt;&#34;&#39;&#43;/=`, `&lt;&quot;&#x27;+/=`, `&lt;&quot;&#039;+/=`, `&lt;&quot;&#39;+/=`,
+		`&lt;&quot;&apos;+/=`, `&lt;&quot;'+/=`, `&lt;"'+/=`, `&lt;&quot;&#x27;+/&#x3D;`, `&lt;&quot;&#39;+&#x2F;&#x3D;`} {
+		if got, err := maskBody(`<"'+/=`, strings.NewReader(echo)); err != nil || got != strings.Repeat("*", len(echo)) {
+			t.Errorf("%s became %s, %v", echo, got, err)
+		}
+	}
+}
+
+// At these sizes, a cost of the text's length times the secret's would take hours.
+func TestMaskingIsLinear(t *testing.T) {
+	secret := strings.Repeat("a", 1<<20)
+	if got, err := maskBody(secret, strings.NewReader(secret+secret+"!")); err != nil || got != strings.Repeat("*", 2<<20)+"!" {
+		t.Errorf("the body became %.20q, %v", got, err)
+	}
+	secret = secret[:1<<17]
+	if got := (secretMask{newSecret("s", secret)}).text("<" + secret + ">"); got != "<{{secret:s}}>" {
+		t.Errorf("the header became %.20q", got)
+	}
+}
+
+func TestLongSecretIsMaskedInHeaders(t *testing.T) {
+	var secret string
+	for i := range 100 {
+		secret += strconv.Itoa(i) + "/é "
+	}
+	mask, similar := secretMask{newSecret("s", secret)}, secret[:len(secret)-1]+"!"
+	for _, echo := range []string{secret, url.QueryEscape(secret), url.QueryEscape(url.PathEscape(secret))} {
+		if got := mask.text("<%25" + echo + ">, <" + echo + ">, " + similar); got != "<%25{{secret:s}}>, <{{secret:s}}>, "+similar {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
+func TestRepeatedPlaceholderIsMaskedOnce(t *testing.T) {
+	allowed, err := parseOrigins([]string{"http://origin.invalid"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &Fetcher{origins: allowed, secrets: map[string]secret{"s": newSecret("s", "secret")}}
+	own := f.prepareHeaders(map[string]string{"A": "{{secret:s}}{{secret:s}}", "B": "{{secret:s}}"})
+	if own.err != nil || len(own.mask) != 1 || len(own.forms) != 1 {
+		t.Errorf("got %d masks and %d forms, %v", len(own.mask), len(own.forms), own.err)
+	}
+}
+
+// FuzzMaskedBody compares the masking of a stream with a search at every position.
+func FuzzMaskedBody(f *testing.F) {
+	f.Add("abaaba", "ababaabaabaa\nabaab")
+	f.Add("aab aa", "aaab aab aa aab+aab%20aa")
+	f.Fuzz(func(t *testing.T, secret, text string) {
+		if len(secret) < minMaskLength || strings.Contains(secret, "\n") { // no header has such a secret
+			return
+		}
+		want := []byte(text)
+		for _, form := range bodyForms(secret) {
+			for i := range len(text) {
+				if strings.HasPrefix(text[i:], form.text) {
+					copy(want[i:], strings.Repeat("*", len(form.text)))
+				}
+			}
+		}
+		for _, from := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
+			if got, err := maskBody(secret, from); err != nil || got != string(want) {
+				t.Fatalf("got %q, %v; want %q", got, err, want)
+			}
+		}
+	})
 }

@@ -1,0 +1,103 @@
+package capability
+
+// This file finds the spellings of a secret in a stream, with the algorithm of Knuth, Morris and Pratt.
+// The time does not depend on the secret's length, even if the secret overlaps itself.
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// htmlEscapers are those of common libraries, which agree only on three characters.
+var htmlEscapers = []*strings.Replacer{
+	htmlEscaper(),
+	htmlEscaper(`"`, "&quot;"),
+	htmlEscaper(`"`, "&#34;", "'", "&#39;"),                                               // Go, Jinja
+	htmlEscaper(`"`, "&#34;", "'", "&#39;", "+", "&#43;"),                                 // Go's templates
+	htmlEscaper(`"`, "&quot;", "'", "&#x27;"),                                             // Python, React
+	htmlEscaper(`"`, "&quot;", "'", "&#039;"),                                             // PHP
+	htmlEscaper(`"`, "&quot;", "'", "&#39;"),                                              // Ruby, Express
+	htmlEscaper(`"`, "&quot;", "'", "&apos;"),                                             // XML
+	htmlEscaper(`"`, "&quot;", "'", "&#x27;", "`", "&#x60;", "=", "&#x3D;"),               // Handlebars
+	htmlEscaper(`"`, "&quot;", "'", "&#39;", "`", "&#x60;", "=", "&#x3D;", "/", "&#x2F;"), // Mustache
+}
+
+func htmlEscaper(pairs ...string) *strings.Replacer {
+	return strings.NewReplacer(append(pairs, "&", "&amp;", "<", "&lt;", ">", "&gt;")...)
+}
+
+// bodyForm is one spelling of a secret.
+type bodyForm struct {
+	text string
+	// borders[n] is the length of the longest proper suffix of text[:n] that is also a prefix of text.
+	borders []int32
+}
+
+// bodyForms returns the spellings of a secret in text, URLs, JSON and HTML.
+func bodyForms(value string) (forms []bodyForm) {
+	var quoted strings.Builder
+	encoder := json.NewEncoder(&quoted)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(value) // a string always encodes
+	inJSON := quoted.String()[1 : quoted.Len()-len("\"\n")]
+	var forScripts bytes.Buffer
+	json.HTMLEscape(&forScripts, []byte(inJSON))
+	inQuery := url.QueryEscape(value)
+	texts := []string{value, inQuery, strings.ReplaceAll(inQuery, "+", "%20"), strings.ReplaceAll(inQuery, "%2F", "/"), url.PathEscape(value),
+		inJSON, strings.ReplaceAll(inJSON, "/", `\/`), forScripts.String()}
+	for _, escaper := range htmlEscapers {
+		texts = append(texts, escaper.Replace(value))
+	}
+	for _, text := range slices.Compact(slices.Sorted(slices.Values(texts))) {
+		form := bodyForm{text, make([]int32, len(text)+1)}
+		for n := 1; n < len(text); n++ {
+			form.borders[n+1] = form.next(form.borders[n], text[n])
+		}
+		forms = append(forms, form)
+	}
+	return forms
+}
+
+// next returns how many bytes of the form match after c, if a proper prefix of it has matched before.
+func (f bodyForm) next(matched int32, c byte) int32 {
+	for matched > 0 && f.text[matched] != c {
+		matched = f.borders[matched]
+	}
+	if f.text[matched] == c {
+		matched++
+	}
+	return matched
+}
+
+// scan is the progress of the search for one form in one body.
+type scan struct {
+	matched      int32 // how many bytes of the form the body ends with
+	read, hidden int64 // the bytes of the body so far, and up to the end of the last match
+}
+
+// overwrite continues the search with the bytes that have arrived. masked ends with a copy of them,
+// and gets asterisks in place of as much of each match as it has.
+func (s *scan) overwrite(form bodyForm, arrived, masked []byte) {
+	for i := 0; i < len(arrived); i++ {
+		if s.matched == 0 {
+			skipped := bytes.IndexByte(arrived[i:], form.text[0])
+			if skipped < 0 {
+				break
+			}
+			i += skipped
+		}
+		s.matched = form.next(s.matched, arrived[i])
+		if int(s.matched) < len(form.text) {
+			continue
+		}
+		inBody, end := s.read+int64(i)+1, len(masked)-len(arrived)+i+1
+		for j := max(end-int(min(int64(s.matched), inBody-s.hidden)), 0); j < end; j++ {
+			masked[j] = '*'
+		}
+		s.matched, s.hidden = form.borders[s.matched], inBody
+	}
+	s.read += int64(len(arrived))
+}
