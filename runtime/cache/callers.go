@@ -5,10 +5,14 @@ package cache
 // Such an entry depends on the entry of its plain key (I23), so every way of invalidating that key
 // reaches it. A missing entry cannot show an invalidation, so the first load stores an anchor there.
 // An anchor has a write ID, but is obsolete for every reader. A read of the plain key replaces it.
+//
+// Redis keeps a new anchor only for one load. Each fill that depends on it extends that, so a load
+// that stores nothing leaves nothing.
 
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -18,8 +22,10 @@ import (
 )
 
 const (
-	// anchorTTLs is the life of an anchor in multiples of the namespace's TTL. No entry outlives its anchor.
+	// anchorTTLs is the longest life of an anchor in multiples of the namespace's TTL. No entry outlives its anchor.
 	anchorTTLs = 4
+	// maxAnchorTTL stands for forever, because a key without an expiry in its header has none in Redis.
+	maxAnchorTTL = 100 * 365 * 24 * time.Hour
 	// anchorAttempts limits the reads of a plain key whose lease another load holds.
 	anchorAttempts = 4
 	// anchorTag is the tag of an anchor. Its ID is zero, which no tag's is.
@@ -72,37 +78,57 @@ func (l *load) anchor(ctx context.Context, key string) (input entry.Witness, ttl
 		return input, Forever, false
 	}
 	input.Mark = l.markOf(prefixes, key)
-	id, ttl := l.readOrStoreAnchor(ctx, key, input.Mark)
+	id, ttl, isAnchor := l.readOrStoreAnchor(ctx, key, input.Mark)
 	if id == (entry.Token{}) {
 		return input, Forever, false
 	}
 	input.ID = string(id[:])
+	if isAnchor {
+		l.anchored = &input
+	}
 	return input, ttl, true
 }
 
+// retainAnchors precedes the fills of callers' entries. They are stored even if it fails.
+func (c *Cache) retainAnchors(ctx context.Context, loads []*load) {
+	for _, l := range loads {
+		if l.anchored == nil {
+			continue
+		}
+		if err := c.verifier.RetainOne(ctx, *l.anchored, l.value); err != nil && c.notices.untracked.Due() {
+			c.log.Warn("could not retain the placeholder of a caller's entry; the entry may end early", "error", err)
+		}
+	}
+}
+
 // readOrStoreAnchor returns the write ID of the key's entry and its remaining life, or zeros.
-func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Mark) (entry.Token, time.Duration) {
+func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Mark) (_ entry.Token, _ time.Duration, isAnchor bool) {
 	ask := l1.Ask{Lease: true, LeaseTTL: c.policy.LeaseTTL, MaxValueBytes: c.policy.Limits.MaxValueBytes}
 	for attempt := 1; ; attempt++ {
 		reading, err := c.l1.Read(ctx, key, ask)
 		switch {
 		case err == nil && reading.Kind == l1.Hit:
-			return reading.Entry.WriteID, reading.Left
+			isAnchor = slices.ContainsFunc(reading.Entry.Validity.Witnesses.List(), func(w entry.Witness) bool { return w.Tag && w.Name == anchorTag })
+			return reading.Entry.WriteID, reading.Left, isAnchor
 		case err == nil && reading.Granted():
-			return c.storeAnchor(context.WithoutCancel(ctx), key, reading.Token, mark)
+			id, ttl := c.storeAnchor(context.WithoutCancel(ctx), key, reading.Token, mark)
+			return id, ttl, true
 		case err != nil, reading.Kind != l1.Held, attempt == anchorAttempts:
-			return entry.Token{}, 0
+			return entry.Token{}, 0, false
 		}
 		select {
 		case <-time.After(c.policy.LeasePoll.Min):
 		case <-ctx.Done():
-			return entry.Token{}, 0
+			return entry.Token{}, 0, false
 		}
 	}
 }
 
 func (c *Cache) storeAnchor(ctx context.Context, key string, lease entry.Token, mark entry.Mark) (entry.Token, time.Duration) {
-	anchor := l1.Fill{State: entry.Negative, TTL: c.policy.MaxTTL, Renews: mark == ""}
+	anchor := l1.Fill{State: entry.Negative, TTL: min(c.policy.MaxTTL, maxAnchorTTL), Renews: mark == ""}
+	if c.verifier.CanRetain() {
+		anchor.Unretained = c.policy.Loads.Timeout + c.policy.LeaseTTL
+	}
 	if c.policy.TTL < anchor.TTL/anchorTTLs {
 		anchor.TTL = anchorTTLs * c.policy.TTL
 	}

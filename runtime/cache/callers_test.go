@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -103,6 +105,49 @@ func TestAnchorIsNeverAnAnswer(t *testing.T) {
 		a.expectFor(t, "ada", "row", cache.FromLoader)
 		w.instance(tagCapable).expectFrom(t, "k", "row", cache.FromLoader) // even without tags
 	})
+}
+
+func TestAnchorLastsAsLongAsItsEntries(t *testing.T) {
+	for _, ttl := range []time.Duration{24 * time.Hour, cache.Forever} {
+		for _, result := range []string{"failure", "absent", "value", "failure, then a value"} {
+			t.Run(fmt.Sprint(ttl, " ", result), func(t *testing.T) {
+				bubble(t, func(w *world) {
+					options := func(o *cache.Options) {
+						in := o.L1.(*stage).VersionedL1.(*l1.Namespace) // a stage cannot retain
+						w.forCallers(o)
+						o.L1, o.Policy.TTL, o.Policy.AbsentTTL = in, ttl, 2*time.Minute
+					}
+					a, b := w.instance(options), w.instance(options)
+					if strings.HasPrefix(result, "failure") {
+						w.source.fail("k", errors.New("refused"))
+					}
+					if result != "value" {
+						_, _ = a.Get(caller.With(ctx, user("lin")), user("lin").EntryKey)
+					}
+					hasValue := strings.HasSuffix(result, "value")
+					if hasValue {
+						w.source.fail("k", nil)
+						w.source.set("k", "row")
+						a.expectFor(t, "ada", "row", cache.FromLoader)
+					}
+					time.Sleep(time.Minute)
+					if kept := w.raw("k") != ""; kept != (result != "failure") {
+						t.Errorf("after a minute, the anchor exists: %t", kept)
+					}
+					time.Sleep(3 * time.Minute)
+					if kept := w.raw("k") != ""; kept != hasValue {
+						t.Errorf("after four minutes, the anchor exists: %t", kept)
+					}
+					if hasValue {
+						b.expectFor(t, "ada", "row", cache.FromL1)
+						succeed(t, a.Invalidate(ctx, "k"))
+						synctest.Wait()
+						b.expectFor(t, "ada", "row", cache.FromLoader)
+					}
+				})
+			})
+		}
+	}
 }
 
 func TestCallersAreNotBatched(t *testing.T) {

@@ -115,10 +115,11 @@ type load struct {
 	bookmark  l1.Bookmark
 	value     l1.Fill
 	tags      []string
-	coalesced []string      // the keys of the coalesced call, if this load made it
-	backedOff time.Duration // the key's backoff after a failure
-	postponed time.Duration // how long all instances pause after this refresh failed
-	localOnly bool          // the result must not be stored in L1
+	anchored  *entry.Witness // the anchor that a caller's entry depends on; may be nil
+	coalesced []string       // the keys of the coalesced call, if this load made it
+	backedOff time.Duration  // the key's backoff after a failure
+	postponed time.Duration  // how long all instances pause after this refresh failed
+	localOnly bool           // the result must not be stored in L1
 	noStore   bool
 	overdue   bool   // the call exceeded loads.timeout: only the leader gets the result
 	outdated  bool   // L1 refused the value's version

@@ -182,6 +182,7 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 // that was read here, so the order matters (I21).
 func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 	c.retainInputs(ctx, loads)
+	c.retainAnchors(ctx, loads)
 	var tagged []*load
 	var fills []*l1.Fill
 	for _, l := range loads {

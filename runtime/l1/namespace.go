@@ -101,12 +101,18 @@ type Fill struct {
 	// Renews marks a routine load. If it replaces an entry that was not invalidated, the values
 	// that depend on that entry keep their grace period (I26). Puts ignore it.
 	Renews bool
+	// Unretained, if positive, is when Redis removes a fill that RetainWitnesses has not extended.
+	// TTL must then be finite. Puts must not set it.
+	Unretained time.Duration
 }
 
 // Keep returns how long the entry stays in Redis.
 func (f Fill) Keep() time.Duration {
 	if f.TTL == policy.Off {
 		return f.TTL
+	}
+	if f.Unretained > 0 {
+		return min(f.TTL, f.Unretained)
 	}
 	return f.TTL + min(f.Grace, policy.Forever-f.TTL)
 }

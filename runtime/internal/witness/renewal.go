@@ -40,11 +40,24 @@ func (v *Verifier) Retain(ctx context.Context, fills []*l1.Fill) error {
 	return nil
 }
 
+// CanRetain reports whether Retain and RetainOne have an effect.
+func (v *Verifier) CanRetain() bool {
+	_, ok := v.L1.(renewalL1)
+	return ok
+}
+
+// RetainOne keeps an input in Redis for as long as a fill stays there.
+func (v *Verifier) RetainOne(ctx context.Context, input entry.Witness, f l1.Fill) error {
+	if !v.CanRetain() || f.Keep() <= 0 {
+		return nil
+	}
+	return v.L1.(renewalL1).RetainWitnesses(ctx, []entry.Witness{input}, f.Keep())
+}
+
 // CanExpire reports whether an obsolete entry should be expired rather than replaced by a lease:
 // its inputs were only renewed, and it has a grace period or dependents that have one.
 func (v *Verifier) CanExpire(obsolete *l1.Reading) bool {
-	_, ok := v.L1.(renewalL1)
-	return ok && obsolete.Renewed && (v.Grace > 0 || obsolete.Entry.RetainedUntil > 0)
+	return v.CanRetain() && obsolete.Renewed && (v.Grace > 0 || obsolete.Entry.RetainedUntil > 0)
 }
 
 // Expire starts the grace period of entries for which CanExpire was true. It returns one error per key.
