@@ -3,6 +3,8 @@ package httploader
 import (
 	"net/http"
 	"time"
+
+	"github.com/cocache/cocache/internal/httpfield"
 )
 
 // Lifetimes replace those that the origin states.
@@ -43,14 +45,32 @@ func IsStorable(status int) bool {
 }
 
 // imposedOn returns the lifetime that the route gives a response. It gives none to a response that
-// Cache-Control reserves for one client, even if a targeted header takes precedence over that.
+// Cache-Control reserves for one client, even if a targeted header takes precedence over that, or
+// that has a header which no-cache names.
 func (l *Lifetimes) imposedOn(resp *Response) (time.Duration, bool) {
 	ttl, ok := l.of(resp.StatusCode)
 	if !ok || ttl <= 0 {
 		return 0, ok
 	}
+	if hasUncacheableHeader(resp.Header) {
+		return 0, false
+	}
 	general := parseDirectives(resp.Header["Cache-Control"], false)
 	return ttl, !general.private && !general.noStore
+}
+
+// hasUncacheableHeader reports whether h has a header that a directive such as no-cache="X-Csrf-Token" names.
+func hasUncacheableHeader(h http.Header) bool {
+	for _, field := range [...]string{"Cache-Control", "Cdn-Cache-Control", "Surrogate-Control"} {
+		for directive, names := range httpfield.Directives(h[field]) {
+			for name := range httpfield.Members([]string{names}) {
+				if directive == "no-cache" && h.Values(name) != nil {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // overridden returns what is left of d under an imposed lifetime. The origin made the response
