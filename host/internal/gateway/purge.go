@@ -61,14 +61,26 @@ func (x *exchange) purgedHosts() []string {
 // encodedOperator matches the operators that HTTP clients encode, and that paths hardly ever have: | \ ^ *
 var encodedOperator = regexp.MustCompile(`(?i)%(7C|5C|5E|2A)`)
 
+// patternSyntax matches what only a regular expression is likely to have. URLs such as /Dr.+Dre,
+// /Go_(game) and /[id].js?a[]=b|c do not match.
+var patternSyntax = regexp.MustCompile(`(?i)\.\*|\\|\$$|\.\+$|\([^()]*(\||%7C)[^()]*\)|^[^?]*(\.\+[/)?]|[|^]|\[(\w-\w)+[_-]*\]|\][+{])`)
+
+// selectsEntries reports whether a header is one with which plug-ins name tags or patterns. Tags
+// count only with a word of caches, because tracers such as Datadog add headers of their own.
+func selectsEntries(header string) bool {
+	words := strings.Split(strings.TrimPrefix(strings.ToLower(header), "x-"), "-")
+	has := func(list string) bool {
+		return slices.ContainsFunc(strings.Fields(list), func(word string) bool { return slices.Contains(words, word) })
+	}
+	return has("regex regexp pattern patterns xkey xkeys") || has("surrogate") && has("key keys") ||
+		has("tag tags") && (len(words) == 1 || has("cache purge ban invalidate invalidation surrogate varnish vc magento"))
+}
+
 // parsePurge returns the URL or the prefix that a request names. It fails for any other pattern,
 // because success would hide that nothing was invalidated.
 func parsePurge(target string, h http.Header) (_ string, isPrefix bool, _ error) {
 	for name := range h {
-		lower := strings.ToLower(name)
-		if slices.ContainsFunc([]string{"tag", "regex", "pattern", "surrogate-key", "xkey"}, func(word string) bool {
-			return strings.HasPrefix(lower, word) || strings.Contains(lower, "-"+word)
-		}) {
+		if selectsEntries(name) {
 			return "", false, fmt.Errorf("the header %.64q is not supported", name)
 		}
 	}
@@ -81,6 +93,9 @@ func parsePurge(target string, h http.Header) (_ string, isPrefix bool, _ error)
 		prefix, isPrefix = strings.CutSuffix(target, "*")
 		if strings.Contains(pathOf(prefix), "*") {
 			return "", false, errors.New("a * is supported only at the end")
+		}
+		if method != "exact" && patternSyntax.MatchString(prefix) {
+			return "", false, errors.New("the URL looks like a regular expression; if it is none, send X-Purge-Method: exact")
 		}
 		return prefix, isPrefix, nil
 	}
