@@ -39,14 +39,18 @@ func (c *Catalog) Warnings(ctx context.Context, cfg *config.Config) []config.Fau
 	return append(c.unserved(ctx, cfg, affected), conflictFaults(conflicts)...)
 }
 
-// unserved names those of the tenants, and of their namespaces, that cfg does not serve.
+// unserved names those of the tenants, and of their namespaces, that cfg does not serve as they are defined.
 func (c *Catalog) unserved(ctx context.Context, cfg *config.Config, entries []*Entry) (warnings []config.Fault) {
 	byCause := map[config.Fault][]string{}
 	for _, e := range entries {
 		if ctx.Err() != nil || c.store.current(e) == nil {
 			continue
 		}
-		_, offline, faults := c.readServable(cfg, e.Record())
+		own, offline, faults := c.readServable(cfg, e.Record())
+		if len(faults) == 0 && len(own.Warnings) > 0 {
+			warning := config.Fault{Path: "tenants.plans." + e.Plan, Message: "turns off a setting of these tenants (" + own.Warnings[0].Message + "): "}
+			byCause[warning] = append(byCause[warning], e.Name)
+		}
 		named, effect := e.Name, ", so their namespaces answer 503: "
 		if len(faults) == 0 {
 			if len(offline) == 0 {

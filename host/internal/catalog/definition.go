@@ -37,7 +37,7 @@ type definitions struct {
 	cfg    *config.Config
 	basis  basis
 	parsed sync.Map // *definition by *Entry
-	faults sync.Map // func() []problem.Fault by *Entry; apart from parsed, so that asking keeps no idle tenant in memory
+	faults sync.Map // func() (faults, warnings) by *Entry; apart from parsed, so that asking keeps no idle tenant in memory
 }
 
 // definition is immutable, except for used.
@@ -65,15 +65,22 @@ func (c *Catalog) definitionOf(all *definitions, e *Entry) *definition {
 // Faults returns why a stored definition, or a part of it, does not fit the configuration. Callers
 // share one result, and must not modify it.
 func (c *Catalog) Faults(e *Entry) []problem.Fault {
+	faults, _ := c.Misfits(e)
+	return faults
+}
+
+// Misfits is like Faults, and also returns the fields that are ignored because their grant was withdrawn.
+func (c *Catalog) Misfits(e *Entry) (faults, ignored []problem.Fault) {
 	all := c.active.Load()
-	find, _ := all.faults.LoadOrStore(e, sync.OnceValue(func() []problem.Fault {
+	find, _ := all.faults.LoadOrStore(e, sync.OnceValues(func() (_, _ []problem.Fault) {
 		s, faults := c.open(all.cfg, e.Record())
-		if len(faults) == 0 {
-			_, faults = s.read(s.root)
+		if len(faults) > 0 {
+			return faults, nil
 		}
-		return faults
+		own, faults := s.read(s.root)
+		return faults, FaultsOf(own.Warnings)
 	}))
-	return find.(func() []problem.Fault)()
+	return find.(func() (_, _ []problem.Fault))()
 }
 
 // releaseIdle forgets all faults, and the definitions that were not used since its last call.

@@ -5,6 +5,7 @@ package catalog
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/document"
@@ -39,10 +40,16 @@ func (c *Catalog) open(cfg *config.Config, r Record) (stored, []problem.Fault) {
 	return stored{cfg: cfg, screen: plan.Screen{Plan: p, Tenant: r.Name}, secrets: secrets, root: root}, storedFaults(syntax)
 }
 
-// read reads the document, or a part of it, under the current version of its plan.
+// read reads the document, or a part of it, under the current version of its plan. The result's
+// Warnings name the fields that are ignored because the plan no longer grants them.
 func (s stored) read(root *document.Node) (*config.Config, []problem.Fault) {
 	s.screen.Reader = field.NewReader(nil)
 	own := s.cfg.ReadTenant(s.screen, root, s.secrets)
+	for _, w := range s.screen.Reader.Warnings.List() {
+		if strings.Contains(w.Message, plan.NotGranted) {
+			own.Warnings = append(own.Warnings, config.Fault{Path: w.Path, Message: w.Message})
+		}
+	}
 	return own, storedFaults(s.screen.Reader.Faults)
 }
 

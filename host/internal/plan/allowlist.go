@@ -141,6 +141,8 @@ func (s Screen) limitRoute(n *document.Node) *document.Node {
 	if at := n.Get("purge"); at != nil && !s.purge {
 		if s.Strict {
 			s.Reader.FailKey(at, "plan %s %s purge; the operator can grant it with allow.purge", s.Name, NotGranted)
+		} else {
+			s.Reader.Warn(at, "the plan %s purge, so PURGE requests go to the origin", NotGranted)
 		}
 		n = n.Without("purge")
 	}

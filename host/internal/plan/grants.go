@@ -50,7 +50,7 @@ func forTenant(pattern, tenant string) string {
 	return strings.ReplaceAll(pattern, placeholder, tenant)
 }
 
-// NotGranted is part of every error about a missing grant.
+// NotGranted is part of every error or warning about a missing grant.
 const NotGranted = "does not grant"
 
 // check reports each scalar of n that the plan does not grant.

@@ -42,7 +42,7 @@ type Tenant struct {
 	Errors []problem.Fault `json:"errors,omitempty"`
 	// Overlaps describe the tenant's names that another owner also has. Only the operator sees them.
 	Overlaps []string `json:"overlaps,omitempty"`
-	// Warnings name the invalidate-on rules that are not applied.
+	// Warnings name the invalidate-on rules that are not applied, and the fields whose grant was withdrawn.
 	Warnings []problem.Fault `json:"warnings,omitempty"`
 	Rollout  Rollout         `json:"rollout,omitzero"`
 }

@@ -84,10 +84,11 @@ func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *prob
 	r := e.Record()
 	t := describe(r)
 	if !r.Deleted {
-		t.Errors, t.Overlaps = m.catalog.Faults(e), m.overlaps(ctx, c, r)
+		t.Errors, t.Warnings = m.catalog.Misfits(e)
+		t.Overlaps = m.overlaps(ctx, c, r)
 	}
 	if r.Replicated && m.opts.Rules != nil {
-		t.Warnings = catalog.FaultsOf(m.opts.Rules.Warnings(r.Name, r.ID))
+		t.Warnings = slices.Concat(t.Warnings, catalog.FaultsOf(m.opts.Rules.Warnings(r.Name, r.ID)))
 	}
 	m.addProgress(ctx, &t)
 	return t, nil

@@ -60,6 +60,30 @@ func TestWithdrawnGrantAffectsOnlyItsNamespaceAndDependents(t *testing.T) {
 	})
 }
 
+func TestWithdrawnPurgeIsReported(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		const plan = `basic: { allow: { http: "https://api.invalid", hosts: "*.example.com", purge: %t } }`
+		a.Apply(f.Context(), a.configWith(fmt.Sprintf(plan, true), ""))
+		a.put("bank", `{plan: basic, namespaces: {plain: {}}}`)
+		a.put("shop", `{plan: basic, namespaces: {site: {loader: {http: {origin: "https://api.invalid"}}}},
+			routes: [{host: shop.example.com, path: /, namespace: site, purge: 10.0.0.0/8}]}`)
+		if shop, _ := a.Get(f.Context(), operator, "shop"); len(shop.Warnings) > 0 {
+			f.Errorf("with the grant: %+v", shop.Warnings)
+		}
+		cfg := a.configWith(fmt.Sprintf(plan, false), "")
+		const want = "the plan does not grant purge, so PURGE requests go to the origin"
+		if got := a.Warnings(f.Context(), cfg); len(got) != 1 || !strings.HasSuffix(got[0].Message, "("+want+"): shop") {
+			f.Errorf("the operator is told %+v", got)
+		}
+		a.Apply(f.Context(), cfg)
+		shop, _ := a.Get(f.Context(), operator, "shop")
+		if len(shop.Errors) > 0 || !slices.Equal(shop.Warnings, []problem.Fault{{Path: "routes[0].purge", Message: want}}) {
+			f.Errorf("the tenant has the errors %+v and the warnings %+v", shop.Errors, shop.Warnings)
+		}
+	})
+}
+
 func TestFaultsAreFoundOncePerRevisionAndConfiguration(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a := f.start()
