@@ -279,3 +279,39 @@ routes: {host: api.apps.example.com, path: /, namespace: api}`)
 		t.Errorf("the tenant's route answers %v, %v", response, err)
 	}
 }
+
+func TestHTTPLoaderSendsItsTenantsSecret(t *testing.T) {
+	t.Parallel()
+	p := openPlatform(t)
+	define := func(tenant, secret string) {
+		p.want(200, tenant, "PUT /admin/v1/tenants/"+tenant, `{namespaces: {data: {type: store}, api: {loader: {http: {origin: "`+p.origin+
+			`", headers: {X-Key: "{{secret:`+secret+`}}"}}}}}, routes: {host: `+tenant+`.example.com, path: /, namespace: api}}`)
+	}
+	// The origin repeats the header. A value that is not the tenant's own would not be masked.
+	expect := func(tenant string, status int, secret string) {
+		t.Helper()
+		got := servicetest.Do(t, p.host.Addr("proxy"), "GET /", "", "Host: "+tenant+".example.com", "X-Key: the client's")
+		if got.Status != status || status == 200 && got.Body != `"origin saw `+strings.Repeat("*", len(secret))+"\"\n" {
+			t.Errorf("%s: got %d %s", tenant, got.Status, got.Body)
+		}
+	}
+	define("shop", "key")
+	define("bank", "key")
+	p.want(204, "shop", "PUT /admin/v1/tenants/shop/secrets/key", `{"value": "the new secret of shop"}`)
+	expect("shop", 200, "the new secret of shop")
+	expect("bank", 200, "secret of bank")
+	for request, as := range map[string]string{"GET /admin/v1/tenants/shop": "shop", "GET /v1/namespaces/api/keys/%2F/explain": "shop.user", "GET /v1/namespaces/api/logs": "shop.user"} {
+		if got := p.want(200, as, request, ""); strings.Contains(got, "secret of") {
+			t.Errorf("%s shows the secret: %s", request, got)
+		}
+	}
+	if got := p.want(200, "shop", "GET /v1/namespaces/api/keys/%2F", ""); !strings.Contains(got, "origin saw *") {
+		t.Errorf("the key API returns %s", got)
+	}
+
+	p.want(204, "shop", "PUT /admin/v1/tenants/shop/secrets/later", `{"value": "only shop has this"}`)
+	define("bank", "later")
+	expect("bank", 502, "")
+	p.want(204, "bank", "PUT /admin/v1/tenants/bank/secrets/later", `{"value": "stored later"}`)
+	expect("bank", 200, "stored later")
+}
