@@ -56,6 +56,10 @@ func (t Turn) Reconcile(x Exchange) (writes []Record, differing map[string]strin
 	for _, id := range slices.Sorted(maps.Keys(remote)) {
 		theirs := remote[id]
 		known := slices.ContainsFunc(local, func(r Record) bool { return r.Link.ID == id })
+		own := slices.IndexFunc(local, func(r Record) bool { return !r.Deleted && r.Name == theirs.Name && r.Link.Home == "" })
+		if known && own >= 0 && !theirs.Deleted && local[own].Link.ID != id { // it hides a copy
+			differing[theirs.Name] = cmp.Or(keys.differences(local[own], theirs), "history")
+		}
 		if known || x.RemovalsOnly || !theirs.Deleted && theirs.Link.Home != x.Home {
 			continue
 		}

@@ -1,6 +1,8 @@
 package mirror_test
 
 import (
+	"errors"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -214,4 +216,37 @@ func TestPlannedPromotionReportsNothing(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The home region loses a tenant and creates a namesake, gets the first one back, and loses it again.
+func TestDecisionOnOwnTenantLeavesItsCopiedNamesakeInTheHomeRegion(t *testing.T) {
+	for name, decide := range map[string]func(*site){
+		"delete": func(s *site) { s.delete("shop") },
+		"adopt":  func(s *site) { s.adopt("shop", "revoke") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, "eu", func(w *world) {
+				w.ap.stop()
+				w.onboard()
+				w.eu.isolated.Store(true)
+				w.eu.rebuild(nil)
+				w.eu.put("shop", twoCaches)
+				token, snapshot := w.eu.issue("shop", "web"), w.eu.snapshot()
+				w.eu.isolated.Store(false)
+				w.settle()
+				w.eu.tamper.Store(new(func(url.Values, []byte) ([]byte, error) { return nil, errors.New("the response was lost") }))
+				w.eu.rebuild(snapshot)
+				w.awaitRecovery()
+				if f := w.us.reportOn(w.us); len(f.Problems) != 1 || !strings.Contains(f.Problems[0].Message, "another tenant of that name") {
+					w.Fatalf("the follower reports %+v", f)
+				}
+				decide(w.us)
+				w.eu.tamper.Store(nil)
+				w.ap.start()
+				w.awaitRecovery()
+				w.wantTokens(true, token)
+				w.wantEqual()
+			})
+		})
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/catalog"
+	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
@@ -135,6 +136,7 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 		if refused != nil {
 			return nil, refused
 		}
+		own := homeregion.Follows(cfg.Region) && r.Link.Home == ""
 		written, refused = c.edit(t, &r)
 		if written && refused == nil && !c.removal && !c.caller.Operator {
 			refused = countChange(&r, cfg.Tenants.Plans[r.Plan])
@@ -146,7 +148,7 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 			return nil, nil
 		}
 		link(cfg.Region, &r)
-		return append(displaced(t, r), r), nil
+		return append(displaced(t, r, own), r), nil
 	}))
 	attrs := []any{"tenant", c.tenant, "plan", r.Plan, "version", r.Version}
 	if c.subject != "" {
@@ -169,11 +171,22 @@ func (m *Manager) latest(name string) catalog.Record {
 
 // displaced returns the deletions of other tenants with the name of a deleted one, which would take
 // its place. They exist only after Redis has lost data.
-func displaced(t catalog.Turn, r catalog.Record) (deletions []catalog.Record) {
+//
+// own is set if r was a follower's own tenant. When that is deleted or adopted, a copied namesake is
+// removed from this region alone.
+func displaced(t catalog.Turn, r catalog.Record, own bool) (deletions []catalog.Record) {
 	for _, e := range t.Namesakes(r.Name) {
-		if r.Deleted && e.ID != r.ID {
-			deletions = append(deletions, e.Record().Deletion())
+		if e.ID == r.ID {
+			continue
 		}
+		deletion := e.Record().Deletion()
+		switch {
+		case own && deletion.Link.Home != "" && (r.Deleted || r.Link.Home != ""):
+			deletion.Link = catalog.Link{}
+		case !r.Deleted:
+			continue
+		}
+		deletions = append(deletions, deletion)
 	}
 	return deletions
 }
