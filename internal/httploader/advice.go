@@ -38,6 +38,8 @@ var advice = [ReasonCount]struct{ meaning, remedy string }{
 		"Have the origin send Cache-Control: max-age. For statuses such as 200, 301 and 404, you can set loader.http.default-ttl (--ttl) instead."},
 	ReasonExpired: {"The response was stale when it arrived.",
 		"Set ttl.override on the route (--override-ttl), or have the origin send a longer max-age. Check its Age, Date and Expires headers too."},
+	ReasonOutdated: {"The response that was still arriving for another client had expired, or came from the namespace's former origin.",
+		"If this is frequent, have the origin send a max-age that is longer than its body takes."},
 	ReasonStatus: {"The response is a server error without a lifetime, redirects to another spelling of its own key, or has a status that is not stored, such as 429 or one that the route's ttl.status turns off.",
 		"Caching resumes when the origin answers with another status. The route's ttl.status can give a server error a lifetime. For a redirect, change the route's query rule so that the two URLs have different keys."},
 	ReasonVary: {"The response has Vary: *, more than 64 names in Vary, or a coding that cannot be selected for other clients.",

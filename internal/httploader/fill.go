@@ -2,11 +2,13 @@ package httploader
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"net/http/httptrace"
 	"net/textproto"
 	"sync"
+	"time"
 
 	"golang.org/x/net/http/httpguts"
 
@@ -37,7 +39,9 @@ type Fill struct {
 	request       Request
 	method        string
 	wantsTrailers bool
-	batch         *buffers.Holder // keeps the spool of a load that no single read waits for; may be nil
+	began         time.Time               // when the read did
+	cancel        context.CancelCauseFunc // of the read; nil if there is none
+	batch         *buffers.Holder         // keeps the spool of a load that no single read waits for; may be nil
 
 	mu       sync.Mutex
 	response *Response // guarded by mu
@@ -48,15 +52,33 @@ type Fill struct {
 
 type fillKey struct{}
 
+// These errors end a read before its load.
+var (
+	// ErrAnswered means that Finish has the client's response.
+	ErrAnswered = errors.New("the client has its response")
+	// ErrOutdated means that the reader must ask the origin itself, because of ReasonOutdated.
+	ErrOutdated = errors.New("the response that is being loaded is outdated")
+)
+
 // NewFill returns a Fill for key, and the context with which to read the key. Call Finish after the read.
 func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Context) {
 	r.Header() // a background load must not use the client's *http.Request
-	f := &Fill{key: key, request: *r, method: http.MethodGet}
+	f := &Fill{key: key, request: *r, method: http.MethodGet, began: time.Now()}
 	if r.client != nil {
 		f.method, f.wantsTrailers = r.client.Method, httpguts.HeaderValuesContainsToken(r.client.Header["Te"], "trailers")
 	}
 	f.request.client = nil
+	ctx, f.cancel = context.WithCancelCause(ctx)
 	return f, context.WithValue(ctx, fillKey{}, f)
+}
+
+// Leave ends the read. Its load ends too, unless another reader waits for it.
+func (f *Fill) Leave() { f.endRead(context.Canceled) }
+
+func (f *Fill) endRead(why error) {
+	if f.cancel != nil {
+		f.cancel(why)
+	}
 }
 
 type batchKey struct{}
@@ -83,27 +105,6 @@ func HasLeader(ctx context.Context) bool {
 	return f != nil && f.Receiver != nil
 }
 
-// arrival is the preview of an entry whose body is still arriving.
-type arrival struct {
-	head  Entry
-	spool *spool
-}
-
-// Join streams a load's response to a client that waits for it, if the entry will suit that client.
-// See cache.Options.Previewed.
-func Join(reader context.Context, preview any) bool {
-	f, _ := reader.Value(fillKey{}).(*Fill)
-	a, ok := preview.(arrival)
-	if !ok || f == nil || f.Receiver == nil || f.IsPartial() || f.request.Judge(a.head) != Usable || a.head.OnlyIfError() {
-		return false
-	}
-	resp := a.spool.join()
-	if resp != nil {
-		f.stream(resp)
-	}
-	return resp != nil
-}
-
 // fillOf returns the Fill of a load. Without one, it makes a plain GET that nobody waits for.
 func (l *Loader) fillOf(ctx context.Context, key string) (*Fill, error) {
 	if f, _ := ctx.Value(fillKey{}).(*Fill); f != nil && f.key == key {
@@ -123,6 +124,7 @@ func (f *Fill) Finish() *Response {
 	f.answered, f.finished = true, true
 	resp, stored := f.response, f.spool
 	f.mu.Unlock()
+	f.Leave()
 	if stored != nil {
 		stored.release()
 	}
@@ -174,7 +176,7 @@ func (f *Fill) informing(ctx context.Context) context.Context {
 	}})
 }
 
-// deliver hands a response to the client for after the load, or closes it if that needs none any more.
+// deliver hands a response to the client for after its read, or closes it if that needs none any more.
 func (f *Fill) deliver(resp *Response) {
 	if !f.answer(func() { f.response = resp }) {
 		resp.Close()

@@ -86,7 +86,7 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 
 // complete handles a response that depends on the request's method, conditions or range, or on what
 // the key leaves out. The client gets it. If it shows that the whole response for the key can be
-// stored, a second request fetches that.
+// stored, a second request fetches that, for which the client does not wait.
 func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, error) {
 	plan, status := d.plan(resp.asWhole()), resp.StatusCode
 	mayOmitLifetime := status == http.StatusNotModified || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
@@ -105,7 +105,9 @@ func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, err
 		resp.Reason = ReasonPartial
 	}
 	resp.unlink()
-	d.fill.stream(resp)
+	d.hooks.Load().Detach(ctx)
+	d.fill.deliver(resp)
+	d.fill.endRead(ErrAnswered)
 	d.asSent, d.answers = false, false
 	whole, err := d.Send(ctx, makeWhole(d.fill.ownRequest()), d.request.target)
 	if err != nil {
@@ -196,7 +198,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	}, func() {
 		// Clients that share a body which is too large to store would have to keep the same pace.
 		if entry, _ := EntryOf(string(head), httpvalue.ContentType); d.fill.Preview != nil && s.isLikelyToFit() {
-			d.fill.Preview(ctx, tags, arrival{entry, s})
+			d.fill.Preview(ctx, tags, arrival{entry, s, d.Loader})
 		}
 	})
 	switch {

@@ -67,10 +67,12 @@ type Loader struct {
 	hooks  atomic.Pointer[Hooks]
 }
 
-// Hooks connect a loader to the cache that calls it. Both must be set.
+// Hooks connect a loader to the cache that calls it. All must be set.
 type Hooks struct {
 	// AfterFill calls done once the result of a load has been written to Redis. See cache.AfterFill.
 	AfterFill func(load context.Context, done func())
+	// Detach lets a load continue after its clients have left. See cache.Detach.
+	Detach func(load context.Context)
 	// CutOff is called when slow clients of a shared response were cut off. See MaxHoldUp.
 	CutOff func()
 }
@@ -78,7 +80,7 @@ type Hooks struct {
 // New returns a loader for origin, which fetch reaches. Close closes fetch.
 func New(origin string, fetch Transport, c Config) *Loader {
 	l := &Loader{config: c, origin: origin, fetch: fetch, via: "cocache-" + rand.Text()[:10]}
-	l.SetHooks(Hooks{AfterFill: func(_ context.Context, done func()) { done() }, CutOff: func() {}})
+	l.SetHooks(Hooks{AfterFill: func(_ context.Context, done func()) { done() }, Detach: func(context.Context) {}, CutOff: func() {}})
 	return l
 }
 

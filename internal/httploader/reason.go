@@ -37,6 +37,7 @@ const (
 	ReasonNoCache        // each use needs the origin's confirmation
 	ReasonNoLifetime     // it states none, and none may be assumed
 	ReasonExpired        // it was stale when it arrived
+	ReasonOutdated       // the one that is being loaded has expired, or is from a former origin
 	ReasonStatus         // its status must not be stored
 	ReasonVary           // it varies by more than request headers
 	ReasonEventStream    // it is one, or the request asks for one
@@ -63,7 +64,8 @@ var reasonNames = [ReasonCount]string{
 	ReasonRequestBody: "request-body", ReasonRangeUnit: "range-unit", ReasonClientNoStore: "client-no-store", ReasonURLTooLong: "url-too-long",
 	ReasonCredentials: "credentials", ReasonBypassCookie: "bypass-cookie", ReasonPartial: "partial",
 	ReasonNoStore: "no-store", ReasonPrivate: "private", ReasonSetCookie: "set-cookie", ReasonNoCache: "no-cache", ReasonNoLifetime: "no-lifetime",
-	ReasonExpired: "expired", ReasonStatus: "status", ReasonVary: "vary", ReasonEventStream: "event-stream", ReasonInvalidHeaders: "invalid-headers",
+	ReasonExpired: "expired", ReasonOutdated: "outdated",
+	ReasonStatus: "status", ReasonVary: "vary", ReasonEventStream: "event-stream", ReasonInvalidHeaders: "invalid-headers",
 	ReasonTooLarge: "too-large", ReasonHeadersTooLarge: "headers-too-large", ReasonTooSlow: "too-slow", ReasonTooManyVariants: "too-many-variants",
 	ReasonBufferLimit: "buffer-limit", ReasonPassMarker: "pass-marker",
 }

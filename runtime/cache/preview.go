@@ -32,6 +32,14 @@ func AfterFill(ctx context.Context, done func()) {
 	call.load.afterFill = done
 }
 
+// Detach lets a load that forwards a request continue after its last reader has left, as other
+// loads do. ctx is the loader's. See Options.Forwards.
+func Detach(ctx context.Context) {
+	if call := loaderCallOf(ctx); call != nil && call.load != nil && call.load.flight != nil {
+		call.load.group().Begin(call.load.flight)
+	}
+}
+
 // takePreview hands an acceptable preview to the reader. A read of the latest value must wait for
 // the result, whose inputs it checks in L1 (I17).
 func (r *read) takePreview(ctx context.Context, preview any) {

@@ -150,6 +150,9 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 				stopWatching = x.w.WatchStream(cancel)
 			}
 			x.relayed = watch(ctx, resp.Response)
+			if reason != httploader.Cacheable { // otherwise the load is still running, and the reason is not yet known
+				x.countReason()
+			}
 			if resp.ContentLength == 0 { // a flush would keep HTTP/2 from ending the stream with the headers, as a gRPC error must
 				proxy.FlushInterval = 0
 			}

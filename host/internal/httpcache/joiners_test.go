@@ -260,3 +260,71 @@ func TestSharedBodyContinuesWhenTheBudgetHasRoomAgain(t *testing.T) {
 		w.expect(slow[0], 200, body)
 	})
 }
+
+func TestClientThatJoinsAStreamGetsItsAge(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, source := w.instance(), w.originStreams(-1, cacheable, "Age: 10")
+		leader := a.start("GET /live")
+		w.sendSlowly(source, "one")
+		time.Sleep(3 * time.Second)
+		late := a.start("GET /live")
+		_ = source.Close()
+		if first, second := w.expect(leader, 200, "one").Get("Age"), w.expect(late, 200, "one").Get("Age"); first != "10" || second != "13" {
+			w.Errorf("the ages are %q and %q, want 10 and 13", first, second)
+		}
+	})
+}
+
+func TestNobodyGetsAResponseThatExpiredBeforeTheRequest(t *testing.T) {
+	for name, c := range map[string]struct{ directives, start, want string }{
+		"stream":                 {"max-age=1", "old", "new"},
+		"too large to share yet": {"max-age=1", largeBody, "new"},
+		"stale-while-revalidate": {"max-age=1, stale-while-revalidate=60", "old", "old"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a, source := w.instance(), w.originStreams(-1, "Cache-Control: "+c.directives)
+				a.start("GET /live")
+				inTime := a.start("GET /live")
+				w.sendSlowly(source, c.start)
+				time.Sleep(3 * time.Second)
+				w.originSends(200, "new", cacheable)
+				late, ranged, byKey := a.start("GET /live"), a.start("GET /live", "Range: bytes=0-"), a.startGet("/live")
+				_ = source.Close()
+				w.expect(inTime, 200, c.start)
+				if h := w.expect(late, 200, c.want); c.want == "new" {
+					w.expectDetail(h, "outdated")
+				}
+				w.expectValue(byKey, c.want)
+				<-ranged.done
+				w.expectSoFar(ranged, c.want)
+			})
+		})
+	}
+}
+
+func TestNobodyJoinsTheStreamOfAFormerOrigin(t *testing.T) {
+	for name, c := range map[string]struct {
+		origin  string
+		headers map[string]string
+		want    string
+	}{
+		"another origin": {"http://other.test", nil, "new"},
+		"other headers":  {testOrigin, map[string]string{"X-Site": "b"}, "new"},
+		"no such change": {testOrigin, nil, "old"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a, source := w.instance(), w.originStreams(-1, cacheable)
+				leader := a.start("GET /live")
+				w.sendSlowly(source, "old")
+				w.originSends(200, "new", cacheable)
+				w.config.Headers = c.headers
+				late := a.reloaded(c.origin).start("GET /live")
+				_ = source.Close()
+				w.expect(leader, 200, "old")
+				w.expect(late, 200, c.want)
+			})
+		})
+	}
+}

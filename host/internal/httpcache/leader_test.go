@@ -399,3 +399,35 @@ func TestSlowUploadIsNoFailureOfTheOrigin(t *testing.T) {
 		})
 	}
 }
+
+func TestPartialMissEndsBeforeTheWholeResponseIsFetched(t *testing.T) {
+	for name, c := range map[string]struct {
+		request []string
+		status  int
+		body    string
+	}{
+		"HEAD":      {[]string{"HEAD /file"}, 200, ""},
+		"condition": {[]string{"GET /file", `If-None-Match: "1"`}, 304, ""},
+		"range":     {[]string{"GET /file", "Range: bytes=0-1"}, 206, "wh"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := w.instance()
+				w.originServes("whole", cacheable)
+				release := w.hold()
+				partial := a.start(c.request[0], c.request[1:]...)
+				releaseWhole := w.hold()
+				release()
+				if !isClosed(partial.done) {
+					w.Error("the request waits for the second one")
+				}
+				releaseWhole()
+				w.expect(partial, c.status, c.body)
+				w.expectRequests(2)
+				a.get("/file", "whole")
+				w.expectRequests(0)
+				a.expectOutcomes(outcomes{reads: 1})
+			})
+		})
+	}
+}

@@ -2,6 +2,7 @@ package httpcache
 
 import (
 	"context"
+	"errors"
 
 	"github.com/cocache/cocache/host/internal/respond"
 	"github.com/cocache/cocache/internal/buffers"
@@ -23,6 +24,8 @@ type match struct {
 	found   cache.Lookup
 	entry   httploader.Entry
 	verdict httploader.Verdict
+	// outdated reports that the request has joined a load whose response it must not get.
+	outdated bool
 	// private is the origin's response to this very request, which no entry holds. It takes
 	// precedence over the other fields and over an error, and must be closed.
 	private *httploader.Response
@@ -32,6 +35,8 @@ type match struct {
 // passReason returns why the entry that was found last does not answer the request.
 func (m *match) passReason() httploader.Reason {
 	switch {
+	case m.outdated:
+		return httploader.ReasonOutdated
 	case m.verdict == httploader.Mismatch:
 		return httploader.ReasonTooManyVariants
 	case m.found.Kind != cache.Value:
@@ -48,7 +53,7 @@ func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want
 		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil || m.receiver.isStreaming() {
 			return err
 		}
-		if m.found.Kind != cache.Value {
+		if m.found.Kind != cache.Value || m.outdated {
 			m.verdict = httploader.Pass
 			return nil
 		}
@@ -91,11 +96,8 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 	}
 	fill, ctx := httploader.NewFill(ctx, r, m.key)
 	if m.client != nil {
-		m.receiver = &receiver{exchange: m.client}
+		m.receiver = &receiver{exchange: m.client, leave: fill.Leave}
 		fill.Receiver = m.receiver
-		var stop func()
-		ctx, stop = m.receiver.readContext(ctx, fill.IsPartial())
-		defer stop()
 	}
 	fill.Preview = cache.Preview
 	if url := r.Key(); isVariant {
@@ -108,5 +110,15 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		m.private.Close() // the origin failed, and the cache has something better
 		m.private = nil
 	}
-	return err
+	if m.found.Source == cache.FromLoader && m.found.Joined && !m.receiver.isStreaming() {
+		entry, isResponse := httploader.EntryOf(m.found.Value, m.found.ContentType)
+		m.outdated = isResponse && r.Judge(entry) == httploader.Usable && fill.CameTooLate(p.loader, entry)
+	}
+	switch {
+	case errors.Is(err, httploader.ErrOutdated):
+		m.outdated = true
+	case !errors.Is(err, httploader.ErrAnswered):
+		return err
+	}
+	return nil
 }

@@ -34,11 +34,16 @@ func (p *Passes) Snapshot() (counts map[string]uint64) {
 // countPass calls answer, which sends a response that the origin gives to this request, and counts it.
 // A read is then no hit, whichever entries it has found. It counts when the response has ended, because
 // only then is its outcome known. loadErr is the error of the request's load, which the cache has logged.
+// A request whose client leaves before the response begins counts nowhere.
 func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, loadErr error, answer func() error) (refused *problem.Problem) {
-	x.passes.byReason[reason].Add(1)
+	x.uncounted = reason
 	x.w.NotCached(reason)
 	defer func() { // answer panics to abort a response
 		r := x.relayed
+		if r == nil && isGone(refused) {
+			return
+		}
+		x.countReason()
 		if r != nil && r.broken != nil {
 			x.w.BrokeOff()
 			if loadErr == nil {
@@ -54,6 +59,18 @@ func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, load
 		}
 	}()
 	return problemOf(ctx, answer())
+}
+
+// countReason counts the reason of a pass once. A stream counts when it begins.
+func (x *exchange) countReason() {
+	if x.uncounted != httploader.Cacheable {
+		x.passes.byReason[x.uncounted].Add(1)
+		x.uncounted = httploader.Cacheable
+	}
+}
+
+func isGone(refused *problem.Problem) bool {
+	return refused != nil && refused.Status == problem.StatusGone
 }
 
 var errOriginFailed = errors.New("the origin failed")

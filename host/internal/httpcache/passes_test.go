@@ -80,3 +80,24 @@ func TestClientThatLeavesAStreamIsNoFailure(t *testing.T) {
 		})
 	}
 }
+
+func TestClientThatLeavesBeforeItsResponseIsNotCounted(t *testing.T) {
+	for name, request := range map[string][]string{"miss": {"GET /p"}, "pass": {"GET /p", "If-Match: *"}} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := w.instance()
+				w.originSends(200, "late", cacheable)
+				release := w.hold()
+				c := a.start(request[0], request[1:]...)
+				c.leave()
+				synctest.Wait()
+				release()
+				<-c.done
+				if passes := a.passes.Snapshot(); passes != nil {
+					w.Errorf("passes: %v", passes)
+				}
+				a.expectOutcomes(outcomes{})
+			})
+		})
+	}
+}

@@ -44,7 +44,8 @@ type Proxy struct {
 func Configure(o *cache.Options, l *httploader.Loader) {
 	caused, loadFailed := o.Caused, o.LoadFailed
 	o.LoadFailed = func(ctx context.Context, key string, err error) { loadFailed(ctx, l.WithoutCredentials(key), err) }
-	o.GraceOf, o.CallerCountsReads, o.Previewed = l.GraceOf, true, httploader.Join
+	o.GraceOf, o.CallerCountsReads = l.GraceOf, true
+	o.Previewed = func(reader context.Context, preview any) bool { return httploader.Join(reader, l, preview) }
 	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards
 	o.Caused = func(background, reader context.Context) context.Context {
 		if caused != nil {
@@ -53,7 +54,7 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 		return httploader.InheritFill(background, reader)
 	}
 	log, name, warnings := o.Logger, o.Name, new(notice.Notice)
-	l.SetHooks(httploader.Hooks{AfterFill: cache.AfterFill, CutOff: func() {
+	l.SetHooks(httploader.Hooks{AfterFill: cache.AfterFill, Detach: cache.Detach, CutOff: func() {
 		if warnings.Due() {
 			log.Warn("cut off a slow client, because it kept others waiting for a shared response that could not be stored; "+
 				"a higher limits.max-value-bytes or limits.max-buffer-bytes lets clients fall further behind",
@@ -106,6 +107,8 @@ type exchange struct {
 	target  string
 	request httploader.Request
 	relayed *relayed // nil until a response of the origin is relayed
+	// uncounted is the reason of a pass whose response has not yet begun.
+	uncounted httploader.Reason
 
 	// See serveWithoutRoom.
 	awaited      buffers.Room
@@ -200,12 +203,15 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	}
 	switch {
 	case m.receiver.isStreaming():
-		return x.countPass(ctx, m.receiver.reason(&m), err, m.receiver.wait)
+		return x.countPass(ctx, m.streamReason(), err, m.receiver.wait)
 	case m.private != nil:
 		return x.countPass(ctx, m.private.Reason, err, func() error { return x.relayResponse(ctx, "uri-miss", m.private) })
 	case err != nil:
-		x.cache.CountRead(&m.found, err)
-		return problemOf(ctx, err)
+		refused := problemOf(ctx, err)
+		if !isGone(refused) {
+			x.cache.CountRead(&m.found, err)
+		}
+		return refused
 	case m.verdict == httploader.Usable:
 		return x.serveUsable(ctx, want, &m)
 	case want.Held:

@@ -116,7 +116,7 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 	}
 	var m match
 	switch err := p.findWithRoom(ctx, &r, want, &m); {
-	case m.private != nil:
+	case m.private != nil, m.outdated:
 	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value:
 		return m.found, err
 	case want.Held:

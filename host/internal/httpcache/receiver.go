@@ -1,7 +1,6 @@
 package httpcache
 
 import (
-	"context"
 	"maps"
 	"net/http"
 
@@ -13,11 +12,9 @@ import (
 // is then waiting for that load, and writes nothing.
 type receiver struct {
 	*exchange
-	stay  func() bool // keeps the read going after the client has left; may be nil
-	leave func()      // ends the read
+	leave func() // ends the read
 
 	streaming chan struct{} // nil until Stream; closed when the response has ended
-	streamed  httploader.Reason
 	err       error
 	panicked  any
 }
@@ -35,10 +32,7 @@ func (c *receiver) Inform(status int, header http.Header) {
 
 // Stream implements httploader.Receiver.
 func (c *receiver) Stream(resp *httploader.Response) {
-	if c.stay != nil {
-		c.stay()
-	}
-	c.streaming, c.streamed = make(chan struct{}), resp.Reason
+	c.streaming = make(chan struct{})
 	go func() {
 		defer close(c.streaming)
 		defer func() {
@@ -54,30 +48,15 @@ func (c *receiver) Stream(resp *httploader.Response) {
 	}()
 }
 
-// readContext returns the context of the client's read, which ends with ctx. The load of a partial
-// request goes on to fetch the whole response, so its client may leave once Stream has been called.
-func (c *receiver) readContext(ctx context.Context, isPartial bool) (_ context.Context, stop func()) {
-	if !isPartial {
-		ctx, c.leave = context.WithCancel(ctx)
-		return ctx, c.leave
-	}
-	read, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	c.stay, c.leave = context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) }), func() {}
-	return read, func() {
-		c.stay()
-		cancel(nil)
-	}
-}
-
 // isStreaming reports whether Stream has been called. Call it after Fill.Finish. c may be nil.
 func (c *receiver) isStreaming() bool { return c != nil && c.streaming != nil }
 
-// reason returns why the streamed response was not stored, given the result of its load.
-func (c *receiver) reason(m *match) httploader.Reason {
-	if entry, _ := httploader.EntryOf(m.found.Value, m.found.ContentType); c.streamed == httploader.Cacheable && entry.Kind != httpvalue.Complete {
+// streamReason returns why the streamed response was not stored, given the result of its load.
+func (m *match) streamReason() httploader.Reason {
+	if entry, _ := httploader.EntryOf(m.found.Value, m.found.ContentType); entry.Kind != httpvalue.Complete {
 		return entry.PassReason()
 	}
-	return c.streamed
+	return httploader.Cacheable
 }
 
 // wait returns when the streamed response has ended. It repeats the panic that aborts a response.

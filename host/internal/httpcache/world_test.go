@@ -169,7 +169,7 @@ func (w *world) instance() *instance {
 	log, node := slog.New(slog.NewTextHandler(&w.log, nil)), entry.NewNodeID()
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: log})
 	feed := channel.Open(client, channel.Options{Logger: log})
-	loader, staged := httploader.New("http://origin.test", w, w.config), &stagedL1{Namespace: client.Namespace("api", node)}
+	loader, staged := httploader.New(testOrigin, w, w.config), &stagedL1{Namespace: client.Namespace("api", node)}
 	o := cache.Options{Name: "api", L1: staged, Feed: feed, Node: node, Loader: loader, Logger: log, Policy: w.policy,
 		Failed: func(error) {}, LoadFailed: func(context.Context, string, error) { w.failures.Add(1) }}
 	httpcache.Configure(&o, loader)
@@ -188,6 +188,24 @@ func (w *world) instance() *instance {
 	passes := new(httpcache.Passes)
 	httpcache.Attach(ns, c, loader, o, passes)
 	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: staged, passes: passes}
+}
+
+const testOrigin = "http://origin.test"
+
+// reloaded returns the version that takes the place of i, with that origin and the world's config.
+func (i *instance) reloaded(origin string) *instance {
+	w := i.w
+	loader := httploader.New(origin, w, w.config)
+	o := cache.Options{Name: "api", Instead: i.cache, Loader: loader, Logger: slog.New(slog.DiscardHandler), Policy: w.policy,
+		Failed: func(error) {}, LoadFailed: func(context.Context, string, error) { w.failures.Add(1) }}
+	httpcache.Configure(&o, loader)
+	c, err := cache.New(context.Background(), o) //nolint:staticcheck // deprecated only for applications
+	if err != nil {
+		w.Fatal(err)
+	}
+	ns := &directory.Namespace{Name: "api", Offer: directory.OfCache(c), Codec: policy.Raw}
+	httpcache.Attach(ns, c, loader, o, i.passes)
+	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: i.l1, passes: i.passes}
 }
 
 // client implements httpcache.Client.
