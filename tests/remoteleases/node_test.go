@@ -24,6 +24,11 @@ func (f *fleet) testNode(t *testing.T) {
 	t.Run("twenty processes", func(t *testing.T) { f.testStampede(t, app) })
 	t.Run("client", func(t *testing.T) { app.Run(t, "node", "client.test.js") })
 	t.Run("shared loads, batches and retries", func(t *testing.T) { app.Run(t, "node", "sharing.test.js") })
+	t.Run("reads through a loader", func(t *testing.T) {
+		app := app
+		app.Env = []string{"A=http://" + app.Serve(t, f.binary, "reads.yaml").HTTP}
+		app.Run(t, "node", "reads.test.js")
+	})
 	t.Run("CommonJS", func(t *testing.T) { testCommonJS(t, app) })
 	t.Run("BentoCache", func(t *testing.T) { app.Run(t, "node", "bentocache.test.js") })
 	t.Run("example", func(t *testing.T) {

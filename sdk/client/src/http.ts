@@ -1,6 +1,6 @@
 // Requests to one namespace, and their retries.
 
-import { type ClientOptions, CocacheError } from "./types.js"
+import { type ClientOptions, CocacheError, type ReadOptions } from "./types.js"
 
 export interface Reply {
   status: number
@@ -11,6 +11,8 @@ export interface Reply {
   /** Set unless the status is 2xx. */
   error?: CocacheError
 }
+
+type Init = RequestInit & { headers: Record<string, string> }
 
 /** The pauses before the repetitions of an invalidation. */
 const RETRY_PAUSES_MS = [0, 100, 400]
@@ -33,17 +35,31 @@ export class Http {
     this.timeoutMs = timeoutMs
   }
 
+  /** Sends a request of the lease protocol. */
+  post(path: string, headers: Record<string, string>, body?: string): Promise<Reply> {
+    return this.#sendOrRepeat(path, { method: "POST", headers, body: body ?? null })
+  }
+
+  /**
+   * Sends a read that no cache in `fetch`, such as that of Next.js, may answer: invalidations do not reach it.
+   * Without a `Cache-Control` of our own, `fetch` would then add `no-cache`, which calls the loader on every read.
+   */
+  read(path: string, headers: Record<string, string>, body?: string): Promise<Reply> {
+    const method = body === undefined ? "GET" : "POST"
+    return this.#sendOrRepeat(path, { method, headers: { "Cache-Control": "no-store", ...headers }, body: body ?? null, cache: "no-store" })
+  }
+
   /**
    * Sends a request, and repeats it once if the connection fails, as one that the server has just closed does.
    * Every request of this client may be repeated: a ticket stores a value only once.
    */
-  async post(path: string, headers: Record<string, string>, body?: string): Promise<Reply> {
+  async #sendOrRepeat(path: string, init: Init): Promise<Reply> {
     const signal = AbortSignal.timeout(this.timeoutMs)
     try {
-      return await this.#send("POST", path, headers, body, signal)
+      return await this.#send(path, init, signal)
     } catch (error) {
       if (signal.aborted) throw error
-      return this.#send("POST", path, headers, body, signal)
+      return this.#send(path, init, signal)
     }
   }
 
@@ -55,7 +71,7 @@ export class Http {
       let failure: unknown
       let pause = RETRY_PAUSES_MS[attempt] ?? Infinity
       try {
-        const reply = await this.#send("DELETE", path, {}, undefined, signal)
+        const reply = await this.#send(path, { method: "DELETE", headers: {} }, signal)
         if (!reply.error || ![429, 502, 503, 504].includes(reply.status)) return reply
         failure = reply.error
         pause = Math.max(pause, Number(reply.headers.get("Retry-After")) * 1000 || 0)
@@ -67,17 +83,25 @@ export class Http {
     }
   }
 
-  async #send(method: string, path: string, extra: Record<string, string>, body: string | undefined, signal: AbortSignal): Promise<Reply> {
+  async #send(path: string, init: Init, signal: AbortSignal): Promise<Reply> {
     const headers = new Headers(this.#headers)
-    for (const [name, value] of Object.entries(extra)) headers.set(name, value)
+    for (const [name, value] of Object.entries(init.headers)) headers.set(name, value)
     const sent = performance.now()
-    const response = await fetch(this.#base + path, { method, headers, body: body ?? null, redirect: "manual", signal })
+    const response = await fetch(this.#base + path, { ...init, headers, redirect: "manual", signal })
     const reply = { status: response.status, headers: response.headers, body: await response.text(), sent }
     if (response.ok) return reply
     const mediaType = response.headers.get("Content-Type")?.split(";")[0]?.trim().toLowerCase()
-    const problem = mediaType === "application/problem+json" ? JSON.parse(reply.body) : {}
+    const isOurs = !response.headers.has("Cocache-Loader-Status") // a loader's response can have any body
+    const problem = isOurs && mediaType === "application/problem+json" ? JSON.parse(reply.body) : {}
     return { ...reply, error: new CocacheError(response.status, problem.code, problem.detail ?? response.statusText) }
   }
+}
+
+export function readHeaders({ latest, after }: ReadOptions): Record<string, string> {
+  const headers: Record<string, string> = {}
+  if (latest) headers["Cache-Control"] = "max-age=0"
+  if (after) headers["Cocache-Position"] = after
+  return headers
 }
 
 /** Returns the path of a key or tag. */

@@ -2,12 +2,13 @@ import { Batch } from "./batch.js"
 import { Flights } from "./flights.js"
 import { Http, pathOf } from "./http.js"
 import { Leases, type Result } from "./leases.js"
+import { readMany, readOne } from "./reads.js"
 import type { ClientOptions, Entry, Load, LoadFunction, LoadManyFunction, ReadManyOptions, ReadOptions, WriteOptions } from "./types.js"
 
 export * from "./types.js"
 
 /** The default of `limits.max-batch-keys`. */
-const MAX_PEEK_KEYS = 1000
+const MAX_BATCH_KEYS = 1000
 
 /** A client of one namespace. Its callers share their loads, so create one and keep it. */
 export class Cocache {
@@ -19,6 +20,24 @@ export class Cocache {
     this.#http = new Http(options)
     this.#leases = new Leases(this.#http, options.onError ?? console.warn)
     this.#flights = new Flights(this.#leases, this.#http.timeoutMs)
+  }
+
+  /**
+   * Returns the value of a key, or `undefined` if the key does not exist. On a miss, cocache calls the namespace's loader.
+   *
+   * @throws a `CocacheError` if the load fails or cocache rejects the read, or the error of `fetch` if cocache does not answer.
+   */
+  async get<T = unknown>(key: string, options: ReadOptions = {}): Promise<T | undefined> {
+    return (await readOne(this.#http, key, options)) as T | undefined
+  }
+
+  /** Like {@link get}, for any number of keys. The values are in the order of the keys. If one key fails, the call throws. */
+  async getMany<T = unknown>(keys: readonly string[], options: ReadOptions = {}): Promise<(T | undefined)[]> {
+    if (!Array.isArray(keys)) throw new TypeError("keys must be an array")
+    for (const key of keys) pathOf("keys", key) // rejects a bad key before any request
+    const values: unknown[] = []
+    for (const some of chunks(keys, MAX_BATCH_KEYS)) values.push(...(await readMany(this.#http, some, options)))
+    return values as (T | undefined)[]
   }
 
   /**
@@ -53,7 +72,7 @@ export class Cocache {
 
     const results = new Map<string, Result>()
     let offline = false
-    for (const some of latest || after ? [] : chunks(unique, MAX_PEEK_KEYS)) {
+    for (const some of latest || after ? [] : chunks(unique, MAX_BATCH_KEYS)) {
       const cached = await this.#leases.peek(some)
       offline = !cached
       if (!cached) break

@@ -1,6 +1,6 @@
 // The remote lease protocol. A failure of the cache is reported and does not fail the call, unless cocache rejects a read.
 
-import type { Http, Reply } from "./http.js"
+import { type Http, readHeaders, type Reply } from "./http.js"
 import type { Load, ReadOptions } from "./types.js"
 
 /** A value as JSON, or undefined for "not found", with the `performance.now()` time until which it may be cached. */
@@ -27,10 +27,8 @@ export class Leases {
   ) {}
 
   /** Returns the cached result or a grant. Without `wait`, a key that another caller is loading has the reason `held`. */
-  async acquire(path: string, { latest, after }: ReadOptions, wait = true): Promise<Grant> {
-    const headers: Record<string, string> = {}
-    if (latest) headers["Cache-Control"] = "max-age=0"
-    if (after) headers["Cocache-Position"] = after
+  async acquire(path: string, options: ReadOptions, wait = true): Promise<Grant> {
+    const headers = readHeaders(options)
     if (!wait) headers["Prefer"] = "wait=0"
     const reply = await this.#read(`${path}/lease`, headers)
     if (!reply) return {}

@@ -1,9 +1,9 @@
 export interface ClientOptions {
   /** The base URL of an instance or a load balancer, such as `http://127.0.0.1:8080`. */
   url: string | URL
-  /** A namespace of type `cache` or `versioned-cache` with the `json` codec. */
+  /** A namespace with JSON values. `getOrLoad` needs the type `cache` or `versioned-cache`, and the `json` codec. */
   namespace: string
-  /** A token with the `read` and `write` scopes. */
+  /** `get` and `getMany` need a token with the `read` scope, invalidations need `write`, and `getOrLoad` needs both. */
   token?: string | undefined
   /** The timeout of one request, 10,000 by default. It must exceed the namespace's `lease-wait`. */
   timeoutMs?: number | undefined
