@@ -30,6 +30,7 @@ const (
 var (
 	// testedMarker starts the part of a page that TestWalkthroughs runs, and names the programs that it needs.
 	// A page that needs "postgres" gets a running server, with its superuser's URL in DATABASE_URL.
+	// A page can also need one of the libraries.
 	testedMarker = regexp.MustCompile(`<!-- tested commands; needs:([^>]*)-->`)
 
 	codeBlock   = regexp.MustCompile("(?ms)^```([a-z]*)\n(.*?)^```$")
@@ -58,16 +59,21 @@ func TestWalkthroughs(t *testing.T) {
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".md"), func(t *testing.T) {
 			t.Parallel()
+			dir := t.TempDir()
 			var env []string
 			for program := range strings.FieldsSeq(page[marker[2]:marker[3]]) {
 				if program == "postgres" {
 					env = append(env, "DATABASE_URL="+pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=10GB").URL)
 					continue
 				}
+				if provide := libraries[program]; provide != nil {
+					provide(t, dir)
+					continue
+				}
 				prereq.Program(t, program, "install the program "+program)
 			}
 			tested, _, _ := strings.Cut(page[marker[1]:], untestedMarker)
-			follow(t, freePorts(t)(tested), t.TempDir(), bin, env...)
+			follow(t, freePorts(t)(tested), dir, bin, env...)
 		})
 	}
 }
@@ -100,9 +106,11 @@ func follow(t *testing.T, page, dir, bin string, env ...string) {
 			expected = append(expected, "")
 		case "text":
 			expected[len(expected)-1] = body
-		case "go": // an excerpt of a program that followReadme or tests/install checks
 		default:
 			name := fileComment.FindStringSubmatch(body)
+			if name == nil && language == "go" {
+				continue // an excerpt of a program that followReadme or tests/install checks
+			}
 			if name == nil {
 				t.Fatalf("this block does not start with a file name:\n%s", body)
 			}
@@ -123,7 +131,7 @@ func runScript(t *testing.T, script, dir, bin string, env []string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+bin+":"+filepath.Join(dir, pagePrograms)+":"+os.Getenv("PATH"))
 	cmd.Env = append(cmd.Env, env...)
 	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, 5*time.Second
 	output, err := cmd.CombinedOutput()

@@ -1,0 +1,54 @@
+package newcomer
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+// pagePrograms is the part of a page's directory that is on its PATH.
+const pagePrograms = ".bin"
+
+// libraries install a client library in a page's directory, without a download.
+var libraries = map[string]func(t *testing.T, dir string){
+	"@cocache/client": provideClient,
+	"go-redis":        provideGoRedis,
+	"redis-py":        provideRedisPy,
+}
+
+// provideClient only compiles the client. tests/remoteleases checks its types and its package.
+func provideClient(t *testing.T, dir string) {
+	tsc := filepath.Join(prereq.NodeModules(t, "../tools"), ".bin/tsc")
+	client := filepath.Join(dir, "node_modules/@cocache/client")
+	servicetest.WriteFile(t, client, "package.json", servicetest.ReadFile(t, root+"/sdk/client/package.json"))
+	servicetest.Shell{Dir: root}.Run(t, tsc, "--project", "sdk/client", "--noCheck", "--lib", "es5", "--declaration", "false", "--outDir", client+"/dist")
+}
+
+// provideGoRedis uses the repository's versions, which are already downloaded and compiled.
+func provideGoRedis(t *testing.T, dir string) {
+	for _, name := range []string{"go.mod", "go.sum"} {
+		servicetest.WriteFile(t, dir, name, servicetest.ReadFile(t, root+"/"+name))
+	}
+}
+
+// provideRedisPy falls back to Debian's Python, because Debian's package is visible only to it.
+func provideRedisPy(t *testing.T, dir string) {
+	hasRedis := func(python string) bool {
+		return exec.CommandContext(t.Context(), python, "-c", "import redis").Run() == nil
+	}
+	if hasRedis("python3") {
+		return
+	}
+	if !hasRedis("/usr/bin/python3") {
+		prereq.Missing(t, "redis-py", "install the package python3-redis, or run pip install redis")
+	}
+	programs := filepath.Join(dir, pagePrograms)
+	if err := errors.Join(os.Mkdir(programs, 0o700), os.Symlink("/usr/bin/python3", programs+"/python3")); err != nil {
+		t.Fatal(err)
+	}
+}
