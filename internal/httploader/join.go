@@ -25,7 +25,7 @@ func Join(reader context.Context, l *Loader, preview any) bool {
 	if !ok || f == nil || f.request.Judge(a.head) != Usable || a.head.OnlyIfError() {
 		return false
 	}
-	if a.loader.origin != l.origin || !maps.Equal(a.loader.config.Headers, l.config.Headers) || f.CameTooLate(l, a.head) {
+	if a.loader.origin != l.origin || !maps.Equal(a.loader.config.Headers, l.config.Headers) || a.head.ExpiredBefore(f.began, l) {
 		f.endRead(ErrOutdated)
 		return false
 	}
@@ -41,11 +41,11 @@ func Join(reader context.Context, l *Loader, preview any) bool {
 	return true
 }
 
-// CameTooLate reports whether e had expired, beyond stale-while-revalidate, when the read began. A
+// ExpiredBefore reports whether e had expired, beyond its stale-while-revalidate in l, at that time. A
 // response whose body is slow can expire before its load ends.
-func (f *Fill) CameTooLate(l *Loader, e Entry) bool {
+func (e Entry) ExpiredBefore(t time.Time, l *Loader) bool {
 	if e.Reason() != Cacheable {
 		return false
 	}
-	return f.began.Sub(e.Received) > max(e.Lifetime-e.InitialAge, 0)+l.staleWindowsOf(e).whileRevalidate
+	return t.Sub(e.Received) > max(e.Lifetime-e.InitialAge, 0)+l.staleWindowsOf(e).whileRevalidate
 }

@@ -290,12 +290,14 @@ func TestNobodyGetsAResponseThatExpiredBeforeTheRequest(t *testing.T) {
 				time.Sleep(3 * time.Second)
 				w.originSends(200, "new", cacheable)
 				late, ranged, byKey := a.start("GET /live"), a.start("GET /live", "Range: bytes=0-"), a.startGet("/live")
+				batch := a.startGetAll("/live")
 				_ = source.Close()
 				w.expect(inTime, 200, c.start)
 				if h := w.expect(late, 200, c.want); c.want == "new" {
 					w.expectDetail(h, "outdated")
 				}
 				w.expectValue(byKey, c.want)
+				w.expectValue(batch, c.want)
 				<-ranged.done
 				w.expectSoFar(ranged, c.want)
 			})

@@ -3,6 +3,7 @@ package httpcache
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/respond"
 	"github.com/cocache/cocache/internal/buffers"
@@ -94,6 +95,7 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		ctx = m.client.w.LoadContext()
 		respond.RestoreETags(r.Header())
 	}
+	began := time.Now()
 	fill, ctx := httploader.NewFill(ctx, r, m.key)
 	if m.client != nil {
 		m.receiver = &receiver{exchange: m.client, leave: fill.Leave}
@@ -110,10 +112,7 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		m.private.Close() // the origin failed, and the cache has something better
 		m.private = nil
 	}
-	if m.found.Source == cache.FromLoader && m.found.Joined && !m.receiver.isStreaming() {
-		entry, isResponse := httploader.EntryOf(m.found.Value, m.found.ContentType)
-		m.outdated = isResponse && r.Judge(entry) == httploader.Usable && fill.CameTooLate(p.loader, entry)
-	}
+	m.outdated = !m.receiver.isStreaming() && p.joinedTooLate(r, &m.found, began)
 	switch {
 	case errors.Is(err, httploader.ErrOutdated):
 		m.outdated = true
@@ -121,4 +120,13 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		return err
 	}
 	return nil
+}
+
+// joinedTooLate reports whether a read has joined a load whose response had expired before the read began.
+func (p *Proxy) joinedTooLate(r *httploader.Request, found *cache.Lookup, began time.Time) bool {
+	if found.Source != cache.FromLoader || !found.Joined {
+		return false
+	}
+	entry, isResponse := httploader.EntryOf(found.Value, found.ContentType)
+	return isResponse && r.Judge(entry) == httploader.Usable && entry.ExpiredBefore(began, p.loader)
 }

@@ -8,6 +8,7 @@ package httpcache
 import (
 	"context"
 	"slices"
+	"time"
 	"unsafe"
 
 	"github.com/cocache/cocache/internal/buffers"
@@ -37,13 +38,19 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 			keys[i] = r.Key()
 		}
 	}
-	items, isDone := p.readTogether(ctx, keys)
+	items, states := p.readTogether(ctx, keys)
 	room := p.policy.Limits.MaxBatchBytes
 	for i, key := range keys {
 		item := &items[i]
-		if isDone[i] {
+		switch {
+		case states[i] == itemFound:
 			item.Lookup, item.Err = p.finish(ctx, item.Lookup, item.Err)
-		} else if room >= 0 {
+		case room < 0:
+		case states[i] == itemOutdated:
+			r, _ := p.loader.PlainRequest(key)
+			found, err := p.readOrigin(ctx, &r, nil)
+			item.Lookup, item.Err = p.finish(ctx, found, err)
+		default:
 			item.Lookup, item.Err = p.Get(ctx, key)
 		}
 		room -= int64(len(item.Lookup.Value))
@@ -54,22 +61,40 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 	return items
 }
 
+// itemState is what readTogether has achieved for a key.
+type itemState uint8
+
+const (
+	itemUnread   itemState = iota // it must be read alone
+	itemFound                     // it has its value or its error
+	itemOutdated                  // it must be requested from the origin
+)
+
 // readTogether returns the results that answer a plain GET and have room. It leaves the other items empty.
-func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.Item, isDone []bool) {
+func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.Item, states []itemState) {
 	batch, finish := httploader.NewBatch(ctx)
 	defer finish()
-	items, isDone = p.cache.GetAll(batch, keys), make([]bool, len(keys))
+	began := time.Now()
+	items, states = p.cache.GetAll(batch, keys), make([]itemState, len(keys))
 	for i, key := range keys {
 		m := match{key: key, found: items[i].Lookup}
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 		r, ok := p.loader.PlainRequest(key)
-		isDone[i] = items[i].Err != nil || ok && r.Judge(m.entry) == httploader.Usable && p.holdForReader(ctx, &m, new(buffers.Room))
-		if !isDone[i] {
+		switch {
+		case items[i].Err != nil:
+			states[i] = itemFound
+		case !ok || r.Judge(m.entry) != httploader.Usable:
+		case p.joinedTooLate(&r, &m.found, began):
+			states[i] = itemOutdated
+		case p.holdForReader(ctx, &m, new(buffers.Room)):
+			states[i] = itemFound
+		}
+		if states[i] != itemFound {
 			m.drop()
 		}
 		items[i].Lookup = m.found
 	}
-	return items, isDone
+	return items, states
 }
 
 // holdForReader is hold until the reader's answer has been written.
@@ -122,7 +147,12 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 	case want.Held:
 		return cache.Lookup{Kind: cache.Unpopulated}, nil
 	}
-	value, err := p.loader.Uncached(ctx, &r, m.private)
+	return p.readOrigin(ctx, &r, m.private)
+}
+
+// readOrigin returns the origin's response as a value that is not stored. resp is nil unless it has arrived already.
+func (p *Proxy) readOrigin(ctx context.Context, r *httploader.Request, resp *httploader.Response) (cache.Lookup, error) {
+	value, err := p.loader.Uncached(ctx, r, resp)
 	if err != nil {
 		return cache.Lookup{}, err
 	}
