@@ -1,9 +1,11 @@
 # Prometheus alerting rules. CocacheDown expects the scrape job to be named cocache.
+# Rules that compare or add up instances treat each job as one fleet. If one Prometheus scrapes
+# several regions, give each region its own job, named cocache-REGION.
 groups:
   - name: cocache
     rules:
       - alert: CocacheDown
-        expr: up{job="cocache"} == 0
+        expr: up{job=~"cocache(-.+)?"} == 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -25,6 +27,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use Redis"
           description: Cache misses go straight to the origin and writes fail. GET /readyz reports the cause.
+
+      # A refused fill is normal: an invalidation has overtaken the load.
+      - alert: CocacheReadsDegraded
+        expr: sum by (job, instance) (rate(cocache_degraded_reads_total{reason!="fill-refused"}[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Reads on {{ $labels.instance }} keep bypassing Redis"
+          description: More reads reach the origin. The reason label of cocache_degraded_reads_total names the cause.
 
       - alert: CocacheSubscriptionDown
         expr: cocache_subscription_up == 0 and cocache_redis_up == 1
@@ -101,6 +112,55 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejected its new configuration"
           description: The previous configuration is still active. Run cocache-run reload --dry-run to see the errors.
+
+      - alert: CocacheConfigurationsDiffer
+        expr: count by (job) (count by (job, digest) (cocache_config_info)) > 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The instances run {{ $value }} different configurations"
+          description: An instance that missed a reload accepts tokens that you have removed. cocache-run status marks the instances that differ.
+
+      - alert: CocacheTenantsOutdated
+        expr: cocache_tenant_sync_age_seconds > 5
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has not read the tenants' changes for {{ $value | humanizeDuration }}"
+          description: The instance may accept a revoked token. Check its connection to Redis, and its log.
+
+      - alert: CocacheTenantsUnreadable
+        expr: cocache_tenant_records_unreadable > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} ignores the records of {{ $value }} tenants"
+          description: Check that all instances have the same deploy.key and the same release.
+
+      - alert: CocacheDeploymentBehind
+        expr: cocache_deployments_behind > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not run the live version of {{ $value }} namespaces"
+          description: The admin page names the namespaces, and shows each instance's error.
+
+      # _other is a sum of namespaces, so its share says nothing about any of them.
+      - alert: CocacheQuotaAlmostFull
+        expr: max by (job, cocache_namespace) (cocache_storage_bytes{cocache_namespace!="_other"} / cocache_storage_max_bytes) > 0.9
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.cocache_namespace }} uses {{ $value | humanizePercentage }} of its storage quota"
+          description: Raise storage.max-bytes, shorten the TTL, or delete keys.
+
+      - alert: CocacheQuotaFull
+        expr: sum by (job, cocache_namespace) (rate(cocache_storage_refused_total[5m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The storage quota of {{ $labels.cocache_namespace }} refuses new data"
+          description: A store rejects writes, and a cache sends more reads to its origin. Raise storage.max-bytes, or delete keys.
 
       - alert: CocacheReplicationDown
         expr: cocache_replication_up == 0

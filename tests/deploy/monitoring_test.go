@@ -1,114 +1,151 @@
 package deploy_test
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
-	_ "github.com/cocache/cocache/host" // a change to the service must invalidate cached test results
-	"github.com/cocache/cocache/tests/pgtest"
 	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-func promtool(t *testing.T, args ...string) {
-	t.Helper()
-	servicetest.Shell{}.Run(t, prereq.Program(t, "promtool", "install the package prometheus"), args...)
-}
-
-func TestAlertRules(t *testing.T) {
-	promtool(t, "check", "rules", examples+"alerts.yaml")
-	promtool(t, "test", "rules", "testdata/alerts_test.yaml")
-}
-
-// TestDashboardQueries has promtool parse each query as a recording rule.
-func TestDashboardQueries(t *testing.T) {
-	var dashboard struct {
-		Panels []struct{ Targets []struct{ Expr string } }
-	}
-	if err := json.Unmarshal([]byte(servicetest.ReadFile(t, examples+"dashboard.json")), &dashboard); err != nil || len(dashboard.Panels) == 0 {
-		t.Fatalf("%d panels: %v", len(dashboard.Panels), err)
-	}
-	variables := strings.NewReplacer("$__rate_interval", "1m", "$instance", ".+", "$namespace", ".+")
-	rules := "groups:\n- name: dashboard\n  rules:\n"
-	for i, panel := range dashboard.Panels {
-		for j, target := range panel.Targets {
-			rules += fmt.Sprintf("  - { record: panel_%d_%d, expr: %q }\n", i, j, variables.Replace(target.Expr))
-		}
-	}
-	promtool(t, "check", "rules", servicetest.WriteFile(t, t.TempDir(), "rules.yaml", rules))
-}
-
-var (
-	selector = regexp.MustCompile(`\b(cocache_\w+)(?:\{(.*?)\})?`)
-	matcher  = regexp.MustCompile(`(\w+)=~?\\?"([\w|-]+)`) // literal values only, not dashboard variables
-)
-
-// TestNamedMetricsExist looks up every metric and label value that the rules and the dashboard select.
-func TestNamedMetricsExist(t *testing.T) {
-	exposition := scrapeExample(t)
-	for _, file := range []string{"alerts.yaml", "dashboard.json"} {
-		checkGroupings(t, file, exposition)
-		selectors := selector.FindAllStringSubmatch(servicetest.ReadFile(t, examples+file), -1)
-		if len(selectors) == 0 {
-			t.Errorf("%s names no metric", file)
-		}
-		for _, s := range selectors {
-			name := s[1]
-			series := strings.Join(regexp.MustCompile(`(?m)^`+name+`\b.*`).FindAllString(exposition, -1), "\n")
-			if series == "" && name != "cocache_namespace" { // a label
-				t.Errorf("%s: there is no metric %s", file, name)
-			}
-			for _, m := range matcher.FindAllStringSubmatch(s[2], -1) {
-				for value := range strings.SplitSeq(m[2], "|") {
-					if label := fmt.Sprintf("%s=%q", m[1], value); !strings.Contains(series, label) {
-						t.Errorf("%s: %s has no series with %s", file, name, label)
-					}
-				}
-			}
-		}
-	}
-}
-
-var grouping = regexp.MustCompile(`by \(([\w, ]+)\) \([a-z(]*(cocache_\w+)`)
-
-// checkGroupings looks up the labels that queries group by. Prometheus adds job and instance.
-func checkGroupings(t *testing.T, file, exposition string) {
-	for _, g := range grouping.FindAllStringSubmatch(servicetest.ReadFile(t, examples+file), -1) {
-		for label := range strings.SplitSeq(g[1], ", ") {
-			if label != "job" && label != "instance" && !regexp.MustCompile(`(?m)^`+g[2]+`\{(.*,)?`+label+`=`).MatchString(exposition) {
-				t.Errorf("%s: %s has no label %s", file, g[2], label)
-			}
-		}
-	}
-}
-
-// scrapeExample serves config.yaml on loopback, reads one key, sends one request through a route, and returns /metrics.
-func scrapeExample(t *testing.T) string {
-	redis, binary := redistest.Start(t), servicetest.Build(t)
-	origin := httptest.NewServer(http.NotFoundHandler()) // the series of routes exist only with one
-	t.Cleanup(origin.Close)
-	local := strings.NewReplacer("0.0.0.0:8080", "${HTTP}", "0.0.0.0:9090", "${ADMIN}", "delay: 5s", "delay: 0s",
-		"\nlisten:\n", "\nlisten:\n  proxy: { address: '${PROXY}' }\n",
-		"\nnamespaces:\n", "\nroutes: [{ path: /, namespace: site }]\nnamespaces:\n  site: { loader: { http: { origin: '"+origin.URL+"' } } }\n")
-	pg := pgtest.Start(t, "wal_level=logical") // the replication series exist only with a database
-	pg.Exec(t, "create publication p")
-	database := fmt.Sprintf("databases: { main: { url: %q, replication: { publication: p, slot: s } } }\n", pg.URL)
-	peer := servicetest.Shell{}.Serve(t, binary, servicetest.WriteFile(t, t.TempDir(), "peer.yaml", // and the region series with a peer
-		`{ version: 1, listen: { http: { address: "${HTTP}" } }, auth: { anonymous: true }, region: { name: us }, namespaces: { greetings: {} } }`))
-	region := fmt.Sprintf("deploy: { key: the-key-of-both-regions, dir: %q }\nregion: { name: eu, home: eu, peers: { us: { url: %q, token: unused } } }\n", t.TempDir(), "http://"+peer.HTTP)
-	config := servicetest.WriteFile(t, t.TempDir(), "config.yaml", local.Replace(servicetest.ReadFile(t, examples+"config.yaml"))+database+region)
-	service := servicetest.Shell{Env: append([]string{"REDIS_ADDRESS=" + redis.Addr}, tokenDigests...)}.Serve(t, binary, config)
+// TestExampleServesItsTokens runs config.yaml on loopback.
+func TestExampleServesItsTokens(t *testing.T) {
+	t.Parallel()
+	binary := servicetest.Build(t)
+	local := strings.NewReplacer("0.0.0.0:8080", "${HTTP}", "0.0.0.0:9090", "${ADMIN}", "delay: 5s", "delay: 0s")
+	config := servicetest.WriteFile(t, t.TempDir(), "config.yaml", local.Replace(servicetest.ReadFile(t, examples+"config.yaml")))
+	service := servicetest.Shell{Env: append([]string{"REDIS_ADDRESS=" + redistest.Start(t).Addr}, tokenDigests...)}.Serve(t, binary, config)
 
 	servicetest.Shell{Env: []string{"COCACHE_ADMIN=" + service.Admin}}.Run(t, binary, "healthcheck") // as in the Dockerfile
 	if r := servicetest.Do(t, service.HTTP, "GET /v1/namespaces/greetings/keys/world", "", "Authorization: Bearer app"); r.Body != `"Hello, world"` {
-		t.Fatalf("read = %d %s", r.Status, r.Body)
+		t.Errorf("read = %d %s", r.Status, r.Body)
 	}
-	servicetest.Do(t, service.Proxy, "GET /", "")
-	return servicetest.Do(t, service.Admin, "GET /metrics", "", "Authorization: Bearer monitoring").Body
+	if ready := servicetest.Metric(t, service.Admin, "cocache_ready", "Authorization: Bearer monitoring"); ready != 1 {
+		t.Errorf("cocache_ready = %v", ready)
+	}
+}
+
+func TestAlertRules(t *testing.T) {
+	t.Parallel()
+	promtool := prereq.Program(t, "promtool", "install the package prometheus")
+	servicetest.Shell{}.Run(t, promtool, "check", "rules", examples+"alerts.yaml")
+	servicetest.Shell{}.Run(t, promtool, "test", "rules", "testdata/alerts_test.yaml")
+
+	names := func(path string) []string {
+		found := regexp.MustCompile(`\bCocache[A-Z]\w+`).FindAllString(servicetest.ReadFile(t, path), -1)
+		slices.Sort(found)
+		return slices.Compact(found)
+	}
+	rules := names(examples + "alerts.yaml")
+	for _, path := range []string{"testdata/alerts_test.yaml", "../../docs/reference/monitoring.md"} {
+		if got := names(path); !slices.Equal(got, rules) {
+			t.Errorf("%s names %v, want %v", path, got, rules)
+		}
+	}
+}
+
+// TestQueriesHaveData runs the dashboard's queries, and looks up what they and the alerts select.
+func TestQueriesHaveData(t *testing.T) {
+	t.Parallel()
+	link := servicetest.NewLink(t, 0)
+	server := startPrometheus(t, link.Addr) // first, because it waits 5 s before it scrapes
+	traffic := startMonitored(t, link)
+	servicetest.Eventually(t, "Prometheus is ready", server.ready)
+
+	pending := slices.Concat(dashboardQueries(t), selections(t, "dashboard.json"), selections(t, "alerts.yaml"))
+	defer func() {
+		for _, q := range pending {
+			t.Errorf("no number with the labels %v: %s", q.labels, q.expr)
+		}
+	}()
+	servicetest.Eventually(t, "every query has data", func() bool {
+		traffic()
+		if len(server.query(t, "cocache_ready")) > 0 {
+			pending = slices.DeleteFunc(pending, func(q query) bool { return slices.ContainsFunc(server.query(t, q.expr), q.answeredBy) })
+		}
+		return len(pending) == 0
+	})
+}
+
+// query must return a finite number that has all the labels.
+type query struct {
+	expr   string
+	labels []string
+}
+
+func (q query) answeredBy(s sample) bool {
+	return s.Value[1] != "NaN" && s.Value[1] != "+Inf" && !slices.ContainsFunc(q.labels, func(label string) bool { return s.Metric[label] == "" })
+}
+
+var (
+	legendLabel = regexp.MustCompile(`\{\{(\w+)\}\}`)
+	labelValues = regexp.MustCompile(`^label_values\((\w+), (\w+)\)$`)
+)
+
+// dashboardQueries returns the queries of the variables and the panels, with "All" chosen everywhere.
+func dashboardQueries(t *testing.T) (queries []query) {
+	dashboard := servicetest.Decode[struct {
+		Templating struct {
+			List []struct{ Name, Type, Query, AllValue string }
+		}
+		Panels []struct {
+			Title, Type string
+			Targets     []struct{ Expr, LegendFormat string }
+		}
+	}](t, servicetest.ReadFile(t, examples+"dashboard.json"))
+	values := []string{"$__rate_interval", "1m"}
+	for _, variable := range dashboard.Templating.List {
+		if variable.Type != "query" {
+			continue
+		}
+		call := labelValues.FindStringSubmatch(variable.Query)
+		if call == nil {
+			t.Fatalf("the variable %s does not call label_values: %s", variable.Name, variable.Query)
+		}
+		queries = append(queries, query{call[1], call[2:]})
+		values = append(values, "$"+variable.Name, variable.AllValue)
+	}
+	for _, panel := range dashboard.Panels {
+		if panel.Type != "row" && len(panel.Targets) == 0 {
+			t.Errorf("the panel %q has no query", panel.Title)
+		}
+		for _, target := range panel.Targets {
+			q := query{expr: strings.NewReplacer(values...).Replace(target.Expr)}
+			for _, label := range legendLabel.FindAllStringSubmatch(target.LegendFormat, -1) {
+				q.labels = append(q.labels, label[1])
+			}
+			queries = append(queries, q)
+		}
+	}
+	return queries
+}
+
+var (
+	selector = regexp.MustCompile(`(?:by \(([\w, ]+)\) \([a-z(]*)?\b((?:cocache|process)_\w+)(?:\{(.*?)\})?`)
+	matcher  = regexp.MustCompile(`(\w+)(?:=~?|!=)\\?"([a-z0-9][\w|-]*)`) // literal values only
+)
+
+// selections returns a query for each metric, grouping and label value in a file. A healthy service
+// gives an alert no data, and a panel has data even if one of its alternatives is misspelled.
+func selections(t *testing.T, file string) (queries []query) {
+	for _, s := range selector.FindAllStringSubmatch(servicetest.ReadFile(t, examples+file), -1) {
+		grouping, metric, matchers := s[1], s[2], s[3]
+		if metric == "cocache_namespace" { // a label
+			continue
+		}
+		queries = append(queries, query{metric, strings.Fields(strings.ReplaceAll(grouping, ",", ""))})
+		for _, m := range matcher.FindAllStringSubmatch(matchers, -1) {
+			for value := range strings.SplitSeq(m[2], "|") {
+				queries = append(queries, query{expr: fmt.Sprintf("%s{%s=%q}", metric, m[1], value)})
+			}
+		}
+	}
+	if len(queries) == 0 {
+		t.Errorf("%s names no metric", file)
+	}
+	return queries
 }

@@ -21,6 +21,19 @@ tests:
       - { series: 'cocache_region_sweeps_total{peer="eu"}', values: 0x10 1x9 2+1x20 }
       - { series: 'cocache_follower_lag_seconds{follower="us"}', values: 30x20 Inf Inf Inf 60+60x20 }
       - { series: 'cocache_follower_problems{follower="us",kind="plan"}', values: 0x10 1x5 0x4 1x20 }
+      - { series: 'cocache_expired_reads_total{reason="stale-if-error"}', values: 0x20 1+1x20 }
+      - { series: 'cocache_expired_reads_total{reason="stale-while-revalidate"}', values: 0+100x41 }
+      - { series: 'cocache_degraded_reads_total{reason="redis-down"}', values: 0x20 1+1x20 }
+      - { series: 'cocache_degraded_reads_total{reason="fill-refused"}', values: 0+100x41 }
+      - { series: 'cocache_config_info{instance="a",digest="old"}', values: 1x41 }
+      - { series: 'cocache_config_info{instance="b",digest="old"}', values: 1x20 stale }
+      - { series: 'cocache_config_info{instance="b",digest="new"}', values: _x21 1x20 }
+      - { series: 'cocache_tenant_sync_age_seconds', values: 2x20 60+60x20 }
+      - { series: 'cocache_tenant_records_unreadable', values: 0x20 1x20 }
+      - { series: 'cocache_deployments_behind', values: 0x20 1x20 }
+      - { series: 'cocache_storage_bytes', values: 90x20 91x20 }
+      - { series: 'cocache_storage_max_bytes', values: 100x41 }
+      - { series: 'cocache_storage_refused_total', values: 7x20 8+1x20 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 20m, exp_samples: [] }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -42,6 +55,49 @@ tests:
           - { labels: '{alertname="CocacheRegionSweeping"}', value: 1 }
           - { labels: '{alertname="CocacheFollowerBehind"}', value: 1 }
           - { labels: '{alertname="CocacheFollowerDiffers"}', value: 1 }
+          - { labels: '{alertname="CocacheServingExpired"}', value: 1 }
+          - { labels: '{alertname="CocacheReadsDegraded"}', value: 1 }
+          - { labels: '{alertname="CocacheConfigurationsDiffer"}', value: 1 }
+          - { labels: '{alertname="CocacheTenantsOutdated"}', value: 1 }
+          - { labels: '{alertname="CocacheTenantsUnreadable"}', value: 1 }
+          - { labels: '{alertname="CocacheDeploymentBehind"}', value: 1 }
+          - { labels: '{alertname="CocacheQuotaAlmostFull"}', value: 1 }
+          - { labels: '{alertname="CocacheQuotaFull"}', value: 1 }
+
+  - name: a rollout, a slow poll and regions with their own configurations are no problem
+    interval: 1m
+    input_series:
+      - { series: 'cocache_config_info{job="cocache-eu",instance="a",digest="old"}', values: 1x10 stale }
+      - { series: 'cocache_config_info{job="cocache-eu",instance="b",digest="new"}', values: 1x30 }
+      - { series: 'cocache_config_info{job="cocache-us",instance="c",digest="us"}', values: 1x30 }
+      - { series: 'cocache_deployments_behind', values: 0x4 1 1 0x24 }
+      - { series: 'cocache_tenant_sync_age_seconds', values: 1x4 8 1x25 }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: [] }
+
+  - name: the job of each region is watched, and no other
+    interval: 1m
+    input_series:
+      - { series: 'up{job="cocache-eu"}', values: 0x5 }
+      - { series: 'up{job="node"}', values: 0x5 }
+    promql_expr_test:
+      - { expr: 'count by (job) (ALERTS)', eval_time: 5m, exp_samples: [{ labels: '{job="cocache-eu"}', value: 1 }] }
+
+  - name: all instances report the same storage, which is not added up
+    interval: 1m
+    input_series:
+      - { series: 'cocache_storage_bytes{instance="a",cocache_namespace="half"}', values: 50x20 }
+      - { series: 'cocache_storage_bytes{instance="b",cocache_namespace="half"}', values: 50x20 }
+      - { series: 'cocache_storage_bytes{instance="a",cocache_namespace="shop/full"}', values: 95x20 }
+      - { series: 'cocache_storage_bytes{instance="a",cocache_namespace="_other"}', values: 95x20 }
+      - { series: 'cocache_storage_max_bytes{instance="a",cocache_namespace="half"}', values: 100x20 }
+      - { series: 'cocache_storage_max_bytes{instance="b",cocache_namespace="half"}', values: 100x20 }
+      - { series: 'cocache_storage_max_bytes{instance="a",cocache_namespace="shop/full"}', values: 100x20 }
+      - { series: 'cocache_storage_max_bytes{instance="a",cocache_namespace="_other"}', values: 100x20 }
+    promql_expr_test:
+      - expr: count by (alertname, cocache_namespace) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{alertname="CocacheQuotaAlmostFull",cocache_namespace="shop/full"}', value: 1 }]
 
   - name: region alerts name only the peer with a lasting problem
     interval: 1m
