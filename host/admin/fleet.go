@@ -17,6 +17,7 @@ import (
 // fleetService is a Service that offers the operations in this file.
 type fleetService interface {
 	FleetView(ctx context.Context, viewer fleet.Viewer) fleet.View
+	FleetHistory(ctx context.Context, viewer fleet.Viewer) fleet.Chart
 	Routes() []config.Route
 	InvalidateKey(ctx context.Context, storageName, key string) (cache.Invalidation, *problem.Problem)
 	Rollback(ctx context.Context, req deploy.Request, version uint64) (deploy.Deployment, error)
@@ -37,12 +38,19 @@ type fleetAnswer struct {
 	Tenant string `json:"tenant,omitempty"` // that the token belongs to
 }
 
-func (c *call) showFleet(service fleetService) *problem.Problem {
-	view := service.FleetView(c.Request.Context(), fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"),
+func (c *call) viewer() fleet.Viewer {
+	return fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"),
 		NameOf: func(storage string) (string, bool) {
 			return c.client.NameOf(storage), c.client.SeesQualified(nsname.Parse(storage).String())
-		}})
-	return c.answer(fleetAnswer{view, c.client.Token().Tenant})
+		}}
+}
+
+func (c *call) showFleet(service fleetService) *problem.Problem {
+	return c.answer(fleetAnswer{service.FleetView(c.Request.Context(), c.viewer()), c.client.Token().Tenant})
+}
+
+func (c *call) showHistory(service fleetService) *problem.Problem {
+	return c.answer(service.FleetHistory(c.Request.Context(), c.viewer()))
 }
 
 type routeList struct {

@@ -17,6 +17,10 @@ func (f *fake) FleetView(context.Context, fleet.Viewer) fleet.View {
 		Namespaces: []fleet.Namespace{{Description: fleet.Description{Deployment: new(fleet.Deployment)}, Instances: make([]fleet.Share, 1)}}}
 }
 
+func (f *fake) FleetHistory(context.Context, fleet.Viewer) fleet.Chart {
+	return fleet.Chart{Minutes: []fleet.Point{{Reads: 1}}, Deployments: make([]fleet.Mark, 1)}
+}
+
 func (f *fake) Routes() []config.Route { return []config.Route{{Path: "/users", Namespace: "users"}} }
 
 func (f *fake) InvalidateKey(context.Context, string, string) (cache.Invalidation, *problem.Problem) {

@@ -80,8 +80,8 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 			}
 		}
 	}
-	if asked != 23 {
-		t.Errorf("the document has %d operations, want all 23", asked)
+	if asked != 24 {
+		t.Errorf("the document has %d operations, want all 24", asked)
 	}
 	_, _, text = outcome(t, ask(h, "GET", "/admin/v1/none", ""))
 	var problems struct {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/fleet"
 	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
@@ -84,6 +85,8 @@ func routes() map[place]methods {
 			does: "Get the instance's health, version and configuration, and the list of the fleet's instances."}),
 		root + "fleet": look(operation{name: "admin-fleet", params: []string{"namespace"}, run: withFleet((*call).showFleet), gives: fleetAnswer{}, long: true,
 			does: "Get the last minute's traffic, errors and latency of all instances. The given namespace is also broken down by instance."}),
+		root + "fleet/history": look(operation{name: "admin-fleet-history", params: []string{"namespace"}, run: withFleet((*call).showHistory), gives: fleet.Chart{}, long: true,
+			does: "Get the reads, hits and failures of all instances in each of the last 60 minutes, and the deployments. With a namespace, get only its own."}),
 		root + "routes": look(operation{name: "admin-routes", run: withFleet((*call).listRoutes), gives: routeList{}, long: true,
 			does: "List the routes of the configuration. A tenant's routes are in its definition."}),
 		root + "namespaces": look(operation{name: "admin-namespaces", run: (*call).list, gives: Listing{}, long: true,

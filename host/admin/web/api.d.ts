@@ -26,6 +26,11 @@ declare namespace Api {
     instance: string, tenant?: string, localOnly?: boolean, unreported?: number, truncated?: boolean
     instances?: Instance[], total: Traffic, namespaces: Namespace[]
   }
+  interface Mark { namespace: string, version: number, time: string }
+  interface History {
+    start: string, minutes: { reads?: number, hits?: number, failures?: number }[], deployments: Mark[]
+    incomplete?: boolean, truncated?: boolean
+  }
 
   interface Fault { file?: string, line?: number, column?: number, path?: string, message: string }
   interface Follower { state: string, up: boolean, lagSeconds: number, lagUnknown?: boolean, error?: string }
@@ -50,7 +55,7 @@ declare namespace Api {
     limitHits?: Record<string, number>, fetches?: Record<string, number>
   }
   interface Rollout {
-    version: number, deployments: Deployment[]
+    version: number, deployments: Deployment[], configuredLoader?: boolean
     instances: { id: string, host: string, version: number, current: boolean, error?: string }[]
   }
   interface LogEntry {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/cocache/cocache/tests/redistest"
@@ -38,6 +39,7 @@ namespaces:
   shop:
     storage: { max-bytes: 1MiB }
     loader: { deployable: true, limits: { timeout: 20s } }
+  seeded: { loader: { deployable: true, js: { inline: "export const load = () => 0" } } }
   plain: { type: cache }
   carts: { type: store }
 routes: [{ host: shop.example.org, path: /products, namespace: shop }]
@@ -92,6 +94,9 @@ func TestFleet(t *testing.T) {
 	send(t, f.b.HTTP, "GET /v1/namespaces/shop/keys/a%2F..%2F%C3%A9", "")
 	servicetest.Do(t, f.b.HTTP, "GET /v1/namespaces/shop/keys/broken-b", "", "Authorization: Bearer operator", "X-Request-Id: <i>mine</i>")
 
+	minute := time.Now().Unix()/60 - 5
+	f.redis.Do(t, "SET", fmt.Sprint("cocache:{}!history:v1:", minute), `{"instance": "stopped", "total": {"reads": 600000}, "namespaces": {"shop": {"reads": 300000}, "team-03~earlier~shop": {"reads": 300000}}}`)
+
 	t.Run("overview", f.overview)
 	t.Run("limited tokens", f.limitedTokens)
 	t.Run("namespace", f.namespace)
@@ -117,6 +122,7 @@ func (f *realFleet) overview(t *testing.T) {
 	p.shows("#problems", "shop", "<b>broken-b</b>") // only the other instance has failed
 	p.shows("#deployments", "shop version 1 · by operator")
 	p.shows("#traffic", "Load latency, p99")
+	p.shows("#charts", "Reads per second 0 to 10.0 k", "shop version 1")
 	p.counts("#instances .badge.good", 2)
 	p.shows("#instances", value[string](p, `document.querySelector(".connection strong").textContent`)+" connected")
 	p.isReadable()
@@ -135,7 +141,7 @@ func (f *realFleet) overview(t *testing.T) {
 
 func (f *realFleet) limitedTokens(t *testing.T) {
 	for token, hidden := range map[string][]string{"limited": {"shop", "team-", "carts"}, f.tenantToken: {"broken", "plain", "example.org", "team-03/", "team-07", `"writes"`}} {
-		for _, path := range []string{"fleet?namespace=shop", "routes"} {
+		for _, path := range []string{"fleet?namespace=shop", "fleet/history", "fleet/history?namespace=shop", "routes"} {
 			body := servicetest.Do(t, f.a.Admin, "GET /admin/v1/"+path, "", "Authorization: Bearer "+token).Body
 			for _, text := range append(hidden, "configDigest", `"reads"`) {
 				if strings.Contains(body, text) {
@@ -166,6 +172,8 @@ func (f *realFleet) namespace(t *testing.T) {
 	p.shows("#deployments", "Version 1 runs on 2 of 2 instances.")
 	p.shows("#logs", "loading a/../é", "<b>broken-b</b>", "request <i>mine</i> · version 1")
 	p.shows("#storage", "1.00 MiB")
+	p.shows("#charts", "Reads per second 0 to 5.00 k")
+	p.counts("#deployments footer", 0) // there is no configured loader to use
 	for name, instance := range map[string]*servicetest.Process{"a": f.a, "b": f.b} {
 		servicetest.Do(t, instance.HTTP, "GET /v1/namespaces/shop/keys/broken-again-"+name, "", "Authorization: Bearer operator")
 		p.shows("#problems", "broken-again-"+name)
@@ -190,6 +198,10 @@ func (f *realFleet) namespace(t *testing.T) {
 	p.activate("Clear memory")
 	p.activate("Clear memory")
 	p.shows(".notices", "shop: memory cleared")
+
+	send(t, f.b.HTTP, "POST /v1/namespaces/seeded/deployments", "export const load = () => 1", "Content-Type: text/javascript")
+	p.visit("#/namespaces/seeded", "seeded")
+	p.shows("#deployments footer", "Use the configured loader")
 
 	p.visit("#/namespaces/carts", "carts")
 	p.shows("#traffic", "No reads or writes")

@@ -40,6 +40,7 @@ func TestScreenshot(t *testing.T) {
 	p.size(1440, 900)
 	p.enter("#token", "operator")
 	p.counts("#instances tbody tr", len(instances))
+	p.shows("#charts", "Last hour")
 	p.size(1440, value[int64](p, `Math.ceil(document.querySelector("main").getBoundingClientRect().bottom) - 16`))
 	if err := os.WriteFile("../../../docs/guides/operators/admin-page.png", small(t, p.picture()), 0o644); err != nil {
 		t.Fatal(err)

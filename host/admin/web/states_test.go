@@ -29,15 +29,19 @@ type stub struct {
 	mu     sync.Mutex // guards what follows
 	status admin.Status
 	view   fleet.View
+	chart  fleet.Chart
+	loader admin.LoaderState
 	site   admin.NamespaceState
 	away   bool // connections end without a response
 }
 
 func newStub(t *testing.T) *stub {
 	s := &stub{status: admin.Status{Readiness: admin.Readiness{Status: admin.Ready}}, view: fleet.View{Instance: "host/a", Namespaces: []fleet.Namespace{}}}
+	s.chart = fleet.Chart{Start: time.Now().Add(-time.Hour), Minutes: make([]fleet.Point, 60), Deployments: []fleet.Mark{}}
 	mux := http.NewServeMux()
 	mux.Handle("/", web.Handler())
-	for path, body := range map[string]any{"status": &s.status, "fleet": &s.view, "namespaces/site": &s.site} {
+	for path, body := range map[string]any{"status": &s.status, "fleet": &s.view, "fleet/history": &s.chart,
+		"namespaces/site": &s.site, "namespaces/site/loader": &s.loader} {
 		mux.HandleFunc("GET /admin/v1/"+path, func(w http.ResponseWriter, _ *http.Request) {
 			s.change(func() {
 				if s.away {
@@ -62,7 +66,7 @@ func TestStates(t *testing.T) {
 	t.Parallel()
 	browser := browser(t)
 	for name, test := range map[string]func(*testing.T, context.Context){
-		"figures": showFigures, "problems": showProblems, "lost connection": loseConnection, "many namespaces": listManyNamespaces,
+		"figures": showFigures, "charts": showCharts, "problems": showProblems, "lost connection": loseConnection, "many namespaces": listManyNamespaces,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, browser) })
 	}
@@ -72,7 +76,7 @@ func showFigures(t *testing.T, browser context.Context) {
 	s := newStub(t)
 	p := open(t, browser, s.URL)
 	p.shows("#problems", "No errors")
-	p.counts(".tile, #deployments, #namespaces, #regions", 0) // nothing empty is shown
+	p.counts(".tile, #charts, #deployments, #namespaces, #regions", 0) // nothing empty is shown
 	s.change(func() {
 		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 100_000, MemoryHits: 90_000, RedisHits: 9_999, FailedReads: 1, Loads: 4, FailedLoads: 1},
 			ReadsPerSecond: 1666.7, LoadsPerSecond: 0.01, LoadLatency: &fleet.Percentiles{P50: 0.0004, P90: 0.0125, P99: 2.5}}
@@ -91,6 +95,37 @@ func showFigures(t *testing.T, browser context.Context) {
 	p.visit("#/namespaces/site", "site")
 	p.shows("#not-cached", "7", "private", "It is private.", "Make it public.")
 	p.shows("#responses", "By status 4xx 2", "Over a limit limits.keys-per-second 2")
+	for engine, facts := range map[string]int{"js": 6, "http": 2, "sql": 1} {
+		s.change(func() { s.site.Loader = &admin.LoaderHealth{Engine: engine} })
+		p.shows(".heading", engine+" loader")
+		p.counts("#loader dt", facts)
+	}
+}
+
+func showCharts(t *testing.T, browser context.Context) {
+	s := newStub(t)
+	for i := range s.chart.Minutes {
+		s.chart.Minutes[i] = fleet.Point{Reads: 6000, Hits: 5400}
+		if i >= 45 {
+			s.chart.Minutes[i] = fleet.Point{Reads: 3000, Hits: 1500, Failures: 30}
+		}
+	}
+	deployed := s.chart.Start.Add(45 * time.Minute)
+	s.chart.Deployments = []fleet.Mark{{Namespace: markup, Version: 7, Time: deployed}}
+	s.view.Total = fleet.Traffic{ReadsPerSecond: 20, Counts: totals.Counts{Reads: 1200, MemoryHits: 900}}
+	for name, at := range map[string]time.Time{markup: deployed, "new": time.Now(), "old": s.chart.Start.Add(-time.Minute)} {
+		s.view.Namespaces = append(s.view.Namespaces, fleet.Namespace{Description: fleet.Description{Name: name, Deployment: &fleet.Deployment{Version: 7, Time: at}}})
+	}
+	p := open(t, browser, s.URL)
+	p.shows("#charts", "Reads per second 20 to 100", "Hit ratio 50.0% to 90.0%", "Failures per minute 0 to 30", markup+" version 7", "new version 7")
+	p.counts("#chart-failures line", 2)
+	p.counts(`#chart-failures line[x1="45"]`, 1)
+	p.counts(`#chart-failures .bar[height="100"]`, 15)
+	p.isReadable()
+
+	s.change(func() { s.chart.Minutes[59].Failures, s.chart.Truncated, s.chart.Incomplete = 60, true, true })
+	p.counts(`#chart-failures .bar[height="50"]`, 14)
+	p.shows("#charts", "may be too low", "Redis is unreachable")
 }
 
 func showProblems(t *testing.T, browser context.Context) {

@@ -615,6 +615,7 @@ components:
       required: [version, deployments, instances]
       properties:
         version: { type: integer, description: The live version; 0 before the first deployment }
+        configuredLoader: { type: boolean, description: "Whether the configuration has code of its own, which is version 0" }
         deployments: { type: array, description: Newest first, items: { $ref: "#/components/schemas/Deployment" } }
         instances:
           type: array

@@ -37,6 +37,8 @@ type Status struct {
 	Instances   []Instance   `json:"instances"`
 	// Absent names the instances that have another configuration and do not report the namespace.
 	Absent []string `json:"absent,omitempty"`
+	// ConfiguredLoader means that the configuration has code of its own, which is version 0.
+	ConfiguredLoader bool `json:"configuredLoader,omitempty"`
 }
 
 // MaxBytes returns the size limit of an upload to a namespace.
@@ -92,7 +94,8 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 	for i, instance := range instances {
 		instances[i].Current = instance.runs(live)
 	}
-	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances, Absent: m.absent(ctx, instances)}, nil
+	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances, Absent: m.absent(ctx, instances),
+		ConfiguredLoader: f.settings.Load().hasConfigured}, nil
 }
 
 // submit counts and logs an attempt to deploy what candidate returns.

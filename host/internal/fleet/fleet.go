@@ -1,4 +1,5 @@
-// Package fleet adds up the recent traffic and errors of all instances, for the admin page.
+// Package fleet adds up the recent traffic and errors of all instances, and keeps an hour of
+// history, for the admin page.
 //
 // It keeps four rules:
 //
@@ -161,11 +162,15 @@ type Monitor struct {
 
 	reading singleflight.Group
 	latest  atomic.Pointer[Snapshot]
+
+	history history
 }
 
 // New returns the monitor of the instance with the given ID. Without redis, it publishes nothing.
 func New(redis records.Redis, id string, source Source) *Monitor {
-	return &Monitor{redis: redis, id: id, source: source, window: window{sampled: time.Now()}}
+	now := time.Now()
+	return &Monitor{redis: redis, id: id, source: source, window: window{sampled: now},
+		history: history{redis: redis, id: id, number: minuteOf(now), unsent: map[int64]*minute{}}}
 }
 
 // Run publishes reports until ctx ends.
@@ -198,9 +203,11 @@ func (m *Monitor) publish(ctx context.Context) {
 	if text, err := json.Marshal(r); err == nil { // only a time outside the years 0 to 9999 fails
 		_ = writeReport(ctx, m.redis, records.Activity.Key(m.id), string(text)) // repeated at the next tick
 	}
+	m.history.send(ctx)
 }
 
-// measure returns a report with all open namespaces. With endPeriod, it also advances the window.
+// measure returns a report with all open namespaces. With endPeriod, it also advances the window
+// and the history.
 func (m *Monitor) measure(endPeriod bool) *report {
 	r, now := new(report), time.Now()
 	var ids []uint64
@@ -225,7 +232,11 @@ func (m *Monitor) measure(endPeriod bool) *report {
 	defer m.mu.Unlock()
 	m.readings = readings
 	if endPeriod {
-		m.window.advance(now, totals)
+		grown := m.window.advance(now, totals)
+		for i, id := range ids {
+			m.history.record(now, r.Namespaces[i].Description, grown[id])
+		}
+		m.history.advance(now)
 	}
 	r.Seconds = max(now.Sub(m.window.start()).Seconds(), 1)
 	for i, id := range ids {

@@ -23,15 +23,21 @@ type testFleet struct {
 	mu        sync.Mutex
 	values    map[string]string
 	commands  int
-	down      bool
+	down      bool // the roster fails
+	refusing  bool // commands fail
 	instances []*testInstance
 }
 
-func (f *testFleet) Eval(_ context.Context, _ *l1.RecordScript, key string, args ...string) ([]string, error) {
+func (f *testFleet) Eval(_ context.Context, script *l1.RecordScript, key string, args ...string) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.commands++
-	if len(args) > 0 {
+	if f.refusing {
+		return nil, errors.New("connection refused")
+	}
+	if script == appendMinute {
+		f.values[key] += args[0] + "\n"
+	} else if len(args) > 0 {
 		f.values[key] = args[0]
 	}
 	return []string{f.values[key]}, nil
@@ -48,6 +54,7 @@ type testNamespace struct {
 	name   string
 	serial uint64
 	hits   uint64
+	live   *Deployment
 
 	invalidations map[string]uint64 // by outcome
 	retries       uint64
@@ -80,7 +87,7 @@ func (i *testInstance) Health(context.Context) Health { return Health{Status: "r
 func (i *testInstance) Samples() iter.Seq[Sample] {
 	return func(yield func(Sample) bool) {
 		for _, n := range i.namespaces {
-			s := Sample{Description: Description{Name: n.name}, Serial: n.serial, Figures: n.Figures()}
+			s := Sample{Description: Description{Name: n.name, Deployment: n.live}, Serial: n.serial, Figures: n.Figures()}
 			s.Figures.Reads = map[string]map[string]uint64{"l2": {"value": n.hits}}
 			s.Figures.Writes, s.Figures.Retries = map[string]map[string]uint64{"invalidate": n.invalidations}, n.retries
 			if s.LastError, _ = n.LastFailure(); !yield(s) {
@@ -218,6 +225,7 @@ func TestIdleNamespacesCostNothingInRedis(t *testing.T) {
 		for _, n := range large.start("a", names(1000)...).namespaces {
 			n.hits = 5
 		}
+		small.instances[0].namespaces[0].hits = 5
 		small.pass(70 * time.Second)
 		large.pass(70 * time.Second)
 		if key := records.Activity.Key("a"); large.commands != small.commands || large.values[key] != small.values[key] {

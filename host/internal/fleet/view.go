@@ -80,7 +80,8 @@ type Viewer struct {
 	SeesAll bool
 	// NameOf returns the client's name for a storage name, or false to hide the namespace.
 	NameOf func(storage string) (name string, visible bool)
-	// Detail is the client's name of a namespace to break down by instance.
+	// Detail is the client's name of a namespace that a View breaks down by instance, and that a Chart
+	// shows alone.
 	Detail string
 }
 

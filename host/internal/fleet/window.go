@@ -20,7 +20,8 @@ type period struct {
 }
 
 // advance ends a period with the given totals, and forgets the periods that are no longer needed.
-func (w *window) advance(now time.Time, totals map[uint64]activity) {
+// It returns the activity in that period.
+func (w *window) advance(now time.Time, totals map[uint64]activity) map[uint64]activity {
 	p := period{start: w.sampled, active: map[uint64]activity{}}
 	for id, total := range totals {
 		if grown := total.since(w.totals[id]); grown != (activity{}) {
@@ -31,6 +32,7 @@ func (w *window) advance(now time.Time, totals map[uint64]activity) {
 	for len(w.periods) > 1 && now.Sub(w.periods[0].start) > windowLength+reportInterval/2 {
 		w.periods = slices.Delete(w.periods, 0, 1)
 	}
+	return p.active
 }
 
 // start returns the time from which recent counts.

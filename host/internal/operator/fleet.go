@@ -64,9 +64,19 @@ func (o *Operator) Members(ctx context.Context) (members []fleet.Member, _ error
 	return members, nil
 }
 
-// FleetView omits the namespaces of deleted tenants, which other instances report for a few more
-// seconds. A new tenant of the same name must not see them.
+// FleetView returns the last minute.
 func (o *Operator) FleetView(ctx context.Context, viewer fleet.Viewer) fleet.View {
+	return o.Fleet.Snapshot(ctx).View(o.withoutDeletedTenants(viewer))
+}
+
+// FleetHistory returns the last hour.
+func (o *Operator) FleetHistory(ctx context.Context, viewer fleet.Viewer) fleet.Chart {
+	return o.Fleet.Hour(ctx).Chart(o.withoutDeletedTenants(viewer))
+}
+
+// withoutDeletedTenants hides their namespaces, which remain in the reports and the history for a
+// while. A new tenant of the same name must not see them.
+func (o *Operator) withoutDeletedTenants(viewer fleet.Viewer) fleet.Viewer {
 	nameOf := viewer.NameOf
 	viewer.NameOf = func(storage string) (string, bool) {
 		if name := nsname.Parse(storage); name.Tenant != "" && name.ID != o.Catalog.ID(name.Tenant) {
@@ -74,7 +84,7 @@ func (o *Operator) FleetView(ctx context.Context, viewer fleet.Viewer) fleet.Vie
 		}
 		return nameOf(storage)
 	}
-	return o.Fleet.Snapshot(ctx).View(viewer)
+	return viewer
 }
 
 // Rollback deploys the code of an earlier version again.

@@ -61,6 +61,7 @@ var (
 	LastPurge        = Kind{"!purges", Service}
 	Instances        = Kind{"!instances", Service}
 	Activity         = Kind{"!activity:v1:{instance}", Service}
+	History          = Kind{"!history:v1:{minute}", Service}
 	RegionPeers      = Kind{"!region:peers", Service}
 	RegionCopies     = Kind{"!region:copies:{peer}", Service}
 
@@ -73,7 +74,7 @@ var (
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension, RouteRules, Usage,
 		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
-		Checkpoint, KnownNames, LastPurge, Instances, Activity, RegionPeers, RegionCopies, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		Checkpoint, KnownNames, LastPurge, Instances, Activity, History, RegionPeers, RegionCopies, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

@@ -37,7 +37,7 @@ function rollBack(namespace, version) {
 
 /** @param {string} namespace */
 export const historyCard = (namespace) => card({ id: "deployments", title: "Deployments" },
-  loaded(get(`${namespacePath(namespace)}/deployments`), (/** @type {Api.Rollout} */ { version, deployments, instances }) => {
+  loaded(get(`${namespacePath(namespace)}/deployments`), (/** @type {Api.Rollout} */ { version, deployments, instances, configuredLoader }) => {
     const isUpload = deployments[0]?.sha256 !== undefined
     const behind = instances.filter((instance) => !instance.current)
     return [
@@ -51,6 +51,6 @@ export const historyCard = (namespace) => card({ id: "deployments", title: "Depl
         { title: "State", class: "number", cell: (d) => (d.version === version ? badge("good", "Live")
           : button("Roll back…", () => rollBack(namespace, d.version), { "aria-label": `Roll back to version ${d.version}` })) },
       ], deployments),
-      isUpload && h("footer", { class: "pager" }, button("Use the configured loader…", () => rollBack(namespace, 0))),
+      isUpload && configuredLoader && h("footer", { class: "pager" }, button("Use the configured loader…", () => rollBack(namespace, 0))),
     ]
   }))

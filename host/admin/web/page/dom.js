@@ -2,6 +2,7 @@
 
 /** @typedef {Node | string | false | null | undefined} Part */
 /** @typedef {Part | Part[]} Content */
+/** @typedef {Record<string, string | number | boolean | undefined | ((event: Event) => unknown)>} Attributes */
 
 /** The events that elements may handle. They are properties, so that update can replace them. */
 const HANDLERS = /** @type {const} */ (["onclick", "oninput", "onchange", "onsubmit"])
@@ -10,11 +11,26 @@ const HANDLERS = /** @type {const} */ (["onclick", "oninput", "onchange", "onsub
  * Creates an element. False and empty parts are left out.
  * @template {keyof HTMLElementTagNameMap} Name
  * @param {Name} name
- * @param {Record<string, string | number | boolean | undefined | ((event: Event) => unknown)>} [attributes]
+ * @param {Attributes} [attributes]
  * @param {...Content} content
  */
-export function h(name, attributes = {}, ...content) {
-  const node = document.createElement(name)
+export const h = (name, attributes = {}, ...content) => fill(document.createElement(name), attributes, content)
+
+/**
+ * Creates an element of a drawing.
+ * @param {keyof SVGElementTagNameMap} name
+ * @param {Attributes} attributes
+ * @param {...Content} content
+ */
+export const svg = (name, attributes, ...content) => fill(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, content)
+
+/**
+ * @template {Element} Kind
+ * @param {Kind} node
+ * @param {Attributes} attributes
+ * @param {Content[]} content
+ */
+function fill(node, attributes, content) {
   for (const [key, value] of Object.entries(attributes)) {
     if (typeof value === "function") Object.assign(node, { [key]: value })
     else if (value !== undefined && value !== false) node.setAttribute(key, value === true ? "" : String(value))
@@ -25,8 +41,8 @@ export function h(name, attributes = {}, ...content) {
 
 /**
  * Makes an element equal to a new one. Nodes that need no change stay, and keep their focus, selection and scroll position.
- * @param {HTMLElement} target
- * @param {HTMLElement} wanted
+ * @param {HTMLElement | SVGElement} target
+ * @param {HTMLElement | SVGElement} wanted
  */
 export function update(target, wanted) {
   for (const { name } of [...target.attributes]) if (!wanted.hasAttribute(name) && name !== "open") target.removeAttribute(name)
@@ -44,11 +60,14 @@ export function update(target, wanted) {
     const old = target.childNodes[i]
     if (!old || idOf(old) !== idOf(child)) target.insertBefore(child, old ?? null)
     else if (old.nodeName !== child.nodeName) old.replaceWith(child)
-    else if (old instanceof HTMLElement && child instanceof HTMLElement) update(old, child)
+    else if (isElement(old) && isElement(child)) update(old, child)
     else if (old.nodeValue !== child.nodeValue) old.nodeValue = child.nodeValue
   })
   while (target.childNodes.length > children.length) target.lastChild?.remove()
 }
+
+/** @param {Node} node */
+const isElement = (node) => node instanceof HTMLElement || node instanceof SVGElement
 
 /** @param {Node} node */
 const idOf = (node) => (node instanceof Element ? node.id : "")

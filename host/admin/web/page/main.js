@@ -1,5 +1,5 @@
 // The admin page. A view is a function from the API's responses to elements. It runs again after every
-// response, and update applies the differences to the document. The page keeps no history.
+// response, and update applies the differences to the document.
 
 import { currentAddress } from "./address.js"
 import { changes, get, hasToken, refresh, setToken, track } from "./api.js"

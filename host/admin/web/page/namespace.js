@@ -1,6 +1,7 @@
 // One namespace: its problems, deployments and log, then its traffic and settings.
 
 import { get, namespacePath } from "./api.js"
+import { chartsCard } from "./charts.js"
 import { historyCard } from "./deployments.js"
 import { confirmAndPost } from "./dialogs.js"
 import { h } from "./dom.js"
@@ -12,6 +13,7 @@ import { columns, routeResponses, trafficTiles } from "./traffic.js"
 import { badge, button, card, facts, heading, loaded, muted, namespaceLink, note, table, tenantLink } from "./widgets.js"
 
 const ERROR_RETENTION_SECONDS = 3600 // as in the fleet's reports
+const BUILT_IN_ENGINES = ["http", "sql"] // they run no code, and so have no workers
 const IDLE = { readsPerSecond: 0, loadsPerSecond: 0, writesPerSecond: 0 }
 
 /**
@@ -37,9 +39,10 @@ export function namespaceView({ fleet }, name) {
     findings.length > 0 && h("section", { id: "problems", class: "card", "aria-label": "Problems" }, findingList(findings)),
     isJoin && h("p", { id: "join", class: "card note" }, "This namespace joins ", sibling(left), " and ", sibling(right), ". It stores no data, and its reads count in those two."),
     (!isJoin || routeResponses(totals.traffic) > 0) && trafficTiles(totals.traffic),
+    chartsCard(totals.traffic, [totals], name),
     h("div", { id: "details", class: "columns" },
       h("div", { class: "stack" }, String(loader?.deployable) === "true" && historyCard(name), notCachedCard(state), state.loader && logsCard(name), !isJoin && sharesCard(totals, fleet.instance)),
-      h("div", { class: "stack" }, !isJoin && lookupCard(name, isCache), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name),
+      h("div", { class: "stack" }, !isJoin && lookupCard(name, isCache), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name, state.loader.engine),
         h("details", { id: "settings", class: "card" }, h("summary", {}, "Effective configuration"), facts(flatten(state.policy))))),
   ]
 }
@@ -95,8 +98,8 @@ function storageCard(storage) {
     : note(`Not measured yet. The limit is ${bytes(maxBytes)}.`))
 }
 
-/** @param {Record<string, number>} [counts] */
-const nonZero = (counts = {}) => Object.entries(counts).filter(([, n]) => n > 0).map(([label, n]) => `${label} ${count(n)}`).join(", ") || "none"
+/** @param {Record<string, number> | null} [counts] */
+const nonZero = (counts) => Object.entries(counts ?? {}).filter(([, n]) => n > 0).map(([label, n]) => `${label} ${count(n)}`).join(", ") || "none"
 
 /** @param {Api.NamespaceState} state */
 const notCachedCard = ({ notCached, figures }) => notCached &&
@@ -108,13 +111,25 @@ const responsesCard = ({ figures }) => figures?.responses &&
   card({ id: "responses", title: "Route responses", aside: "this instance, since its start" },
     facts([["By status", nonZero(figures.responses)], ["Over a limit", nonZero(figures.limitedResponses)]]))
 
-/** @param {string} name */
-const loaderCard = (name) => card({ id: "loader", title: "Loader", aside: "this instance, since its start" },
-  loaded(get(`${namespacePath(name)}/loader`), (/** @type {Api.Loader} */ loader) => facts([
-    ["Workers", count(loader.instances)],
-    ["Memory", bytes(loader.memoryBytes)],
-    ["Restarts", count(loader.restarts) + (loader.crashes ? `, ${count(loader.crashes)} after crashes` : "")],
-    ["Limits exceeded", nonZero(loader.limitHits)],
-    ["Origin requests", nonZero(loader.fetches)],
-    ["SHA-256", h("code", { title: loader.digest }, loader.digest?.slice(0, 12) ?? "none")],
-  ])))
+/**
+ * @param {Api.Loader} loader
+ * @returns {[string, import("./dom.js").Content][]}
+ */
+const codeFacts = (loader) => [
+  ["Workers", count(loader.instances)],
+  ["Memory", bytes(loader.memoryBytes)],
+  ["Restarts", count(loader.restarts) + (loader.crashes ? `, ${count(loader.crashes)} after crashes` : "")],
+  ["SHA-256", h("code", { title: loader.digest }, loader.digest?.slice(0, 12) ?? "none")],
+]
+
+/**
+ * @param {string} name
+ * @param {string} engine
+ */
+const loaderCard = (name, engine) => card({ id: "loader", title: "Loader", aside: "this instance, since its start" },
+  loaded(get(`${namespacePath(name)}/loader`), (/** @type {Api.Loader} */ loader) => {
+    const rows = BUILT_IN_ENGINES.includes(engine) ? [] : codeFacts(loader)
+    rows.push(["Limits exceeded", nonZero(loader.limitHits)])
+    if (engine !== "sql") rows.push(["Origin requests", nonZero(loader.fetches)])
+    return facts(rows)
+  }))

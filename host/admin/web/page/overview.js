@@ -1,5 +1,6 @@
 // The first view: problems and deployments, then traffic, then the parts of the fleet.
 
+import { chartsCard } from "./charts.js"
 import { deploymentsCard } from "./deployments.js"
 import { h } from "./dom.js"
 import { plural } from "./format.js"
@@ -18,6 +19,7 @@ export function overviewView(context) {
     heading("Overview", scope.filter(Boolean).join(" · ")),
     h("div", { id: "attention", class: "columns" }, problemsCard(context), deploymentsCard(fleet)),
     trafficTiles(fleet.total),
+    chartsCard(fleet.total, fleet.namespaces),
     busiestCard(fleet),
     h("div", { id: "parts", class: "columns" }, instancesCard(context), regionCards(status).some(Boolean) && h("div", { class: "stack" }, regionCards(status))),
   ]

@@ -5,7 +5,7 @@ import { UNKNOWN, count, latency, percent, rate } from "./format.js"
 import { muted, tile } from "./widgets.js"
 
 /** @param {Api.Traffic} t */
-const hitRatio = ({ memoryHits = 0, redisHits = 0, reads = 0 }) => (memoryHits + redisHits) / reads
+export const hitRatio = ({ memoryHits = 0, redisHits = 0, reads = 0 }) => (memoryHits + redisHits) / reads
 
 /** @param {Api.Traffic} t */
 export const serverErrors = ({ responses }) => responses?.["5xx"] ?? 0
