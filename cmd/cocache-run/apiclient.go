@@ -137,6 +137,8 @@ func (c *apiClient) failure(ctx context.Context, err error) error {
 		return fmt.Errorf("%w; %s", err, c.addressHint(err))
 	case "unauthorized":
 		return fmt.Errorf("%w; pass a valid one with --token-file or %s", err, c.tokenVariable)
+	case "forbidden":
+		return fmt.Errorf("refused by %s at %s: %w%s", c.setting, c.address, err, word(c.otherListener == "", "", "; "+c.otherListener))
 	case "config-invalid":
 		return &exit{exitConfig, err}
 	}
@@ -149,8 +151,8 @@ func (c *apiClient) addressHint(err error) string {
 		return "to trust a private CA, set SSL_CERT_FILE to its certificate"
 	}
 	hint := fmt.Sprintf("check that %s or %s is the service's %s address", c.flag, c.addressVariable, c.setting)
-	if c.proxyHint != "" {
-		hint += "; " + c.proxyHint
+	if c.moreHint != "" {
+		hint += "; " + c.moreHint
 	}
 	return hint
 }

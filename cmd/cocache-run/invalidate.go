@@ -36,7 +36,7 @@ func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient)
 	case i.Prefix && i.Admin != "":
 		return misuse("--prefix needs the HTTP listener (--address); %s", proxyNeedsFile)
 	case i.Prefix:
-		hint, api.proxyHint = i.starHint(), proxyNeedsFile
+		hint, api.moreHint = i.starHint(), proxyNeedsFile
 		err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-prefixes", "prefixes", i.Keys), "prefixes")
 	case i.Admin != "":
 		hint = i.patternHint(ctx, api)
@@ -93,7 +93,7 @@ type invalidateTag struct {
 
 // Run invalidates the tags in one batch.
 func (i invalidateTag) Run(ctx context.Context, io *streams, api *apiClient) error {
-	api.proxyHint = proxyNeedsFile
+	api.moreHint = proxyNeedsFile
 	return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-tags", "tags", i.Tags), "tags")
 }
 

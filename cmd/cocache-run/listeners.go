@@ -20,7 +20,8 @@ type listener struct {
 	tokenVariable   string // a token is never an argument, because other users can see those
 	pathPrefix      string
 	badResponseExit int    // the exit code for a response that is not the service's
-	proxyHint       string // what a user of the proxy command must do if the listener cannot be reached; may be empty
+	moreHint        string // what else to check if the listener cannot be reached, or lacks a route; may be empty
+	otherListener   string // how to choose the other listener, if the command has chosen this one by itself
 }
 
 // The proxy command has no HTTP listener, and an admin listener only on request.
@@ -29,14 +30,16 @@ const (
 	proxyNeedsFile  = "cocache-run proxy has no HTTP listener, so use invalidate-all --admin, or serve the file from its --print-config with listen.http added"
 )
 
-func (l listener) withProxyHint(hint string) listener {
-	l.proxyHint = hint
+func (l listener) withHint(hint string) listener {
+	l.moreHint = hint
 	return l
 }
 
 var (
-	adminListener = listener{"listen.admin", "--admin", "COCACHE_ADMIN", "COCACHE_ADMIN_TOKEN", "/admin/v1/", exitUnavailable, proxyNeedsAdmin}
-	httpListener  = listener{"listen.http", "--address", "COCACHE_ADDRESS", "COCACHE_TOKEN", "/v1/", exitFailed, ""}
+	adminListener = listener{setting: "listen.admin", flag: "--admin", addressVariable: "COCACHE_ADMIN", tokenVariable: "COCACHE_ADMIN_TOKEN",
+		pathPrefix: "/admin/v1/", badResponseExit: exitUnavailable, moreHint: proxyNeedsAdmin}
+	httpListener = listener{setting: "listen.http", flag: "--address", addressVariable: "COCACHE_ADDRESS", tokenVariable: "COCACHE_TOKEN",
+		pathPrefix: "/v1/", badResponseExit: exitFailed}
 )
 
 // inEnvironment reports whether one of the listener's variables is set.
@@ -85,7 +88,7 @@ func (t tenantOrAdminAPI) connect() (*apiClient, error) {
 		return plane{t.Admin, t.TokenFile, t.JSON}.connect()
 	}
 	address := cmp.Or(t.Address, os.Getenv(httpListener.addressVariable), defaultAddress)
-	return newAPIClient(httpListener.withProxyHint(proxyNeedsAdmin), address, t.TokenFile, t.JSON)
+	return newAPIClient(httpListener.withHint(proxyNeedsAdmin), address, t.TokenFile, t.JSON)
 }
 
 // eitherAPI has the flags of the commands that tenants run against the HTTP listener, and operators
@@ -101,7 +104,22 @@ func (e eitherAPI) connect() (*apiClient, error) {
 	if e.forTenant() {
 		return newAPIClient(httpListener, cmp.Or(e.Address, os.Getenv(httpListener.addressVariable), defaultAddress), e.TokenFile, e.JSON)
 	}
-	return newAPIClient(adminListener, cmp.Or(e.Admin, os.Getenv(adminListener.addressVariable), defaultAdmin), e.TokenFile, e.JSON)
+	l := adminListener
+	if e.Admin == "" && httpListener.inEnvironment() {
+		l.otherListener = "to use the HTTP listener and COCACHE_TOKEN, pass --address, or unset COCACHE_ADMIN and COCACHE_ADMIN_TOKEN"
+	}
+	return newAPIClient(l, cmp.Or(e.Admin, os.Getenv(adminListener.addressVariable), defaultAdmin), e.TokenFile, e.JSON)
+}
+
+// sharedAdminAPI is eitherAPI for the commands that use the admin API, which the HTTP listener can serve to tenants.
+type sharedAdminAPI struct{ eitherAPI }
+
+func (s sharedAdminAPI) connect() (*apiClient, error) {
+	c, err := s.eitherAPI.connect()
+	if err == nil && s.forTenant() {
+		c.pathPrefix, c.moreHint = adminListener.pathPrefix, "this command works there only if the operator has set listen.http.tenant-api, and otherwise needs --admin"
+	}
+	return c, err
 }
 
 // forTenant chooses the listener. Any sign of an admin listener wins, because operators' scripts

@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 )
 
-type statusCommand struct{ plane }
+type statusCommand struct{ sharedAdminAPI }
 
 // Run prints the health of one instance, the recent responses of routes, and the fleet's instances.
 func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) error {

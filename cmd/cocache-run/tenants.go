@@ -20,7 +20,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 )
 
-// tenantCommands use the tenant API on the admin listener.
+// tenantCommands use the tenant API, which is a part of the admin API.
 type tenantCommands struct {
 	Apply  tenantApply  `cmd:"" help:"Create or replace a tenant from a YAML or JSON file, and wait until every instance serves it."`
 	List   tenantList   `cmd:"" help:"List the tenants."`
@@ -37,7 +37,7 @@ type tenantCommands struct {
 // oneTenant is the first argument of a command about a tenant.
 type oneTenant struct {
 	Tenant string `arg:"" help:"Name of the tenant."`
-	plane
+	sharedAdminAPI
 }
 
 func (t oneTenant) path(below ...string) string {

@@ -14,7 +14,7 @@ import (
 
 type topTable struct {
 	Every time.Duration `default:"2s" help:"Refresh interval."`
-	plane
+	sharedAdminAPI
 }
 
 // Run draws a table that renews itself, or, where nobody can watch, prints it once.

@@ -25,6 +25,8 @@ listen:                                      # network listeners (default: HTTP 
     ## Host header values that a loopback listener accepts in addition to localhost
     # hosts: [cache.internal]
     h2c: false                               # also accept HTTP/2 without TLS
+    ## also serve /admin/v1/ to tenants' own tokens, so that a tenant needs only this address
+    tenant-api: false
   # resp:                                    # listener for the Redis protocol (RESP)
     # address: "127.0.0.1:6380"              # host:port or unix:/path
     # mode: "0660"                           # file mode of a Unix socket (default: determined by the umask)

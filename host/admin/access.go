@@ -45,6 +45,10 @@ func (c *call) holdBody(bytes int64) *problem.Problem {
 // not be restricted to some of them.
 func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Problem {
 	refused := c.client.Authenticate(c.Request.Context(), c.access, access.Bearer(c.Request))
+	if refused == nil && c.tenantsOnly && c.client.Token().Tenant == "" {
+		refused = &problem.Problem{Status: http.StatusForbidden, Code: "forbidden",
+			Detail: "the HTTP listener serves this only to a tenant's own token; the operator's tokens need the admin listener"}
+	}
 	if refused == nil {
 		refused = c.client.Authorize(scope)
 	}

@@ -12,7 +12,9 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/admin/metrics"
@@ -134,6 +136,22 @@ func New(o Options) http.Handler {
 	return p
 }
 
+// ForTenants serves the paths below /admin/v1/ on the HTTP listener. It accepts only tenants' own tokens,
+// and has no page, because tenants' values have the same origin there.
+func ForTenants(o Options) http.Handler {
+	own := routes()
+	for at, known := range own {
+		maps.DeleteFunc(known, func(_ string, op operation) bool { return op.whole })
+		if len(known) == 0 || !strings.HasPrefix(string(at), string(root)) {
+			delete(own, at)
+		}
+	}
+	p := newPlane(o, own, "http")
+	p.connections, p.tenantsOnly = account.HTTP, true
+	p.logs, p.deployments, p.tenants = o.Logs, o.Deployments, o.Tenants
+	return p
+}
+
 // Probes serves /livez, /readyz and /metrics alone: what the data plane has of this one,
 // and judges Host for.
 func Probes(o Options) http.Handler {
@@ -161,6 +179,7 @@ type plane struct {
 	page         http.Handler // nil: none
 	level        Level        // nil: it stays
 	profiles     bool         // whether it serves them
+	tenantsOnly  bool         // it refuses the operator's tokens
 
 	logs        *tenantlog.Store
 	tenants     *tenants.Manager                                     // may be nil

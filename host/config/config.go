@@ -63,6 +63,7 @@ type Config struct {
 type Listen struct {
 	HTTP, RESP, Admin Listener
 	Proxy             ProxyListener
+	TenantAPI         bool // the HTTP listener also serves the admin API, to tenants' own tokens
 }
 
 // Listener is one address.

@@ -65,16 +65,22 @@ type protocols struct {
 	tokens      *tenant.Access    // nil if authentication is off
 	jwts        *jwtauth.Verifier // nil without auth.oidc
 	http, admin http.Handler
+	tenantAPI   http.Handler // nil without listen.http.tenant-api
 	proxy       http.Handler
 	resp        respapi.View
 }
 
-// ServeHTTP serves the data API, the probes and the metrics.
+// ServeHTTP serves the data API, the probes, the metrics, and the tenants' part of the admin API.
 func (h *Handlers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.URL.Path, "/v1/") { // probes must answer at once
 		h.Lifecycle.AwaitStart()
 	}
-	h.active().http.ServeHTTP(w, r)
+	p := h.active()
+	if p.tenantAPI != nil && strings.HasPrefix(r.URL.Path, "/admin/v1/") {
+		p.tenantAPI.ServeHTTP(w, r)
+		return
+	}
+	p.http.ServeHTTP(w, r)
 }
 
 // Admin returns the handler of the admin API and page.
@@ -125,6 +131,11 @@ func (h *Handlers) build(view *registry.View) *protocols {
 		Page: web.Handler(), Tenants: h.Tenants, Logs: h.Logs, Deployments: h.Deployments.Status, Metrics: h.Metrics, Logger: h.Log, Level: h.LogLevel,
 	}
 	p.admin = admin.New(adminOptions)
+	if cfg.Listen.TenantAPI {
+		onHTTP := adminOptions
+		onHTTP.Loopback, onHTTP.Hosts = isLoopback(cfg.Listen.HTTP), cfg.Listen.HTTP.Hosts
+		p.tenantAPI = admin.ForTenants(onHTTP)
+	}
 	p.proxy = h.newGateway(view)
 	p.resp = respapi.View{Namespaces: view, Access: p.tokens, Limits: limits, Starting: starting}
 	p.http = httpapi.New(httpapi.Options{
