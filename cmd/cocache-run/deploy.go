@@ -146,6 +146,9 @@ func (f rolloutFlags) command(name, namespace string, args ...string) string {
 	if f.Address != cmp.Or(os.Getenv(httpListener.addressVariable), defaultAddress) {
 		command += " --address " + shellWord(f.Address)
 	}
+	if f.AllRegions {
+		command += " --all-regions"
+	}
 	if f.TokenFile != "" {
 		command += " --token-file " + shellWord(f.TokenFile)
 	}

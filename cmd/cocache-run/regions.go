@@ -3,6 +3,7 @@ package main
 // This file has what the commands do for regions with a home region.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,11 +28,18 @@ type regionFlags struct {
 // credentialFlags are regionFlags for the commands that wait for nothing else.
 type credentialFlags struct {
 	regionFlags
-	Wait time.Duration `default:"1m" help:"How long to wait for the other regions with --all-regions; 0 does not ask them."`
+	Wait time.Duration `default:"1m" help:"How long to wait for the other regions with --all-regions. Without that flag, 0 does not ask them."`
 }
 
 // regionState is the state of a change in another region.
-type regionState struct{ Region, State, Error string }
+type regionState struct {
+	Region string `json:"region"`
+	State  string `json:"state"`
+	Error  string `json:"error,omitempty"`
+}
+
+// transientStates can end without the operator.
+var transientStates = []string{"behind", "unreachable"}
 
 func (r regionState) String() string {
 	text := "region " + r.Region + ": " + r.State
@@ -48,7 +56,7 @@ func (f regionFlags) followRegions(ctx context.Context, s *streams, api *apiClie
 	if wait <= 0 && !f.AllRegions {
 		return nil
 	}
-	awaited := []string{"behind", "unreachable"}
+	awaited := transientStates
 	if !f.AllRegions {
 		wait, awaited = min(wait, briefRegionWait), []string{"behind"}
 	}
@@ -56,18 +64,27 @@ func (f regionFlags) followRegions(ctx context.Context, s *streams, api *apiClie
 	if err != nil && f.AllRegions {
 		return fmt.Errorf("the change is made, but the state of the other regions is unknown: %w", err)
 	}
+	for _, region := range regions {
+		_, _ = fmt.Fprintln(s.err, word(region.State == "current", "", "warning: ")+region.String())
+	}
+	if !f.AllRegions {
+		return nil
+	}
+	return missingRegions(regions)
+}
+
+// missingRegions returns an error that names the regions that are not current, or nil.
+func missingRegions(regions []regionState) error {
 	var missing []string
 	for _, region := range regions {
-		line := region.String()
 		if region.State != "current" {
-			missing, line = append(missing, region.Region), "warning: "+line
+			missing = append(missing, region.Region)
 		}
-		_, _ = fmt.Fprintln(s.err, line)
 	}
-	if len(missing) > 0 && f.AllRegions {
-		return errors.New("the change is made, but is not in effect in: " + escapeControls(strings.Join(missing, ", ")))
+	if len(missing) == 0 {
+		return nil
 	}
-	return nil
+	return errors.New("the change is made, but is not in effect in: " + escapeControls(strings.Join(missing, ", ")))
 }
 
 // awaitRegions polls until no region is in one of the awaited states. It returns no regions for a service of an earlier release.
@@ -95,6 +112,24 @@ func deploymentRegions(namespace string) request {
 	return request{method: http.MethodGet, path: client.Namespace(namespace) + "/deployments", query: url.Values{"regions": {"true"}}}
 }
 
+type tenantWait struct {
+	oneTenant
+	Wait time.Duration `default:"1m" help:"How long to wait; 0 asks once."`
+}
+
+// Run prints each region's state, and fails unless all are current.
+func (w tenantWait) Run(ctx context.Context, s *streams, api *apiClient) error {
+	regions, err := awaitRegions(ctx, api, w.regions(), time.Now().Add(w.Wait), transientStates)
+	if err != nil {
+		return err
+	}
+	lines := []string{"tenant " + escapeControls(w.Tenant) + word(len(regions) == 0, ": there is no other region", ":")}
+	for _, region := range regions {
+		lines = append(lines, region.String())
+	}
+	return cmp.Or(api.show(s, map[string]any{"regions": regions}, strings.Join(lines, "\n")), missingRegions(regions))
+}
+
 type tenantAdopt struct {
 	oneTenant
 	Tokens     string   `enum:",keep,revoke" default:"" placeholder:"keep|revoke" help:"What happens to the tokens that only this region has: keep makes them valid in all regions."`
@@ -106,14 +141,17 @@ type tenantAdopt struct {
 func (a tenantAdopt) Run(ctx context.Context, s *streams, api *apiClient) error {
 	query := url.Values{"tokens": {a.Tokens}, "drop-stores": {strings.Join(a.DropStores, ",")}, "dry-run": {fmt.Sprint(a.DryRun)}}
 	var done struct {
-		Outcome         string
-		Dropped, Tokens []string
+		Outcome                  string
+		Dropped, Tokens, Secrets []string
 	}
 	err := api.report(ctx, s, request{method: http.MethodPost, path: a.path("adopt"), query: query}, &done, func() string {
 		text := map[string]string{"replaced": "takes the definition, secrets, tokens and deployments of the home region", "sent": "is sent to the home region",
 			"dismissed": "its unsent changes are dismissed", "unchanged": "already follows the home region"}[done.Outcome]
 		if len(done.Dropped) > 0 {
 			text += "; loses the data of " + strings.Join(done.Dropped, ", ")
+		}
+		if len(done.Secrets) > 0 {
+			text += "; loses its values of the secrets " + strings.Join(done.Secrets, ", ")
 		}
 		if len(done.Tokens) > 0 {
 			fate := map[string]string{"keep": "keeps", "revoke": "loses", "": "needs --tokens for"}[a.Tokens]

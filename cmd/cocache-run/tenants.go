@@ -29,6 +29,7 @@ type tenantCommands struct {
 	Delete tenantDelete `cmd:"" help:"Delete a tenant with all its data, code, logs, tokens and secrets."`
 	Export tenantExport `cmd:"" help:"Write a backup of all tenants to standard output. Secrets stay encrypted under deploy.key."`
 	Import tenantImport `cmd:"" help:"Restore the tenants of a backup that do not exist."`
+	Wait   tenantWait   `cmd:"" help:"Wait until every region has a tenant's latest change, which may be its deletion."`
 	Adopt  tenantAdopt  `cmd:"" help:"In a follower, put a tenant of its own under the home region, or dismiss a tenant's unsent changes."`
 
 	DiscardUnreadable tenantDiscard `cmd:"" help:"Remove stored tenant records that have another deploy.key or an unknown format."`

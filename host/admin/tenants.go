@@ -61,7 +61,7 @@ func tenantRoutes() map[place]methods {
 	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", params: []string{"regions"}, run: (*call).tenantUsage, gives: tenants.UsageHistory{},
 		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also gets the final usage of deleted tenants of that name. regions adds the other regions and the total."})
 	add(aTenant+"/regions", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-regions", run: (*call).tenantRegions, gives: tenants.Regions{},
-		does: "Ask each other region whether it has the tenant's latest change, which may be its deletion. The list is empty in a follower."})
+		does: "Ask each other region whether it has the tenant's latest change, which may be its deletion. Only the home region answers."})
 	add(aTenant+"/adopt", http.MethodPost, http.StatusOK, operation{name: "admin-adopt-tenant", whole: true, params: []string{"tokens", "drop-stores", "dry-run"},
 		run: (*call).adoptTenant, gives: tenants.Adoption{},
 		does: "Put a follower's own tenant under the home region, or dismiss a tenant's unsent changes. Only the operator may do that."})

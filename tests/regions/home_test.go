@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -214,7 +215,7 @@ func testFollower(t *testing.T, binary string) {
 	if r := servicetest.Do(t, p.us.processes[1].Proxy, "GET /users/a", "", "Host: shop.example.com"); !strings.Contains(r.Body, "first true") {
 		t.Errorf("the follower's route answers %d %s", r.Status, r.Body)
 	}
-	if _, stderr, err := p.us.try(clientToken, "token", "revoke", "shop", "team"); err == nil || !strings.Contains(stderr, "home region eu (http://"+p.eu.link.Addr) {
+	if _, stderr, err := p.us.try(clientToken, "token", "revoke", "shop", "team"); err == nil || !strings.Contains(stderr, "home region eu, whose HTTP listener is at http://"+p.eu.link.Addr) {
 		t.Errorf("a revocation in the follower: %v: %s", err, stderr)
 	}
 	for _, token := range []string{logToken, p.team, clientToken} {
@@ -244,14 +245,24 @@ func testFollower(t *testing.T, binary string) {
 	p.us.launch()
 	p.us.await(leaked, "b", "first true")
 	p.eu.awaitStatus("FOLLOWER STATE LAG ERROR us failed")
+	if stdout, _, err := p.eu.try(clientToken, "tenant", "wait", "shop", "--wait", "0", "--json"); err == nil || !strings.Contains(stdout, `"unreachable"`) {
+		t.Errorf("tenant wait during the partition: %v: %s", err, stdout)
+	}
 	heal()
-	p.us.await(leaked, "b", "401")
+	p.eu.run(clientToken, "tenant", "wait", "shop")
+	p.us.want(leaked, "b", "401")
 
 	p.us.rebuild()
+	for _, process := range p.us.processes {
+		process.AwaitReady(t)
+	}
 	p.us.await(p.team, "c", "first true")
 	p.us.want(leaked, "c", "401")
 	p.eu.change(clientToken, "tenant", "delete", "shop")
 	p.us.want(p.team, "c", "401")
+	if usage := p.eu.run(clientToken, "tenant", "usage", "shop", "--all-regions"); !regexp.MustCompile(`\nus +[1-9]`).MatchString(usage) {
+		t.Errorf("the final usage lacks the follower's reads:\n%s", usage)
+	}
 	if keys := p.us.redis.Do(t, "KEYS", "*shop~*"); strings.Contains(keys, "shop") {
 		t.Errorf("the follower keeps %s", keys)
 	}

@@ -24,5 +24,5 @@ func Refuse(r config.Region) *problem.Problem {
 		}
 	}
 	return &problem.Problem{Status: http.StatusConflict, Code: "not-home-region",
-		Detail: fmt.Sprintf("region %s only follows; send this change to the home region %s (%s)", r.Name, r.Home, url)}
+		Detail: fmt.Sprintf("region %s only follows; send this to the home region %s, whose HTTP listener is at %s", r.Name, r.Home, url)}
 }

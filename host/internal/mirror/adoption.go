@@ -17,10 +17,11 @@ import (
 func (m *Mirror) HomeTenant(ctx context.Context, name string) (catalog.Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	home := m.cfg.Load().Region.Home
+	cfg := m.cfg.Load()
+	home := cfg.Region.Home
 	reply, err := ask(ctx, m.opts.Peers, home, url.Values{"view": {viewTenant}, "name": {name}})
 	if err == nil {
-		err = reply.checkHome(home)
+		err = reply.checkSettings(cfg)
 	}
 	if err != nil || reply.State == nil || reply.State.Record == "" {
 		return catalog.Record{}, err

@@ -81,7 +81,7 @@ func TestFollowerRefusesChanges(t *testing.T) {
 		rolledBack, _ := errors.AsType[*problem.Problem](w.us.tryDeploy("prices", "", false))
 		for n, refused := range []*problem.Problem{w.us.tryPut("shop", twoCaches), w.us.tryPut("new", oneCache), issued, w.us.tryRevoke("shop", "kept"),
 			w.us.tryPutSecret("shop", "a-local-secret"), w.us.tryDelete("shop"), imported, deployed, rolledBack} {
-			if refused == nil || refused.Code != "not-home-region" || !strings.Contains(refused.Detail, "home region eu (https://eu.example.com)") {
+			if refused == nil || refused.Code != "not-home-region" || !strings.Contains(refused.Detail, "home region eu, whose HTTP listener is at https://eu.example.com") {
 				t.Errorf("change %d: %+v", n, refused)
 			}
 		}
@@ -374,6 +374,59 @@ func TestUsageIsTotaled(t *testing.T) {
 		if len(h.Regions) != 3 || h.Total.Reads != 2+1 || h.Regions[1].Error != "it does not answer" {
 			t.Errorf("got %+v with the total %+v", h.Regions, h.Total)
 		}
+	})
+}
+
+func TestUsageOfADeletedTenantIsTotaled(t *testing.T) {
+	inWorld(t, "eu", func(w *world) {
+		w.onboard()
+		w.eu.delete("shop")
+		w.settle()
+		h, refused := w.eu.api().Usage(w.Context(), operator, "shop")
+		w.must(refused)
+		w.eu.put("shop", oneCache)
+		w.settle()
+		if w.eu.api().AddRegions(w.Context(), operator, &h); h.Total.Writes != 3 || h.Total.Reads != 0 {
+			t.Errorf("got %+v with the total %+v", h.Regions, h.Total)
+		}
+	})
+}
+
+func TestFollowerIsInTroubleUntilItHasEverything(t *testing.T) {
+	inWorld(t, "eu", func(w *world) {
+		w.onboard()
+		trouble := func() string { return w.us.running.Load().mirror.Trouble() }
+		if trouble() != "" {
+			w.Fatal(trouble())
+		}
+		release := w.us.holdDownloads()
+		w.us.rebuild(nil)
+		w.settle()
+		if !strings.Contains(trouble(), "has yet to copy") {
+			t.Errorf("before it has the code: %q", trouble())
+		}
+		release()
+		if w.settle(); trouble() != "" {
+			t.Errorf("when it has the code: %q", trouble())
+		}
+		w.us.isolated.Store(true)
+		if w.settle(); !strings.Contains(trouble(), "does not keep up") {
+			t.Errorf("during a partition: %q", trouble())
+		}
+	})
+}
+
+func TestAnotherKeyIsReportedBeforeThereIsATenant(t *testing.T) {
+	inWorld(t, "eu", func(w *world) {
+		w.us.keys = newKey
+		w.us.rebuild(nil)
+		w.settle()
+		for _, s := range []*site{w.eu, w.us} {
+			if f := s.reportOn(w.us); !strings.Contains(f.Error, "has another deploy.key") {
+				t.Errorf("%s reports %+v", s.name, f)
+			}
+		}
+		w.eu.wantRollout("shop", "current", mirror.NotFollowing)
 	})
 }
 

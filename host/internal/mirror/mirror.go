@@ -45,6 +45,7 @@ type Rollouts interface {
 // Usage accounts for what tenants use in this region; *usage.Ledger implements it.
 type Usage interface {
 	Report(ctx context.Context, tenant, id string, namespaces []string) (usage.Report, error)
+	Archived(ctx context.Context, tenant string) ([]usage.Statement, error)
 }
 
 // Options are the parts of a service that a Mirror depends on.
@@ -67,6 +68,7 @@ type Mirror struct {
 	cfg         atomic.Pointer[config.Config] // written under changing
 	tenants     *tenants
 	deployments *deployments
+	own         atomic.Pointer[Follower] // the latest report on this region as a follower that this instance has seen
 
 	changing sync.Mutex
 	stop     func() // guarded by changing
@@ -91,7 +93,9 @@ func (m *Mirror) Apply(cfg *config.Config) {
 	m.changing.Lock()
 	defer m.changing.Unlock()
 	m.stop()
-	m.cfg.Store(cfg)
+	if m.cfg.Swap(cfg).Region.Home != cfg.Region.Home {
+		m.own.Store(nil)
+	}
 	m.opts.Deployments.SetRegion(cfg.Region)
 	m.deployments.configure(cfg)
 	ctx, cancel := context.WithCancel(context.Background())

@@ -2,6 +2,7 @@ package mirror_test
 
 import (
 	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -52,6 +53,7 @@ func TestDifferingTenantIsKeptUntilTheOperatorDecides(t *testing.T) {
 				ofHome, ofFollower := w.eu.issue("shop", "web"), w.us.issue("shop", "web")
 				w.eu.deploy("shop/users", "of eu")
 				w.us.deploy("shop/users", "of us")
+				w.us.putSecret("shop", "only-in-us")
 				before, id := w.us.content(), w.us.record("shop").ID
 				w.setHome("eu")
 				w.awaitRecovery()
@@ -67,7 +69,11 @@ func TestDifferingTenantIsKeptUntilTheOperatorDecides(t *testing.T) {
 						w.Fatalf("with %q: %+v", incomplete, refused)
 					}
 				}
-				w.us.adopt("shop", tokens, "carts")
+				done, refused := w.us.tryAdopt("shop", tokens, "carts")
+				w.must(refused)
+				if got := fmt.Sprint(done.Dropped, done.Secrets, done.Tokens); got != map[string]string{"keep": "[carts] [api-key] [web-us]", "revoke": "[carts] [api-key] [web]"}[tokens] {
+					t.Errorf("the result names %s", got)
+				}
 				w.awaitRecovery()
 				w.wantTokens(true, ofHome)
 				w.wantTokens(tokens == "keep", ofFollower)

@@ -5,9 +5,14 @@ package mirror
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/usage"
 )
 
@@ -22,11 +27,11 @@ const (
 	viewStatus      = "status"      // how the region follows
 	viewTenant      = "tenant"      // name: its record and rollout
 	viewDeployment  = "deployment"  // name (qualified): its rollout
-	viewUsage       = "usage"       // name: the tenant's usage
+	viewUsage       = "usage"       // name, link (its ID): the tenant's usage, also after its deletion
 )
 
 // Parameters lists what the query of a request may have.
-var Parameters = []string{"view", "digests", "wait", "name", "sha256"}
+var Parameters = []string{"view", "digests", "wait", "name", "link", "sha256"}
 
 const (
 	// batchBytes is the size after which a batch gets no further bucket. A bucket is never divided.
@@ -40,6 +45,8 @@ type message struct {
 	Format int    `json:"format"`
 	Region string `json:"region"`
 	Home   string `json:"home"`
+	// Keys identifies deploy.key and deploy.previous-key.
+	Keys []string `json:"keys"`
 
 	// A batch.
 	Buckets []bucket          `json:"buckets,omitempty"`
@@ -49,6 +56,8 @@ type message struct {
 	Status *Follower     `json:"status,omitempty"`
 	State  *state        `json:"state,omitempty"`
 	Usage  *usage.Report `json:"usage,omitempty"`
+	// Failure accompanies State, if the sender cannot copy from its home region.
+	Failure string `json:"failure,omitempty"`
 }
 
 // bucket has all shared records of a bucket.
@@ -73,7 +82,9 @@ type state struct {
 // ask sends a request to a peer, and checks who has answered.
 func ask(ctx context.Context, peers Peers, peer string, query url.Values) (message, error) {
 	body, err := peers.Records(ctx, peer, query, maxMessageBytes)
-	if err != nil {
+	if errors.Is(err, region.ErrNoRecords) {
+		return message{}, fmt.Errorf("region %s %w", peer, err)
+	} else if err != nil {
 		return message{}, err
 	}
 	var m message
@@ -95,9 +106,20 @@ func (e *otherHomeError) Error() string {
 	return fmt.Sprintf("region %s has region.home %.64q, and this one has %s; only revocations and deletions are copied", e.peer, e.home, e.expected)
 }
 
-func (m message) checkHome(expected string) error {
-	if m.Home != expected {
-		return &otherHomeError{m.Region, m.Home, expected}
+// checkSettings compares the sender's configuration with this region's.
+func (m message) checkSettings(cfg *config.Config) error {
+	if m.Home != cfg.Region.Home {
+		return &otherHomeError{m.Region, m.Home, cfg.Region.Home}
+	}
+	if !slices.ContainsFunc(keyIDs(cfg), func(id string) bool { return slices.Contains(m.Keys, id) }) {
+		return fmt.Errorf("region %s has another deploy.key than region %s; rotate the follower's key to that of the home region", m.Region, cfg.Region.Name)
 	}
 	return nil
+}
+
+func keyIDs(cfg *config.Config) (ids []string) {
+	for _, key := range records.Keys(cfg.Deploy) {
+		ids = append(ids, key.ID)
+	}
+	return ids
 }

@@ -24,6 +24,8 @@ const (
 	reportInterval = 2 * time.Second
 	// reportLifetime is the age from which a report counts as outdated.
 	reportLifetime = reportInterval + askTimeout + time.Second
+	// standbyReadInterval is how often the other instances of a healthy follower read its report.
+	standbyReadInterval = 10 * time.Second
 	// judgeTime limits the parsing of definitions for one report.
 	judgeTime = 200 * time.Millisecond
 )
@@ -71,6 +73,7 @@ type reporter struct {
 	complete time.Time                 // the follower had all of the home region's changes before this time
 	verdicts map[*catalog.Entry]string // why this region cannot serve a definition, or ""
 	failures notice.Notice
+	readAt   time.Time // when this instance, which does not pull, reads the report again
 }
 
 func (m *Mirror) newReporter(cfg *config.Config, peer string) *reporter {
@@ -95,12 +98,14 @@ func (r *reporter) run(ctx context.Context) {
 		led, pause = pulls, retryDelay
 		if !pulls {
 			r.verdicts = nil
+			r.readOwn(ctx)
 			continue
 		}
 		f := r.observe(ctx)
 		if ctx.Err() != nil {
 			return
 		}
+		r.m.own.Store(&f)
 		if f.Error != "" && r.failures.Due() {
 			r.m.opts.Log.Warn("cannot copy tenants and deployments", "peer", r.peer, "error", f.Error)
 		}
@@ -112,6 +117,20 @@ func (r *reporter) run(ctx context.Context) {
 	}
 }
 
+// readOwn lets the readiness of every instance show whether its region follows.
+func (r *reporter) readOwn(ctx context.Context) {
+	if !homeregion.Follows(r.cfg.Region) || time.Now().Before(r.readAt) {
+		return
+	}
+	f := r.m.follower(ctx, r.cfg.Region, r.peer)
+	if ctx.Err() == nil {
+		r.m.own.Store(&f)
+	}
+	if f.State == Following {
+		r.readAt = time.Now().Add(standbyReadInterval)
+	}
+}
+
 func (r *reporter) noteLag(f Follower, at time.Time) {
 	if complete := at.Add(-time.Duration(f.LagSeconds * float64(time.Second))); !f.LagUnknown && complete.After(r.complete) {
 		r.complete = complete
@@ -120,12 +139,14 @@ func (r *reporter) noteLag(f Follower, at time.Time) {
 
 func (r *reporter) observe(ctx context.Context) (f Follower) {
 	var err error
-	complete, latest := time.Now(), progress{}
-	for _, s := range slices.Backward(r.streams) {
-		latest = s.progress()
-		err = cmp.Or(latest.err, err)
-		if latest.complete.Before(complete) {
-			complete = latest.complete
+	complete, differing, plans := time.Now(), map[string]string{}, map[string]string{}
+	for _, s := range r.streams {
+		p := s.progress()
+		err = cmp.Or(err, p.err)
+		maps.Copy(differing, p.differing)
+		maps.Copy(plans, p.plans)
+		if p.complete.Before(complete) {
+			complete = p.complete
 		}
 	}
 	if homeregion.Follows(r.cfg.Region) {
@@ -136,7 +157,7 @@ func (r *reporter) observe(ctx context.Context) (f Follower) {
 		if r.complete.IsZero() {
 			f.State = Starting
 		}
-		f.setProblems(r.problems(ctx, latest))
+		f.setProblems(r.problems(ctx, progress{complete: r.complete, differing: differing, plans: plans}))
 	} else {
 		f = r.askFollower(ctx)
 	}
@@ -155,7 +176,7 @@ func (r *reporter) askFollower(ctx context.Context) (f Follower) {
 	sent := time.Now()
 	reply, err := ask(ctx, r.m.opts.Peers, r.peer, url.Values{"view": {viewStatus}})
 	if err == nil {
-		err = reply.checkHome(r.cfg.Region.Home)
+		err = reply.checkSettings(r.cfg)
 	}
 	if err == nil && reply.Status != nil {
 		f = *reply.Status
@@ -166,7 +187,7 @@ func (r *reporter) askFollower(ctx context.Context) (f Follower) {
 	return f
 }
 
-// problems lists what this follower cannot settle by itself. p is the progress of its tenants.
+// problems lists what this follower cannot settle by itself.
 func (r *reporter) problems(ctx context.Context, p progress) (all []Problem) {
 	own := r.m.opts.Catalog.Plans()
 	if len(own) == 0 && len(p.plans) > 0 {

@@ -47,14 +47,14 @@ type answer struct {
 }
 
 // askAll asks every peer at once.
-func (m *Mirror) askAll(ctx context.Context, cfg *config.Config, view, name string) []answer {
+func (m *Mirror) askAll(ctx context.Context, cfg *config.Config, query url.Values) []answer {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	answers := make([]answer, len(cfg.Region.Peers))
 	var asking sync.WaitGroup
 	for i, peer := range cfg.Region.Peers {
 		asking.Go(func() {
-			reply, err := ask(ctx, m.opts.Peers, peer.Name, url.Values{"view": {view}, "name": {name}})
+			reply, err := ask(ctx, m.opts.Peers, peer.Name, query)
 			answers[i] = answer{peer.Name, reply, err}
 		})
 	}
@@ -74,13 +74,16 @@ func (m *Mirror) DeploymentRollout(ctx context.Context, storage string, operator
 	return m.rollout(ctx, viewDeployment, name, operator, func(cfg *config.Config) (*state, error) { return m.deploymentState(ctx, cfg, name) })
 }
 
-// rollout returns nothing in a follower, whose changes go nowhere.
+// rollout refuses in a follower, whose changes go nowhere.
 func (m *Mirror) rollout(ctx context.Context, view, name string, operator bool, local func(*config.Config) (*state, error)) ([]Rollout, error) {
 	all := []Rollout{}
-	if m == nil || homeregion.Follows(m.cfg.Load().Region) {
+	if m == nil {
 		return all, nil
 	}
 	cfg := m.cfg.Load()
+	if refused := homeregion.Refuse(cfg.Region); refused != nil {
+		return nil, refused
+	}
 	if cfg.Region.Home == "" {
 		for _, peer := range cfg.Region.Peers {
 			all = append(all, Rollout{Region: peer.Name, State: NotFollowing, Error: "region.home is not set, so each region has its own tenants and deployments"})
@@ -91,14 +94,15 @@ func (m *Mirror) rollout(ctx context.Context, view, name string, operator bool, 
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range m.askAll(ctx, cfg, view, name) {
+	for _, a := range m.askAll(ctx, cfg, url.Values{"view": {view}, "name": {name}}) {
 		r := Rollout{Region: a.peer, State: "current"}
+		var mismatch error
 		if a.err == nil {
-			a.err = a.checkHome(cfg.Region.Home)
+			mismatch = a.checkSettings(cfg)
 		}
 		switch theirs := cmp.Or(a.State, new(state)); {
-		case isNotFollowing(a.err):
-			r.State, r.Error = NotFollowing, a.err.Error()
+		case mismatch != nil || isNotFollowing(a.err):
+			r.State, r.Error = NotFollowing, cmp.Or(mismatch, a.err).Error()
 		case a.err != nil:
 			r.State, r.Error = "unreachable", shown(a.err, operator)
 		case theirs.Own:
@@ -107,6 +111,9 @@ func (m *Mirror) rollout(ctx context.Context, view, name string, operator bool, 
 			r.State, r.Error = "refused", theirs.Refusal
 		case theirs.Digest != own.Digest || theirs.Pending:
 			r.State = "behind"
+			if operator {
+				r.Error = a.Failure
+			}
 		}
 		all = append(all, r)
 	}
@@ -169,20 +176,21 @@ func (m *Mirror) deploymentState(ctx context.Context, cfg *config.Config, qualif
 	return &state{Digest: itemOf(ns, asShared(c, cfg.Region)).digest, Own: c.Dispute.Held, Pending: !complete, Refusal: refusal}, err
 }
 
-// Usage returns a tenant's usage in each region, starting with the given one of this region.
-func (m *Mirror) Usage(ctx context.Context, own usage.Report, operator bool) []RegionUsage {
+// Usage returns a tenant's usage in each region, starting with the given one of this region. The tenant may have been deleted.
+func (m *Mirror) Usage(ctx context.Context, own usage.Statement, operator bool) []RegionUsage {
 	if m == nil {
-		return []RegionUsage{{Usage: &own}}
+		return []RegionUsage{{Usage: &own.Report}}
 	}
 	cfg := m.cfg.Load()
-	all := []RegionUsage{{Region: cfg.Region.Name, Usage: &own}}
-	if e := m.opts.Catalog.Find(own.Tenant); e == nil || e.Record().Link.Home == "" { // another region's may be another customer's
+	all := []RegionUsage{{Region: cfg.Region.Name, Usage: &own.Report}}
+	shared, found := m.linked(own.Tenant, func(i item) bool { return i.id == own.ID })
+	if !found { // another region's tenant of that name may be another customer's
 		for _, peer := range cfg.Region.Peers {
 			all = append(all, RegionUsage{Region: peer.Name, Error: "the tenant does not belong to a home region"})
 		}
 		return all
 	}
-	for _, a := range m.askAll(ctx, cfg, viewUsage, own.Tenant) {
+	for _, a := range m.askAll(ctx, cfg, url.Values{"view": {viewUsage}, "name": {own.Tenant}, "link": {shared.key}}) {
 		u := RegionUsage{Region: a.peer, Usage: a.Usage}
 		if a.err != nil {
 			u.Error = shown(a.err, operator)
@@ -192,11 +200,29 @@ func (m *Mirror) Usage(ctx context.Context, own usage.Report, operator bool) []R
 	return all
 }
 
-// usage leaves out a follower's own tenant, which may be another customer's.
-func (m *Mirror) usage(ctx context.Context, name string) (*usage.Report, error) {
-	e := m.opts.Catalog.Find(name)
-	if e == nil || e.Record().Link.Home == "" {
+// linked finds a tenant that belongs to a home region, or did until its deletion, among those that can have had a name.
+func (m *Mirror) linked(name string, match func(item) bool) (_ item, found bool) {
+	for _, i := range m.tenants.items(catalog.BucketOf(name)) {
+		if i.home != "" && match(i) {
+			return i, true
+		}
+	}
+	return item{}, false
+}
+
+// usage returns nil if this region has never had the tenant.
+func (m *Mirror) usage(ctx context.Context, name, link string) (*usage.Report, error) {
+	shared, found := m.linked(name, func(i item) bool { return i.key == link })
+	if !found {
 		return nil, nil
+	}
+	e := m.opts.Catalog.Find(name)
+	if e == nil || e.ID != shared.id {
+		deleted, err := m.opts.Usage.Archived(ctx, name)
+		if at := slices.IndexFunc(deleted, func(s usage.Statement) bool { return s.ID == shared.id }); at >= 0 {
+			return &deleted[at].Report, nil
+		}
+		return nil, err
 	}
 	report, err := m.opts.Usage.Report(ctx, name, e.ID, e.Record().NamespaceNames())
 	return &report, err

@@ -58,12 +58,12 @@ func describe(err error) string {
 }
 
 func (m *Mirror) serve(ctx context.Context, cfg *config.Config, query url.Values) (_ any, err error) {
-	reply, name := &message{Format: format, Region: cfg.Region.Name, Home: cfg.Region.Home}, query.Get("name")
+	reply, name := &message{Format: format, Region: cfg.Region.Name, Home: cfg.Region.Home, Keys: keyIDs(cfg)}, query.Get("name")
 	switch query.Get("view") {
 	case viewTenants:
-		reply.Plans = m.opts.Catalog.Plans()
 		err = fillBatch(ctx, cfg, m.tenants, query, reply)
-	case viewDeployments:
+	case viewDeployments: // also a follower without a tenants section pulls these
+		reply.Plans = m.opts.Catalog.Plans()
 		err = fillBatch(ctx, cfg, m.deployments, query, reply)
 	case viewArtifact:
 		return m.artifact(ctx, cfg, name, query.Get("sha256"))
@@ -73,10 +73,12 @@ func (m *Mirror) serve(ctx context.Context, cfg *config.Config, query url.Values
 		}
 	case viewTenant:
 		reply.State, err = m.tenantState(ctx, name)
+		reply.Failure = m.failure()
 	case viewDeployment:
 		reply.State, err = m.deploymentState(ctx, cfg, name)
+		reply.Failure = m.failure()
 	case viewUsage:
-		reply.Usage, err = m.usage(ctx, name)
+		reply.Usage, err = m.usage(ctx, name, query.Get("link"))
 	default:
 		err = problem.InvalidRequest("view must be tenants, deployments, artifact, status, tenant, deployment or usage")
 	}

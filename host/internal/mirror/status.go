@@ -9,12 +9,16 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cocache/cocache/host/internal/homeregion"
 )
 
 const (
 	// maxProblems of each kind are listed, with messages of at most maxProblemBytes. All are counted.
 	maxProblems     = 100
 	maxProblemBytes = 512
+	// maxHealthyLag is the same as for invalidations.
+	maxHealthyLag = 30 * time.Second
 	// scrapeTimeout bounds the reading of the reports for the metrics.
 	scrapeTimeout = time.Second
 )
@@ -83,6 +87,29 @@ func (f *Follower) setProblems(all []Problem) {
 			f.Problems = append(f.Problems, p)
 		}
 	}
+}
+
+// Trouble says why this region may lack changes of its home region, or returns "". It names no address,
+// and needs no Redis command.
+func (m *Mirror) Trouble() string {
+	if m == nil || !homeregion.Follows(m.cfg.Load().Region) {
+		return ""
+	}
+	switch f := m.own.Load(); {
+	case f == nil || f.State == Starting:
+		return "this region has yet to copy the tenants and deployments of the home region"
+	case f.State != Following || f.LagSeconds > maxHealthyLag.Seconds():
+		return "this region does not keep up with the tenants and deployments of the home region"
+	}
+	return ""
+}
+
+// failure returns why this region cannot copy from its home region, or "".
+func (m *Mirror) failure() string {
+	if f := m.own.Load(); f != nil && homeregion.Follows(m.cfg.Load().Region) {
+		return f.Error
+	}
+	return ""
 }
 
 // Followers describes all followers in the home region, and only itself in a follower. It reads Redis.

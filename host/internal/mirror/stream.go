@@ -126,13 +126,13 @@ func (s *stream) pull(ctx context.Context, p *progress) error {
 		clear(s.visits)
 		batch.More, s.home = batch.More || s.home != "", batch.Home
 	}
-	otherHome := batch.checkHome(s.cfg.Region.Home)
-	from := origin{cfg: s.cfg, peer: s.peer, authoritative: homeregion.Follows(s.cfg.Region) && otherHome == nil}
+	mismatch := batch.checkSettings(s.cfg)
+	from := origin{cfg: s.cfg, peer: s.peer, authoritative: homeregion.Follows(s.cfg.Region) && mismatch == nil}
 	for i, result := range s.collection.store(ctx, from, batch.Buckets) {
 		b := batch.Buckets[i]
 		s.visits[b.Number] = visit{outcome: result, digest: b.Digest, edits: local.edits[b.Number], retryAt: time.Now().Add(bucketRetryDelay)}
 	}
-	p.err, p.plans, p.differing = otherHome, batch.Plans, map[string]string{}
+	p.err, p.plans, p.differing = mismatch, batch.Plans, map[string]string{}
 	for _, number := range slices.Sorted(maps.Keys(s.visits)) {
 		p.err = cmp.Or(p.err, s.visits[number].err)
 		maps.Copy(p.differing, s.visits[number].differing)

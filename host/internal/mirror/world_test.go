@@ -72,6 +72,7 @@ type site struct {
 
 	isolated atomic.Bool
 	commands atomic.Int64
+	deleted  atomic.Pointer[usage.Statement] // the latest tenant
 	// tamper may change each response that the region receives.
 	tamper  atomic.Pointer[func(query url.Values, response []byte) ([]byte, error)]
 	running atomic.Pointer[instance] // nil while it is stopped
@@ -170,11 +171,10 @@ func (s *site) start() {
 	instances := roster.New(s, "")
 	i.deployments = deploy.NewManager(s, instances, discard)
 	purger := purge.New(cfg, purge.Options{Redis: s.redis, LogRedis: s.redis, Logs: tenantlog.NewStore(s.redis, s.name), Deployments: i.deployments})
-	i.removals = purge.NewQueue(purge.QueueOptions{Catalog: i.catalog, Registry: i, Storage: purger, Usage: reads(0), Redis: s, Self: instances.Self(), Log: discard})
-	used := reads(slices.Index(s.w.sites, s) + 1)
+	i.removals = purge.NewQueue(purge.QueueOptions{Catalog: i.catalog, Registry: i, Storage: purger, Usage: s, Redis: s, Self: instances.Self(), Log: discard})
 	i.mirror = mirror.New(cfg, mirror.Options{Peers: s, Redis: s, Catalog: i.catalog, Deployments: i.deployments, Rollouts: i.removals,
-		Usage: used, UntilStop: i.untilStop, Log: discard})
-	i.tenants = tenants.New(tenants.Options{Catalog: i.catalog, Registry: i, Removals: i.removals, Usage: used, Deployments: i.deployments, Mirror: i.mirror, Log: discard})
+		Usage: s, UntilStop: i.untilStop, Log: discard})
+	i.tenants = tenants.New(tenants.Options{Catalog: i.catalog, Registry: i, Removals: i.removals, Usage: s, Deployments: i.deployments, Mirror: i.mirror, Log: discard})
 	i.prices = i.follow(cfg, cfg.Namespaces[0])
 	i.apply(cfg)
 	i.deployments.ServeTenants(i)
@@ -332,14 +332,21 @@ func (i *instance) Namespace(_ context.Context, storage string) (config.Namespac
 
 func (i *instance) Added(storage string) time.Time { return i.catalog.Added(nsname.Parse(storage)) }
 
-// reads is a ledger in which every tenant has that many reads.
-type reads int
-
-func (reads) Delete(context.Context, string, string) error { return nil }
-
-func (reads) Archived(context.Context, string) ([]usage.Statement, error) { return nil, nil }
-
-func (n reads) Report(_ context.Context, tenant, _ string, _ []string) (r usage.Report, _ error) {
-	r.Tenant, r.Reads = tenant, uint64(n)
+// Report gives every tenant 1 read in eu, 2 in us and 3 in ap.
+func (s *site) Report(_ context.Context, tenant, _ string, _ []string) (r usage.Report, _ error) {
+	r.Tenant, r.Reads = tenant, uint64(slices.Index(s.w.sites, s)+1)
 	return r, nil
+}
+
+// Delete archives a tenant with 1 write.
+func (s *site) Delete(_ context.Context, tenant, id string) error {
+	s.deleted.Store(&usage.Statement{ID: id, Report: usage.Report{Tenant: tenant, Usage: usage.Usage{Writes: 1}}})
+	return nil
+}
+
+func (s *site) Archived(context.Context, string) ([]usage.Statement, error) {
+	if last := s.deleted.Load(); last != nil {
+		return []usage.Statement{*last}, nil
+	}
+	return nil, nil
 }

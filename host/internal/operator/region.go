@@ -25,6 +25,9 @@ func (o *Operator) addRegion(status admin.Status, region config.Region) admin.St
 			status.Readiness = admin.Readiness{Status: admin.Degraded, Reason: trouble}
 		}
 	}
+	if trouble := o.Mirror.Trouble(); trouble != "" && status.Status == admin.Ready {
+		status.Readiness = admin.Readiness{Status: admin.Degraded, Reason: trouble}
+	}
 	return status
 }
 

@@ -4,6 +4,7 @@ package tenants
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -49,15 +50,15 @@ func (m *Manager) Regions(ctx context.Context, c Caller, name string) (Regions, 
 		return Regions{}, refused
 	}
 	all, err := m.opts.Mirror.TenantRollout(ctx, name, c.Operator)
+	if refused, ok := errors.AsType[*problem.Problem](err); ok {
+		return Regions{}, refused
+	}
 	return Regions{all}, unavailable(err)
 }
 
-// AddRegions adds the usage in the other regions, and the total, to that of an existing tenant.
+// AddRegions adds the usage in the other regions, and the total, to that of the latest tenant of a name.
 func (m *Manager) AddRegions(ctx context.Context, c Caller, h *UsageHistory) {
-	if !h.Deleted.IsZero() {
-		return
-	}
-	h.Regions, h.Total = m.opts.Mirror.Usage(ctx, h.Report, c.Operator), new(usage.Usage)
+	h.Regions, h.Total = m.opts.Mirror.Usage(ctx, h.Statement, c.Operator), new(usage.Usage)
 	for _, region := range h.Regions {
 		if region.Usage != nil {
 			h.Total.Add(region.Usage.Usage)
@@ -80,7 +81,8 @@ type Adoption struct {
 	// unsent changes) or unchanged.
 	Outcome string   `json:"outcome"`
 	Dropped []string `json:"dropped,omitempty"` // namespaces whose data is deleted
-	Tokens  []string `json:"tokens,omitempty"`  // those that only this region had
+	Tokens  []string `json:"tokens,omitempty"`  // those that only this region had; kept ones under their new names
+	Secrets []string `json:"secrets,omitempty"` // those that are deleted, or get another value
 	DryRun  bool     `json:"dryRun,omitempty"`
 }
 
@@ -161,7 +163,17 @@ func (m *Manager) replace(own, home catalog.Record, req AdoptRequest, next *cata
 	}
 	for _, t := range own.Tokens {
 		if !slices.ContainsFunc(home.Tokens, func(other catalog.Token) bool { return slices.Equal(other.SHA256, t.SHA256) }) {
+			if kept := slices.IndexFunc(adopted.Tokens, func(other catalog.Token) bool { return slices.Equal(other.SHA256, t.SHA256) }); kept >= 0 {
+				t = adopted.Tokens[kept]
+			}
 			result.Tokens = append(result.Tokens, t.Name)
+		}
+	}
+	before, _ := m.catalog.Secrets(own) // one that cannot be decrypted is of no use
+	after, _ := m.catalog.Secrets(adopted)
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		if after[name] != before[name] {
+			result.Secrets = append(result.Secrets, name)
 		}
 	}
 	if len(result.Tokens) > 0 && req.Tokens == "" {
