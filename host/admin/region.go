@@ -29,7 +29,7 @@ type RegionFollower struct {
 
 // RegionProblem is a difference between a follower and the home region that needs the operator.
 type RegionProblem struct {
-	// Kind is plan, unservable, differs or unsent.
+	// Kind is plan, unservable, overlap, differs or unsent.
 	Kind    string `json:"kind"`
 	Name    string `json:"name"` // of the plan, the tenant or the namespace
 	Message string `json:"message"`

@@ -8,9 +8,14 @@ import (
 )
 
 // adopted returns the next revision of a region's own tenant as a copy of the home region's. It keeps
-// its ID, and so the data of every namespace that both have with the same kind.
+// its ID, and so the data of every namespace that both have with the same kind. If it was a copy before,
+// what either region has revoked since stays revoked.
 func (k keyring) adopted(own, home Record) (Record, error) {
 	home, err := k.withID(home, own.ID)
+	if own.Link.Former == home.Link.ID {
+		home.dropRemoved(own)
+		home.Link.see(own.Link.Seen)
+	}
 	r := own.Next()
 	for _, name := range own.NamespaceNames() {
 		if home.Namespaces[name] != own.Namespaces[name] {
@@ -31,6 +36,9 @@ func (c *Catalog) Adopt(own, home Record, keptFor string) (Record, error) {
 	if keptFor == "" {
 		return r, err
 	}
+	if own.Link.Former == home.Link.ID {
+		own.dropRemoved(home)
+	}
 	for _, t := range own.Tokens {
 		if slices.Contains(digestsOf(r), t.digest()) {
 			continue
@@ -48,7 +56,7 @@ func (c *Catalog) Adopt(own, home Record, keptFor string) (Record, error) {
 // Offer marks the next revision of this region's own tenant as one of the home region, which then copies it.
 func (r *Record) Offer(self, home string) {
 	if r.Link.ID == "" { // a new one, because the home region may have deleted an imported tenant with r's ID
-		r.Link.ID = linkID(r.Name, NewID())
+		r.Link.ID, r.Link.Former = linkID(r.Name, NewID()), ""
 	}
 	r.Link.Home = home
 	r.attribute(self)

@@ -166,6 +166,6 @@ func (c *Catalog) SetSecret(r *Record, name, value string) {
 // WithNewID returns a record as that of a new tenant, which inherits no data.
 func (c *Catalog) WithNewID(r Record) (Record, error) {
 	r.Created, r.Purge, r.Unsent = time.Now().UnixMicro(), nil, Unsent{}
-	r.Link.ID, r.Link.Home = "", ""
+	r.Link.ID, r.Link.Home, r.Link.Former = "", "", ""
 	return c.store.keys.Load().withID(r, NewID())
 }

@@ -3,6 +3,7 @@ package catalog
 // This file has the part of a record that regions with a home region share.
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -30,6 +31,8 @@ type Link struct {
 	Seen map[string]int64 `json:"seen,omitempty"`
 	// Forked is the latest change that Home had when it was promoted.
 	Forked int64 `json:"forked,omitempty"`
+	// Former is the ID that the tenant had until it was changed in a region without a home region.
+	Former string `json:"former,omitempty"`
 }
 
 // Unsent describes the changes that a region has given up because its new home region never got them.
@@ -60,12 +63,23 @@ func linkID(name, id string) string { return fmt.Sprintf("%02x%s", BucketOf(name
 // Claim marks a record as that of the home region, with all changes up to its revision.
 func (r *Record) Claim(home string) {
 	if r.Link.ID == "" {
-		r.Link.ID = linkID(r.Name, r.ID)
+		r.Link.ID, r.Link.Former = cmp.Or(r.Link.Former, linkID(r.Name, r.ID)), ""
 	}
 	if r.Link.Home != home {
 		r.Link.Home, r.Link.Forked = home, r.Link.latest()
 	}
 	r.attribute(home)
+}
+
+// Unlink makes a record the region's own, after a change that must not reach its former home region.
+func (r *Record) Unlink(region string) {
+	if r.Link.ID != "" && !r.Deleted {
+		r.Link.Former = r.Link.ID
+	}
+	r.Link.ID, r.Link.Home = "", ""
+	if r.Link.Former != "" && region != "" {
+		r.attribute(region)
+	}
 }
 
 // attribute records that a region has made the changes up to the record's revision that name no region yet.
@@ -138,6 +152,32 @@ func (r Record) SharedDigest() uint64 {
 		}
 	}
 	return binary.BigEndian.Uint64(h.Sum(nil))
+}
+
+// maxListedDrops limits the names in Record.Dropped that the tenant no longer has.
+const maxListedDrops = 64
+
+// dropsAfter returns Dropped for the revision r, which takes the namespaces of next.
+func (r Record) dropsAfter(next Record) map[string]int64 {
+	drops := map[string]int64{}
+	maps.Copy(drops, r.Dropped)
+	for name := range r.Namespaces {
+		if next.Namespaces[name] == "" {
+			drops[name] = r.Revision
+		}
+	}
+	for name := range next.Namespaces {
+		if r.Namespaces[name] == "" && drops[name] == 0 && drops[""] != 0 { // it may have been among the unlisted ones
+			drops[name] = drops[""]
+		}
+	}
+	gone := slices.DeleteFunc(slices.Sorted(maps.Keys(drops)), func(name string) bool { return name == "" || next.Namespaces[name] != "" })
+	slices.SortStableFunc(gone, func(a, b string) int { return cmp.Compare(drops[b], drops[a]) })
+	for _, name := range gone[min(len(gone), maxListedDrops):] {
+		drops[""] = max(drops[""], drops[name])
+		delete(drops, name)
+	}
+	return drops
 }
 
 // IsBeingReplaced reports whether a namespace waits for the removal of an earlier one with its name.

@@ -102,6 +102,11 @@ func (t Turn) Conflicts(cfg *config.Config, claims []ownership.Claim) []ownershi
 	return t.store.owners.table.Conflicts(claims...)
 }
 
+// Overlaps returns the conflicts of all tenants under the active configuration.
+func (c *Catalog) Overlaps(ctx context.Context) ([]ownership.Conflict, error) {
+	return c.store.conflicts(ctx, c.Config())
+}
+
 // conflicts returns the conflicts of all tenants under any configuration, in the order of their names.
 func (s *store) conflicts(ctx context.Context, cfg *config.Config) (all []ownership.Conflict, _ error) {
 	var o *owners

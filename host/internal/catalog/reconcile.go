@@ -153,7 +153,8 @@ func (r *Record) giveWay(home Record) {
 }
 
 // replaceDefinition takes another region's definition, and lists the namespaces that it has removed or
-// replaced for a purge. That region does not know the namespaces that were added after forked.
+// replaced for a purge. That region does not know the namespaces that were added after forked. A store
+// is kept unless that region has recorded its removal, because it may only have lost its definition.
 func (r *Record) replaceDefinition(from Record, forked int64) {
 	stores := map[string]Kind{}
 	had := map[string]Kind{}
@@ -162,11 +163,11 @@ func (r *Record) replaceDefinition(from Record, forked int64) {
 	for _, name := range slices.Sorted(maps.Keys(had)) {
 		kind, exists := from.Namespaces[name]
 		unsent := r.Added[name] > forked || r.Namespaces[name] == ""
-		addedAgain := !unsent && from.Added[name] > r.Added[name]
+		dropped := !unsent && from.Dropped[name] > r.Added[name]
 		switch {
-		case !exists && unsent && had[name].IsStore():
+		case !exists && !dropped && had[name].IsStore():
 			stores[name] = had[name]
-		case kind != had[name] || addedAgain:
+		case kind != had[name] || dropped:
 			r.listForPurge(name)
 		}
 	}

@@ -42,6 +42,9 @@ type Record struct {
 	// Added has the revision that added each namespace, except for those that the tenant began with.
 	// Release 0.3.0 ignores it, and drops it when it writes the record.
 	Added map[string]int64 `json:"added,omitempty"`
+	// Dropped has the revision that last removed a namespace of each name, if the tenant was linked then.
+	// The name "" stands for those that it no longer lists. Release 0.3.0 treats it like Added.
+	Dropped map[string]int64 `json:"dropped,omitempty"`
 
 	Tokens  []Token           `json:"tokens,omitempty"`
 	Secrets map[string]Secret `json:"secrets,omitempty"`
@@ -110,10 +113,10 @@ func (r Record) Next() Record {
 // Define takes the plan and the definition of another record, with what is derived from them.
 func (r *Record) Define(from Record) {
 	r.Plan, r.Definition, r.Namespaces, r.Hosts, r.Replicated = from.Plan, from.Definition, from.Namespaces, from.Hosts, from.Replicated
-	r.Added = from.Added
+	r.Added, r.Dropped = from.Added, from.Dropped
 }
 
-// Redefine is Define for a change of the tenant. It notes which namespaces are new.
+// Redefine is Define for a change of the tenant. It notes which namespaces are new, and which are gone.
 func (r *Record) Redefine(next Record) {
 	next.Added = map[string]int64{}
 	for name := range next.Namespaces {
@@ -122,6 +125,9 @@ func (r *Record) Redefine(next Record) {
 		} else if r.Version > 0 && r.Namespaces[name] == "" {
 			next.Added[name] = r.Revision
 		}
+	}
+	if r.Link.ID != "" {
+		next.Dropped = r.dropsAfter(next)
 	}
 	r.Define(next)
 }

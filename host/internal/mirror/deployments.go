@@ -6,13 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
@@ -20,8 +20,7 @@ import (
 )
 
 const (
-	// copiesAtOnce namespaces are copied in parallel, with at most downloadBytes of their code in memory.
-	copiesAtOnce    = 32
+	// downloadBytes limits the code that is in memory.
 	downloadBytes   = 64 << 20
 	downloadTimeout = 2 * time.Minute
 )
@@ -45,44 +44,38 @@ func (d *deployments) read(ctx context.Context, cfg *config.Config, number int) 
 	return all, reads.Wait()
 }
 
+// store leaves a copy that takes long running, and reports its bucket as pending.
 func (d *deployments) store(ctx context.Context, from origin, buckets []bucket) []outcome {
 	outcomes := make([]outcome, len(buckets))
 	if from.cfg.Region.Home == from.peer && !from.authoritative {
 		return outcomes
 	}
-	var mu sync.Mutex
-	var copies errgroup.Group
-	copies.SetLimit(copiesAtOnce)
-	memory := semaphore.NewWeighted(downloadBytes)
+	var all []*task
 	for at, b := range buckets {
 		texts := map[string]string{} // "" for a history that the peer lacks
 		for _, i := range d.items(b.Number) {
 			texts[i.key] = ""
 		}
-		for key, text := range b.Records {
-			texts[key] = text
-		}
+		maps.Copy(texts, b.Records)
 		for key, text := range texts {
 			ns, exists := d.find(key)
 			if !exists || ns.home != from.cfg.Region.Home { // the bucket is pulled again when that changes
 				continue
 			}
-			copies.Go(func() error {
-				if err := d.copy(ctx, from, ns, text, memory); err != nil {
-					mu.Lock()
-					defer mu.Unlock()
-					outcomes[at].err = fmt.Errorf("copy the deployments of %s from region %s: %w", ns.name, from.peer, err)
+			all = append(all, &task{name: ns.name, outcome: &outcomes[at], run: func() error {
+				if err := d.copy(ctx, from, ns, text); err != nil {
+					return fmt.Errorf("copy the deployments of %s from region %s: %w", ns.name, from.peer, err)
 				}
 				return nil
-			})
+			}})
 		}
 	}
-	_ = copies.Wait() // the errors are in the outcomes
+	d.copier.run(ctx, all)
 	return outcomes
 }
 
 // copy stores the code of a peer's history, and then the history, if this region is to take it.
-func (d *deployments) copy(ctx context.Context, from origin, ns namespace, text string, memory *semaphore.Weighted) (err error) {
+func (d *deployments) copy(ctx context.Context, from origin, ns namespace, text string) (err error) {
 	cfg, storage := from.cfg, ns.name.Storage()
 	var remote deploy.Copy
 	if text != "" {
@@ -99,7 +92,7 @@ func (d *deployments) copy(ctx context.Context, from origin, ns namespace, text 
 		return err
 	}
 	if !next.Dispute.Held {
-		if err := d.fetchCode(ctx, from, ns, next.History, memory); err != nil {
+		if err := d.fetchCode(ctx, from, ns, next.History); err != nil {
 			return err
 		}
 	}
@@ -140,14 +133,14 @@ func choose(local, remote deploy.Copy, region config.Region, decided bool) (_ de
 }
 
 // fetchCode stages the artifacts that Redis lacks. Only the live one is required, because the peer may have lost the others.
-func (d *deployments) fetchCode(ctx context.Context, from origin, ns namespace, history []deploy.Deployment, memory *semaphore.Weighted) error {
+func (d *deployments) fetchCode(ctx context.Context, from origin, ns namespace, history []deploy.Deployment) error {
 	for i, deployment := range history {
 		if deployment.SHA256 == "" {
 			continue
 		}
 		has, err := d.opts.Deployments.HasArtifact(ctx, ns.name.Storage(), deployment)
 		if err == nil && !has {
-			has, err = d.fetchArtifact(ctx, from, ns, deployment, memory)
+			has, err = d.fetchArtifact(ctx, from, ns, deployment)
 		}
 		if err != nil {
 			return err
@@ -159,12 +152,12 @@ func (d *deployments) fetchCode(ctx context.Context, from origin, ns namespace, 
 	return nil
 }
 
-func (d *deployments) fetchArtifact(ctx context.Context, from origin, ns namespace, of deploy.Deployment, memory *semaphore.Weighted) (found bool, _ error) {
+func (d *deployments) fetchArtifact(ctx context.Context, from origin, ns namespace, of deploy.Deployment) (found bool, _ error) {
 	weight := min(int64(of.Bytes), downloadBytes)
-	if err := memory.Acquire(ctx, weight); err != nil {
+	if err := d.downloads.Acquire(ctx, weight); err != nil {
 		return false, err
 	}
-	defer memory.Release(weight)
+	defer d.downloads.Release(weight)
 	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
 	defer cancel()
 	const errorBytes = 4 << 10 // an error can be longer than the code

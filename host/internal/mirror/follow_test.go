@@ -176,7 +176,7 @@ func TestChangeInRestoredHomeRestoresNoRevokedToken(t *testing.T) {
 func TestDeletedTenantNeverReturns(t *testing.T) {
 	inWorld(t, "eu", func(w *world) {
 		kept, _ := w.onboard()
-		w.us.tamper.Store(new(func(url.Values, []byte) ([]byte, error) { return nil, errors.New("the response was lost") }))
+		w.us.loseResponses()
 		w.eu.delete("shop")
 		w.settle()
 		if w.eu.accepts(kept) || w.eu.record("shop").ID != "" || !w.us.accepts(kept) {
@@ -204,18 +204,78 @@ func TestTenantThatIsCreatedAgainDuringPartitionInheritsNothing(t *testing.T) {
 	})
 }
 
+// Only the follower's pulls fail, so the home region sees the code of the dropped namespace.
 func TestNamespaceThatIsAddedAgainDuringPartitionInheritsNothing(t *testing.T) {
-	inWorld(t, "eu", func(w *world) {
-		w.onboard()
-		w.us.isolated.Store(true)
-		w.eu.put("shop", `{"plan": "basic", "namespaces": {"orders": {"ttl": "1m"}}}`)
-		w.settle()
-		w.eu.put("shop", twoCaches)
-		w.us.isolated.Store(false)
-		w.awaitRecovery()
-		if w.wantEqual(); w.us.code("shop/users") != "" {
-			t.Error("the follower runs the code of the dropped namespace")
+	for _, laterDrops := range []int{0, 70} {
+		t.Run(fmt.Sprint(laterDrops, " later drops"), func(t *testing.T) {
+			inWorld(t, "eu", func(w *world) {
+				w.onboard()
+				w.us.loseResponses()
+				for n := range laterDrops + 1 {
+					w.eu.put("shop", fmt.Sprintf(`{"plan": "basic", "namespaces": {"n%d": {"ttl": "1m"}}}`, n))
+				}
+				w.wait(time.Minute) // for the purge
+				w.eu.put("shop", twoCaches)
+				w.settle()
+				w.us.tamper.Store(nil)
+				w.awaitRecovery()
+				if w.wantEqual(); w.us.code("shop/users") != "" || len(w.us.record("shop").Dropped) > 64+1+2 { // with the bound for the others, and the two that exist
+					t.Errorf("the follower runs %q, and lists %d drops", w.us.code("shop/users"), len(w.us.record("shop").Dropped))
+				}
+			})
+		})
+	}
+}
+
+func TestOnlyARecordedDropDeletesAStore(t *testing.T) {
+	for name, c := range map[string]struct {
+		restored   bool
+		definition string
+		problems   []string
+	}{
+		"dropped":                      {false, twoCaches, nil},
+		"lost":                         {true, twoCaches, []string{"unsent shop"}},
+		"lost, and then applied again": {true, withStore, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, "eu", func(w *world) {
+				w.onboard()
+				snapshot := w.eu.snapshot()
+				w.eu.put("shop", withStore)
+				w.settle()
+				w.us.restore(append(w.us.snapshot(), "cocache:{}"+w.us.storage("shop/carts")+":7", "the only copy"))
+				w.eu.isolated.Store(true)
+				if c.restored {
+					w.eu.rebuild(snapshot)
+				}
+				w.eu.put("shop", c.definition)
+				w.eu.isolated.Store(false)
+				w.awaitRecovery()
+				w.eu.wantProblems(w.us, c.problems...)
+				if kept := len(w.us.keysOf("carts:7")) > 0; kept != c.restored {
+					t.Errorf("the follower keeps the data: %v", kept)
+				}
+			})
+		})
+	}
+}
+
+func TestOverlapInAFollowerIsReported(t *testing.T) {
+	inWorld(t, "", func(w *world) {
+		for _, s := range w.sites {
+			s.plans = "{ basic: { allow: { hosts: ['*.example.com'] } } }"
 		}
+		w.setHome("")
+		const routed = `{"plan": "basic", "namespaces": {"users": {}}, "routes": [{"host": "www.example.com", "path": "/", "namespace": "users"}]}`
+		w.us.put("blog", routed)
+		w.eu.put("shop", routed)
+		w.setHome("eu")
+		w.awaitRecovery()
+		w.eu.wantProblems(w.us, "differs blog", "overlap blog", "overlap shop")
+		w.eu.wantRollout("shop", "current", "overlaps")
+		w.us.delete("blog")
+		w.awaitRecovery()
+		w.eu.wantProblems(w.us)
 	})
 }
 
@@ -268,11 +328,11 @@ func TestForgedRecordsAreRejected(t *testing.T) {
 	}
 }
 
-// holdDownloads delays the code that a region has requested until release is called.
-func (s *site) holdDownloads() (release func()) {
+// holdDownloads delays some code on its way to a region until release is called.
+func (s *site) holdDownloads(code string) (release func()) {
 	arrived := make(chan struct{})
 	s.tamper.Store(new(func(query url.Values, response []byte) ([]byte, error) {
-		if query.Get("view") == "artifact" {
+		if query.Get("view") == "artifact" && string(response) == code {
 			<-arrived
 		}
 		return response, nil
@@ -283,7 +343,7 @@ func (s *site) holdDownloads() (release func()) {
 func TestDownloadDelaysNoRevocation(t *testing.T) {
 	inWorld(t, "eu", func(w *world) {
 		_, leaked := w.onboard()
-		defer w.us.holdDownloads()()
+		defer w.us.holdDownloads("large")()
 		w.eu.deploy("shop/users", "large")
 		w.settle()
 		w.eu.revoke("shop", "leaked")
@@ -295,10 +355,45 @@ func TestDownloadDelaysNoRevocation(t *testing.T) {
 	})
 }
 
+func TestDownloadsDelayNoOtherTenant(t *testing.T) {
+	inWorld(t, "eu", func(w *world) {
+		w.onboard()
+		for _, s := range w.sites {
+			s.plans = "{ basic: { limits: { namespaces: 40 } } }"
+		}
+		w.setHome("eu")
+		var namespaces []string
+		for n := range 40 {
+			namespaces = append(namespaces, fmt.Sprintf(`"n%d": {"ttl": "1m", "loader": {"deployable": true}}`, n))
+		}
+		w.eu.put("big", `{"plan": "basic", "namespaces": {`+strings.Join(namespaces, ",")+`}}`)
+		release := w.us.holdDownloads("large")
+		for n := range namespaces {
+			w.eu.deploy(fmt.Sprint("big/n", n), "large")
+		}
+		w.settle()
+		w.eu.deploy("shop/users", "small")
+		w.settle()
+		if got := w.us.code("shop/users"); got != "small" {
+			t.Errorf("beside the downloads, the follower runs %q", got)
+		}
+		if f := w.us.reportOn(w.us); f.State != mirror.Following || f.LagSeconds < 4 {
+			t.Errorf("during the downloads, it reports %+v", f)
+		}
+		release()
+		w.wait(6 * time.Second)
+		for n := range namespaces {
+			if got := w.us.code(fmt.Sprint("big/n", n)); got != "large" {
+				t.Errorf("namespace %d runs %q", n, got)
+			}
+		}
+	})
+}
+
 func TestDownloadThatEndsAfterADeletionStoresNoHistory(t *testing.T) {
 	inWorld(t, "eu", func(w *world) {
 		w.eu.put("shop", oneCache)
-		release := w.us.holdDownloads()
+		release := w.us.holdDownloads("large")
 		w.eu.deploy("shop/users", "large")
 		w.settle()
 		w.eu.delete("shop")
@@ -399,14 +494,14 @@ func TestFollowerIsInTroubleUntilItHasEverything(t *testing.T) {
 		if trouble() != "" {
 			w.Fatal(trouble())
 		}
-		release := w.us.holdDownloads()
+		release := w.us.holdDownloads("first")
 		w.us.rebuild(nil)
 		w.settle()
 		if !strings.Contains(trouble(), "has yet to copy") {
 			t.Errorf("before it has the code: %q", trouble())
 		}
 		release()
-		if w.settle(); trouble() != "" {
+		if w.wait(6 * time.Second); trouble() != "" {
 			t.Errorf("when it has the code: %q", trouble())
 		}
 		w.us.isolated.Store(true)

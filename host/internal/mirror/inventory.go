@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
@@ -34,7 +35,7 @@ const (
 // namespace is one whose deployments regions share.
 type namespace struct {
 	name    nsname.Name
-	key     string // its local name, after the ID of its tenant's link if it has a tenant
+	key     string // its name in all regions; a tenant's has the link's ID and the last drop of that name
 	bucket  int
 	home    string // of its tenant
 	decided bool   // see catalog.Record
@@ -43,10 +44,12 @@ type namespace struct {
 // deployments is the collection of the namespaces' histories.
 type deployments struct {
 	index
-	opts     Options
-	scanned  atomic.Bool // the index has had every namespace since the start
-	wake     chan struct{}
-	watching sync.Once
+	opts      Options
+	scanned   atomic.Bool // the index has had every namespace since the start
+	wake      chan struct{}
+	watching  sync.Once
+	copier    copier
+	downloads *semaphore.Weighted // of downloadBytes
 
 	// mu is taken before the index's lock.
 	mu         sync.Mutex
@@ -58,7 +61,7 @@ type deployments struct {
 }
 
 func newDeployments(o Options) *deployments {
-	d := &deployments{opts: o, wake: make(chan struct{}, 1),
+	d := &deployments{opts: o, wake: make(chan struct{}, 1), downloads: semaphore.NewWeighted(downloadBytes),
 		namespaces: map[string]namespace{}, byKey: map[string]string{}, changes: map[string]bool{}, additions: map[string]bool{}}
 	if o.Catalog.Enabled() {
 		o.Catalog.Subscribe(d.tenantChanged)
@@ -71,7 +74,7 @@ func namespacesOf(r catalog.Record) (all []namespace) {
 	for local, kind := range r.Namespaces {
 		isCache := policy.Type(kind) == policy.Cache || policy.Type(kind) == policy.VersionedCache
 		if isCache && r.Link.Home != "" && !r.IsBeingReplaced(local) {
-			all = append(all, namespace{name: nsname.Name{Tenant: r.Name, ID: r.ID, Local: local}, key: r.Link.ID + "/" + local,
+			all = append(all, namespace{name: nsname.Name{Tenant: r.Name, ID: r.ID, Local: local}, key: fmt.Sprint(r.Link.ID, "/", local, "@", r.Dropped[local]),
 				bucket: r.Bucket(), home: r.Link.Home, decided: r.Decided})
 		}
 	}
@@ -116,6 +119,7 @@ func (d *deployments) replaceLocked(old, next []namespace) {
 			delete(d.namespaces, storage)
 			delete(d.byKey, ns.key)
 			delete(d.additions, storage)
+			d.copier.forget(ns.name)
 			d.set(ns.bucket, storage, item{})
 		}
 	}

@@ -11,7 +11,7 @@
 //  2. Tenants and deployments are pulled separately, so that no download delays a revocation.
 //  3. The instance that pulls a peer's invalidations also pulls its records. Several at once are harmless.
 //  4. Only signed records are accepted. Packages catalog and deploy decide how they are stored.
-//  5. A failed record delays only its bucket.
+//  5. A failed record delays only its bucket, and a slow download only its tenant (copier.go).
 package mirror
 
 import (
@@ -100,7 +100,7 @@ func (m *Mirror) Apply(cfg *config.Config) {
 	m.deployments.configure(cfg)
 	ctx, cancel := context.WithCancel(context.Background())
 	var tasks sync.WaitGroup
-	m.stop = func() { cancel(); tasks.Wait() }
+	m.stop = func() { cancel(); tasks.Wait(); m.deployments.copier.wait() }
 	if cfg.Region.Home == "" {
 		return
 	}

@@ -1,14 +1,13 @@
 package mirror_test
 
 import (
-	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/host/internal/mirror"
+	"github.com/cocache/cocache/host/tenant"
 )
 
 func TestRegionsWithoutHomeShareNothing(t *testing.T) {
@@ -130,6 +129,36 @@ func TestFollowerKeepsItsOwnCodeUntilTheNextDeployment(t *testing.T) {
 	})
 }
 
+func TestRevocationsOutlastATimeWithoutHome(t *testing.T) {
+	for _, decision := range []string{"", "keep", "revoke"} {
+		t.Run("tokens="+decision, func(t *testing.T) {
+			inWorld(t, "eu", func(w *world) {
+				kept, revokedInUS := w.onboard()
+				revokedInEU := w.eu.issue("shop", "other")
+				w.settle()
+				w.us.setHome("")
+				w.us.revoke("shop", "leaked")
+				var own tenant.Digest
+				if decision != "" {
+					own = w.us.issue("shop", "own")
+				}
+				w.eu.revoke("shop", "other")
+				late := w.eu.issue("shop", "late")
+				w.us.setHome("eu")
+				w.settle()
+				if decision != "" {
+					w.us.adopt("shop", decision)
+					w.settle()
+				}
+				w.wantTokens(false, revokedInUS, revokedInEU)
+				w.wantTokens(true, kept, late)
+				w.wantTokens(decision == "keep", own)
+				w.wantEqual()
+			})
+		})
+	}
+}
+
 func TestOldHomeReturnsAfterPromotion(t *testing.T) {
 	inWorld(t, "eu", func(w *world) {
 		w.eu.put("gone-in-eu", oneCache)
@@ -240,7 +269,7 @@ func TestDecisionOnOwnTenantLeavesItsCopiedNamesakeInTheHomeRegion(t *testing.T)
 				token, snapshot := w.eu.issue("shop", "web"), w.eu.snapshot()
 				w.eu.isolated.Store(false)
 				w.settle()
-				w.eu.tamper.Store(new(func(url.Values, []byte) ([]byte, error) { return nil, errors.New("the response was lost") }))
+				w.eu.loseResponses()
 				w.eu.rebuild(snapshot)
 				w.awaitRecovery()
 				if f := w.us.reportOn(w.us); len(f.Problems) != 1 || !strings.Contains(f.Problems[0].Message, "another tenant of that name") {

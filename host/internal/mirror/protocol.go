@@ -77,6 +77,7 @@ type state struct {
 	// Pending is set while an instance has yet to follow the record, or data is being deleted.
 	Pending bool   `json:"pending,omitempty"`
 	Refusal string `json:"refusal,omitempty"` // why it cannot serve the record
+	Overlap string `json:"overlap,omitempty"` // a host, database or origin that another owner has there; it names that owner
 }
 
 // ask sends a request to a peer, and checks who has answered.

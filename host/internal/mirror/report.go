@@ -57,7 +57,7 @@ func (m *Mirror) follower(ctx context.Context, region config.Region, peer string
 	}
 	if age := time.Since(r.Written); age > reportLifetime {
 		r.Follower.LagSeconds += age.Round(time.Millisecond).Seconds()
-		r.Follower.fail(cmp.Or(pullErr, errors.New("no instance is copying the records")))
+		r.Follower.fail(cmp.Or(pullErr, errors.New("no instance has renewed its report; check whether its Redis is full or down")))
 	}
 	return r.Follower
 }
@@ -74,6 +74,9 @@ type reporter struct {
 	verdicts map[*catalog.Entry]string // why this region cannot serve a definition, or ""
 	failures notice.Notice
 	readAt   time.Time // when this instance, which does not pull, reads the report again
+
+	overlapping []Problem
+	overlapsAt  digests // the edits of the tenants' index when they were found
 }
 
 func (m *Mirror) newReporter(cfg *config.Config, peer string) *reporter {
@@ -214,7 +217,23 @@ func (r *reporter) problems(ctx context.Context, p progress) (all []Problem) {
 		}
 		all = append(all, Problem{Kind: Differs, Name: i.name, Message: message})
 	}
-	return append(all, r.unservable(ctx)...)
+	return slices.Concat(all, r.unservable(ctx), r.overlaps(ctx))
+}
+
+// overlaps lists the names that two owners have. The home region cannot prevent those with this region's own owners.
+func (r *reporter) overlaps(ctx context.Context) []Problem {
+	edits := r.m.tenants.snapshot().edits
+	if edits == r.overlapsAt {
+		return r.overlapping
+	}
+	conflicts, err := r.m.opts.Catalog.Overlaps(ctx)
+	if err == nil { // otherwise ctx has ended
+		r.overlapping, r.overlapsAt = nil, edits
+	}
+	for _, c := range conflicts {
+		r.overlapping = append(r.overlapping, Problem{Kind: Overlap, Name: c.Claim.Tenant, Message: c.String()})
+	}
+	return r.overlapping
 }
 
 // unservable lists the copied tenants whose definitions do not fit this region. It parses each revision

@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/usage"
 )
@@ -26,7 +27,7 @@ const askTimeout = 4 * time.Second
 type Rollout struct {
 	Region string `json:"region"`
 	// State is current, behind, differs (it keeps a tenant or code of its own), refused (it has the
-	// change and cannot serve it), unreachable, or not-following.
+	// change and cannot serve it), overlaps (another owner has one of its names there), unreachable, or not-following.
 	State string `json:"state"`
 	Error string `json:"error,omitempty"`
 }
@@ -114,6 +115,11 @@ func (m *Mirror) rollout(ctx context.Context, view, name string, operator bool, 
 			if operator {
 				r.Error = a.Failure
 			}
+		case theirs.Overlap != "" && own.Overlap == "":
+			r.State, r.Error = "overlaps", "another owner has one of the tenant's hosts, databases or origins there"
+			if operator {
+				r.Error = theirs.Overlap
+			}
 		}
 		all = append(all, r)
 	}
@@ -140,13 +146,24 @@ func (m *Mirror) tenantState(ctx context.Context, name string) (*state, error) {
 		return nil, err
 	}
 	var e, deleting *catalog.Entry
-	if err := c.View(ctx, func(t catalog.Turn) { e, deleting = c.Find(name), t.Deleting(name) }); err != nil || e == nil {
+	var conflicts []ownership.Conflict
+	err := c.View(ctx, func(t catalog.Turn) {
+		e, deleting = c.Find(name), t.Deleting(name)
+		if e != nil {
+			conflicts = t.Conflicts(c.Config(), catalog.Claims(c.Config(), e.Record()))
+		}
+	})
+	if err != nil || e == nil {
 		return &state{Pending: deleting != nil}, err
 	}
 	r := e.Record()
 	complete, refusal, err := m.opts.Rollouts.Served(ctx, e.ID)
-	return &state{Digest: r.SharedDigest(), Record: e.Stored, Own: r.Link.Home == "", Refusal: refusal,
-		Pending: !complete || slices.ContainsFunc(r.Purge, r.IsBeingReplaced)}, err
+	s := &state{Digest: r.SharedDigest(), Record: e.Stored, Own: r.Link.Home == "", Refusal: refusal,
+		Pending: !complete || slices.ContainsFunc(r.Purge, r.IsBeingReplaced)}
+	if len(conflicts) > 0 {
+		s.Overlap = conflicts[0].String()
+	}
+	return s, err
 }
 
 func (m *Mirror) deploymentState(ctx context.Context, cfg *config.Config, qualified string) (*state, error) {

@@ -38,11 +38,12 @@ type ProblemKind string
 const (
 	PlanDiffers ProblemKind = "plan"       // a plan is missing or differs
 	Unservable  ProblemKind = "unservable" // a definition does not fit the region's configuration
+	Overlap     ProblemKind = "overlap"    // another owner has a tenant's host, database or origin
 	Differs     ProblemKind = "differs"    // the region keeps a tenant or code of its own
 	Unsent      ProblemKind = "unsent"     // it has given up changes that the home region never got
 )
 
-var problemKinds = []ProblemKind{PlanDiffers, Unservable, Differs, Unsent}
+var problemKinds = []ProblemKind{PlanDiffers, Unservable, Overlap, Differs, Unsent}
 
 // Problem is a difference between a follower and the home region that needs the operator.
 type Problem struct {

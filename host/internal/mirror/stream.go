@@ -50,6 +50,7 @@ type origin struct {
 // outcome is the result of storing a bucket.
 type outcome struct {
 	err       error
+	pending   bool              // a part is still being copied
 	differing map[string]string // see catalog.Turn.Reconcile
 }
 
@@ -59,7 +60,7 @@ type visit struct {
 	outcome
 	digest  uint64    // of the peer's bucket
 	edits   uint64    // of this region's bucket before the copy
-	retryAt time.Time // if it has failed
+	retryAt time.Time // if it has failed or is pending
 }
 
 // progress is what a stream reports.
@@ -113,7 +114,7 @@ func (s *stream) pull(ctx context.Context, p *progress) error {
 	local := s.collection.snapshot()
 	known, sent := local.sums, time.Now()
 	maps.DeleteFunc(s.visits, func(number int, v visit) bool {
-		return v.edits != local.edits[number] || v.err != nil && sent.After(v.retryAt)
+		return v.edits != local.edits[number] || (v.err != nil || v.pending) && sent.After(v.retryAt)
 	})
 	for number, v := range s.visits {
 		known[number] = v.digest
@@ -134,7 +135,7 @@ func (s *stream) pull(ctx context.Context, p *progress) error {
 	}
 	p.err, p.plans, p.differing = mismatch, batch.Plans, map[string]string{}
 	for _, number := range slices.Sorted(maps.Keys(s.visits)) {
-		p.err = cmp.Or(p.err, s.visits[number].err)
+		p.err, batch.More = cmp.Or(p.err, s.visits[number].err), batch.More || s.visits[number].pending
 		maps.Copy(p.differing, s.visits[number].differing)
 	}
 	if p.err == nil && !batch.More {

@@ -110,7 +110,7 @@ func (t *tenants) store(ctx context.Context, from origin, buckets []bucket) []ou
 					x.Local = append(x.Local, turn.Entry(local.id).Record())
 				}
 				writes, differing, err := turn.Reconcile(x)
-				all, outcomes[i] = append(all, writes...), outcome{cmp.Or(outcomes[i].err, err), differing}
+				all, outcomes[i] = append(all, writes...), outcome{err: cmp.Or(outcomes[i].err, err), differing: differing}
 			}
 			return all, nil
 		})

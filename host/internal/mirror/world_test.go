@@ -285,6 +285,11 @@ func (s *site) Records(ctx context.Context, name string, query url.Values, _ int
 	return response, nil
 }
 
+// loseResponses makes the region's own pulls fail, and not those of its peers.
+func (s *site) loseResponses() {
+	s.tamper.Store(new(func(url.Values, []byte) ([]byte, error) { return nil, errors.New("the response was lost") }))
+}
+
 func (s *site) serve(ctx context.Context, query url.Values) ([]byte, error) {
 	i := s.running.Load()
 	if i == nil {

@@ -147,7 +147,7 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 		case !written:
 			return nil, nil
 		}
-		link(cfg.Region, &r)
+		link(cfg.Region, c, &r)
 		return append(displaced(t, r, own), r), nil
 	}))
 	attrs := []any{"tenant", c.tenant, "plan", r.Plan, "version", r.Version}

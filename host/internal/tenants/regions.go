@@ -29,13 +29,13 @@ func checkRegion(region config.Region, c change, r catalog.Record) *problem.Prob
 }
 
 // link marks the next revision of a record as a change of this region.
-func link(region config.Region, r *catalog.Record) {
+func link(region config.Region, c change, r *catalog.Record) {
 	switch {
 	case homeregion.Follows(region):
 	case region.Home != "" || r.Link.Home != "" && r.Link.Home == region.Name:
 		r.Claim(region.Name)
-	default: // a former follower's change must not reach its home region later
-		r.Link.ID, r.Link.Home = "", ""
+	case !c.removal || r.Deleted: // of a former follower's changes, only revocations may reach its home region later
+		r.Unlink(region.Name)
 	}
 }
 
@@ -165,6 +165,8 @@ func (m *Manager) replace(own, home catalog.Record, req AdoptRequest, next *cata
 		if !slices.ContainsFunc(home.Tokens, func(other catalog.Token) bool { return slices.Equal(other.SHA256, t.SHA256) }) {
 			if kept := slices.IndexFunc(adopted.Tokens, func(other catalog.Token) bool { return slices.Equal(other.SHA256, t.SHA256) }); kept >= 0 {
 				t = adopted.Tokens[kept]
+			} else if keptFor != "" { // the home region has revoked it
+				continue
 			}
 			result.Tokens = append(result.Tokens, t.Name)
 		}
