@@ -14,7 +14,7 @@ FROM gcr.io/distroless/static-debian12:nonroot
 COPY --from=build /out/cocache-run /usr/local/bin/cocache-run
 USER 65532:65532
 ENV COCACHE_ADMIN=127.0.0.1:9090
-EXPOSE 8080 9090
+EXPOSE 6380 8000 8080 9090
 HEALTHCHECK --interval=10s --timeout=6s --start-period=60s CMD ["cocache-run", "healthcheck"]
 ENTRYPOINT ["cocache-run"]
 CMD ["serve", "--json", "/etc/cocache/config.yaml"]

@@ -1,4 +1,4 @@
-# Two cocache instances that share one Valkey.
+# Two cocache instances that share one Valkey, with the configuration of the Helm chart.
 name: cocache
 
 x-cocache: &cocache
@@ -7,36 +7,47 @@ x-cocache: &cocache
     dockerfile: examples/deploy/Dockerfile
   environment:
     REDIS_ADDRESS: valkey:6379
-    APP_TOKEN_SHA256: ${APP_TOKEN_SHA256:?set it in .env to a digest from cocache-run token new}
+    REDIS_PASSWORD: &password ${REDIS_PASSWORD:?set it in .env to the output of openssl rand -hex 32}
+    DEPLOY_KEY: ${DEPLOY_KEY:?set it in .env to the output of openssl rand -hex 32}
+    OPERATOR_TOKEN_SHA256: ${OPERATOR_TOKEN_SHA256:?set it in .env to a digest from cocache-run token new}
     MONITORING_TOKEN_SHA256: ${MONITORING_TOKEN_SHA256:?set it in .env to a digest from cocache-run token new}
-  volumes:
-    - ./config.yaml:/etc/cocache/config.yaml:ro
+    STATE_DIRECTORY: /home/nonroot/state
   read_only: true
-  tmpfs:
-    - /tmp # sockets of process plug-ins
-    - /home/nonroot:uid=65532,mode=0700 # compiled Wasm modules
+  tmpfs: [/tmp] # sockets of process plug-ins; uploads that are being compiled
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  mem_limit: 1g
+  cpus: 2
+  mem_limit: 2g
   stop_grace_period: 45s
   restart: unless-stopped
   depends_on:
     valkey: { condition: service_healthy }
 
+# The image's home directory belongs to its user, and so does a volume there.
+# The volume keeps deploy.dir and the compiled Wasm modules.
 services:
   cocache-1:
     <<: *cocache
-    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9091:9090"]
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:6381:6380", "127.0.0.1:8001:8000", "127.0.0.1:9091:9090"]
+    volumes: ["./chart/config.yaml:/etc/cocache/config.yaml:ro", "cocache-1:/home/nonroot"]
 
   cocache-2:
     <<: *cocache
-    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9092:9090"]
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:6382:6380", "127.0.0.1:8002:8000", "127.0.0.1:9092:9090"]
+    volumes: ["./chart/config.yaml:/etc/cocache/config.yaml:ro", "cocache-2:/home/nonroot"]
 
   valkey:
-    image: valkey/valkey:8
-    # It evicts nothing, and refuses writes when it is full. Stores, deployments and tenants also need persistence.
-    command: [valkey-server, --save, "", --maxmemory, 256mb, --maxmemory-policy, noeviction]
+    image: valkey/valkey:9
+    command: [valkey-server, /etc/valkey/valkey.conf, --dir, /data, --requirepass, *password]
+    environment: { REDISCLI_AUTH: *password }
+    volumes: ["./valkey.conf:/etc/valkey/valkey.conf:ro", "valkey:/data"]
+    mem_limit: 2g
     restart: unless-stopped
     healthcheck:
-      test: [CMD, valkey-cli, ping]
+      test: [CMD-SHELL, valkey-cli ping | grep -q PONG]
       interval: 5s
+
+volumes:
+  cocache-1:
+  cocache-2:
+  valkey:

@@ -1,4 +1,4 @@
-# The service configuration that the Compose, Kubernetes and systemd examples share.
+# A service without tenants, for the systemd unit. The Helm chart and Compose use chart/config.yaml.
 version: 1
 
 listen:
@@ -13,7 +13,7 @@ auth:
     app: { sha256: ["${APP_TOKEN_SHA256}"], namespaces: [greetings], scopes: [read, write] }
     monitoring: { sha256: ["${MONITORING_TOKEN_SHA256}"], scopes: [observe] }
 
-# The supervisor's grace period (45s in these examples) must exceed delay plus timeout.
+# The supervisor's grace period (45s in the unit) must exceed delay plus timeout.
 shutdown:
   delay: 5s # keep serving while load balancers remove this instance
   timeout: 30s

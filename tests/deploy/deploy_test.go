@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,13 +23,24 @@ var tokenDigests = []string{
 	fmt.Sprintf("MONITORING_TOKEN_SHA256=%x", sha256.Sum256([]byte("monitoring"))),
 }
 
+// secret has the variables that the chart's Secret and Compose's .env file need.
+// It configures the tokens "operator" and "monitoring".
+var secret = []string{
+	"DEPLOY_KEY=the-key-of-all-instances",
+	"REDIS_PASSWORD=" + redisPassword,
+	fmt.Sprintf("OPERATOR_TOKEN_SHA256=%x", sha256.Sum256([]byte("operator"))),
+	fmt.Sprintf("MONITORING_TOKEN_SHA256=%x", sha256.Sum256([]byte("monitoring"))),
+}
+
+const redisPassword = "the-password-of-redis"
+
 // copyExamples returns a shell in a copy of the examples, with the .env file that the README asks for.
 func copyExamples(t *testing.T) servicetest.Shell {
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(examples)); err != nil {
 		t.Fatal(err)
 	}
-	servicetest.WriteFile(t, dir, ".env", strings.Join(tokenDigests, "\n"))
+	servicetest.WriteFile(t, dir, ".env", strings.Join(secret, "\n"))
 	return servicetest.Shell{Dir: dir}
 }
 
@@ -53,15 +65,11 @@ func TestCompose(t *testing.T) {
 	if version := (servicetest.Shell{}).Run(t, compose, "version", "--short"); strings.HasPrefix(version, "1.") {
 		prereq.Missing(t, "Docker Compose 2 or later", "upgrade docker-compose")
 	}
-	wantCounts(t, copyExamples(t).Run(t, compose, "config"), map[string]int{"target: /etc/cocache/config.yaml": 2, "image: valkey/": 1})
-}
-
-func TestKubernetes(t *testing.T) {
-	kustomize := prereq.Program(t, "kustomize", "install kustomize from conda-forge or Homebrew")
-	// A generated name occurs in its object and in the Deployment that refers to it.
-	wantCounts(t, copyExamples(t).Run(t, kustomize, "build"), map[string]int{
-		"name: cocache-config-": 2, "name: cocache-tokens-": 2, "image: registry.example.com/cocache:dev": 1,
-	})
+	counts := map[string]int{"/chart/config.yaml": 2, "target: /etc/cocache/config.yaml": 2, "target: /etc/valkey/valkey.conf": 1}
+	for _, variable := range regexp.MustCompile(`\$\{(\w+)`).FindAllStringSubmatch(servicetest.ReadFile(t, chart+"/config.yaml"), -1) {
+		counts[" "+variable[1]+": "] = 2 // both instances get it
+	}
+	wantCounts(t, copyExamples(t).Run(t, compose, "config"), counts)
 }
 
 func TestSystemdUnit(t *testing.T) {

@@ -3,5 +3,5 @@ channels: [conda-forge]
 dependencies:
   - docker-compose=5.5.1
   - golangci-lint=2.12.2
-  - kustomize=5.8.1
+  - kubernetes-helm=4.2.0
   - shellcheck=0.11.0

@@ -1,0 +1,7 @@
+apiVersion: v2
+name: cocache
+description: A read-through cache that runs tenants' loaders and routes
+type: application
+version: 0.3.0
+appVersion: dev
+kubeVersion: ">=1.27.0-0"
