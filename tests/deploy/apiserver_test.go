@@ -33,9 +33,10 @@ func TestAPIServerAcceptsTheManifests(t *testing.T) {
 	t.Run("valkey", func(t *testing.T) { accept(t, "valkey", servicetest.ReadFile(t, examples+"valkey.yaml")) })
 	for name, values := range valueFiles(t) {
 		t.Run(name, func(t *testing.T) {
-			accept(t, name, render(t, "-f", values))
-			cluster.Run(t, helm, "install", "cocache", chart, "-n", name, "-f", values)
-			cluster.Run(t, helm, "upgrade", "cocache", chart, "-n", name, "-f", values, "--set", "config.tenants.idle-timeout=1m,replicas=3")
+			namespace := name + "-values"
+			accept(t, namespace, render(t, "-f", values))
+			cluster.Run(t, helm, "install", "cocache", chart, "-n", namespace, "-f", values)
+			cluster.Run(t, helm, "upgrade", "cocache", chart, "-n", namespace, "-f", values, "--set", "config.tenants.idle-timeout=1m,replicas=3")
 		})
 	}
 }

@@ -69,7 +69,8 @@ func TestCompose(t *testing.T) {
 	for _, variable := range regexp.MustCompile(`\$\{(\w+)`).FindAllStringSubmatch(servicetest.ReadFile(t, chart+"/config.yaml"), -1) {
 		counts[" "+variable[1]+": "] = 2 // both instances get it
 	}
-	wantCounts(t, copyExamples(t).Run(t, compose, "config"), counts)
+	services, _, _ := strings.Cut(copyExamples(t).Run(t, compose, "config"), "\nx-cocache:")
+	wantCounts(t, services, counts)
 }
 
 func TestSystemdUnit(t *testing.T) {
