@@ -60,7 +60,7 @@ func TestChartServesATenantThroughRestarts(t *testing.T) {
 	definition := servicetest.WriteFile(t, t.TempDir(), "shop.yaml", strings.ReplaceAll(guideFile(t, "shop.yaml"), "cache.example.com", "localhost"))
 	operator := servicetest.Shell{Env: []string{"COCACHE_ADMIN=" + instances[0].Admin, "COCACHE_ADMIN_TOKEN=operator"}}
 	operator.Run(t, binary, "tenant", "apply", "shop", definition)
-	token := strings.TrimSpace(operator.Run(t, binary, "token", "issue", "shop", "owner", "--scopes", "manage,deploy,read,write"))
+	token := strings.TrimSpace(operator.Run(t, binary, "token", "issue", "shop", "owner", "--scopes", "read,write,observe,deploy,manage"))
 	for _, instance := range instances {
 		servicetest.Eventually(t, "the token is known", func() bool {
 			return servicetest.Do(t, instance.HTTP, "DELETE /v1/namespaces/airports/keys/AMS", "", "Authorization: Bearer "+token).Status == http.StatusNoContent
