@@ -1,7 +1,7 @@
 //go:build linux
 
 // Package regions measures how invalidations and tenants cross regions, through cocache-run. It takes
-// about five minutes and needs redis-server:
+// about ten minutes and needs redis-server:
 //
 //	go test -C tests/bench ./regions -v -results RESULTS.md
 //
