@@ -29,9 +29,6 @@ Put ~--~ before a key or a value that starts with a dash.
 | 2 | The command line is invalid. |
 | 69 | A service that the command needs cannot be reached. |
 | 78 | The configuration is invalid. |
-
-| Command | Purpose |
-|---|---|
 `
 
 func TestCommandReference(t *testing.T) {
@@ -41,10 +38,19 @@ func TestCommandReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	var index, sections strings.Builder
+	byPath := map[string]*kong.Node{}
 	for _, command := range parser.Model.Leaves(true) {
-		name := command.Path()
-		fmt.Fprintf(&index, "| [`%s`](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), markdownText(command.Help))
-		sections.WriteString(commandSection(command))
+		byPath[command.Path()] = command
+	}
+	for _, group := range helpGroups {
+		fmt.Fprintf(&index, "\n| %s | Purpose |\n|---|---|\n", group.title)
+		for _, c := range group.commands {
+			if byPath[c.path] == nil {
+				t.Fatalf("helpGroups has %q, which is not a command", c.path)
+			}
+			fmt.Fprintf(&index, "| [`%s`](#%s) | %s |\n", c.path, strings.ReplaceAll(c.path, " ", "-"), markdownText(c.summary))
+			sections.WriteString(commandSection(byPath[c.path]))
+		}
 	}
 	want := strings.ReplaceAll(referenceIntroduction, "~", "`") + index.String() + sections.String()
 	if *updateReference {
@@ -79,7 +85,7 @@ func commandSection(command *kong.Node) string {
 		}
 		row(f.String(), help)
 	}
-	return text
+	return text + "\nExamples:\n\n```console\n$ " + strings.Join(helpOf(command).examples, "\n$ ") + "\n```\n"
 }
 
 var markdownText = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "[", `\[`, "\n", " ").Replace

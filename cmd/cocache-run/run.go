@@ -63,7 +63,8 @@ type commands struct {
 
 	Tail tail `cmd:"" help:"Follow a namespace's loader output and failures from all instances."`
 
-	Version version `cmd:"" help:"Print the version, commit, Go version and dependencies."`
+	Completion completionCommand `cmd:"" help:"Print a script that completes commands and flags in bash, zsh or fish."`
+	Version    version           `cmd:"" help:"Print the version, commit, Go version and dependencies."`
 }
 
 // streams are where a command reads and writes.
@@ -86,16 +87,21 @@ func misuse(format string, args ...any) error {
 	return &exit{exitUsage, fmt.Errorf(format, args...)}
 }
 
+func newParser(options ...kong.Option) (*kong.Kong, error) {
+	return kong.New(new(commands), append(options, kong.Name("cocache-run"), kong.Help(printHelp),
+		kong.Description("A multi-tenant read-through cache on Redis, with JavaScript, Wasm and process\nloaders."))...)
+}
+
 // run is the whole command: it parses args, runs, reports, and answers the exit
 // code.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	var c commands
 	code := -1
-	parser, err := kong.New(&c, kong.Name("cocache-run"), kong.Writers(stdout, stderr),
-		kong.Description("A multi-tenant read-through cache on Redis, with JavaScript, Wasm and process loaders."),
-		kong.Exit(func(n int) { code = n }))
+	parser, err := newParser(kong.Writers(stdout, stderr), kong.Exit(func(n int) { code = n }))
 	if err != nil {
 		return ended(stderr, nil, err)
+	}
+	if len(args) > 0 && args[0] == completeArgument {
+		return ended(stderr, nil, printCandidates(stdout, parser.Model.Node, args[1:]))
 	}
 	if slices.Equal(args, []string{"--version"}) { // as other programs have it
 		args = []string{"version"}

@@ -39,7 +39,7 @@ var (
 // commandLine lists the commands in --help, with their flags and environment variables.
 func commandLine(t *testing.T, binary string) surface {
 	s := surface{}
-	_, commands, _ := strings.Cut(servicetest.Shell{}.Run(t, binary, "--help"), "\nCommands:")
+	_, commands, _ := strings.Cut(servicetest.Shell{}.Run(t, binary, "--help"), "\nCommands")
 	for _, match := range helpCommand.FindAllStringSubmatch(commands, -1) {
 		command := match[1]
 		s[command] = true
@@ -51,7 +51,7 @@ func commandLine(t *testing.T, binary string) surface {
 			s[command+" $"+variable] = true
 		}
 	}
-	return s.require(t, "validate --offline", "loader new --template=", "drain $COCACHE_ADMIN")
+	return s.require(t, "validate --offline", "loader new --template=", "drain $COCACHE_ADMIN", "version --json")
 }
 
 func configFields(t *testing.T, binary string) surface {
