@@ -99,7 +99,11 @@ var helpGroups = []struct {
 		{"inherit", "Let a re-added namespace run its earlier deployments", []string{"cocache-run inherit users"}},
 	}},
 	{"Commands for everyone", []commandHelp{
-		{"schema", "Print a JSON Schema for editors", []string{"cocache-run schema > cocache.schema.json"}},
+		{"schema", "Print a JSON Schema for editors", []string{
+"cocache-run schema > cocache.schema.json",
+"cocache-run schema --tenant > tenant.schema.json",
+"cocache-run schema --loader-test > loader-test.schema.json",
+}},
 		{"completion", "Print a completion script for bash, zsh or fish", []string{
 			"cocache-run completion bash > ~/.local/share/bash-completion/completions/cocache-run",
 			`cocache-run completion zsh > "${fpath[1]}/_cocache-run"`,

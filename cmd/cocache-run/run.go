@@ -33,7 +33,7 @@ type commands struct {
 	Proxy    proxyCommand   `cmd:"" help:"Run a caching proxy in front of one HTTP server, without a configuration file."`
 	Validate validate       `cmd:"" help:"Validate a configuration, open every loader, and check Redis and the databases' replication setup."`
 	Config   showConfig     `cmd:"" help:"Print the effective configuration and the source of each value, with secrets redacted."`
-	Schema   schemaOf       `cmd:"" help:"Print the JSON Schema of a configuration, for editors."`
+	Schema   schemaOf       `cmd:"" help:"Print the JSON Schema of a configuration, a tenant's definition or a loader's tests, for editors."`
 	Loader   loaderCommands `cmd:"" help:"Create, run, test, bundle, check and benchmark loaders."`
 	Token    tokenCommands  `cmd:"" help:"Generate or hash a token for auth.tokens, or issue and revoke a tenant's tokens."`
 

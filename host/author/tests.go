@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/testcase"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/loaders"
@@ -26,6 +27,9 @@ import (
 const testTimeout = 20 * time.Second
 
 var testFileName = regexp.MustCompile(`\.test\.ya?ml$`)
+
+// TestFields describes a test file, for its schema.
+func TestFields() field.Value { return testcase.Fields() }
 
 // TestResult is the outcome of one test of a loader.
 type TestResult struct {

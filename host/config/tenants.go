@@ -22,6 +22,9 @@ func (c *Config) tenantsValue() field.Value {
 	})
 }
 
+// TenantFields describes a tenant's definition, for its schema.
+func TenantFields() field.Value { return plan.DefinitionFields(Fields().Fields) }
+
 // checkTenants compares the tenants section with the rest of the configuration.
 func (r *reader) checkTenants(root *document.Node, c *Config) {
 	n := root.Get("tenants")

@@ -55,6 +55,9 @@ func ref(name string) object { return object{"$ref": "#/$defs/" + name} }
 // single is the schema of one text, as YAML reads it with or without quotes. Editors speak of
 // the first choice when none fits.
 func (w writer) single(v field.Value) object {
+	if v.Kind.Name == "" { // only its own Read knows what it accepts
+		return object{}
+	}
 	kind := ref(v.Kind.Name)
 	if v.Kind.Name == field.Number.Name {
 		kind["minimum"] = v.Least
@@ -222,7 +225,9 @@ func without(fields field.Section, kind string) object {
 
 func (w writer) field(f field.Field, from field.Section) object {
 	out := w.value(f.Value, from)
-	out["description"] = f.Doc
+	if f.Doc != "" {
+		out["description"] = f.Doc
+	}
 	if f.Text != nil && !f.Required {
 		if text, ok := f.Text(); ok && text != "" {
 			out["default"] = typed(f.Kind, text)

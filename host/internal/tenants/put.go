@@ -32,9 +32,6 @@ const (
 	maxParsers = 4
 )
 
-// readOnlyFields are ignored in a definition, so that a response can be edited and sent back.
-var readOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted unsent errors overlaps rollout changed dryRun dropped warnings")
-
 var configFields = sync.OnceValue(config.Fields)
 
 // PutRequest creates or replaces a tenant.
@@ -185,7 +182,7 @@ func (m *Manager) propose(cfg *config.Config, c Caller, name string, before cata
 	if n := root.Get("secrets"); n != nil && n.Kind != document.List {
 		r.FailKey(n, "cannot be set in a definition; store each one with PUT …/secrets/NAME")
 	}
-	r.Section(root.Without(readOnlyFields...), field.Section{
+	r.Section(root.Without(plan.ReadOnlyFields...), field.Section{
 		{Name: "plan", Required: before.ID == "", Doc: "the name of a plan", Value: field.Text(&next.Plan)},
 		{Name: "namespaces", Value: later}, {Name: "routes", Value: later},
 	})

@@ -46,13 +46,16 @@ func (e *expectation) value() field.Value {
 	var tags []string
 	e.properties = map[string]string{}
 	property := func(name string, v field.Value, canonical func() string) field.Field {
-		return field.Field{Name: name, Value: field.Value{Read: func(r *field.Reader, n *document.Node) {
-			v.Read(r, n)
+		read := v.Read
+		v.Text = nil // it has no default: a property that is not stated is not compared
+		v.Read = func(r *field.Reader, n *document.Node) {
+			read(r, n)
 			e.properties[name] = canonical()
-		}}}
+		}
+		return field.Field{Name: name, Value: v}
 	}
 	asText := func() string { return strconv.Quote(text) }
-	lifetime := field.Value{Read: func(r *field.Reader, n *document.Node) {
+	lifetime := field.Value{Kind: field.Duration, Words: []string{"forever", "default"}, Read: func(r *field.Reader, n *document.Node) {
 		if n.Text != "default" {
 			field.Life(&ttl).Read(r, n)
 		}
@@ -86,7 +89,7 @@ func (e *expectation) value() field.Value {
 
 // onlyTrue is a flag that selects one of several alternatives, so that false would mean nothing.
 func onlyTrue(dst *bool) field.Value {
-	return field.Value{Read: func(r *field.Reader, n *document.Node) {
+	return field.Value{Kind: field.Boolean, Read: func(r *field.Reader, n *document.Node) {
 		if field.Switch(dst).Read(r, n); !*dst && !r.Failed(n) {
 			r.Fail(n, "must be true; state the value instead")
 		}

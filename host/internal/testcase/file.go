@@ -78,6 +78,9 @@ func disableSubstitution(n *document.Node) {
 	}
 }
 
+// Fields describes a test file, for its schema.
+func Fields() field.Value { return field.Nested(new(File).fields()) }
+
 func (f *File) fields() field.Section {
 	return field.Section{
 		{Name: "loader", Required: true, Doc: "the loader's file", Value: field.Text(&f.Loader)},
@@ -88,18 +91,18 @@ func (f *File) fields() field.Section {
 		{Name: "settings", Value: field.Settings(&f.Settings)},
 		{Name: "secrets", Value: field.Settings(&f.Secrets)},
 		{Name: "expose-secrets", Value: field.Switch(&f.ExposeSecrets)},
-		{Name: "timeout", Value: field.Time(&f.Timeout)},
+		{Name: "timeout", Value: field.Unless(&f.Timeout, field.Time(&f.Timeout))},
 		{Name: "tests", Required: true, Doc: "a list of tests", Value: nonEmpty(&f.Tests, (*Test).value)},
 	}
 }
 
 func nonEmpty[T any](dst *[]T, item func(*T) field.Value) field.Value {
 	list := field.RecordList(dst, item)
-	return field.Value{Read: func(r *field.Reader, n *document.Node) {
-		if list.Read(r, n); len(*dst) == 0 && !r.Failed(n) {
+	return list.Then(func(r *field.Reader, n *document.Node) {
+		if len(*dst) == 0 && !r.Failed(n) {
 			r.Fail(n, "the list is empty")
 		}
-	}}
+	})
 }
 
 func (t *Test) value() field.Value {

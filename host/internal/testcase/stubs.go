@@ -141,7 +141,7 @@ func (g *getStub) value() field.Value {
 		field.Field{Name: "namespace", Required: true, Doc: "the namespace that is read", Value: field.Text(&g.namespace)},
 		field.Field{Name: "key", Required: true, Doc: "the key that is read", Value: field.Text(&g.key)},
 		field.Field{Name: "absent", Value: onlyTrue(&g.absent)},
-		field.Field{Name: "ttl", Value: field.Life(&g.ttl)},
+		field.Field{Name: "ttl", Value: field.Unless(&g.ttl, field.Life(&g.ttl))},
 	)).Then(func(_ *field.Reader, n *document.Node) { g.binary = n.Get("base64") != nil })
 }
 
