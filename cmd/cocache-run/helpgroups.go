@@ -14,7 +14,10 @@ var helpGroups = []struct {
 }{
 	{"Commands for tenant developers: write a loader", []commandHelp{
 		{"loader new", "Create a loader project from a template", []string{"cocache-run loader new users --template ts"}},
-		{"loader dev", "Serve a loader locally, and reload it on every save", []string{"cocache-run loader dev loader.ts --allow https://api.example.com"}},
+		{"loader dev", "Serve a loader locally, and reload it on every save", []string{
+			"cocache-run loader dev loader.ts --allow https://api.example.com",
+			"cocache-run loader dev loader.ts --config config.yaml --namespace users",
+		}},
 		{"loader test", "Run a loader's tests", []string{
 			"cocache-run loader test",
 			"cocache-run loader test users.test.yaml --run 'not found'",
@@ -100,10 +103,10 @@ var helpGroups = []struct {
 	}},
 	{"Commands for everyone", []commandHelp{
 		{"schema", "Print a JSON Schema for editors", []string{
-"cocache-run schema > cocache.schema.json",
-"cocache-run schema --tenant > tenant.schema.json",
-"cocache-run schema --loader-test > loader-test.schema.json",
-}},
+			"cocache-run schema > cocache.schema.json",
+			"cocache-run schema --tenant > tenant.schema.json",
+			"cocache-run schema --loader-test > loader-test.schema.json",
+		}},
 		{"completion", "Print a completion script for bash, zsh or fish", []string{
 			"cocache-run completion bash > ~/.local/share/bash-completion/completions/cocache-run",
 			`cocache-run completion zsh > "${fpath[1]}/_cocache-run"`,

@@ -125,6 +125,17 @@ func (g grants) parsed() author.Grants {
 	}
 }
 
+// checkWithConfig checks the flags of a command that has --config.
+func (g grants) checkWithConfig(namespace string) error {
+	if !reflect.ValueOf(g).IsZero() {
+		return misuse("--config cannot be combined with flags that configure the loader, such as --allow or --timeout")
+	}
+	if namespace == "" {
+		return misuse("--config requires --namespace")
+	}
+	return nil
+}
+
 // open finds the loader and the keys.
 func (s subject) open(ctx context.Context, io *streams) (*author.Loader, []string, error) {
 	worker, err := workerCommand()
@@ -149,11 +160,8 @@ func (s subject) open(ctx context.Context, io *streams) (*author.Loader, []strin
 }
 
 func (s subject) configured(io *streams, worker []string) (*author.Loader, []string, error) {
-	if !reflect.ValueOf(s.grants).IsZero() {
-		return nil, nil, misuse("--config cannot be combined with flags that configure the loader, such as --allow or --timeout")
-	}
-	if s.Namespace == "" {
-		return nil, nil, misuse("--config requires --namespace")
+	if err := s.checkWithConfig(s.Namespace); err != nil {
+		return nil, nil, err
 	}
 	if s.File != nil {
 		s.Keys = append([]string{*s.File}, s.Keys...)

@@ -40,26 +40,35 @@ type Loader struct {
 // FromConfig finds the loader of a configuration's namespace. worker is the
 // command line of a process that runs scripts.
 func FromConfig(cfg *config.Config, namespace string, worker []string) (*Loader, error) {
+	ns, err := findNamespace(cfg, namespace)
+	if err != nil {
+		return nil, err
+	}
+	if ns.Deployable() && ns.Loader.Engine == "" {
+		return nil, Misuse("namespace %s has no code in the configuration; to check a loader under its grants, run cocache-run deploy --dry-run", namespace)
+	}
+	l := &Loader{namespace: ns, all: cfg.Namespaces, worker: worker}
+	if l.namespace.Deployable() {
+		l.warnings = []string{fmt.Sprintf("this runs the code in the configuration, but %[1]s is deployable, so the service may run other code; "+
+			"to try your code under the service's grants, run: cocache-run deploy %[1]s FILE --dry-run --try KEY", namespace)}
+	}
+	return l, nil
+}
+
+// findNamespace returns a namespace that has a loader.
+func findNamespace(cfg *config.Config, namespace string) (config.Namespace, error) {
 	names := make([]string, len(cfg.Namespaces))
 	for i, ns := range cfg.Namespaces {
 		names[i] = ns.Name
 	}
 	i := slices.Index(names, namespace)
 	if i < 0 {
-		return nil, Misuse("unknown namespace %q; the configuration defines %s", namespace, strings.Join(names, ", "))
-	}
-	if ns := cfg.Namespaces[i]; ns.Deployable() && ns.Loader.Engine == "" {
-		return nil, Misuse("namespace %s has no code in the configuration; to check a loader under its grants, run cocache-run deploy --dry-run", namespace)
+		return config.Namespace{}, Misuse("unknown namespace %q; the configuration defines %s", namespace, strings.Join(names, ", "))
 	}
 	if cfg.Namespaces[i].Loader == nil {
-		return nil, Misuse("the namespace %s has no loader", namespace)
+		return config.Namespace{}, Misuse("the namespace %s has no loader", namespace)
 	}
-	l := &Loader{namespace: cfg.Namespaces[i], all: cfg.Namespaces, worker: worker}
-	if l.namespace.Deployable() {
-		l.warnings = []string{fmt.Sprintf("this runs the code in the configuration, but %[1]s is deployable, so the service may run other code; "+
-			"to try your code under the service's grants, run: cocache-run deploy %[1]s FILE --dry-run --try KEY", namespace)}
-	}
-	return l, nil
+	return cfg.Namespaces[i], nil
 }
 
 // open opens the loader, and those of the namespaces that it may read. adjust, which may be nil,

@@ -25,6 +25,9 @@ type DevOptions struct {
 	Listen string
 	// Namespace is the loader's namespace. The default is derived from the name of its directory.
 	Namespace string
+	// Config is a configuration file from which Namespace takes its policy, settings and grants.
+	// The loader's file is then optional, and Grants and Stores must be empty.
+	Config string
 	// Stores are further namespaces, which start empty and which the loader may read.
 	Stores []string
 	// Headers are passed to the loader by a route on ProxyListen, whose paths are the keys.
@@ -43,7 +46,7 @@ func Dev(ctx context.Context, file string, g Grants, worker []string, o DevOptio
 	}
 	o.Namespace = cmp.Or(o.Namespace, projectName(filepath.Dir(file)))
 	ctx, stop := context.WithCancel(ctx)
-	d := &devServer{DevOptions: o, file: file, grants: g, worker: worker, stop: stop}
+	d := &devServer{DevOptions: o, argument: file, file: file, grants: g, worker: worker, stop: stop}
 	defer func() { err = errors.Join(err, d.close()) }()
 
 	var watched snapshot
@@ -51,7 +54,7 @@ func Dev(ctx context.Context, file string, g Grants, worker []string, o DevOptio
 	for first, saved := true, true; ; first = false {
 		started := time.Now()
 		names, err := d.build()
-		watched = watched.afterBuild(append(names, file), started)
+		watched = watched.afterBuild(append(names, d.file), started)
 		if first && err != nil && !errors.Is(err, d.code.refusal) {
 			return err // a missing file or a wrong flag
 		}
@@ -76,10 +79,11 @@ func Dev(ctx context.Context, file string, g Grants, worker []string, o DevOptio
 // devServer is an ordinary service whose configuration is generated.
 type devServer struct {
 	DevOptions
-	file   string
-	grants Grants
-	worker []string
-	stop   context.CancelFunc
+	argument string // the file on the command line, if any
+	file     string
+	grants   Grants
+	worker   []string
+	stop     context.CancelFunc
 
 	code   code
 	config *config.Config // of the last successful build
@@ -92,6 +96,9 @@ type devServer struct {
 
 // build reads the loader and its grants. It returns the files that they depend on.
 func (d *devServer) build() (names []string, err error) {
+	if d.Config != "" {
+		return d.buildProject()
+	}
 	if d.code, err = readCode(d.file, nil); err != nil {
 		return nil, err
 	}
@@ -102,6 +109,32 @@ func (d *devServer) build() (names []string, err error) {
 	}
 	d.config = cfg
 	return append(names, cfg.Files...), d.code.refusal
+}
+
+// buildProject is build for a namespace of a configuration.
+func (d *devServer) buildProject() ([]string, error) {
+	p, names, err := readProject(d.Config, d.Namespace)
+	if err != nil {
+		return names, err
+	}
+	if d.file, err = p.loaderFile(d.argument); err != nil {
+		return names, err
+	}
+	c, err := readCode(d.file, nil)
+	if err != nil {
+		return names, err
+	}
+	names = append(names, c.watchedFiles()...)
+	if d.code, err = p.withEngineOptions(c); err != nil {
+		return names, err
+	}
+	cfg, err := Grants{}.configure(d.code, d.Namespace, d.extend)
+	if err != nil {
+		return names, err
+	}
+	p.apply(cfg)
+	d.config = cfg
+	return names, d.code.refusal
 }
 
 func (d *devServer) extend(root, ns tree) {
@@ -191,7 +224,11 @@ func (d *devServer) close() error {
 func (d *devServer) printf(format string, args ...any) {
 	d.printing.Lock()
 	defer d.printing.Unlock()
-	d.Print(flagHints.Replace(fmt.Sprintf(format, args...)))
+	message := fmt.Sprintf(format, args...)
+	if d.Config == "" {
+		message = flagHints.Replace(message)
+	}
+	d.Print(message)
 }
 
 func (d *devServer) printFailure(err error) {

@@ -26,8 +26,12 @@ type devSession struct {
 }
 
 func startDev(t *testing.T, dir string, args ...string) *devSession {
+	return startDevWithoutGrants(t, dir, append([]string{"--timeout", "30s"}, args...)...)
+}
+
+func startDevWithoutGrants(t *testing.T, dir string, args ...string) *devSession {
 	d := &devSession{builder: builder{dir}, t: t}
-	cmd := d.command(filepath.Join(binaries, "cocache-run"), append([]string{"loader", "dev", "--listen", "127.0.0.1:0", "--timeout", "30s"}, args...)...)
+	cmd := d.command(filepath.Join(binaries, "cocache-run"), append([]string{"loader", "dev", "--listen", "127.0.0.1:0"}, args...)...)
 	cmd.Dir, cmd.Stderr = dir, &d.output
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -145,6 +149,43 @@ export function load(key: string, ctx) {
 	d.awaitValue("org", `"acme"`)
 	d.get("fetch")
 	d.await(`^error: key "fetch": .*pass --allow ORIGIN`)
+}
+
+func TestDevTakesGrantsFromConfiguration(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	configuration := `version: 1
+redis: { addresses: ["` + decoy.Address(t) + `"] }
+deploy: { key: a-key-only-for-this-test-0123456789, dir: deployments }
+auth: { tokens: { ci: { sha256: "` + strings.Repeat("ab", 32) + `", scopes: [deploy], namespaces: [users] } } }
+defaults: { loader: { limits: { timeout: 20s } }, loads: { timeout: 30s } }
+namespaces:
+  users:
+    codec: string
+    loader:
+      deployable: true
+      js: { file: users.js, state: pooled }
+      settings: { region: eu }
+      secrets: { token: { value: "${file:token}", expose: true } }
+      allow: { namespaces: [orgs] }
+  orgs: { loader: { js: { inline: "export const load = () => 'acme'" } } }
+`
+	servicetest.WriteFile(t, dir, "project/config.yaml", configuration)
+	servicetest.WriteFile(t, dir, "project/token", "first")
+	servicetest.WriteFile(t, dir, "project/users.js", `let calls = 0
+export const load = async (key, ctx) => key.startsWith("call") ? String(++calls) : [ctx.settings.region, ctx.secrets.token, await ctx.get("orgs", key)].join()`)
+	d := startDevWithoutGrants(t, dir, "--config", "project/config.yaml", "--namespace", "users")
+	d.awaitStart()
+	d.awaitValue("call-a", "1")
+	d.awaitValue("call-b", "2")
+	d.awaitValue("k", "eu,first,acme")
+
+	d.save("project/config.yaml", "version: 1\nnamespace: {}")
+	d.await(`the previous code keeps serving$`)
+	d.save("project/config.yaml", strings.Replace(configuration, "region: eu", "region: us", 1))
+	d.awaitValue("k", "us,first,acme")
+	d.save("project/users.js", `export const load = () => "saved"`)
+	d.awaitValue("k", "saved")
 }
 
 func TestDevShowsSourceLineOfTrap(t *testing.T) {
