@@ -99,6 +99,9 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, n
 	if _, err := api.call(ctx, req, &d); err != nil {
 		return err
 	}
+	if err := printWarnings(io, d.Warnings); err != nil {
+		return err
+	}
 	progress := func(format string, args ...any) {
 		if !f.JSON {
 			_, _ = fmt.Fprintln(io.out, escapeControls(fmt.Sprintf(format, args...)))

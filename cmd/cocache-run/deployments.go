@@ -30,6 +30,7 @@ type deployment struct {
 	Invalidate bool      `json:"invalidate,omitempty"`
 	RollbackTo *uint64   `json:"rollbackTo,omitempty"`
 	Region     string    `json:"region,omitempty"`
+	Warnings   []string  `json:"warnings,omitempty"` // only in the response to an upload
 }
 
 func (d deployment) code() string {

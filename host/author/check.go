@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/runtime/loader"
@@ -31,7 +32,7 @@ type Report struct {
 	Memory int64 `json:"memoryBytes,omitempty"`
 	// Wants are the settings without which some of its imports answer nothing.
 	Wants []string `json:"wants,omitempty"`
-	// Warnings name the globals that a script uses and that do not exist.
+	// Warnings name the globals that a script uses and that do not exist, and report a slow top level.
 	Warnings []string `json:"warnings,omitempty"`
 	// Log is what it said when it was started.
 	Log []Line `json:"log,omitempty"`
@@ -58,6 +59,7 @@ func (l *Loader) Check(ctx context.Context) (Report, error) {
 		r.Warnings = slices.Concat(r.Warnings, undefined)
 	}
 	log := &lines{}
+	ctx, topLevel := toplevel.Request(ctx, l.namespace.Name)
 	h, err := l.open(ctx, slog.New(log), nil)
 	log.started()
 	r.Log = log.take()
@@ -65,7 +67,7 @@ func (l *Loader) Check(ctx context.Context) (Report, error) {
 		r.Reason = l.advise(err.Error())
 		return r, ctx.Err()
 	}
-	r.Accepted = true
+	r.Accepted, r.Warnings = true, slices.Concat(r.Warnings, topLevel.Warnings())
 	_, r.Batch = h.open[l.namespace.Name].(loader.BatchLoader)
 	if source.Engine == config.JS {
 		r.Exports = scriptExports(r.Batch)

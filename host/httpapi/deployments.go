@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/internal/textfile"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -91,8 +92,9 @@ func (c *call) deploy() *problem.Problem {
 	if len(code) == 0 {
 		return problem.InvalidRequest("the request body is empty; send the script or the module")
 	}
-	d, err := c.deployments.Deploy(c.Request.Context(), req, engine, code)
-	return c.deployed(req, d, err)
+	ctx, topLevel := toplevel.Request(c.Request.Context(), req.Namespace)
+	d, err := c.deployments.Deploy(ctx, req, engine, code)
+	return c.deployed(req, deploymentResponse{d, topLevel.Warnings()}, err)
 }
 
 // artifactLimit returns the size limit of an upload, and the refusal of a larger one. An uploaded
@@ -123,7 +125,7 @@ func (c *call) rollback() *problem.Problem {
 		return refused
 	}
 	d, err := c.deployments.Rollback(c.Request.Context(), req, version)
-	return c.deployed(req, d, err)
+	return c.deployed(req, deploymentResponse{Deployment: d}, err)
 }
 
 func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem) {
@@ -167,7 +169,12 @@ func artifactEngine(r *http.Request) (config.Engine, *problem.Problem) {
 	return "", problem.UnsupportedMedia("the Content-Type of a deployment must be text/javascript or application/wasm")
 }
 
-func (c *call) deployed(req deploy.Request, d deploy.Deployment, err error) *problem.Problem {
+type deploymentResponse struct {
+	deploy.Deployment
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *problem.Problem {
 	if err != nil {
 		return c.deploymentProblem(err)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/sched"
+	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker"
@@ -152,6 +153,9 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	exports, err := s.Library.exports(&s, func() (guest.Exports, bool, error) { return l.inspect(ctx) })
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), l.Close())
+	}
+	if s.State != Pooled {
+		toplevel.Measure(ctx, s.Capabilities.Namespace, func() (time.Duration, error) { return l.timeTopLevel(ctx) })
 	}
 	if s.Library != nil && s.Isolation != Shared {
 		l.pool.reset()
@@ -316,6 +320,17 @@ func (l *single) inspect(ctx context.Context) (exports guest.Exports, fetched bo
 		return err
 	})
 	return exports, fetched, err
+}
+
+// timeTopLevel runs the top level without capabilities, so that it repeats no request or log line.
+func (l *single) timeTopLevel(ctx context.Context) (took time.Duration, err error) {
+	err = l.execute(ctx, guest.Call{Derive: l.spec.KeyFunction}, func(ctx context.Context, i instance, _ *host, c guest.Call) error {
+		began := time.Now()
+		_, err := i.Inspect(ctx, new(denyingHost), c)
+		took = time.Since(began)
+		return err
+	})
+	return took, err
 }
 
 func (l *single) run(ctx context.Context, c guest.Call) ([]loader.Outcome, error) {

@@ -610,6 +610,7 @@ components:
         invalidate: { type: boolean }
         rollbackTo: { type: integer, description: The version whose code this one restored }
         region: { type: string, description: The home region in which it was made }
+        warnings: { type: array, items: { type: string }, description: Advice from the checks; only in the response to an upload }
     Deployments:
       type: object
       required: [version, deployments, instances]

@@ -1,0 +1,61 @@
+// Package toplevel measures the top level of a script, which every load repeats unless the script's
+// state is pooled. A check asks for the measurement through its context, and the engine takes it
+// while it opens the script.
+package toplevel
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// slow is several times the cost of a whole load with pooled state.
+	slow = 5 * time.Millisecond
+	// The fastest run counts, because a busy machine delays some. After minRuns, no run starts
+	// once the budget is spent.
+	minRuns, maxRuns = 2, 5
+	budget           = 250 * time.Millisecond
+)
+
+// Measurement receives the time of one namespace's top level.
+type Measurement struct{ took atomic.Int64 }
+
+type contextKey struct{ namespace string }
+
+// Request returns a context under which opening the namespace's script measures it.
+func Request(ctx context.Context, namespace string) (context.Context, *Measurement) {
+	m := new(Measurement)
+	return context.WithValue(ctx, contextKey{namespace}, m), m
+}
+
+// Measure times run, if ctx requests that for the namespace. It records nothing if a run fails.
+func Measure(ctx context.Context, namespace string, run func() (time.Duration, error)) {
+	m, ok := ctx.Value(contextKey{namespace}).(*Measurement)
+	if !ok {
+		return
+	}
+	var fastest, total time.Duration
+	for n := 0; n < minRuns || n < maxRuns && total < budget; n++ {
+		took, err := run()
+		if err != nil || took < slow {
+			return
+		}
+		if n == 0 || took < fastest {
+			fastest = took
+		}
+		total += took
+	}
+	m.took.Store(int64(fastest))
+}
+
+// Warnings recommends pooled state if the top level was slow.
+func (m *Measurement) Warnings() []string {
+	took := time.Duration(m.took.Load())
+	if took == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("the script's top level takes %v, and by default every load runs it again; "+
+		"to run it once per worker, set js: { state: pooled } in the namespace's loader", took.Round(time.Millisecond))}
+}

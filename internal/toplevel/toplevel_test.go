@@ -1,0 +1,37 @@
+package toplevel
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOnlyAConsistentlySlowTopLevelIsReported(t *testing.T) {
+	for name, c := range map[string]struct {
+		namespace string
+		runs      []time.Duration // in milliseconds; 0 fails
+		want      string
+	}{
+		"fast":              {"users", []time.Duration{1}, ""},
+		"delayed once":      {"users", []time.Duration{900, 1}, ""},
+		"slow":              {"users", []time.Duration{40, 22, 30, 25, 23}, "takes 22ms"},
+		"very slow":         {"users", []time.Duration{900, 800}, "takes 800ms"},
+		"failing":           {"users", []time.Duration{40, 0}, ""},
+		"another namespace": {"orgs", nil, ""},
+	} {
+		ctx, m := Request(t.Context(), "users")
+		Measure(ctx, c.namespace, func() (time.Duration, error) {
+			took := c.runs[0] * time.Millisecond
+			c.runs = c.runs[1:]
+			if took == 0 {
+				return time.Second, errors.New("failed")
+			}
+			return took, nil
+		})
+		got := strings.Join(m.Warnings(), "")
+		if len(c.runs) > 0 || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q with %d runs left, want %q", name, got, len(c.runs), c.want)
+		}
+	}
+}
