@@ -31,8 +31,9 @@ func TestEveryCommandHasSummaryAndExamples(t *testing.T) {
 			for i, word := range words {
 				words[i] = strings.Trim(word, "'")
 			}
-			parsed, err := parser.Parse(words[1:])
-			if err != nil || words[0] != parser.Model.Name || parsed.Selected() != command {
+			unused, _ := newParser() // a parser remembers the flags that it has seen
+			parsed, err := unused.Parse(words[1:])
+			if err != nil || words[0] != parser.Model.Name || parsed.Selected().Path() != path {
 				t.Errorf("%q is not a valid example of %s: %v", example, path, err)
 			}
 		}

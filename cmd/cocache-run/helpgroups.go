@@ -12,7 +12,7 @@ var helpGroups = []struct {
 	title    string
 	commands []commandHelp
 }{
-	{"Commands for tenant developers: write a loader", []commandHelp{
+	{"Commands for tenant developers (write a loader)", []commandHelp{
 		{"loader new", "Create a loader project from a template", []string{"cocache-run loader new users --template ts"}},
 		{"loader dev", "Serve a loader locally, and reload it on every save", []string{
 			"cocache-run loader dev loader.ts --allow https://api.example.com",
@@ -30,7 +30,7 @@ var helpGroups = []struct {
 		{"loader build", "Bundle a script and its imports into one file", []string{"cocache-run loader build loader.ts --minify -o users.js"}},
 		{"loader bench", "Measure a loader's throughput and latency", []string{"cocache-run loader bench loader.ts 7 --for 5s"}},
 	}},
-	{"Commands for tenant developers: define and deploy", []commandHelp{
+	{"Commands for tenant developers (define and deploy)", []commandHelp{
 		{"tenant apply", "Create or replace a tenant from a file", []string{
 			"cocache-run tenant apply shop shop.yaml --dry-run",
 			"cocache-run tenant apply shop shop.yaml",
@@ -52,7 +52,7 @@ var helpGroups = []struct {
 			"cocache-run rollback users 3 --invalidate",
 		}},
 	}},
-	{"Commands for tenant developers: use and debug a cache", []commandHelp{
+	{"Commands for tenant developers (use and debug a cache)", []commandHelp{
 		{"get", "Read a key through the cache", []string{
 			"cocache-run get users 7",
 			"cocache-run get users 7 --fresh",
@@ -72,7 +72,7 @@ var helpGroups = []struct {
 		}},
 		{"verify", "Compare a sample of entries with their source", []string{"cocache-run verify users --sample 200 --repair"}},
 	}},
-	{"Commands for operators: run the service", []commandHelp{
+	{"Commands for operators (run the service)", []commandHelp{
 		{"serve", "Run the service (the default command)", []string{"cocache-run serve config.yaml"}},
 		{"proxy", "Cache one HTTP server, without a configuration file", []string{"cocache-run proxy http://127.0.0.1:3000 --ttl 30s"}},
 		{"validate", "Validate a configuration and its connections", []string{
@@ -91,7 +91,7 @@ var helpGroups = []struct {
 		}},
 		{"drain", "Shut down a service after its requests finish", []string{"cocache-run drain --admin http://127.0.0.1:9090"}},
 	}},
-	{"Commands for operators: manage tenants and stored data", []commandHelp{
+	{"Commands for operators (manage tenants and stored data)", []commandHelp{
 		{"tenant list", "List the tenants", []string{"cocache-run tenant list"}},
 		{"tenant delete", "Delete a tenant with all its data", []string{"cocache-run tenant delete shop --drop-stores carts"}},
 		{"tenant export", "Write a backup of all tenants", []string{"cocache-run tenant export > tenants.backup"}},

@@ -55,7 +55,7 @@ func TestTenantAndLoaderTestSchemas(t *testing.T) {
 		"tenant": {config.TenantFields(), `(?m)^plan:`, []string{
 			`{name: shop, etag: x, tokens: [], secrets: [a], namespaces: {}}`, // as from tenant get
 			`namespaces: {a: {loader: {deployable: true, js: {state: pooled}, secrets: {key: {expose: true}}}}}`,
-			`routes: {host: a.example.com, namespace: a, ttl: {status: {"404": 5s}}}`,
+			`routes: {host: a.example.com, path: /, namespace: a, ttl: {status: {"404": 5s}}}`,
 		}, []string{
 			`redis: {}`,
 			`namespaces: {a: {ttl: soon}}`,
@@ -63,7 +63,7 @@ func TestTenantAndLoaderTestSchemas(t *testing.T) {
 			`namespaces: {a: {loader: {js: {file: a.js}}}}`,
 			`namespaces: {a: {loader: {deployable: true, allow: {networks: 10.0.0.0/8}}}}`,
 			`namespaces: {a: {loader: {deployable: true, secrets: {key: {value: x}}}}}`,
-			`routes: {namespace: a}`,
+			`routes: {path: /, namespace: a}`,
 		}},
 		"loader test": {testcase.Fields(), `(?ms)^loader: .*^tests:`, []string{
 			`{loader: a.js, tests: {name: a, key: 7, expect: {value: null, ttl: default, tags: a}}}`,
@@ -85,7 +85,6 @@ func TestTenantAndLoaderTestSchemas(t *testing.T) {
 				all["this test"] = append(all["this test"], []byte(text))
 			}
 			for file, texts := range all {
-				t.Log(file, len(texts))
 				for _, text := range texts {
 					if err := judge(t, s, text); err != nil {
 						t.Errorf("%s: %v\n%s", file, err, text)
