@@ -390,6 +390,7 @@ parameters:
   view: { in: query, description: What to read, schema: { enum: [tenants, deployments, artifact, status, tenant, deployment, usage] } }
   digests: { in: query, description: The digests of the buckets that the caller has, schema: { type: string } }
   name: { in: query, description: The tenant or namespace, schema: { type: string } }
+  link: { in: query, description: The ID that the regions share for the tenant, schema: { type: string } }
   sha256: { in: query, description: The checksum of deployed code, schema: { type: string } }
   try: { in: query, description: Keys that the code must load without an error, schema: { type: array, maxItems: 16, items: { type: string } } }
   version: { in: query, description: The version to restore; 0 is the loader in the configuration, schema: { type: integer, minimum: 0 } }
