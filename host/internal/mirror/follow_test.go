@@ -164,7 +164,13 @@ func TestChangeInRestoredHomeRestoresNoRevokedToken(t *testing.T) {
 		w.eu.isolated.Store(true)
 		w.eu.rebuild(snapshot)
 		late := w.eu.issue("shop", "late")
+		w.eu.loseResponses()
 		w.eu.isolated.Store(false)
+		w.settle()
+		if w.us.accepts(leaked) || !w.us.accepts(late) {
+			t.Errorf("after its own pull, the follower has\n%s", w.us.content())
+		}
+		w.eu.tamper.Store(nil)
 		w.settle()
 		w.wantTokens(false, leaked)
 		w.wantTokens(true, kept, late)

@@ -77,6 +77,26 @@ func TestSnapshotRestoresNothingRevoked(t *testing.T) {
 	})
 }
 
+func TestSecondSnapshotRestoresNothingRevoked(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.put("shop", oneCache)
+		f.settle()
+		first := f.snapshot()
+		token := a.issue("shop", "leaked")
+		f.settle()
+		second := f.snapshot()
+		a.revoke("shop", "leaked")
+		for _, snapshot := range []map[string]string{first, second} {
+			f.restore(snapshot)
+			f.settle()
+		}
+		if a.Token(token) != nil {
+			t.Error("the revoked token is valid")
+		}
+	})
+}
+
 func TestDiskCopyOutlivesRedisAndAllInstances(t *testing.T) {
 	for _, flush := range []bool{true, false} {
 		t.Run(fmt.Sprint("flush=", flush), func(t *testing.T) {
