@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 
 	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
 )
 
 type version struct {
@@ -22,8 +23,8 @@ type build struct {
 }
 
 // releaseVersion is the version of this source tree. It does not depend on Git tags, so every kind of
-// build reports it. tests/install checks that the npm packages and the OpenAPI document agree.
-const releaseVersion = "0.3.0"
+// build reports it. tests/install checks that the npm packages, the chart and the OpenAPI documents agree.
+const releaseVersion = "0.4.0"
 
 func buildVersion() build {
 	b := build{Version: releaseVersion, Commit: "unknown", Go: runtime.Version(), Dependencies: map[string]string{}}
@@ -31,9 +32,11 @@ func buildVersion() build {
 	if !ok {
 		return b
 	}
-	// go install from a URL records the commit only in the module's pseudo-version.
+	// go install from a URL records only the module's version, which is a tag or contains the commit.
 	if commit, err := module.PseudoVersionRev(info.Main.Version); err == nil {
 		b.Commit = commit
+	} else if semver.IsValid(info.Main.Version) {
+		b.Commit = info.Main.Version
 	}
 	for _, s := range info.Settings {
 		if s.Key == "vcs.revision" {

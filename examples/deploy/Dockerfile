@@ -1,5 +1,6 @@
 # Build from the repository root:
 #   docker build -f examples/deploy/Dockerfile -t cocache:dev .
+# A release replaces the build stage with the files that GoReleaser has built.
 FROM --platform=$BUILDPLATFORM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
@@ -7,11 +8,13 @@ RUN go mod download
 COPY . .
 ARG TARGETARCH
 RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath \
-    -ldflags "-s -w" -o /out/cocache-run ./cmd/cocache-run
+    -ldflags "-s -w" -o /cocache-run ./cmd/cocache-run
+RUN cp LICENSE / && mkdir /build && .ci/licenses > /build/THIRD_PARTY_LICENSES
 
 # This image has CA certificates but no shell or C library, so process plug-ins must be statically linked.
 FROM gcr.io/distroless/static-debian12:nonroot
-COPY --from=build /out/cocache-run /usr/local/bin/cocache-run
+COPY --from=build /cocache-run /usr/local/bin/cocache-run
+COPY --from=build /LICENSE /build/THIRD_PARTY_LICENSES /usr/share/doc/cocache/
 USER 65532:65532
 ENV COCACHE_ADMIN=127.0.0.1:9090
 EXPOSE 6380 8000 8080 9090

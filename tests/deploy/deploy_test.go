@@ -80,7 +80,7 @@ func TestSystemdUnit(t *testing.T) {
 	})
 	analyze := prereq.Program(t, "systemd-analyze", "install the package systemd (Linux only)")
 	// verify requires the unit's executables to exist.
-	unit = strings.NewReplacer("/usr/local/bin/cocache-run", analyze, "/bin/kill", analyze).Replace(unit)
+	unit = strings.NewReplacer("=cocache-run", "="+analyze, "/bin/kill", analyze).Replace(unit)
 	path := servicetest.WriteFile(t, t.TempDir(), "cocache.service", unit)
 	// It exits with 0 after ignoring an invalid setting, and may warn about other units.
 	if out, err := exec.Command(analyze, "verify", path).CombinedOutput(); err != nil || strings.Contains(string(out), "cocache.service") {

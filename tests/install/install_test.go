@@ -3,12 +3,8 @@
 package install_test
 
 import (
-	"crypto/sha256"
-	"debug/elf"
-	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -18,49 +14,18 @@ import (
 
 const (
 	module  = "github.com/cocache/cocache"
-	version = "0.3.0"
+	version = "0.4.0"
 )
 
-func TestReleaseArchive(t *testing.T) {
-	dir := t.TempDir()
-	servicetest.Shell{}.Run(t, "../../.ci/release", "v"+version, dir, runtime.GOOS+"/"+runtime.GOARCH)
-	name := fmt.Sprintf("cocache_%s_%s_%s", version, runtime.GOOS, runtime.GOARCH)
-	archive := servicetest.ReadFile(t, filepath.Join(dir, name+".tar.gz"))
-	want := fmt.Sprintf("%x  %s.tar.gz\n", sha256.Sum256([]byte(archive)), name)
-	if got := servicetest.ReadFile(t, filepath.Join(dir, "SHA256SUMS")); got != want {
-		t.Errorf("SHA256SUMS = %q, want %q", got, want)
-	}
-	servicetest.Shell{Dir: dir}.Run(t, "tar", "-xzf", name+".tar.gz")
-	if !strings.Contains(servicetest.ReadFile(t, filepath.Join(dir, name, "THIRD_PARTY_LICENSES")), "wazero authors") {
-		t.Error("THIRD_PARTY_LICENSES lacks the license of wazero")
-	}
-	binary := filepath.Join(dir, name, "cocache-run")
-	if runtime.GOOS == "linux" {
-		wantStaticAndStripped(t, binary)
-	}
-	testFirstUse(t, binary)
-}
-
-func wantStaticAndStripped(t *testing.T, binary string) {
-	file, err := elf.NewFile(strings.NewReader(servicetest.ReadFile(t, binary)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, section := range []string{".interp", ".symtab", ".debug_info"} {
-		if file.Section(section) != nil {
-			t.Errorf("the binary has a %s section", section)
-		}
-	}
-}
-
 func TestFromGit(t *testing.T) {
-	env := publish(t)
+	t.Parallel()
+	env := moduleEnvironment(t, taggedRepository(t))
 	t.Run("go install", func(t *testing.T) {
 		dir := t.TempDir()
-		servicetest.Shell{Dir: dir, Env: append(env, "GOBIN="+dir)}.Run(t, "go", "install", module+"/cmd/cocache-run@latest")
+		servicetest.Shell{Dir: dir, Env: append(env, "GOBIN="+dir)}.Run(t, "go", "install", module+"/cmd/cocache-run@v"+version)
 		binary := filepath.Join(dir, "cocache-run")
-		if got := (servicetest.Shell{}).Run(t, binary, "version"); strings.Contains(got, "commit unknown") {
-			t.Errorf("version = %q, want a commit", got)
+		if got := (servicetest.Shell{}).Run(t, binary, "version"); !strings.Contains(got, "(commit v"+version+",") {
+			t.Errorf("version = %q, want the tag", got)
 		}
 		testFirstUse(t, binary)
 	})
@@ -87,18 +52,22 @@ func documentedProgram(t *testing.T) string {
 	return program
 }
 
-// publish commits the working tree in a temporary git repository. It
-// returns an environment in which Go fetches the module from there, into a
-// temporary module cache. The user's module cache is the proxy for dependencies.
-func publish(t *testing.T) []string {
+// taggedRepository commits the working tree in a temporary git repository, and tags the commit with the version.
+func taggedRepository(t *testing.T) string {
 	git := prereq.Program(t, "git", "install the package git")
 	repository := t.TempDir()
-	checkout := servicetest.Shell{Dir: "../.."}
-	snapshot := servicetest.Shell{Dir: checkout.Dir, Env: []string{"GIT_DIR=" + repository, "GIT_CONFIG_GLOBAL=" + os.DevNull}}
+	snapshot := servicetest.Shell{Dir: "../..", Env: []string{"GIT_DIR=" + repository, "GIT_CONFIG_GLOBAL=" + os.DevNull}}
 	snapshot.Run(t, git, "init", "--bare")
 	snapshot.Run(t, git, "--work-tree=.", "add", "--all")
 	snapshot.Run(t, git, "--work-tree=.", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--message=Snapshot")
+	snapshot.Run(t, git, "tag", "v"+version)
+	return repository
+}
 
+// moduleEnvironment returns an environment in which Go fetches the module from a repository, into a
+// temporary module cache. The user's module cache is the proxy for dependencies.
+func moduleEnvironment(t *testing.T, repository string) []string {
+	checkout := servicetest.Shell{Dir: "../.."}
 	checkout.Run(t, "go", "mod", "download")
 	goEnv := func(name string) string { return strings.TrimSpace(checkout.Run(t, "go", "env", name)) }
 	return []string{

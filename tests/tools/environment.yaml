@@ -1,7 +1,8 @@
-# Prebuilt tools that .ci/run installs with micromamba.
+# Prebuilt tools that .ci/run installs with micromamba. The release workflow uses them too.
 channels: [conda-forge]
 dependencies:
   - docker-compose=5.5.1
   - golangci-lint=2.12.2
+  - goreleaser=2.11.2
   - kubernetes-helm=4.2.0
   - shellcheck=0.11.0

@@ -1,6 +1,7 @@
 # docs/guides/operators/production.md explains how to use this chart.
 
-# No image is published. Build examples/deploy/Dockerfile, and push it to your registry.
+# The chart of a release names that release's image. With the chart of a checkout, build
+# examples/deploy/Dockerfile, and push it to your registry.
 image:
   repository: registry.example.com/cocache
   tag: "" # default: the chart's appVersion

@@ -1,0 +1,49 @@
+# Publishes a release when its tag is pushed. docs/contributing.md#releases lists what it needs.
+name: release
+
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+
+permissions:
+  contents: write
+  packages: write
+
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    defaults:
+      run:
+        shell: bash -el {0} # a login shell has the tools of the conda environment
+    steps:
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - uses: actions/setup-go@v5
+        with: { go-version: "1.26", check-latest: true }
+      - uses: actions/setup-node@v4
+        with: { node-version: 22, registry-url: "https://registry.npmjs.org" }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { environment-file: tests/tools/environment.yaml, environment-name: tools }
+
+      - name: Sign in to the registries
+        env:
+          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          npm whoami
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
+
+      - name: Build everything, and publish the files and the image
+        env:
+          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+        run: COCACHE_IMAGE="ghcr.io/${GITHUB_REPOSITORY,,}" goreleaser release --clean --timeout 50m
+
+      - name: Publish the chart
+        run: helm push "build/cocache-${GITHUB_REF_NAME#v}.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
+
+      - name: Publish the npm client
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: npm publish "./build/cocache-client-${GITHUB_REF_NAME#v}.tgz" --access public
