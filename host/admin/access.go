@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -13,8 +14,12 @@ import (
 // requests are not limited.
 func (c *call) admit(scope tenant.Scope, allNamespaces bool) *problem.Problem {
 	refused := c.authorize(scope, allNamespaces)
+	connections := c.connections
+	if c.op.kind == account.Removal { // a leaked token may hold all of the tenant's connections to the HTTP listener
+		connections = account.Admin
+	}
 	if refused == nil {
-		refused = c.client.Admit(c.service, c.connections, c.Request)
+		refused = c.client.Admit(c.service, connections, c.Request)
 	}
 	if refused == nil && !c.Resource.NamesKey() {
 		refused = c.client.TakeAdminRequest(c.Request.Context(), c.op.kind)

@@ -10,11 +10,13 @@ package admin
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"maps"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/admin/metrics"
@@ -140,6 +142,8 @@ func New(o Options) http.Handler {
 // and has no page, because tenants' values have the same origin there.
 func ForTenants(o Options) http.Handler {
 	own := routes()
+	delete(own, aNamespace+"/purge") // these two are for the namespaces of the configuration
+	delete(own, aNamespace+"/inherit")
 	for at, known := range own {
 		maps.DeleteFunc(known, func(_ string, op operation) bool { return op.whole })
 		if len(known) == 0 || !strings.HasPrefix(string(at), string(root)) {
@@ -161,7 +165,7 @@ func Probes(o Options) http.Handler {
 
 func newPlane(o Options, routes map[place]methods, listener string) *plane {
 	log := cmp.Or(o.Logger, slog.Default())
-	return &plane{service: o.Service, metrics: o.Metrics, access: o.Access, log: log, listenerName: listener,
+	return &plane{document: sync.OnceValue(func() json.RawMessage { return encodeDocument(routes) }), service: o.Service, metrics: o.Metrics, access: o.Access, log: log, listenerName: listener,
 		listener: request.Listener{Log: log, Observe: o.Metrics.Request}, guard: browser.New(o.Loopback, o.Hosts), routes: routes}
 }
 
@@ -176,10 +180,11 @@ type plane struct {
 	listenerName string // in metrics
 	connections  account.Listener
 	routes       map[place]methods
-	page         http.Handler // nil: none
-	level        Level        // nil: it stays
-	profiles     bool         // whether it serves them
-	tenantsOnly  bool         // it refuses the operator's tokens
+	document     func() json.RawMessage // of routes; anybody may ask for it
+	page         http.Handler           // nil: none
+	level        Level                  // nil: it stays
+	profiles     bool                   // whether it serves them
+	tenantsOnly  bool                   // it refuses the operator's tokens
 
 	logs        *tenantlog.Store
 	tenants     *tenants.Manager                                     // may be nil

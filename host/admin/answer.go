@@ -28,6 +28,10 @@ func (c *call) answerWith(status int, body any) *problem.Problem {
 		to = packed
 	}
 	c.WriteHeader(status)
+	if encoded, ok := body.(json.RawMessage); ok {
+		_, _ = to.Write(encoded) // as below
+		return nil
+	}
 	json.NewEncoder(to).Encode(body) // the client's connection is all that can fail
 	return nil
 }

@@ -14,7 +14,12 @@ import (
 	"github.com/cocache/cocache/host/problem"
 )
 
-func (c *call) openAPI() *problem.Problem { return c.answer(document(c.routes)) }
+func (c *call) openAPI() *problem.Problem { return c.answer(c.document()) }
+
+func encodeDocument(routes map[place]methods) json.RawMessage {
+	text, _ := json.Marshal(document(routes)) // it has only maps, lists and scalars
+	return text
+}
 
 // object is one of JSON.
 type object = map[string]any

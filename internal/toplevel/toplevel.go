@@ -13,10 +13,11 @@ import (
 const (
 	// slow is several times the cost of a whole load with pooled state.
 	slow = 5 * time.Millisecond
-	// The fastest run counts, because a busy machine delays some. After minRuns, no run starts
-	// once the budget is spent.
-	minRuns, maxRuns = 2, 5
-	budget           = 250 * time.Millisecond
+	// The fastest run counts, because a busy machine delays some. No run starts once the budget is
+	// spent, except that a first one is repeated unless it has taken maxDelay.
+	maxRuns  = 5
+	budget   = 250 * time.Millisecond
+	maxDelay = time.Second
 )
 
 // Measurement receives the time of one namespace's top level.
@@ -37,7 +38,7 @@ func Measure(ctx context.Context, namespace string, run func() (time.Duration, e
 		return
 	}
 	var fastest, total time.Duration
-	for n := 0; n < minRuns || n < maxRuns && total < budget; n++ {
+	for n := 0; n < maxRuns && total < budget || n == 1 && total < maxDelay; n++ {
 		took, err := run()
 		if err != nil || took < slow {
 			return

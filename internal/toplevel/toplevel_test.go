@@ -13,12 +13,13 @@ func TestOnlyAConsistentlySlowTopLevelIsReported(t *testing.T) {
 		runs      []time.Duration // in milliseconds; 0 fails
 		want      string
 	}{
-		"fast":              {"users", []time.Duration{1}, ""},
-		"delayed once":      {"users", []time.Duration{900, 1}, ""},
-		"slow":              {"users", []time.Duration{40, 22, 30, 25, 23}, "takes 22ms"},
-		"very slow":         {"users", []time.Duration{900, 800}, "takes 800ms"},
-		"failing":           {"users", []time.Duration{40, 0}, ""},
-		"another namespace": {"orgs", nil, ""},
+		"fast":                {"users", []time.Duration{1}, ""},
+		"delayed once":        {"users", []time.Duration{900, 1}, ""},
+		"slow":                {"users", []time.Duration{40, 22, 30, 25, 23}, "takes 22ms"},
+		"very slow":           {"users", []time.Duration{900, 800}, "takes 800ms"},
+		"slower than a delay": {"users", []time.Duration{9000}, "takes 9s"},
+		"failing":             {"users", []time.Duration{40, 0}, ""},
+		"another namespace":   {"orgs", nil, ""},
 	} {
 		ctx, m := Request(t.Context(), "users")
 		Measure(ctx, c.namespace, func() (time.Duration, error) {

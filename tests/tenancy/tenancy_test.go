@@ -31,6 +31,7 @@ func TestFleet(t *testing.T) {
 		t.Skip("starts Redis servers and several instances")
 	}
 	binary := servicetest.Build(t)
+	t.Run("tenant API", func(t *testing.T) { testTenantAPI(t, binary) })
 	for _, mode := range []string{"standalone", "cluster", "embedded"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()

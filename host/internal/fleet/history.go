@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/cocache/cocache/host/internal/concurrent"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -87,7 +88,8 @@ func (m *minute) add(name string, part namespaceMinute) {
 	m.Namespaces[name] = sum
 }
 
-// trim keeps maxReported namespaces: those with deployments, then with failures, then the busiest.
+// trim keeps maxReported namespaces. The tenants take turns, and each keeps those with deployments,
+// then those with failures, and then the busiest.
 func (m *minute) trim() {
 	if len(m.Namespaces) <= maxReported {
 		return
@@ -96,6 +98,13 @@ func (m *minute) trim() {
 		a, b := m.Namespaces[x], m.Namespaces[y]
 		return cmp.Or(cmp.Compare(len(b.Deployed), len(a.Deployed)), cmp.Compare(b.Failures, a.Failures), cmp.Compare(b.Reads, a.Reads), cmp.Compare(x, y))
 	})
+	turn, taken := make(map[string]int, len(names)), map[string]int{}
+	for _, name := range names {
+		tenant := nsname.Parse(name).Tenant
+		turn[name] = taken[tenant]
+		taken[tenant]++
+	}
+	slices.SortStableFunc(names, func(x, y string) int { return cmp.Compare(turn[x], turn[y]) })
 	kept := make(map[string]namespaceMinute, maxReported) // a map does not shrink
 	for _, name := range names[:maxReported] {
 		kept[name] = m.Namespaces[name]

@@ -159,3 +159,14 @@ func TestMinuteInRedisIsBoundedAndExpires(t *testing.T) {
 		t.Errorf("the key expires in %d s", ttl)
 	}
 }
+
+func TestBusyTenantLeavesRoomInTheHistory(t *testing.T) {
+	var m minute
+	for i := range maxReported {
+		m.add(fmt.Sprint("busy~id~n", i), namespaceMinute{Point: Point{Reads: 100, Failures: 1}})
+	}
+	m.add("quiet~id~users", namespaceMinute{Point: Point{Reads: 1}})
+	if m.trim(); len(m.Namespaces) != maxReported || m.Namespaces["quiet~id~users"].Reads != 1 {
+		t.Errorf("%d namespaces are kept, and of the quiet tenant %+v", len(m.Namespaces), m.Namespaces["quiet~id~users"])
+	}
+}

@@ -72,11 +72,12 @@ type protocols struct {
 
 // ServeHTTP serves the data API, the probes, the metrics, and the tenants' part of the admin API.
 func (h *Handlers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if strings.HasPrefix(r.URL.Path, "/v1/") { // probes must answer at once
+	forTenantAPI := strings.HasPrefix(r.URL.Path, "/admin/v1/")
+	if forTenantAPI || strings.HasPrefix(r.URL.Path, "/v1/") { // probes must answer at once
 		h.Lifecycle.AwaitStart()
 	}
 	p := h.active()
-	if p.tenantAPI != nil && strings.HasPrefix(r.URL.Path, "/admin/v1/") {
+	if forTenantAPI && p.tenantAPI != nil {
 		p.tenantAPI.ServeHTTP(w, r)
 		return
 	}
@@ -131,7 +132,7 @@ func (h *Handlers) build(view *registry.View) *protocols {
 		Page: web.Handler(), Tenants: h.Tenants, Logs: h.Logs, Deployments: h.Deployments.Status, Metrics: h.Metrics, Logger: h.Log, Level: h.LogLevel,
 	}
 	p.admin = admin.New(adminOptions)
-	if cfg.Listen.TenantAPI {
+	if cfg.Listen.TenantAPI && !starting { // until then, the data API refuses every request
 		onHTTP := adminOptions
 		onHTTP.Loopback, onHTTP.Hosts = isLoopback(cfg.Listen.HTTP), cfg.Listen.HTTP.Hosts
 		p.tenantAPI = admin.ForTenants(onHTTP)

@@ -1,0 +1,55 @@
+package tenancy
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net"
+	"net/http"
+	"testing"
+
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+const tenantAPIConfig = `version: 1
+listen: { http: { address: "${HTTP}", tenant-api: true }, admin: { address: "${ADMIN}" } }
+deploy: { key: the-key-of-this-instance, dir: state }
+shutdown: { delay: 0s }
+auth: { tokens: { platform: { sha256: %x, scopes: admin } } }
+tenants: { plans: { basic: { limits: { connections: 2 } } } }
+`
+
+// testTenantAPI covers what the scripts in tests/script cannot: requests that stay open, and those during a start.
+func testTenantAPI(t *testing.T, binary string) {
+	shell := servicetest.Shell{Dir: t.TempDir()}
+	config := servicetest.WriteFile(t, shell.Dir, "config.yaml", fmt.Sprintf(tenantAPIConfig, sha256.Sum256([]byte("platform"))))
+	p := shell.Start(t, binary, config)
+	servicetest.Do(t, p.Admin, "PUT /admin/v1/tenants/shop", `{"plan": "basic", "namespaces": {"users": {}}}`, "Authorization: Bearer platform")
+	issue := func(name, scope string) string {
+		issued := servicetest.Do(t, p.Admin, "POST /admin/v1/tenants/shop/tokens", fmt.Sprintf(`{"name": %q, "scopes": [%q]}`, name, scope), "Authorization: Bearer platform")
+		return "Authorization: Bearer " + servicetest.Decode[struct{ Token string }](t, issued.Body).Token
+	}
+	owner, leaked := issue("owner", "manage"), issue("leaked", "read")
+
+	servicetest.Eventually(t, "the leaked token holds all connections", func() bool {
+		conn, err := net.Dial("tcp", p.HTTP)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+		_, _ = fmt.Fprintf(conn, "POST /v1/namespaces/users/batch/get HTTP/1.1\r\nHost: localhost\r\n%s\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{", leaked)
+		return servicetest.Do(t, p.HTTP, "GET /admin/v1/tenants/shop", "", owner).Status == http.StatusServiceUnavailable
+	})
+	if r := servicetest.Do(t, p.HTTP, "DELETE /admin/v1/tenants/shop/tokens/leaked", "", owner); r.Status != http.StatusNoContent {
+		t.Errorf("the revocation gets %d %s", r.Status, r.Body)
+	}
+
+	p.Kill()
+	p = shell.Launch(t, binary, config)
+	servicetest.Eventually(t, "the tenant API answers", func() bool {
+		r, _ := servicetest.Try(p.HTTP, "GET /admin/v1/tenants/shop", "", owner) // it may not listen yet
+		if r.Status == http.StatusUnauthorized {
+			t.Fatal("a starting instance rejects a valid token")
+		}
+		return r.Status == http.StatusOK
+	})
+}
