@@ -185,7 +185,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	m.Register(h.tenants)
 	if h.region != nil {
 		m.Register(region.Metrics(h.region.Stats))
-		m.Register(h.mirror)
+		m.Register(mirror.Metrics(h.mirror.Followers))
 	}
 	m.Register(memory.BudgetMetrics(localBudget, h.loaders.BufferUsage))
 	m.State(h.operator.Metrics)

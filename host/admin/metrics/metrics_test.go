@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/memshare"
@@ -291,6 +292,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Register(region.Metrics(func() (regionlog.LogStats, []region.PeerStatus) {
 		return regionlog.LogStats{}, []region.PeerStatus{{Name: "us"}}
 	}))
+	m.Register(mirror.Metrics(func(context.Context) []mirror.Follower { return []mirror.Follower{{Name: "us"}} }))
 	m.LogLines(func() uint64 { return 0 })
 	text, _ := scrape(t, m, nil)
 	for _, found := range regexp.MustCompile(`(?m)^# TYPE (cocache_\w+)`).FindAllStringSubmatch(text, -1) {

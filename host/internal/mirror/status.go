@@ -133,18 +133,21 @@ var (
 		"Differences between the region and the home region that need the operator.", []string{"follower", "kind"}, nil)
 )
 
+// Metrics collects the state of the followers that a function such as Mirror.Followers returns.
+type Metrics func(context.Context) []Follower
+
 // Describe implements prometheus.Collector.
-func (*Mirror) Describe(out chan<- *prometheus.Desc) {
+func (Metrics) Describe(out chan<- *prometheus.Desc) {
 	out <- upDesc
 	out <- lagDesc
 	out <- problemsDesc
 }
 
 // Collect implements prometheus.Collector.
-func (m *Mirror) Collect(out chan<- prometheus.Metric) {
+func (followers Metrics) Collect(out chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
-	for _, f := range m.Followers(ctx) {
+	for _, f := range followers(ctx) {
 		up, lag := 0.0, f.LagSeconds
 		if f.State == Following {
 			up = 1
