@@ -93,8 +93,13 @@ func TestChartRefusesBadValues(t *testing.T) {
 		"resources.limits.cpu=null":                           "cpu",
 		"listeners.admin.enabled=false":                       "enabled",
 		"config.deploy.dir=/elsewhere":                        "dir",
-		"config.shutdown.timeout=5m":                          "shutdown",
-		"config.listen.http.address=unix:/elsewhere":          "address",
+		"config.shutdown.timeout=5m":                          "shutdown.timeoutSeconds",
+		"config.listen.http.address=unix:/elsewhere":          "listeners.http.service.port",
+		"resources.limits.memory=2GB":                         "memory",
+		"resources.requests.memory=512m":                      "memory",
+		"resources.limits.cpu=2cores":                         "cpu",
+		"persistence.size=2GB":                                "size",
+		"redis.address=valkey":                                "address",
 		"podMonitor.enabled=true,listeners.admin.tlsSecret=a": "podMonitor.tlsConfig.serverName",
 	} {
 		out, err := exec.Command(helmProgram(t), "template", "cocache", chart, "--set", values).CombinedOutput()
@@ -102,6 +107,12 @@ func TestChartRefusesBadValues(t *testing.T) {
 			t.Errorf("--set %s: %v, want an error that names %s:\n%s", values, err, named, out)
 		}
 	}
+}
+
+func TestNullRemovesAKeyOfTheConfiguration(t *testing.T) {
+	t.Parallel()
+	values := servicetest.WriteFile(t, t.TempDir(), "values.yaml", "config: { tenants: { plans: { basic: null, pro: {} } } }")
+	wantCounts(t, render(t, "-f", values), map[string]int{"basic:": 0, "pro: {}": 1})
 }
 
 func TestChangedConfigurationReplacesPods(t *testing.T) {

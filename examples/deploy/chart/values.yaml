@@ -19,7 +19,7 @@ redis:
   # host:port or a redis[s]:// URL. For Sentinel or Cluster, set config.redis instead.
   address: cocache-valkey:6379
 
-# Merged into the chart's config.yaml. Maps are merged, and lists are replaced.
+# Merged into the chart's config.yaml. Maps are merged, lists are replaced, and null removes a key.
 # The listeners' addresses, deploy.dir and shutdown belong to the chart.
 config: {}
 
