@@ -147,8 +147,13 @@ func (c *apiClient) failure(ctx context.Context, err error) error {
 
 // addressHint says what to change when a request did not reach the listener.
 func (c *apiClient) addressHint(err error) string {
-	if errors.As(err, new(x509.UnknownAuthorityError)) {
+	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "to trust a private CA, set SSL_CERT_FILE to its certificate"
+	case errors.Is(err, client.ErrNeedsTLS):
+		return fmt.Sprintf("start %s or %s with https://", c.flag, c.addressVariable)
+	case errors.Is(err, client.ErrProxyLimit):
+		return "ask its operator to raise the limit"
 	}
 	hint := fmt.Sprintf("check that %s or %s is the service's %s address", c.flag, c.addressVariable, c.setting)
 	if c.moreHint != "" {

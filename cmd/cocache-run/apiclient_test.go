@@ -31,6 +31,7 @@ func TestFailuresOnBothListeners(t *testing.T) {
 	}{
 		"no response":      {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, outcome{69, adminHint}, outcome{69, httpHint}},
 		"another server":   {answer(404, "<html>"), outcome{69, adminHint}, outcome{1, httpHint}},
+		"a proxy's limit":  {answer(413, "<html>"), outcome{69, "raise the limit\n"}, outcome{1, "raise the limit\n"}},
 		"no JSON":          {answer(200, "<html>"), outcome{69, adminHint}, outcome{1, httpHint}},
 		"an empty body":    {answer(200, ""), outcome{69, adminHint}, outcome{1, httpHint}},
 		"another listener": {answer(404, `{"code":"not-found"}`), outcome{1, adminHint}, outcome{1, httpHint}},
@@ -48,5 +49,15 @@ func TestFailuresOnBothListeners(t *testing.T) {
 				t.Errorf("%s: %s: exit %d, want %d with %q\n%s%s", name, command, code, want.code, want.text, stdout, stderr)
 			}
 		}
+	}
+}
+
+func TestPlainRequestToTLSListener(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	t.Cleanup(server.Close)
+	_, _, stderr := call(t, "", "deployments", "users", "--address", server.Listener.Addr().String())
+	if want := "the listener uses TLS; start --address or COCACHE_ADDRESS with https://"; !strings.Contains(stderr, want) {
+		t.Errorf("got %q, want %q", stderr, want)
 	}
 }

@@ -115,16 +115,16 @@ func candidates(node *kong.Node, before []string, current string) (all []candida
 			arguments++
 		}
 	}
-	name, _, hasValue := strings.Cut(current, "=")
+	name, value, hasValue := strings.Cut(current, "=")
 	switch flag := flagWithValue(node, name); {
 	case open != nil:
-		return enumCandidates("", open.Value)
+		return valueCandidates("", current, open.Value)
 	case flag != nil && hasValue:
-		return enumCandidates(name+"=", flag.Value)
+		return valueCandidates(name+"=", value, flag.Value)
 	case strings.HasPrefix(current, "-"):
 		return flagCandidates(node)
 	case arguments < len(node.Positional):
-		return enumCandidates("", node.Positional[arguments])
+		return valueCandidates("", current, node.Positional[arguments])
 	}
 	for _, child := range node.Children {
 		if !child.Hidden {
@@ -155,8 +155,12 @@ func flagCandidates(node *kong.Node) (all []candidate) {
 	return all
 }
 
-func enumCandidates(prefix string, v *kong.Value) (all []candidate) {
-	for _, word := range v.EnumSlice() {
+// valueCandidates returns the words of an enum, or of the tag "complete" for a value that is checked elsewhere.
+func valueCandidates(prefix, typed string, v *kong.Value) (all []candidate) {
+	if v.IsSlice() {
+		prefix += typed[:strings.LastIndex(typed, ",")+1]
+	}
+	for _, word := range append(v.EnumSlice(), strings.Split(v.Tag.Get("complete"), ",")...) {
 		if word != "" {
 			all = append(all, candidate{word: prefix + word})
 		}

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/host/author"
 )
 
 func TestCompletionCandidates(t *testing.T) {
@@ -25,6 +27,9 @@ func TestCompletionCandidates(t *testing.T) {
 		"serve --log-level=w":          "--log-level=warn",
 		"serve --log-level = w":        "warn",
 		"serve --log-level warn --j":   "--json",
+		"loader new --template ":       strings.Join(author.Templates(), " "),
+		"loader dev --state ":          "fresh pooled",
+		"token issue --scopes read,w":  "read,write",
 		"loader build -o -":            "",
 		"get users -- --":              "",
 		"no-such-command no-such-word": "",

@@ -28,7 +28,7 @@ type loaderCommands struct {
 
 type loaderNew struct {
 	Dir      string `arg:"" help:"Directory to create. It must not exist."`
-	Template string `required:"" placeholder:"NAME" help:"Template: go, ts, js, assemblyscript, c, rust or go-process (a process plug-in)."`
+	Template string `required:"" placeholder:"NAME" complete:"assemblyscript,c,go,go-process,js,rust,ts" help:"Template: go, ts, js, assemblyscript, c, rust or go-process (a process plug-in)."`
 	JSON     bool   `name:"json" help:"Print JSON."`
 }
 
@@ -101,8 +101,8 @@ type subject struct {
 // grants are what a loader gets that is in no configuration.
 type grants struct {
 	Entry          string            `placeholder:"FUNCTION" help:"Exported function of an Extism plug-in that loads a key (default: load)."`
-	State          string            `placeholder:"MODE" help:"Module state of a JS loader: fresh for every call (default) or pooled."`
-	Codec          string            `placeholder:"NAME" help:"Value encoding: json (default), string, msgpack or raw."`
+	State          string            `placeholder:"MODE" complete:"fresh,pooled" help:"Module state of a JS loader: fresh for every call (default) or pooled."`
+	Codec          string            `placeholder:"NAME" complete:"json,string,msgpack,raw" help:"Value encoding: json (default), string, msgpack or raw."`
 	Settings       map[string]string `mapsep:"none" placeholder:"NAME=TEXT" help:"Setting to pass to the loader. Repeatable."`
 	Secret         map[string]string `mapsep:"none" placeholder:"NAME=FILE" help:"Secret to read from a file and substitute for {{secret:NAME}} in requests. Repeatable."`
 	ExposeSecrets  bool              `help:"Let the loader's code read the secrets."`

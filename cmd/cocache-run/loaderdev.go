@@ -12,7 +12,7 @@ import (
 
 type loaderDev struct {
 	File         string   `arg:"" optional:"" help:"Script, Wasm module or process plug-in (default with --config: the namespace's file)."`
-	Config       string   `placeholder:"FILE" help:"Take the settings and grants of --namespace from this configuration file."`
+	Config       string   `placeholder:"FILE" help:"Take the settings and grants of --namespace from this configuration file or tenant's definition."`
 	Listen       string   `default:"127.0.0.1:8080" placeholder:"ADDRESS" help:"Address of the HTTP API, which needs no token (default: ${default})."`
 	Namespace    string   `placeholder:"NAME" help:"Name of the namespace (default: the name of the file's directory)."`
 	Store        []string `placeholder:"NAME" help:"Add an empty namespace that you can write to and the loader can read. Repeatable."`
@@ -52,5 +52,5 @@ func (d loaderDev) checkFlags() error {
 	case len(d.Store) > 0:
 		return misuse("--config cannot be combined with --store; add the store to the configuration and to loader.allow.namespaces")
 	}
-	return d.checkWithConfig(d.Namespace)
+	return grants{}.checkWithConfig(d.Namespace) // which flags apply depends on the file
 }

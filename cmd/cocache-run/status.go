@@ -28,6 +28,9 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 		}{status, routes})
 	}
 	rows := []string{strings.TrimSuffix(status.Status+": "+status.Reason, ": ")}
+	if status.Tenant != "" {
+		rows = append(rows, "tenant: "+status.Tenant)
+	}
 	if status.Redis.Warnings != nil {
 		for _, warning := range *status.Redis.Warnings {
 			rows = append(rows, "warning: "+warning)

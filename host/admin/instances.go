@@ -38,6 +38,7 @@ func (c *call) detailed(status Status) Status {
 // state adds the instances to the status. Probes and metrics omit them, which saves a Redis command.
 func (c *call) state() *problem.Problem {
 	status := c.detailed(c.service.Status(c.Request.Context()))
+	status.Tenant = c.client.Token().Tenant
 	if lister, ok := c.service.(instanceLister); ok && c.client.SeesAll() && status.Redis.Up {
 		if instances := lister.Instances(c.Request.Context()); instances != nil {
 			status.Instances = &instances

@@ -40,6 +40,8 @@ type Status struct {
 	Redis         Redis         `json:"redis"`
 	Subscription  Subscription  `json:"subscription"`
 	Configuration Configuration `json:"configuration"`
+	// Tenant is the tenant that the request's token belongs to, if any.
+	Tenant string `json:"tenant,omitempty"`
 	// Replication is nil unless a database has a replication section.
 	Replication *Replication `json:"replication,omitempty"`
 	// Region is nil without a region section.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host"
@@ -27,6 +28,7 @@ type DevOptions struct {
 	Namespace string
 	// Config is a configuration file from which Namespace takes its policy, settings and grants.
 	// The loader's file is then optional, and Grants and Stores must be empty.
+	// It may also be a tenant's definition, for which Grants may have Secrets, Networks and Databases.
 	Config string
 	// Stores are further namespaces, which start empty and which the loader may read.
 	Stores []string
@@ -91,7 +93,8 @@ type devServer struct {
 	tasks  sync.WaitGroup
 	runErr error // set by one of tasks
 
-	printing sync.Mutex
+	isDefinition atomic.Bool // Config is a tenant's definition
+	printing     sync.Mutex
 }
 
 // build reads the loader and its grants. It returns the files that they depend on.
@@ -113,10 +116,11 @@ func (d *devServer) build() (names []string, err error) {
 
 // buildProject is build for a namespace of a configuration.
 func (d *devServer) buildProject() ([]string, error) {
-	p, names, err := readProject(d.Config, d.Namespace)
+	p, names, err := readProject(d.Config, d.Namespace, d.grants)
 	if err != nil {
 		return names, err
 	}
+	d.isDefinition.Store(p.isDefinition)
 	if d.file, err = p.loaderFile(d.argument); err != nil {
 		return names, err
 	}
@@ -227,6 +231,8 @@ func (d *devServer) printf(format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
 	if d.Config == "" {
 		message = flagHints.Replace(message)
+	} else if d.isDefinition.Load() {
+		message = definitionHints.Replace(message)
 	}
 	d.Print(message)
 }

@@ -5,32 +5,75 @@ package author
 
 import (
 	"cmp"
+	"encoding/json"
+	"errors"
 	"maps"
+	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/config"
 )
 
-// project is a namespace in the user's own configuration.
+// project is a namespace in the user's own configuration, or in a tenant's definition.
 type project struct {
-	config    *config.Config
-	namespace config.Namespace
+	config       *config.Config
+	namespace    config.Namespace
+	isDefinition bool
 }
 
+// definitionHints rewrites advice about what the service supplies to a tenant.
+var definitionHints = strings.NewReplacer(
+	"change loader.allow.networks", "pass --allow-network CIDR",
+	"change loader.secrets", "pass --secret NAME=FILE",
+	"ask the operator to define it", "pass --database NAME=URL",
+)
+
 // readProject also returns the files that it depends on.
-func readProject(file, namespace string) (_ *project, names []string, _ error) {
-	cfg, err := config.Load(file, nil, nil)
+func readProject(file, namespace string, g Grants) (_ *project, names []string, _ error) {
+	cfg, err := readDefinition(file, namespace, g)
+	isDefinition := cfg != nil || err != nil
+	if isDefinition {
+		g.Secrets, g.Networks, g.Databases = nil, nil, nil
+	} else {
+		cfg, err = config.Load(file, nil, nil)
+	}
 	if cfg != nil {
 		names = cfg.Files
 	}
 	if err != nil {
 		return nil, names, err
 	}
+	if !reflect.ValueOf(g).IsZero() {
+		return nil, names, Misuse("--config cannot be combined with flags that configure the loader, such as --allow or --timeout; " +
+			"only a tenant's definition takes --secret, --allow-network and --database")
+	}
 	ns, err := findNamespace(cfg, namespace)
 	if err != nil {
 		return nil, names, err
 	}
-	return &project{cfg, ns}, names, nil
+	return &project{cfg, ns, isDefinition}, names, nil
+}
+
+// readDefinition is config.LoadDefinition, with g in place of the service.
+func readDefinition(file, namespace string, g Grants) (*config.Config, error) {
+	databases, err := g.databases()
+	if err != nil {
+		return nil, err
+	}
+	secrets := tree{}
+	for name, file := range g.Secrets {
+		secrets[name] = "${file:" + file + "}"
+	}
+	defaults := tree{"loader": tree{"allow": Grants{Networks: g.Networks}.allow()}}
+	supplied, _ := json.Marshal(tree{"version": 1, "databases": databases, "defaults": defaults, "secrets": secrets}) // only strings and maps
+	cfg, err := config.LoadDefinition(file, namespace, string(supplied))
+	if invalid, ok := errors.AsType[*config.Error](err); ok {
+		for i, f := range invalid.Faults {
+			invalid.Faults[i].Message = definitionHints.Replace(f.Message)
+		}
+	}
+	return cfg, err
 }
 
 // loaderFile returns the file on the command line, or else the configured one.

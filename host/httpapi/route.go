@@ -135,6 +135,10 @@ func (c *call) route() (op operation, refused *problem.Problem) {
 	c.scope = op.scope(c.client.Token())
 	if refused = c.client.Authorize(c.scope); refused == nil {
 		refused = c.admit(op)
+	} else if refused.Status == http.StatusForbidden && len(op.scopes) > 1 {
+		for _, other := range op.scopes[1:] { // Authorize has named the first
+			refused.Detail += " or " + string(other)
+		}
 	}
 	if refused != nil {
 		return op, refused

@@ -2,7 +2,9 @@ package script
 
 import (
 	"errors"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -186,6 +188,45 @@ export const load = async (key, ctx) => key.startsWith("call") ? String(++calls)
 	d.awaitValue("k", "us,first,acme")
 	d.save("project/users.js", `export const load = () => "saved"`)
 	d.awaitValue("k", "saved")
+}
+
+func TestDevTakesGrantsFromDefinition(t *testing.T) {
+	t.Parallel()
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "fetched") }))
+	t.Cleanup(origin.Close)
+	dir := t.TempDir()
+	definition := `plan: basic
+namespaces:
+  users:
+    codec: string
+    invalidate-on: { database: main, table: users, key: "{id}" }
+    loader:
+      deployable: true
+      settings: { api: "` + origin.URL + `", text: "${PLAIN}" }
+      secrets: { token: { expose: true }, unset: { expose: true } }
+      allow: { http: "` + origin.URL + `", namespaces: [orgs, notes] }
+  orgs: { loader: { js: { inline: "export const load = () => 'acme'" } } }
+  notes: { type: store }
+  unrelated: { loader: { sql: { database: main, query: "select 1" } } }
+routes: [{ host: shop.example.com, path: "/{id}", namespace: users, key: "{id}" }]
+`
+	servicetest.WriteFile(t, dir, "project/shop.yaml", definition)
+	servicetest.WriteFile(t, dir, "token", "first\n")
+	servicetest.WriteFile(t, dir, "users.js", `export const load = async (key, ctx) =>
+  [ctx.settings.text, ctx.secrets.token, await ctx.get("orgs", key), await (await fetch(ctx.settings.api)).text()].join()`)
+	flags := []string{"users.js", "--config", "project/shop.yaml", "--namespace", "users", "--secret", "token=token"}
+	d := startDevWithoutGrants(t, dir, flags...)
+	d.awaitStart()
+	d.get("k")
+	d.await(`pass --allow-network CIDR`)
+
+	d = startDevWithoutGrants(t, dir, append(flags, "--allow-network", "127.0.0.0/8")...)
+	d.awaitStart()
+	d.awaitValue("k", "${PLAIN},first,acme,fetched")
+	d.save("token", "second")
+	d.awaitValue("k", "${PLAIN},second,acme,fetched")
+	d.save("project/shop.yaml", strings.Replace(definition, "${PLAIN}", "saved", 1))
+	d.awaitValue("k", "saved,second,acme,fetched")
 }
 
 func TestDevShowsSourceLineOfTrap(t *testing.T) {

@@ -25,6 +25,12 @@ import (
 // ErrUnreachable: nobody answers at the address, or nobody who speaks HTTP.
 var ErrUnreachable = errors.New("cannot reach the admin API")
 
+// ErrNeedsTLS means that a listener with TLS got a plain request.
+var ErrNeedsTLS = errors.New("the listener uses TLS")
+
+// ErrProxyLimit means that a server other than the service refused a request for its size.
+var ErrProxyLimit = errors.New("a load balancer or proxy in front of the service limits the size of requests")
+
 // Problem is why the service did not do as it was asked.
 type Problem struct {
 	problem.Body
@@ -33,7 +39,11 @@ type Problem struct {
 
 // Error has a line for each fault in a configuration.
 func (p *Problem) Error() string {
-	text := fmt.Sprintf("%s (%s)", p.Detail, p.Code)
+	detail := p.Detail
+	if len(p.Errors) > 0 { // the detail may end with the first fault
+		detail = strings.TrimSuffix(detail, ": "+problem.Fault{Path: p.Errors[0].Path, Message: p.Errors[0].Message}.String())
+	}
+	text := fmt.Sprintf("%s (%s)", detail, p.Code)
 	for _, f := range p.Errors {
 		text += "\n" + f.String()
 	}

@@ -49,10 +49,18 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 	if seconds, err := strconv.ParseUint(resp.Header.Get("Retry-After"), 10, 31); err == nil {
 		p.RetryAfter = time.Duration(seconds) * time.Second
 	}
-	if json.NewDecoder(io.LimitReader(resp.Body, maxProblemBytes)).Decode(&p.Body) != nil || p.Code == "" {
-		return nil, fmt.Errorf("%s returned %s", c.base, resp.Status)
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxProblemBytes)) // the status is enough
+	if json.Unmarshal(text, &p.Body) == nil && p.Code != "" {
+		return nil, p
 	}
-	return nil, p
+	err = fmt.Errorf("%s returned %s", c.base, resp.Status)
+	switch {
+	case resp.StatusCode == http.StatusRequestEntityTooLarge:
+		err = fmt.Errorf("%w: %w", err, ErrProxyLimit)
+	case resp.StatusCode == http.StatusBadRequest && resp.TLS == nil && bytes.Contains(text, []byte("HTTPS")): // as Go and nginx answer
+		err = fmt.Errorf("%w: %w", err, ErrNeedsTLS)
+	}
+	return nil, err
 }
 
 // roundTrip sends a request with the token, and returns the response whatever its status.

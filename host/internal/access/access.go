@@ -124,7 +124,11 @@ func (r *Request[N]) AuthorizeTenant(name string) *problem.Problem {
 		return refused
 	}
 	if !r.SeesAll() && (name == "" || r.token.Tenant != name) {
-		return NoTenant()
+		refused := NoTenant()
+		if r.token.Tenant != "" {
+			refused.Detail += "; the token belongs to tenant " + r.token.Tenant
+		}
+		return refused
 	}
 	return nil
 }
