@@ -57,12 +57,12 @@ func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Proble
 	if refused == nil {
 		refused = c.client.Authorize(scope)
 	}
+	if refused == nil && c.path.tenant != "" {
+		refused = c.client.AuthorizeTenant(c.path.tenant)
+	}
 	if refused == nil && allNamespaces && !c.client.SeesAll() {
 		refused = &problem.Problem{Status: http.StatusForbidden, Code: "forbidden",
 			Detail: "this operation requires a token with access to all namespaces"}
-	}
-	if refused == nil && c.path.tenant != "" {
-		refused = c.client.AuthorizeTenant(c.path.tenant)
 	}
 	if refused != nil {
 		c.metrics.AuthFailed(c.listenerName)

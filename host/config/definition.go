@@ -2,6 +2,7 @@ package config
 
 import (
 	"os"
+	"slices"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
@@ -32,10 +33,9 @@ func LoadDefinition(file, namespace, supplied string) (*Config, error) {
 	c.value(r).Read(r.Reader, service.Without("secrets").With("namespaces", all))
 	r.databases, r.namespaces = c.Databases, nothing(root, "namespaces")
 
-	used := map[string]bool{}
-	markUsed(all, namespace, used)
+	used := plan.WithInputs(all, namespace)
 	for _, e := range all.Entries {
-		if used[e.Name] || len(used) == 0 { // for an unknown name, the caller can list the others
+		if slices.Contains(used, e.Name) || all.Get(namespace) == nil { // for an unknown name, the caller can list the others
 			e.Value = withSecrets(r.Reader, e.Value.Without("invalidate-on"), secrets)
 			r.namespaces.Entries = append(r.namespaces.Entries, e)
 		}
@@ -51,22 +51,4 @@ func LoadDefinition(file, namespace, supplied string) (*Config, error) {
 // isDefinition allows for the fields that tenant get adds, which include a version.
 func isDefinition(root *document.Node) bool {
 	return root.Get("namespaces") != nil && (root.Get("plan") != nil || len(root.Without("namespaces", "routes").Entries) == 0)
-}
-
-// markUsed marks a namespace and all that it reads.
-func markUsed(all *document.Node, name string, used map[string]bool) {
-	ns := all.Get(name)
-	if ns == nil || used[name] {
-		return
-	}
-	used[name] = true
-	for _, input := range []*document.Node{ns.Get("left"), ns.Get("right"), ns.Get("loader", "allow", "namespaces")} {
-		if input == nil {
-			continue
-		}
-		markUsed(all, input.Text, used)
-		for _, item := range input.Items {
-			markUsed(all, item.Text, used)
-		}
-	}
 }

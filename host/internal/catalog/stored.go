@@ -77,7 +77,7 @@ func (c *Catalog) readServable(cfg *config.Config, r Record) (own *config.Config
 	// A fault's path does not always name its namespace, so each is tried with only its inputs.
 	offline = map[string]problem.Fault{}
 	for _, e := range all.Entries {
-		inputs := withInputs(all, e.Name)
+		inputs := plan.WithInputs(all, e.Name)
 		_, faults := s.read(s.root.Only().With("namespaces", all.Only(inputs...)))
 		if len(faults) > 0 {
 			offline[e.Name] = faults[0]
@@ -88,23 +88,4 @@ func (c *Catalog) readServable(cfg *config.Config, r Record) (own *config.Config
 	s.screen.Offline = slices.Collect(maps.Keys(offline))
 	own, faults = s.read(s.root.With("namespaces", all.Without(s.screen.Offline...)))
 	return own, offline, faults
-}
-
-// withInputs returns a name, and those of all namespaces that its loader or join reads, directly or not.
-func withInputs(all *document.Node, name string) []string {
-	names := []string{name}
-	for i := 0; i < len(names); i++ {
-		ns := all.Get(names[i])
-		allowed := ns.Get("loader", "allow", "namespaces")
-		inputs := []*document.Node{ns.Get("left"), ns.Get("right"), allowed}
-		if allowed != nil {
-			inputs = append(inputs, allowed.Items...)
-		}
-		for _, input := range inputs {
-			if input != nil && input.Kind == document.Scalar && !slices.Contains(names, input.Text) {
-				names = append(names, input.Text)
-			}
-		}
-	}
-	return names
 }

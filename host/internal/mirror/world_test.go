@@ -208,11 +208,6 @@ func (s *site) stop() {
 	i.deployments.Close()
 }
 
-func (s *site) restart() {
-	s.stop()
-	s.start()
-}
-
 func (s *site) eval(script *l1.RecordScript, args ...string) []string {
 	s.w.Helper()
 	synctest.Wait()

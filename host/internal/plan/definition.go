@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 )
 
@@ -45,4 +46,24 @@ func (a *allowed) narrow(v field.Value) field.Value {
 		v.Variant = &field.Variant{Field: v.Variant.Field, Value: a.narrow(v.Variant.Value)}
 	}
 	return v
+}
+
+// WithInputs returns a name, and those of all namespaces that its loader or join reads, directly or not.
+// all is the namespaces section of a definition.
+func WithInputs(all *document.Node, name string) []string {
+	names := []string{name}
+	for i := 0; i < len(names); i++ {
+		ns := all.Get(names[i])
+		allowed := ns.Get("loader", "allow", "namespaces")
+		inputs := []*document.Node{ns.Get("left"), ns.Get("right"), allowed}
+		if allowed != nil {
+			inputs = append(inputs, allowed.Items...)
+		}
+		for _, input := range inputs {
+			if input != nil && input.Kind == document.Scalar && !slices.Contains(names, input.Text) {
+				names = append(names, input.Text)
+			}
+		}
+	}
+	return names
 }

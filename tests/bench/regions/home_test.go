@@ -129,7 +129,9 @@ func (b *bench) changeLatency(t *testing.T, sites []*site) {
 	}
 	for i, latencies := range [][]time.Duration{created, revoked} {
 		slices.Sort(latencies)
-		at := func(percent int) time.Duration { return latencies[(len(latencies)-1)*percent/100].Round(time.Millisecond) }
+		at := func(percent int) time.Duration {
+			return latencies[(len(latencies)-1)*percent/100].Round(time.Millisecond)
+		}
 		b.report(fmt.Sprintf("%s in all of three regions, %d times", []string{"A new tenant serves", "A revoked token fails"}[i], changes),
 			fmt.Sprintf("p50 %s, p99 %s, max %s", at(50), at(99), at(100)), "p99 within 3 s", at(99) <= 3*time.Second)
 	}
