@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"syscall"
 	"testing"
 
+	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
@@ -43,13 +45,18 @@ func testTenantAPI(t *testing.T, binary string) {
 		t.Errorf("the revocation gets %d %s", r.Status, r.Body)
 	}
 
+	// Without its Redis, the instance takes long enough to start that a request arrives meanwhile.
 	p.Kill()
-	p = shell.Launch(t, binary, config)
-	servicetest.Eventually(t, "the tenant API answers", func() bool {
-		r, _ := servicetest.Try(p.HTTP, "GET /admin/v1/tenants/shop", "", owner) // it may not listen yet
-		if r.Status == http.StatusUnauthorized {
-			t.Fatal("a starting instance rejects a valid token")
-		}
-		return r.Status == http.StatusOK
+	redis := redistest.Start(t)
+	redis.Signal(t, syscall.SIGSTOP)
+	defer redis.Signal(t, syscall.SIGCONT)
+	p = shell.Launch(t, binary, servicetest.WriteFile(t, shell.Dir, "config.yaml", servicetest.ReadFile(t, config)+fmt.Sprintf("redis: { addresses: %q }\n", redis.Addr)))
+	var first servicetest.Response
+	servicetest.Eventually(t, "the instance answers", func() bool {
+		first, _ = servicetest.Try(p.HTTP, "GET /admin/v1/tenants/shop", "", owner) // it may not listen yet
+		return first.Status != 0
 	})
+	if first.Status == http.StatusUnauthorized {
+		t.Error("a starting instance rejects a valid token")
+	}
 }
