@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds loader.wasm with Go. TinyGo produces a smaller module:
+# Builds loader.wasm with Go. TinyGo is untested, and has this command:
 #   tinygo build -target=wasip1 -buildmode=c-shared -o loader.wasm .
 # -trimpath and -buildvcs=false make the module the same in every checkout.
 set -eu
