@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -14,6 +15,9 @@ import (
 
 // maxShownValue is how many characters of a value explain prints without --json.
 const maxShownValue = 1000
+
+// tierNames are the words that explain prints for the tiers' names in the API.
+var tierNames = map[string]string{"l2": "memory", "l1": "Redis"}
 
 type explain struct {
 	keyArgument
@@ -76,19 +80,19 @@ func (s *sheet) entry(e entryDetails, state string) {
 // explained has a line for what a read would do, and one for each thing that is known.
 func explained(e admin.Explanation) string {
 	var text sheet
-	text.line("next read", e.Next+": "+e.Why)
+	text.line("next read", cmp.Or(tierNames[e.Next], e.Next)+": "+e.Why)
 	if n := e.NotCached; n != nil {
 		text.line("not cached", word(n.OnlyWithCredentials, "only for requests with credentials; ", "")+n.Reason+": "+n.Meaning)
 		text.line("remedy", n.Remedy)
 	}
-	text.line("l2", copied(e.L2)...)
+	text.line("memory", copied(e.L2)...)
 	if f := e.Flight; f != nil {
 		text.line("flight", fmt.Sprintf("%d readers waiting", f.Readers), word(f.Loading, "loader running", "loader not started"))
 	}
 	if e.PendingInvalidation {
 		text.line("pending", "an invalidation has not reached Redis yet")
 	}
-	text.line("l1", shared(e.L1)...)
+	text.line("Redis", shared(e.L1)...)
 	text.holder("lease", e.L1.Lease)
 	text.holder("refresh", e.L1.Refresh)
 	if e.L1.Prefix != nil {

@@ -25,10 +25,11 @@ Put ~--~ before a key or a value that starts with a dash.
 | Exit code | Meaning |
 |---|---|
 | 0 | Success. |
-| 1 | The command failed. |
+| 1 | The command failed, or found nothing. |
 | 2 | The command line is invalid. |
 | 69 | A service that the command needs cannot be reached. |
 | 78 | The configuration is invalid. |
+| 128 + n | The signal n ended the command. |
 `
 
 func TestCommandReference(t *testing.T) {

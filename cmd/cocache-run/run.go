@@ -49,7 +49,7 @@ type commands struct {
 	Invalidate invalidateCommand `cmd:"" help:"Invalidate keys or key prefixes, in Redis and in every instance."`
 	Warm       warmCommand       `cmd:"" help:"Load a list of keys into the cache, and report how many were stored."`
 
-	Explain       explain        `cmd:"" help:"Show a key's state in each cache tier of a running service, and what the next read would do."`
+	Explain       explain        `cmd:"" help:"Show a key's state in a running service's memory and in Redis, and what the next read would do."`
 	Status        statusCommand  `cmd:"" help:"Show whether a running service is ready, how its routes answer, and the instances of its fleet."`
 	Top           topTable       `cmd:"" help:"Show live statistics for the namespaces of a running service, busiest first."`
 	Reload        reload         `cmd:"" help:"Reload the configuration of a running service."`

@@ -98,7 +98,7 @@ func (f *fleet) testExpiredAnswers(t *testing.T) {
 		wantContains(t, "GET over RESP", command(t, f.b, "GET", namespace+":marked"), `"old"`)
 	}
 	expect(t, f.a, "GET if-error/keys/marked", "", `"loader-failed"`, latest)
-	wantContains(t, "explain", f.cli(t, "explain", "revalidate", "marked"), "next read  stale", "l1         expired", "may be served for")
+	wantContains(t, "explain", f.cli(t, "explain", "revalidate", "marked"), "next read  stale", "Redis      expired", "may be served for")
 	wantCounted(t, f.a, `cocache_expired_reads_total{cocache_namespace="slow",reason="soft-timeout"}`)
 
 	f.origin.answer("if-error/reloaded", http.StatusOK, `"new"`)
