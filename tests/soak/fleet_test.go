@@ -33,11 +33,12 @@ const (
 	timeout = time.Minute
 )
 
-// fleet is two instances of one region, one of another, and the servers that they use.
+// fleet is two instances of one region, one of a region that follows it, and the servers that they use.
 type fleet struct {
 	instances        [2]*instance
 	abroad           *instance
 	redis            *redistest.Server
+	abroadRedis      *redistest.Server
 	primary, standby *pgtest.Server
 	provider         *mockoidc.MockOIDC
 	database         *pgconn.PgConn
@@ -57,11 +58,12 @@ func startFleet(t *testing.T) *fleet {
 	pg := pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=1GB")
 	pg.Exec(t, "create table counters (id text primary key, n integer not null); create publication cocache for table counters")
 	f := &fleet{
-		redis:   redistest.Start(t),
-		primary: pg,
-		standby: pg.Standby(t),
-		origin:  startOrigin(t),
-		module:  servicetest.ReadFile(t, "../../loaders/wasm/testdata/guest-c/guest.wasm"),
+		redis:       redistest.Start(t),
+		abroadRedis: redistest.Start(t),
+		primary:     pg,
+		standby:     pg.Standby(t),
+		origin:      startOrigin(t),
+		module:      servicetest.ReadFile(t, "../../loaders/wasm/testdata/guest-c/guest.wasm"),
 	}
 	var err error
 	if f.database, err = pgconn.Connect(t.Context(), pg.URL); err != nil {
@@ -93,7 +95,7 @@ func startFleet(t *testing.T) *fleet {
 		"GOGC=100", // the live heap is derived from the collector's goal
 	}
 	home, abroad := servicetest.NewLink(t, 0), servicetest.NewLink(t, 0)
-	env = append(env, "STANDBY_URL="+f.standby.URL, "ISSUER="+f.provider.Issuer(), "ABROAD_REDIS="+redistest.Start(t).Addr,
+	env = append(env, "STANDBY_URL="+f.standby.URL, "ISSUER="+f.provider.Issuer(), "ABROAD_REDIS="+f.abroadRedis.Addr,
 		"HOME_URL=http://"+home.Addr, "ABROAD_URL=http://"+abroad.Addr, "PEER_TOKEN="+peerToken, fmt.Sprintf("PEER_DIGEST=%x", sha256.Sum256([]byte(peerToken))))
 	f.abroad = launch(t, binary, "abroad.yaml", env)
 	abroad.SetTargets(f.abroad.HTTP)

@@ -43,6 +43,25 @@ func uniqueKeys(r round) {
 	r.read(r.there, "unique/keys/"+key, r.origin.value(key))
 }
 
+// growingKeys reads new keys in a namespace without local limits. Two rounds exceed the memory
+// budget, so only eviction keeps the namespace within it. The short TTL bounds the keys in Redis.
+func growingKeys(r round) {
+	const (
+		budget     = 1 << 20  // limits.max-local-bytes
+		valueBytes = 20 << 10 // what the loader pads a key to
+	)
+	for i := range 32 {
+		key := fmt.Sprintf("growing-%d-%d", r.n, i)
+		value := key + strings.Repeat(".", valueBytes-len(key))
+		r.read(r.here, "growing/keys/"+key, value)
+		r.read(r.there, "growing/keys/"+key, value)
+	}
+	// The budget may be exceeded by 1/64.
+	if used := servicetest.Sum(r, r.here.metrics(r.T), `cocache_l2_bytes{cocache_namespace="growing"}`); used > budget+budget/64 {
+		r.Fatalf("round %d: the namespace holds %.0f bytes in memory, but the budget is %d", r.n, used, budget)
+	}
+}
+
 func invalidation(r round) {
 	key := r.key("changed", 21)
 	value := r.origin.change(key)
@@ -134,7 +153,7 @@ func routes(r round) {
 	for _, in := range r.instances {
 		servicetest.Eventually(r, "/"+key+" is a hit with the new value", func() bool {
 			got := servicetest.Do(r, in.Proxy, "GET /"+key, "")
-			return got.Body == value && strings.Contains(got.Header.Get("Cache-Status"), "; hit")
+			return got.Body == value && isHit(got)
 		})
 	}
 }

@@ -31,11 +31,14 @@ func administration(r round) {
 }
 
 // deployments ships a new script, a new module and another script, and then returns to the module.
+// The follower must run each of them too.
 func deployments(r round) {
 	const path = "deployed/keys/echo%2Fmodule"
 	want := "module"
-	switch r.n % 4 {
-	case 0, 2:
+	// A script needs a worker process. If one ran for half of the time, the median of the follower's
+	// memory would jump between two levels, so two more scripts end each cycle.
+	switch r.n % 6 {
+	case 0, 2, 4, 5:
 		want = "script " + strconv.Itoa(r.n)
 		r.expect(http.StatusCreated, r.here, "POST deployed/deployments?invalidate=true&try=trial",
 			fmt.Sprintf("export default { load: () => %q }", want), "Content-Type: text/javascript")
@@ -46,8 +49,9 @@ func deployments(r round) {
 	case 3:
 		r.expect(http.StatusCreated, r.here, "POST deployed/deployments/rollback?invalidate=true", "")
 	}
-	r.awaitValue(r.here, path, want)
-	r.awaitValue(r.there, path, want)
+	for _, in := range r.all() {
+		r.awaitValue(in, path, want)
+	}
 }
 
 func reloads(r round) {

@@ -29,7 +29,7 @@ func (r report) markdown(failed bool) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { b.WriteString(fmt.Sprintf(format, args...) + "\n") }
 	line("# Soak test\n")
-	line("Written by `./tests/run soak`. Two instances, and a third in another region, ran with Redis and PostgreSQL for %s, on %s/%s with %d CPUs and %s. The run %s.",
+	line("Written by `./tests/run soak`. Two instances, and a third in a region that follows theirs, ran with Redis and PostgreSQL for %s, on %s/%s with %d CPUs and %s. The run %s.",
 		r.duration, runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.Version(), verdict)
 
 	if len(r.trends) > 0 {
@@ -50,7 +50,7 @@ func (r report) markdown(failed bool) string {
 	}
 
 	line("\n## Counters\n")
-	line("These are sums over the first two instances. A counter at 0 fails the test.\n")
+	line("These are sums over the first two instances, unless they name the third. A counter at 0 fails the test.\n")
 	line("| Counter | Value |\n|---|--:|")
 	for _, c := range r.counters {
 		line("| `%s` | %.0f |", c.name, c.value)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
@@ -41,16 +42,24 @@ func (f *fleet) sample(t *testing.T) sample {
 		add("file descriptors", servicetest.Sum(t, metrics, "process_open_fds"), 0)
 		add("child processes", float64(len(tree)-1), 2)
 	}
-	info := f.redis.Do(t, "INFO")
-	return append(s,
-		reading{"Redis: memory (MiB)", find(info, redisMemory) / mebibyte, 0.5},
-		reading{"Redis: keys", find(info, redisKeys), 0},
-		reading{"Redis: connections", find(info, redisConnections), 2})
+	return slices.Concat(s, sampleRedis(t, f.redis, "Redis"), sampleRedis(t, f.abroadRedis, "follower's Redis"))
+}
+
+// countKeys leaves out the usage records of deleted tenants, which Redis must keep for 90 days.
+const countKeys = `return 'keys=' .. redis.call('DBSIZE') - #redis.call('KEYS', '*!final-usage:*')`
+
+func sampleRedis(t *testing.T, server *redistest.Server, name string) sample {
+	info := server.Do(t, "INFO")
+	return sample{
+		{name + ": memory (MiB)", find(info, redisMemory) / mebibyte, 0.5},
+		{name + ": keys", find(server.Do(t, "EVAL", countKeys, "0"), redisKeys), 0},
+		{name + ": connections", find(info, redisConnections), 2},
+	}
 }
 
 var (
 	redisMemory      = regexp.MustCompile(`used_memory:(\d+)`)
-	redisKeys        = regexp.MustCompile(`db0:keys=(\d+)`)
+	redisKeys        = regexp.MustCompile(`keys=(\d+)`)
 	redisConnections = regexp.MustCompile(`connected_clients:(\d+)`)
 	anonymousKiB     = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
 )

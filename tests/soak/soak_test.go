@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package soak_test runs two instances with every feature in use, and a third in another region. It
-// checks their answers, and fails if their resource use grows. By default it only checks that each workload works.
+// Package soak_test runs two instances with every feature in use, and a third in a region that follows
+// theirs. It checks their answers, and fails if their resource use grows. By default it only checks that each workload works.
 package soak_test
 
 import (
@@ -40,7 +40,10 @@ var workloads = []workload{
 	{"hits and refreshes", 50 * time.Millisecond, hits},
 	{"batches", time.Second, batches},
 	{"keys that are read once", 250 * time.Millisecond, uniqueKeys},
+	{"keys beyond the memory budget", time.Second, growingKeys},
 	{"key and tag invalidation", 500 * time.Millisecond, invalidation},
+	{"prefix invalidation", time.Second, prefixes},
+	{"whole-namespace invalidation", 5 * time.Second, wholeNamespace}, // within limits.max-scans-per-minute
 	{"dependencies", time.Second, dependencies},
 	{"stale-while-revalidate", time.Second, revalidation},
 	{"origin failures", 2 * time.Second, originFailures},
@@ -49,8 +52,11 @@ var workloads = []workload{
 	{"SQL and change data capture", time.Second, changedRows},
 	{"sql loader and standby", time.Second, standbyRows},
 	{"routes and the http loader", 500 * time.Millisecond, routes},
+	{"route rules: a write invalidates a list", time.Second, listRules},
+	{"route rules: a short lifetime", 2 * time.Second, shortLifetime},
 	{"shared workers", 500 * time.Millisecond, sharedWorkers},
 	{"tenants", 5 * time.Second, tenantLifecycle},
+	{"home region", 5 * time.Second, homeRegion()},
 	{"JWTs", 500 * time.Millisecond, identityTokens},
 	{"another region", 250 * time.Millisecond, otherRegion},
 	{"stores and joins", time.Second, stores},
@@ -76,6 +82,11 @@ var evidence = []string{
 	`cocache_loads_total{outcome="error"}`,
 	`cocache_loader_fetches_total`,
 	`cocache_writes_total{op="invalidate-tag"}`,
+	`cocache_writes_total{op="invalidate-prefix"}`,
+	`cocache_resets_total{cause="manual",cocache_namespace="emptied"}`,
+	`cocache_writes_total{cocache_namespace="shop",op="invalidate-tag"}`,
+	`cocache_reads_total{cocache_namespace="shop",outcome="value",source="l2"}`,
+	`cocache_l2_evictions_total{cocache_namespace="growing"}`,
 	`cocache_expired_reads_total{reason="stale-while-revalidate"}`,
 	`cocache_expired_reads_total{reason="stale-if-error"}`,
 	`cocache_replication_invalidations_total{kind="key"}`,
@@ -86,6 +97,8 @@ var evidence = []string{
 	`cocache_rate_limited_total`,
 	`cocache_deployments_total{outcome="deployed"}`,
 	`cocache_deployments_total{outcome="rolled_back"}`,
+	`cocache_tenant_changes_total{action="update"}`,
+	`cocache_tenant_changes_total{action="revoke-token"}`,
 	`cocache_tenant_changes_total{action="delete"}`,
 	`cocache_region_records_total`,
 	`cocache_standby_fallbacks_total`,
@@ -93,8 +106,17 @@ var evidence = []string{
 	`cocache_resp_commands_total`,
 }
 
+// followerEvidence lists the same for the instance in the other region.
+var followerEvidence = []string{
+	`cocache_follower_up`,
+	`cocache_auth_failures_total`,
+	`cocache_region_records_total`,
+	`cocache_writes_total{op="invalidate-prefix"}`,
+	`cocache_resets_total{cause="manual",cocache_namespace="emptied"}`,
+}
+
 // longEvidence lists counters that only a long run is certain to raise.
-var longEvidence = []string{`cocache_refreshes_total`, `cocache_l2_evictions_total`, `cocache_standby_queries_total`}
+var longEvidence = []string{`cocache_refreshes_total`, `cocache_l2_evictions_total{cocache_namespace="users"}`, `cocache_standby_queries_total`}
 
 func TestSoak(t *testing.T) {
 	if testing.Short() {
@@ -129,6 +151,10 @@ func TestSoak(t *testing.T) {
 	metrics := f.instances[0].metrics(t) + f.instances[1].metrics(t)
 	for _, selector := range selectors {
 		result.counters = append(result.counters, counter{selector, servicetest.Sum(t, metrics, selector)})
+	}
+	metrics = f.abroad.metrics(t)
+	for _, selector := range followerEvidence {
+		result.counters = append(result.counters, counter{"instance 3: " + selector, servicetest.Sum(t, metrics, selector)})
 	}
 	if long {
 		result.counters = append(result.counters, counter{"trace exports", float64(f.traceExports.Load())})

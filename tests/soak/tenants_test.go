@@ -34,9 +34,7 @@ func tenantLifecycle(r round) {
 		return got.Status == http.StatusOK && !strings.Contains(got.Body, name+"/echo")
 	})
 	r.read(r.here, path+"third", "third of "+name)
-	if got := r.here.send(r.T, "DELETE "+tenant, ""); got.Status != http.StatusNoContent && got.Status != http.StatusAccepted {
-		r.Fatalf("round %d: DELETE %s = %d %s", r.n, tenant, got.Status, got.Body)
-	}
+	r.deleteTenant(tenant)
 	r.await(r.there, "GET "+path+"first", func(got servicetest.Response) bool { return got.Status == http.StatusNotFound })
 }
 
@@ -63,4 +61,72 @@ func identityTokens(r round) {
 	r.read(r.here, "users/keys/"+key, r.origin.value(key), valid)
 	r.expect(http.StatusForbidden, r.here, "DELETE users/keys/"+key, "", valid)
 	r.expect(http.StatusUnauthorized, r.here, "GET users/keys/"+key, "", sign("other"))
+}
+
+// homeRegion takes a tenant through four rounds in the home region: it is created, changed, given a
+// new token in place of its first one, and deleted. Once the home region reports a change as
+// current, the follower must show it at the first attempt. Every tenant has a new name.
+//
+// The workload is a closure because later rounds need the token that an earlier one has issued.
+func homeRegion() func(round) {
+	const (
+		first  = `{"plan": "basic", "namespaces": {"carts": {"type": "store"}}}`
+		second = `{"plan": "basic", "namespaces": {"carts": {"type": "store"}, "orders": {"type": "store"}}}`
+	)
+	var bearer string
+	return func(r round) {
+		name := "copied-" + strconv.Itoa(r.n/4)
+		tenant, value := "/admin/v1/tenants/"+name, strconv.Quote(name)
+		switch r.n % 4 {
+		case 0:
+			r.expect(http.StatusCreated, r.here, "PUT "+tenant, first)
+			bearer = r.issueToken(tenant, "first")
+			r.awaitFollower(tenant)
+			r.expect(http.StatusNoContent, r.abroad, "PUT carts/keys/a", value, bearer)
+			r.expect(http.StatusNotFound, r.abroad, "PUT orders/keys/a", value, bearer)
+		case 1:
+			r.contains(r.expect(http.StatusConflict, r.abroad, "PUT "+tenant, second), "not-home-region")
+			r.expect(http.StatusOK, r.here, "PUT "+tenant, second)
+			r.awaitFollower(tenant)
+			r.expect(http.StatusNoContent, r.abroad, "PUT orders/keys/a", value, bearer)
+			r.read(r.abroad, "carts/keys/a", value, bearer)
+		case 2:
+			revoked := bearer
+			bearer = r.issueToken(tenant, "second")
+			r.expect(http.StatusNoContent, r.here, "DELETE "+tenant+"/tokens/first", "")
+			r.awaitFollower(tenant)
+			r.expect(http.StatusUnauthorized, r.abroad, "GET orders/keys/a", "", revoked)
+			r.read(r.abroad, "orders/keys/a", value, bearer)
+		case 3:
+			r.deleteTenant(tenant)
+			r.awaitFollower(tenant)
+			r.expect(http.StatusUnauthorized, r.abroad, "GET orders/keys/a", "", bearer)
+			r.expect(http.StatusNotFound, r.abroad, "GET "+tenant, "")
+		}
+	}
+}
+
+// issueToken returns the Authorization header of a new token.
+func (r round) issueToken(tenant, name string) string {
+	r.Helper()
+	var issued struct{ Token string }
+	r.decode(r.expect(http.StatusCreated, r.here, "POST "+tenant+"/tokens", fmt.Sprintf(`{"name": %q, "scopes": ["read", "write"]}`, name)), &issued)
+	return "Authorization: Bearer " + issued.Token
+}
+
+func (r round) deleteTenant(tenant string) {
+	r.Helper()
+	if got := r.here.send(r.T, "DELETE "+tenant, ""); got.Status != http.StatusNoContent && got.Status != http.StatusAccepted {
+		r.Fatalf("round %d: DELETE %s = %d %s", r.n, tenant, got.Status, got.Body)
+	}
+}
+
+// awaitFollower waits until the home region reports that the follower has a tenant's latest change.
+func (r round) awaitFollower(tenant string) {
+	r.Helper()
+	r.await(r.here, "GET "+tenant+"/regions", func(got servicetest.Response) bool {
+		var rollout struct{ Regions []struct{ State string } }
+		r.decode(got, &rollout)
+		return len(rollout.Regions) == 1 && rollout.Regions[0].State == "current"
+	})
 }

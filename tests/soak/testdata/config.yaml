@@ -6,6 +6,7 @@ listen:
   admin: { address: "${ADMIN}" }
   proxy: { address: "${PROXY}" }
 redis: { addresses: "${REDIS}", command-timeout: 20s }
+limits: { max-local-bytes: 1MiB }
 databases:
   main:
     url: "${DATABASE_URL}"
@@ -16,11 +17,12 @@ deploy: { key: "${DEPLOY_KEY}", dir: deployments, max-history: 4, max-per-minute
 auth:
   tokens:
     soak: { sha256: "${TOKEN_DIGEST}", namespaces: ["*"], scopes: [read, write, deploy, admin] }
-    peer: { sha256: "${PEER_DIGEST}", scopes: [replicate] }
+    peer: { sha256: "${PEER_DIGEST}", scopes: [replicate, replicate-tenants] }
   oidc:
     jobs: { issuer: "${ISSUER}", audience: cocache, rules: [{ claims: { sub: "*" }, namespaces: [users], scopes: [read] }] }
 region:
   name: home
+  home: home
   log-length: 1000 # reached during the warm-up
   position-timeout: 30s
   peers: { abroad: { url: "${ABROAD_URL}", token: "${PEER_TOKEN}" } }
@@ -29,6 +31,15 @@ tenants:
   plans: { basic: { defaults: { ttl: 30s, lease-ttl: 1m, loader: { limits: { timeout: 30s } } } } }
 routes:
   - { path: /pages/, namespace: pages }
+  - &rules
+    path: /products
+    namespace: shop
+    ttl: { override: 1h }
+    tags: [products]
+    query: { ignore: ["utm_*"] }
+    cookies: { ignore: ["_ga*"] }
+  - { <<: *rules, path: "/products/{id}", tags: ["product:{id}"], invalidates: [products, "product:{id}"] }
+  - { <<: *rules, path: /offers/, ttl: { override: 1s }, tags: [offers] }
 
 x-loader: &loader
   settings: { origin: "${ORIGIN}", revision: "@revision@" }
@@ -49,12 +60,20 @@ defaults:
   lease-ttl: 1m
   lease-wait: 30s
   loads: { timeout: 1m, queue-wait: 30s }
-  local: { max-entries: 50 }
 
 namespaces:
-  users: { tags: true, refresh-window: 10s, loader: *script }
+  users: { tags: true, refresh-window: 10s, local: { max-entries: 50 }, loader: *script }
   orgs: { tags: true, loader: *script }
-  unique: { ttl: 2s, tags: true, compress: { kind: zstd, min-bytes: 64 }, loader: *script }
+  unique: { ttl: 2s, tags: true, local: { max-entries: 50 }, compress: { kind: zstd, min-bytes: 64 }, loader: *script }
+  growing:
+    ttl: 5s
+    codec: string
+    compress: { kind: zstd } # keeps Redis's memory small, so that a leak there stands out
+    loader:
+      js: { inline: "export const load = (key) => key.padEnd(20 * 1024, '.')", isolation: shared }
+      limits: { timeout: 30s }
+  catalog: { ttl: forever, tags: true, loader: *shared }
+  emptied: { ttl: 1h, tags: true, loader: *shared }
   revalidated: { ttl: 200ms, stale-while-revalidate: 1h, loader: *script }
   outages: { ttl: 200ms, stale-if-error: 1h, loader: *script }
   profiles:
@@ -77,6 +96,10 @@ namespaces:
       sql: { database: main, query: "select n from counters where id = $1" }
       limits: { timeout: 30s }
   pages:
+    loader:
+      http: { origin: "${ORIGIN}", default-ttl: 1h }
+      limits: { timeout: 30s }
+  shop:
     loader:
       http: { origin: "${ORIGIN}", default-ttl: 1h }
       limits: { timeout: 30s }
