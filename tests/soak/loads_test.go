@@ -48,9 +48,9 @@ func uniqueKeys(r round) {
 func growingKeys(r round) {
 	const (
 		budget     = 1 << 20  // limits.max-local-bytes
-		valueBytes = 20 << 10 // what the loader pads a key to
+		valueBytes = 40 << 10 // what the loader pads a key to
 	)
-	for i := range 32 {
+	for i := range 16 {
 		key := fmt.Sprintf("growing-%d-%d", r.n, i)
 		value := key + strings.Repeat(".", valueBytes-len(key))
 		r.read(r.here, "growing/keys/"+key, value)

@@ -70,7 +70,7 @@ namespaces:
     codec: string
     compress: { kind: zstd } # keeps Redis's memory small, so that a leak there stands out
     loader:
-      js: { inline: "export const load = (key) => key.padEnd(20 * 1024, '.')", isolation: shared }
+      js: { inline: "export const load = (key) => key.padEnd(40 * 1024, '.')", isolation: shared }
       limits: { timeout: 30s }
   catalog: { ttl: forever, tags: true, loader: *shared }
   emptied: { ttl: 1h, tags: true, loader: *shared }
