@@ -24,10 +24,9 @@ type hitWorkload struct {
 
 // hitSide is one cache with its measurements.
 type hitSide struct {
-	name    string
-	server  *harness.Server
-	seconds int    // of a round; 0 means 1
-	rate    series // per second
+	name   string
+	server *harness.Server
+	rate   series // per second
 }
 
 func (h *hitSide) String() string {
@@ -104,7 +103,7 @@ func (h *hitSide) verify(t *testing.T, token, document string) {
 // statuses and the number of bytes, and then one body.
 func (h *hitSide) measure(t *testing.T, token, document string) {
 	t.Helper()
-	run := harness.Wrk{Connections: connections, Seconds: max(h.seconds, 1), Token: token}.Run(t, h.url())
+	run := harness.Wrk{Connections: connections, Seconds: 1, Token: token}.Run(t, h.url())
 	if run.Successes == 0 || run.Errors > 0 || run.Bytes < run.Successes*int64(len(document)) {
 		t.Fatalf("%s: %+v; want no errors and at least %d bytes per response", h.name, run, len(document))
 	}

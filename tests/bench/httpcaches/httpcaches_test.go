@@ -1,14 +1,17 @@
 //go:build linux
 
-// Package httpcaches compares cocache-run with nginx, Varnish and redis-server on hits, and with Varnish on a mixed workload.
-// It takes about six minutes and needs varnishd, nginx, wrk, redis-server, redis-benchmark and clang:
+// Package httpcaches compares cocache-run with nginx, Varnish and redis-server. The first command measures the proxy
+// under a browser's traffic, and the second the key API. They need varnishd, nginx, wrk, h2load, redis-server,
+// redis-benchmark and clang:
 //
+//	go test -C tests/bench ./httpcaches -v -timeout 40m -traffic-results TRAFFIC.md
 //	go test -C tests/bench ./httpcaches -v -results RESULTS.md
 //
 // A missed target is marked in the table and does not fail the test. A wrong response does.
 package httpcaches
 
 import (
+	_ "embed"
 	"flag"
 	"fmt"
 	"os"
@@ -33,40 +36,50 @@ const (
 	connections = 64 // per server
 )
 
+//go:embed testdata/key-api-method.md
+var keyAPIMethod string
+
 type suite struct {
 	binary string
 	table  harness.Table
 	plot   plot
 }
 
-func TestHTTPCaches(t *testing.T) {
-	prereq.OptIn(t, *results != "", "-results FILE")
+func newSuite(t *testing.T) *suite {
 	if *rounds < 1 {
 		t.Fatalf("-rounds is %d; it must be at least 1", *rounds)
 	}
-	s := &suite{binary: *binary}
-	if s.binary == "" {
-		s.binary = harness.Build(t)
+	if *binary == "" {
+		return &suite{binary: harness.Build(t)}
 	}
+	return &suite{binary: *binary}
+}
+
+func TestHTTPCaches(t *testing.T) {
+	prereq.OptIn(t, *results != "", "-results FILE")
+	s := newSuite(t)
 	t.Run("hit-1KiB", func(t *testing.T) { s.hits(t, hitWorkload{name: "1 KiB hit", size: 1 << 10, target: 0.9, paced: true}) })
 	t.Run("hit-token", func(t *testing.T) {
 		s.hits(t, hitWorkload{name: "1 KiB hit with a token", size: 1 << 10, withToken: true, target: 0.9, paced: true})
 	})
 	t.Run("hit-100KiB", func(t *testing.T) { s.hits(t, hitWorkload{name: "100 KiB hit", size: 100 << 10, target: 0.8}) })
-	t.Run("route-cleartext", func(t *testing.T) { s.routeHits(t, false) })
-	t.Run("route-TLS", func(t *testing.T) { s.routeHits(t, true) })
 	t.Run("RESP", s.respHits)
 	t.Run("zipf", s.zipf)
-	if t.Failed() || len(s.plot) == 0 {
+	s.report(t, *results, "The key API beside nginx, Varnish and Redis", "-results RESULTS.md", keyAPIMethod)
+}
+
+// report writes the table to file, and the plot beside it.
+func (s *suite) report(t *testing.T, file, title, flags, method string) {
+	if t.Failed() {
 		return
 	}
-	plotFile := strings.TrimSuffix(*results, filepath.Ext(*results)) + ".svg"
-	page := fmt.Sprintf("# Beside nginx, Varnish and Redis\n\n`go test -C tests/bench ./httpcaches -v -results RESULTS.md` with %s on %d %s CPUs, which the caches share\n"+
-		"with the load generator, the origin and Redis. Rates and latencies are medians of %d rounds, and ratios are medians of the per-round ratios.\n"+
-		"[Performance](../../../docs/performance.md#beside-nginx-and-varnish) describes the method.\n\n%s\n![Throughput ratios of each round](%s)\n",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, &s.table, filepath.Base(plotFile))
-	t.Log("\n" + page)
-	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
+	plotFile := strings.TrimSuffix(file, filepath.Ext(file)) + ".svg"
+	page := fmt.Sprintf("# %s\n\n`go test -C tests/bench ./httpcaches -v %s` with %s on %d %s CPUs, which the caches share\n"+
+		"with the load generator, the origin and Redis. The servers take turns in %d rounds. Rates are medians of the rounds, and ratios are medians\n"+
+		"of the per-round ratios, with their range.\n\n%s\n![Throughput ratios of each round](%s)\n\n## Method\n\n%s",
+		title, flags, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, &s.table, filepath.Base(plotFile), method)
+	t.Log("\n" + s.table.String())
+	harness.Check(t, os.WriteFile(file, []byte(page), 0o644))
 	harness.Check(t, os.WriteFile(plotFile, s.plot.svg(), 0o644))
 }
 

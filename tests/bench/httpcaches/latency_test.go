@@ -4,6 +4,7 @@ package httpcaches
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -13,11 +14,15 @@ import (
 // latencies measures hits at half the throughput that Varnish has just reached. At saturation, a
 // latency would only show the length of the load generator's queue.
 func (s *suite) latencies(t *testing.T, name string, ours, nginx, varnish *hitSide, token, document string) {
-	load := harness.Paced{Connections: connections, Rate: varnish.rate.median() / 2, Duration: 2 * time.Second, Token: token}
+	load := harness.Paced{Connections: connections, Rate: varnish.rate.median() / 2, Duration: 2 * time.Second, Header: http.Header{},
+		Next: func() (string, string) { return harness.KeyPath(namespace, "k"), document }}
+	if token != "" {
+		load.Header.Set("Authorization", "Bearer "+token)
+	}
 	sides, p50, p99 := []*hitSide{nginx, varnish, ours}, map[*hitSide]series{}, map[*hitSide]series{}
 	for round := range *rounds {
 		for _, side := range rotated(sides, round) {
-			measured := load.Run(t, side.server, harness.KeyPath(namespace, "k"), document)
+			measured := load.Run(t, side.server)
 			p50[side] = append(p50[side], 1000*measured.Quantile(0.5).Seconds())
 			p99[side] = append(p99[side], 1000*measured.Quantile(0.99).Seconds())
 		}

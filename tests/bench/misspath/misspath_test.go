@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package misspath compares cache misses through cocache-run with Varnish, nginx and the last
+// Package misspath compares the misses of JS and Wasm loaders with Varnish, nginx and the first
 // release. It takes about three minutes and needs varnishd, nginx, wrk, redis-server and clang:
 //
 //	go test -C tests/bench ./misspath -v -results RESULTS.md
@@ -125,17 +125,10 @@ func (s *suite) measureLoader(t *testing.T, engine string, o *harness.Origin, co
 	return measureMisses(t, startCocache(t, s.binary, harness.Namespace("bench", engine, o)), o, connections)
 }
 
-// measureHTTPLoader compares a route to the built-in loader with Varnish.
-func (s *suite) measureHTTPLoader(t *testing.T, workload string, o *harness.Origin, connections int, varnish throughput, target float64) {
-	r := measureMisses(t, harness.StartRoute(t, s.binary, redistest.Start(t).Addr, o, nil), o, connections)
-	s.table.Target(workload+"`http` loader", r.versus(varnish), fmt.Sprintf("≥ %v × Varnish, no errors", target), r.rate >= target*varnish.rate && r.errors == 0)
-}
-
 func (s *suite) slowOrigin(t *testing.T) {
 	const workload = "50 ms origin, 200 connections: "
 	o := startOrigin(t, 50*time.Millisecond)
 	varnish := s.measurePeers(t, workload, o, 200)
-	s.measureHTTPLoader(t, workload, o, 200, varnish, 0.93)
 	for _, loader := range []struct{ name, engine string }{{"JS", harness.JSLoader(o, "ctx.fetch")}, {"Wasm (C)", harness.CLoader(t, o)}} {
 		r := s.measureLoader(t, loader.engine, o, 200)
 		s.table.Target(workload+loader.name, r.versus(varnish), "≥ 0.8 × Varnish, no errors, < 300 MiB", r.rate >= 0.8*varnish.rate && r.errors == 0 && r.mebibytes < 300)
@@ -146,7 +139,6 @@ func (s *suite) instantOrigin(t *testing.T) {
 	const workload = "instant origin, 32 connections: "
 	o := startOrigin(t, 0)
 	varnish := s.measurePeers(t, workload, o, 32)
-	s.measureHTTPLoader(t, workload, o, 32, varnish, 1)
 	for _, fetch := range []string{"ctx.fetch", "fetch"} {
 		r := s.measureLoader(t, harness.JSLoader(o, fetch), o, 32)
 		s.table.Target(workload+"JS with `"+fetch+"`", r.versus(varnish), "≥ 0.5 × Varnish", r.rate >= 0.5*varnish.rate)

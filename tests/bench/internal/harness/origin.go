@@ -21,15 +21,21 @@ type Origin struct {
 // StartOrigin serves JSON that may be cached for ten minutes, which is also cocache's default TTL.
 // It calls value with the last segment of the path, and responds after the delay.
 func StartOrigin(t *testing.T, delay time.Duration, value func(key string) string) *Origin {
-	o := &Origin{}
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		o.Requests.Add(1)
+	return startOrigin(t, func(w http.ResponseWriter, r *http.Request) {
 		body := value(path.Base(r.URL.Path))
 		time.Sleep(delay)
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 		w.Header().Set("Cache-Control", "max-age=600")
 		_, _ = io.WriteString(w, body) // clients disconnect at the end of a run
+	})
+}
+
+func startOrigin(t *testing.T, serve http.HandlerFunc) *Origin {
+	o := &Origin{}
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		o.Requests.Add(1)
+		serve(w, r)
 	}))
 	t.Cleanup(s.Close)
 	o.address = s.Listener.Addr().String()

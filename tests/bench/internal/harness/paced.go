@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"runtime"
 	"slices"
 	"testing"
@@ -22,7 +23,9 @@ type Paced struct {
 	Connections int
 	Rate        float64 // requests per second
 	Duration    time.Duration
-	Token       string // optional bearer token
+	Header      http.Header
+	// Next returns the path of a request, and the body that it must get.
+	Next func() (path, body string)
 }
 
 // Latencies are sorted.
@@ -34,22 +37,21 @@ func (l Latencies) Quantile(share float64) time.Duration { return l[int(share*fl
 // pacedConn has at most one request in progress.
 type pacedConn struct {
 	due      time.Time
+	body     string
 	received []byte
 }
 
-// Run requests a path, and checks that each response is a 200 with the body. It uses one thread
+// Run checks that each response is a 200 with the right body. It uses one thread
 // and ppoll, because Go's timers are only exact to a millisecond.
-func (p Paced) Run(t *testing.T, s *Server, path, body string) Latencies {
+func (p Paced) Run(t *testing.T, s *Server) Latencies {
 	t.Helper()
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	Check(t, unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0))
 
-	request := fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: %s\r\n", path, s.Address)
-	if p.Token != "" {
-		request = fmt.Appendf(request, "Authorization: Bearer %s\r\n", p.Token)
-	}
-	request = append(request, "\r\n"...)
+	var header bytes.Buffer
+	Check(t, p.Header.Write(&header))
+	var request []byte
 	fds, conns := make([]unix.PollFd, p.Connections), make([]pacedConn, p.Connections)
 	var idle []int
 	for i := range fds {
@@ -62,7 +64,9 @@ func (p Paced) Run(t *testing.T, s *Server, path, body string) Latencies {
 	latencies := make(Latencies, 0, total)
 	for sent := 0; len(latencies) < total; {
 		for ; sent < total && len(idle) > 0 && time.Until(due(sent)) <= 0; sent, idle = sent+1, idle[1:] {
-			conns[idle[0]].due = due(sent)
+			path, body := p.Next()
+			conns[idle[0]].due, conns[idle[0]].body = due(sent), body
+			request = fmt.Appendf(request[:0], "GET %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", path, s.Address, header.Bytes())
 			_, err := unix.Write(int(fds[idle[0]].Fd), request)
 			Check(t, err)
 		}
@@ -86,10 +90,10 @@ func (p Paced) Run(t *testing.T, s *Server, path, body string) Latencies {
 			c := &conns[i]
 			c.received = append(c.received, buffer[:n]...)
 			head, content, _ := bytes.Cut(c.received, []byte("\r\n\r\n"))
-			if len(content) < len(body) {
+			if len(content) < len(c.body) {
 				continue
 			}
-			if !bytes.HasPrefix(head, []byte("HTTP/1.1 200")) || string(content) != body {
+			if !bytes.HasPrefix(head, []byte("HTTP/1.1 200")) || string(content) != c.body {
 				t.Fatalf("unexpected response:\n%s", c.received)
 			}
 			latencies, idle, c.received = append(latencies, time.Since(c.due)), append(idle, i), c.received[:0]

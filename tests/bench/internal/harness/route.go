@@ -1,29 +1,27 @@
 package harness
 
 import (
-	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"path/filepath"
 	"testing"
 )
 
 // Certificate has the paths of a server's PEM files.
 type Certificate struct{ CertFile, KeyFile string }
 
-// NewCertificate writes net/http's test certificate for 127.0.0.1, and makes Get trust it until the test ends.
+// NewCertificate writes net/http's test certificate for 127.0.0.1, and makes this package's requests trust it.
 func NewCertificate(t *testing.T) *Certificate {
 	server := httptest.NewTLSServer(nil)
 	server.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
 	Check(t, err)
-	roots := x509.NewCertPool()
-	roots.AddCert(server.Certificate())
-	http.DefaultClient.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
-	t.Cleanup(func() { http.DefaultClient.Transport = nil })
+	transport.TLSClientConfig.RootCAs.AddCert(server.Certificate())
 	write := func(kind string, der []byte) string {
 		return WriteFile(t, "file.pem", string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
 	}
@@ -33,17 +31,17 @@ func NewCertificate(t *testing.T) *Certificate {
 // StartRoute starts an instance whose only route leads to an http loader for the origin. The server's
 // URLs are the route's. It uses TLS unless the certificate is nil.
 func StartRoute(t *testing.T, binary, redis string, o *Origin, c *Certificate) *Server {
-	proxy, api, encryption := freeAddress(t), freeAddress(t), ""
+	proxy, api, admin, encryption := freeAddress(t), freeAddress(t), freeAddress(t), ""
 	if c != nil {
 		encryption = fmt.Sprintf("tls: { cert-file: %q, key-file: %q }", c.CertFile, c.KeyFile)
 	}
-	s := start(t, api, binary, WriteFile(t, "config.yaml", fmt.Sprintf(`version: 1
-listen: { http: { address: %q }, proxy: { address: %q, %s } }
+	s := start(t, admin, binary, WriteFile(t, "config.yaml", fmt.Sprintf(`version: 1
+listen: { http: { address: %q }, admin: { address: %q }, proxy: { address: %q, %s } }
 redis: { addresses: [%q] }
 routes: [{ path: /, namespace: site }]
 namespaces: { site: { loader: { http: { origin: %q } } } }
-`, api, proxy, encryption, redis, o.URL())))
-	s.Address, s.keyAPI, s.encrypted = proxy, api, c != nil
+`, api, admin, proxy, encryption, redis, o.URL())))
+	s.Address, s.Admin, s.keyAPI, s.encrypted = proxy, admin, api, c != nil
 	return s
 }
 
@@ -52,11 +50,20 @@ func (s *Server) KeyURL(path string) string {
 	return "http://" + s.keyAPI + KeyPath("site", url.PathEscape(path))
 }
 
-// StartNginxTLS is StartNginx with TLS 1.3, and with the cipher that Go selects.
+// StartNginxTLS is StartNginx with HTTP/2 and TLS 1.3, and with the cipher that Go selects.
 func StartNginxTLS(t *testing.T, o *Origin, c *Certificate) *Server {
 	address := freeAddress(t)
-	s := startNginx(t, o, fmt.Sprintf("listen %s ssl; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.3; "+
+	s := startNginx(t, o, fmt.Sprintf("listen %s ssl http2; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.3; "+
 		"ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256; keepalive_requests 1000000;", address, c.CertFile, c.KeyFile), "")
 	s.Address, s.encrypted = address, true
 	return s
+}
+
+// StartBareTLS starts a net/http server that answers every request with one response, and does nothing else.
+func StartBareTLS(t *testing.T, c *Certificate, header http.Header, body string) *Server {
+	binary, address := filepath.Join(t.TempDir(), "bare"), freeAddress(t)
+	output(t, "go", "build", "-C", repository(t)+"/tests/bench/internal/harness/testdata/bare", "-buildvcs=false", "-o", binary, ".")
+	encoded, err := json.Marshal(header)
+	Check(t, err)
+	return startServer(t, &Server{Address: address, encrypted: true}, binary, address, c.CertFile, c.KeyFile, string(encoded), body)
 }

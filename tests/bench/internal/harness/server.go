@@ -4,6 +4,8 @@ package harness
 
 import (
 	"bytes"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,7 +27,7 @@ type Server struct {
 	Startup time.Duration // until it was ready
 	Stop    func()        // may be called more than once
 
-	RESP, Admin, Proxy string // set by StartAllListeners
+	RESP, Admin, Proxy string // set if the server has that listener
 
 	encrypted bool
 	keyAPI    string // the address of the HTTP API, if Address is a route's
@@ -45,6 +47,11 @@ func KeyPath(namespace, key string) string { return "/v1/namespaces/" + namespac
 // start runs a command and waits until /readyz at address returns 200.
 func start(t *testing.T, address, program string, args ...string) *Server {
 	t.Helper()
+	return startServer(t, &Server{Address: address}, program, args...)
+}
+
+func startServer(t *testing.T, s *Server, program string, args ...string) *Server {
+	t.Helper()
 	var log bytes.Buffer
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = &log, &log
@@ -52,10 +59,10 @@ func start(t *testing.T, address, program string, args ...string) *Server {
 	Check(t, cmd.Start())
 	exited := make(chan error, 1)
 	go func() { exited <- cmd.Wait() }()
-	s := &Server{Address: address, PID: cmd.Process.Pid, Stop: sync.OnceFunc(func() {
+	s.PID, s.Stop = cmd.Process.Pid, sync.OnceFunc(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // it may have exited already
 		<-exited
-	})}
+	})
 	t.Cleanup(s.Stop)
 	for {
 		_, err := Get(s.URL("/readyz"), "")
@@ -70,6 +77,12 @@ func start(t *testing.T, address, program string, args ...string) *Server {
 	}
 }
 
+// transport keeps the connections of concurrent callers open.
+var (
+	transport = &http.Transport{MaxIdleConnsPerHost: 64, TLSClientConfig: &tls.Config{RootCAs: x509.NewCertPool()}}
+	client    = &http.Client{Transport: transport}
+)
+
 // Get returns the body of a 200 response. It sends the bearer token unless that is empty.
 func Get(url, token string) (string, error) {
 	request, err := http.NewRequest(http.MethodGet, url, nil)
@@ -79,7 +92,7 @@ func Get(url, token string) (string, error) {
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
-	response, err := http.DefaultClient.Do(request)
+	response, err := client.Do(request)
 	if err != nil {
 		return "", err
 	}

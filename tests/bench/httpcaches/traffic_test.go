@@ -1,0 +1,150 @@
+//go:build linux
+
+package httpcaches
+
+import (
+	_ "embed"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/cocache/cocache/tests/bench/internal/harness"
+	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/redistest"
+)
+
+var trafficResults = flag.String("traffic-results", "", "measure the proxy under a browser's traffic, and write the report to this file and the plot beside it")
+
+//go:embed testdata/traffic-method.md
+var trafficMethod string
+
+// roundSeconds is how long one server runs in a round.
+const roundSeconds = 3
+
+// TestTraffic compares the proxy with nginx and Varnish, with requests and responses like those of a real site.
+func TestTraffic(t *testing.T) {
+	prereq.OptIn(t, *trafficResults != "", "-traffic-results FILE")
+	s := newSuite(t)
+	t.Run("hits", func(t *testing.T) {
+		for _, w := range []pageWorkload{
+			{id: "many", name: "100,000 URLs of 1 KiB", pages: 100_000, size: 1 << 10, target: 1},
+			{id: "one", name: "One URL of 1 KiB", pages: 1, size: 1 << 10, target: 0.9},
+			{id: "gzip", name: "10,000 URLs of 16 KiB in gzip", pages: 10_000, size: 16 << 10, target: 1},
+			{id: "TLS", name: "10,000 URLs of 1 KiB over TLS", pages: 10_000, size: 1 << 10, encrypted: true, target: 0.85},
+		} {
+			t.Run(w.id, func(t *testing.T) { s.pageHits(t, w) })
+		}
+		t.Run("HTTP2", s.http2Hits)
+	})
+	t.Run("misses", s.pageMisses)
+	t.Run("million", s.millionPages)
+	s.report(t, *trafficResults, "The proxy beside nginx and Varnish", "-timeout 40m -traffic-results TRAFFIC.md", trafficMethod)
+}
+
+// pageWorkload requests cached pages at random.
+type pageWorkload struct {
+	id, name    string
+	pages, size int
+	encrypted   bool
+	target      float64 // the share of the faster peer's throughput to reach
+}
+
+// startLargeVarnish gives Varnish room for every page. By default it keeps 100 MB.
+func startLargeVarnish(t *testing.T, o *harness.Origin) *harness.Server {
+	return harness.StartVarnish(t, o, "", "-s", "malloc,4G")
+}
+
+func (s *suite) pageHits(t *testing.T, w pageWorkload) {
+	site := harness.NewSite(w.size)
+	o := site.Start(t, 0)
+	var certificate *harness.Certificate
+	var peers []*hitSide
+	if w.encrypted {
+		certificate = harness.NewCertificate(t)
+		peers = []*hitSide{{name: "nginx", server: harness.StartNginxTLS(t, o, certificate)}}
+	} else {
+		peers = []*hitSide{{name: "nginx", server: harness.StartNginx(t, o, "")}, {name: "Varnish", server: startLargeVarnish(t, o)}}
+	}
+	ours := &hitSide{name: "cocache", server: harness.StartRoute(t, s.binary, redistest.Start(t).Addr, o, certificate)}
+	sides := append(peers, ours)
+	for _, side := range sides {
+		loadPages(t, site, side.server, w.pages)
+	}
+	for round := range *rounds {
+		for _, side := range rotated(sides, round) {
+			side.rate = append(side.rate, hitRate(t, site, o, side.server, w.pages))
+		}
+	}
+	describe := func(side *hitSide) string {
+		return fmt.Sprintf("%v, bodies of %d bytes, %.0f MiB", side, site.Verify(t, side.server, 0), side.server.Usage().Mebibytes)
+	}
+	faster := peers[0]
+	for _, peer := range peers {
+		s.table.Reference(w.name+": "+peer.name, describe(peer))
+		if peer.rate.median() > faster.rate.median() {
+			faster = peer
+		}
+	}
+	s.compare(w.name, ours, faster, describe(ours), w.target)
+}
+
+// compare adds the ratio of two sides' throughput to the table and the plot.
+func (s *suite) compare(workload string, ours, peer *hitSide, details string, target float64) {
+	speed := ours.rate.over(peer.rate)
+	s.table.Target(workload+": cocache", speed.times(peer.name)+": "+details, fmt.Sprintf("≥ %v × %s", target, peer.name), speed.median() >= target)
+	s.plot = append(s.plot, plotRow{workload + " / " + peer.name, speed, target})
+}
+
+// loadPages requests each page once.
+func loadPages(t *testing.T, site *harness.Site, server *harness.Server, pages int) {
+	var next atomic.Int64
+	var clients sync.WaitGroup
+	errs := make([]error, 32)
+	for i := range errs {
+		clients.Go(func() {
+			for page := next.Add(1) - 1; page < int64(pages) && errs[i] == nil; page = next.Add(1) - 1 {
+				_, errs[i] = site.Fetch(server, int(page))
+			}
+		})
+	}
+	clients.Wait()
+	harness.Check(t, errors.Join(errs...))
+}
+
+// hitRate measures one round. Comparing every body would make wrk the bottleneck, so it checks the
+// statuses and the number of bytes, and then one response.
+func hitRate(t *testing.T, site *harness.Site, o *harness.Origin, server *harness.Server, pages int) float64 {
+	t.Helper()
+	loads := o.Requests.Load()
+	run := harness.Wrk{Connections: connections, Seconds: roundSeconds, Script: harness.NumberedRequests(fmt.Sprintf("math.random(%d) - 1", pages))}.Run(t, server.URL("/"))
+	size := site.Verify(t, server, rand.IntN(pages))
+	if loads = o.Requests.Load() - loads; loads != 0 || run.Successes == 0 || run.Errors > 0 || run.Bytes < run.Successes*int64(size) {
+		t.Fatalf("%s: %+v and %d requests to the origin; want only hits of about %d bytes", server.Address, run, loads, size)
+	}
+	return run.Rate
+}
+
+func (s *suite) http2Hits(t *testing.T) {
+	const name = "One URL over HTTP/2 and TLS"
+	site, certificate := harness.NewSite(1<<10), harness.NewCertificate(t)
+	o := site.Start(t, 0)
+	ours := &hitSide{name: "cocache", server: harness.StartRoute(t, s.binary, redistest.Start(t).Addr, o, certificate)}
+	nginx := &hitSide{name: "nginx", server: harness.StartNginxTLS(t, o, certificate)}
+	bare := &hitSide{name: "`net/http`", server: harness.StartBareTLS(t, certificate, site.Header(0), site.Page(0))}
+	for round := range *rounds {
+		for _, side := range rotated([]*hitSide{ours, nginx, bare}, round) {
+			site.Verify(t, side.server, 0)
+			side.rate = append(side.rate, harness.H2load{Connections: 16, Streams: 8, Seconds: roundSeconds}.Run(t, side.server.URL(harness.SitePath+"0")))
+		}
+	}
+	if loads := o.Requests.Load(); loads != 2 {
+		t.Fatalf("the origin got %d requests; want one from each cache", loads)
+	}
+	s.table.Reference(name+": nginx", nginx)
+	s.table.Reference(name+": a bare `net/http` server", bare)
+	s.compare(name, ours, bare, fmt.Sprintf("%v, which is %s", ours, ours.rate.over(nginx.rate).times("nginx")), 0.9)
+}
