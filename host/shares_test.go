@@ -99,3 +99,19 @@ func TestLocalCachesShareOneBudget(t *testing.T) {
 		t.Errorf("%v of %v bytes are used after the reload", used, limit)
 	}
 }
+
+func TestOnlyAnExplicitLimitKeepsANamespaceBelowTheBudget(t *testing.T) {
+	if testing.Short() {
+		t.Skip("loads 75 MiB")
+	}
+	t.Parallel()
+	const large, keys = `export const load = () => "x".repeat(1 << 20)`, 70 // more than the Go library's default of 64 MiB
+	s := serve(t, "  unset: "+script("", large)+"  limited: "+script("local: { max-entries: 2 },", large)+"limits: { max-local-bytes: 100MiB }\n")
+	for i := range keys {
+		s.get("unset", strconv.Itoa(i))
+		s.get("limited", strconv.Itoa(i%5))
+	}
+	if unset, limited := s.metric(`cocache_l2_entries{cocache_namespace="unset"}`), s.metric(`cocache_l2_entries{cocache_namespace="limited"}`); unset != keys || limited > 3 {
+		t.Errorf("the namespaces have %v and %v entries", unset, limited)
+	}
+}

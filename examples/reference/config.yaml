@@ -397,11 +397,13 @@ namespaces:                                  # namespaces by name; required unle
     absent-ttl: 30s                          # how long "not found" is cached, or forever; off or 0s disables it
     ## error | absent: result of a read that has no loader to fall back on when Redis fails or an invalidation is pending
     unknown-read: error
-    local:                                   # the in-process cache (L2)
+    local:                                   # the copies in each instance's memory
       enabled: true                          # keep entries in process memory
       max-age: 5m                            # maximum age of a local entry
-      max-entries: 10000                     # maximum number of local entries
-      max-bytes: 64MiB                       # maximum total size of local keys and values
+      ## maximum number of entries in memory (default: only limits.max-local-bytes applies)
+      # max-entries: 100000
+      ## maximum total size of the keys and values in memory (default: only limits.max-local-bytes applies)
+      # max-bytes: 64MiB
       degraded-max-age: 10s                  # maximum age of an entry loaded while Redis was unavailable
     ## json | string | msgpack | raw: encoding of values, in Redis and in the APIs
     codec: json
@@ -450,7 +452,7 @@ namespaces:                                  # namespaces by name; required unle
     # rate-limit:
       # per-second: 2000                     # sustained rate in keys per second
       # burst: 500                           # maximum burst in keys (default: the value of per-second)
-    ## namespaces of one tenant have one share of CPU and memory (default: the namespace's name)
+    ## namespaces with the same name here have one share of CPU and memory; it creates no tenant (default: the namespace's name)
     # tenant: acme
     cpu: off                                 # the tenant's share of the CPU time of loaders; or off
     # cpu:

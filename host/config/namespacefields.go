@@ -38,8 +38,8 @@ func (r *reader) fit(n *document.Node, fields field.Section, kind string) *docum
 func (c *Config) namespacesValue(r *reader) field.Value {
 	return field.Value{
 		Shape: field.Named, Names: access.Names,
-		Fields: namespaceFields(nil, newNamespace("", policies.Cache, policy.Default())),
-		From:   namespaceDefaults(nil, newNamespace("", policies.Cache, policy.Default())),
+		Fields: namespaceFields(nil, newNamespace("", policies.Cache, withDefaults(policy.Policy{}))),
+		From:   namespaceDefaults(nil, newNamespace("", policies.Cache, withDefaults(policy.Policy{}))),
 		Read:   func(_ *field.Reader, n *document.Node) { r.namespaces = n },
 		Entries: func() field.Section {
 			var all field.Section
@@ -59,7 +59,7 @@ func (ns *Namespace) Value() field.Value {
 	v.Plain = func() field.Section {
 		plain := newNamespace(ns.Name, ns.Type(), policy.Policy{})
 		if ns.Join == nil {
-			plain.Policy = plain.Policy.WithDefaults()
+			plain.Policy = withDefaults(plain.Policy)
 		}
 		return namespaceFields(nil, plain).OfType(ns.Type())
 	}
@@ -69,7 +69,7 @@ func (ns *Namespace) Value() field.Value {
 // commonValue has the fields that defaults may have; they are read with the namespaces, and
 // nothing of them is left but there.
 func commonValue(r *reader) field.Value {
-	v := field.Nested(namespaceDefaults(nil, newNamespace("", policies.Cache, policy.Default()))).When(false)
+	v := field.Nested(namespaceDefaults(nil, newNamespace("", policies.Cache, withDefaults(policy.Policy{})))).When(false)
 	v.Read = func(_ *field.Reader, n *document.Node) { r.defaults = n }
 	return v
 }
@@ -88,7 +88,7 @@ func namespaceFields(r *reader, ns *Namespace) field.Section {
 		field.Of(append(slices.Clone(policies.Scalars), policies.SetStore),
 			field.Field{Name: "storage", Doc: "soft limit on what the namespace keeps in Redis, for all instances together", Value: ns.Storage.value()}),
 		field.Section{{Name: "rate-limit", Doc: "limit on the keys that clients request, per instance", Value: ns.RateLimit.value()}},
-		field.Section{{Name: "tenant", Doc: "namespaces of one tenant have one share of CPU and memory (default: the namespace's name)", Example: "acme", Value: ns.tenantValue()}},
+		field.Section{{Name: "tenant", Doc: "namespaces with the same name here have one share of CPU and memory; it creates no tenant (default: the namespace's name)", Example: "acme", Value: ns.tenantValue()}},
 		field.Of(append(slices.Clone(policies.Caches), policies.Join),
 			field.Field{Name: "cpu", Doc: "the tenant's share of the CPU time of loaders", Value: ns.CPU.value()}),
 		field.Of(append(slices.Clone(policies.Scalars), policies.SetStore),

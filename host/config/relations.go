@@ -18,7 +18,7 @@ func (r *reader) settle(n *document.Node, ns *Namespace) {
 	if l := ns.Loader; l != nil && ns.Policy.Loads.MaxConcurrent == 0 {
 		ns.Policy.Loads.MaxConcurrent = l.maxCalls() // more would wait for an instance, under a lease
 	}
-	ns.Policy = ns.Policy.WithDefaults()
+	ns.Policy = withDefaults(ns.Policy)
 	if r.stored {
 		lowerDependentFields(ns)
 	}
@@ -33,6 +33,13 @@ func (r *reader) settle(n *document.Node, ns *Namespace) {
 		r.settleSQL(n, ns)
 	}
 	r.idleFields(n, ns)
+}
+
+// withDefaults leaves the bounds of memory unset, because limits.max-local-bytes applies instead.
+func withDefaults(p policy.Policy) policy.Policy {
+	filled := p.WithDefaults()
+	filled.Local.MaxEntries, filled.Local.MaxBytes = p.Local.MaxEntries, p.Local.MaxBytes
+	return filled
 }
 
 // defaultMaxCalls is how many calls every engine runs at once if max-instances is not set.

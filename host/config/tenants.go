@@ -18,7 +18,7 @@ import (
 
 func (c *Config) tenantsValue() field.Value {
 	return c.Tenants.Value(func() field.Section {
-		return namespaceDefaults(nil, newNamespace("", policies.Cache, policy.Default()))
+		return namespaceDefaults(nil, newNamespace("", policies.Cache, withDefaults(policy.Policy{})))
 	})
 }
 
@@ -133,7 +133,7 @@ func (c *Config) tenantReader(errors *field.Reader, namespaces *document.Node) *
 
 // screenNamespaces returns the namespaces as the reader may see them.
 func (c *Config) screenNamespaces(s plan.Screen, all, routes *document.Node, secrets map[string]string) *document.Node {
-	known, limits := namespaceFields(nil, newNamespace("", policies.Cache, policy.Default())), s.AllMaximums()
+	known, limits := namespaceFields(nil, newNamespace("", policies.Cache, withDefaults(policy.Policy{}))), s.AllMaximums()
 	screened, defaults := all.Only(), s.Defaults()
 	for _, e := range all.Entries {
 		n := s.Namespace(e.Value, known)

@@ -140,7 +140,7 @@ type Options struct {
 	// CallerCountsReads leaves it to CountRead to count reads, for a caller that may read several keys
 	// for one answer, or may not use what it has read.
 	CallerCountsReads bool
-	// LocalShare is the service's memory budget for L2. The zero value is unlimited.
+	// LocalShare is the service's memory budget for L2. With one, the bounds in Policy.Local have no defaults.
 	LocalShare memshare.Share
 	// Region appends the writes of a cache to the log that other regions follow. The zero value logs nothing.
 	Region regionlog.Sharing
@@ -265,6 +265,9 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	}
 	rules := &entryrules.Rules{Policy: o.Policy.WithDefaults(), Generation: o.Generation, GraceOf: o.GraceOf}
 	p := &rules.Policy
+	if o.LocalShare.Budget != nil { // it takes the place of the default bounds
+		p.Local.MaxEntries, p.Local.MaxBytes = o.Policy.Local.MaxEntries, o.Policy.Local.MaxBytes
+	}
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
 	c.previewed = o.Previewed

@@ -2,8 +2,12 @@ package l2
 
 import "github.com/cocache/cocache/internal/memshare"
 
-// entryOverhead is the memory of an entry beyond its key and value, as measured by tests/bench.
-const entryOverhead = 160
+const (
+	// entryOverhead is the memory of an entry beyond its key and value, as measured by tests/bench.
+	entryOverhead = 160
+	// marksOverhead is that of its own Marks, with a guard or a derived form.
+	marksOverhead = 128
+)
 
 // SetShare charges the tier to a tenant's share of a memory budget, which applies in addition to
 // the tier's own bounds. Calls must not overlap with each other or with Close.
@@ -13,6 +17,9 @@ func (t *Tier) SetShare(share memshare.Share) { t.member.Join(share, &t.copies) 
 func (t *Tier) count(key string, c *Copy, sign int64) {
 	bytes := size(key, c)
 	t.bytes.Add(sign * bytes)
+	if c.Marks != nil && c.Marks != &responseMarks {
+		bytes += marksOverhead
+	}
 	t.member.Add(sign * (bytes + entryOverhead))
 }
 

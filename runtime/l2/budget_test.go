@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/memshare"
+	"github.com/cocache/cocache/runtime/stamp"
 )
 
 const testBudget = 1 << 20
 
-// sharing returns a tier whose own bounds are far above the budget.
+// sharing returns a tier without bounds of its own.
 func sharing(t *testing.T, b *memshare.Budget, tenant string) *Tier {
-	tier := tier(t, Options{MaxEntries: 100_000, MaxBytes: 64 << 20})
+	tier := New(Options{}, stamp.NewTable())
+	t.Cleanup(tier.Close)
 	tier.SetShare(memshare.Share{Budget: b, Tenant: tenant})
 	return tier
 }
@@ -124,5 +126,45 @@ func TestAShrunkTierAdmitsANewWorkingSet(t *testing.T) {
 	readAll("old", 850, 3)
 	if hits := readAll("new", 500, 20); hits < 450 {
 		t.Errorf("%d of 500 keys that fit into the budget are hits", hits)
+	}
+}
+
+func TestAnUnsetBoundDoesNotApply(t *testing.T) {
+	t.Parallel()
+	const stored = 12_000
+	value := strings.Repeat("v", 995)
+	for o, want := range map[Options]int{{}: stored, {MaxEntries: 100}: 100, {MaxBytes: 11_000_000}: 11_000} {
+		tier := New(o, stamp.NewTable())
+		for i := range stored {
+			tier.store(strconv.Itoa(10_000+i), value, time.Hour)
+		}
+		tier.copies.cache.Load().CleanUp()
+		if got := tier.Stats().Entries; got != want {
+			t.Errorf("%+v: %d entries, want %d", o, got, want)
+		}
+		tier.Close()
+	}
+}
+
+func TestPopularKeysSurviveAScanOfTenTimesTheBudget(t *testing.T) {
+	t.Parallel()
+	tier := sharing(t, memshare.New(testBudget), "tenant")
+	value, hits := strings.Repeat("v", 1<<10), 0
+	const popular, rounds = 400, 10
+	for round := range rounds {
+		hits = 0
+		for i := range 3 * popular {
+			if key := "popular" + strconv.Itoa(i%popular); tier.value(key) != value {
+				tier.store(key, value, time.Hour)
+			} else if i < popular {
+				hits++
+			}
+			tier.copies.cache.Load().CleanUp()
+		}
+		tier.fill("scan"+strconv.Itoa(round), 1)
+	}
+	checkFraction(t, "the tenant", 1, tier)
+	if hits < popular*9/10 {
+		t.Errorf("%d of %d popular keys are hits after a scan", hits, popular)
 	}
 }

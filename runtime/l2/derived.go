@@ -16,8 +16,6 @@ func (t *Tier) Attach(key, contentType, value string, d *httpvalue.Derived) {
 		return
 	}
 	defer t.member.MakeRoom(int64(d.Size()))
-	t.resetting.RLock()
-	defer t.resetting.RUnlock()
 	held, ok := copies.GetEntryQuietly(key) // its key does not share a request's memory
 	if !ok {
 		return
@@ -32,7 +30,7 @@ func (t *Tier) Attach(key, contentType, value string, d *httpvalue.Derived) {
 			return old, otter.CancelOp
 		}
 		marks.Derived = d
-		c := &Copy{Kind: Value, Degraded: old.Degraded, Value: old.Value, Marks: &marks, Until: old.Until, L1Until: old.L1Until, Asked: old.Asked}
+		c := &Copy{Kind: Value, Degraded: old.Degraded, filtered: old.filtered, Value: old.Value, Marks: &marks, Until: old.Until, L1Until: old.L1Until, Asked: old.Asked}
 		c.refreshAt.Store(old.refreshAt.Swap(0))
 		t.count(key, c, 1)
 		return c, otter.WriteOp

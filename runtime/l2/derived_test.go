@@ -38,7 +38,7 @@ func TestAttachSkipsAReplacedValue(t *testing.T) {
 	}
 }
 
-// otter offers no way to pause InvalidateAll, so this race is repeated instead of staged.
+// otter offers no way to pause its iteration, so this race is repeated instead of staged.
 func TestAttachDoesNotOutliveReset(t *testing.T) {
 	const keys = 500
 	tr := tier(t, Options{})

@@ -9,9 +9,9 @@
 package l2
 
 import (
+	"cmp"
 	"math"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -39,7 +39,8 @@ func (k Kind) String() string { return kindNames[k] }
 // refresh point.
 type Copy struct {
 	Kind      Kind
-	Degraded  bool // bypassed L1
+	Degraded  bool   // bypassed L1
+	filtered  uint32 // filters.count when it was stored
 	Value     string
 	Marks     *Marks       // nil: none, as most have
 	Until     Instant      // end of the copy
@@ -58,20 +59,27 @@ type Marks struct {
 	Derived     *httpvalue.Derived // see Tier.Attach
 }
 
-// NewMarks is nil where there are none. They share no memory with what they were cut from.
+// responseMarks are shared by all HTTP responses, which spares the garbage collector two objects for each.
+var responseMarks = Marks{ContentType: httpvalue.ContentType}
+
+// NewMarks is nil where there are none. They share no memory with what they were cut from, and must not be changed.
 func NewMarks(contentType string, version uint64, digest string) *Marks {
 	if contentType == "" && version == 0 && digest == "" {
 		return nil
+	}
+	if contentType == httpvalue.ContentType && version == 0 && digest == "" {
+		return &responseMarks
 	}
 	return &Marks{ContentType: strings.Clone(contentType), Version: version, Digest: strings.Clone(digest)}
 }
 
 // SetGuard makes the copy valid only while g holds. It must be called before Store.
 func (c *Copy) SetGuard(g *stamp.Guard) {
-	if c.Marks == nil {
-		c.Marks = &Marks{}
+	var marks Marks
+	if c.Marks != nil {
+		marks = *c.Marks
 	}
-	c.Marks.Guard = g
+	marks.Guard, c.Marks = g, &marks
 }
 
 // live reports whether the copy may be served (I11, I22).
@@ -112,7 +120,7 @@ func (i Instant) Sub(j Instant) time.Duration {
 	return time.Duration(i - j)
 }
 
-// Options bound the tier.
+// Options bound the tier. A zero field sets no bound.
 type Options struct {
 	MaxEntries int
 	MaxBytes   int64 // of keys, values and content types
@@ -127,15 +135,15 @@ type Tier struct {
 	bytes   atomic.Int64  // of keys, values and content types
 	evicted atomic.Uint64 // copies that gave way for room
 	member  memshare.Member
-
-	// resetting excludes Attach during Reset, because InvalidateAll misses a copy that is replaced meanwhile.
-	resetting sync.RWMutex
+	filters atomic.Pointer[filters]
+	sweeper sweeper
 }
 
 // New makes an empty tier fenced by stamps.
 func New(o Options, stamps *stamp.Table) *Tier {
 	t := &Tier{stamps: stamps, epoch: time.Now().Add(-1)}
-	t.copies.tier = t
+	t.copies.tier, t.sweeper.tier = t, t
+	t.filters.Store(new(filters))
 	t.copies.SetMaximum(t.weigh(o))
 	return t
 }
@@ -154,10 +162,18 @@ func (t *Tier) options() *otter.Options[string, *Copy] {
 	}
 }
 
+// unbounded is more than any tier can hold, and small enough for otter's arithmetic.
+const unbounded = 1 << 60
+
 // weigh makes one weight keep both bounds: each copy weighs at least the share that
 // MaxEntries leaves it.
 func (t *Tier) weigh(o Options) (most uint64) {
-	share := max(o.MaxBytes/int64(o.MaxEntries), 1)
+	if o.MaxEntries == 0 {
+		t.share.Store(1)
+		return uint64(cmp.Or(o.MaxBytes, unbounded))
+	}
+	o.MaxBytes = cmp.Or(o.MaxBytes, unbounded)
+	share := min(max(o.MaxBytes/int64(o.MaxEntries), 1), math.MaxUint32)
 	t.share.Store(share)
 	return uint64(min(share*int64(o.MaxEntries), o.MaxBytes))
 }
@@ -199,18 +215,20 @@ func (t *Tier) Get(key string) (*Copy, Instant, bool) {
 	if copies == nil {
 		return nil, 0, false
 	}
+	filters := t.filters.Load() // first, because a sweep removes a copy before its filter
 	c, ok := copies.GetIfPresent(key)
 	if !ok {
 		return nil, 0, false
 	}
 	now := t.Now()
-	return c, now, c.live(now)
+	return c, now, c.live(now) && filters.pass(key, c)
 }
 
 // Store keeps a copy if no invalidation of the key's stripe came since noted,
 // and reports whether it did. A degraded copy never replaces a living one.
 func (t *Tier) Store(key string, noted stamp.Stamp, c *Copy) bool {
 	t.copies.regrow()
+	defer t.sweeper.stored()
 	defer t.member.MakeRoom(size(key, c) + entryOverhead) // outside the section, so that no invalidation waits for it
 	key, c.Value = detach(key, c.Value)
 	stored := false
@@ -220,6 +238,7 @@ func (t *Tier) Store(key string, noted stamp.Stamp, c *Copy) bool {
 				return
 			}
 		}
+		c.filtered = t.filters.Load().count
 		t.count(key, c, 1)
 		t.copies.Set(key, c)
 		stored = true
@@ -241,28 +260,6 @@ func (t *Tier) Drop(key string, noted stamp.Stamp) {
 	t.stamps.Store(noted, func() { t.copies.Invalidate(key) })
 }
 
-// Reset drops every copy and outdates every stamp.
-func (t *Tier) Reset() {
-	t.stamps.BumpAll()
-	t.resetting.Lock()
-	defer t.resetting.Unlock()
-	t.copies.InvalidateAll()
-}
-
-// InvalidateMatching drops the copies whose keys match, and outdates every stamp. It visits all copies.
-func (t *Tier) InvalidateMatching(match func(key string) bool) {
-	t.stamps.Outdate()
-	t.resetting.Lock()
-	defer t.resetting.Unlock()
-	if copies := t.copies.cache.Load(); copies != nil {
-		for key := range copies.Keys() {
-			if match(key) {
-				copies.Invalidate(key)
-			}
-		}
-	}
-}
-
 // Stats are the tier's figures.
 type Stats struct {
 	Entries int
@@ -270,14 +267,14 @@ type Stats struct {
 	Evicted uint64
 }
 
-// Stats reads the figures; expired copies that nobody asked for since count
-// until they give way.
+// Stats reads the figures. Expired and invalid copies count until a sweep has removed them.
 func (t *Tier) Stats() Stats {
 	return Stats{Entries: t.copies.EstimatedSize(), Bytes: t.bytes.Load(), Evicted: t.evicted.Load()}
 }
 
 // Close ends the tier's background work, and releases its part of the budget.
 func (t *Tier) Close() {
+	t.sweeper.close()
 	t.member.Leave()
 	t.copies.StopAllGoroutines()
 }

@@ -6,12 +6,13 @@ func (t *Tier) Look(key string) (*Copy, Instant, bool) {
 	if copies == nil {
 		return nil, 0, false
 	}
+	filters := t.filters.Load()
 	e, ok := copies.GetEntryQuietly(key)
 	if !ok {
 		return nil, 0, false
 	}
 	now := t.Now()
-	return e.Value, now, e.Value.live(now)
+	return e.Value, now, e.Value.live(now) && filters.pass(key, e.Value)
 }
 
 // RefreshAt is when a hit should start a refresh; ok is false when none should.

@@ -139,8 +139,8 @@ type Local struct {
 	Disabled       bool
 	MaxAge         time.Duration // of a copy that L1 holds too; 5m; never Forever
 	DegradedMaxAge time.Duration // of a copy that bypassed L1; 10s; never Forever
-	MaxEntries     int           // 10,000
-	MaxBytes       int64         // keys and values; 64 MiB
+	MaxEntries     int           // 10,000; no bound in the service, whose namespaces share a budget
+	MaxBytes       int64         // keys and values; 64 MiB; no bound in the service
 }
 
 // Loads bounds the calls of the loader.

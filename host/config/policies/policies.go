@@ -40,12 +40,14 @@ func Kept(p *policy.Policy) field.Section {
 			{Name: "absent-ttl", Doc: "how long \"not found\" is cached, or forever; off or 0s disables it", Value: field.LifeOrOff(&p.AbsentTTL)},
 			{Name: "unknown-read", Doc: "result of a read that has no loader to fall back on when Redis fails or an invalidation is pending",
 				Value: field.OneOf(&p.UnknownRead, string(policy.ErrorUnknown), string(policy.AbsentUnknown))},
-			{Name: "local", Doc: "the in-process cache (L2)", Value: field.Nested(slices.Concat(
+			{Name: "local", Doc: "the copies in each instance's memory", Value: field.Nested(slices.Concat(
 				field.Section{
 					{Name: "enabled", Doc: "keep entries in process memory", Value: field.Not(&p.Local.Disabled)},
 					{Name: "max-age", Doc: "maximum age of a local entry", Value: field.Time(&p.Local.MaxAge)},
-					{Name: "max-entries", Doc: "maximum number of local entries", Value: field.Count(&p.Local.MaxEntries, 1)},
-					{Name: "max-bytes", Doc: "maximum total size of local keys and values", Value: field.Memory(&p.Local.MaxBytes)},
+					{Name: "max-entries", Doc: "maximum number of entries in memory (default: only limits.max-local-bytes applies)", Example: "100000",
+						Value: field.Unless(&p.Local.MaxEntries, field.Count(&p.Local.MaxEntries, 1))},
+					{Name: "max-bytes", Doc: "maximum total size of the keys and values in memory (default: only limits.max-local-bytes applies)", Example: "64MiB",
+						Value: field.Unless(&p.Local.MaxBytes, field.Memory(&p.Local.MaxBytes))},
 				},
 				field.Of(Caches, field.Field{Name: "degraded-max-age", Doc: "maximum age of an entry loaded while Redis was unavailable", Value: field.Time(&p.Local.DegradedMaxAge)}),
 			))},

@@ -16,7 +16,6 @@ var (
 	builtInDefaults = builtIn(`storage: { max-bytes: 256MiB }`)
 	builtInMaximums = builtIn(`
 storage: { max-bytes: 256MiB }
-local: { max-bytes: 64MiB, max-entries: 100000 }
 lease-ttl: 1m
 lease-wait: 1m
 loads: { timeout: 30s, max-concurrent: 256, max-queued: 4096, queue-wait: 30s, batch-window: 1s, batch-keys: 1000 }

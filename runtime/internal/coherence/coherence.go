@@ -70,8 +70,6 @@ type Namespace struct {
 	dormant     atomic.Bool                       // joined lazily and not read yet
 	unconfirmed unconfirmedWrites
 	lastWrites  writeTimes
-
-	searchRepaid atomic.Int64 // the l2.Instant at which dropPrefixes has its whole burst again
 }
 
 // New returns a Namespace that has yet to Join.

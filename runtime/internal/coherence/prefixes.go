@@ -12,7 +12,6 @@ import (
 	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/internal/witness"
-	"github.com/cocache/cocache/runtime/l2"
 )
 
 // prefixL1 is what prefixes add to L1.
@@ -80,27 +79,12 @@ func (n *Namespace) invalidateLocal(keys []string) {
 	}
 }
 
-// A search of L2 for prefixes runs on the goroutine that delivers the frames of all namespaces. Each
-// namespace may use 1/searchShare of the time for that, and up to searchBurst at once.
-const (
-	searchShare = 50
-	searchBurst = 50 * time.Millisecond
-)
-
 // dropPrefixes removes the matching entries from L2. It outdates all stamps, because a stripe does not
-// tell which keys its running loads and its dependents have. A namespace that has used up its time
-// loses all entries instead, which leaves little for the next frames to visit.
+// tell which keys its running loads and its dependents have.
 func (n *Namespace) dropPrefixes(prefixes []invalidation.Prefix) {
 	if slices.Contains(prefixes, invalidation.Everything) {
 		n.Reset(channel.Manual)
 		return
 	}
-	began := n.L2.Now()
-	repaid := max(l2.Instant(n.searchRepaid.Load()), began)
-	if repaid.Sub(began) > searchShare*searchBurst {
-		n.L2.Reset()
-		return
-	}
 	n.L2.InvalidateMatching(invalidation.Matcher(prefixes))
-	n.searchRepaid.Store(int64(repaid.Add(searchShare * n.L2.Now().Sub(began))))
 }

@@ -9,7 +9,7 @@ readiness: { require-redis: true }
 namespaces:
   outside: { type: cache, lease-ttl: 1s, refresh-window: 1s, loads: { timeout: 20s, batch-window: off, max-queued: 5 } }
   alone: { type: cache, loads: { batch-keys: 7 }, loader: { js: { inline: "x" }, allow: { networks: [10.0.0.0/8] } } }
-  far: { type: store, local: { enabled: false, max-age: 1m, max-entries: 10000 }, compress: { min-bytes: 2KiB } }
+  far: { type: store, local: { enabled: false, max-age: 5m, max-entries: 10000 }, compress: { min-bytes: 2KiB } }
   module: { type: cache, loader: { wasm: { file: ../good/users.wasm, abi: cocache, entry: find } } }
   program:
     type: cache

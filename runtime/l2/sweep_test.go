@@ -1,0 +1,167 @@
+package l2
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func withPrefix(prefix string) func(string) bool {
+	return func(key string) bool { return strings.HasPrefix(key, prefix) }
+}
+
+// holdSweeps keeps background sweeps from starting for an hour.
+func (t *Tier) holdSweeps() { t.sweeper.rest = t.Now().Add(time.Hour) }
+
+func (t *Tier) expect(test *testing.T, entries int, values map[string]string) {
+	test.Helper()
+	synctest.Wait()
+	for key, want := range values {
+		_, _, looked := t.Look(key)
+		if got := t.value(key); got != want || looked != (want != "-") {
+			test.Errorf("%s = %q, and Look finds it: %v; want %q", key, got, looked, want)
+		}
+	}
+	if got := t.Stats().Entries; got != entries {
+		test.Errorf("%d entries, want %d", got, entries)
+	}
+}
+
+func TestInvalidationsTakeEffectBeforeTheirSweep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		tr.holdSweeps()
+		for _, key := range []string{"a1", "a2", "a3", "b1", "c1"} {
+			tr.store(key, "old", 24*time.Hour)
+		}
+		tr.InvalidateMatching(withPrefix("a"))
+		tr.store("a2", "new", 24*time.Hour)
+		tr.store("a3", "new", 24*time.Hour)
+		tr.InvalidateMatching(withPrefix("b"))
+		tr.InvalidateMatching(withPrefix("a3"))
+		want := map[string]string{"a1": "-", "a2": "new", "a3": "-", "b1": "-", "c1": "old"}
+		tr.expect(t, 5, want)
+		time.Sleep(time.Hour)
+		tr.expect(t, 2, want)
+		if left := len(tr.filters.Load().matchers); left > 0 {
+			t.Errorf("hits still check %d invalidations", left)
+		}
+	})
+}
+
+func TestResetOfALargeTierVisitsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const entries = maxSweptAtOnce + 1
+		tr := tier(t, Options{MaxEntries: 2 * entries, MaxBytes: 1 << 30})
+		tr.holdSweeps()
+		for i := range entries {
+			tr.store(strconv.Itoa(i), "old", 24*time.Hour)
+		}
+		tr.Reset()
+		tr.store("1", "new", 24*time.Hour)
+		want := map[string]string{"0": "-", "1": "new"}
+		tr.expect(t, entries, want)
+		time.Sleep(time.Hour)
+		tr.expect(t, 1, want)
+	})
+}
+
+func TestTooManyInvalidationsDropEverything(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		tr.holdSweeps()
+		tr.store("k", "v", time.Hour)
+		for range maxFilters {
+			tr.InvalidateMatching(withPrefix("other"))
+		}
+		tr.expect(t, 1, map[string]string{"k": "v"})
+		tr.InvalidateMatching(withPrefix("other"))
+		tr.expect(t, 1, map[string]string{"k": "-"})
+	})
+}
+
+func TestTheCountOfInvalidationsMayWrapAround(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		tr.holdSweeps()
+		tr.filters.Store(&filters{count: 1<<32 - 1})
+		tr.store("a1", "old", time.Hour)
+		tr.InvalidateMatching(withPrefix("a"))
+		tr.store("a2", "new", time.Hour)
+		tr.expect(t, 2, map[string]string{"a1": "-", "a2": "new"})
+	})
+}
+
+func TestAnInvalidationDuringASweepOutlastsIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		tr.store("b1", "old", time.Hour)
+		visiting, resume := make(chan struct{}), make(chan struct{})
+		tr.addFilter(func(string) bool {
+			select {
+			case <-visiting:
+			default:
+				close(visiting)
+				<-resume
+			}
+			return false
+		})
+		go tr.sweep()
+		<-visiting
+		tr.addFilter(withPrefix("b"))
+		close(resume)
+		tr.expect(t, 1, map[string]string{"b1": "-"})
+	})
+}
+
+// If the read is delayed anywhere, the sweep runs meanwhile.
+func TestAReadDuringASweepGetsNoInvalidCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		tr.store("a1", "old", time.Hour)
+		tr.addFilter(withPrefix("a"))
+		read := make(chan string, 1)
+		go func() { read <- tr.value("a1") }()
+		synctest.Wait()
+		tr.sweep()
+		if got := <-read; got != "-" {
+			t.Errorf("read %q after its invalidation", got)
+		}
+	})
+}
+
+// If the invalidation is delayed anywhere, the store runs meanwhile.
+func TestAStoreDuringAnInvalidationIsNotTakenForALaterOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		noted, done := tr.stamps.Note("a1"), make(chan struct{})
+		go func() {
+			defer close(done)
+			tr.InvalidateMatching(withPrefix("a"))
+		}()
+		synctest.Wait()
+		tr.Store("a1", noted, &Copy{Value: "old", Until: Never})
+		<-done
+		tr.expect(t, 0, map[string]string{"a1": "-"})
+	})
+}
+
+func TestExpiredCopiesFreeTheirMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		tr.store("short", "v", time.Second)
+		tr.store("long", "v", time.Hour)
+		time.Sleep(sweepInterval)
+		tr.expect(t, 1, map[string]string{"long": "v"})
+		time.Sleep(time.Hour)
+		tr.expect(t, 0, nil)
+		if bytes := tr.member.Bytes(); bytes != 0 || tr.sweeper.scheduled.Load() {
+			t.Errorf("the empty tier has %d bytes, and a sweep is scheduled: %v", bytes, tr.sweeper.scheduled.Load())
+		}
+		tr.store("later", "v", time.Second)
+		time.Sleep(sweepInterval)
+		tr.expect(t, 0, nil)
+	})
+}
