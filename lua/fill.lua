@@ -9,22 +9,22 @@
 --   1 entry
 -- ARGV
 --   1 token      24 bytes, of the lease or refresh
---   2 state      V or M behind the entry's format, as in 1V
+--   2 renews     1 if the load is routine, 0 if it overrides the previous entry
 --   3 ttl        ms; -1: never expires; 0: already expired
---   4 tail       the entry from its version field on
+--   4 draft      the entry, with zeros from its token to its version
 --   5 versions   1 where they count, else 0
 --   6 keep       the key's expiry in Redis, ms: ttl and the grace period
---   7 renews     1 if the load is routine, 0 if it overrides the previous entry
 -- Replies
 --   stored now version id   id: the write ID of a renewal, else empty
 --   refused now    the key holds something else; nothing was done
 --   outdated now   the version is too old; a lease is given back, a refresh token stays
 -- Keeps: I1 I2 I4 I15 I26
-local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
+local function pad(n) return string.format('%06d%09d', (n - n % 1e9) / 1e9, n % 1e9) end -- %f is slow, and %d may have 32 bits
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = pad(now)
 
+-- For each key:
 local head = redis.pcall('GETRANGE', KEYS[1], '0', '166')
 if type(head) == 'table' then
   if string.find(head.err, 'WRONGTYPE', 1, true) then return {'refused', clock} end
@@ -32,8 +32,17 @@ if type(head) == 'table' then
 end
 if not string.find(head, '^\255\204[123]') or string.sub(head, 5, 28) ~= ARGV[1] then return {'refused', clock} end
 
+-- SETRANGE completes the draft, because Lua would copy and hash the whole value to join it to a header.
+local ttl = ARGV[3] + 0
+local times = string.sub(head, 29, 43) .. pad(ttl == -1 and 999999999999999 or now + ttl)
+if ttl > 0 and ARGV[5] == '0' and string.sub(head, 4, 4) == 'L' and string.sub(head, 109, 123) == '000000000000000' then -- the usual fill
+  redis.call('SET', KEYS[1], ARGV[4], 'PX', ARGV[6])
+  redis.call('SETRANGE', KEYS[1], '28', times)
+  return {'stored', clock, '0', ''}
+end
+
 local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\000000000000000000' -- no token (24 bytes) and no time (15)
-local tail, floor, floor_left = ARGV[4], '00000000000000000000000000000000000', 0
+local tail, floor, floor_left = string.sub(ARGV[4], 124, 167), '00000000000000000000000000000000000', 0
 if ARGV[5] == '1' then
   local least, lease = string.rep('0', 20), string.sub(head, 4, 4) == 'L'
   floor_left = tonumber(string.sub(head, 79, 93)) - now
@@ -58,7 +67,7 @@ if ARGV[3] == '0' then floor_left = math.max(floor_left, 1) end -- PX must be po
 
 local id, retained = '', string.sub(head, 94, 108) == '000000000000000' and tonumber(string.sub(head, 109, 123)) or 0
 -- A new version is no renewal, because its invalidation may still arrive and would be ignored.
-if ARGV[7] == '1' and (retained > now or string.sub(head, 4, 4) ~= 'L')
+if ARGV[2] == '1' and (retained > now or string.sub(head, 4, 4) ~= 'L')
   and (ARGV[5] ~= '1' or string.sub(tail, 1, 20) == string.sub(head, 124, 143)) then
   local count = (string.byte(head, 160) * 256 + string.byte(head, 161) + 1) % 65536
   id = string.sub(head, 144, 159) .. string.char(math.floor(count / 256), count % 256) .. string.sub(head, 162, 167)
@@ -67,11 +76,10 @@ end
 local retention, left = '000000000000000', floor_left
 if id ~= '' and retained > now then retention, left = pad(retained), math.max(left, retained - now) end
 
-local ends = ARGV[3] == '-1' and 999999999999999 or now + tonumber(ARGV[3])
-local entry = '\255\204' .. ARGV[2] .. string.sub(NONE, 1, 24) .. string.sub(head, 29, 43) .. pad(ends) .. floor .. '000000000000000' .. retention .. tail
 if ARGV[3] == '-1' then
-  redis.call('SET', KEYS[1], entry)
+  redis.call('SET', KEYS[1], ARGV[4])
 else
-  redis.call('SET', KEYS[1], entry, 'PX', left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left))
+  redis.call('SET', KEYS[1], ARGV[4], 'PX', left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left))
 end
+redis.call('SETRANGE', KEYS[1], '28', times .. floor .. '000000000000000' .. retention .. tail)
 return {'stored', clock, string.sub(tail, 1, 20), id}

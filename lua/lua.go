@@ -2,8 +2,8 @@
 // file per verb, and reads the header comment in which each states its
 // contract.
 //
-// A script is sent to Redis byte for byte as it stands in its file, so a SHA-1
-// seen in Redis can be found here. What the states and fields mean is written
+// A script is sent to Redis byte for byte as it stands in its file, or as [Batch]
+// returns it, so a SHA-1 seen in Redis can be found here. What the states and fields mean is written
 // in docs/internals/invariants.md. Scripts use nothing that differs between Redis 6.2
 // and later, Valkey and the in-process server: no cjson, struct, bit or
 // shebang line.

@@ -25,15 +25,20 @@
 --   foreign-type now             not a string
 -- Keeps: I2 I4 I8 I14 I15 I19 I26
 local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- literals, because string.rep would take a tenth of the script's time
-local function pad(n) return string.format('%06d%09d', math.floor(n / 1e9), n % 1e9) end -- %f is slow, and %d may have 32 bits
-local stale_until, floor_until, floor = 0, 0, '00000000000000000000000000000000000'
-
+local NOTHING = '0000000000000000000000000000000000000000000000000000000000000000000000000000000000000\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- a header from the floor on
+local function pad(n) return string.format('%06d%09d', (n - n % 1e9) / 1e9, n % 1e9) end -- %f is slow, and %d may have 32 bits
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = pad(now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
+-- For each key:
 local entry = redis.pcall('GETRANGE', KEYS[1], '0', ARGV[5]) -- which costs nothing beyond most
+if entry == '' and ARGV[2] ~= '' and ARGV[4] == '0' then -- the usual miss; NX tells it from an empty string
+  local lease = '\255\2041L' .. ARGV[2] .. clock .. pad(now + ARGV[3]) .. NOTHING
+  if redis.call('SET', KEYS[1], lease, 'PX', ARGV[3], 'NX') then return {'lease', clock, '', '0'} end
+end
+local stale_until, floor_until, floor = 0, 0, '00000000000000000000000000000000000'
 if type(entry) == 'table' then
   if string.find(entry.err, 'WRONGTYPE', 1, true) then return {'foreign-type', clock} end
   return entry

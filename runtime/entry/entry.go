@@ -288,6 +288,15 @@ func Tail(version uint64, writeID Token, b Body) (string, error) {
 	return tailOf(version, writeID, b, "")
 }
 
+// Draft is a whole entry in which the fields between the state and the version are unused. The fill
+// script sets them.
+func Draft(s State, version uint64, writeID Token, b Body) (string, error) {
+	text, err := fields(version, writeID, b, 0)
+	return magic + string([]byte{byte(b.Format()), byte(s)}) + unusedFields + text + b.ContentType + b.extension() + b.stored(), err
+}
+
+var unusedFields = strings.Repeat("\x00", issuedAt-tokenAt) + strings.Repeat("0", versionAt-issuedAt)
+
 // SealedTail is a Tail with its digest.
 func SealedTail(version uint64, writeID Token, b Body) (tail, sum string, err error) {
 	plain := b

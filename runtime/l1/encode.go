@@ -13,11 +13,17 @@ type written struct {
 	digest string // of a sealed one
 }
 
-// encode makes an entry of f, compressed where f asks for it and it helps.
-func (n *Namespace) encode(f Fill, id entry.Token, sealed bool) (e written, err error) {
+// compressed returns the body of f, compressed where f asks for it and it helps.
+func (n *Namespace) compressed(f Fill) entry.Body {
 	if size := int64(len(f.Body.Payload)); f.CompressFrom > 0 && size >= f.CompressFrom {
 		f.Body.Compressed = n.client.compressor.Compress(f.Body.Payload)
 	}
+	return f.Body
+}
+
+// encode makes an entry of f.
+func (n *Namespace) encode(f Fill, id entry.Token, sealed bool) (e written, err error) {
+	f.Body = n.compressed(f)
 	e.state = string([]byte{byte(f.Body.Format()), byte(f.State)})
 	if sealed {
 		e.tail, e.digest, err = entry.SealedTail(f.Version, id, f.Body)

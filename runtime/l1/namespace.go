@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha1"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +34,7 @@ type Namespace struct {
 	bulk      transport.BulkLimiter
 	hitRate   readbatch.HitRate
 	reader    *readbatch.Reader
-	calls     coalesce.Group[script.Call, script.Reply]
+	calls     coalesce.Pacer[script.Call, script.Reply]
 	additions coalesce.Group[[]invalidation.Prefix, struct{}]
 	adding    chan struct{} // holds one while a batch of additions is sent
 }
@@ -137,9 +138,9 @@ func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f F
 }
 
 func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (script.Call, error) {
-	e, err := n.encode(f, token, false)
+	draft, err := entry.Draft(f.State, f.Version, token, n.compressed(f))
 	if err != nil {
-		return script.Call{}, err
+		return script.Call{}, fmt.Errorf("encode entry: %w", err)
 	}
 	versions, renews := "0", "0"
 	if f.Versions {
@@ -148,7 +149,7 @@ func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (script.Call
 	if f.Renews {
 		renews = "1"
 	}
-	return script.Fill.Call(n.keys(key), string(token[:]), e.state, ttl(f.TTL), e.tail, versions, ttl(f.Keep()), renews), nil
+	return script.Fill.Call(n.keys(key), string(token[:]), renews, ttl(f.TTL), draft, versions, ttl(f.Keep())), nil
 }
 
 func filled(r script.Reply, err error) (Filled, error) {
@@ -213,7 +214,7 @@ func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []
 // invalidateWith runs a script that takes any number of keys, with as few calls as Redis allows.
 func (n *Namespace) invalidateWith(ctx context.Context, keys []string, s *script.Script, args ...string) []error {
 	conn := n.client.redis.Conn()
-	if conn == nil || conn.Cluster || sessionOf(conn).singleKey.Load() || len(keys) == 1 {
+	if conn == nil || !conn.AcceptsManyKeys() || len(keys) == 1 {
 		return n.invalidate(ctx, keys, 1, s, args) // keys of one script must share a slot, and whole keys are hashed
 	}
 	errs := n.invalidate(ctx, keys, frame.MaxKeys, s, args)
@@ -230,8 +231,8 @@ func (n *Namespace) invalidateWith(ctx context.Context, keys []string, s *script
 		return errs
 	}
 	for i, err := range n.invalidate(ctx, again, 1, s, args) {
-		if err == nil && !sessionOf(conn).singleKey.Swap(true) {
-			n.client.opts.Logger.Info("Redis rejects scripts with several keys; sending one key per script", "error", errs[rejected[i]])
+		if err == nil {
+			conn.UseSingleKeys(errs[rejected[i]])
 		}
 		errs[rejected[i]] = err
 	}

@@ -2,7 +2,6 @@ package l1
 
 import (
 	"context"
-	"sync/atomic"
 
 	"github.com/cocache/cocache/runtime/internal/broadcast"
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -12,7 +11,6 @@ import (
 // session is the protocol's state for one transport.Conn. Reconnecting starts a new one.
 type session struct {
 	publishMode *broadcast.Mode
-	singleKey   atomic.Bool    // the server rejects scripts with several keys
 	watcher     *watch.Watcher // nil for an in-process server
 }
 

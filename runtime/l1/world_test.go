@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
@@ -83,6 +84,9 @@ func bubble(t *testing.T, o Options, test func(w *world, tap *wire.Wire)) {
 		w := newWorldOver(t, o, server.Dial)
 		for _, s := range allScripts {
 			w.do("SCRIPT", "LOAD", s.Source) // else what is held on the wire is answered NOSCRIPT
+			if batch := lua.Batch(s.Source); batch != "" {
+				w.do("SCRIPT", "LOAD", batch)
+			}
 		}
 		for range 64 { // the library has four connections and takes any
 			w.read(w.a, "k", Ask{})

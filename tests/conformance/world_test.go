@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
@@ -300,6 +301,9 @@ func (w *world) know() {
 	w.Helper()
 	for _, source := range wire.Scripts {
 		w.do("SCRIPT", "LOAD", source)
+		if batch := lua.Batch(source); batch != "" {
+			w.do("SCRIPT", "LOAD", batch)
+		}
 	}
 }
 

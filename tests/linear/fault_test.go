@@ -35,7 +35,7 @@ var faults = []struct {
 	{"a refresh token goes to two", lasting, copies, []string{lua.Read}, `refresh = held and 'held'`, `held = false refresh = held and 'held'`},
 	{"a refresh token never runs out", ending, copies, []string{lua.Read}, `now - issued < tonumber(ARGV[3])`, `true`},
 	{"a fill leaves the key the end of its lease", ending, copies, []string{lua.Fill},
-		`entry, 'PX', left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left)`, `entry, 'KEEPTTL'`},
+		`ARGV[4], 'PX', ARGV[6])`, `ARGV[4], 'KEEPTTL')`},
 	{"not-after counts for nothing", cut, copies, []string{lua.Read, lua.Put, lua.Invalidate, lua.Reclaim},
 		`now > tonumber(ARGV[1])`, `false`},
 	{"versions are compared as numbers", lasting, versions, []string{lua.PutIfNewer}, `version < least or version == least`,
@@ -87,6 +87,9 @@ func altered(t *testing.T, address string, scripts []string, old, new string) di
 		}
 		fault := strings.ReplaceAll(script, old, new)
 		changes = append(changes, bulk(script), bulk(fault), hash(script), hash(fault))
+		if batch := lua.Batch(script); batch != "" {
+			changes = append(changes, bulk(batch), bulk(lua.Batch(fault)), hash(batch), hash(lua.Batch(fault)))
+		}
 	}
 	return func(ctx context.Context) (net.Conn, error) {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)

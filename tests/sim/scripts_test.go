@@ -31,7 +31,7 @@ func (o *observer) ran(s wire.Script, reply []wire.Message, sent time.Time) {
 	case "reclaim":
 		run.Token, run.Granted = s.Args[2], run.Reply == "lease"
 	case "fill":
-		e := o.w.written(s.Args[1], s.Args[3])
+		e := o.w.written(s.Args[3][2:4], s.Args[3][123:])
 		run.Token, run.Absent = s.Args[0], e.State == entry.Negative
 		run.Left, run.Version = milliseconds(s.Args[2]), stored(keys[0], e)
 	case "release":

@@ -79,7 +79,7 @@ func (w *Wire) record(c *conn, words []string) (command Command, delay time.Dura
 		c.part, command.Part = Feed, Feed
 	}
 	if w.judge == nil {
-		w.sent = append(w.sent, command)
+		w.sent = append(w.sent, command.calls()...)
 	}
 	return command, w.slow[c.part], w.deadLocked(c)
 }
@@ -97,11 +97,13 @@ func (w *Wire) judgedBy() Judge {
 	return w.judge
 }
 
-func (w *Wire) fateOf(c Command) Fate {
+func (w *Wire) fateOf(c Command) (fate Fate) {
 	if j := w.judgedBy(); j != nil {
-		return j.Sent(c)
+		for _, call := range c.calls() {
+			fate = fate.and(j.Sent(call))
+		}
 	}
-	return Fate{}
+	return fate
 }
 
 // dispatch sends a message off as its fate will have it.
@@ -156,7 +158,10 @@ func (w *Wire) answer(c *conn, back chan<- *parcel) {
 		}
 		fate := Fate{}
 		if j := w.judgedBy(); j != nil {
-			fate = j.Answered(command, m)
+			answers := command.answers(m)
+			for i, call := range command.calls() {
+				fate = fate.and(j.Answered(call, answers[i]))
+			}
 		}
 		if !lost {
 			dispatch(fate, 0, bytes, Command{}, back)

@@ -26,11 +26,15 @@ var Scripts = map[string]string{
 var verbs = func() map[string]string {
 	verbs := map[string]string{}
 	for verb, source := range Scripts {
-		sum := sha1.Sum([]byte(source))
-		verbs[source], verbs[hex.EncodeToString(sum[:])] = verb, verb
+		verbs[source], verbs[hash(source)] = verb, verb
 	}
 	return verbs
 }()
+
+func hash(source string) string {
+	sum := sha1.Sum([]byte(source))
+	return hex.EncodeToString(sum[:])
+}
 
 // Script is what the command runs; ok is false when that is no script of ours.
 func (c Command) Script() (s Script, ok bool) {

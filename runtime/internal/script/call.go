@@ -44,6 +44,9 @@ func Run(ctx context.Context, client *transport.Client, bytes int, calls []Call)
 
 // Send is Run on one connection, without retries and circuit breakers. ctx must have a deadline.
 func Send(ctx context.Context, conn *transport.Conn, calls []Call) ([]Reply, []error) {
+	if len(calls) > 1 && conn.AcceptsManyKeys() {
+		return sendBatched(ctx, conn, calls)
+	}
 	return send(ctx, conn, calls, parseReply, nil)
 }
 

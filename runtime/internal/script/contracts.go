@@ -46,7 +46,7 @@ var (
 			TagExpired: {"now", "entry", "refresh"},
 		})
 	Fill = New("fill", lua.Fill,
-		[]string{"token", "state", "ttl", "tail", "versions", "keep", "renews"},
+		[]string{"token", "renews", "ttl", "draft", "versions", "keep"},
 		Replies{TagStored: {"now", "version", "id"}, TagRefused: now, TagOutdated: now})
 	Release = New("release", lua.Release,
 		[]string{"token", "age"},

@@ -58,13 +58,28 @@ func (r *Reply) check(err error) {
 
 // parseReply checks a result against the script's contract and updates the clock of conn from it.
 func parseReply(conn *transport.Conn, c Call, result rueidis.RedisResult) (Reply, error) {
-	message, err := result.ToMessage()
+	parts, err := parseArray(conn, c, result)
 	if err != nil {
 		return Reply{}, err
 	}
+	return replyOf(conn, c, parts)
+}
+
+func parseArray(_ *transport.Conn, c Call, result rueidis.RedisResult) ([]rueidis.RedisMessage, error) {
+	message, err := result.ToMessage()
+	if err != nil {
+		return nil, err
+	}
 	parts, err := message.ToArray()
-	if err != nil || len(parts) < 2 {
-		return Reply{}, fmt.Errorf("unexpected reply from script %s: %d parts, %v", c.Script.Name, len(parts), err)
+	if err != nil {
+		return nil, fmt.Errorf("unexpected reply from script %s: %v", c.Script.Name, err)
+	}
+	return parts, nil
+}
+
+func replyOf(conn *transport.Conn, c Call, parts []rueidis.RedisMessage) (Reply, error) {
+	if len(parts) < 2 {
+		return Reply{}, fmt.Errorf("unexpected reply from script %s: %d parts", c.Script.Name, len(parts))
 	}
 	header := Reply{values: parts}
 	tag, clock := header.Text(0), header.Text(1)

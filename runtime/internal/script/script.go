@@ -5,6 +5,8 @@ package script
 import (
 	"crypto/sha1"
 	"encoding/hex"
+
+	"github.com/cocache/cocache/lua"
 )
 
 // Script is a Lua script and the contract that its callers rely on.
@@ -14,7 +16,8 @@ type Script struct {
 	Args    []string // the names of its arguments
 	Replies Replies
 
-	sha string
+	sha   string
+	batch *Script // runs several calls at once; nil if the script has no such form
 }
 
 // Replies maps each reply tag to the names of the values that follow it.
@@ -23,7 +26,11 @@ type Replies = map[string][]string
 // New returns a script. One that is only passed to Eval needs no args and no replies.
 func New(name, source string, args []string, replies Replies) *Script {
 	sum := sha1.Sum([]byte(source))
-	return &Script{Name: name, Source: source, Args: args, Replies: replies, sha: hex.EncodeToString(sum[:])}
+	s := &Script{Name: name, Source: source, Args: args, Replies: replies, sha: hex.EncodeToString(sum[:])}
+	if batch := lua.Batch(source); batch != "" {
+		s.batch = New(name, batch, args, replies)
+	}
+	return s
 }
 
 // Fenced reports whether the script takes a not-after as its first argument.

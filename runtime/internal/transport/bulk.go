@@ -36,7 +36,7 @@ func (c *Client) connectBulk(conn *Conn) error {
 		Dialer:                net.Dialer{KeepAlive: bulkIdleTime}, // also the PING interval of rueidis
 	})
 	if err == nil {
-		conn.bulk = &Conn{Client: pool, Cluster: conn.Cluster, Clock: conn.Clock}
+		conn.bulk = &Conn{Client: pool, Cluster: conn.Cluster, Clock: conn.Clock, owner: c}
 	}
 	return err
 }

@@ -39,6 +39,18 @@ type Conn struct {
 	bulk        *Conn    // for large transfers
 	subscribers sync.Map // its keys are the rueidis.DedicatedClients in use
 	disconnects atomic.Uint64
+	singleKeys  atomic.Bool // see UseSingleKeys
+}
+
+// AcceptsManyKeys reports whether one script may have keys of different hash slots.
+func (conn *Conn) AcceptsManyKeys() bool { return !conn.Cluster && !conn.singleKeys.Load() }
+
+// UseSingleKeys records that the server has rejected a script with several keys, and has then accepted
+// them one by one. A sharded database behind one endpoint does that.
+func (conn *Conn) UseSingleKeys(rejection error) {
+	if !conn.singleKeys.Swap(true) {
+		conn.owner.opts.Logger.Info("Redis rejects scripts with several keys; sending one key per script", "error", rejection)
+	}
 }
 
 // Close closes the session and the connections for commands.

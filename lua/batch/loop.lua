@@ -1,0 +1,21 @@
+-- This loop runs the rest of the script for each of several keys. Batch in lua/batch.go describes its arguments and reply.
+local keys, values, varying = KEYS, ARGV, {string.byte(ARGV[#ARGV], 1, -1)}
+local used = #values - 1 - (#keys - 1) * #varying
+local KEYS, ARGV = {}, {unpack(values, 1, used)}
+local function body()
+-- The rest of the script.
+end
+
+local replies, count = {}, 0
+for i = 1, #keys do
+  KEYS[1] = keys[i]
+  if i > 1 then
+    for j = 1, #varying do ARGV[varying[j]] = values[used + j] end
+    used = used + #varying
+  end
+  local ok, reply = pcall(body)
+  if not ok or reply.err then reply = {'failed'} end
+  for j = 1, #reply do replies[count + j] = reply[j] end
+  count = count + #reply
+end
+return replies

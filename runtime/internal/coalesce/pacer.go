@@ -1,0 +1,40 @@
+package coalesce
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// slowTrip is the duration from which a round trip suggests that the server has a queue.
+	slowTrip = time.Millisecond
+	// maxWait bounds the wait for the previous batch, whose reply may never come.
+	maxWait = 5 * time.Millisecond
+)
+
+// Pacer sends the batches of a Group. While the server is slow, a batch stays open until the previous
+// one has its results. It would mostly have waited in the server's queue, and a larger batch costs the
+// server less for each request. The zero value is ready for concurrent use.
+type Pacer[T, R any] struct {
+	Group[T, R]
+	slow     atomic.Bool // the last round trip was
+	previous atomic.Pointer[chan struct{}]
+}
+
+// Send is [Group.Send].
+func (p *Pacer[T, R]) Send(b *Batch[T, R], send func([]T) ([]R, []error)) {
+	if previous := p.previous.Load(); b.Shared && previous != nil && p.slow.Load() {
+		timer := time.NewTimer(maxWait)
+		select {
+		case <-*previous:
+		case <-timer.C:
+		}
+		timer.Stop()
+	}
+	done := b.Done // a pointer into b would keep its requests in memory
+	p.Group.Send(b, func(requests []T) ([]R, []error) {
+		p.previous.Store(&done)
+		defer func(began time.Time) { p.slow.Store(time.Since(began) >= slowTrip) }(time.Now())
+		return send(requests)
+	})
+}
