@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"sync/atomic"
 	"time"
 )
@@ -39,6 +40,7 @@ type conn struct {
 	moved    atomic.Int64 // bytes written since the first of those
 	ended    atomic.Bool  // nothing more comes
 	closing  atomic.Bool
+	streams  atomic.Int32 // HTTP/2 requests that are being served
 }
 
 // Read hands on nothing that comes after Close: nobody could answer it.
@@ -56,6 +58,10 @@ func (c *conn) Read(b []byte) (int, error) {
 // Write fails when the client takes next to nothing for a while, unless the server has
 // set a deadline itself.
 func (c *conn) Write(b []byte) (written int, err error) {
+	if c.streams.Load() > 1 {
+		// net/http sends each frame at once unless others are waiting. This lets the other streams add theirs.
+		defer runtime.Gosched()
+	}
 	if c.owned.Load() {
 		return c.duplex.Write(b)
 	}

@@ -1,7 +1,6 @@
 package listen
 
 import (
-	"crypto/tls"
 	"net"
 	"net/http"
 	"sync"
@@ -111,10 +110,7 @@ func (w *crowd) open() {
 // observe is told by the HTTP server which connections have a request. One whose first
 // request has not come is idle too.
 func (w *crowd) observe(of net.Conn, state http.ConnState) {
-	if t, ok := of.(*tls.Conn); ok {
-		of = t.NetConn()
-	}
-	switch c := of.(*conn); state {
+	switch c := ownConn(of); state {
 	case http.StateActive:
 		c.idle.Store(0)
 	case http.StateNew, http.StateIdle:

@@ -3,8 +3,10 @@ package listen
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"log"
 	"log/slog"
+	"net"
 	"net/http"
 
 	"github.com/cocache/cocache/host/telemetry/logging"
@@ -39,8 +41,24 @@ func (l *Listener) HTTP(h http.Handler) *http.Server {
 		IdleTimeout:       l.patience.idle,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ConnState:         l.crowd.observe,
+		ConnContext:       withConn,
 		ErrorLog:          log.New(complaints{logging.Bounded(l.log)}, "", 0),
 	}
+}
+
+type connKey struct{}
+
+// withConn lets the requests of a connection find it.
+func withConn(ctx context.Context, of net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, ownConn(of))
+}
+
+// ownConn returns what Accept has made of a client's connection, without TLS.
+func ownConn(of net.Conn) *conn {
+	if t, ok := of.(*tls.Conn); ok {
+		of = t.NetConn()
+	}
+	return of.(*conn)
 }
 
 // complaints are what the server says of connections. Strangers cause most of it.

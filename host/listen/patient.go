@@ -34,6 +34,10 @@ func (p *patient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r.Body = u
 	}
 	if r.ProtoMajor == 2 { // whose streams can stall while their connection goes on
+		if c, ok := r.Context().Value(connKey{}).(*conn); ok {
+			c.streams.Add(1)
+			defer c.streams.Add(-1)
+		}
 		s := &stream{ResponseWriter: w, control: http.NewResponseController(w), transfer: p.transfer, request: openEnded}
 		defer s.end()
 		w = s

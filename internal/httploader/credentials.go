@@ -30,7 +30,7 @@ func (r *Request) isCredential(name string) bool {
 func isOrdinary(name string) bool {
 	switch name {
 	case "Accept", "Accept-Encoding", "Accept-Language", "Cache-Control", "Connection", "Content-Type", "If-Modified-Since", "If-None-Match",
-		"Origin", "Priority", "Referer", "Traceparent", "User-Agent", "Via", "X-Forwarded-For", "X-Request-Id":
+		"Dnt", "Origin", "Priority", "Referer", "Traceparent", "Upgrade-Insecure-Requests", "User-Agent", "Via", "X-Forwarded-For", "X-Request-Id":
 		return true
 	}
 	return strings.HasPrefix(name, "Sec-") // set by browsers, as Sec-Fetch-User is

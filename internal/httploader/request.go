@@ -24,6 +24,7 @@ type Request struct {
 	header   http.Header // nil until it is needed, which it is not for most hits
 
 	hopByHop      hopByHop
+	unusual       bool   // a header is not ordinary
 	hasUnderscore bool   // in the name of a header
 	location      digest // see locationDigest
 	located       bool   // location is set
@@ -45,9 +46,11 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 		credentials = append(credentials, "Cookie")
 	}
 	for name := range client.Header {
-		r.hasUnderscore = r.hasUnderscore || strings.Contains(name, "_")
+		ordinary := isOrdinary(name)
+		r.unusual = r.unusual || !ordinary && name != "Cookie"
+		r.hasUnderscore = r.hasUnderscore || strings.IndexByte(name, '_') >= 0
 		switch {
-		case isOrdinary(name) && len(o.CredentialHeaders) == 0, r.withholds(name):
+		case ordinary && len(o.CredentialHeaders) == 0, r.withholds(name):
 		case r.isCredential(name):
 			credentials = append(credentials, name)
 		case locates(name):
@@ -58,6 +61,10 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 	r.location, r.located = r.locationDigest(locating, client.TLS != nil)
 	return r
 }
+
+// IsOrdinary reports whether a request has only the headers that browsers send for any page. None of them
+// keeps a request from the cache, except by its value.
+func IsOrdinary(r *Request) bool { return !r.unusual }
 
 func isRead(method string) bool { return method == http.MethodGet || method == http.MethodHead }
 

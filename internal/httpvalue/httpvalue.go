@@ -118,14 +118,24 @@ func (m Meta) check() error {
 func (r Response) Fields() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		for rest := r.fields; rest != ""; {
-			var line string
-			line, rest, _ = strings.Cut(rest, "\n")
-			if name, value, _ := strings.Cut(line, ":"); !yield(name, value) {
+			line, name, value := rest, rest, ""
+			rest = ""
+			if end := strings.IndexByte(line, '\n'); end >= 0 { // strings.Cut would take twice as long
+				line, name, rest = line[:end], line[:end], line[end+1:]
+			}
+			if colon := strings.IndexByte(line, ':'); colon >= 0 {
+				name, value = line[:colon], line[colon+1:]
+			}
+			if !yield(name, value) {
 				return
 			}
 		}
 	}
 }
+
+// IsSendable reports whether the fields can be sent unchecked, because none can end its line early.
+// [Check] guarantees that for a loaded response, but not for whatever else may have been written to Redis.
+func (r Response) IsSendable() bool { return strings.IndexByte(r.fields, '\r') < 0 }
 
 // Get returns the first value of the field with the given canonical name, or "".
 func (r Response) Get(name string) string {

@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/request"
 	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -41,6 +42,14 @@ func (*exchange) NamespaceForClient() string { return "" }
 
 // setHeader sets a response header whose name is in canonical form.
 func (x *exchange) setHeader(name, value string) { x.SetHeader(x.headerValues[:], name, value) }
+
+// FieldWriter serves [httpfield.WriterOf], unless WriteHeader has to see the fields of a successful response.
+func (x *exchange) FieldWriter() httpfield.Writer {
+	if x.route.CORS.Enabled() || len(x.route.LoaderHeaders) > 0 {
+		return nil
+	}
+	return httpfield.WriterOf(x.Unwrap())
+}
 
 func (x *exchange) WriteHeader(status int) {
 	// The server sends its own 100 when the body is first read, which is after the origin's 100.

@@ -158,18 +158,9 @@ func problemOf(ctx context.Context, err error) *problem.Problem {
 // known to be a stream. Otherwise it returns Cacheable.
 func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
 	h := x.r.Header
-	for name, values := range h {
-		switch name {
-		case "Upgrade":
-			return httploader.ReasonUpgrade
-		case "If-Match", "If-Unmodified-Since":
-			return httploader.ReasonPrecondition
-		case "X-Http-Method-Override", "X-Http-Method", "X-Method-Override":
-			return httploader.ReasonMethodOverride
-		case "Range":
-			if unit, _, _ := strings.Cut(values[0], "="); !strings.EqualFold(unit, "bytes") {
-				return httploader.ReasonRangeUnit
-			}
+	if !httploader.IsOrdinary(&x.request) {
+		if reason := reasonOfHeaders(h); reason != httploader.Cacheable {
+			return reason
 		}
 	}
 	switch {
@@ -183,6 +174,25 @@ func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
 		return httploader.ReasonClientNoStore
 	case len(x.request.Key()) > x.policy.Limits.MaxKeyBytes:
 		return httploader.ReasonURLTooLong
+	}
+	return httploader.Cacheable
+}
+
+// reasonOfHeaders returns the reason of a header whose presence keeps a request from the cache, or else Cacheable.
+func reasonOfHeaders(h http.Header) httploader.Reason {
+	for name, values := range h {
+		switch name {
+		case "Upgrade":
+			return httploader.ReasonUpgrade
+		case "If-Match", "If-Unmodified-Since":
+			return httploader.ReasonPrecondition
+		case "X-Http-Method-Override", "X-Http-Method", "X-Method-Override":
+			return httploader.ReasonMethodOverride
+		case "Range":
+			if unit, _, _ := strings.Cut(values[0], "="); !strings.EqualFold(unit, "bytes") {
+				return httploader.ReasonRangeUnit
+			}
+		}
 	}
 	return httploader.Cacheable
 }

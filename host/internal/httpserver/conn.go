@@ -24,14 +24,15 @@ type conn struct {
 	tlsState   *tls.ConnectionState // nil without TLS
 	source     recorder
 	in         *bufio.Reader // reads source
-	response   response      // reused for each request
+	head       *requestHead
+	response   response // reused for each request
 	// busy is set while a request is served. Shutdown sets it on an idle connection, so
 	// either the request or the shutdown wins, never both.
 	busy atomic.Bool
 }
 
 func newConn(s *Server, socket net.Conn) *conn {
-	c := &conn{server: s, socket: socket}
+	c := &conn{server: s, socket: socket, head: new(requestHead)}
 	if addr := socket.RemoteAddr(); addr != nil {
 		c.remoteAddr = addr.String()
 	}
@@ -95,7 +96,7 @@ func (c *conn) awaitRequest(afterPost bool) bool {
 // readRequest returns either a supported request or the connection to hand off.
 func (c *conn) readRequest(timeout time.Duration) (*http.Request, net.Conn) {
 	buffered, _ := c.in.Peek(c.in.Buffered()) // reads nothing, so it cannot fail
-	if r, size := parseSimpleGet(buffered); r != nil && supported(r) {
+	if r, size := c.head.parseSimpleGet(buffered); r != nil {
 		_, _ = c.in.Discard(size) // it is buffered
 		return r, nil
 	}
@@ -120,7 +121,9 @@ func (c *conn) handle(r *http.Request) (reusable bool) {
 		if p := recover(); p != nil && p != http.ErrAbortHandler {
 			c.server.standard.ErrorLog.Printf("http: panic serving %s: %v\n%s", c.remoteAddr, p, debug.Stack())
 		}
-		ctx.end()
+		if ctx.end() { // work that the request has waited for may outlast it
+			c.head = new(requestHead)
+		}
 	}()
 	*r = *r.WithContext(ctx) // in place, which saves allocating the copy
 	r.RemoteAddr, r.TLS = c.remoteAddr, c.tlsState

@@ -113,10 +113,14 @@ func (c *requestContext) cancel() (watching <-chan struct{}) {
 	return c.watching
 }
 
-// end cancels the context and waits until the watcher no longer uses the connection.
-func (c *requestContext) end() {
+// end cancels the context and waits until the watcher no longer uses the connection. It reports
+// whether Done has been called.
+func (c *requestContext) end() (awaited bool) {
 	if watching := c.cancel(); watching != nil {
 		_ = c.conn.socket.SetReadDeadline(time.Unix(1, 0)) // if it is closed, the read ends anyway
 		<-watching
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.inner != nil
 }

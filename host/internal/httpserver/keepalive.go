@@ -3,6 +3,8 @@ package httpserver
 import (
 	"bytes"
 	"net/http"
+
+	"github.com/cocache/cocache/runtime/stack"
 )
 
 // DisableKeepAlives makes every later response end its connection, including the responses to
@@ -29,6 +31,9 @@ func hasContentLength(raw []byte) bool {
 
 // serveHandedOff is the handler of the http.Server.
 func (s *Server) serveHandedOff(w http.ResponseWriter, r *http.Request) {
+	if r.ProtoMajor == 2 { // each stream has a new goroutine
+		stack.Grow()
+	}
 	if len(r.TransferEncoding) > 0 { // http.Server hides whether it also had a Content-Length
 		w.Header().Set("Connection", "close")
 	}

@@ -22,6 +22,7 @@ type response struct {
 	conn   *conn
 	header http.Header
 	out    bytes.Buffer // the head and framing that have not been sent
+	fields []byte       // those of WriteField, until the status is known
 	body   []byte       // body bytes that have not been sent
 	date   dateCache
 	responseState
@@ -36,6 +37,8 @@ type responseState struct {
 	length      int64 // the declared Content-Length, or -1
 	written     int64
 	sniff       bool // the handler left Content-Type to the server
+	typed       bool // WriteField got Content-Type or Content-Encoding
+	dated       bool // WriteField got Date
 	headEnded   bool
 	chunked     bool
 	fullDuplex  bool  // the request body may still be read after the response has begun
@@ -62,6 +65,33 @@ func (w *response) finish() bool {
 
 func (w *response) Header() http.Header { return w.header }
 
+// FieldWriter serves [httpfield.WriterOf].
+func (w *response) FieldWriter() httpfield.Writer { return w }
+
+// WriteField implements [httpfield.Writer].
+func (w *response) WriteField(name, value string) {
+	switch name {
+	case "Content-Length":
+		w.setLength(value)
+		return
+	case "Content-Type", "Content-Encoding":
+		w.typed = true
+	case "Date":
+		w.dated = true
+	}
+	w.fields = appendField(w.fields, name, value)
+}
+
+func appendField(out []byte, name, value string) []byte {
+	return append(append(append(append(out, name...), ": "...), value...), "\r\n"...)
+}
+
+func (w *response) setLength(text string) {
+	if length, err := strconv.ParseUint(text, 10, 63); err == nil {
+		w.length = int64(length)
+	}
+}
+
 // WriteHeader formats the handler's headers at once, so later changes have no effect.
 func (w *response) WriteHeader(status int) {
 	if w.status != 0 {
@@ -81,8 +111,10 @@ func (w *response) WriteHeader(status int) {
 	}
 	w.status = status
 	w.takeFramingHeaders()
+	w.out.Write(w.fields)
+	w.fields = w.fields[:0]
 	w.writeFields()
-	if _, set := w.header["Date"]; !set {
+	if _, set := w.header["Date"]; !set && !w.dated {
 		w.out.Write(w.date.line(time.Now()))
 	}
 }
@@ -101,7 +133,7 @@ func (w *response) writeFields() {
 				_ = w.header.Write(&w.out) // a bytes.Buffer never fails
 				return
 			}
-			out = append(append(append(append(out, name...), ": "...), textproto.TrimString(value)...), "\r\n"...)
+			out = appendField(out, name, textproto.TrimString(value))
 		}
 	}
 	w.out.Write(out)
@@ -120,9 +152,7 @@ var framingHeaders = map[string]bool{"Content-Length": true, "Transfer-Encoding"
 func (w *response) takeFramingHeaders() {
 	h := w.header
 	if values := h["Content-Length"]; len(values) > 0 {
-		if length, err := strconv.ParseUint(values[0], 10, 63); err == nil {
-			w.length = int64(length)
-		}
+		w.setLength(values[0])
 		delete(h, "Content-Length")
 	}
 	if values := h["Connection"]; len(values) > 0 {
@@ -134,7 +164,7 @@ func (w *response) takeFramingHeaders() {
 		delete(h, "Content-Type")
 	}
 	_, typed := h["Content-Type"]
-	w.sniff = !typed && len(h["Content-Encoding"]) == 0
+	w.sniff = !typed && !w.typed && len(h["Content-Encoding"]) == 0
 }
 
 func (w *response) statusAllowsBody() bool {

@@ -14,6 +14,8 @@
 //
 // Handlers see these differences from http.Server:
 //   - A request's context notices a disconnect only after its Done method was called.
+//   - A request, its URL and its header map are reused after the handler has returned, unless it has called
+//     the Done method of the request's context. The strings and slices in them are never reused.
 //   - The context has no [http.ServerContextKey].
 //   - Hijacking needs a request with Upgrade. A hijacked connection
 //     counts as a running request until its handler returns.
@@ -66,6 +68,9 @@ func New(standard *http.Server) *Server {
 	}
 	standard.Handler = http.HandlerFunc(s.serveHandedOff)
 	standard.ConnState = func(c net.Conn, state http.ConnState) { s.connState(accepted(c), state) }
+	if derive := standard.ConnContext; derive != nil {
+		standard.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return derive(ctx, accepted(c)) }
+	}
 	return s
 }
 

@@ -60,7 +60,7 @@ func acceptsGzip(h http.Header) bool {
 	return httpfield.AcceptsGzip(h["Accept-Encoding"]) && !httpfield.HasDirective("no-transform", h["Cache-Control"]...)
 }
 
-func variesByCoding(vary []string) bool {
+func variesByCoding(vary ...string) bool {
 	for name := range httpfield.Members(vary) {
 		if strings.EqualFold(name, "Accept-Encoding") {
 			return true

@@ -64,6 +64,8 @@ type summary struct {
 	count                    int
 	etag, lastModified, date string
 	fixedCoding              bool // the body has a coding already, or must not get one
+	variesByCoding           bool
+	typed                    bool
 }
 
 func summarize(r httpvalue.Response) (s summary) {
@@ -78,6 +80,10 @@ func summarize(r httpvalue.Response) (s summary) {
 			s.date = value
 		case "Content-Encoding":
 			s.fixedCoding = true
+		case "Content-Type":
+			s.typed = true
+		case "Vary":
+			s.variesByCoding = s.variesByCoding || variesByCoding(value)
 		case "Cache-Control":
 			s.fixedCoding = s.fixedCoding || httpfield.HasDirective("no-transform", value)
 		}
@@ -115,22 +121,28 @@ func (p *Plan) Refused() bool {
 
 // Write sends the response.
 func (p *Plan) Write(w http.ResponseWriter) {
-	const computed = 7 // the most fields that are added to the stored ones
-	h := headerWriter{w.Header(), make([]string, 0, p.fields.count+computed)}
+	h := headerWriter{header: w.Header()}
+	if p.Status < http.StatusMultipleChoices && p.Stored.IsSendable() {
+		h.direct = httpfield.WriterOf(w)
+	}
+	if h.direct == nil {
+		const computed = 7 // the most fields that are added to the stored ones
+		h.values = make([]string, 0, p.fields.count+computed)
+	}
 	if p.Refused() {
 		h.header["Cache-Control"] = []string{"no-store"}
 	} else {
 		p.describe(&h)
 	}
 	if p.ETag != "" {
-		h.set("Etag", p.ETag)
+		h.replace("Etag", p.ETag)
 	}
 	if p.contentRange != "" {
-		h.set("Content-Range", p.contentRange)
+		h.replace("Content-Range", p.contentRange)
 	}
 	hasBody := p.Status != http.StatusNotModified && p.Status != http.StatusNoContent
 	if hasBody {
-		h.set("Content-Length", strconv.Itoa(len(p.body)))
+		h.replace("Content-Length", strconv.Itoa(len(p.body)))
 	}
 	w.WriteHeader(p.Status)
 	if hasBody && !p.isHead {
@@ -142,23 +154,26 @@ func (p *Plan) Write(w http.ResponseWriter) {
 
 // describe adds the fields that describe the selected representation.
 func (p *Plan) describe(h *headerWriter) {
+	_, typed := h.header["Content-Type"]
+	varies := p.fields.variesByCoding || variesByCoding(h.header["Vary"]...)
 	if p.isResponse {
 		p.copyFields(h)
-		h.set("Age", strconv.FormatInt(int64(p.Stored.Age(time.Now())/time.Second), 10))
+		h.replace("Age", strconv.FormatInt(int64(p.Stored.Age(time.Now())/time.Second), 10))
 	}
-	if p.negotiated && !variesByCoding(h.header["Vary"]) {
-		h.add("Vary", "Accept-Encoding")
+	if p.negotiated && !varies {
+		h.header["Vary"] = append(slices.Clip(h.header["Vary"]), "Accept-Encoding")
 	}
-	if p.Status == http.StatusNotModified {
+	switch {
+	case p.Status == http.StatusNotModified:
 		return
-	}
-	if _, typed := h.header["Content-Type"]; !typed && p.isResponse {
+	case typed, p.fields.typed:
+	case p.isResponse:
 		h.header["Content-Type"] = nil // or the server would guess one
-	} else if !typed {
+	default:
 		h.set("Content-Type", p.value.contentType())
 	}
 	if p.gzipped {
-		h.set("Content-Encoding", "gzip")
+		h.replace("Content-Encoding", "gzip")
 	}
 }
 
@@ -168,7 +183,7 @@ func (p *Plan) copyFields(h *headerWriter) {
 	var skip bool
 	var own []string // the caller's values, which follow the stored ones
 	finish := func() {
-		if !skip && own != nil {
+		if !skip && own != nil && h.direct == nil {
 			h.header[current] = append(h.header[current], own...)
 		}
 	}
@@ -194,6 +209,8 @@ func (p *Plan) sends(name string) bool {
 	switch {
 	case p.value.Allow != nil && !p.value.Allow(name):
 		return false
+	case name == "Etag" && p.ETag != "", name == "Content-Range" && p.contentRange != "": // Write adds its own
+		return false
 	case p.Status == http.StatusNotModified:
 		return name != "Content-Type" && name != "Content-Encoding" && !httpvalue.IsDigest(name)
 	case p.gzipped || p.Status == http.StatusPartialContent:
@@ -211,19 +228,30 @@ func (v Value) contentType() string {
 	return codec.ContentType(c)
 }
 
-// headerWriter keeps the values of all fields in one allocation. Names must be canonical.
+// headerWriter adds fields to a response. Names must be canonical.
 type headerWriter struct {
 	header http.Header
-	values []string
+	direct httpfield.Writer // takes the fields in place of header, if the response has one
+	values []string         // of all fields in header, which saves an allocation for each
 }
 
 func (h *headerWriter) set(name, value string) {
+	if h.direct != nil {
+		h.direct.WriteField(name, value)
+		return
+	}
 	h.values = append(h.values, value)
 	h.header[name] = slices.Clip(h.values[len(h.values)-1:])
 }
 
+// replace sets a field that the caller may have set too.
+func (h *headerWriter) replace(name, value string) {
+	delete(h.header, name)
+	h.set(name, value)
+}
+
 func (h *headerWriter) add(name, value string) {
-	if have := h.header[name]; have != nil {
+	if have := h.header[name]; have != nil && h.direct == nil {
 		h.header[name] = append(slices.Clip(have), value)
 	} else {
 		h.set(name, value)
