@@ -41,6 +41,7 @@ func TestTraffic(t *testing.T) {
 		t.Run("HTTP2", s.http2Hits)
 	})
 	t.Run("misses", s.pageMisses)
+	t.Run("full", s.fullMemory)
 	t.Run("million", s.millionPages)
 	s.report(t, *trafficResults, "The proxy beside nginx and Varnish", "-timeout 40m -traffic-results TRAFFIC.md", trafficMethod)
 }

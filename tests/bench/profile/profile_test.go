@@ -1,7 +1,7 @@
 //go:build linux
 
 // Package profile writes the CPU profile that the compiler uses to optimize cocache-run. It takes
-// about a minute and needs wrk, redis-server, redis-benchmark and clang:
+// about a minute and needs wrk, h2load, redis-server, redis-benchmark and clang:
 //
 //	./tests/run profile
 package profile
@@ -27,7 +27,7 @@ var (
 )
 
 const (
-	seconds = 40 // of the whole profile
+	seconds = 60 // of the whole profile
 
 	// distinctKeys is a wrk script that appends a number to the path: a new one each time, or one of 2,000.
 	distinctKeys = `local n = os.time() * 1000000; function request() n = n + 1; return wrk.format(nil, wrk.path .. n) end`
@@ -42,10 +42,11 @@ func TestProfile(t *testing.T) {
 	}
 	document := harness.Document("", 1<<10)
 	o := harness.StartOrigin(t, 0, func(string) string { return document })
+	site := harness.NewSite(1<<10).Start(t, 0)
 	// A profile does not cover worker processes, so one script runs inside the service.
 	trusted := fmt.Sprintf(`js: { isolation: trusted, inline: 'export async function load(key) { return (await fetch("%s/" + key)).json() }' }`, o.URL())
 	s := harness.StartAllListeners(t, *binary, redistest.Start(t).Addr, "routes: [{ path: /, namespace: site }]\nnamespaces:\n"+
-		fmt.Sprintf("  site: { loader: { http: { origin: %q } } }\n  uncached: { local: { max-entries: 10 }, loader: { http: { origin: %[1]q } } }\n", o.URL())+
+		fmt.Sprintf("  site: { loader: { http: { origin: %q } } }\n  uncached: { local: { max-entries: 10 }, loader: { http: { origin: %q } } }\n", site.URL(), o.URL())+
 		harness.Namespace("js", harness.JSLoader(o, "fetch"), o)+harness.Namespace("trusted", trusted, o)+harness.Namespace("wasm", harness.CLoader(t, o), o))
 
 	keys := func(namespace string) string { return s.URL(harness.KeyPath(namespace, "%2F")) }
@@ -56,11 +57,15 @@ func TestProfile(t *testing.T) {
 			}
 		}
 	}
+	pages, newPages := harness.NumberedRequests("math.random(2000)"), harness.NumberedRequests("os.time() % 1000 * 1000000 + count")
 	workloads := []func(){
-		wrk(keys("js"), someKeys),                            // hits on the key API
-		wrk("http://"+s.Proxy+"/", someKeys),                 // hits through a route
-		wrk(keys("uncached"), someKeys),                      // hits in Redis
-		wrk("http://"+s.Proxy+"/", distinctKeys),             // misses of the http loader
+		wrk(keys("js"), someKeys),        // hits on the key API
+		wrk("http://"+s.Proxy, pages),    // hits through a route
+		wrk(keys("uncached"), someKeys),  // hits in Redis
+		wrk("http://"+s.Proxy, newPages), // misses of the http loader
+		func() {
+			harness.H2load{Connections: 16, Streams: 8, Seconds: 1}.Run(t, "http://"+s.Proxy+harness.SitePath+"1")
+		},
 		wrk(keys("js"), distinctKeys),                        // misses in a worker
 		wrk(keys("trusted"), distinctKeys),                   // the interpreter
 		wrk(keys("wasm"), distinctKeys),                      // misses in Wasm

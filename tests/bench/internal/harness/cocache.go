@@ -34,7 +34,7 @@ func StartCocache(t *testing.T, binary, redis, sections string) *Server {
 // StartAllListeners is StartCocache with the RESP, admin and proxy listeners too.
 func StartAllListeners(t *testing.T, binary, redis, sections string) *Server {
 	address, resp, admin, proxy := freeAddress(t), freeAddress(t), freeAddress(t), freeAddress(t)
-	config := fmt.Sprintf("version: 1\nlisten: { http: { address: %q }, resp: { address: %q }, admin: { address: %q }, proxy: { address: %q } }\n"+
+	config := fmt.Sprintf("version: 1\nlisten: { http: { address: %q }, resp: { address: %q }, admin: { address: %q }, proxy: { address: %q, h2c: true } }\n"+
 		"redis: { addresses: [%q] }\n%s", address, resp, admin, proxy, redis, sections)
 	s := start(t, admin, binary, WriteFile(t, "config.yaml", config))
 	s.Address, s.RESP, s.Admin, s.Proxy = address, resp, admin, proxy

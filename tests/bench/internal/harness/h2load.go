@@ -13,7 +13,7 @@ import (
 // H2load describes a run of h2load with one thread and a browser's headers.
 type H2load struct{ Connections, Streams, Seconds int }
 
-var h2loadSummary = regexp.MustCompile(`(?s)Application protocol: h2\n.*finished in [^,]+, ([\d.]+) req/s.* 0 failed, 0 errored, 0 timeout.* 0 3xx, 0 4xx, 0 5xx`)
+var h2loadSummary = regexp.MustCompile(`(?s)Application protocol: h2c?\n.*finished in [^,]+, ([\d.]+) req/s.* 0 failed, 0 errored, 0 timeout.* 0 3xx, 0 4xx, 0 5xx`)
 
 // Run requests the URL repeatedly over HTTP/2, and returns the responses per second. The handshakes
 // happen before the measurement.
