@@ -86,7 +86,7 @@ func header(t testing.TB) string {
     %s
 
 Times are min / median / max over %d rounds. CPU time and allocations are per operation, for this process. A lower cost and a higher speed
-are better. [Performance](../../docs/performance.md) describes the method, the workloads and the missed targets.
+are better. [The README](README.md) describes the method, the workloads and the missed targets.
 
 `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
 		redistest.Version(t), "go test -run TestRatios -timeout 20m "+arguments(), *rounds)
