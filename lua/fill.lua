@@ -38,7 +38,7 @@ local times = string.sub(head, 29, 43) .. pad(ttl == -1 and 999999999999999 or n
 if ttl > 0 and ARGV[5] == '0' and string.sub(head, 4, 4) == 'L' and string.sub(head, 109, 123) == '000000000000000' then -- the usual fill
   redis.call('SET', KEYS[1], ARGV[4], 'PX', ARGV[6])
   redis.call('SETRANGE', KEYS[1], '28', times)
-  return {'stored', clock, '0', ''}
+  return {'stored', clock, string.sub(ARGV[4], 124, 143), ''}
 end
 
 local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\000000000000000000' -- no token (24 bytes) and no time (15)

@@ -3,6 +3,7 @@ package invalidation
 import (
 	"slices"
 	"strings"
+	"sync"
 )
 
 // The limits. Beyond them, prefixes become shorter, which invalidates more.
@@ -88,11 +89,11 @@ func Merge(prefixes []Prefix) []Prefix {
 	return withoutCovered(merged)
 }
 
-// Matcher returns a function that reports whether one of the prefixes selects a key. It takes
-// logarithmic time.
-func Matcher(prefixes []Prefix) func(key string) bool {
-	x := newIndex(prefixes)
-	return func(key string) bool { return x.lastMatch(key) >= 0 }
+// Matcher returns a function that finds the position of the last prefix that selects a key, or -1. It
+// takes logarithmic time, after a first call that sorts the prefixes. It is safe for concurrent use.
+func Matcher(prefixes []Prefix) func(key string) int {
+	sorted := sync.OnceValue(func() *index { return new(newIndex(prefixes)) })
+	return func(key string) int { return sorted().lastMatch(key) }
 }
 
 func pathOf(key string) string { return key[max(strings.IndexByte(key, '/'), 0):] }

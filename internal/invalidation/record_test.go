@@ -25,7 +25,7 @@ func TestMatches(t *testing.T) {
 		{KeyPrefix(strings.Repeat("a", MaxPrefixBytes) + "b"), strings.Repeat("a", MaxPrefixBytes+1), true},
 		{ParsePrefix("of a later kind"), "", true},
 	} {
-		if got := c.prefix.Matches(c.key); got != c.want || Matcher([]Prefix{c.prefix, KeyPrefix("A"), PathPrefix("/z")})(c.key) != c.want {
+		if got := c.prefix.Matches(c.key); got != c.want || Matcher([]Prefix{c.prefix, KeyPrefix("A"), PathPrefix("/z")})(c.key) >= 0 != c.want {
 			t.Errorf("%q matches %q: %v", c.prefix, c.key, got)
 		}
 	}
@@ -131,7 +131,8 @@ func TestMergeShortensOnlyTheMostSimilarPrefixes(t *testing.T) {
 		prefixes = append(prefixes, KeyPrefix(fmt.Sprintf("product:%04d:", i)))
 	}
 	merged := Merge(prefixes)
-	matches := Matcher(merged)
+	lastMatch := Matcher(merged)
+	matches := func(key string) bool { return lastMatch(key) >= 0 }
 	for _, p := range prefixes {
 		if !matches(p.Text()) {
 			t.Fatalf("%q was dropped", p)

@@ -61,7 +61,7 @@ func TestOneScriptForManyKeys(t *testing.T) {
 		}},
 		{"each key of a fill has its own token, TTL and version", func(w *world) {
 			fills := []KeyFill{
-				{Key: "a", Fill: Fill{State: entry.Value, TTL: time.Hour, Body: entry.Body{Payload: "a"}}},
+				{Key: "a", Fill: Fill{State: entry.Value, TTL: time.Hour, Version: 3, Body: entry.Body{Payload: "a"}}},
 				{Key: "invalidated", Fill: value("old")},
 				{Key: "b", Fill: Fill{State: entry.Value, TTL: policy.Forever, Versions: true, Version: 7, Body: entry.Body{Payload: "b"}}},
 				{Key: "c", Fill: Fill{State: entry.Negative, TTL: 2 * time.Hour}},
@@ -70,7 +70,7 @@ func TestOneScriptForManyKeys(t *testing.T) {
 				fills[i].Token = w.lease(w.a, fills[i].Key)
 			}
 			w.invalidate("invalidated")
-			want := []FillOutcome{{Filled: Filled{Stored: true}}, {}, {Filled: Filled{Stored: true, Version: 7}}, {Filled: Filled{Stored: true}}}
+			want := []FillOutcome{{Filled: Filled{Stored: true, Version: 3}}, {}, {Filled: Filled{Stored: true, Version: 7}}, {Filled: Filled{Stored: true}}}
 			if got := w.a.FillAll(ctx, fills); !reflect.DeepEqual(got, want) {
 				w.Errorf("got %+v, want %+v", got, want)
 			}

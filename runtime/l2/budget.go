@@ -32,6 +32,7 @@ func (l *lazyCache) Shrink(bytes int64) {
 	if c == nil {
 		return
 	}
+	l.notePeak()
 	c.CleanUp() // the weight would otherwise lack buffered writes
 	weight, held := c.WeightedSize(), max(l.tier.member.Bytes(), bytes)
 	excess := max(uint64(float64(weight)*float64(bytes)/float64(held)), 1)
@@ -46,6 +47,8 @@ func (l *lazyCache) regrow() {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.cache.Load().SetMaximum(l.maximum)
+	if c := l.cache.Load(); c != nil {
+		c.SetMaximum(l.maximum)
+	}
 	l.shrunk.Store(false)
 }

@@ -11,11 +11,13 @@ import (
 // It needs no stamp, because it only replaces a copy that is present, atomically, by one with the
 // same value, expiry and guard.
 func (t *Tier) Attach(key, contentType, value string, d *httpvalue.Derived) {
+	defer t.member.MakeRoom(int64(d.Size()))
+	t.copies.writing.RLock()
+	defer t.copies.writing.RUnlock()
 	copies := t.copies.cache.Load()
 	if copies == nil {
 		return
 	}
-	defer t.member.MakeRoom(int64(d.Size()))
 	held, ok := copies.GetEntryQuietly(key) // its key does not share a request's memory
 	if !ok {
 		return

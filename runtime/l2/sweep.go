@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"github.com/maypok86/otter/v2"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 const (
-	// maxFilters bounds the work of a hit. One more invalidation before the sweep drops all copies.
-	maxFilters = 256
+	// maxFilters bounds the work of indexing them. One more prefix before the sweep drops all copies.
+	maxFilters = 1024
 	// sweepShare limits a tier's sweeps to this fraction of the time.
 	sweepShare = 50
 	// sweepInterval is how often a tier that is not empty looks for expired copies.
@@ -24,33 +26,32 @@ const (
 	maxSweptAtOnce = 10_000
 )
 
-// filters are the latest invalidations of many keys, whose copies may still be in the tier. They are immutable.
+// filters are the latest invalidated prefixes, whose copies may still be in the tier. They are immutable.
 type filters struct {
-	count    uint32 // of all such invalidations; it may wrap around
-	matchers []func(key string) bool
+	count     uint32 // of all prefixes so far; it may wrap around
+	prefixes  []invalidation.Prefix
+	lastMatch func(key string) int // a position in prefixes, or -1
 }
 
-// since returns the invalidations that came after the given count.
-func (f *filters) since(count uint32) []func(string) bool {
-	return f.matchers[len(f.matchers)-int(min(f.count-count, uint32(len(f.matchers)))):]
+func newFilters(count uint32, prefixes []invalidation.Prefix) *filters {
+	return &filters{count, prefixes, invalidation.Matcher(prefixes)}
 }
 
-// pass reports whether no invalidation applies to a copy.
+// firstAfter returns the position of the first prefix that came after the given count.
+func (f *filters) firstAfter(count uint32) int {
+	return len(f.prefixes) - int(min(f.count-count, uint32(len(f.prefixes))))
+}
+
+// pass reports whether no prefix applies to a copy.
 func (f *filters) pass(key string, c *Copy) bool {
-	for _, match := range f.since(c.filtered) {
-		if match(key) {
-			return false
-		}
-	}
-	return true
+	first := f.firstAfter(c.filtered)
+	return first == len(f.prefixes) || f.lastMatch(key) < first
 }
-
-func everyKey(string) bool { return true }
 
 // Reset drops every copy and outdates every stamp.
 func (t *Tier) Reset() {
 	t.stamps.BumpAll()
-	t.addFilter(nil)
+	t.addFilters(invalidation.Everything)
 	if t.copies.EstimatedSize() <= maxSweptAtOnce {
 		t.sweep()
 	} else {
@@ -58,22 +59,26 @@ func (t *Tier) Reset() {
 	}
 }
 
-// InvalidateMatching drops the copies whose keys match, and outdates every stamp. Reads call match
-// concurrently until the memory of those copies has been freed.
-func (t *Tier) InvalidateMatching(match func(key string) bool) {
+// InvalidatePrefixes drops the copies whose keys have one of the prefixes, and outdates every stamp.
+// The prefixes are in the form that frames have.
+func (t *Tier) InvalidatePrefixes(stored []string) {
+	prefixes := make([]invalidation.Prefix, len(stored))
+	for i, text := range stored {
+		prefixes[i] = invalidation.ParsePrefix(text)
+	}
 	t.stamps.Outdate()
-	t.addFilter(match)
+	t.addFilters(prefixes...)
 	t.sweeper.schedule(0)
 }
 
-// addFilter hides the present copies that match, or all if match is nil. It must follow the bump of
-// the stamps, or a copy that was read before the invalidation could count as a later one (I3).
-func (t *Tier) addFilter(match func(string) bool) {
+// addFilters hides the present copies that match. It must follow the bump of the stamps, or a copy
+// that was read before the invalidation could count as a later one (I3).
+func (t *Tier) addFilters(prefixes ...invalidation.Prefix) {
 	t.updateFilters(func(f *filters) *filters {
-		if match == nil || len(f.matchers) == maxFilters {
-			return &filters{f.count + 1, []func(string) bool{everyKey}}
+		if len(f.prefixes)+len(prefixes) > maxFilters {
+			return newFilters(f.count+1, []invalidation.Prefix{invalidation.Everything})
 		}
-		return &filters{f.count + 1, append(slices.Clip(f.matchers), match)}
+		return newFilters(f.count+uint32(len(prefixes)), slices.Concat(f.prefixes, prefixes))
 	})
 }
 
@@ -89,6 +94,8 @@ func (t *Tier) updateFilters(update func(*filters) *filters) {
 func (t *Tier) sweep() {
 	applied, now := t.filters.Load(), t.Now()
 	if copies := t.copies.cache.Load(); copies != nil {
+		t.copies.notePeak()
+		defer t.copies.releaseIfSparse()
 		visited := 0
 		for key, c := range copies.All() {
 			if !c.live(now) || !applied.pass(key, c) {
@@ -100,7 +107,7 @@ func (t *Tier) sweep() {
 				})
 			}
 			visited++
-			if visited%1024 == 0 {
+			if visited%256 == 0 {
 				if t.sweeper.closed.Load() {
 					return
 				}
@@ -108,7 +115,7 @@ func (t *Tier) sweep() {
 			}
 		}
 	}
-	t.updateFilters(func(f *filters) *filters { return &filters{f.count, f.since(applied.count)} })
+	t.updateFilters(func(f *filters) *filters { return newFilters(f.count, f.prefixes[f.firstAfter(applied.count):]) })
 }
 
 // sweeper runs the sweeps of a tier, one at a time. It has no goroutine between them.
@@ -160,7 +167,7 @@ func (s *sweeper) run() {
 	s.rest = began.Add(sweepShare * s.tier.Now().Sub(began))
 	s.scheduled.Store(false) // only now, so that requests during the sweep wait for the rest
 	s.mu.Unlock()
-	if len(s.tier.filters.Load().matchers) > 0 {
+	if len(s.tier.filters.Load().prefixes) > 0 {
 		s.schedule(0)
 	} else if s.tier.copies.EstimatedSize() > 0 {
 		s.schedule(sweepInterval)

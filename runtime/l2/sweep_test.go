@@ -2,14 +2,15 @@ package l2
 
 import (
 	"strconv"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
-func withPrefix(prefix string) func(string) bool {
-	return func(key string) bool { return strings.HasPrefix(key, prefix) }
+func (t *Tier) invalidatePrefix(text string) {
+	t.InvalidatePrefixes([]string{string(invalidation.KeyPrefix(text))})
 }
 
 // holdSweeps keeps background sweeps from starting for an hour.
@@ -36,16 +37,16 @@ func TestInvalidationsTakeEffectBeforeTheirSweep(t *testing.T) {
 		for _, key := range []string{"a1", "a2", "a3", "b1", "c1"} {
 			tr.store(key, "old", 24*time.Hour)
 		}
-		tr.InvalidateMatching(withPrefix("a"))
+		tr.invalidatePrefix("a")
 		tr.store("a2", "new", 24*time.Hour)
 		tr.store("a3", "new", 24*time.Hour)
-		tr.InvalidateMatching(withPrefix("b"))
-		tr.InvalidateMatching(withPrefix("a3"))
+		tr.invalidatePrefix("b")
+		tr.invalidatePrefix("a3")
 		want := map[string]string{"a1": "-", "a2": "new", "a3": "-", "b1": "-", "c1": "old"}
 		tr.expect(t, 5, want)
 		time.Sleep(time.Hour)
 		tr.expect(t, 2, want)
-		if left := len(tr.filters.Load().matchers); left > 0 {
+		if left := len(tr.filters.Load().prefixes); left > 0 {
 			t.Errorf("hits still check %d invalidations", left)
 		}
 	})
@@ -74,10 +75,10 @@ func TestTooManyInvalidationsDropEverything(t *testing.T) {
 		tr.holdSweeps()
 		tr.store("k", "v", time.Hour)
 		for range maxFilters {
-			tr.InvalidateMatching(withPrefix("other"))
+			tr.invalidatePrefix("other")
 		}
 		tr.expect(t, 1, map[string]string{"k": "v"})
-		tr.InvalidateMatching(withPrefix("other"))
+		tr.invalidatePrefix("other")
 		tr.expect(t, 1, map[string]string{"k": "-"})
 	})
 }
@@ -88,7 +89,7 @@ func TestTheCountOfInvalidationsMayWrapAround(t *testing.T) {
 		tr.holdSweeps()
 		tr.filters.Store(&filters{count: 1<<32 - 1})
 		tr.store("a1", "old", time.Hour)
-		tr.InvalidateMatching(withPrefix("a"))
+		tr.invalidatePrefix("a")
 		tr.store("a2", "new", time.Hour)
 		tr.expect(t, 2, map[string]string{"a1": "-", "a2": "new"})
 	})
@@ -99,18 +100,15 @@ func TestAnInvalidationDuringASweepOutlastsIt(t *testing.T) {
 		tr := tier(t, Options{})
 		tr.store("b1", "old", time.Hour)
 		visiting, resume := make(chan struct{}), make(chan struct{})
-		tr.addFilter(func(string) bool {
-			select {
-			case <-visiting:
-			default:
-				close(visiting)
-				<-resume
-			}
-			return false
-		})
+		tr.addFilters(invalidation.KeyPrefix("a"))
+		tr.filters.Load().lastMatch = func(string) int {
+			close(visiting)
+			<-resume
+			return -1
+		}
 		go tr.sweep()
 		<-visiting
-		tr.addFilter(withPrefix("b"))
+		tr.addFilters(invalidation.KeyPrefix("b"))
 		close(resume)
 		tr.expect(t, 1, map[string]string{"b1": "-"})
 	})
@@ -121,7 +119,7 @@ func TestAReadDuringASweepGetsNoInvalidCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := tier(t, Options{})
 		tr.store("a1", "old", time.Hour)
-		tr.addFilter(withPrefix("a"))
+		tr.addFilters(invalidation.KeyPrefix("a"))
 		read := make(chan string, 1)
 		go func() { read <- tr.value("a1") }()
 		synctest.Wait()
@@ -139,7 +137,7 @@ func TestAStoreDuringAnInvalidationIsNotTakenForALaterOne(t *testing.T) {
 		noted, done := tr.stamps.Note("a1"), make(chan struct{})
 		go func() {
 			defer close(done)
-			tr.InvalidateMatching(withPrefix("a"))
+			tr.invalidatePrefix("a")
 		}()
 		synctest.Wait()
 		tr.Store("a1", noted, &Copy{Value: "old", Until: Never})
@@ -163,5 +161,23 @@ func TestExpiredCopiesFreeTheirMemory(t *testing.T) {
 		tr.store("later", "v", time.Second)
 		time.Sleep(sweepInterval)
 		tr.expect(t, 0, nil)
+	})
+}
+
+func TestATierThatHasShrunkReleasesItsTables(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{MaxEntries: 2 * largePeak, MaxBytes: 1 << 30})
+		for i := range largePeak {
+			tr.store(strconv.Itoa(i), "v", time.Second)
+		}
+		tr.store("lasting", "v", time.Hour)
+		time.Sleep(sweepInterval)
+		tr.expect(t, 0, map[string]string{"lasting": "-"})
+		if bytes := tr.member.Bytes(); bytes != 0 || tr.copies.cache.Load() != nil {
+			t.Errorf("the tier has %d bytes, and its cache is %p", bytes, tr.copies.cache.Load())
+		}
+		tr.store("lasting", "v", time.Hour)
+		time.Sleep(sweepInterval)
+		tr.expect(t, 1, map[string]string{"lasting": "v"})
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"runtime/metrics"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/cocache/cocache/internal/memshare"
 )
 
 // fallbackMemory is assumed if the size of the machine's memory is unknown.
@@ -55,13 +57,16 @@ func BufferBudget() int64 {
 // Usage is the memory that the Go runtime could not free at its last garbage collection.
 type Usage struct {
 	Collections uint64 // how many there were
-	Used        int64  // by the heap and by stacks
+	Used        int64  // by the heap and by stacks, apart from cached values
 	Limit       int64  // for all memory of the Go runtime
+	// Reserved is the part of Limit for cached values. It does not depend on how many there are, so a
+	// tenant that fills their budget causes no shortage for others.
+	Reserved int64
 }
 
 // Measure returns the current Usage. Its limit is GOMEMLIMIT, or what the loaders' default budget
 // leaves of the container's or the machine's memory, if that is less.
-func Measure() Usage {
+func Measure(cached *memshare.Budget) Usage {
 	samples := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"},
 		{Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
 	metrics.Read(samples)
@@ -69,9 +74,10 @@ func Measure() Usage {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		u.Limit = min(u.Limit, int64(samples[3].Value.Uint64()))
 	}
+	u.Used, u.Reserved = max(u.Used-cached.Used(), 0), min(cached.Limit(), u.Limit/2)
 	return u
 }
 
 // Room returns by how many bytes Used may grow, which is negative if memory is short. Used may take
-// half of the limit. The rest is for garbage, fragmentation and the program's own pages.
-func (u Usage) Room() int64 { return (u.Limit-ampleHeadroom)/2 - u.Used }
+// half of what is not reserved. The rest is for garbage, fragmentation and the program's own pages.
+func (u Usage) Room() int64 { return (u.Limit-u.Reserved-ampleHeadroom)/2 - u.Used }

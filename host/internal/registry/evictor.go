@@ -65,7 +65,7 @@ func (v *evictor) round() {
 	if now.Collections != v.measured.Collections {
 		v.measured, v.measuredOpen = now, open
 	}
-	v.measured.Limit = now.Limit // the container may have been resized
+	v.measured.Limit, v.measured.Reserved = now.Limit, now.Reserved // the container may have been resized
 	capacity := max(v.measuredOpen+v.measured.Room()/namespaceBytes, now.Limit/reservedShare/namespaceBytes)
 	excess := open - capacity
 	closed := v.evict(int(min(excess, evictBurst+max(open-v.remaining, 0))))

@@ -86,5 +86,5 @@ func (n *Namespace) dropPrefixes(prefixes []invalidation.Prefix) {
 		n.Reset(channel.Manual)
 		return
 	}
-	n.L2.InvalidateMatching(invalidation.Matcher(prefixes))
+	n.L2.InvalidatePrefixes(invalidation.Strings(prefixes))
 }
