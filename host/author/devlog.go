@@ -1,6 +1,7 @@
 package author
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -17,8 +18,22 @@ const logInterval = 100 * time.Millisecond
 
 // admin calls the admin API for the loader's namespace. The API has no listener.
 func (d *devServer) admin(ctx context.Context, method, operation string) ([]byte, error) {
+	return serveInProcess(d.host.Admin(), httptest.NewRequestWithContext(ctx, method, "http://localhost/admin/v1/namespaces/"+d.Namespace+"/"+operation, nil))
+}
+
+// serveInProcess stands in for a server, which also ends the panic of a handler whose request was canceled.
+func serveInProcess(h http.Handler, r *http.Request) (_ []byte, err error) {
+	defer func() {
+		switch p := recover(); p {
+		case nil:
+		case http.ErrAbortHandler:
+			err = cmp.Or(r.Context().Err(), http.ErrAbortHandler)
+		default:
+			panic(p)
+		}
+	}()
 	response := httptest.NewRecorder()
-	d.host.Admin().ServeHTTP(response, httptest.NewRequestWithContext(ctx, method, "http://localhost/admin/v1/namespaces/"+d.Namespace+"/"+operation, nil))
+	h.ServeHTTP(response, r)
 	if response.Code != http.StatusOK {
 		return nil, fmt.Errorf("status %d: %s", response.Code, response.Body)
 	}

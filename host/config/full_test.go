@@ -18,6 +18,7 @@ const wasmSum = "93a44bbb96c751218e4c00d479e4c14358122a389acca16205b1e4d0dc5f947
 func TestFull(t *testing.T) {
 	limits := policy.Limits{MaxKeyBytes: 2 << 10, MaxValueBytes: 1e6, MaxBatchKeys: 10, MaxBatchBytes: 1 << 30}
 	common := policy.Default()
+	common.Local.MaxBytes = 0 // only the budget applies
 	common.TTL, common.Limits = 20*time.Minute, limits
 	common.Local.MaxEntries, common.Local.MaxAge = 7, time.Minute
 
@@ -85,7 +86,7 @@ func TestFull(t *testing.T) {
 				At:     loaderAt("clerks", 83),
 			}},
 			{Name: "flag-of-shop", Policy: view, CacheControl: "private", Join: &Join{Left: "shops", Right: "flags", Pointer: "/a~1b/0"}},
-			{Name: "flags", Policy: flags.WithDefaults(), CacheControl: "no-store"},
+			{Name: "flags", Policy: withDefaults(flags), CacheControl: "no-store"},
 			{Name: "orders", Policy: orders, CacheControl: "private", Loader: &Loader{
 				Engine: JS, Name: "orders (inline)",
 				Source: []byte(inline), SHA256: files.Sum([]byte(inline)), Isolation: "process", Settings: settings, Secrets: secrets,
@@ -99,9 +100,9 @@ func TestFull(t *testing.T) {
 					Excerpt: "        js: { file: users.js }\n        ^"},
 			}}},
 			{Name: "prices", Policy: prices, CacheControl: "private"},
-			{Name: "sessions", Policy: sessions.WithDefaults(), CacheControl: "max-age=2"},
+			{Name: "sessions", Policy: withDefaults(sessions), CacheControl: "max-age=2"},
 			{Name: "shops", Policy: common, CacheControl: "private"},
-			{Name: "tags", Policy: tags.WithDefaults(), CacheControl: "no-store"},
+			{Name: "tags", Policy: withDefaults(tags), CacheControl: "no-store"},
 			{Name: "users", CacheControl: "private, max-age=5", Policy: policy.Policy{
 				Type: policy.Cache, TombstoneTTL: 24 * time.Hour, MaxSetMembers: 100_000,
 				TTL: 90 * time.Minute, MaxTTL: 24 * time.Hour, TTLJitter: 5, AbsentTTL: policy.Forever,

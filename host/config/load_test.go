@@ -21,6 +21,8 @@ import (
 func TestMinimal(t *testing.T) {
 	c := load1(t, "testdata/good/minimal.yaml")
 	c.Files = nil
+	usual := policy.Default()
+	usual.Local.MaxEntries, usual.Local.MaxBytes = 0, 0 // only the budget applies
 	equal(t, c, &Config{
 		Listen: Listen{HTTP: Listener{Address: "127.0.0.1:8080"}},
 		Redis: Redis{
@@ -32,7 +34,7 @@ func TestMinimal(t *testing.T) {
 		},
 		Shutdown:   Shutdown{Timeout: 30 * time.Second},
 		Metrics:    Metrics{MaxNamespaces: 200},
-		Namespaces: []Namespace{{Name: "users", Policy: policy.Default(), CacheControl: "no-store"}},
+		Namespaces: []Namespace{{Name: "users", Policy: usual, CacheControl: "no-store"}},
 	})
 }
 
