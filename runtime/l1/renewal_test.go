@@ -15,6 +15,6 @@ func TestAFillWithoutVersionsRenewsARetainedEntry(t *testing.T) {
 		if err != nil || !filled.Stored || filled.RenewalID == (entry.Token{}) {
 			w.Errorf("got %+v, %v; want a renewal", filled, err)
 		}
-		w.life("k", time.Hour)
+		w.life("k", time.Hour+tagMargin) // its retention, and not its TTL
 	})
 }

@@ -18,6 +18,7 @@ func TestQuota(t *testing.T) {
   noisy: { type: cache, rate-limit: { per-second: 50, burst: 20 }, loader: { js: { isolation: trusted, inline: "export const load = key => key" } } }
   quiet: { type: cache, rate-limit: { per-second: 1000000 }, loader: { js: { isolation: trusted, inline: "export const load = key => key" } } }
 `)
+			leases := s.countLeases()
 			told := make(chan Tally, 1)
 			go func() {
 				quiet, err := Client{Protocol: name, Addr: s.addr[name], Namespace: "quiet", Lines: 2, Rate: 100, For: time.Second}.run()
@@ -40,7 +41,7 @@ func TestQuota(t *testing.T) {
 			}
 			s.cost("noisy", noisy)
 			s.cost("quiet", quiet)
-			if got, want := s.lookedUp(), noisy.Served+quiet.Served; got != want {
+			if got, want := leases(), noisy.Served+quiet.Served; got != want {
 				t.Errorf("%d reads came to Redis, want %d", got, want)
 			}
 			if lines := strings.Count(s.Process.Log(), "\n"); lines > 20 {

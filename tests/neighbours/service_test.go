@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -42,7 +41,6 @@ namespaces:
 	s.Process = servicetest.Shell{}.Start(t, filepath.Join(binaries, "cocache-run"), file)
 	t.Cleanup(s.client.CloseIdleConnections)
 	s.addr = map[string]string{"HTTP": s.HTTP, "RESP": s.RESP}
-	s.redis.Do(t, "CONFIG", "RESETSTAT") // connecting sends EXISTS too, which lookedUp counts
 	return s
 }
 
@@ -124,14 +122,11 @@ func sum(counts map[string]uint64) (all uint64) {
 	return all
 }
 
-// lookedUp is how often a read has looked in Redis for an entry that is not there.
-func (s *service) lookedUp() int {
+// countLeases returns a function that tells how many leases Redis has been asked for since. Each read
+// of an entry that is not there asks for one.
+func (s *service) countLeases() func() int {
 	s.Helper()
-	_, rest, _ := strings.Cut(s.redis.Do(s.T, "INFO", "commandstats"), "cmdstat_exists:calls=")
-	calls, _, _ := strings.Cut(rest, ",")
-	n, err := strconv.Atoi(calls)
-	if err != nil {
-		s.Fatal(err)
-	}
-	return n
+	s.redis.Do(s.T, "CONFIG", "SET", "slowlog-max-len", "100000")
+	s.redis.Do(s.T, "CONFIG", "SET", "slowlog-log-slower-than", "0")
+	return func() int { return strings.Count(s.redis.Do(s.T, "SLOWLOG", "GET", "100000"), "\r\n\xff\xcc1L") }
 }
