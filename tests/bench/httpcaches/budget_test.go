@@ -22,17 +22,22 @@ func (s *suite) fullMemory(t *testing.T) {
 		"  busy: { loader: { http: { origin: %q } } }\n  quiet: { loader: { http: { origin: %[1]q } } }\n", site.Start(t, 0).URL()))
 	budget := metric(t, service, "cocache_l2_budget_bytes")
 	quietPages := int(0.4 * budget / pageBytes)
-	time.Sleep(10 * time.Second) // for two heartbeats, a new instance keeps its copies only briefly
-	for page := range quietPages {
+	readQuietly := func(page int) {
 		_, err := harness.Get(service.URL(harness.KeyPath("quiet", url.PathEscape(fmt.Sprint(harness.SitePath, page)))), "")
 		harness.Check(t, err)
+	}
+	readQuietly(0)
+	time.Sleep(20 * time.Second) // until its subscription is confirmed, a namespace keeps new copies for only 10 s
+	for page := range quietPages {
+		readQuietly(page)
 	}
 	loadPages(t, site, &harness.Server{Address: service.Proxy}, int(10*budget/pageBytes))
 
 	name := fmt.Sprintf("A namespace reads ten times the budget of %.0f MiB, under `GOMEMLIMIT=%dMiB`: ", budget/(1<<20), limit)
 	peak, kept := service.PeakMebibytes(t), int(metric(t, service, `cocache_l2_entries{cocache_namespace="quiet"}`))
 	s.table.Target(name+"peak memory", fmt.Sprintf("%.0f MiB", peak), fmt.Sprintf("≤ %d MiB", limit), peak <= limit)
-	s.table.Target(name+"entries that a quiet one with 40 % of the budget keeps", fmt.Sprintf("%d of %d", kept, quietPages), "all", kept == quietPages)
+	s.table.Target(name+"entries that a quiet one with 40 % of the budget keeps", fmt.Sprintf("%d of %d, with %.0f evictions", kept, quietPages,
+		metric(t, service, `cocache_l2_evictions_total{cocache_namespace="quiet"}`)), "all", kept == quietPages)
 }
 
 func metric(t *testing.T, service *harness.Server, series string) (value float64) {

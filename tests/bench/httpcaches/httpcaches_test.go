@@ -73,6 +73,9 @@ func (s *suite) report(t *testing.T, file, title, flags, method string) {
 	if t.Failed() {
 		return
 	}
+	if selected := flag.Lookup("test.run").Value.String(); selected != "" {
+		flags += " -run '" + selected + "'"
+	}
 	plotFile := strings.TrimSuffix(file, filepath.Ext(file)) + ".svg"
 	page := fmt.Sprintf("# %s\n\n`go test -C tests/bench ./httpcaches -v %s` with %s on %d %s CPUs, which the caches share\n"+
 		"with the load generator, the origin and Redis. The servers take turns in %d rounds. Rates are medians of the rounds, and ratios are medians\n"+
