@@ -120,7 +120,7 @@ func (r Response) Fields() iter.Seq2[string, string] {
 		for rest := r.fields; rest != ""; {
 			line, name, value := rest, rest, ""
 			rest = ""
-			if end := strings.IndexByte(line, '\n'); end >= 0 { // strings.Cut would take twice as long
+			if end := strings.IndexByte(line, '\n'); end >= 0 { // this runs for each field of each hit, so it avoids the calls of strings.Cut
 				line, name, rest = line[:end], line[:end], line[end+1:]
 			}
 			if colon := strings.IndexByte(line, ':'); colon >= 0 {
