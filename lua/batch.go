@@ -15,7 +15,7 @@ var loop string
 // that differ between calls. Its last element has their positions, one byte each.
 //
 // The reply has the elements of all calls' replies, in order. A call that raises an error adds only
-// "failed". If the first part returns, its reply is that of every call.
+// "failed". If all calls have the same reply, it is returned only once. So is a reply of the first part.
 func Batch(script string) string {
 	once, each, ok := strings.Cut(script, "-- For each key:\n")
 	if !ok {

@@ -19,7 +19,11 @@
 --   refused now    the key holds something else; nothing was done
 --   outdated now   the version is too old; a lease is given back, a refresh token stays
 -- Keeps: I1 I2 I4 I15 I26
-local function pad(n) return string.format('%06d%09d', (n - n % 1e9) / 1e9, n % 1e9) end -- %f is slow, and %d may have 32 bits
+local number, padded -- of the last call of pad, because the keys of a batch mostly expire together
+local function pad(n)
+  if n ~= number then number, padded = n, string.format('%06d%09d', (n - n % 1e9) / 1e9, n % 1e9) end -- %f is slow, and %d may have 32 bits
+  return padded
+end
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = pad(now)

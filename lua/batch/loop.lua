@@ -6,7 +6,10 @@ local function body()
 -- The rest of the script.
 end
 
-local replies, count = {}, 0
+local first, all -- all is nil until a reply differs from the first
+local function add(reply)
+  for j = 1, #reply do all[#all + 1] = reply[j] end
+end
 for i = 1, #keys do
   KEYS[1] = keys[i]
   if i > 1 then
@@ -15,7 +18,13 @@ for i = 1, #keys do
   end
   local ok, reply = pcall(body)
   if not ok or reply.err then reply = {'failed'} end
-  for j = 1, #reply do replies[count + j] = reply[j] end
-  count = count + #reply
+  first = first or reply
+  for j = 1, #reply do
+    if not all and reply[j] ~= first[j] then
+      all = {}
+      for _ = 2, i do add(first) end
+    end
+  end
+  if all then add(reply) end
 end
-return replies
+return all or first

@@ -59,6 +59,21 @@ func TestOneScriptForManyKeys(t *testing.T) {
 				w.Errorf("got %v, want %v", kinds, want)
 			}
 		}},
+		{"a refusal among equal replies reaches its own key", func(w *world) {
+			for _, invalidated := range numberedKeys(4) {
+				var fills []KeyFill
+				for _, key := range numberedKeys(4) {
+					w.invalidate(key)
+					fills = append(fills, KeyFill{Key: key, Token: w.lease(w.a, key), Fill: value(key)})
+				}
+				w.invalidate(invalidated)
+				for i, o := range w.a.FillAll(ctx, fills) {
+					if o.Err != nil || o.Stored == (fills[i].Key == invalidated) {
+						w.Errorf("fill of %s after the invalidation of %s: %+v", fills[i].Key, invalidated, o)
+					}
+				}
+			}
+		}},
 		{"each key of a fill has its own token, TTL and version", func(w *world) {
 			fills := []KeyFill{
 				{Key: "a", Fill: Fill{State: entry.Value, TTL: time.Hour, Version: 3, Body: entry.Body{Payload: "a"}}},
@@ -106,6 +121,11 @@ func TestAFullRedisFailsOnlyTheKeysThatNeedALease(t *testing.T) {
 	o := n.ReadAll(ctx, []string{"a", "missing", "b"}, forLease)
 	if o[0].Reading.Kind != Hit || o[2].Reading.Kind != Hit || !strings.Contains(fmt.Sprint(o[1].Err), "OOM") {
 		t.Errorf("got %+v", o)
+	}
+	for _, o := range n.ReadAll(ctx, numberedKeys(3), forLease) {
+		if !strings.Contains(fmt.Sprint(o.Err), "OOM") {
+			t.Errorf("when every key fails: got %+v", o)
+		}
 	}
 }
 

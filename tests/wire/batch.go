@@ -48,14 +48,17 @@ func (c Command) calls() []Command {
 // answers returns the answer to each of c.calls().
 func (c Command) answers(m Message) []Message {
 	answers := slices.Repeat([]Message{m}, len(c.calls()))
-	if len(answers) == 1 || m.Kind != '*' || m.Parts[0].Text == "late" {
+	if len(answers) == 1 || m.Kind != '*' {
 		return answers
 	}
 	header, _ := lua.ParseHeader(batched[c.Words[1]]) // package lua tests it
 	parts := m.Parts
 	for i := range answers {
 		size := 1 + len(header.Replies[parts[0].Text])
-		answers[i].Parts, parts = parts[:size], parts[size:]
+		answers[i].Parts = parts[:size]
+		if size < len(m.Parts) { // otherwise all calls have this reply
+			parts = parts[size:]
+		}
 		if size == 1 {
 			answers[i] = Message{Kind: '-', Text: "ERR failed in a batch"}
 		}

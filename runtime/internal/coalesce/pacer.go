@@ -6,14 +6,14 @@ import (
 )
 
 const (
-	// slowTrip is the duration from which a round trip suggests that the server has a queue.
-	slowTrip = time.Millisecond
+	// slowTrip is the duration from which a round trip is long enough to collect the next batch.
+	slowTrip = 200 * time.Microsecond
 	// maxWait bounds the wait for the previous batch, whose reply may never come.
 	maxWait = 5 * time.Millisecond
 )
 
 // Pacer sends the batches of a Group. While the server is slow, a batch stays open until the previous
-// one has its results. It would mostly have waited in the server's queue, and a larger batch costs the
+// one has its results. That delays it by at most one round trip, and a larger batch costs the
 // server less for each request. The zero value is ready for concurrent use.
 type Pacer[T, R any] struct {
 	Group[T, R]

@@ -45,18 +45,20 @@ func sendBatched(ctx context.Context, conn *transport.Conn, calls []Call) ([]Rep
 	var again, rejected []int
 	for i, b := range batches {
 		parts, err := results[i], failures[i]
+		isCommon := len(b.indexes) == 1 || b.replySize(parts) == len(parts)
 		for _, at := range b.indexes {
+			own := parts
+			if !isCommon {
+				size := b.replySize(parts)
+				own, parts = parts[:size], parts[size:]
+			}
 			switch {
 			case err != nil:
 				errs[at] = err
-			case len(b.indexes) == 1 || tagOf(parts) == TagLate:
-				replies[at], errs[at] = replyOf(conn, calls[at], parts)
-			case tagOf(parts) == tagFailed:
-				again, parts = append(again, at), parts[1:]
+			case tagOf(own) == tagFailed:
+				again = append(again, at)
 			default:
-				size := min(1+len(b.script.Replies[tagOf(parts)]), len(parts))
-				replies[at], errs[at] = replyOf(conn, calls[at], parts[:size])
-				parts = parts[size:]
+				replies[at], errs[at] = replyOf(conn, calls[at], own)
 			}
 		}
 		if len(b.indexes) > 1 && isRejection(err) {
@@ -80,6 +82,11 @@ func sendBatched(ctx context.Context, conn *transport.Conn, calls []Call) ([]Rep
 func isRejection(err error) bool {
 	class := rediserr.Classify(err)
 	return class.Replied && !class.Outage
+}
+
+// replySize returns how many of parts belong to their first reply.
+func (b batch) replySize(parts []rueidis.RedisMessage) int {
+	return min(1+len(b.script.Replies[tagOf(parts)]), len(parts))
 }
 
 func tagOf(parts []rueidis.RedisMessage) string {
