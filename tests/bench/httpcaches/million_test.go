@@ -45,14 +45,22 @@ func (s *suite) millionPages(t *testing.T) {
 			page := rand.IntN(*manyPages)
 			return fmt.Sprint(harness.SitePath, page), site.Page(page)
 		}}
-	own, peer := runSteadily(t, load, ours.server), runSteadily(t, load, varnish.server)
+	const collectionCount = "go_gc_duration_seconds_count"
+	before := metric(t, ours.server, collectionCount)
+	own := runSteadily(t, load, ours.server)
+	collections := metric(t, ours.server, collectionCount) - before
+	ours.server.Stop() // an idle Go program also collects garbage, which would delay Varnish
+	peer := runSteadily(t, load, varnish.server)
+	load.Next = func() (string, string) { return harness.SitePath + "0", site.Page(0) }
+	control := runSteadily(t, load, harness.StartNginx(t, o, "", "keepalive_requests 100000000;"))
 
 	name := fmt.Sprintf("%s URLs of 1 KiB", withSeparators(*manyPages))
 	s.table.Reference(name+": capacity", fmt.Sprintf("cocache %v, Varnish %v", ours, varnish))
 	name += fmt.Sprintf(" at %.0f/s: ", load.Rate)
+	s.table.Reference(name+"nginx with only one URL, as a control", control)
 	s.table.Reference(name+"Varnish", fmt.Sprintf("%v, %.0f MiB", peer, peer.mebibytes))
 	latency, memory := own.latencies.Quantile(0.99).Seconds()/peer.latencies.Quantile(0.99).Seconds(), own.mebibytes/peer.mebibytes
-	s.table.Target(name+"cocache's latency", fmt.Sprintf("%.2f × Varnish's p99: %v", latency, own), "≤ 2 ×", latency <= 2)
+	s.table.Target(name+"cocache's latency", fmt.Sprintf("%.2f × Varnish's p99: %v; garbage collections: %.0f", latency, own, collections), "≤ 2 ×", latency <= 2)
 	s.table.Target(name+"cocache's memory", fmt.Sprintf("%.2f × Varnish: %.0f MiB", memory, own.mebibytes), "≤ 1.5 ×", memory <= 1.5)
 	s.table.Reference(name+"Redis's memory", fmt.Sprintf("%.0f MiB", (&harness.Server{PID: redis.PID()}).Usage().Mebibytes))
 }
