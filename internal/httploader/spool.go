@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/http1"
 )
 
 const (
@@ -69,12 +70,19 @@ func (l *Loader) startSpool(resp *Response, head []byte) (*spool, Reason) {
 	if !s.growLocked(capacity) {
 		return nil, ReasonBufferLimit
 	}
-	go func() {
-		defer close(s.stopped)
-		s.copy()
-		s.relay()
-	}()
+	if http1.IsBuffered(resp.Body) {
+		s.run()
+	} else {
+		go s.run()
+	}
 	return s, Cacheable
+}
+
+// run reads the origin's body.
+func (s *spool) run() {
+	defer close(s.stopped)
+	s.copy()
+	s.relay()
 }
 
 // holdLocked sets the memory that the spool may use. It reports false if the budget has no room for more.
@@ -121,6 +129,11 @@ func (s *spool) copy() {
 
 // settles reports whether the copy ends within that time.
 func (s *spool) settles(within time.Duration) bool {
+	select {
+	case <-s.settled: // which saves the timer
+		return true
+	default:
+	}
 	timer := time.NewTimer(within)
 	defer timer.Stop()
 	select {

@@ -1,4 +1,5 @@
 // Package rawsocket makes short reads and writes on a TCP connection without telling Go's scheduler.
+// It also checks an idle connection for input.
 //
 // Go prepares for each system call to block, and hands the processor to another thread if the call lasts
 // for 20 µs. Calls on its sockets never block, but a busy machine often preempts them. The handoffs

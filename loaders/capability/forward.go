@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
 )
 
@@ -64,7 +65,7 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 	switch {
 	case resp.StatusCode >= http.StatusInternalServerError:
 		f.counts.failed.Add(1)
-	case resp.ContentLength == 0, resp.StatusCode == http.StatusSwitchingProtocols:
+	case resp.ContentLength == 0, http1.IsBuffered(resp.Body), resp.StatusCode == http.StatusSwitchingProtocols:
 		f.counts.add(nil)
 	default:
 		resp.Body = &countedBody{ReadCloser: resp.Body, ctx: ctx, counts: &f.counts}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/rawsocket"
 )
@@ -70,6 +71,7 @@ type generation struct {
 	http2               sync.Map        // set of hosts that use HTTP/2, which tells whether a request was processed
 	http1               *http.Transport // like shortLived, but never uses HTTP/2; see needsHTTP1
 	grpc                *http.Transport // like regular, but sends no pings: a gRPC server disconnects after a few
+	simple              *http1.Client   // replaces regular for the requests that it can send
 }
 
 func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transport {
@@ -111,6 +113,7 @@ func (p *pool) acquire() *generation {
 	g.http1.Protocols.SetHTTP1(true)
 	g.grpc = p.newTransport(config, idleTimeout)
 	g.grpc.HTTP2 = nil
+	g.simple = &http1.Client{Dial: g.regular.DialContext, MaxIdle: maxIdleConns, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes}
 	p.current = g
 	p.mu.Unlock()
 	old.retire()
@@ -121,9 +124,24 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 	if p.stub != nil {
 		return p.stub.RoundTrip(req.WithContext(ctx))
 	}
+	start := time.Now()
+	resp, reused, err := p.send(ctx, g, req)
+	if err != nil && reused && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(context.Cause(ctx), context.DeadlineExceeded) || time.Since(start) >= stallTime) {
+		p.reset(g)
+	}
+	return resp, err
+}
+
+// send chooses the transport for req. It also reports whether req got a connection that was open already.
+func (p *pool) send(ctx context.Context, g *generation, req *http.Request) (*http.Response, bool, error) {
+	if p.proxy == nil && !p.h2c {
+		if simple, ok := http1.Prepare(req); ok {
+			return g.simple.Do(ctx, simple)
+		}
+	}
 	var reused atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused.Store(c.Reused) }})
-	start, transport := time.Now(), g.transportFor(req)
+	transport := g.transportFor(req)
 	switch {
 	case p.needsHTTP1(req):
 		transport = g.http1
@@ -133,16 +151,10 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 		transport = g.regular
 	}
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
-	if err != nil {
-		if reused.Load() && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(context.Cause(ctx), context.DeadlineExceeded) || time.Since(start) >= stallTime) {
-			p.reset(g)
-		}
-		return nil, err
-	}
-	if resp.ProtoMajor == 2 && transport == g.shortLived {
+	if err == nil && resp.ProtoMajor == 2 && transport == g.shortLived {
 		g.http2.Store(req.URL.Host, nil)
 	}
-	return resp, nil
+	return resp, reused.Load(), err
 }
 
 // needsHTTP1 reports whether a request must avoid HTTP/2. That has no upgrades, and a server that
@@ -215,6 +227,7 @@ func (g *generation) release() {
 }
 
 func (g *generation) closeIdle() {
+	g.simple.CloseIdleConnections()
 	g.regular.CloseIdleConnections()
 	g.shortLived.CloseIdleConnections()
 	g.http1.CloseIdleConnections()

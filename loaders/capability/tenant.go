@@ -112,6 +112,9 @@ type limitedConn struct {
 	release func()
 }
 
+// NetConn serves rawsocket.ReadableFunc.
+func (c limitedConn) NetConn() net.Conn { return c.Conn }
+
 func (c limitedConn) Close() error {
 	defer c.release()
 	return c.Conn.Close()

@@ -73,3 +73,20 @@ func TestOriginConnectionsAreLimitedPerTenant(t *testing.T) {
 		t.Errorf("accounts remain: %v", originAccounts.byName)
 	}
 }
+
+// The pool of simple requests finds closed connections only if it can see below every wrapper.
+func TestConnectionThatTheOriginClosedIsReleased(t *testing.T) {
+	srv := httptest.NewServer(http.NotFoundHandler())
+	defer srv.Close()
+	tenant := Tenant{Name: "closed", OriginConnections: 1}
+	if _, err := localFetcher(t, FetchConfig{Tenant: tenant}, srv).Begin().Do(t.Context(), FetchRequest{URL: srv.URL}); err != nil {
+		t.Fatal(err)
+	}
+	srv.CloseClientConnections()
+	for start, open := time.Now(), 1; open > 0; time.Sleep(10 * time.Millisecond) {
+		if time.Since(start) > idleTimeout/2 {
+			t.Fatal("the connection still counts toward the tenant's limit")
+		}
+		tenant.updateAccount(func(a *originAccount) { open = a.open })
+	}
+}

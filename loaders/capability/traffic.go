@@ -25,6 +25,9 @@ type countedConn struct {
 	traffic *traffic
 }
 
+// NetConn serves rawsocket.ReadableFunc.
+func (c countedConn) NetConn() net.Conn { return c.Conn }
+
 func (c countedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.traffic.received.Add(uint64(n))

@@ -19,7 +19,7 @@ var tiers = []string{
 	"runtime/internal/transport",
 
 	// Formats and contracts.
-	"lua runtime/entry runtime/loader internal/httpvalue",
+	"lua runtime/entry runtime/loader internal/httpvalue internal/http1",
 	"runtime/frame runtime/units",
 	"runtime/audit runtime/policy",
 

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/internal/rawsocket"
 )
 
 // NotSentError is a connection failure that happened before any byte of the command was written.
@@ -44,11 +46,7 @@ func Dial(ctx context.Context, address string, dialer *net.Dialer, config *tls.C
 		}
 		return nil, &NotSentError{err}
 	}
-	socket := opened
-	if encrypted, ok := opened.(*tls.Conn); ok {
-		socket = encrypted.NetConn()
-	}
-	return &conn{Conn: opened, readable: readableFunc(socket)}, nil
+	return &conn{Conn: opened, readable: rawsocket.ReadableFunc(opened)}, nil
 }
 
 // noTLSReply reports whether the server accepted the connection but did not answer in TLS.

@@ -1,13 +1,12 @@
 //go:build unix
 
-package redisconn
+package rawsocket
 
 import (
 	"net"
 	"testing"
 )
 
-// The check runs only before synchronous round trips, so its allocations would vary with timing.
 func TestIdleCheckDoesNotAllocate(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -20,7 +19,7 @@ func TestIdleCheckDoesNotAllocate(t *testing.T) {
 	}
 	defer func() { _ = socket.Close() }()
 
-	readable := readableFunc(socket)
+	readable := ReadableFunc(socket)
 	allocations := testing.AllocsPerRun(100, func() {
 		if readable() {
 			t.Error("an idle socket is readable")

@@ -1,16 +1,21 @@
 //go:build unix
 
-package redisconn
+package rawsocket
 
 import (
 	"net"
 	"syscall"
 )
 
-// readableFunc returns a function that reports whether a read would return at once, with data, EOF
+// ReadableFunc returns a function that reports whether a read would return at once, with data, EOF
 // or an error. That function consumes no data, allocates nothing, and does not block because Go's
 // sockets are non-blocking. It is not safe for concurrent use.
-func readableFunc(socket net.Conn) func() bool {
+//
+// It looks below each wrapper that has a NetConn method, such as TLS.
+func ReadableFunc(socket net.Conn) func() bool {
+	if wrapper, ok := socket.(interface{ NetConn() net.Conn }); ok {
+		return ReadableFunc(wrapper.NetConn())
+	}
 	sc, ok := socket.(syscall.Conn)
 	if !ok {
 		return func() bool { return false }
