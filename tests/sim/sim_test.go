@@ -23,9 +23,12 @@ package sim
 
 import (
 	"flag"
+	"log"
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -44,8 +47,17 @@ var (
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // histories are short, and make much garbage
-	m.Run()
+	began := time.Now()
+	if m.Run() != 0 || *write == "" {
+		return
+	}
+	if err := os.WriteFile(*write, []byte(heading(time.Since(began))+strings.Join(sections, "")), 0o644); err != nil {
+		log.Fatal(err)
+	}
 }
+
+// sections has the report of each kind of history. Their tests run one at a time.
+var sections []string
 
 // mostShrunk bounds the seeds that are shrunk: a fault mostly breaks many.
 const mostShrunk = 3
@@ -54,7 +66,6 @@ func TestSeeds(t *testing.T) {
 	if *seeds < 1 || *first < 0 || flag.NArg() > 0 {
 		t.Fatalf("-seeds %d -seed %d %q: want at least one history, and nothing else", *seeds, *first, flag.Args())
 	}
-	began := time.Now()
 	var seen sightings
 	var next, failures atomic.Int64
 	var workers sync.WaitGroup
@@ -82,12 +93,7 @@ func TestSeeds(t *testing.T) {
 		}
 	}
 	t.Log("\n" + seen.String())
-	if *write == "" || t.Failed() {
-		return
-	}
-	if err := os.WriteFile(*write, []byte(heading(time.Since(began))+seen.String()), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	sections = slices.Insert(sections, 0, seen.String()) // it continues the heading
 }
 
 // found are seeds that showed a fault of the cache once, by the name of the fence that

@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"maps"
-	"os"
 	"runtime"
 	"slices"
 	"sync"
@@ -62,13 +61,5 @@ func (s historySuite) run(t *testing.T, play func(seed uint64) (events tally, vi
 		report += fmt.Sprintf("| %d | %s |\n", seen[event], event)
 	}
 	t.Log(report)
-	if *write != "" {
-		previous, err := os.ReadFile(*write) // written by TestSeeds
-		if err == nil {
-			err = os.WriteFile(*write, append(previous, report...), 0o644)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	sections = append(sections, report)
 }
