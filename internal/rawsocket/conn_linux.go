@@ -8,7 +8,9 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
@@ -101,6 +103,7 @@ func (c *call) send(fd uintptr) (done bool) {
 }
 
 func (c *call) transfer(trap, fd, flags uintptr) {
+	keepMonitorAwake()
 	for {
 		n, _, errno := syscall.RawSyscall6(trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)), flags, 0, 0)
 		c.errno = errno
@@ -111,4 +114,21 @@ func (c *call) transfer(trap, fd, flags uintptr) {
 			return
 		}
 	}
+}
+
+// maxMonitorSleep is half of the time after which Go preempts a goroutine.
+const maxMonitorSleep = 5 * time.Millisecond
+
+// alarmSet is true while a timer is due within maxMonitorSleep.
+var alarmSet atomic.Bool
+
+// keepMonitorAwake bounds the sleep of Go's monitor thread, which preempts goroutines and polls the network
+// while they compute. Once the process is idle, that thread sleeps until the next timer or ordinary system call.
+// A request that arrives through a raw call could otherwise hold up all others for as long as it computes.
+func keepMonitorAwake() {
+	if alarmSet.Load() || alarmSet.Swap(true) {
+		return
+	}
+	time.AfterFunc(maxMonitorSleep, func() { alarmSet.Store(false) })
+	_, _, _ = syscall.Syscall(syscall.SYS_GETPID, 0, 0, 0) // wakes the thread, which then sees the timer
 }
