@@ -29,6 +29,7 @@ type Client struct {
 	dials    []*dial // guarded by mu; the oldest is first
 	checking bool    // guarded by mu; checkIdle is scheduled
 	draining bool    // guarded by mu; no request has begun since CloseIdleConnections
+	yielding bool    // guarded by mu; see CloseNext
 }
 
 // Do sends r, and returns the response with its body unread. The end of ctx aborts both. Informational

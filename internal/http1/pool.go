@@ -108,6 +108,10 @@ func (c *Client) release(conn *conn) {
 func (c *Client) keep(conn *conn) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.yielding {
+		c.yielding = false
+		return false
+	}
 	for _, d := range c.dials {
 		if d.mayReuse && d.address == conn.address && d.settleLocked(conn, nil) {
 			return true
@@ -145,6 +149,13 @@ func (c *Client) checkIdle() {
 	for _, conn := range ended {
 		conn.close()
 	}
+}
+
+// CloseNext closes the next connection whose response ends, even if a request is waiting for one.
+func (c *Client) CloseNext() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.yielding = true
 }
 
 // CloseIdleConnections closes the idle connections, and those that become idle before the next request.

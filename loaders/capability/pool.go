@@ -184,13 +184,18 @@ func (p *pool) reset(g *generation) {
 	}
 }
 
-// closeIdle makes room for another connection of the tenant.
-func (p *pool) closeIdle() {
+// makeRoom closes idle connections, so that the tenant can open another. None becomes idle while
+// requests are queued, so an urgent call also gives up one that they would have got.
+func (p *pool) makeRoom(urgent bool) {
 	p.mu.Lock()
 	g := p.current
 	p.mu.Unlock()
-	if g != nil {
-		g.closeIdle()
+	if g == nil {
+		return
+	}
+	g.closeIdle()
+	if urgent {
+		g.simple.CloseNext()
 	}
 }
 

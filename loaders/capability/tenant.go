@@ -25,6 +25,8 @@ type Tenant struct {
 const (
 	// connectionWait is how long a dial waits for one of the tenant's connections to become idle.
 	connectionWait = time.Second
+	// urgentWait is how long it waits before the tenant's busy connections give way too.
+	urgentWait = connectionWait / 4
 	// connectionPoll is how often it looks, because net/http does not report that.
 	connectionPoll = 20 * time.Millisecond
 )
@@ -33,7 +35,8 @@ const (
 type originAccount struct {
 	pools     map[*pool]bool
 	open      int
-	reclaimed time.Time // when idle connections were last closed
+	waiting   []*time.Time // since when each dial has waited, in that order
+	reclaimed time.Time    // when idle connections were last closed
 }
 
 // originAccounts has the tenants that have a pool or a connection. Its lock guards the accounts too.
@@ -52,7 +55,7 @@ func (t Tenant) updateAccount(change func(*originAccount)) {
 		originAccounts.byName[t.Name] = a
 	}
 	change(a)
-	if a.open == 0 && len(a.pools) == 0 {
+	if a.open == 0 && len(a.pools) == 0 && len(a.waiting) == 0 {
 		delete(originAccounts.byName, t.Name)
 	}
 }
@@ -77,14 +80,25 @@ func (t Tenant) limit(dial dialFunc) dialFunc {
 }
 
 // reserveConnection counts one more connection. At the limit, it closes the tenant's idle ones.
+// Dials get their turns in the order of their arrival.
 func (t Tenant) reserveConnection(ctx context.Context) error {
-	for start := time.Now(); time.Since(start) < connectionWait; {
-		var reserved bool
+	start := time.Now()
+	leave := func(a *originAccount) {
+		if i := slices.Index(a.waiting, &start); i >= 0 {
+			a.waiting = slices.Delete(a.waiting, i, i+1)
+		}
+	}
+	t.updateAccount(func(a *originAccount) { a.waiting = append(a.waiting, &start) })
+	defer t.updateAccount(leave)
+	for time.Since(start) < connectionWait {
+		var reserved, urgent bool
 		var reclaim []*pool
 		t.updateAccount(func(a *originAccount) {
-			reserved = a.open < t.OriginConnections
+			turns := min(max(t.OriginConnections-a.open, 0), len(a.waiting))
+			reserved, urgent = slices.Contains(a.waiting[:turns], &start), time.Since(*a.waiting[0]) >= urgentWait
 			if reserved {
 				a.open++
+				leave(a)
 			} else if time.Since(a.reclaimed) >= connectionPoll {
 				a.reclaimed, reclaim = time.Now(), slices.Collect(maps.Keys(a.pools))
 			}
@@ -93,7 +107,7 @@ func (t Tenant) reserveConnection(ctx context.Context) error {
 			return nil
 		}
 		for _, p := range reclaim {
-			p.closeIdle()
+			p.makeRoom(urgent)
 		}
 		if reclaim != nil {
 			continue

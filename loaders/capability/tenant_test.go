@@ -90,3 +90,45 @@ func TestConnectionThatTheOriginClosedIsReleased(t *testing.T) {
 		tenant.updateAccount(func(a *originAccount) { open = a.open })
 	}
 }
+
+func TestQueuedGETsLeaveConnectionsToOtherRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var dropped atomic.Bool
+		o := &fakeOrigin{accepted: make(chan net.Conn)}
+		srv := &httptest.Server{Listener: o, Config: &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			time.Sleep(7 * time.Millisecond)
+			if r.URL.Path == "/retried" && !dropped.Swap(true) {
+				panic(http.ErrAbortHandler)
+			}
+		})}}
+		srv.Start()
+		defer srv.Close()
+		config := FetchConfig{Tenant: Tenant{Name: "busy", OriginConnections: 4}}
+		busy, other := localFetcher(t, config, srv), localFetcher(t, config, srv)
+		busy.pool.dial, other.pool.dial = o.dial, o.dial
+		send := func(f *Fetcher, method, path string) {
+			if _, err := f.Begin().Do(t.Context(), FetchRequest{Method: method, URL: srv.URL + path}); err != nil {
+				t.Errorf("%s %s: %v", method, path, err)
+			}
+		}
+		var flood sync.WaitGroup
+		var done atomic.Bool
+		for range 32 {
+			flood.Go(func() {
+				for !done.Load() {
+					send(busy, http.MethodGet, "/")
+				}
+			})
+		}
+		for _, r := range []struct {
+			fetcher      *Fetcher
+			method, path string
+		}{{busy, "OPTIONS", "/"}, {busy, "POST", "/"}, {busy, "GET", "/retried"}, {other, "GET", "/other"}} {
+			time.Sleep(100 * time.Millisecond)
+			send(r.fetcher, r.method, r.path)
+		}
+		done.Store(true)
+		flood.Wait()
+		time.Sleep(2 * idleTimeout)
+	})
+}
