@@ -1,5 +1,5 @@
 // Package coalesce combines the requests of concurrent callers into batches. A request waits
-// for others only while the server is slow (see Pacer), and it never joins a batch that has been sent.
+// for others only under a Pacer, and it never joins a batch that has been sent.
 package coalesce
 
 import (

@@ -12,7 +12,7 @@ const (
 	maxWait = 5 * time.Millisecond
 )
 
-// Pacer sends the batches of a Group. While the server is slow, a batch stays open until the previous
+// Pacer sends the batches of a Group. While round trips are slow, a batch stays open until the previous
 // one has its results. That delays it by at most one round trip, and a larger batch costs the
 // server less for each request. The zero value is ready for concurrent use.
 type Pacer[T, R any] struct {
