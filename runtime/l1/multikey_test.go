@@ -68,7 +68,7 @@ func TestOneScriptForManyKeys(t *testing.T) {
 				}
 				w.invalidate(invalidated)
 				for i, o := range w.a.FillAll(ctx, fills) {
-					if o.Err != nil || o.Stored == (fills[i].Key == invalidated) {
+					if o.Err != nil || o.Filled.Stored == (fills[i].Key == invalidated) {
 						w.Errorf("fill of %s after the invalidation of %s: %+v", fills[i].Key, invalidated, o)
 					}
 				}
