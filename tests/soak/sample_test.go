@@ -45,8 +45,9 @@ func (f *fleet) sample(t *testing.T) sample {
 	return slices.Concat(s, sampleRedis(t, f.redis, "Redis"), sampleRedis(t, f.abroadRedis, "follower's Redis"))
 }
 
-// countKeys leaves out the usage records of deleted tenants, which Redis must keep for 90 days.
-const countKeys = `return 'keys=' .. redis.call('DBSIZE') - #redis.call('KEYS', '*!final-usage:*')`
+// countKeys leaves out the records that expire after the end of a run: the usage of deleted tenants
+// after 90 days, and each minute of the charts' history after an hour.
+const countKeys = `return 'keys=' .. redis.call('DBSIZE') - #redis.call('KEYS', '*!final-usage:*') - #redis.call('KEYS', '*!history:*')`
 
 func sampleRedis(t *testing.T, server *redistest.Server, name string) sample {
 	info := server.Do(t, "INFO")
