@@ -87,12 +87,15 @@ func TestProfile(t *testing.T) {
 	harness.Check(t, os.WriteFile(*write, withoutDirectories(t, profile), 0o644))
 }
 
-// withoutDirectories removes this machine's paths from the names of the executable and its libraries.
+// withoutDirectories removes this machine's paths from the names of the executable, its libraries and its sources.
 func withoutDirectories(t *testing.T, profile string) []byte {
 	parsed, err := pprof.ParseData([]byte(profile))
 	harness.Check(t, err)
 	for _, mapping := range parsed.Mapping {
 		mapping.File = filepath.Base(mapping.File)
+	}
+	for _, function := range parsed.Function {
+		function.Filename = filepath.Base(function.Filename)
 	}
 	var out bytes.Buffer
 	harness.Check(t, parsed.Write(&out))
