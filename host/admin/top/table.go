@@ -122,7 +122,7 @@ func rowOf(ns admin.NamespaceState, before figures.Figures, seconds float64) Row
 // Text is the table with a line about the service above it. What may be cut off on the
 // right is what matters least.
 func Text(s Snapshot, rows []Row) string {
-	lines := [][]string{{"NAMESPACE", "READS/S", "L2", "L1", "LOADS/S", "FAILED", "LOAD", "ERRORS", "WRITES", "WAIT", "CACHED"}}
+	lines := [][]string{{"NAMESPACE", "READS/S", "MEMORY", "REDIS", "LOADS/S", "FAILED", "LOAD", "ERRORS", "WRITES", "WAIT", "CACHED"}}
 	for _, r := range rows {
 		lines = append(lines, r.cells())
 	}

@@ -41,11 +41,11 @@ func TestTable(t *testing.T) {
 		admin.NamespaceState{Name: "view", Type: "join"})
 	const want = `cocache v1  degraded: redis is away  configuration 3, last reload failed
 
-NAMESPACE  READS/S   L2   L1  LOADS/S  FAILED  LOAD  ERRORS  WRITES  WAIT  CACHED
-busy          1000  90%   6%       40      0%  10ms       0      60     3       7
-restarted       10  60%  20%      2.0     25%  10ms     0.5     2.0     3       7
-calm             0    -    -        0       -     -       0       0     3       7
-view             0    -    -        0       -     -       0       0     0       0
+NAMESPACE  READS/S  MEMORY  REDIS  LOADS/S  FAILED  LOAD  ERRORS  WRITES  WAIT  CACHED
+busy          1000     90%     6%       40      0%  10ms       0      60     3       7
+restarted       10     60%    20%      2.0     25%  10ms     0.5     2.0     3       7
+calm             0       -      -        0       -     -       0       0     3       7
+view             0       -      -        0       -     -       0       0     0       0
 `
 	if got := Text(now, Rows(before, now, ByLoads)); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
