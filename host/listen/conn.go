@@ -41,7 +41,18 @@ type conn struct {
 	ended    atomic.Bool  // nothing more comes
 	closing  atomic.Bool
 	streams  atomic.Int32 // HTTP/2 requests that are being served
+	yields   atomic.Int64 // writes that may still yield to other streams, if it is positive
 }
+
+// yieldsPerStream bounds what yielding costs a response, because each yield can wait for a busy loader.
+const yieldsPerStream = 4
+
+func (c *conn) beginStream() {
+	c.streams.Add(1)
+	c.yields.Store(yieldsPerStream)
+}
+
+func (c *conn) endStream() { c.streams.Add(-1) }
 
 // Read hands on nothing that comes after Close: nobody could answer it.
 func (c *conn) Read(b []byte) (int, error) {
@@ -58,7 +69,7 @@ func (c *conn) Read(b []byte) (int, error) {
 // Write fails when the client takes next to nothing for a while, unless the server has
 // set a deadline itself.
 func (c *conn) Write(b []byte) (written int, err error) {
-	if c.streams.Load() > 1 {
+	if c.streams.Load() > 1 && c.yields.Add(-1) >= 0 {
 		// net/http sends each frame at once unless others are waiting. This lets the other streams add theirs.
 		defer runtime.Gosched()
 	}

@@ -35,8 +35,8 @@ func (p *patient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if r.ProtoMajor == 2 { // whose streams can stall while their connection goes on
 		if c, ok := r.Context().Value(connKey{}).(*conn); ok {
-			c.streams.Add(1)
-			defer c.streams.Add(-1)
+			c.beginStream()
+			defer c.endStream()
 		}
 		s := &stream{ResponseWriter: w, control: http.NewResponseController(w), transfer: p.transfer, request: openEnded}
 		defer s.end()
