@@ -211,11 +211,11 @@ func (t *Tier) Now() Instant { return Instant(time.Since(t.epoch)) }
 
 // Get returns the key's living copy and the moment it was found alive.
 func (t *Tier) Get(key string) (*Copy, Instant, bool) {
+	filters := t.filters.Load() // first, because a sweep removes a copy, or the whole cache, before its filter
 	copies := t.copies.cache.Load()
 	if copies == nil {
 		return nil, 0, false
 	}
-	filters := t.filters.Load() // first, because a sweep removes a copy before its filter
 	c, ok := copies.GetIfPresent(key)
 	if !ok {
 		return nil, 0, false

@@ -87,6 +87,12 @@ func (l *lazyCache) Invalidate(key string) {
 	}
 }
 
+func (l *lazyCache) InvalidateAll() {
+	if c := l.cache.Load(); c != nil {
+		c.InvalidateAll()
+	}
+}
+
 func (l *lazyCache) EstimatedSize() int {
 	if c := l.cache.Load(); c != nil {
 		return c.EstimatedSize()

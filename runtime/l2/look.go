@@ -2,11 +2,11 @@ package l2
 
 // Look is Get for people: it leaves no trace in what gives way for room.
 func (t *Tier) Look(key string) (*Copy, Instant, bool) {
+	filters := t.filters.Load() // first, as in Get
 	copies := t.copies.cache.Load()
 	if copies == nil {
 		return nil, 0, false
 	}
-	filters := t.filters.Load()
 	e, ok := copies.GetEntryQuietly(key)
 	if !ok {
 		return nil, 0, false

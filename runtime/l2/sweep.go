@@ -53,6 +53,7 @@ func (t *Tier) Reset() {
 	t.stamps.BumpAll()
 	t.addFilters(invalidation.Everything)
 	if t.copies.EstimatedSize() <= maxSweptAtOnce {
+		t.copies.InvalidateAll() // removing them one by one yields, which can wait for other tenants' loaders
 		t.sweep()
 	} else {
 		t.sweeper.schedule(0)

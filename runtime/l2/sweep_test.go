@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/tests/yields"
 )
 
 func (t *Tier) invalidatePrefix(text string) {
@@ -128,6 +129,38 @@ func TestAReadDuringASweepGetsNoInvalidCopy(t *testing.T) {
 			t.Errorf("read %q after its invalidation", got)
 		}
 	})
+}
+
+// If the read is delayed anywhere, one sweep begins to release the cache, and another removes the filter.
+func TestAReadDuringAReleaseGetsNoInvalidCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		tr.store("a1", "old", time.Hour)
+		tr.addFilters(invalidation.KeyPrefix("a"))
+		read := make(chan string, 1)
+		go func() { read <- tr.value("a1") }()
+		synctest.Wait()
+		defer tr.copies.cache.Swap(nil).StopAllGoroutines()
+		tr.sweep()
+		if got := <-read; got != "-" {
+			t.Errorf("read %q after its invalidation", got)
+		}
+	})
+}
+
+// Each turn that it gave away could take a busy loader's whole time slice.
+func TestResetDoesNotYield(t *testing.T) {
+	tr := tier(t, Options{MaxEntries: 2 * maxSweptAtOnce, MaxBytes: 1 << 30})
+	turns := maxSweptAtOnce
+	for range 5 { // the scheduler or the collector may interrupt an attempt
+		for i := range maxSweptAtOnce {
+			tr.store(strconv.Itoa(i), "old", time.Hour)
+		}
+		turns = min(turns, yields.During(tr.Reset))
+	}
+	if turns > 20 || tr.Stats().Entries != 0 {
+		t.Errorf("Reset yielded %d times, and left %d entries", turns, tr.Stats().Entries)
+	}
 }
 
 // If the invalidation is delayed anywhere, the store runs meanwhile.
