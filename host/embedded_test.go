@@ -1,10 +1,13 @@
 package host_test
 
 import (
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/host/internal/memory"
 )
 
 func TestEmbeddedStoreLimit(t *testing.T) {
@@ -23,5 +26,15 @@ func TestEmbeddedStoreLimit(t *testing.T) {
 	}
 	if got := s.get("data", "1"); got.body != big {
 		t.Errorf("store data was lost: status %d", got.status)
+	}
+}
+
+func TestEmbeddedStoreIsDeductedFromTheMemoryBudget(t *testing.T) {
+	whole := memory.LocalBudget(0)
+	for size, want := range map[int64]int64{1 << 20: whole - 1<<20, whole: whole / 4} {
+		s := serveWithRedis(t, fmt.Sprintf("mode: embedded, embedded-max-bytes: %dB", size), itemsNamespace)
+		if got := int64(s.metric("cocache_l2_budget_bytes")); got != want {
+			t.Errorf("with a store of %d bytes, the budget is %d, want %d", size, got, want)
+		}
 	}
 }

@@ -152,7 +152,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 			h.accounts.Close(c.New.ID)
 		}
 	})
-	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget()))
+	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget(h.backend.EmbeddedBytes())))
 	var definitions registry.Catalog
 	if cfg.Tenants.Enabled() {
 		definitions = h.catalog

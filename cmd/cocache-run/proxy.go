@@ -95,6 +95,9 @@ func (p proxyCommand) configuration() string {
 	add("        origin:", p.Origin)
 	add("        default-ttl:", p.TTL)
 	add("    loads:\n      timeout:", p.Timeout)
+	if p.Redis == "" { // the embedded store may have evicted a value that still fits into memory
+		b.WriteString("    local:\n      max-age: 1h # suits the embedded store; remove it when you add Redis\n")
+	}
 	return b.String()
 }
 

@@ -16,23 +16,29 @@ import (
 // not take redis.embedded-max-bytes away from data.
 type embeddedStore struct {
 	data, logs    *embedded.Server
+	maxBytes      int64                                    // of data
 	tombstoneTTLs atomic.Pointer[map[string]time.Duration] // of versioned namespaces; replaced, never modified
 	// tenantTTLs has the same for tenants' namespaces. It keeps closed ones, whose entries can still be evicted.
 	tenantTTLs sync.Map
 }
 
 func openEmbedded(cfg *config.Config) (_ *embeddedStore, err error) {
-	s := &embeddedStore{}
+	s := &embeddedStore{maxBytes: cmp.Or(cfg.Redis.EmbeddedMaxBytes, config.DefaultEmbeddedMaxBytes)}
 	s.setTombstoneTTLs(cfg)
-	s.data, err = embedded.NewLimited(embedded.Limit{
-		MaxBytes:     cmp.Or(cfg.Redis.EmbeddedMaxBytes, config.DefaultEmbeddedMaxBytes),
-		TombstoneTTL: s.tombstoneTTL,
-	})
+	s.data, err = embedded.NewLimited(embedded.Limit{MaxBytes: s.maxBytes, TombstoneTTL: s.tombstoneTTL})
 	if err != nil {
 		return nil, err
 	}
 	s.logs = embedded.New()
 	return s, nil
+}
+
+// EmbeddedBytes returns the size limit of the embedded store, or 0 if there is none.
+func (b *Backend) EmbeddedBytes() int64 {
+	if b.embedded == nil {
+		return 0
+	}
+	return b.embedded.maxBytes
 }
 
 // dialing returns o with the address of an embedded server.

@@ -34,13 +34,14 @@ func available() int64 {
 
 // LocalBudget returns the default of limits.max-local-bytes: a quarter of the container's memory
 // limit, or of the machine's memory if there is none. The garbage collector needs up to as much again,
-// so the budget is also at most 40 % of GOMEMLIMIT.
-func LocalBudget() int64 {
+// so the budget is also at most 40 % of GOMEMLIMIT. An embedded store is on the same heap, so its size
+// is deducted, down to a quarter of the budget.
+func LocalBudget(embeddedBytes int64) int64 {
 	budget := available() / 4
 	if os.Getenv("GOMEMLIMIT") != "" {
 		budget = min(budget, debug.SetMemoryLimit(-1)/5*2)
 	}
-	return budget
+	return max(budget-embeddedBytes, budget/4)
 }
 
 // BufferBudget returns the default of limits.max-buffer-bytes: a sixteenth of the container's memory

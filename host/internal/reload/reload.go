@@ -229,7 +229,7 @@ func (r *Reloader) ResizeBudgets() {
 	defer r.resizing.Unlock()
 	limits := r.opts.Registry.View().Config.Limits
 	r.opts.Loaders.SetMemoryBudget(limits.MaxLoaderMemory)
-	r.opts.LocalBudget.SetLimit(cmp.Or(limits.MaxLocalBytes, memory.LocalBudget()))
+	r.opts.LocalBudget.SetLimit(cmp.Or(limits.MaxLocalBytes, memory.LocalBudget(r.opts.Backend.EmbeddedBytes())))
 	r.opts.Loaders.SetBufferBudget(limits.MaxBufferBytes)
 }
 
