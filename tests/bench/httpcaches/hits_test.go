@@ -27,6 +27,7 @@ type hitSide struct {
 	name   string
 	server *harness.Server
 	rate   series // per second
+	cpu    series // in µs per request
 }
 
 func (h *hitSide) String() string {

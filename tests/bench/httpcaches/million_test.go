@@ -37,7 +37,7 @@ func (s *suite) millionPages(t *testing.T) {
 	}
 	for round := range 3 {
 		for _, side := range rotated([]*hitSide{varnish, ours}, round) {
-			side.rate = append(side.rate, hitRate(t, site, o, side.server, *manyPages))
+			side.measurePages(t, site, o, *manyPages)
 		}
 	}
 	load := harness.Paced{Connections: connections, Rate: min(ours.rate.median(), varnish.rate.median()) / 2, Duration: time.Minute, Header: harness.BrowserHeader,
@@ -46,10 +46,11 @@ func (s *suite) millionPages(t *testing.T) {
 			return fmt.Sprint(harness.SitePath, page), site.Page(page)
 		}}
 	const collectionCount = "go_gc_duration_seconds_count"
-	before := metric(t, ours.server, collectionCount)
+	const memoryHitCount = `cocache_reads_total{cocache_namespace="site",outcome="value",source="l2"}`
+	collectionsBefore, memoryHitsBefore := metric(t, ours.server, collectionCount), metric(t, ours.server, memoryHitCount)
 	own := runSteadily(t, load, ours.server)
-	collections := metric(t, ours.server, collectionCount) - before
-	ours.server.Stop() // an idle Go program also collects garbage, which would delay Varnish
+	collections, memoryHits := metric(t, ours.server, collectionCount)-collectionsBefore, metric(t, ours.server, memoryHitCount)-memoryHitsBefore
+	ours.server.Suspend(t) // an idle Go program also collects garbage, which would delay Varnish
 	peer := runSteadily(t, load, varnish.server)
 	load.Next = func() (string, string) { return harness.SitePath + "0", site.Page(0) }
 	control := runSteadily(t, load, harness.StartNginx(t, o, "", "keepalive_requests 100000000;"))
@@ -60,7 +61,8 @@ func (s *suite) millionPages(t *testing.T) {
 	s.table.Reference(name+"nginx with only one URL, as a control", control)
 	s.table.Reference(name+"Varnish", fmt.Sprintf("%v, %.0f MiB", peer, peer.mebibytes))
 	latency, memory := own.latencies.Quantile(0.99).Seconds()/peer.latencies.Quantile(0.99).Seconds(), own.mebibytes/peer.mebibytes
-	s.table.Target(name+"cocache's latency", fmt.Sprintf("%.2f × Varnish's p99: %v; garbage collections: %.0f", latency, own, collections), "≤ 2 ×", latency <= 2)
+	s.table.Target(name+"cocache's latency", fmt.Sprintf("%.2f × Varnish's p99: %v; garbage collections: %.0f; hits in memory: %.0f %%",
+		latency, own, collections, 100*memoryHits/float64(len(own.latencies))), "≤ 2 ×", latency <= 2)
 	s.table.Target(name+"cocache's memory", fmt.Sprintf("%.2f × Varnish: %.0f MiB", memory, own.mebibytes), "≤ 1.5 ×", memory <= 1.5)
 	s.table.Reference(name+"Redis's memory", fmt.Sprintf("%.0f MiB", (&harness.Server{PID: redis.PID()}).Usage().Mebibytes))
 }

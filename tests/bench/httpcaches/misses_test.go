@@ -15,8 +15,8 @@ import (
 // missSide is a cache that gets a new URL with every request.
 type missSide struct {
 	hitSide
-	redis         *harness.Server // nil for a peer
-	cpu, redisCPU series          // in µs per miss
+	redis    *harness.Server // nil for a peer
+	redisCPU series          // in µs per miss
 }
 
 func (m *missSide) String() string {

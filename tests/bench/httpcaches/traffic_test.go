@@ -77,11 +77,12 @@ func (s *suite) pageHits(t *testing.T, w pageWorkload) {
 	}
 	for round := range *rounds {
 		for _, side := range rotated(sides, round) {
-			side.rate = append(side.rate, hitRate(t, site, o, side.server, w.pages))
+			side.measurePages(t, site, o, w.pages)
 		}
 	}
 	describe := func(side *hitSide) string {
-		return fmt.Sprintf("%v, bodies of %d bytes, %.0f MiB", side, site.Verify(t, side.server, 0), side.server.Usage().Mebibytes)
+		return fmt.Sprintf("%v, %.0f µs of CPU time per hit, bodies of %d bytes, %.0f MiB",
+			side, side.cpu.median(), site.Verify(t, side.server, 0), side.server.Usage().Mebibytes)
 	}
 	faster := peers[0]
 	for _, peer := range peers {
@@ -116,17 +117,19 @@ func loadPages(t *testing.T, site *harness.Site, server *harness.Server, pages i
 	harness.Check(t, errors.Join(errs...))
 }
 
-// hitRate measures one round. Comparing every body would make wrk the bottleneck, so it checks the
+// measurePages runs one round. Comparing every body would make wrk the bottleneck, so it checks the
 // statuses and the number of bytes, and then one response.
-func hitRate(t *testing.T, site *harness.Site, o *harness.Origin, server *harness.Server, pages int) float64 {
+func (h *hitSide) measurePages(t *testing.T, site *harness.Site, o *harness.Origin, pages int) {
 	t.Helper()
-	loads := o.Requests.Load()
+	server := h.server
+	loads, before := o.Requests.Load(), server.Usage().CPU
 	run := harness.Wrk{Connections: connections, Seconds: roundSeconds, Script: harness.NumberedRequests(fmt.Sprintf("math.random(%d) - 1", pages))}.Run(t, server.URL("/"))
+	cpu := server.Usage().CPU - before
 	size := site.Verify(t, server, rand.IntN(pages))
 	if loads = o.Requests.Load() - loads; loads != 0 || run.Successes == 0 || run.Errors > 0 || run.Bytes < run.Successes*int64(size) {
 		t.Fatalf("%s: %+v and %d requests to the origin; want only hits of about %d bytes", server.Address, run, loads, size)
 	}
-	return run.Rate
+	h.rate, h.cpu = append(h.rate, run.Rate), append(h.cpu, float64(cpu.Microseconds())/float64(run.Successes))
 }
 
 func (s *suite) http2Hits(t *testing.T) {

@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/cocache/cocache/tests/prereq"
 )
@@ -27,7 +30,25 @@ func StartVarnish(t *testing.T, o *Origin, token string, args ...string) *Server
 		auth = fmt.Sprintf(`if (req.http.Authorization != "Bearer %s") { return (synth(401)); } unset req.http.Authorization;`, token)
 	}
 	address, config := freeAddress(t), WriteFile(t, "default.vcl", fmt.Sprintf(varnishConfig, o.address, auth))
-	return start(t, address, daemon(t, "varnishd", "varnish"), append([]string{"-j", "none", "-F", "-a", address, "-f", config, "-n", t.TempDir()}, args...)...)
+	return start(t, address, daemon(t, "varnishd", "varnish"), append([]string{"-j", "none", "-F", "-a", address, "-f", config, "-n", varnishDirectory(t)}, args...)...)
+}
+
+// varnishDirectory returns a working directory in memory, if there is one in which Varnish can load its compiled
+// configuration. Varnish logs each request to a mapped file there, so requests would otherwise wait for the disk.
+func varnishDirectory(t *testing.T) string {
+	const shared = "/dev/shm"
+	if unix.Access(shared, unix.W_OK) != nil || isNoExec(shared) {
+		return t.TempDir()
+	}
+	dir, err := os.MkdirTemp(shared, "varnish")
+	Check(t, err)
+	t.Cleanup(func() { Check(t, os.RemoveAll(dir)) })
+	return dir
+}
+
+func isNoExec(mountPoint string) bool {
+	mounts, _ := os.ReadFile("/proc/self/mounts") // empty on other systems than Linux
+	return regexp.MustCompile(" " + regexp.QuoteMeta(mountPoint) + " .*noexec").Match(mounts)
 }
 
 const nginxConfig = `daemon off;

@@ -41,6 +41,13 @@ func (s *Server) URL(path string) string {
 	return "http://" + s.Address + path
 }
 
+// Suspend keeps a server from using the CPU for the rest of the test. Stopping it would make the kernel
+// free its memory, which can delay other programs.
+func (s *Server) Suspend(t *testing.T) {
+	Check(t, syscall.Kill(s.PID, syscall.SIGSTOP))
+	t.Cleanup(func() { Check(t, syscall.Kill(s.PID, syscall.SIGCONT)) })
+}
+
 // KeyPath returns the path of a key. The benchmarks request the same paths from every cache.
 func KeyPath(namespace, key string) string { return "/v1/namespaces/" + namespace + "/keys/" + key }
 
