@@ -50,7 +50,7 @@ func checkTags(header http.Header) *problem.Problem {
 }
 
 func (c *call) valueOf(found *cache.Lookup) respond.Value {
-	return respond.Value{Namespace: c.space, Key: c.Key, Found: found, Allow: isHarmless, IgnoreRange: true}
+	return respond.Value{Namespace: c.space, Key: c.Key, Found: *found, Allow: isHarmless, IgnoreRange: true}
 }
 
 // writeValue sends a value with the headers that keep a tenant's content from acting as a page of

@@ -28,7 +28,7 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	}
 	var plan respond.Plan
-	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: &found})
+	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: found})
 	if plan.Stored.Get("Cache-Control") == "" {
 		x.setHeader("Cache-Control", caching.Control(x.namespace.CacheControl, found.TTL))
 	}

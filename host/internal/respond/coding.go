@@ -48,7 +48,7 @@ func (p *Plan) selectRepresentation(r *http.Request) {
 	case wantsGzip && !derived.Compressed:
 		derived.Gzip = compressOnce(v, p.body, derived)
 	case attach:
-		v.Namespace.Keyspace.Attach(v.Key, v.Found, new(derived))
+		v.Namespace.Keyspace.Attach(v.Key, &v.Found, new(derived))
 	}
 	if wantsGzip && derived.Gzip != "" {
 		p.body, p.gzipped, p.ETag = derived.Gzip, true, p.gzipETag()
@@ -82,7 +82,7 @@ func compressOnce(v Value, body string, derived httpvalue.Derived) string {
 	type result struct{ body, gzip string }
 	shared, _, _ := compressions.Do(v.Namespace.Name+"\x00"+v.Key, func() (any, error) {
 		derived.Compressed, derived.Gzip = true, compress(body)
-		v.Namespace.Keyspace.Attach(v.Key, v.Found, new(derived))
+		v.Namespace.Keyspace.Attach(v.Key, &v.Found, new(derived))
 		return result{body, derived.Gzip}, nil
 	})
 	if r, _ := shared.(result); r.body == body { // the key may have changed in between

@@ -24,7 +24,7 @@ type Value struct {
 	Namespace *directory.Namespace
 	Key       string
 	// Found is an ordinary value or a complete response. A marker gives 502.
-	Found *cache.Lookup
+	Found cache.Lookup
 	// Allow selects the stored header fields to send, by their canonical names. nil allows all.
 	Allow func(name string) bool
 	// IgnoreRange sends the whole body, whatever the request's Range header says.

@@ -36,7 +36,7 @@ func stored(t testing.TB, status int, body string, fields ...string) Value {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Value{Namespace: &directory.Namespace{}, Found: &cache.Lookup{Kind: cache.Value, Value: string(value), ContentType: httpvalue.ContentType}}
+	return Value{Namespace: &directory.Namespace{}, Found: cache.Lookup{Kind: cache.Value, Value: string(value), ContentType: httpvalue.ContentType}}
 }
 
 func answer(v Value, method string, headers ...string) *httptest.ResponseRecorder {
