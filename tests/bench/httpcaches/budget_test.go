@@ -13,6 +13,9 @@ import (
 	"github.com/cocache/cocache/tests/redistest"
 )
 
+// warmUp follows a namespace's first read. Until its subscription is confirmed, it keeps new copies for only 10 s.
+const warmUp = 20 * time.Second
+
 // fullMemory lets one namespace read ten times the default budget, beside a quiet one.
 func (s *suite) fullMemory(t *testing.T) {
 	const limit, pageBytes = 512, 16 << 10 // the limit is in MiB
@@ -27,7 +30,7 @@ func (s *suite) fullMemory(t *testing.T) {
 		harness.Check(t, err)
 	}
 	readQuietly(0)
-	time.Sleep(20 * time.Second) // until its subscription is confirmed, a namespace keeps new copies for only 10 s
+	time.Sleep(warmUp)
 	for page := range quietPages {
 		readQuietly(page)
 	}

@@ -4,7 +4,7 @@
 // under a browser's traffic, and the second the key API. They need varnishd, nginx, wrk, h2load, redis-server,
 // redis-benchmark and clang:
 //
-//	go test -C tests/bench ./httpcaches -v -timeout 40m -traffic-results TRAFFIC.md
+//	go test -C tests/bench ./httpcaches -v -timeout 60m -traffic-results TRAFFIC.md
 //	go test -C tests/bench ./httpcaches -v -results RESULTS.md
 //
 // A missed target is marked in the table and does not fail the test. A wrong response does.

@@ -26,6 +26,20 @@ func (r steadyResult) String() string {
 	return fmt.Sprintf("median %.2f ms, p99 %.2f ms, p99.9 %.1f ms", ms(0.5), ms(0.99), ms(0.999))
 }
 
+func (r steadyResult) p99Over(peer steadyResult) float64 {
+	return r.latencies.Quantile(0.99).Seconds() / peer.latencies.Quantile(0.99).Seconds()
+}
+
+// cocacheResult adds what explains the latency.
+type cocacheResult struct {
+	steadyResult
+	collections, memoryHits float64
+}
+
+func (r cocacheResult) String() string {
+	return fmt.Sprintf("%v; garbage collections: %.0f; hits in memory: %.0f %%", r.steadyResult, r.collections, 100*r.memoryHits/float64(len(r.latencies)))
+}
+
 // millionPages shows what a large heap costs in latency and memory.
 func (s *suite) millionPages(t *testing.T) {
 	site, redis := harness.NewSite(1<<10), redistest.Start(t)
@@ -45,13 +59,13 @@ func (s *suite) millionPages(t *testing.T) {
 			page := rand.IntN(*manyPages)
 			return fmt.Sprint(harness.SitePath, page), site.Page(page)
 		}}
-	const collectionCount = "go_gc_duration_seconds_count"
-	const memoryHitCount = `cocache_reads_total{cocache_namespace="site",outcome="value",source="l2"}`
-	collectionsBefore, memoryHitsBefore := metric(t, ours.server, collectionCount), metric(t, ours.server, memoryHitCount)
-	own := runSteadily(t, load, ours.server)
-	collections, memoryHits := metric(t, ours.server, collectionCount)-collectionsBefore, metric(t, ours.server, memoryHitCount)-memoryHitsBefore
-	ours.server.Suspend(t) // an idle Go program also collects garbage, which would delay Varnish
+	own := runCocacheSteadily(t, load, ours.server)
 	peer := runSteadily(t, load, varnish.server)
+	tuned := harness.StartRoute(t, s.binary, redis.Addr, o, nil, "local: { max-age: 1h }")
+	site.Verify(t, tuned, 0)
+	time.Sleep(warmUp)
+	loadPages(t, site, tuned, *manyPages)
+	inMemory := runCocacheSteadily(t, load, tuned)
 	load.Next = func() (string, string) { return harness.SitePath + "0", site.Page(0) }
 	control := runSteadily(t, load, harness.StartNginx(t, o, "", "keepalive_requests 100000000;"))
 
@@ -60,16 +74,25 @@ func (s *suite) millionPages(t *testing.T) {
 	name += fmt.Sprintf(" at %.0f/s: ", load.Rate)
 	s.table.Reference(name+"nginx with only one URL, as a control", control)
 	s.table.Reference(name+"Varnish", fmt.Sprintf("%v, %.0f MiB", peer, peer.mebibytes))
-	latency, memory := own.latencies.Quantile(0.99).Seconds()/peer.latencies.Quantile(0.99).Seconds(), own.mebibytes/peer.mebibytes
-	s.table.Target(name+"cocache's latency", fmt.Sprintf("%.2f × Varnish's p99: %v; garbage collections: %.0f; hits in memory: %.0f %%",
-		latency, own, collections, 100*memoryHits/float64(len(own.latencies))), "≤ 2 ×", latency <= 2)
+	latency, memory := own.p99Over(peer), own.mebibytes/peer.mebibytes
+	s.table.Target(name+"cocache's latency", fmt.Sprintf("%.2f × Varnish's p99: %v", latency, own), "≤ 2 ×", latency <= 2)
 	s.table.Target(name+"cocache's memory", fmt.Sprintf("%.2f × Varnish: %.0f MiB", memory, own.mebibytes), "≤ 1.5 ×", memory <= 1.5)
+	s.table.Reference(name+"cocache with `local.max-age: 1h`", fmt.Sprintf("%.2f × Varnish's p99: %v; %.0f MiB", inMemory.p99Over(peer), inMemory, inMemory.mebibytes))
 	s.table.Reference(name+"Redis's memory", fmt.Sprintf("%.0f MiB", (&harness.Server{PID: redis.PID()}).Usage().Mebibytes))
 }
 
 func runSteadily(t *testing.T, load harness.Paced, server *harness.Server) steadyResult {
 	server.ResetPeakMemory(t)
 	return steadyResult{load.Run(t, server), server.PeakMebibytes(t)}
+}
+
+// runCocacheSteadily suspends the server afterwards. An idle Go program also collects garbage, which would delay the next one.
+func runCocacheSteadily(t *testing.T, load harness.Paced, server *harness.Server) cocacheResult {
+	const collections, memoryHits = "go_gc_duration_seconds_count", `cocache_reads_total{cocache_namespace="site",outcome="value",source="l2"}`
+	defer server.Suspend(t)
+	collectionsBefore, hitsBefore := metric(t, server, collections), metric(t, server, memoryHits)
+	result := runSteadily(t, load, server)
+	return cocacheResult{result, metric(t, server, collections) - collectionsBefore, metric(t, server, memoryHits) - hitsBefore}
 }
 
 func withSeparators(n int) string {

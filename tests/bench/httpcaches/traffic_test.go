@@ -43,7 +43,7 @@ func TestTraffic(t *testing.T) {
 	t.Run("misses", s.pageMisses)
 	t.Run("full", s.fullMemory)
 	t.Run("million", s.millionPages)
-	s.report(t, *trafficResults, "The proxy beside nginx and Varnish", "-timeout 40m -traffic-results TRAFFIC.md", trafficMethod)
+	s.report(t, *trafficResults, "The proxy beside nginx and Varnish", "-timeout 60m -traffic-results TRAFFIC.md", trafficMethod)
 }
 
 // pageWorkload requests cached pages at random.

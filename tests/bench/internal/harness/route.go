@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -29,8 +30,8 @@ func NewCertificate(t *testing.T) *Certificate {
 }
 
 // StartRoute starts an instance whose only route leads to an http loader for the origin. The server's
-// URLs are the route's. It uses TLS unless the certificate is nil.
-func StartRoute(t *testing.T, binary, redis string, o *Origin, c *Certificate) *Server {
+// URLs are the route's. It uses TLS unless the certificate is nil. settings are further fields of the namespace.
+func StartRoute(t *testing.T, binary, redis string, o *Origin, c *Certificate, settings ...string) *Server {
 	proxy, api, admin, encryption := freeAddress(t), freeAddress(t), freeAddress(t), ""
 	if c != nil {
 		encryption = fmt.Sprintf("tls: { cert-file: %q, key-file: %q }", c.CertFile, c.KeyFile)
@@ -39,8 +40,8 @@ func StartRoute(t *testing.T, binary, redis string, o *Origin, c *Certificate) *
 listen: { http: { address: %q }, admin: { address: %q }, proxy: { address: %q, %s } }
 redis: { addresses: [%q] }
 routes: [{ path: /, namespace: site }]
-namespaces: { site: { loader: { http: { origin: %q } } } }
-`, api, admin, proxy, encryption, redis, o.URL())))
+namespaces: { site: { loader: { http: { origin: %q } }, %s } }
+`, api, admin, proxy, encryption, redis, o.URL(), strings.Join(settings, ", "))))
 	s.Address, s.Admin, s.keyAPI, s.encrypted = proxy, admin, api, c != nil
 	return s
 }
