@@ -151,12 +151,15 @@ func TestAReadDuringAReleaseGetsNoInvalidCopy(t *testing.T) {
 // Each turn that it gave away could take a busy loader's whole time slice.
 func TestResetDoesNotYield(t *testing.T) {
 	tr := tier(t, Options{MaxEntries: 2 * maxSweptAtOnce, MaxBytes: 1 << 30})
+	const timeSlice = 10 * time.Millisecond // after which Go preempts a goroutine
 	turns := maxSweptAtOnce
-	for range 5 { // the scheduler or the collector may interrupt an attempt
+	for range 5 { // the collector may interrupt an attempt
 		for i := range maxSweptAtOnce {
 			tr.store(strconv.Itoa(i), "old", time.Hour)
 		}
-		turns = min(turns, yields.During(tr.Reset))
+		began := time.Now()
+		all := yields.During(tr.Reset)
+		turns = min(turns, all-int(time.Since(began)/timeSlice))
 	}
 	if turns > 20 || tr.Stats().Entries != 0 {
 		t.Errorf("Reset yielded %d times, and left %d entries", turns, tr.Stats().Entries)
