@@ -517,6 +517,36 @@ func TestFollowerIsInTroubleUntilItHasEverything(t *testing.T) {
 	})
 }
 
+// A follower passes over the deployments of tenants that it does not know yet.
+func TestDeploymentsAreNotCompleteBeforeTheirTenants(t *testing.T) {
+	inWorld(t, "eu", func(w *world) {
+		w.onboard()
+		tenantsArrive, codeArrives := make(chan struct{}), make(chan struct{})
+		w.us.stop()
+		w.us.tamper.Store(new(func(query url.Values, response []byte) ([]byte, error) {
+			switch query.Get("view") {
+			case "tenants":
+				<-tenantsArrive
+			case "artifact":
+				<-codeArrives
+			}
+			return response, nil
+		}))
+		w.us.rebuild(nil)
+		w.settle()
+		close(tenantsArrive)
+		w.settle()
+		if f := w.us.reportOn(w.us); f.State != mirror.Starting || !f.LagUnknown {
+			t.Errorf("with the tenant, and without its code: %+v", f)
+		}
+		close(codeArrives)
+		w.wait(6 * time.Second)
+		if f := w.us.reportOn(w.us); f.State != mirror.Following || w.us.code("shop/users") != "first" {
+			t.Errorf("with the code: %+v", f)
+		}
+	})
+}
+
 func TestAnotherKeyIsReportedBeforeThereIsATenant(t *testing.T) {
 	inWorld(t, "eu", func(w *world) {
 		w.us.keys = newKey

@@ -81,13 +81,16 @@ type reporter struct {
 
 func (m *Mirror) newReporter(cfg *config.Config, peer string) *reporter {
 	r := &reporter{m: m, cfg: cfg, peer: peer}
-	add := func(view string, c collection) {
-		r.streams = append(r.streams, &stream{cfg: cfg, peers: m.opts.Peers, peer: peer, view: view, collection: c, visits: map[int]visit{}})
+	add := func(view string, c collection, owners *stream) *stream {
+		s := &stream{cfg: cfg, peers: m.opts.Peers, peer: peer, view: view, collection: c, owners: owners, visits: map[int]visit{}}
+		r.streams = append(r.streams, s)
+		return s
 	}
+	var owners *stream
 	if m.opts.Catalog.Enabled() {
-		add(viewTenants, m.tenants)
+		owners = add(viewTenants, m.tenants, nil)
 	}
-	add(viewDeployments, m.deployments)
+	add(viewDeployments, m.deployments, owners)
 	return r
 }
 

@@ -77,6 +77,8 @@ type stream struct {
 	peers      Peers
 	peer, view string
 	collection collection
+	// owners is the stream of the tenants that this stream's records belong to, or nil.
+	owners *stream
 
 	// These belong to the goroutine of run.
 	visits map[int]visit
@@ -111,8 +113,13 @@ func (s *stream) run(ctx context.Context) {
 
 // pull stores one batch, and updates p unless the peer has not answered.
 func (s *stream) pull(ctx context.Context, p *progress) error {
+	sent := time.Now()
+	covered := sent
+	if s.owners != nil { // the records of a tenant that arrives later are passed over until the next pull
+		covered = s.owners.progress().complete
+	}
 	local := s.collection.snapshot()
-	known, sent := local.sums, time.Now()
+	known := local.sums
 	maps.DeleteFunc(s.visits, func(number int, v visit) bool {
 		return v.edits != local.edits[number] || (v.err != nil || v.pending) && sent.After(v.retryAt)
 	})
@@ -139,7 +146,7 @@ func (s *stream) pull(ctx context.Context, p *progress) error {
 		maps.Copy(p.differing, s.visits[number].differing)
 	}
 	if p.err == nil && !batch.More {
-		p.complete = sent
+		p.complete = covered
 	}
 	return nil
 }
