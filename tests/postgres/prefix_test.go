@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/servicetest"
@@ -23,7 +22,7 @@ func testPrefixRule(t *testing.T, binary string) {
 	if r := servicetest.Do(t, p.Admin, "PUT /admin/v1/tenants/shop", definition, operator); r.Status != http.StatusCreated {
 		t.Fatalf("create the tenant: %d %s", r.Status, r.Body)
 	}
-	servicetest.Eventually(t, "the rule is applied", func() bool { return strings.Contains(f.redis.Do(t, "EVAL", checkpoints, "0"), "shop~") })
+	f.awaitFirstSweep(t, "shop")
 	other := f.start()
 	await := func(key string, status int) {
 		t.Helper()

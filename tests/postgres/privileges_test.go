@@ -101,7 +101,7 @@ func testPrivileges(t *testing.T, binary string) {
 		change("select")
 		return key("GET", name, "") == http.StatusOK
 	}
-	servicetest.Eventually(t, "the first sweep has ended", func() bool { return strings.Contains(f.redis.Do(t, "EVAL", checkpoints, "0"), `"a~`) })
+	f.awaitFirstSweep(t, "a")
 	if !survives("ada:71000", "update b.staff set salary = 78000") || !survives("note:1", "insert into notes values (1)") {
 		t.Error("a rule has revealed a row that the role cannot select")
 	}

@@ -43,7 +43,7 @@ func testClosedNamespace(t *testing.T, binary string) {
 			return servicetest.Do(t, p.HTTP, "GET /v1/namespaces/shop%2Fusers/keys/1", "", operator).Body == value
 		})
 	}
-	servicetest.Eventually(t, "the rule is applied", func() bool { return strings.Contains(f.redis.Do(t, "EVAL", checkpoints, "0"), "shop~") })
+	f.awaitFirstSweep(t, "shop")
 	await("old")
 
 	// A restart closes the namespace without waiting for the minute in which its sweep is remembered.
@@ -63,6 +63,16 @@ func testClosedNamespace(t *testing.T, binary string) {
 	servicetest.Eventually(t, "the usage has the load of each process, and the storage", func() bool {
 		r := servicetest.Do(t, p.Admin, "GET /admin/v1/tenants/shop/usage", "", operator)
 		return json.Unmarshal([]byte(r.Body), &usage) == nil && usage.Reads >= 2 && usage.Loads >= 2 && usage.StorageBytes > 0
+	})
+}
+
+// awaitFirstSweep waits until a checkpoint covers the rules of a tenant. While it marks their sweep as
+// pending, that sweep can still remove values, and the next process would repeat it.
+func (f *fleet) awaitFirstSweep(t *testing.T, tenant string) {
+	t.Helper()
+	servicetest.Eventually(t, "the rules of "+tenant+" are applied", func() bool {
+		stored := f.redis.Do(t, "EVAL", checkpoints, "0")
+		return strings.Contains(stored, `"`+tenant+"~") && !strings.Contains(stored, `"pending"`)
 	})
 }
 
