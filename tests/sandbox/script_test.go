@@ -66,7 +66,8 @@ func busyScripts() []hostile {
 		script("deep source", `return eval("[".repeat(2e6))`, memoryLimit, timeout, failed),
 		script("huge source", `return new Function("return " + "1+".repeat(5e6) + "1")()`, memoryLimit, timeout, failed),
 		script("recursion", `const f = () => f() + 1; return f()`, memoryLimit, failed),
-		script("recursion through the engine", `const f = () => [1].map(f); return f()`, memoryLimit, failed),
+		// Unwinding takes about as long as the time limit. TestHostile in loaders/js waits for the stack overflow.
+		script("recursion through the engine", `const f = () => [1].map(f); return f()`, memoryLimit, failed, timeout),
 		script("promises", `const again = () => Promise.resolve().then(again); await again()`, timeout),
 		script("getter of a result", `return {get a() { for (;;) {} }}`, timeout),
 		script("exception that loops", `throw {toString() { for (;;) {} }, get message() { for (;;) {} }}`, timeout),
@@ -103,6 +104,7 @@ func topLevels() []hostile {
 		run("top level that takes memory", `const all = []; for (;;) all.push("x".repeat(2 ** 20) + all.length)`, memoryLimit, timeout),
 		compile("nested two million deep", strings.Repeat("[", 2e6)),
 		compile("sum of two million terms", "export default () => 1"+strings.Repeat("+1", 2e6)),
+		compile("chain of 500,000 properties", "export default a => a"+strings.Repeat(".b", 5e5)), // no check refuses it
 		compile("regular expression a million deep", "export default () => /"+strings.Repeat("(", 1e6)+"a"+strings.Repeat(")*", 1e6)+"/"),
 	}
 }

@@ -23,6 +23,12 @@ var (
 	Engine = Limits{Code: 10000, Pattern: 1000}
 )
 
+// maxOperators bounds a chain such as a+b+c, in which each operator is a level for the compilers.
+// It is high because generated code splits long strings in that way.
+const maxOperators = 100_000
+
+var errTooManyOperators = fmt.Errorf("the expression exceeds the limit of %d operators", maxOperators)
+
 func tooDeep(what string, limit int) error {
 	return fmt.Errorf("the %s exceeds the limit of %d levels of nesting", what, limit)
 }

@@ -39,6 +39,22 @@ func TestLongCodeIsNotDeep(t *testing.T) {
 	}
 }
 
+func TestOperatorsChainUpToTheLimit(t *testing.T) {
+	for _, term := range []string{"+1", " || a.b", "\n+ 'x'", " +\nf(a)[0]", " !== 1.5", " / a++", " ? a : b"} {
+		if v := Engine.CheckCode("a" + strings.Repeat(term, maxOperators)); v != nil {
+			t.Errorf("%q at the limit: %+v", term, v)
+		}
+		if v := Engine.CheckCode("a" + strings.Repeat(term, maxOperators+1)); v == nil || v.Message != "the expression exceeds the limit of 100000 operators" {
+			t.Errorf("%q beyond the limit: %+v", term, v)
+		}
+	}
+	for _, separate := range []string{"a = 1;", "a + 1, ", "a = 1\n", "a += f()\n", "a = function () {}\n", "if (a < 1) b++\n", "case -1: "} {
+		if v := Engine.CheckCode(strings.Repeat(separate, 2*maxOperators)); v != nil {
+			t.Errorf("%q: %+v", separate, v)
+		}
+	}
+}
+
 func TestPatternsNestUpToTheLimit(t *testing.T) {
 	for _, opener := range []string{"(", "(?:", `(\)[)]`} {
 		if err := NewCode.CheckPattern(nest(opener, `[(]\(`, ")*", NewCode.Pattern) + strings.Repeat("(a)", 2*NewCode.Pattern)); err != nil {

@@ -30,6 +30,7 @@ type scanner struct {
 	open     []bracket
 	base     int  // the depth at the start of a statement inside the innermost bracket
 	depth    int  // base, plus the heads since that start
+	chained  int  // the binary operators since the start of the expression
 	lost     bool // the code is invalid, or a slash was misread
 }
 
@@ -63,6 +64,9 @@ func (s *scanner) next() error {
 	if s.depth > s.limits.Code {
 		return tooDeep("code", s.limits.Code)
 	}
+	if s.chained > maxOperators {
+		return errTooManyOperators
+	}
 	return nil
 }
 
@@ -78,6 +82,9 @@ func (s *scanner) word() {
 	s.previous = operand
 	if previous == dot {
 		return
+	}
+	if previous == operand { // a semicolon may be implied
+		s.chained = 0
 	}
 	switch s.code[start:s.at] {
 	case "if", "for", "while", "with":
@@ -100,7 +107,7 @@ func (s *scanner) punctuator(rest string) {
 	case c == ')', c == ']', c == '}':
 		s.pop(c)
 	case c == ';', c == ',':
-		s.depth = s.base
+		s.depth, s.chained = s.base, 0
 	case c == '.':
 		s.previous = dot
 	case strings.HasPrefix(rest, "=>"):
@@ -110,6 +117,8 @@ func (s *scanner) punctuator(rest string) {
 		s.at, s.previous = s.at+1, previous
 	case c == '!' && previous == operand: // TypeScript's assertion, or the start of "!="
 		s.previous = operand
+	case previous == operand && c != ':':
+		s.chained++
 	}
 }
 
@@ -132,7 +141,7 @@ func (s *scanner) pop(closer byte) {
 	case b.opener == '`' && closer == '}':
 		s.template()
 	case b.opener == '{' && closer == '}':
-		s.depth = s.base
+		s.depth, s.chained = s.base, 0
 	case b.opener == '(' && closer == ')' && b.header:
 		s.previous = head
 	case b.opener == '(' && closer == ')', b.opener == '[' && closer == ']':
