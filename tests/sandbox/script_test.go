@@ -66,8 +66,7 @@ func busyScripts() []hostile {
 		script("deep source", `return eval("[".repeat(2e6))`, memoryLimit, timeout, failed),
 		script("huge source", `return new Function("return " + "1+".repeat(5e6) + "1")()`, memoryLimit, timeout, failed),
 		script("recursion", `const f = () => f() + 1; return f()`, memoryLimit, failed),
-		// Unwinding takes about as long as the time limit. TestHostile in loaders/js waits for the stack overflow.
-		script("recursion through the engine", `const f = () => [1].map(f); return f()`, memoryLimit, failed, timeout),
+		script("recursion through the engine", `const f = () => [1].map(f); return f()`, memoryLimit, failed),
 		script("promises", `const again = () => Promise.resolve().then(again); await again()`, timeout),
 		script("getter of a result", `return {get a() { for (;;) {} }}`, timeout),
 		script("exception that loops", `throw {toString() { for (;;) {} }, get message() { for (;;) {} }}`, timeout),
