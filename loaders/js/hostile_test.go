@@ -30,7 +30,7 @@ var hostile = []struct {
 	{"buffer", `return new Uint8Array(2 ** 31).length`, []string{memory, timeout, ""}},
 	{"deep JSON", `return JSON.parse("[".repeat(2e6))`, []string{""}},
 	{"deep source", `return eval("[".repeat(2e6))`, []string{"", memory, timeout}},
-	{"huge source", `return new Function("return " + "1+".repeat(5e6) + "1")()`, []string{"", memory, timeout}},
+	{"huge source", `return new Function("a", "return a" + ".b".repeat(5e6))()`, []string{"", memory, timeout}},
 	{"promises", `const again = () => Promise.resolve().then(again); await again()`, []string{timeout}},
 	{"pending promises", `for (;;) ctx.sleep(1e6)`, []string{"", memory, timeout}},
 	{"getter", `return {get a() { for (;;) {} }}`, []string{timeout}},

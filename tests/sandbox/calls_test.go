@@ -61,14 +61,15 @@ func tryCalls(t *testing.T, b *table) {
 	for _, h := range chosen(callers()) {
 		b.try(t, h.name, func(t *testing.T) string {
 			var best callsReport
-			for hosts := 0; hosts < maxHosts && !best.kept(h.moving()) && !t.Failed(); hosts++ {
-				report := inHost[callsReport](t, "calls", h.name, callsEach*(timeLimit+h.back+mostRest))
+			allowed := h.timeLimit() + margin + h.moving()
+			for hosts := 0; hosts < maxHosts && !best.kept(allowed) && !t.Failed(); hosts++ {
+				report := inHost[callsReport](t, "calls", h.name, callsEach*(h.timeLimit()+h.back+mostRest))
 				h.judge(t, &report)
 				best.improve(&report)
 			}
-			if !best.kept(h.moving()) {
+			if !best.kept(allowed) {
 				t.Errorf("at best calls took %v and the host %s, want %v and %s at most",
-					best.slowest(), units.SizeText(best.Grown), timeLimit+margin+h.moving(), units.SizeText(maxMemory+room))
+					best.slowest(), units.SizeText(best.Grown), allowed, units.SizeText(maxMemory+room))
 			}
 			return fmt.Sprintf("%s | %s | %d MiB", best.Calls[0].End, ms(best.slowest()), best.Grown>>20)
 		})
@@ -124,8 +125,8 @@ func (r *callsReport) slowest() (most time.Duration) {
 }
 
 // kept says that time and memory were within what is promised.
-func (r *callsReport) kept(moving time.Duration) bool {
-	return r.Calls != nil && r.slowest() <= timeLimit+margin+moving && r.Grown <= maxMemory+room
+func (r *callsReport) kept(allowed time.Duration) bool {
+	return r.Calls != nil && r.slowest() <= allowed && r.Grown <= maxMemory+room
 }
 
 func (h *hostile) tryCalls(ctx context.Context) (r callsReport, err error) {

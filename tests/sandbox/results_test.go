@@ -16,7 +16,7 @@ func heading(took time.Duration) string {
 
     ./tests/run sandbox
 
-Every loader has a time limit of %v, %d MiB of memory, %d instances and values of %d MiB at most.
+Unless its name says otherwise, a loader has a time limit of %v, %d MiB of memory, %d instances and values of %d MiB at most.
 `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, took.Seconds(),
 		timeLimit, maxMemory>>20, maxInstances, maxOutput>>20)
 }

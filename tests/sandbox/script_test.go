@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/loaders"
 )
@@ -35,6 +36,10 @@ func scripts() []hostile {
 	return slices.Concat(busyScripts(), askingScripts(), webScripts(), urlScripts(), cryptoScripts(), originScripts())
 }
 
+// engineRecursion takes about as long as timeLimit to overflow the stack. One case therefore
+// checks the time limit, and another, with a longer limit, requires the overflow.
+const engineRecursion = `const f = () => [1].map(f); return f()`
+
 // busyScripts compute, or take memory. Where there are several ends, the machine decides
 // which comes first.
 func busyScripts() []hostile {
@@ -64,9 +69,13 @@ func busyScripts() []hostile {
 		script("deep JSON", `return JSON.parse("[".repeat(2e6))`, memoryLimit, timeout, failed),
 		script("deep value", `let v = []; for (let i = 0; i < 1e6; i++) v = [v]; return v`, memoryLimit, timeout, failed),
 		script("deep source", `return eval("[".repeat(2e6))`, memoryLimit, timeout, failed),
-		script("huge source", `return new Function("return " + "1+".repeat(5e6) + "1")()`, memoryLimit, timeout, failed),
+		script("huge source", `return new Function("a", "return a" + ".b".repeat(5e6))()`, memoryLimit, timeout, failed),
 		script("recursion", `const f = () => f() + 1; return f()`, memoryLimit, failed),
-		script("recursion through the engine", `const f = () => [1].map(f); return f()`, memoryLimit, failed),
+		script("recursion through the engine", engineRecursion, memoryLimit, failed, timeout),
+		{
+			name: "js recursion through the engine, with a time limit of 2 s", make: source(exporting(engineRecursion)),
+			ends: []string{memoryLimit, failed}, limit: 2 * time.Second,
+		},
 		script("promises", `const again = () => Promise.resolve().then(again); await again()`, timeout),
 		script("getter of a result", `return {get a() { for (;;) {} }}`, timeout),
 		script("exception that loops", `throw {toString() { for (;;) {} }, get message() { for (;;) {} }}`, timeout),

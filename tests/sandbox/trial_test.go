@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -83,12 +84,16 @@ type hostile struct {
 	make func(*loaders.Spec)
 	ends []string // how its harm may end, see attempt
 	text string   // that the error has
+	// limit is the time limit of a call; 0 means timeLimit.
+	limit time.Duration
 	// back is how long the next calls may fail; 0: the next one has to work.
 	back time.Duration
 	// within is the time that opening it may take, and room the host's memory.
 	within time.Duration
 	room   int64
 }
+
+func (h *hostile) timeLimit() time.Duration { return cmp.Or(h.limit, timeLimit) }
 
 // quick are those that run with all tests, of each kind one or two.
 func quick() []string {
@@ -137,7 +142,7 @@ func (h *hostile) spec(log *lines) loaders.Spec {
 	s := loaders.Spec{
 		Namespace: "x", Name: h.name, Log: slog.New(slog.NewTextHandler(log, nil)), Worker: []string{"/proc/self/exe", "worker"},
 		Limits: loaders.Limits{
-			Timeout: timeLimit, MaxMemory: maxMemory, MaxInstances: maxInstances, MaxOutputBytes: maxOutput,
+			Timeout: h.timeLimit(), MaxMemory: maxMemory, MaxInstances: maxInstances, MaxOutputBytes: maxOutput,
 			MaxHTTPRequests: 16, MaxHTTPBytes: 1 << 20,
 		},
 	}
