@@ -221,43 +221,44 @@ func (s *store) save(ctx context.Context) error {
 	})
 }
 
-// commit writes the records that propose returns, if no instance has changed any record in between.
-// Otherwise it calls propose again. propose runs in the turn and sees the latest records.
-func (s *store) commit(ctx context.Context, propose func() ([]Record, error)) error {
+// commit implements Catalog.Commit. propose runs in the turn.
+func (s *store) commit(ctx context.Context, removal bool, propose func(Turn) ([]Record, error)) error {
 	return s.inTurn(ctx, func() error {
 		for {
 			if err := s.refresh(ctx); err != nil {
 				return err
 			}
-			proposed, err := propose()
+			proposed, err := propose(Turn{s})
 			if err != nil || len(proposed) == 0 {
 				return err
 			}
 			if err := s.checkReadable(proposed); err != nil {
 				return err
 			}
-			if err := s.write(ctx, proposed); !errors.Is(err, records.ErrConflict) {
+			if err := s.write(ctx, proposed, removal); !errors.Is(err, records.ErrConflict) {
 				return err
 			}
 		}
 	})
 }
 
-func (s *store) write(ctx context.Context, proposed []Record) error {
+func (s *store) write(ctx context.Context, proposed []Record, removal bool) error {
 	var w records.Write
-	growth := 0
+	growth, allShrink := 0, true
 	for _, r := range proposed {
 		stored, err := s.keys.Load().encode(r)
 		if err != nil {
 			return err
 		}
 		w.Texts, growth = append(w.Texts, stored), growth+len(stored)
-		if known := s.entries[r.ID]; known != nil {
+		known := s.entries[r.ID]
+		if known != nil {
 			growth -= len(known.Stored)
 			w.Erase = s.redis.withCopy(w.Erase, known)
-			w.Urgent = r.Deleted || len(r.Tokens) < len(known.Record().Tokens) || len(stored) < len(known.Stored)
 		}
+		allShrink = allShrink && known != nil && len(stored) < len(known.Stored)
 	}
+	w.Urgent = removal || allShrink
 	if !w.Urgent && s.storedBytes+int64(growth) > MaxStoredBytes {
 		return ErrFull
 	}

@@ -56,6 +56,13 @@ func (c *Catalog) Refresh(ctx context.Context) error {
 
 // Commit writes the records that propose returns, if no instance has changed any record in between.
 // Otherwise it calls propose again. propose sees the latest records.
+// A full Redis and MaxStoredBytes refuse the whole commit, unless every one of its records shrinks.
 func (c *Catalog) Commit(ctx context.Context, propose func(Turn) ([]Record, error)) error {
-	return c.store.commit(ctx, func() ([]Record, error) { return propose(Turn{c.store}) })
+	return c.store.commit(ctx, false, propose)
+}
+
+// CommitRemoval is Commit for a change that only deletes tenants, tokens or secrets. No limit on size
+// refuses it, although a new link or a second signature can make a record larger.
+func (c *Catalog) CommitRemoval(ctx context.Context, propose func(Turn) ([]Record, error)) error {
+	return c.store.commit(ctx, true, propose)
 }

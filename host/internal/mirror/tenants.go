@@ -102,8 +102,8 @@ func (t *tenants) store(ctx context.Context, from origin, buckets []bucket) []ou
 		outcomes[i].err = err
 		exchanges[i] = catalog.Exchange{Remote: remote, Self: from.cfg.Region.Name, Home: from.cfg.Region.Home, Authoritative: from.authoritative && err == nil}
 	}
-	commit := func(removalsOnly bool) error {
-		return t.opts.Catalog.Commit(ctx, func(turn catalog.Turn) (all []catalog.Record, _ error) {
+	propose := func(removalsOnly bool) func(catalog.Turn) ([]catalog.Record, error) {
+		return func(turn catalog.Turn) (all []catalog.Record, _ error) {
 			for i, x := range exchanges {
 				x.RemovalsOnly = removalsOnly
 				for _, local := range t.items(buckets[i].Number) {
@@ -113,13 +113,13 @@ func (t *tenants) store(ctx context.Context, from origin, buckets []bucket) []ou
 				all, outcomes[i] = append(all, writes...), outcome{err: cmp.Or(outcomes[i].err, err), differing: differing}
 			}
 			return all, nil
-		})
+		}
 	}
 	if len(buckets) == 0 {
 		return nil
 	}
-	if err := commit(false); err != nil {
-		_ = commit(true) // the retry of the buckets repeats it
+	if err := t.opts.Catalog.Commit(ctx, propose(false)); err != nil {
+		_ = t.opts.Catalog.CommitRemoval(ctx, propose(true)) // the retry of the buckets repeats it
 		for i := range outcomes {
 			outcomes[i].err = fmt.Errorf("store the tenants of region %s: %w", from.peer, err)
 		}

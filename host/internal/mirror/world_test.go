@@ -71,6 +71,7 @@ type site struct {
 	dir, home, keys, plans string
 
 	isolated atomic.Bool
+	full     atomic.Bool // Redis refuses the writes of the tenants' log that are not urgent
 	commands atomic.Int64
 	deleted  atomic.Pointer[usage.Statement] // the latest tenant
 	// tamper may change each response that the region receives.
@@ -243,6 +244,9 @@ func (s *site) rebuild(snapshot []string) {
 
 func (s *site) Eval(ctx context.Context, script *l1.RecordScript, key string, args ...string) ([]string, error) {
 	s.commands.Add(1)
+	if s.full.Load() && strings.HasPrefix(key, "!tenants:") && slices.Contains(args, "false") {
+		return nil, errors.New("OOM command not allowed when used memory > 'maxmemory'")
+	}
 	return s.redis.Eval(ctx, script, key, args...)
 }
 

@@ -98,7 +98,7 @@ type change struct {
 	action, tenant string
 	subject        string // the token or secret, if any
 	caller         Caller
-	// removal exempts it from the limit on changes, so that a leaked token can always be revoked.
+	// removal exempts it from the limits on changes and on size, so that a leaked token can always be revoked.
 	removal bool
 	// regional allows it in a follower, because it writes nothing or concerns only this region.
 	regional bool
@@ -126,8 +126,12 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 	// A client that disconnects must not leave the outcome of a write unknown.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTimeout)
 	defer cancel()
+	commit := m.catalog.Commit
+	if c.removal {
+		commit = m.catalog.CommitRemoval
+	}
 	written := false
-	refused = explain(m.catalog.Commit(ctx, func(t catalog.Turn) ([]catalog.Record, error) {
+	refused = explain(commit(ctx, func(t catalog.Turn) ([]catalog.Record, error) {
 		if refused := c.caller.Reauthorize(); refused != nil {
 			return nil, refused
 		}
