@@ -143,11 +143,6 @@ func (cmd *command) takes(args int) bool {
 	return cmd.arity == args+1 || cmd.arity < 0 && args+1 >= -cmd.arity
 }
 
-// offered reports whether a type has the command.
-func (cmd *command) offered(kind directory.Kind) bool {
-	return cmd.one[kind] != nil || cmd.many[kind] != nil
-}
-
 // refusal is why a type does not have the command.
 func (cmd *command) refusal(kind directory.Kind) error {
 	versioned := kind == directory.KindVersionedCache || kind == directory.KindVersionedStore

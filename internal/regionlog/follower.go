@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -118,16 +119,12 @@ func (f *Follower) Run(ctx context.Context) {
 
 // pause waits until the cursor should be read again.
 func (f *Follower) pause(ctx context.Context) {
-	sleep(ctx, waiterInterval)
+	wait.Sleep(ctx, waiterInterval)
 	f.mu.Lock()
 	awaited := f.waiters > 0
 	f.mu.Unlock()
 	if !awaited {
-		select {
-		case <-time.After(watchInterval - waiterInterval):
-		case <-f.wake:
-		case <-ctx.Done():
-		}
+		wait.Pause(ctx, watchInterval-waiterInterval, f.wake)
 	}
 }
 
@@ -152,7 +149,7 @@ func (f *Follower) renewLease(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var renewing sync.WaitGroup
 	renewing.Go(func() {
-		for sleep(ctx, leaseTTL/3) {
+		for wait.Sleep(ctx, leaseTTL/3) {
 			_, _ = f.cursors.load(ctx, takeLease) // a failure at worst lets a second follower start
 		}
 	})
@@ -177,7 +174,7 @@ func (f *Follower) Retire(ctx context.Context) error {
 				s, err = f.cursors.remove(ctx, s)
 			}
 		} else if s, err = f.cursors.load(ctx, takeLease); err == nil && !s.leads {
-			sleep(ctx, watchInterval)
+			wait.Sleep(ctx, watchInterval)
 		}
 	}
 	if err == nil && f.opts.Swept != nil {
@@ -216,7 +213,7 @@ func (f *Follower) step(ctx context.Context, s snapshot) (snapshot, error) {
 		return s, err
 	}
 	if f.observe(s); !b.More {
-		sleep(ctx, pullSpacing-time.Since(sent))
+		wait.Sleep(ctx, pullSpacing-time.Since(sent))
 	}
 	return s, nil
 }
@@ -342,10 +339,7 @@ func (f *Follower) Wait(ctx context.Context, p Position) error {
 		}
 		moved := f.moved
 		f.mu.Unlock()
-		select {
-		case f.wake <- struct{}{}:
-		default:
-		}
+		wait.Notify(f.wake)
 		select {
 		case <-moved:
 		case <-ctx.Done():

@@ -25,6 +25,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -215,16 +216,16 @@ func readPage(ctx context.Context, redis *l1.Client, after cursor) (page, error)
 	return p, nil
 }
 
-// awaitChange returns when the log no longer ends at cursor, or when wait has passed since arrived.
+// awaitChange returns when the log no longer ends at cursor, or when limit has passed since arrived.
 // It polls, because a blocking XREAD would need its own connection, and proxies often refuse it.
-func (l *Log) awaitChange(ctx context.Context, cursor string, arrived time.Time, wait time.Duration) error {
-	for waited := time.Since(arrived); waited < wait; waited = time.Since(arrived) {
+func (l *Log) awaitChange(ctx context.Context, cursor string, arrived time.Time, limit time.Duration) error {
+	for waited := time.Since(arrived); waited < limit; waited = time.Since(arrived) {
 		quiet := time.Since(*l.active.Load())
 		interval := min(max(quiet/4, minPollInterval), maxPollInterval)
 		if quiet >= idleAfter {
 			interval = idlePollInterval
 		}
-		if !sleep(ctx, min(interval, wait-waited)) {
+		if !wait.Sleep(ctx, min(interval, limit-waited)) {
 			return context.Cause(ctx)
 		}
 		if end, err := l.pollEnd(ctx, interval); err != nil || end != cursor {
@@ -259,14 +260,4 @@ func withNonce(record string) string {
 	var nonce [nonceSize]byte
 	binary.BigEndian.PutUint64(nonce[:], rand.Uint64())
 	return string(nonce[:]) + record
-}
-
-// sleep reports false if ctx ended first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

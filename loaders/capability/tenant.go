@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -112,9 +113,7 @@ func (t Tenant) reserveConnection(ctx context.Context) error {
 		if reclaim != nil {
 			continue
 		}
-		select {
-		case <-time.After(connectionPoll):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, connectionPoll) {
 			return ctx.Err()
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
@@ -246,10 +247,7 @@ func (p *pool) backOff(ctx context.Context) error {
 	if delay > p.spec.Timeout {
 		return &loader.Error{Kind: loader.Retry, After: delay, Message: "the script's workers keep crashing; waiting before the next restart"}
 	}
-	select {
-	case <-time.After(delay):
-	case <-ctx.Done():
-	}
+	wait.Sleep(ctx, delay)
 	return ctx.Err()
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/runtime/loader"
@@ -155,10 +156,7 @@ func (s *Supervisor) offerSpares() {
 				p.Close()
 			}
 		}
-		select {
-		case <-time.After(delay):
-		case <-s.ctx.Done():
-		}
+		wait.Sleep(s.ctx, delay)
 	}
 }
 

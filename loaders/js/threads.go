@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/internal/pidlimit"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -101,9 +102,7 @@ func (s *Supervisor) awaitThreads(ctx context.Context) error {
 		if w := s.longestIdle(); w != nil && s.launching.Load() == 0 { // a launch claims more than it will use
 			s.retireSeats(w)
 		}
-		select {
-		case <-time.After(threadPoll):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, threadPoll) {
 			return ctx.Err()
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -116,9 +117,7 @@ func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Ma
 		case err != nil, reading.Kind != l1.Held, attempt == anchorAttempts:
 			return entry.Token{}, 0, false
 		}
-		select {
-		case <-time.After(c.policy.LeasePoll.Min):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, c.policy.LeasePoll.Min) {
 			return entry.Token{}, 0, false
 		}
 	}

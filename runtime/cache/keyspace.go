@@ -7,8 +7,8 @@ import (
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/entry"
-	"github.com/cocache/cocache/runtime/internal/keylock"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -20,7 +20,7 @@ import (
 type Keyspace struct {
 	cache   *Cache
 	l1      *l1.Namespace
-	updates keylock.Map
+	updates wait.KeyLocks
 }
 
 // NewKeyspace returns the keyspace of an open namespace and of the L1 that it was opened with.

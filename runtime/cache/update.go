@@ -78,16 +78,19 @@ func (k *Keyspace) Update(ctx context.Context, key string, decide func(Current) 
 	waiting, cancel := context.WithTimeoutCause(ctx, updateTimeout, ErrContended)
 	defer cancel()
 	// Correctness does not depend on the lock. It limits the competitors to one per instance.
-	return k.updates.Do(waiting, key, func() error {
-		for seen := l1.Revision(""); waiting.Err() == nil; {
-			done, actual, err := k.tryUpdate(ctx, key, seen, decide)
-			if done || err != nil {
-				return err
-			}
-			seen = actual
+	unlock, err := k.updates.Lock(waiting, key)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	for seen := l1.Revision(""); waiting.Err() == nil; {
+		done, actual, err := k.tryUpdate(ctx, key, seen, decide)
+		if done || err != nil {
+			return err
 		}
-		return context.Cause(waiting)
-	})
+		seen = actual
+	}
+	return context.Cause(waiting)
 }
 
 // tryUpdate makes one attempt. seen is the revision that the previous attempt conflicted with. If the

@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
@@ -170,7 +171,7 @@ func (s *Subscriber) Add(ctx context.Context, channel string, node entry.NodeID,
 func (s *Subscriber) placeLocked(channel string, sub *subscription) {
 	sub.audit = audit.NewReceiver(s.opts.Heartbeat, time.Now())
 	s.channels[channel] = sub
-	signal(s.changed)
+	wait.Notify(s.changed)
 }
 
 func (s *Subscriber) place(channel string, sub *subscription) {
@@ -209,7 +210,7 @@ func (s *Subscriber) remove(channel string, node entry.NodeID) (wasUp bool) {
 	if sub := s.deferred[channel]; sub != nil && sub.node == node {
 		delete(s.deferred, channel)
 	}
-	signal(s.changed)
+	wait.Notify(s.changed)
 	return wasUp
 }
 
@@ -254,12 +255,4 @@ func (s *Subscriber) Err() error {
 		}
 	}
 	return nil
-}
-
-// signal leaves word on a channel that holds one.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default: // one is enough
-	}
 }

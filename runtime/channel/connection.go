@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/audit"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/redis/rueidis"
@@ -205,7 +206,7 @@ func (l *link) refuse(channel string, err error) {
 	delete(l.asked, channel)
 	if answer, ok := rueidis.IsRedisErr(err); ok {
 		if _, elsewhere := answer.IsMoved(); elsewhere {
-			signal(l.strayed)
+			wait.Notify(l.strayed)
 			return
 		}
 	}
@@ -341,7 +342,7 @@ func (s *Subscriber) letGo(connection int, channel string) {
 	s.placeLocked(channel, again)
 	s.mu.Unlock()
 	again.handler.Reset(Heartbeat)
-	signal(s.strayed)
+	wait.Notify(s.strayed)
 }
 
 // current is the channel's subscription, nil when the connection is no longer
@@ -404,5 +405,5 @@ func (s *Subscriber) hearLocked(sub *subscription, f frame.Frame) {
 	if f.Sender == sub.node {
 		sub.pulse = now
 	}
-	signal(s.audits)
+	wait.Notify(s.audits)
 }

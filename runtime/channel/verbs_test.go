@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/redistest"
 )
@@ -73,7 +74,7 @@ func TestManyChannelsStayWithinAnArgumentLimit(t *testing.T) {
 		for i := range channels {
 			apply("c" + strconv.Itoa(i))
 		}
-		signal(w.feed.changed)
+		wait.Notify(w.feed.changed)
 	}
 	change(func(channel string) { w.feed.placeLocked(channel, newSubscription(node, ignore{})) })
 	server.Await(t, "*"+strconv.Itoa(channels)+"\r\n", "PUBSUB", "CHANNELS", "c[0-9]*")

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -112,9 +113,7 @@ func (s *Store[V]) Update(ctx context.Context, key string, change func(current V
 		if !errors.As(err, new(*cache.UnmatchedError)) {
 			return zero, writeError(err)
 		}
-		select {
-		case <-time.After(rand.N(backoff)):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, rand.N(backoff)) {
 			return zero, ctx.Err()
 		}
 	}

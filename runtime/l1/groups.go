@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -108,7 +109,7 @@ func (s *sweeper) sweepTransientCaches(ctx context.Context) {
 	s.groups.unrecorded.Store(new(invalidation.Record).With([]invalidation.Prefix{invalidation.Everything}, 0))
 	s.groups.resetCaches(transientCaches)
 	if s.recordLoss(ctx) != nil {
-		s.signal()
+		wait.Notify(s.wake)
 	}
 }
 

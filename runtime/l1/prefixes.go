@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/broadcast"
 	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
@@ -86,7 +86,7 @@ func (n *Namespace) changeRecord(ctx context.Context, frameKeys []string, change
 		}
 		stored, err = replies[0].Text(0), replies[0].Err()
 		if attempt > 0 { // lets the competitors fall out of step
-			backoff.Sleep(ctx, rand.N(time.Duration(attempt)*100*time.Microsecond))
+			wait.Sleep(ctx, rand.N(time.Duration(attempt)*100*time.Microsecond))
 			stored, err = n.client.readRecord(ctx, n.name)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -34,7 +35,7 @@ func (s *sweeper) follow(n *Namespace, record *invalidation.Record, prefixes []i
 		}
 	}
 	s.own[n] = next
-	s.signal()
+	wait.Notify(s.wake)
 }
 
 // forget stops watching a namespace that has closed, because a purge may delete its record.

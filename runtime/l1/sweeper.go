@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/entry"
-	"github.com/cocache/cocache/runtime/internal/backoff"
 	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/notice"
@@ -90,7 +90,7 @@ func (c *Client) startSweeper() {
 func (c *Client) PendingSweeps() int { return int(c.sweeper.waiting.Load()) }
 
 func (s *sweeper) run(ctx context.Context) {
-	for s.awaitWork(ctx) && backoff.Sleep(ctx, sweepInterval) {
+	for s.awaitWork(ctx) && wait.Sleep(ctx, sweepInterval) {
 		waiting, err := s.check(ctx)
 		s.report(ctx, err)
 		if len(waiting) > 0 {
@@ -166,7 +166,7 @@ func (s *sweeper) await(ctx context.Context, result func() (ended bool, _ error)
 		if last.err != nil {
 			return last.err
 		}
-		if last.done != nil && !backoff.Sleep(ctx, awaitInterval) {
+		if last.done != nil && !wait.Sleep(ctx, awaitInterval) {
 			return failure("scan", rediserr.Abandoned(ctx))
 		}
 		a, began := s.tryScan(true)
@@ -213,7 +213,7 @@ func (s *sweeper) sweepIfElected(ctx context.Context, awaited bool) error {
 		holder, err := s.client.Eval(ctx, sweepLeaseScript, sweepLeaseKey, from, to, milliseconds(ttl))
 		return slices.Equal(holder, []string{to}), err
 	}
-	backoff.Sleep(ctx, time.Until(s.yieldUntil))
+	wait.Sleep(ctx, time.Until(s.yieldUntil))
 	self := entry.NewNodeID().String()
 	yielding := self
 	if awaited {
@@ -226,7 +226,7 @@ func (s *sweeper) sweepIfElected(ctx context.Context, awaited bool) error {
 	renewing, stop := context.WithCancel(ctx)
 	var renewer sync.WaitGroup
 	renewer.Go(func() {
-		for backoff.Sleep(renewing, sweepLeaseTTL/3) {
+		for wait.Sleep(renewing, sweepLeaseTTL/3) {
 			_, _ = pass(self, self, sweepLeaseTTL)
 		}
 	})
@@ -257,12 +257,5 @@ func (s *sweeper) notice(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.noticed[name] = true
-	s.signal()
-}
-
-func (s *sweeper) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	wait.Notify(s.wake)
 }

@@ -7,9 +7,9 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/pgconnect internal/rawsocket internal/sqltext internal/toplevel " +
+	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/pgconnect internal/rawsocket internal/sqltext internal/toplevel internal/wait " +
 		"runtime/members runtime/notice runtime/stack runtime/stamp " +
-		"runtime/internal/backoff runtime/internal/batcher runtime/internal/coalesce runtime/internal/keylock runtime/internal/limiter",
+		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter",
 
 	// The Redis transport: it knows no entries, leases or scripts.
 	"runtime/internal/redisconn runtime/internal/redisurl",
@@ -45,7 +45,7 @@ var tiers = []string{
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
 	"host/drain host/internal/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
-	"host/internal/compiler host/internal/concurrent host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/totals",
+	"host/internal/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/totals",
 	"host/admin/metrics host/respapi/pipeline host/internal/httpserver host/internal/jwtauth host/internal/memory",
 
 	// The configuration.

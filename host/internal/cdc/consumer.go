@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/telemetry/logging"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -114,7 +115,7 @@ func (c *Consumer) Update(source Source) bool {
 	}
 	if !reflect.DeepEqual(source.Rules, current.Rules) {
 		c.configured.Store(&source.Rules)
-		signal(c.wake)
+		wait.Notify(c.wake)
 	}
 	return true
 }
@@ -154,10 +155,8 @@ func (c *Consumer) run(ctx context.Context) {
 			return
 		}
 		c.report(Status{State: Failed, Err: err, LagBytes: c.status.Load().LagBytes})
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, pollInterval) {
 			return
-		case <-time.After(pollInterval):
 		}
 	}
 }

@@ -3,6 +3,7 @@ package cdc
 import (
 	"sync"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/jackc/pglogrepl"
 )
 
@@ -33,7 +34,7 @@ func (q *queue) push(t *transaction) {
 		return
 	}
 	q.waiting, q.bytes = append(q.waiting, t), q.bytes+t.changes.size()
-	signal(q.pushed)
+	wait.Notify(q.pushed)
 }
 
 // extend records that nothing is left to do between the last waiting transaction and end.
@@ -73,7 +74,7 @@ func (q *queue) take(s snapshot) changes {
 		q.bytes -= t.changes.size()
 		q.extend(t.end)
 	}
-	signal(q.removed)
+	wait.Notify(q.removed)
 	return visible
 }
 
@@ -82,13 +83,6 @@ func (q *queue) position() pglogrepl.LSN {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.reached
-}
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // replace sends a value in place of one that has not been received. c has one slot and one sender.

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/capability"
 )
 
@@ -90,13 +91,11 @@ func (c *Consumer) followRole(ctx context.Context, attempted chan<- struct{}) {
 			c.boundedLog.Warn(privilegeCheckFailed, "error", err)
 		case known == nil || *known != *current:
 			c.loaders.Store(current)
-			signal(c.wake)
+			wait.Notify(c.wake)
 		}
-		signal(attempted)
-		select {
-		case <-ctx.Done():
+		wait.Notify(attempted)
+		if !wait.Sleep(ctx, catalogInterval) {
 			return
-		case <-time.After(catalogInterval):
 		}
 	}
 }

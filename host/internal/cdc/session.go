@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
@@ -300,7 +301,7 @@ func (s *session) checkpoint(ctx context.Context) error {
 		s.log.Info("consuming the replication stream", "position", next.Position.String())
 	}
 	if previous == nil || !maps.Equal(previous.Rules, next.Rules) {
-		signal(s.wake)
+		wait.Notify(s.wake)
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ package cdc
 import (
 	"context"
 	"time"
+
+	"github.com/cocache/cocache/internal/wait"
 )
 
 // pendingSweep is a sweep that has not been sent to Redis.
@@ -37,7 +39,7 @@ func (s *session) adopt(rules *ruleSet) {
 	}
 	s.next.Rules = rules.fingerprints
 	s.rules.Store(rules)
-	signal(s.adopted)
+	wait.Notify(s.adopted)
 }
 
 // prepareSweeps makes each scheduled sweep wait for the current writers of its namespace's tables. The

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
 )
@@ -203,7 +204,7 @@ func (w *watcher) startSession(ctx context.Context, current slot) {
 	w.session, w.ended = s, ended
 	go func() {
 		ended <- s.run(ctx, current)
-		signal(w.wake)
+		wait.Notify(w.wake)
 	}()
 }
 

@@ -146,7 +146,7 @@ func (m *Manager) StageArtifact(ctx context.Context, namespace, sum string, code
 // decide may be called several times. RemoveCopies waits for it, so it must check that the namespace
 // still exists. The code and the generation change in one step, as they do in a deployment.
 func (m *Manager) UpdateCopy(ctx context.Context, settings config.Deploy, namespace string, decide func(Copy) (Copy, bool)) error {
-	release, err := m.queue.turns.take(ctx, namespace)
+	release, err := m.queue.turns.Lock(ctx, namespace)
 	if err != nil {
 		return err
 	}

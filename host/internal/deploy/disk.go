@@ -134,10 +134,10 @@ func Copies(dir string, match func(namespace string) bool) []string {
 // It first waits for the work on those namespaces that has begun. If they are closed and no longer
 // defined, the manager therefore never writes their records again, to the disk or to Redis.
 func (m *Manager) RemoveCopies(dir string, match func(namespace string) bool) (removed int, err error) {
-	busy := m.queue.turns.names() // before the listing, because a job may be about to create its directory
+	busy := m.queue.turns.Keys() // before the listing, because a job may be about to create its directory
 	names, err := subdirectories(dir)
 	for _, name := range slices.DeleteFunc(append(names, busy...), func(name string) bool { return !match(name) }) {
-		release, _ := m.queue.turns.take(context.Background(), name) // it fails only if the context ends
+		release, _ := m.queue.turns.Lock(context.Background(), name) // it fails only if the context ends
 		found, failure := removeCopy(dir, name)
 		release()
 		if found && failure == nil {

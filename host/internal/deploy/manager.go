@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -88,8 +89,8 @@ type Manager struct {
 	withdrawing     context.Context // ends withdrawTimeout after ctx
 	stopWithdrawing context.CancelFunc
 	polling         sync.Once
-	pollDue         signal
-	restoreDue      signal // Redis may have lost records
+	pollDue         chan struct{}
+	restoreDue      chan struct{} // Redis may have lost records
 	tasks           sync.WaitGroup
 }
 
@@ -97,7 +98,8 @@ type Manager struct {
 func NewManager(redis records.Redis, instances *roster.Roster, log *slog.Logger) *Manager {
 	self := instances.Self()
 	m := &Manager{redis: redis, queue: newQueue(), roster: instances, log: log, id: self.ID, host: self.Host,
-		followers: map[string]*Follower{}, counters: newCounters(), pollDue: make(signal, 1), restoreDue: make(signal, 1)}
+		followers: map[string]*Follower{}, counters: newCounters(),
+		pollDue: make(chan struct{}, 1), restoreDue: make(chan struct{}, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.withdrawing, m.stopWithdrawing = context.WithCancel(context.Background())
 	m.pauses.start = time.Now()
@@ -119,8 +121,8 @@ func (m *Manager) add(f *Follower) {
 func (m *Manager) startPolling() {
 	m.polling.Do(func() {
 		m.pauses.reset()
-		m.start(func() { m.every(pollInterval, m.pollDue, m.poller()) })
-		m.start(func() { m.every(pauseTick, nil, func() { m.detectPause() }) })
+		m.start(func() { wait.Every(m.ctx, pollInterval, m.pollDue, m.poller()) })
+		m.start(func() { wait.Every(m.ctx, pauseTick, nil, func() { m.detectPause() }) })
 	})
 }
 
@@ -157,21 +159,6 @@ func (m *Manager) Close() {
 	m.queue.close()
 }
 
-// every runs task periodically, and also when due is notified.
-func (m *Manager) every(interval time.Duration, due signal, task func()) {
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-m.ctx.Done():
-			return
-		case <-ticker.C:
-		case <-due:
-		}
-		task()
-	}
-}
-
 // poller returns a task that syncs the namespaces that have changed. It syncs all of them if it may
 // have missed a change, or if Redis has lost its data.
 func (m *Manager) poller() func() {
@@ -185,7 +172,7 @@ func (m *Manager) poller() func() {
 		}
 		changed, complete := changedBetween(m.ctx, m.redis, last, current)
 		if !complete {
-			m.restoreDue.notify()
+			wait.Notify(m.restoreDue)
 			m.notifyWatcher("")
 			m.announced(current.namespace)
 		}
@@ -224,24 +211,4 @@ func (m *Manager) follower(namespace string) (*Follower, error) {
 		return f, nil
 	}
 	return nil, ErrNotDeployable
-}
-
-// signal wakes one goroutine. Notifications that arrive while it is busy are combined.
-type signal chan struct{}
-
-func (s signal) notify() {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-}
-
-// wait returns false if ctx ends before a notification.
-func (s signal) wait(ctx context.Context) bool {
-	select {
-	case <-s:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

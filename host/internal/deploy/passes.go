@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -32,13 +33,13 @@ type Definitions interface {
 func (m *Manager) ServeTenants(definitions Definitions) {
 	m.definitions.Store(&definitions)
 	heartbeat := definitions.Config().Redis.Heartbeat
-	m.restoreDue.notify() // it may have happened before the start
+	wait.Notify(m.restoreDue) // it may have happened before the start
 	m.startPolling()
 	m.start(func() { m.attend(heartbeat) })
 	m.start(func() {
-		for m.restoreDue.wait(m.ctx) {
+		for wait.For(m.ctx, m.restoreDue) {
 			m.restoreCopies(definitions)
-			if sleep(m.ctx, restorePause) != nil {
+			if !wait.Sleep(m.ctx, restorePause) {
 				return
 			}
 		}
@@ -63,7 +64,7 @@ func (m *Manager) restoreCopies(definitions Definitions) {
 		return nil
 	})
 	if len(failed) > 0 {
-		m.restoreDue.notify()
+		wait.Notify(m.restoreDue)
 	}
 }
 
@@ -88,7 +89,7 @@ func (m *Manager) Rotating(settings config.Deploy) bool {
 func (m *Manager) rotate(ctx context.Context, settings config.Deploy, list func(context.Context) ([]string, error)) {
 	pending, err := list(ctx)
 	for ; err != nil; pending, err = list(ctx) {
-		if sleep(ctx, pollInterval) != nil {
+		if !wait.Sleep(ctx, pollInterval) {
 			return
 		}
 	}
@@ -103,7 +104,7 @@ func (m *Manager) rotate(ctx context.Context, settings config.Deploy, list func(
 		if ctx.Err() == nil && failures.Due() {
 			m.log.Warn("some deployments still need deploy.previous-key; retrying", "namespaces", len(pending), "error", err)
 		}
-		if sleep(ctx, pollInterval) != nil {
+		if !wait.Sleep(ctx, pollInterval) {
 			return
 		}
 	}

@@ -18,7 +18,7 @@ func (f fleet) closedCopy(code string) (h *host, name string) {
 	h, name = f.startHost(1), tenantNamespace(0)
 	h.deploy(name, code)
 	h.close(name)
-	wait(2 * restorePause)
+	elapse(2 * restorePause)
 	return h, name
 }
 
@@ -36,15 +36,15 @@ func TestClosedNamespaceIsRestoredUnlessItWasDeleted(t *testing.T) {
 		f.flush(name, "code")
 		h = f.startHost(0, h.sameDisk)
 		for _, when := range []string{"before the start", "later"} {
-			wait(pollInterval)
+			elapse(pollInterval)
 			if got := f.codeInRedis(name); got != "code" {
 				t.Errorf("after a loss %s, an instance without a disk copy gets %q", when, got)
 			}
-			wait(3 * restorePause)
+			elapse(3 * restorePause)
 			f.flush(name, "code")
 		}
 		h.removed.Store(name, true)
-		wait(3 * restorePause)
+		elapse(3 * restorePause)
 		if f.get(store{namespace: name}.recordKey()) != "" {
 			t.Error("the record of a deleted namespace was restored")
 		}
@@ -59,9 +59,9 @@ func TestDiskCopyOfAClosedNamespaceCatchesUp(t *testing.T) {
 		other.deploy(name, "two")
 		other.Close()
 		f.startHost(0, h.sameDisk)
-		wait(restorePause)
+		elapse(restorePause)
 		f.flush(name, "two")
-		wait(restorePause)
+		elapse(restorePause)
 		if got := f.codeInRedis(name); got != "two" {
 			t.Errorf("the instance restored %q", got)
 		}
@@ -79,7 +79,7 @@ func TestNothingIsWrittenAfterRemoveCopies(t *testing.T) {
 			return nil
 		})
 		a.deploy(name, "code")
-		wait(pollInterval)
+		elapse(pollInterval)
 		b.removed.Store(name, true)
 		b.close(name)
 		var returned atomic.Bool
@@ -97,7 +97,7 @@ func TestNothingIsWrittenAfterRemoveCopies(t *testing.T) {
 		a.Close()
 		synctest.Wait()
 		f.flush(name, "code")
-		wait(2 * restorePause)
+		elapse(2 * restorePause)
 		if !returned.Load() || HasCopy(b.cfg.Deploy.Dir, name) || f.codeInRedis(name) != "" {
 			t.Errorf("returned = %v, disk copy = %v, Redis has %q", returned.Load(), HasCopy(b.cfg.Deploy.Dir, name), f.codeInRedis(name))
 		}
@@ -140,12 +140,12 @@ func TestRotationSignsEveryAuthenticCopy(t *testing.T) {
 			}
 			return []string{closed, open, foreign}, nil
 		})
-		wait(time.Second)
+		elapse(time.Second)
 		if !h.Rotating(both) {
 			t.Error("the rotation has ended although Redis is unreachable")
 		}
 		h.before.Store(nil)
-		wait(pollInterval)
+		elapse(pollInterval)
 		if h.Rotating(both) {
 			t.Error("the rotation has not ended")
 		}
@@ -164,7 +164,7 @@ func TestDiskCopyCountsOnlyForTheNamespaceThatWroteIt(t *testing.T) {
 	inFleet(t, func(t *testing.T, f fleet) {
 		h, name := f.startHost(1), tenantNamespace(0)
 		reopenWithout := func(code string) string {
-			wait(time.Second)
+			elapse(time.Second)
 			h.close(name)
 			synctest.Wait()
 			f.lose(name, code)

@@ -2,9 +2,9 @@ package deploy
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"sync"
+
+	"github.com/cocache/cocache/internal/wait"
 )
 
 // workers is the number of namespaces that an instance syncs at a time. Thousands of commands at once
@@ -29,7 +29,7 @@ type job struct {
 // queue runs jobs on a fixed number of workers, and never two of one namespace at a time.
 type queue struct {
 	// turns has the namespaces whose copies are being used.
-	turns   turns
+	turns   wait.KeyLocks
 	workers sync.WaitGroup
 
 	mu      sync.Mutex
@@ -104,7 +104,7 @@ func (q *queue) addLocked(j *job, p priority) {
 
 func (q *queue) work() {
 	for j := q.next(); j != nil; j = q.next() {
-		release, _ := q.turns.take(context.Background(), j.namespace) // it fails only if the context ends
+		release, _ := q.turns.Lock(context.Background(), j.namespace) // it fails only if the context ends
 		q.mu.Lock()
 		if q.merged[j.namespace] == j { // only now, so that a slow namespace cannot occupy more and more workers
 			delete(q.merged, j.namespace)
@@ -145,52 +145,4 @@ func (q *queue) close() {
 	q.ready.Broadcast()
 	q.mu.Unlock()
 	q.workers.Wait()
-}
-
-// turns is a lock for each name. Its zero value is ready.
-type turns struct {
-	mu   sync.Mutex
-	held map[string]*turn // guarded by mu
-}
-
-// turn is the lock of one name. It exists while a goroutine holds it or waits for it.
-type turn struct {
-	slot  chan struct{}
-	users int // guarded by turns.mu
-}
-
-// take waits for the turn of a name. Callers get it in the order of their arrival.
-func (t *turns) take(ctx context.Context, name string) (release func(), err error) {
-	t.mu.Lock()
-	if t.held == nil {
-		t.held = map[string]*turn{}
-	}
-	if t.held[name] == nil {
-		t.held[name] = &turn{slot: make(chan struct{}, 1)}
-	}
-	own := t.held[name]
-	own.users++
-	t.mu.Unlock()
-	leave := func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		own.users--
-		if own.users == 0 {
-			delete(t.held, name)
-		}
-	}
-	select {
-	case own.slot <- struct{}{}:
-		return func() { <-own.slot; leave() }, nil
-	case <-ctx.Done():
-		leave()
-		return nil, context.Cause(ctx)
-	}
-}
-
-// names returns the names that are in use.
-func (t *turns) names() []string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return slices.Collect(maps.Keys(t.held))
 }

@@ -63,8 +63,8 @@ func TestSlowNamespaceIsSyncedOnceMoreAndBlocksNoOther(t *testing.T) {
 		}
 		close(finish)
 		q.close()
-		if slow.Load() != 2 || len(q.turns.names()) > 0 {
-			t.Errorf("%d slow jobs ran, and %v still have a turn", slow.Load(), q.turns.names())
+		if slow.Load() != 2 || len(q.turns.Keys()) > 0 {
+			t.Errorf("%d slow jobs ran, and %v still have a turn", slow.Load(), q.turns.Keys())
 		}
 	})
 }
@@ -121,7 +121,7 @@ func TestSlowCompilationsDelayNeitherReportsNorOtherTenants(t *testing.T) {
 			for _, name := range slow {
 				go func() { _, _ = uploader.Deploy(t.Context(), Request{Namespace: name}, config.Wasm, []byte("slow")) }()
 			}
-			wait(2 * missedReports * heartbeat)
+			elapse(2 * missedReports * heartbeat)
 			if n := a.listed(slow[0]); n != 2 || compiling.Load() == 0 {
 				t.Errorf("%d instances report during %d compilations, want 2", n, compiling.Load())
 			}

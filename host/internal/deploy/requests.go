@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/host/internal/homeregion"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -171,7 +172,7 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 // awaitActivation waits until this instance runs the record that it has just written, or has failed to.
 func (f *Follower) awaitActivation(ctx context.Context) {
 	f.wake(urgent)
-	f.m.pollDue.notify() // which keeps the next poll from having to look up several changes
+	wait.Notify(f.m.pollDue) // which keeps the next poll from having to look up several changes
 	ctx, cancel := context.WithTimeout(ctx, maxActivationWait)
 	defer cancel()
 	f.await(ctx, func(s state) bool { return !f.behind(s) || s.failed() })

@@ -23,6 +23,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -83,7 +84,7 @@ func (f *Follower) askForRepair(ctx context.Context) {
 // suspectLoss syncs all namespaces, unless that has just been done.
 func (m *Manager) suspectLoss() {
 	if !m.watch.active(m.pauses.now()) {
-		m.restoreDue.notify()
+		wait.Notify(m.restoreDue)
 		m.notifyWatcher("")
 		m.syncAll()
 	}
@@ -114,7 +115,7 @@ func (m *Manager) attend(heartbeat time.Duration) {
 		}
 	}
 	task()
-	m.every(heartbeat, nil, task)
+	wait.Every(m.ctx, heartbeat, nil, task)
 	_ = m.presences().Withdraw(m.withdrawing, m.id) // otherwise it expires
 }
 

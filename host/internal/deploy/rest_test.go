@@ -61,9 +61,9 @@ func TestIdleNamespacesCauseFewCommands(t *testing.T) {
 		f.startHost(namespaces)
 		monitor := &quota.Monitor{Redis: f.redis, Log: discard}
 		go monitor.Run(t.Context(), func() []*quota.Quota { return slices.Clone(quotas) })
-		wait(watchTime + heartbeat)
+		elapse(watchTime + heartbeat)
 		before := commandCount(t, server)
-		wait(window)
+		elapse(window)
 		if perSecond := (commandCount(t, server) - before) / int(window.Seconds()); perSecond > maxPerSecond {
 			t.Errorf("%d commands per second, want at most %d", perSecond, maxPerSecond)
 		}
@@ -74,7 +74,7 @@ func TestIdleNamespacesCauseFewCommands(t *testing.T) {
 func (f fleet) restingPair() (a, b *host, name string) {
 	a, b, name = f.startHost(1), f.startHost(restingNamespaces), tenantNamespace(0)
 	a.deploy(name, "one")
-	wait(watchTime + heartbeat)
+	elapse(watchTime + heartbeat)
 	f.awaitLongRest(b, name)
 	return a, b, name
 }
@@ -84,7 +84,7 @@ func (f fleet) awaitLongRest(h *host, name string) {
 	f.Helper()
 	follower, _ := h.follower(name)
 	for range 10 * heartbeat / pollInterval {
-		wait(pollInterval)
+		elapse(pollInterval)
 		s, _ := follower.snapshot()
 		if h.pauses.now()-s.readAt <= pollInterval && follower.nextSync(nil) == 4*heartbeat {
 			return
@@ -97,7 +97,7 @@ func TestRestingFollowerGetsADeploymentAtOnce(t *testing.T) {
 	inFleet(t, func(t *testing.T, f fleet) {
 		a, b, name := f.restingPair()
 		a.deploy(name, "two")
-		wait(pollInterval)
+		elapse(pollInterval)
 		if got := b.code(name); got != "two" {
 			t.Errorf("after one poll the instance runs %q", got)
 		}
@@ -119,7 +119,7 @@ func TestRestingFollowerGetsADeploymentWhoseNotificationIsLost(t *testing.T) {
 			return nil
 		})
 		a.deploy(name, "two")
-		wait(heartbeat)
+		elapse(heartbeat)
 		if got := b.code(name); got != "two" {
 			t.Errorf("after one heartbeat the instance runs %q", got)
 		}
@@ -146,14 +146,14 @@ func TestRestingInstanceIsListedOnlyWhileItRuns(t *testing.T) {
 	inFleet(t, func(t *testing.T, f fleet) {
 		a, b, name := f.restingPair()
 		for range 8 {
-			wait(heartbeat)
+			elapse(heartbeat)
 			if n := a.listed(name); n != 2 {
 				t.Fatalf("%d instances are listed, want 2", n)
 			}
 		}
 		f.awaitLongRest(b, name)
 		b.intercept(func(*l1.RecordScript, string) error { return errUnreachable })
-		wait(missedReports*heartbeat + time.Second)
+		elapse(missedReports*heartbeat + time.Second)
 		if n := a.listed(name); n != 1 {
 			t.Errorf("%d instances are listed three heartbeats after one of two has crashed", n)
 		}
@@ -173,13 +173,13 @@ func TestNoFollowerRestsBesideAnEarlierRelease(t *testing.T) {
 			r, _, _ := signer.decode(f.get(s.recordKey()))
 			f.set(s.artifactKey(sum(code)), code)
 			f.set(s.recordKey(), signer.encode(r.with(Deployment{SHA256: sum(code), Bytes: len(code), Time: time.Now()}, 3)))
-			wait(heartbeat)
+			elapse(heartbeat)
 			if got := b.code(name); got != code {
 				t.Fatalf("after one heartbeat the instance runs %q, want %q", got, code)
 			}
 		}
 		b.intercept(func(*l1.RecordScript, string) error { return errUnreachable })
-		wait(missedReports*heartbeat + time.Second)
+		elapse(missedReports*heartbeat + time.Second)
 		if strings.Contains(f.get(s.reports().Key), b.id) {
 			t.Error("the earlier release still lists an instance three heartbeats after its crash")
 		}
@@ -193,14 +193,14 @@ func TestPartialLossIsRepairedWithinAHeartbeat(t *testing.T) {
 		a.Close()
 		b.open(closed, &instance{})
 		b.deploy(closed, "closed")
-		wait(watchTime + heartbeat)
+		elapse(watchTime + heartbeat)
 		b.close(closed)
 		f.awaitLongRest(b, name)
 		f.lose(closed, "closed")
 		for i := 0; i < restingNamespaces; i += 3 { // of these, only the first has a deployment
 			f.lose(tenantNamespace(i), "one")
 		}
-		wait(heartbeat)
+		elapse(heartbeat)
 		if open, closed := f.codeInRedis(name), f.codeInRedis(closed); open != "one" || closed != "closed" {
 			t.Errorf("Redis has %q and %q", open, closed)
 		}
@@ -215,12 +215,12 @@ func TestRestingFollowerRepairsWhatAnotherInstanceNeeds(t *testing.T) {
 		for _, key := range []string{s.artifactKey(sum("one")), s.recordKey()} {
 			f.set(key, "damaged")
 			c := f.startHost(1)
-			wait(time.Second + heartbeat/2)
+			elapse(time.Second + heartbeat/2)
 			if got := c.code(name); got != "one" {
 				t.Errorf("after damage to %s, a new instance runs %q", key, got)
 			}
 			c.Close()
-			wait(watchTime + heartbeat)
+			elapse(watchTime + heartbeat)
 			f.awaitLongRest(b, name)
 		}
 	})

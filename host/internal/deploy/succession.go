@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/homeregion"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -70,8 +71,8 @@ func (h *History) RunsElsewhere(ctx context.Context) (bool, error) {
 	}
 	_ = announce(ctx, h.m.redis, h.store.namespace) // makes the followers report before their next heartbeat
 	for {
-		if err := sleep(ctx, reportPoll); err != nil {
-			return false, err
+		if !wait.Sleep(ctx, reportPoll) {
+			return false, context.Cause(ctx)
 		}
 		now, err := h.otherReports(ctx)
 		if err != nil || len(now) == 0 {
@@ -167,13 +168,4 @@ func (m *Manager) holdError(namespace string) error {
 	reason, _ := m.held.Load(namespace)
 	err, _ := reason.(error)
 	return err
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

@@ -22,8 +22,8 @@ func inFleet(t *testing.T, test func(*testing.T, fleet)) {
 	synctest.Test(t, func(t *testing.T) { test(t, newFleet(t)) })
 }
 
-// wait lets time pass, and then lets everything finish that has become due.
-func wait(d time.Duration) {
+// elapse lets time pass, and then lets everything finish that has become due.
+func elapse(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 var set = records.Setter("deploy-set", 0)
@@ -71,7 +72,7 @@ func (h *History) AwaitRevoked(ctx context.Context) (running []string, err error
 		for _, i := range slices.DeleteFunc(instances, func(i report) bool { return i.SHA256 == "" }) {
 			running = append(running, i.Host+"/"+i.ID)
 		}
-		if len(running) == 0 || sleep(ctx, reportPoll) != nil {
+		if len(running) == 0 || !wait.Sleep(ctx, reportPoll) {
 			return running, nil
 		}
 	}

@@ -23,9 +23,9 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -278,7 +278,7 @@ func (m *Monitor) read(ctx context.Context) *Snapshot {
 			others = append(others, i)
 		}
 	}
-	_ = concurrent.ForEach(others, func(i int) error { // the view marks an instance without a readable report
+	_ = wait.All(others, func(i int) error { // the view marks an instance without a readable report
 		text, err := readReport(ctx, m.redis, records.Activity.Key(members[i].ID))
 		if r := new(report); err == nil && json.Unmarshal([]byte(text), r) == nil && r.Seconds >= 1 {
 			s.reports[i] = r

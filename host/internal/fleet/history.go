@@ -17,9 +17,9 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -242,7 +242,7 @@ func (h *history) read(ctx context.Context, last *Hour) *Hour {
 			expired = append(expired, i)
 		}
 	}
-	err := concurrent.ForEach(expired, func(i int) (err error) {
+	err := wait.All(expired, func(i int) (err error) {
 		number, text := hour.first+int64(i), ""
 		if h.redis != nil {
 			text, err = readMinute(ctx, h.redis, minuteKey(number))

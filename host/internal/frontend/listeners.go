@@ -13,10 +13,10 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/account"
-	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/fdlimit"
 	"github.com/cocache/cocache/host/internal/httpserver"
 	"github.com/cocache/cocache/host/listen"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 // server speaks one protocol.
@@ -141,7 +141,7 @@ func (ls *Listeners) Dismiss(delay time.Duration) {
 // Shutdown closes the addresses and waits for running requests. It cuts them off when ctx ends.
 func (ls *Listeners) Shutdown(ctx context.Context) error {
 	defer ls.serving.Wait()
-	return concurrent.ForEach(ls.all, func(l *listener) (err error) {
+	return wait.All(ls.all, func(l *listener) (err error) {
 		if l.server != nil {
 			err = l.server.Shutdown(ctx)
 		}

@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -35,10 +37,7 @@ func Follow(ctx context.Context, containerLimit func() int64, resized func(), lo
 		if ownsSoftLimit && limit > 0 {
 			debug.SetMemoryLimit(softLimit(limit, liveHeap()))
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(adjustInterval):
-		}
+		wait.Sleep(ctx, adjustInterval)
 		previous := limit
 		limit = containerLimit()
 		if ownsSoftLimit && previous > 0 && (limit == 0 || ctx.Err() != nil) {

@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -127,7 +128,7 @@ func (d *deployments) replaceLocked(old, next []namespace) {
 		if d.namespaces[storage] != ns {
 			d.namespaces[storage], d.byKey[ns.key], d.additions[storage] = ns, storage, true
 			d.edit(ns.bucket) // the peer may have a history for it
-			d.notify()
+			wait.Notify(d.wake)
 		}
 	}
 }
@@ -139,14 +140,7 @@ func (d *deployments) recordChanged(storage string) {
 		d.changes[storage] = true
 	}
 	d.rescan = d.rescan || storage == ""
-	d.notify()
-}
-
-func (d *deployments) notify() {
-	select {
-	case d.wake <- struct{}{}:
-	default:
-	}
+	wait.Notify(d.wake)
 }
 
 func (d *deployments) byStorage(storage string) (namespace, bool) {
@@ -191,7 +185,7 @@ func (d *deployments) maintain(ctx context.Context, cfg *config.Config) {
 			reads.Go(func() error { return d.refresh(ctx, cfg, storage) })
 		}
 		if reads.Wait() != nil { // the Redis client logs it
-			sleep(ctx, retryDelay)
+			wait.Sleep(ctx, retryDelay)
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -96,7 +97,7 @@ func (m *Mirror) newReporter(cfg *config.Config, peer string) *reporter {
 
 func (r *reporter) run(ctx context.Context) {
 	led := false
-	for pause := retryDelay; sleep(ctx, pause); {
+	for pause := retryDelay; wait.Sleep(ctx, pause); {
 		pulls, _ := r.m.opts.Peers.Pulls(r.peer)
 		if pulls && !led { // continue where the previous instance has stopped
 			r.noteLag(r.m.follower(ctx, r.cfg.Region, r.peer), time.Now())

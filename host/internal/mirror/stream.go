@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/homeregion"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -95,7 +96,7 @@ func (s *stream) progress() progress {
 }
 
 func (s *stream) run(ctx context.Context) {
-	for pause := time.Duration(0); sleep(ctx, pause); {
+	for pause := time.Duration(0); wait.Sleep(ctx, pause); {
 		if pulls, _ := s.peers.Pulls(s.peer); !pulls || s.collection.ready() != nil {
 			pause = standbyInterval
 			continue

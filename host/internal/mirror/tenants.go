@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -147,7 +148,7 @@ func (t *tenants) decode(peer string, b bucket) (all []catalog.Record, err error
 // the API claims its tenant itself, so there is work only after an adoption or a promotion.
 func (t *tenants) claim(ctx context.Context, home string) {
 	unclaimed := func(i item) bool { return i.name != "" && i.home != home }
-	for pause := time.Duration(0); sleep(ctx, pause); {
+	for pause := time.Duration(0); wait.Sleep(ctx, pause); {
 		changed := t.snapshot().changed
 		items := t.all(unclaimed)
 		pause = retryDelay

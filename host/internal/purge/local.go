@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -36,14 +37,14 @@ func (q *Queue) removeLocally(tenant, id string, selections ...Selection) {
 		removal.selections[s] = true
 	}
 	removal.stage = closing
-	notify(removal.added)
+	wait.Notify(removal.added)
 }
 
 // retryLocally returns when the files are gone, or at Close.
 func (q *Queue) retryLocally(tenant, id string, removal *localRemoval) {
 	var failures notice.Notice
 	for {
-		q.pause(retryDelay, removal.added)
+		wait.Pause(q.ctx, retryDelay, removal.added)
 		q.mu.Lock()
 		selections := slices.Collect(maps.Keys(removal.selections))
 		q.mu.Unlock()
@@ -87,7 +88,7 @@ func (q *Queue) endAttempt(id string, removal *localRemoval, succeeded bool) (fi
 // removeLeftovers deletes the files of namespaces that no record has or lists any more. They remain
 // if this instance was stopped before it could delete them, and the others have completed the removal.
 func (q *Queue) removeLeftovers() {
-	for ; q.ctx.Err() == nil; q.pause(catalog.PollInterval, nil) {
+	for ; q.ctx.Err() == nil; wait.Sleep(q.ctx, catalog.PollInterval) {
 		if q.opts.Catalog.Config() == nil {
 			continue
 		}

@@ -23,10 +23,10 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -158,7 +158,7 @@ func (n *Names) decideArrivals(ctx context.Context) error {
 	listed, listErr := n.readList(ctx)
 	var mu sync.Mutex
 	slots := make(chan struct{}, maxDecisions)
-	return concurrent.ForEach(slices.Collect(maps.Values(n.arrivals)), func(a arrival) error {
+	return wait.All(slices.Collect(maps.Values(n.arrivals)), func(a arrival) error {
 		slots <- struct{}{}
 		defer func() { <-slots }()
 		err := listErr

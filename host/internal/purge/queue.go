@@ -25,6 +25,7 @@ import (
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -102,7 +103,7 @@ func NewQueue(o QueueOptions) *Queue {
 	}
 	o.Catalog.Subscribe(q.changed)
 	o.Catalog.WatchPosition(q.progressed)
-	q.tasks.Go(func() { q.every(checkInterval, q.checkDue, q.check) })
+	q.tasks.Go(func() { wait.Repeat(q.ctx, checkInterval, q.checkDue, q.check) })
 	q.tasks.Go(q.removeLeftovers)
 	if o.Catalog.InRedis() {
 		q.tasks.Go(q.publishReports)
@@ -119,34 +120,10 @@ func (q *Queue) Close() {
 	q.tasks.Wait()
 }
 
-// every runs task now, then periodically and whenever due is notified, until Close.
-func (q *Queue) every(interval time.Duration, due <-chan struct{}, task func()) {
-	for q.ctx.Err() == nil {
-		task()
-		q.pause(interval, due)
-	}
-}
-
-// pause waits for a duration, a notification or Close.
-func (q *Queue) pause(d time.Duration, due <-chan struct{}) {
-	select {
-	case <-q.ctx.Done():
-	case <-time.After(d):
-	case <-due:
-	}
-}
-
-func notify(due chan<- struct{}) {
-	select {
-	case due <- struct{}{}:
-	default:
-	}
-}
-
 // progressed has this instance report at once, and look for the next steps.
 func (q *Queue) progressed() {
-	notify(q.reportDue)
-	notify(q.checkDue)
+	wait.Notify(q.reportDue)
+	wait.Notify(q.checkDue)
 }
 
 // selectionsOf returns the data that a record wants removed.
@@ -219,7 +196,7 @@ func (q *Queue) startPurge(e *catalog.Entry, reached stage) {
 			if q.failures.Due() {
 				q.opts.Log.Warn("failed to delete a tenant's data; retrying", "tenant", e.Name, "error", err)
 			}
-			q.pause(retryDelay, nil)
+			wait.Sleep(q.ctx, retryDelay)
 		}
 		q.mu.Lock()
 		defer q.mu.Unlock()
@@ -301,7 +278,7 @@ func (q *Queue) Deleted(ctx context.Context, tenant, id string) {
 func (q *Queue) Await(ctx context.Context, id string) (gone bool) {
 	ctx, cancel := context.WithTimeout(ctx, maxAwait)
 	defer cancel()
-	for notify(q.checkDue); ctx.Err() == nil && q.ctx.Err() == nil; q.pause(reportPause, nil) {
+	for wait.Notify(q.checkDue); ctx.Err() == nil && q.ctx.Err() == nil; wait.Sleep(q.ctx, reportPause) {
 		var end records.Position
 		if q.opts.Catalog.View(ctx, func(t catalog.Turn) { gone, end = !t.Entry(id).Record().NeedsPurge(), t.End(t.Entry(id)) }) != nil {
 			break

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -84,7 +85,7 @@ func (q *Queue) noteSeen() {
 	q.mu.Lock()
 	q.seen = position
 	q.mu.Unlock()
-	notify(q.reportDue)
+	wait.Notify(q.reportDue)
 }
 
 func (q *Queue) ownReport() Progress {
@@ -113,9 +114,9 @@ func (q *Queue) reportStore() roster.Reports[Progress] {
 }
 
 func (q *Queue) publishReports() {
-	q.every(reportInterval, q.reportDue, func() {
+	wait.Repeat(q.ctx, reportInterval, q.reportDue, func() {
 		_ = q.reportStore().Publish(q.ctx, q.opts.Self.ID, q.ownReport(), reportTTL) // repeated at the next tick
-		q.pause(reportPause, nil)
+		wait.Sleep(q.ctx, reportPause)
 	})
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx), withdrawTimeout)
 	defer cancel()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -93,7 +94,7 @@ func (q *Queue) Rollout(ctx context.Context, id string) ([]Rollout, error) {
 		defer q.countQuestion(id, -1)
 	}
 	for deadline := time.Now().Add(maxVerdictWait); undecided && time.Now().Before(deadline) && q.ctx.Err() == nil; {
-		q.pause(checkInterval, ctx.Done())
+		wait.Pause(q.ctx, checkInterval, ctx.Done())
 		all, undecided, err = read()
 	}
 	return all, err
@@ -106,13 +107,13 @@ func (q *Queue) countQuestion(id string, delta int) {
 	if q.questions[id] == 0 {
 		delete(q.questions, id)
 	}
-	notify(q.reportDue)
+	wait.Notify(q.reportDue)
 }
 
 // answerQuestions looks for questions often only while an instance with another basis is running.
 func (q *Queue) answerQuestions() {
 	for interval := reportInterval; q.ctx.Err() == nil; {
-		q.pause(interval, nil)
+		wait.Sleep(q.ctx, interval)
 		interval = reportInterval
 		reports, _ := q.reportStore().Read(q.ctx) // the Redis client logs a failure
 		basis := q.basis()
@@ -141,7 +142,7 @@ func (q *Queue) answer(basis string, ids []string) {
 	defer q.mu.Unlock()
 	if !maps.Equal(verdicts, q.verdicts) || len(verdicts) > 0 && basis != q.verdictsBasis {
 		q.verdicts, q.verdictsBasis = verdicts, basis
-		notify(q.reportDue)
+		wait.Notify(q.reportDue)
 	}
 }
 

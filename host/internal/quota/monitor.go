@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -52,7 +53,7 @@ func (m *Monitor) Run(ctx context.Context, quotas func() []*Quota) {
 	var reporter sync.WaitGroup
 	defer reporter.Wait()
 	reporter.Go(func() {
-		for ok := true; ok; ok = sleep(ctx, tick) {
+		for ok := true; ok; ok = wait.Sleep(ctx, tick) {
 			for _, q := range m.withBorrowed(quotas()) {
 				if q.reportDue() {
 					q.report(ctx)
@@ -61,7 +62,7 @@ func (m *Monitor) Run(ctx context.Context, quotas func() []*Quota) {
 		}
 	})
 	nextRoutine := time.Now().Add(routineScan)
-	for sleep(ctx, tick/2+mathrand.N(tick/2)) { // at fixed intervals, the same instances would always ask first
+	for wait.Sleep(ctx, tick/2+mathrand.N(tick/2)) { // at fixed intervals, the same instances would always ask first
 		routine := !time.Now().Before(nextRoutine)
 		done, err := m.scan(ctx, dueQuotas(ctx, m.withBorrowed(quotas()), routine))
 		if routine && done {
@@ -98,7 +99,7 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) (done bool, _ error
 	renewing, stop := context.WithCancel(ctx)
 	var renewer sync.WaitGroup
 	renewer.Go(func() {
-		for sleep(renewing, leaseTTL/3) {
+		for wait.Sleep(renewing, leaseTTL/3) {
 			_, _ = m.lease(ctx, id, leaseTTL) // if the lease is lost, the scan ID still fences the result
 		}
 	})
@@ -126,12 +127,12 @@ func (m *Monitor) measure(ctx context.Context, id string, quotas []*Quota) error
 			return err
 		}
 	}
-	sleep(ctx, settleTime)
+	wait.Sleep(ctx, settleTime)
 	cleanups := beginCleanups(quotas)
 	defer m.endCleanups(ctx, cleanups)
 	pageBegan := time.Now()
 	stored, err := m.Redis.ScanStorage(ctx, names, func(namespace string, keys []string) { cleanups[namespace].page(ctx, keys) }, func() error {
-		sleep(ctx, pauseFactor*time.Since(pageBegan))
+		wait.Sleep(ctx, pauseFactor*time.Since(pageBegan))
 		pageBegan = time.Now()
 		return ctx.Err()
 	})
@@ -145,14 +146,4 @@ func (m *Monitor) measure(ctx context.Context, id string, quotas []*Quota) error
 		q.report(ctx)
 	}
 	return nil
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/concurrent"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -47,7 +47,7 @@ func (m *Monitor) estimates(ctx context.Context, namespaces []string) ([]Stored,
 	for i := range indexes {
 		indexes[i] = i
 	}
-	return stored, concurrent.ForEach(indexes, func(i int) error {
+	return stored, wait.All(indexes, func(i int) error {
 		e, err := m.unlimited(namespaces[i]).update(ctx, "add", 0, "")
 		stored[i] = Stored{Bytes: e.used, MeasuredAt: e.measuredAt}
 		return err

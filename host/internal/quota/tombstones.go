@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -74,7 +75,7 @@ func (v *Versioned) DropIfNewer(ctx context.Context, key string, version uint64,
 		return false, 0, err
 	}
 	if !v.background && age < suspensionDelay {
-		sleep(context.WithoutCancel(ctx), suspensionDelay-age)
+		wait.Sleep(context.WithoutCancel(ctx), suspensionDelay-age)
 	}
 	return false, 0, v.Invalidate(ctx, []string{key}, remains)[0] // the key may have a lease, or have got a value
 }

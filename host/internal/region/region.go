@@ -26,6 +26,7 @@ import (
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/internal/regionlog"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -219,10 +220,8 @@ func (r *Region) AwaitStart(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, maxStartWait)
 	defer cancel()
 	for slices.ContainsFunc(r.Peers(), func(p PeerStatus) bool { return p.LagUnknown && p.Err == nil }) {
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, 10*time.Millisecond) {
 			return
-		case <-time.After(10 * time.Millisecond):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/internal/regionlog"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -43,10 +44,7 @@ func (r *Region) retireAllBut(ctx context.Context, kept []string) {
 		if warnings.Due() {
 			r.opts.Log.Warn("cannot check for retired regions yet", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(retireRetryDelay):
-		}
+		wait.Sleep(ctx, retireRetryDelay)
 	}
 }
 

@@ -24,9 +24,9 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -187,7 +187,7 @@ func (r *Registry) plan(ctx context.Context, cfg *config.Config) *change {
 			c.removals = append(c.removals, e)
 		}
 	}
-	_ = concurrent.ForEach(deployable, func(u *update) error { u.resolveRelease(ctx, cfg); return nil })
+	_ = wait.All(deployable, func(u *update) error { u.resolveRelease(ctx, cfg); return nil })
 	return c
 }
 
@@ -220,7 +220,7 @@ func (c *change) openLoaders(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return concurrent.ForEach(c.updates, func(u *update) error {
+	return wait.All(c.updates, func(u *update) error {
 		d := &u.definition
 		if u.source = opened[u.entry.name]; d.release.Code != nil {
 			u.source, d.release.Err = opener.OpenDeployed(ctx, d.effective(), d.settings, running[u.entry.name])
@@ -253,7 +253,7 @@ func (c *change) commit(ctx context.Context) error {
 // without Redis each waits for a command timeout.
 func (c *change) build(ctx context.Context) error {
 	additions := slices.DeleteFunc(slices.Clone(c.updates), func(u *update) bool { return u.base != nil })
-	err := concurrent.ForEach(additions, func(u *update) error {
+	err := wait.All(additions, func(u *update) error {
 		if err := c.registry.removed.admit(ctx, u.entry); err != nil {
 			return err
 		}
@@ -406,7 +406,7 @@ func (c *change) retire() error {
 		}
 		return nil
 	})
-	return concurrent.ForEach(tasks, func(task func() error) error { return task() })
+	return wait.All(tasks, func(task func() error) error { return task() })
 }
 
 // awaitRequests refuses new requests and waits for those of v until ctx ends (rule 3). It also

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -101,7 +102,7 @@ func (v *evictor) evict(n int) int {
 		c.entry.evicted.Store(true)
 	}
 	for _, c := range idle { // afterwards, so that a tenant closes all of its own in one change
-		signal(c.tenant.evicted)
+		wait.Notify(c.tenant.evicted)
 	}
 	return len(idle)
 }

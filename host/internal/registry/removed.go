@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+
+	"github.com/cocache/cocache/internal/wait"
 )
 
 // removedEntries are those that are still closing or delivering queued invalidations. Other
@@ -33,7 +35,7 @@ func (r *removedEntries) delete(e *entry) {
 		delete(r.byName, e.name)
 	}
 	if len(r.byName) == 0 {
-		signal(r.deleted)
+		wait.Notify(r.deleted)
 	}
 }
 

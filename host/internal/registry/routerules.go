@@ -17,9 +17,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -44,7 +44,7 @@ func (c *change) beginRules(ctx context.Context) {
 	beginning := slices.DeleteFunc(slices.Clone(c.updates), func(u *update) bool {
 		return u.version.routeRules == "" || u.base != nil && !u.changesRules()
 	})
-	_ = concurrent.ForEach(beginning, func(u *update) error {
+	_ = wait.All(beginning, func(u *update) error {
 		u.rulesUnrecorded = u.version.recordRules(ctx) != nil
 		return nil
 	})
@@ -62,7 +62,7 @@ func (c *change) endRules(ctx context.Context) {
 			ending = append(ending, u)
 		}
 	}
-	_ = concurrent.ForEach(ending, func(u *update) error {
+	_ = wait.All(ending, func(u *update) error {
 		_ = u.version.invalidateForRules(ctx) // it is queued if Redis fails
 		return nil
 	})

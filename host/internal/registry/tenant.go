@@ -17,6 +17,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -90,15 +91,7 @@ func (t *openTenant) current(name nsname.Name) *entry {
 // outdate makes requests wait until the definition has been read again.
 func (t *openTenant) outdate() {
 	t.revision.Add(1)
-	signal(t.changed)
-}
-
-// signal wakes the receiver of a channel that has a buffer, without waiting for it.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	wait.Notify(t.changed)
 }
 
 // do runs task on the tenant's goroutine. Unless it returns nil, the task may still be running.

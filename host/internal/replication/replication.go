@@ -23,6 +23,7 @@ import (
 	"github.com/cocache/cocache/host/internal/rowkey"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keytemplate"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -142,26 +143,15 @@ func (c *Consumers) Apply(cfg *config.Config) {
 
 // refresh reports that a tenant's invalidate-on rules may have changed. It does not wait.
 func (c *Consumers) refresh() {
-	select {
-	case c.refreshDue <- struct{}{}:
-	default:
-	}
+	wait.Notify(c.refreshDue)
 }
 
 func (c *Consumers) followTenants() {
-	for {
-		select {
-		case <-c.ctx.Done():
-			return
-		case <-c.refreshDue:
-		}
+	for wait.For(c.ctx, c.refreshDue) {
 		c.changing.Lock()
 		c.applyLocked()
 		c.changing.Unlock()
-		select {
-		case <-c.ctx.Done():
-		case <-time.After(refreshRest):
-		}
+		wait.Sleep(c.ctx, refreshRest)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 const (
@@ -82,10 +83,7 @@ func (r *Roster) Run(ctx context.Context) {
 // SetConfigDigest notes the active configuration, and has Run publish the report now. It does not wait.
 func (r *Roster) SetConfigDigest(digest string) {
 	r.digest.Store(digest)
-	select {
-	case r.changed <- struct{}{}:
-	default:
-	}
+	wait.Notify(r.changed)
 }
 
 // Self returns this instance as List does.

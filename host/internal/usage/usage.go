@@ -19,9 +19,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/concurrent"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -76,10 +76,8 @@ func recordKey(tenant, id string) string { return records.Usage.Key(nsname.Prefi
 // Run writes batches until ctx ends.
 func (l *Ledger) Run(ctx context.Context) {
 	for round := 1; ; round++ {
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, flushInterval) {
 			return
-		case <-time.After(flushInterval):
 		}
 		if err := l.flushAll(ctx, round%flushesPerFullRead == 0); err != nil && ctx.Err() == nil && !l1.Away(err) && l.failures.Due() {
 			l.log.Warn("failed to store tenants' usage; retrying", "error", err)
@@ -102,7 +100,7 @@ func (l *Ledger) flushAll(ctx context.Context, readAll bool) (err error) {
 	accounts = slices.DeleteFunc(accounts, func(a *account) bool { return !l.collect(a, readAll) })
 	for group := range slices.Chunk(accounts, maxConcurrentBatches) {
 		var succeeded atomic.Bool
-		_ = concurrent.ForEach(group, func(a *account) error {
+		_ = wait.All(group, func(a *account) error {
 			failure := l.flush(ctx, a)
 			l.mu.Lock()
 			defer l.mu.Unlock()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -122,10 +123,7 @@ func Run(ctx context.Context, c Cache, in L1, o Options) (Report, error) {
 	}
 	each(ctx, probes, v.compare)
 	if suspects := slices.DeleteFunc(slices.Clone(probes), func(p *probe) bool { return p.outcome != suspect }); len(suspects) > 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(o.Settle):
-		}
+		wait.Sleep(ctx, o.Settle)
 		each(ctx, suspects, v.recheck)
 	}
 	if ctx.Err() != nil {

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/internal/wait"
 )
 
 // interval is how often the holders are measured.
@@ -91,10 +93,7 @@ func (e *Entry) Update() {
 		return
 	}
 	if e.measure(); e.budget.Exceeded() {
-		select {
-		case e.budget.check <- struct{}{}:
-		default:
-		}
+		wait.Notify(e.budget.check)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/encode"
 	"github.com/cocache/cocache/runtime/loader"
@@ -62,7 +63,7 @@ func (c *callState) waitingFor(load func() ([]byte, error)) func() ([]byte, erro
 func (h webHost) Uncaught(thrown goja.Value) {
 	if h.uncaught == nil {
 		h.uncaught = thrown
-		h.signal()
+		wait.Notify(h.wake)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -97,7 +98,7 @@ func (r *run) unlock(c *callState) {
 	all := r.brokenBy != nil || r.deadlocked()
 	for _, other := range r.suspended {
 		if other != c && (all || other.awaited.State() != goja.PromiseStatePending) {
-			other.signal()
+			wait.Notify(other.wake)
 		}
 	}
 	r.holder, c.locked = nil, false
@@ -109,13 +110,6 @@ func (r *run) endTurn(c *callState) {
 		p.Vacate()
 	}
 	<-r.turn
-}
-
-func (c *callState) signal() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
 }
 
 // forget removes c from the suspended calls. The caller holds mu.
@@ -210,6 +204,6 @@ func (r *run) leave(c *callState) {
 	r.abandoned = true
 	r.forget(c)
 	for _, other := range r.suspended {
-		other.signal()
+		wait.Notify(other.wake)
 	}
 }

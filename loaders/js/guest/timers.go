@@ -8,6 +8,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/js/encode"
 )
 
@@ -52,7 +53,7 @@ func (r *run) addTimer(t *timer, delay time.Duration) {
 	r.timers = slices.Insert(r.timers, i, t)
 	r.pending++
 	if r.callState != r.holder {
-		r.signal() // the call is suspended and may have to wake earlier
+		wait.Notify(r.wake) // the call is suspended and may have to wake earlier
 	}
 }
 

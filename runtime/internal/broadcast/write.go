@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -105,7 +105,7 @@ func (p *Publisher) publishTwice(w Write, timeout time.Duration) {
 	started := p.owner.client.Go(func(ctx context.Context) {
 		_ = p.sendFrame(ctx, w.frame) // The second frame is needed whether or not this one fails.
 		delay := timeout
-		for attempt := 1; backoff.Sleep(ctx, delay); attempt++ {
+		for attempt := 1; wait.Sleep(ctx, delay); attempt++ {
 			// It has a new number, so that a subscriber that got the first frame can detect its loss.
 			err := p.Publish(ctx, w.FrameKeys...)
 			if err == nil {

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/transport"
 )
 
@@ -65,7 +65,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	for {
 		m.check(ctx)
 		m.Memory.repeatDue(ctx)
-		if !backoff.Sleep(ctx, minCheckInterval) {
+		if !wait.Sleep(ctx, minCheckInterval) {
 			return
 		}
 		select {

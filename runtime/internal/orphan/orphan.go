@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
 )
@@ -77,7 +77,7 @@ func (r *Releaser) enqueue(l lease) {
 // releaseQueued waits for one command timeout and releases the queued leases. A younger lease is
 // queued again, because the command that takes it may still be in flight.
 func (r *Releaser) releaseQueued(ctx context.Context) {
-	if !backoff.Sleep(ctx, r.Timeout) {
+	if !wait.Sleep(ctx, r.Timeout) {
 		return
 	}
 	r.mu.Lock()

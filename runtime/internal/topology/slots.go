@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/redis/rueidis"
 )
 
@@ -112,7 +112,7 @@ func FetchSlots(ctx context.Context, cluster rueidis.Client, timeout time.Durati
 		delay := hedge
 		hedge = timeout / 10
 		requests.Go(func() {
-			if !backoff.Sleep(ctx, delay) {
+			if !wait.Sleep(ctx, delay) {
 				results <- result{nil, ctx.Err()}
 				return
 			}

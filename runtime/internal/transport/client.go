@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/breaker"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/topology"
@@ -98,7 +98,7 @@ func Open(opts Options) *Client {
 	firstAttempt, attempted := context.WithTimeout(c.ctx, opts.Timeout)
 	c.Go(func(ctx context.Context) {
 		defer attempted()
-		retry := backoff.Exponential{Delay: minRetryDelay, Max: maxConnectDelay}
+		retry := wait.Backoff{Delay: minRetryDelay, Max: maxConnectDelay}
 		for c.connect(ctx) != nil {
 			attempted()
 			if !retry.Wait(ctx) {

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 )
 
@@ -71,7 +71,7 @@ func (c *Client) recheckEviction() {
 		return
 	}
 	c.Go(func(ctx context.Context) {
-		if !backoff.Sleep(ctx, minRetryDelay) {
+		if !wait.Sleep(ctx, minRetryDelay) {
 			return
 		}
 		c.recheckDue.Store(false)

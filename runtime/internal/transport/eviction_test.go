@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/redistest"
@@ -28,7 +28,7 @@ func awaitReadiness(t *testing.T, c *Client, want error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	for err := readiness(ctx, c); !errors.Is(err, want); err = readiness(ctx, c) {
-		if !backoff.Sleep(ctx, 10*time.Millisecond) {
+		if !wait.Sleep(ctx, 10*time.Millisecond) {
 			t.Fatalf("probe: %v, want %v", err, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/topology"
 	"github.com/redis/rueidis"
@@ -77,10 +78,7 @@ func (c *Client) Reconnect(ctx context.Context) error {
 func (c *Client) Changes() <-chan struct{} { return c.changes }
 
 func (c *Client) signalChange() {
-	select {
-	case c.changes <- struct{}{}:
-	default:
-	}
+	wait.Notify(c.changes)
 }
 
 // Disconnects counts the connections for commands and subscriptions that were closed. Unlike

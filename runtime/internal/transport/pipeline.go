@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/redis/rueidis"
 )
 
 // rerouteBackoff paces the retries of a command whose slot is migrating or failing over.
-var rerouteBackoff = backoff.Exponential{Delay: 2 * time.Millisecond, Max: 50 * time.Millisecond}
+var rerouteBackoff = wait.Backoff{Delay: 2 * time.Millisecond, Max: 50 * time.Millisecond}
 
 // Command is what Do needs to know about a command.
 type Command interface {

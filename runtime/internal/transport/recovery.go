@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/topology"
 	"github.com/cocache/cocache/runtime/notice"
@@ -57,7 +57,7 @@ func (c *Client) record(conn *Conn, errs ...error) {
 // even if a probe succeeds on one, the others may be dead or lead to a demoted primary.
 func (c *Client) reconnect(ctx context.Context) {
 	start := time.Now()
-	retry := backoff.Exponential{Delay: minRetryDelay, Max: maxProbeDelay}
+	retry := wait.Backoff{Delay: minRetryDelay, Max: maxProbeDelay}
 	for retry.Wait(ctx) {
 		if c.connect(ctx) == nil {
 			c.breaker.HalfOpen()
@@ -98,7 +98,7 @@ func (c *Client) install(conn *Conn) {
 // are then lost. Half of them must respond: a minority may have missed the latest election.
 func (c *Client) followPrimary(ctx context.Context) {
 	var quorumLog notice.Notice
-	for backoff.Sleep(ctx, sentinelPoll) {
+	for wait.Sleep(ctx, sentinelPoll) {
 		conn, err := c.Usable(ctx)
 		if err != nil {
 			continue // connect queries the sentinels itself
@@ -129,7 +129,7 @@ func (c *Client) monitorSlots(cause error) {
 			return
 		}
 		c.opts.Logger.Warn("some Redis Cluster slots are unavailable; continuing with the others", "error", cause)
-		retry := backoff.Exponential{Delay: minRetryDelay, Max: maxProbeDelay}
+		retry := wait.Backoff{Delay: minRetryDelay, Max: maxProbeDelay}
 		for c.slots.AnyOpen() {
 			if !retry.Wait(ctx) {
 				return

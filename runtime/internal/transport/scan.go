@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/runtime/internal/backoff"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/internal/redisconn"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/topology"
@@ -78,7 +78,7 @@ func (s *fullScan) scanCluster(ctx context.Context) error {
 	for slot := range pending {
 		pending[slot] = slot
 	}
-	delay := backoff.Exponential{Delay: 20 * time.Millisecond, Max: time.Second} // for the nodes to agree
+	delay := wait.Backoff{Delay: 20 * time.Millisecond, Max: time.Second} // for the nodes to agree
 	before, err := s.layout(ctx)
 	for round := 1; before != nil; round++ {
 		if err = cmp.Or(s.scanSlots(ctx, before, pending), err); err != nil {
