@@ -12,13 +12,11 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/httpapi/body"
-	"github.com/cocache/cocache/host/internal/compiler"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/textfile"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/toplevel"
-	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -197,7 +195,10 @@ func (c *call) deploymentProblem(err error) *problem.Problem {
 	var limited *deploy.RateError
 	switch {
 	case errors.As(err, new(*deploy.RejectedError)):
-		p.Status, p.Code, p.Members = http.StatusUnprocessableEntity, "invalid-artifact", rejectionMembers(err)
+		p.Status, p.Code = http.StatusUnprocessableEntity, "invalid-artifact"
+		if check, ok := errors.AsType[*deploy.CheckError](err); ok {
+			p.Members = check.Members
+		}
 	case errors.As(err, &limited):
 		p.Status, p.Code, p.RetryAfter = http.StatusTooManyRequests, "rate-limited", limited.RetryAfter
 		p.Limit, p.Value = "deploy.max-per-minute", strconv.Itoa(limited.Limit)
@@ -216,18 +217,4 @@ func (c *call) deploymentProblem(err error) *problem.Problem {
 		return problem.Of(c.Request.Context(), err)
 	}
 	return p
-}
-
-// rejectionMembers returns the position or the limit that an artifact was rejected for.
-func rejectionMembers(err error) problem.Members {
-	if e, ok := errors.AsType[*guest.SyntaxError](err); ok {
-		return problem.Members{Errors: []problem.Fault{{File: loader.Clean(e.File), Line: e.Line, Column: e.Column, Message: e.Message}}}
-	}
-	if e, ok := errors.AsType[*compiler.LimitError](err); ok {
-		return problem.Members{Limit: e.Setting, Value: e.Value}
-	}
-	if e, ok := errors.AsType[*loader.Error](err); ok {
-		return problem.Members{Limit: e.Limit, Value: e.Value, LoaderCode: e.Code}
-	}
-	return problem.Members{}
 }

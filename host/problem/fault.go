@@ -12,8 +12,8 @@ import (
 	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/host/internal/quota"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/storefull"
 	"github.com/cocache/cocache/runtime/cache"
-	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/join"
 	"github.com/cocache/cocache/runtime/loader"
@@ -183,7 +183,7 @@ func loaderFault(e *loader.Error) *Problem {
 func writeFault(e *cache.WriteError) *Problem {
 	p := &Problem{Status: http.StatusServiceUnavailable, Code: "write-failed", Detail: "the write was not applied: Redis is unavailable or rejected it",
 		Members: Members{OutcomeUnknown: &e.OutcomeUnknown}, Cause: e, Level: slog.LevelDebug}
-	if text, full := embedded.Refusal(e); full {
+	if text, full := storefull.Explanation(e); full {
 		p.Detail = text
 	}
 	if e.OutcomeUnknown {

@@ -2,7 +2,6 @@ package embedded
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/alicebob/miniredis/v2/server"
 
+	"github.com/cocache/cocache/internal/storefull"
 	"github.com/cocache/cocache/runtime/units"
 )
 
@@ -45,17 +45,8 @@ func NewLimited(limit Limit) (*Server, error) {
 	return s, nil
 }
 
-const fullReply = "OOM the embedded store is full"
-
 // Refusal returns the explanation in err if a full Server refused the write.
-func Refusal(err error) (text string, ok bool) {
-	for ; err != nil; err = errors.Unwrap(err) {
-		if strings.HasPrefix(err.Error(), fullReply) {
-			return strings.TrimPrefix(err.Error(), "OOM "), true
-		}
-	}
-	return "", false
-}
+func Refusal(err error) (text string, ok bool) { return storefull.Explanation(err) }
 
 // limiter runs data commands one at a time and holds back each reply until the
 // command is known to fit. No client can therefore see a write that is rolled back.
@@ -110,7 +101,7 @@ func (l *limiter) run(client *server.Peer, command string, args []string) string
 	})
 	if !fits {
 		return fmt.Sprintf("-%s (redis.embedded-max-bytes = %s); delete store data or raise the limit\r\n",
-			fullReply, units.SizeText(l.keys.limit.MaxBytes))
+			storefull.Reply, units.SizeText(l.keys.limit.MaxBytes))
 	}
 	return l.reply.String()
 }

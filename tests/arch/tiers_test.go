@@ -7,7 +7,7 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/pgconnect internal/rawsocket internal/sqltext internal/toplevel internal/wait " +
+	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/pgconnect internal/rawsocket internal/sqltext internal/storefull internal/toplevel internal/wait " +
 		"runtime/members runtime/notice runtime/stack runtime/stamp " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter",
 
@@ -98,6 +98,8 @@ var boundaries = []struct{ packages, mustNotImport, except, reason string }{
 	{"host/internal/cdc", "host/config", "", "a consumer is independent of the configuration and its reloads"},
 	{"host/internal/registry host/internal/httpcache", "host/httpapi host/respapi host/listen host/internal/gateway host/internal/routes",
 		"host/httpapi/caching", "namespaces are independent of listeners"},
+	{"host/httpapi host/problem", "host/internal/compiler loaders/js loaders/wasm runtime/embedded", "",
+		"most test binaries link these packages, and the engines and the embedded store make linking slow"},
 	{"cmd", "internal loaders lua runtime sdk", "", "the command is a thin shell around the host"},
 	{"tests", "examples", "", "tests run the examples as a user does"},
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -20,6 +21,16 @@ type RejectedError struct{ Err error }
 
 func (e *RejectedError) Error() string { return e.Err.Error() }
 func (e *RejectedError) Unwrap() error { return e.Err }
+
+// CheckError adds the position or the limit at fault to an error of [Runtime.Check]. Only the engines
+// know their errors, and the APIs do not import them.
+type CheckError struct {
+	Err     error
+	Members problem.Members
+}
+
+func (e *CheckError) Error() string { return e.Err.Error() }
+func (e *CheckError) Unwrap() error { return e.Err }
 
 // UnavailableError is a failure of Redis or of the host. Its text is safe to show to a tenant.
 type UnavailableError struct{ Err error }

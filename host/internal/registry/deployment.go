@@ -5,7 +5,11 @@ import (
 	"errors"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/compiler"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // deployTarget implements deploy.Runtime for the follower of one entry.
@@ -32,7 +36,24 @@ func (t deployTarget) Check(ctx context.Context, release deploy.Release, keys []
 	if release.RollbackTo != nil {
 		check = t.entry.registry.opts.Loaders.CheckStored
 	}
-	return check(ctx, d.effective(), d.settings, v.inputs, keys)
+	if err := check(ctx, d.effective(), d.settings, v.inputs, keys); err != nil {
+		return &deploy.CheckError{Err: err, Members: rejectionMembers(err)}
+	}
+	return nil
+}
+
+// rejectionMembers returns the position or the limit that an artifact was rejected for.
+func rejectionMembers(err error) problem.Members {
+	if e, ok := errors.AsType[*guest.SyntaxError](err); ok {
+		return problem.Members{Errors: []problem.Fault{{File: loader.Clean(e.File), Line: e.Line, Column: e.Column, Message: e.Message}}}
+	}
+	if e, ok := errors.AsType[*compiler.LimitError](err); ok {
+		return problem.Members{Limit: e.Setting, Value: e.Value}
+	}
+	if e, ok := errors.AsType[*loader.Error](err); ok {
+		return problem.Members{Limit: e.Limit, Value: e.Value, LoaderCode: e.Code}
+	}
+	return problem.Members{}
 }
 
 // Activate starts again if a reload replaces the namespace while the loader is being opened,
