@@ -3,8 +3,12 @@ package mutation
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/tests/prereq"
 )
@@ -136,6 +140,59 @@ func TestFailingTestCatchesNothing(t *testing.T) {
 	tree.leaveOutEach(t.Context(), []*fence{f}, func(_ *fence, err error) { got = err })
 	if !strings.Contains(fmt.Sprint(got), "fail with every fence in place") {
 		t.Errorf("error = %v, want a failed control run", got)
+	}
+}
+
+// crashingTest starts a child that keeps a FIFO open for writing, and then crashes without any cleanup.
+const crashingTest = `package p
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+)
+
+func TestAll(t *testing.T) {
+	fifo, err := os.OpenFile(os.Getenv("FIFO"), os.O_WRONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := exec.Command("sleep", "120")
+	server.Stdout = fifo
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	panic("the server is running")
+}
+`
+
+func TestCrashLeavesNoServerBehind(t *testing.T) {
+	tree := sampleTree(t, map[string]string{"p/p_test.go": crashingTest})
+	fifo := filepath.Join(t.TempDir(), "fifo")
+	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("FIFO", fifo)
+	test := catcher{"./p", "TestAll"}
+	b, err := tree.build(t.Context(), "crashing", []catcher{test}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan error, 1)
+	go func() {
+		_, err := os.ReadFile(fifo) // returns when no process has it open any more
+		ended <- err
+	}()
+	if out, _ := b.run(t.Context(), "", testTimeout, test); !strings.Contains(out, "panic: the server is running") {
+		t.Fatalf("the test did not crash:\n%s", out)
+	}
+	select {
+	case err := <-ended:
+		if err != nil {
+			t.Fatal(err)
+		}
+	case <-time.After(time.Minute):
+		t.Error("the server outlives the test that started it")
 	}
 }
 

@@ -26,9 +26,12 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"os"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -86,9 +89,14 @@ func TestFences(t *testing.T) {
 	}
 	save()
 	t.Logf("running %d of %d patches", len(chosen), len(fences))
+	// The tests have their own process groups, so Ctrl-C does not reach them.
+	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
 	previous := time.Now()
-	tree.leaveOutEach(t.Context(), chosen, func(f *fence, err error) {
+	tree.leaveOutEach(ctx, chosen, func(f *fence, err error) {
 		switch {
+		case ctx.Err() != nil:
+			t.Fatalf("stopped during %s: %v", f.file, context.Cause(ctx))
 		case err == nil:
 			t.Logf("%s: %.1f s", f.file, time.Since(previous).Seconds())
 			caught[f.file] = f.fingerprint

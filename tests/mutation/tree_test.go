@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -160,8 +161,14 @@ func (b binary) run(ctx context.Context, patch string, timeout time.Duration, ca
 	command := exec.CommandContext(ctx, b.file, "-test.v", "-test.timeout", timeout.String(), "-test.run", strings.Join(patterns, "|"))
 	command.Dir = b.dir
 	command.Env = append(command.Environ(), switchVariable+"="+patch)
-	command.WaitDelay = time.Second // a test that crashes may leave a child that holds the output open
+	// A test that crashes or times out runs no cleanups. Its servers then hold the output open, and
+	// only their process group still identifies them.
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	command.WaitDelay = time.Second
 	text, err := command.CombinedOutput()
+	if command.Process != nil {
+		_ = syscall.Kill(-command.Process.Pid, syscall.SIGKILL) // the group is usually empty
+	}
 	return string(text), err
 }
 
