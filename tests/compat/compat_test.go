@@ -61,7 +61,18 @@ func testRelease(t *testing.T, release released.Release, current string) {
 			"key rotation": testKeyRotation, "deletion": testDeletion, "missed deletion": testMissedDeletion,
 			"usage": testUsage, "responses": testResponses, "region cursor": testRegionCursor,
 		})
+	}
+	if release == released.Version("0.3.0") { // it has regions, but no home region
 		parallel(t, "peer without a home region", func(t *testing.T) { testPeerWithoutHome(t, old, current) })
+	}
+	if release.AtLeast("0.4.0") {
+		surfaces["route metrics"] = routeMetrics
+		surfaces["home region metrics"] = homeRegionMetrics
+		maps.Copy(pairs, pairTests{
+			"pending prefixes": testPendingPrefixes, "prefix frames": testPrefixFrames,
+			"same rules": testSameRules, "changed rules": testChangedRules,
+			"home region": testHomeRegion, "copied tenants": testCopiedTenants,
+		})
 	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) { wantSuperset(t, list(t, old), list(t, current)) })
@@ -266,4 +277,13 @@ func (i instance) metric(series string) float64 {
 		return -1
 	}
 	return value
+}
+
+// metricsWith lists the metrics whose names have a prefix.
+func (i instance) metricsWith(prefix string) surface {
+	i.t.Helper()
+	s := surface{}
+	s.addMetrics(i.admin("GET /metrics"))
+	maps.DeleteFunc(s, func(name string, _ bool) bool { return !strings.HasPrefix(name, "metric "+prefix) })
+	return s
 }

@@ -13,15 +13,23 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
+// permanentNames lists what a release of a source tree makes permanent: its exported names, and the
+// internal types that those reach, with their fields and methods.
+func permanentNames(t *testing.T, root string) surface {
+	names := exportedNames(t, os.DirFS(root))
+	maps.Copy(names, expose(publicPackages(t, root), handles).names())
+	return names
+}
+
 // TestExportedNames keeps the public Go API from growing by accident.
 func TestExportedNames(t *testing.T) {
 	t.Parallel()
-	old := exportedNames(t, os.DirFS(released.Last().Source(t))).
-		require(t, "runtime/cocache", "runtime/cocache.Client.Close", "host/admin.Verification.Stale")
-	current := exportedNames(t, os.DirFS("../.."))
+	old := permanentNames(t, compiledSource(t, released.Last())).require(t,
+		"runtime/cocache", "runtime/cocache.Client.Close", "host/admin.Verification.Stale", "internal/httploader.Config.MaxValueBytes")
+	current := permanentNames(t, "../..")
 	if faults := reviewFaults(old, current, servicetest.ReadFile(t, "testdata/exported.txt")); len(faults) > 0 {
 		t.Errorf("tests/compat/testdata/exported.txt must list the exported names that are new since %s. "+
-			"If users do not need a name, unexport it or move it under internal/. Otherwise:\n%s",
+			"If users do not need a name, unexport it, or move it to an internal type that no exported name reaches. Otherwise:\n%s",
 			released.Last(), strings.Join(faults, "\n"))
 	}
 }

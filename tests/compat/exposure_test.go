@@ -41,6 +41,16 @@ func expose(packages []*types.Package, handles []string) exposure {
 	return e
 }
 
+// names returns the members without their types, such as "host/internal/routes.Spec.Path".
+func (e exposure) names() surface {
+	names := surface{}
+	for member := range e.members {
+		name, _, _ := strings.Cut(member, " ")
+		names[name] = true
+	}
+	return names
+}
+
 func (e exposure) addObject(object types.Object) {
 	name := qualifiedName(object)
 	named, isNamed := object.Type().(*types.Named)

@@ -134,8 +134,13 @@ func TestInternalTypeChanges(t *testing.T) {
 		{"new method", "func Open", "func (*Options) Level() (l hidden.Level) { return }; func Open", "public.Options.Level mentions internal/hidden.Level"},
 		{"new variable", "func Open", "var Default hidden.Box[int]; func Open", "public.Default mentions internal/hidden.Box"},
 		{"new field of an unexported type", "Behind func", "Rule hidden.Rule; Behind func", "public.Open mentions internal/hidden.Rule"},
+		{"new field of an internal type", "Path string", "Path, Host string", "hidden.Spec.Host"},
+		{"new promoted field", "Promoted int", "Promoted, Added int", "hidden.Spec.Added"},
+		{"new method of an internal type", "type Level int", "type Level int; func (*Level) Raise() {}", "hidden.Level.Raise"},
+		{"newly reachable type", "Score int", "Score int; Secret Secret", "hidden.Secret.Unreachable"},
 
-		{"new field of an internal type", "Path string", "Path, Host string", ""},
+		{"new unexported field", "Path string", "Path, host string", ""},
+		{"new field of an unreachable type", "Unreachable int", "Unreachable, Added int", ""},
 		{"renamed parameter", "path string", "url string", ""},
 		{"renamed embedded type", "base", "common", ""},
 		{"unreachable field", "Unreachable int", "", ""},
@@ -147,7 +152,8 @@ func TestInternalTypeChanges(t *testing.T) {
 				t.Fatalf("the sources lack %q", c.from)
 			}
 			current := exposeSources(t, c.from, c.to)
-			faults := strings.Join(append(old.members.without(current.members), current.mentions.without(old.mentions)...), "\n")
+			removed, added := old.members.without(current.members), current.names().without(old.names())
+			faults := strings.Join(slices.Concat(removed, added, current.mentions.without(old.mentions)), "\n")
 			if !strings.Contains(faults, c.want) || (faults == "") != (c.want == "") {
 				t.Errorf("faults = %q, want %q", faults, c.want)
 			}

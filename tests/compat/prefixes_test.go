@@ -9,12 +9,62 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-// testFleetWithPrefixes invalidates a prefix beside a release that does not know pending prefixes.
+const (
+	sweepLease = "cocache:{}!sweep-lease"
+	sweeps     = "cocache:{}!sweeps"
+)
+
+// loaded reads a key whose value must be from that revision of the origin.
+func loaded(key, revision string) exchange { return get("cache/keys/"+key, `"`+key+"@"+revision+`"`) }
+
+// testPendingPrefixes restores a record of prefixes that no scan has served, and the marked entries.
+// The other build must honor that record, add to it, and complete the scan.
+func testPendingPrefixes(t *testing.T, writerBinary, readerBinary string) {
+	server, restore := startRestorable(t)
+	server.Do(t, "SET", sweepLease, "test") // keeps the prefixes pending
+	writer := start(t, writerBinary, server, startOrigin(t))
+	writer.expect(loaded("p.obsolete", "0"), loaded("p.unread", "0"), loaded("q.obsolete", "0"), loaded("outside", "0"))
+	writer.origin.revision.Store(1)
+	writer.expect(write("DELETE cache/prefixes/p.", "", ""), loaded("p.marked", "1"))
+
+	restored := restore()
+	reader := start(t, readerBinary, restored, startOrigin(t))
+	reader.origin.revision.Store(2)
+	kept := []exchange{loaded("p.marked", "1"), loaded("outside", "0"), loaded("p.obsolete", "2")}
+	reader.expect(kept...)
+	reader.expect(loaded("q.obsolete", "0"), write("DELETE cache/prefixes/q.", "", ""), loaded("q.obsolete", "2"))
+
+	const unread = "cocache:{}cache:p.unread"
+	if got := restored.Do(t, "EXISTS", unread); got != ":1\r\n" {
+		t.Fatalf("before the scan, EXISTS of an obsolete entry = %q", got)
+	}
+	restored.Do(t, "DEL", sweepLease)
+	restored.Await(t, ":0", "SCARD", sweeps)
+	if got := restored.Do(t, "EXISTS", unread); got != ":0\r\n" {
+		t.Errorf("after the scan, EXISTS of an obsolete entry = %q", got)
+	}
+
+	// The first build reads what the scan has left. A load would return revision 3.
+	back := start(t, writerBinary, restored, startOrigin(t))
+	back.origin.revision.Store(3)
+	back.expect(append(kept, loaded("q.obsolete", "2"), loaded("p.unread", "3"))...)
+}
+
+// testPrefixFrames checks that a prefix reaches the L2 of another build before any scan, and without a reset.
+func testPrefixFrames(t *testing.T, writerBinary, readerBinary string) {
+	server, origin := redistest.Start(t), startOrigin(t)
+	server.Do(t, "SET", sweepLease, "test")
+	checkSteps(t, start(t, writerBinary, server, origin), start(t, readerBinary, server, origin), []step{
+		{write("PUT cache/keys/k", `"one"`, ""), get("cache/keys/k", `"one"`)},
+		{write("DELETE cache/prefixes/k", "", ""), loaded("k", "0")},
+		{write("PUT cache/keys/k", `"two"`, ""), get("cache/keys/k", `"two"`)},
+	})
+}
+
+// testFleetWithPrefixes invalidates a prefix beside a release, which need not know pending prefixes.
 func testFleetWithPrefixes(t *testing.T, release released.Release, currentBinary string) {
-	const sweepLease, sweeps = "cocache:{}!sweep-lease", "cocache:{}!sweeps"
 	server, origin := redistest.Start(t), startOrigin(t)
 	old, current := start(t, release.Binary(t), server, origin), start(t, currentBinary, server, origin)
-	loaded := func(key, revision string) exchange { return get("cache/keys/"+key, `"`+key+"@"+revision+`"`) }
 	server.Do(t, "SET", sweepLease, "test") // keeps the prefix pending
 
 	current.expect(loaded("p.redis", "0"))

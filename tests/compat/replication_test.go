@@ -2,8 +2,6 @@ package compat_test
 
 import (
 	"fmt"
-	"maps"
-	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/pgtest"
@@ -26,10 +24,7 @@ func testReplication(t *testing.T, oldBinary, currentBinary string) {
 	}
 	insert := func(id int) { database.Exec(t, fmt.Sprintf("insert into users values (%d)", id)) }
 	metrics := func(i instance) surface {
-		s := surface{}
-		s.addMetrics(i.admin("GET /metrics"))
-		maps.DeleteFunc(s, func(name string, _ bool) bool { return !strings.HasPrefix(name, "metric cocache_replication_") })
-		return s.require(t, "metric cocache_replication_lag_seconds gauge")
+		return i.metricsWith("cocache_replication_").require(t, "metric cocache_replication_lag_seconds gauge")
 	}
 
 	old, process := consume(oldBinary)

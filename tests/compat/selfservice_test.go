@@ -2,11 +2,9 @@ package compat_test
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
-	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
@@ -25,6 +23,7 @@ type platform struct {
 	redis            *redistest.Server
 	origin           string // answers with the request's X-Key header
 	key, previousKey string
+	more             string // ends the configuration, starting in the list of tokens
 }
 
 func newPlatform(t *testing.T, redis *redistest.Server) platform {
@@ -43,10 +42,16 @@ type member struct {
 
 func (p platform) start(binary, dir string) member {
 	p.t.Helper()
-	m := member{dir: dir, process: launch(p.t, binary, "testdata/selfservice.yaml",
-		"REDIS="+p.redis.Addr, "ORIGIN="+p.origin, "DEPLOY_DIR="+dir, "DEPLOY_KEY="+p.key, "PREVIOUS_KEY="+p.previousKey)}
+	m := p.launch(binary, dir)
 	m.running.AwaitReady(p.t)
 	return m
+}
+
+func (p platform) launch(binary, dir string) member {
+	p.t.Helper()
+	config := servicetest.WriteFile(p.t, p.t.TempDir(), "config.yaml", servicetest.ReadFile(p.t, "testdata/selfservice.yaml")+p.more)
+	return member{dir: dir, process: launch(p.t, binary, config,
+		"REDIS="+p.redis.Addr, "ORIGIN="+p.origin, "DEPLOY_DIR="+dir, "DEPLOY_KEY="+p.key, "PREVIOUS_KEY="+p.previousKey)}
 }
 
 // tenant has a store, a deployed loader with a route, a secret, and two tokens.
@@ -215,8 +220,5 @@ func selfServiceMetrics(t *testing.T, binary string) surface {
 	p := newPlatform(t, redistest.Start(t))
 	m := p.start(binary, t.TempDir())
 	p.createTenant(m, "shop")
-	s := surface{}
-	s.addMetrics(m.admin("GET /metrics"))
-	maps.DeleteFunc(s, func(name string, _ bool) bool { return !strings.HasPrefix(name, "metric cocache_tenant") })
-	return s.require(t, "metric cocache_tenant_sync_age_seconds gauge")
+	return m.metricsWith("cocache_tenant").require(t, "metric cocache_tenant_sync_age_seconds gauge")
 }

@@ -6,12 +6,12 @@ listen:
   proxy: { address: "${PROXY}" }
 redis: { addresses: ["${REDIS}"], command-timeout: 20s }
 shutdown: { delay: 0s }
-auth:
-  tokens: # the token equals its name
-    operator: { sha256: [06e55b633481f7bb072957eabcf110c972e86691c3cfedabe088024bffe42f23], scopes: [admin] }
 deploy: { key: "${DEPLOY_KEY}", previous-key: "${PREVIOUS_KEY}", dir: "${DEPLOY_DIR}", compile-timeout: 1m }
 tenants:
   plans:
     basic:
       defaults: { ttl: 1h, lease-ttl: 10m, loads: { timeout: 5m }, loader: { limits: { timeout: 5m } } }
       allow: { http: ["${ORIGIN}"], networks: [127.0.0.0/8], hosts: ["{tenant}.example.com"] }
+auth:
+  tokens: # the token equals its name
+    operator: { sha256: [06e55b633481f7bb072957eabcf110c972e86691c3cfedabe088024bffe42f23], scopes: [admin] }
