@@ -1,5 +1,0 @@
-//go:build !race
-
-package neighbours
-
-var raceFlags []string

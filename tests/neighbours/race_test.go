@@ -1,6 +1,0 @@
-//go:build race
-
-package neighbours
-
-// The binary is built as the test is.
-var raceFlags = []string{"-race"}
