@@ -1,4 +1,4 @@
-# Publishes a release when its tag is pushed. docs/contributing.md#releases lists what it needs.
+# Tests and publishes a release when its tag is pushed. docs/contributing.md#releases lists what it needs.
 name: release
 
 on:
@@ -6,11 +6,30 @@ on:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
 
 permissions:
-  contents: write
-  packages: write
+  contents: read
 
 jobs:
-  release:
+  test:
+    runs-on: ubuntu-24.04
+    container: { image: "golang:1.26-bookworm", options: --init } # .ci/run needs Debian 12
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      - name: Own the checkout, as git requires
+        run: chown -R root:root .
+      - name: Run every check of a change
+        run: .ci/run
+      - name: Build and test the optimized binaries
+        run: .ci/run release
+
+  publish:
+    needs: test
+    permissions:
+      contents: write
+      packages: write
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     defaults:
