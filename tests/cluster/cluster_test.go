@@ -48,7 +48,7 @@ func buildAndRun(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	binary = filepath.Join(dir, "cocache-run")
-	if err := servicetest.BuildTo(binary, raceFlags...); err != nil {
+	if err := servicetest.BuildTo(binary); err != nil {
 		log.Print(err)
 		return 1
 	}

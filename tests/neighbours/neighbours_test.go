@@ -40,7 +40,7 @@ func buildAndRun(m *testing.M) int {
 	}
 	defer os.RemoveAll(binaries)
 	// The race detector does not run under the limit of memory that programs have.
-	for _, err := range []error{servicetest.BuildTo(filepath.Join(binaries, "cocache-run"), raceFlags...), build("program", "./testdata/program")} {
+	for _, err := range []error{servicetest.BuildTo(filepath.Join(binaries, "cocache-run")), build("program", "./testdata/program")} {
 		if err != nil {
 			log.Print(err)
 			return 1

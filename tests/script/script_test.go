@@ -73,7 +73,7 @@ func buildAndRun(m *testing.M) int {
 		log.Fatal(err)
 	}
 	defer os.RemoveAll(binaries)
-	if err := servicetest.BuildTo(filepath.Join(binaries, "cocache-run"), raceFlags...); err != nil {
+	if err := servicetest.BuildTo(filepath.Join(binaries, "cocache-run")); err != nil {
 		log.Print(err)
 		return 1
 	}

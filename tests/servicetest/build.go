@@ -5,12 +5,14 @@ import (
 	"io/fs"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// Build compiles cocache-run from the working tree and returns its path.
+// Build compiles cocache-run from the working tree and returns its path. The binary has the race
+// detector if the test has.
 func Build(t testing.TB) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "cocache-run")
@@ -21,13 +23,18 @@ func Build(t testing.TB) string {
 	return binary
 }
 
-// BuildTo is [Build] for a TestMain, with additional build flags.
+// BuildTo is [Build] for a TestMain.
 //
 // Unlike go build, go run keeps the executable in the build cache, so it is linked only once for all
 // test packages. Profile-guided optimization is off, because it would compile every package again.
-func BuildTo(binary string, flags ...string) error {
-	args := slices.Concat([]string{"run", "-pgo=off", "-exec=cp"}, flags, []string{"github.com/cocache/cocache/cmd/cocache-run", binary})
-	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
+func BuildTo(binary string) error {
+	info, _ := debug.ReadBuildInfo() // a test binary always has it
+	race := slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+	build := exec.Command("go", "run", "-pgo=off", fmt.Sprint("-race=", race), "-exec=cp", "github.com/cocache/cocache/cmd/cocache-run", binary)
+	if race {
+		build.Env = append(build.Environ(), "CGO_ENABLED=1")
+	}
+	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build cocache-run: %w\n%s", err, out)
 	}
 	return nil

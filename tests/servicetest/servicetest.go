@@ -136,7 +136,11 @@ func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		defer time.AfterFunc(timeout, func() { _ = cmd.Process.Kill() }).Stop()
 		<-exited
-		if ExpectNoPanic(t, p.Log()); t.Failed() {
+		ExpectNoPanic(t, p.Log())
+		if strings.Contains(p.Log(), "WARNING: DATA RACE") { // an instance that was killed has no exit status that says so
+			t.Errorf("%s has a data race", cmd)
+		}
+		if t.Failed() {
 			t.Logf("log of %s:\n%s", cmd, p.Log())
 		}
 	})
