@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/service/memory"
 )
 
 func TestEmbeddedStoreLimit(t *testing.T) {

@@ -4,10 +4,10 @@ import (
 	"errors"
 
 	"github.com/cocache/cocache/host/admin"
-	"github.com/cocache/cocache/host/internal/backend"
 	"github.com/cocache/cocache/host/internal/region"
-	"github.com/cocache/cocache/host/internal/reload"
 	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/internal/service/backend"
+	"github.com/cocache/cocache/host/internal/service/reload"
 )
 
 // Errors of Reload, besides those of the configuration itself.

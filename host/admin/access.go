@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/account"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/deploy"
-	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
-	"github.com/cocache/cocache/host/internal/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/internal/deploy"
-	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"

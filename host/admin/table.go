@@ -4,11 +4,11 @@ import (
 	"maps"
 	"net/http"
 
-	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/deploy"
-	"github.com/cocache/cocache/host/internal/fleet"
-	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/internal/tenants/account"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/httpapi/body"
-	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/tenants"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )

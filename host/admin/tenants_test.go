@@ -10,10 +10,10 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
-	"github.com/cocache/cocache/host/internal/purge"
 	"github.com/cocache/cocache/host/internal/tenants"
-	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
+	"github.com/cocache/cocache/host/internal/tenants/usage"
 )
 
 const tenantsPath = "/admin/v1/tenants"

@@ -26,7 +26,7 @@ import (
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/region"
-	"github.com/cocache/cocache/host/internal/request"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"

@@ -9,7 +9,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/condition"
-	"github.com/cocache/cocache/host/internal/respond"
+	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"

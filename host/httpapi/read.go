@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
-	"github.com/cocache/cocache/host/internal/request"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"

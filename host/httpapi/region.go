@@ -4,8 +4,8 @@ import (
 	"net/http"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
-	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/host/internal/region/mirror"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"

@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/request"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )

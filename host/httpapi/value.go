@@ -8,7 +8,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/condition"
-	"github.com/cocache/cocache/host/internal/respond"
+	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"

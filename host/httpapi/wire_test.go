@@ -16,7 +16,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi"
-	"github.com/cocache/cocache/host/internal/httpserver"
+	"github.com/cocache/cocache/host/internal/serving/httpserver"
 	listener "github.com/cocache/cocache/host/listen"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/httpserver"
+	"github.com/cocache/cocache/host/internal/serving/httpserver"
 )
 
 // raw speaks HTTP/2 frame by frame.

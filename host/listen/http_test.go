@@ -20,7 +20,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi"
-	"github.com/cocache/cocache/host/internal/httpserver"
+	"github.com/cocache/cocache/host/internal/serving/httpserver"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )

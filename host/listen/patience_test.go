@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/httpserver"
+	"github.com/cocache/cocache/host/internal/serving/httpserver"
 )
 
 // pipes is a listener inside this process, for time that is not real.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
-	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"

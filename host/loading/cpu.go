@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/drain"
-	"github.com/cocache/cocache/host/internal/compiler"
-	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/host/internal/deploy/compiler"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/loader"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/compiler"
+	"github.com/cocache/cocache/host/internal/deploy/compiler"
 )
 
 func TestMain(m *testing.M) {

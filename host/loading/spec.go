@@ -4,7 +4,7 @@ import (
 	"os"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/compiler"
+	"github.com/cocache/cocache/host/internal/deploy/compiler"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/capability"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"log/slog"
 
-	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js"

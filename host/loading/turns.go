@@ -2,8 +2,8 @@ package loading
 
 import (
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/fair"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
 )
 
 const (

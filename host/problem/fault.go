@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/fair"
-	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
+	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/storefull"
 	"github.com/cocache/cocache/runtime/cache"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/directory"
-	"github.com/cocache/cocache/host/internal/account"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/pipeline"
 	"github.com/cocache/cocache/host/respapi/resp"

@@ -1,5 +1,5 @@
 // Package httploader is the built-in http loader: the side of a shared HTTP cache (RFC 9111) that
-// faces the origin. Package host/internal/httpcache is the side that faces clients.
+// faces the origin. Package host/internal/proxy/httpcache is the side that faces clients.
 //
 // The rules:
 //

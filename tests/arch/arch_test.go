@@ -149,9 +149,9 @@ func TestJudge(t *testing.T) {
 		{"runtime/l2", "runtime", true},
 		{"host/admin", "github.com/redis/rueidis", false},
 		{"host/config", "github.com/tetratelabs/wazero/api", false},
-		{"host/internal/registry", module + "host/internal/purge", false},
-		{"host/internal/tenants", module + "host/internal/reload", false},
-		{"host/internal/frontend", module + "host/internal/reload", false}, // the same tier
+		{"host/internal/registry", module + "host/internal/tenants/purge", false},
+		{"host/internal/tenants", module + "host/internal/service/reload", false},
+		{"host/internal/serving/frontend", module + "host/internal/service/reload", false}, // the same tier
 		{"host/config/field", module + "host/config/document", true},
 		{"host/config/field", module + "host/config", false},
 		{"host/internal/unlisted", module + "lua", false},

@@ -72,7 +72,7 @@ func TestCIRunsEveryPackageOnce(t *testing.T) {
 func TestRaceDetectorCoversTheConcurrentCore(t *testing.T) {
 	prereq.Linux(t)
 	raced := testedBy(t, "race")
-	for pkg := range strings.FieldsSeq("runtime/cache runtime/l1 lua loaders/js loaders/wasm host host/internal/mirror tests/regions tests/conformance") {
+	for pkg := range strings.FieldsSeq("runtime/cache runtime/l1 lua loaders/js loaders/wasm host host/internal/region/mirror tests/regions tests/conformance") {
 		if !slices.Contains(raced, pkg) {
 			t.Errorf("./tests/run race does not test %s", pkg)
 		}

@@ -44,9 +44,9 @@ var tiers = []string{
 	"loaders",
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
-	"host/drain host/internal/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
-	"host/internal/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/totals",
-	"host/admin/metrics host/respapi/pipeline host/internal/httpserver host/internal/jwtauth host/internal/memory",
+	"host/drain host/internal/tenants/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
+	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/totals",
+	"host/admin/metrics host/respapi/pipeline host/internal/serving/httpserver host/internal/jwtauth host/internal/service/memory",
 
 	// The configuration.
 	"host/config/...",
@@ -54,31 +54,31 @@ var tiers = []string{
 	"host/config",
 
 	// The state that instances share.
-	"host/internal/records host/internal/backend host/internal/fdlimit host/config/effective host/listen",
-	"host/internal/roster host/internal/cdc host/internal/quota",
-	"host/internal/fleet host/internal/usage host/problem",
-	"host/internal/account host/internal/homeregion",
+	"host/internal/records host/internal/service/backend host/internal/service/fdlimit host/config/effective host/listen",
+	"host/internal/roster host/internal/replication/cdc host/internal/tenants/quota",
+	"host/internal/service/fleet host/internal/tenants/usage host/problem",
+	"host/internal/tenants/account host/internal/region/homeregion",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
-	"host/internal/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
-	"host/internal/capacity host/internal/deploy host/internal/maintenance host/internal/region",
-	"host/internal/mirror",
+	"host/internal/tenants/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
+	"host/internal/tenants/capacity host/internal/deploy host/internal/maintenance host/internal/region",
+	"host/internal/region/mirror",
 
 	// Serving a namespace.
-	"host/directory host/internal/request",
-	"host/internal/respond host/loading host/respapi",
-	"host/internal/httpcache host/httpapi",
-	"host/internal/gateway host/telemetry/tracing",
+	"host/directory host/internal/serving/request",
+	"host/internal/proxy/respond host/loading host/respapi",
+	"host/internal/proxy/httpcache host/httpapi",
+	"host/internal/proxy/gateway host/telemetry/tracing",
 
 	// Managing namespaces and tenants.
 	"host/internal/registry",
-	"host/internal/purge",
+	"host/internal/tenants/purge",
 	"host/internal/tenants",
 	"host/admin",
 
 	// The whole service, and its users.
-	"host/admin/top host/internal/lifecycle host/internal/replication",
-	"host/internal/frontend host/internal/reload",
-	"host/internal/operator",
+	"host/admin/top host/internal/service/lifecycle host/internal/replication",
+	"host/internal/serving/frontend host/internal/service/reload",
+	"host/internal/service/operator",
 	"host",
 	"host/author",
 	"cmd/cocache-run",
@@ -95,10 +95,10 @@ var boundaries = []struct{ packages, mustNotImport, except, reason string }{
 	{"runtime/join runtime/transaction", "runtime/l1 runtime/l2", "", "they use a cache and store nothing"},
 	{"loaders internal/httploader internal/sqlloader internal/sched", "lua runtime internal/invalidator internal/memshare internal/regionlog",
 		"runtime/loader runtime/notice runtime/policy runtime/stack runtime/units", "a loader needs its contract and nothing of the cache"},
-	{"host/internal/cdc", "host/config", "", "a consumer is independent of the configuration and its reloads"},
-	{"host/internal/registry host/internal/httpcache", "host/httpapi host/respapi host/listen host/internal/gateway host/internal/routes",
+	{"host/internal/replication/cdc", "host/config", "", "a consumer is independent of the configuration and its reloads"},
+	{"host/internal/registry host/internal/proxy/httpcache", "host/httpapi host/respapi host/listen host/internal/proxy/gateway host/internal/routes",
 		"host/httpapi/caching", "namespaces are independent of listeners"},
-	{"host/httpapi host/problem", "host/internal/compiler loaders/js loaders/wasm runtime/embedded", "",
+	{"host/httpapi host/problem", "host/internal/deploy/compiler loaders/js loaders/wasm runtime/embedded", "",
 		"most test binaries link these packages, and the engines and the embedded store make linking slow"},
 	{"cmd", "internal loaders lua runtime sdk", "", "the command is a thin shell around the host"},
 	{"tests", "examples", "", "tests run the examples as a user does"},

@@ -2,7 +2,7 @@
 
 package regions_test
 
-// These tests change tenants with the commands. host/internal/mirror has the cases that need no binary.
+// These tests change tenants with the commands. host/internal/region/mirror has the cases that need no binary.
 
 import (
 	"crypto/sha256"

@@ -15,9 +15,9 @@ import (
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/memory"
-	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/host/internal/region/mirror"
+	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/internal/regionlog"

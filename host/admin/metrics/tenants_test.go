@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/tenants"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
 
 // tenantManager returns the manager of a service whose configuration has a tenants section.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/totals"
+	"github.com/cocache/cocache/host/internal/service/totals"
 )
 
 // Snapshot is a service at one moment.

@@ -16,9 +16,9 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/web"
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/fleet"
 	"github.com/cocache/cocache/host/internal/roster"
-	"github.com/cocache/cocache/host/internal/totals"
+	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/totals"
 	"github.com/cocache/cocache/host/problem"
 )
 

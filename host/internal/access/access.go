@@ -23,9 +23,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/jwtauth"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )

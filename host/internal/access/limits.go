@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/account"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/fair"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
 )
 
 func TestQueueIsBoundedAndRunsUrgentJobsFirst(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
-	"github.com/cocache/cocache/host/internal/fair"
-	"github.com/cocache/cocache/host/internal/homeregion"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"

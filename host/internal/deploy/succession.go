@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/homeregion"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 )

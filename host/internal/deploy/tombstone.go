@@ -10,8 +10,8 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
-	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/internal/wait"
 )
 

@@ -22,9 +22,9 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"

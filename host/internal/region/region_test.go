@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/redistest"
 )

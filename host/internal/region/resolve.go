@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config/access"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/l1"

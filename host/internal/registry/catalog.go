@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
 
 // defaultIdleTimeout applies if a Tenant has no IdleTimeout.

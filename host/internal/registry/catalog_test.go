@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/quota"
-	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/quota"
+	"github.com/cocache/cocache/host/internal/tenants/usage"
 )
 
 const idleTimeout = 2 * time.Second

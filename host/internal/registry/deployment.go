@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/compiler"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/deploy/compiler"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/memory"
+	"github.com/cocache/cocache/host/internal/service/memory"
 )
 
 // withRoomFor runs a test whose memory holds that many namespaces, and whose tenants have a long idle timeout.

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/quota"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/runtime/cache"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/document"
-	"github.com/cocache/cocache/host/internal/cdc"
+	"github.com/cocache/cocache/host/internal/replication/cdc"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/loaders"
 )

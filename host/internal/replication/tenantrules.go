@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/cdc"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/replication/cdc"
 	"github.com/cocache/cocache/runtime/loader"
 )
 

@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/cocache/cocache/host/internal/catalog"
-	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/problem"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/catalog"
-	"github.com/cocache/cocache/host/internal/homeregion"
 	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/runtime/l1"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/catalog"
-	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/problem"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
 
 // namesPlans reserve names that other tenants' names, and the operator's, can collide with.

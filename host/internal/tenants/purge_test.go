@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
 )
 
 func TestPurgeWaitsUntilEveryInstanceHasClosedTheTenant(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/purge"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/tenant"
 )
 

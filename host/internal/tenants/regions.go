@@ -12,10 +12,10 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/catalog"
-	"github.com/cocache/cocache/host/internal/homeregion"
-	"github.com/cocache/cocache/host/internal/mirror"
-	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
+	"github.com/cocache/cocache/host/internal/region/mirror"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/problem"
 )
 

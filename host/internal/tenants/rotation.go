@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
 
 // Deployments holds the tenants' deployed code; *deploy.Manager implements it.

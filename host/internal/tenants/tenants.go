@@ -12,12 +12,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/catalog"
-	"github.com/cocache/cocache/host/internal/fair"
-	"github.com/cocache/cocache/host/internal/mirror"
 	"github.com/cocache/cocache/host/internal/plan"
-	"github.com/cocache/cocache/host/internal/purge"
-	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/internal/region/mirror"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/fair"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
+	"github.com/cocache/cocache/host/internal/tenants/usage"
 )
 
 // Registry compiles the tenants' code; *registry.Registry implements it.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/cocache/cocache/host/internal/usage"
+	"github.com/cocache/cocache/host/internal/tenants/usage"
 )
 
 // withPredecessor has the final usage of one deleted tenant for every name.

@@ -28,7 +28,7 @@ const minGain = 1.1
 type fastPath struct{ name, file, text, without string }
 
 var fastPaths = []fastPath{
-	{"The HTTP/1.1 connection loop", "host/internal/httpserver/conn.go",
+	{"The HTTP/1.1 connection loop", "host/internal/serving/httpserver/conn.go",
 		"if _, err := c.in.Peek(1); err != nil {\n\t\treturn nil", "if true {\n\t\treturn c.socket"},
 	{"The HTTP/1.1 client", "loaders/capability/pool.go", "http1.Prepare(req); ok {", "http1.Prepare(req); ok && false {"},
 	{"Raw socket calls", "internal/rawsocket/rawsocket.go", "c.(*net.TCPConn); ok {", "c.(*net.TCPConn); ok && false {"},

@@ -1,0 +1,76 @@
+package gateway
+
+// This file serves routes with loader-headers.
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/serving/request"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+// reader returns what reads the key for this request.
+func (x *exchange) reader(key string) (request.Reader, *problem.Problem) {
+	if len(x.route.LoaderHeaders) == 0 {
+		return x.namespace.Reader, nil
+	}
+	valuesOf := httploader.EndToEnd(x.Request.Header, x.FromTrustedProxy())
+	names, headers, size := make([]string, len(x.route.LoaderHeaders)), map[string]string{}, 0
+	for i, name := range x.route.LoaderHeaders {
+		names[i] = strings.ToLower(name)
+		values, separator := valuesOf(name), ", "
+		if values == nil {
+			continue
+		}
+		if name == "Cookie" {
+			separator = "; "
+		}
+		value := strings.Join(values, separator)
+		if strings.Contains(value, "{{secret:") { // a loader that copies it into a request would send its own secret
+			return nil, problem.InvalidRequest("the header " + name + " must not contain a secret placeholder")
+		}
+		headers[names[i]] = value
+		size += len(value)
+	}
+	if size > caller.MaxBytes {
+		return nil, &problem.Problem{Status: http.StatusRequestHeaderFieldsTooLarge, Code: "invalid-request",
+			Detail: fmt.Sprintf("the headers that this route passes to its loader have %d bytes, which exceeds the limit of %d", size, caller.MaxBytes)}
+	}
+	return callerReader{x.namespace.Reader, caller.New(key, names, headers)}, nil
+}
+
+// callerReader reads one caller's entry in place of the plain key's.
+type callerReader struct {
+	from directory.Reader
+	who  *caller.Caller
+}
+
+func (r callerReader) Read(ctx context.Context, _ string, want cache.Want) (cache.Lookup, error) {
+	return r.from.Read(caller.With(ctx, r.who), r.who.EntryKey, want)
+}
+
+// markPrivate keeps a response that depends on the named request headers out of shared caches.
+func markPrivate(h http.Header, names []string) {
+	h["Vary"] = append([]string{strings.Join(names, ", ")}, h["Vary"]...)
+	for name := range h { // CDNs prefer these to Cache-Control
+		if strings.HasSuffix(name, "-Cache-Control") || name == "Surrogate-Control" || name == "Edge-Control" || name == "X-Accel-Expires" {
+			delete(h, name)
+		}
+	}
+	directives := []string{"private"}
+	for directive := range httpfield.Members(h["Cache-Control"]) {
+		name, _, _ := strings.Cut(strings.ToLower(directive), "=")
+		if name != "public" && name != "private" && name != "s-maxage" {
+			directives = append(directives, directive)
+		}
+	}
+	h["Cache-Control"] = []string{strings.Join(directives, ", ")}
+}

@@ -1,0 +1,135 @@
+package gateway
+
+import (
+	"bufio"
+	"net"
+	"net/http"
+
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/host/internal/serving/request"
+	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+// exchange is one request. It is also that request's http.ResponseWriter, so that every response
+// gets the route's CORS headers and is counted, whoever writes it.
+type exchange struct {
+	*gateway
+	request.Frame
+
+	target    string // the path and query as the client sent them
+	route     *routes.Route
+	client    access.Request[*directory.Namespace]
+	namespace *directory.Namespace
+	want      cache.Want // zero unless the request presents a position
+	hidesHost bool       // the route leads to an origin, which gets its own address as Host
+	notCached httploader.Reason
+	uncounted bool   // the response has begun, and is not yet in the namespace's figures
+	brokeOff  bool   // the origin has failed in the middle of the body
+	limit     string // the setting of the limit that has refused the request
+
+	cacheStatus []string
+	bodyBytes   int64
+
+	headerValues [3]string // backs setHeader, and fits the headers of a value
+}
+
+// NamespaceForClient implements request.Handler. Clients know only URLs.
+func (*exchange) NamespaceForClient() string { return "" }
+
+// setHeader sets a response header whose name is in canonical form.
+func (x *exchange) setHeader(name, value string) { x.SetHeader(x.headerValues[:], name, value) }
+
+// FieldWriter serves [httpfield.WriterOf], unless WriteHeader has to see the fields of a successful response.
+func (x *exchange) FieldWriter() httpfield.Writer {
+	if x.route.CORS.Enabled() || len(x.route.LoaderHeaders) > 0 {
+		return nil
+	}
+	return httpfield.WriterOf(x.Unwrap())
+}
+
+func (x *exchange) WriteHeader(status int) {
+	// The server sends its own 100 when the body is first read, which is after the origin's 100.
+	if status == http.StatusContinue || status < http.StatusOK && !x.Request.ProtoAtLeast(1, 1) {
+		return
+	}
+	if x.Status() != 0 || status < http.StatusOK {
+		x.Frame.WriteHeader(status)
+		return
+	}
+	h := x.Header()
+	if _, typed := h["Content-Type"]; !typed {
+		h["Content-Type"] = nil // a guessed type could turn a download into a page
+	}
+	if x.route != nil && x.route.CORS.Enabled() {
+		x.SetPosition() // so that pages may read it
+		x.setCORSHeaders(h)
+	}
+	if x.route != nil && len(x.route.LoaderHeaders) > 0 {
+		markPrivate(h, x.route.LoaderHeaders)
+	}
+	if x.hidesHost && status >= http.StatusMultipleChoices {
+		x.warnOfWrongHost(status, h)
+	}
+	x.cacheStatus = h["Cache-Status"]
+	x.Frame.WriteHeader(status)
+	x.Count() // the response may be a stream
+	x.uncounted = true
+}
+
+// Hijack serves http.ResponseController, for upgrades.
+func (x *exchange) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	conn, buffered, err := x.Frame.Hijack()
+	if err == nil {
+		x.countResponse(x.Status())
+	}
+	return conn, buffered, err
+}
+
+// responseCounter is a directory that counts responses for a namespace that is not acquired.
+type responseCounter interface {
+	CountResponse(namespace string, status int, limit string)
+}
+
+// countEnded counts a response whose outcome is known. One that broke off is a 502, as it would
+// have been for the client if it had not yet begun.
+func (x *exchange) countEnded() {
+	switch {
+	case !x.uncounted:
+	case x.brokeOff:
+		x.countResponse(http.StatusBadGateway)
+	default:
+		x.countResponse(x.Status())
+	}
+}
+
+// countResponse adds a response to the figures of the route's namespace.
+func (x *exchange) countResponse(status int) {
+	if x.namespace != nil && x.namespace.CountResponse != nil {
+		x.namespace.CountResponse(status, x.limit)
+	} else if counter, ok := x.Namespaces.(responseCounter); ok && x.route != nil {
+		counter.CountResponse(x.route.Namespace, status, x.limit)
+	}
+}
+
+// NotCached implements httpcache.Client.
+func (x *exchange) NotCached(reason httploader.Reason) { x.notCached = reason }
+
+// BrokeOff implements httpcache.Client.
+func (x *exchange) BrokeOff() { x.brokeOff = true }
+
+func (x *exchange) Write(p []byte) (int, error) {
+	x.WriteHeader(http.StatusOK)
+	n, err := x.Unwrap().Write(p)
+	x.bodyBytes += int64(n)
+	return n, err
+}
+
+// FlushError serves http.ResponseController.
+func (x *exchange) FlushError() error {
+	x.WriteHeader(http.StatusOK)
+	return http.NewResponseController(x.Unwrap()).Flush()
+}

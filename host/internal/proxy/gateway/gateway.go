@@ -1,0 +1,76 @@
+// Package gateway is the handler of the proxy listener. It serves namespaces under the URLs of their
+// routes. Paths and headers belong to the application here, so it has no API and reads no token.
+//
+// It keeps three rules:
+//
+//   - A request reaches only the namespace of its route. A path that an origin could resolve to
+//     another route's is rejected.
+//   - Clients are anonymous, so they cannot force a load, and their errors are redacted.
+//   - No timeout or size limit applies to a request as a whole, because responses may be streams.
+//     A tenant's streams end with their route.
+package gateway
+
+import (
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/httpapi"
+	"github.com/cocache/cocache/host/httpapi/browser"
+	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/host/internal/serving/request"
+	"github.com/cocache/cocache/runtime/notice"
+)
+
+// operation names these requests in metrics, traces and logs.
+const operation = "route"
+
+// Options of the handler. Observe and Log are required.
+type Options struct {
+	Router     routes.Router
+	Namespaces directory.Directory
+	Region     *region.Region // may be nil
+	// Starting refuses every request, because no namespace is open yet.
+	Starting bool
+	// Loopback restricts routes without a host to local names and Hosts, against DNS rebinding.
+	Loopback bool
+	Hosts    []string
+	// TrustedProxies are the clients whose forwarding headers are believed.
+	TrustedProxies []netip.Prefix
+	// TrustUnixSocket believes those of clients on a Unix socket, which have no address.
+	TrustUnixSocket bool
+	AccessLog       bool
+
+	Log *slog.Logger
+	// Observe is called once per request, with the time until its response began.
+	Observe func(operation string, status int, took time.Duration)
+	// Trace starts a request's span, and returns the function that ends it. It may be nil.
+	Trace func(r *http.Request, operation string) (*http.Request, func(httpapi.Answer))
+}
+
+type gateway struct {
+	Options
+	listener  request.Listener
+	guard     browser.Guard
+	wrongHost notice.Notice
+}
+
+// New returns a handler that is safe for concurrent use.
+func New(o Options) http.Handler {
+	return &gateway{Options: o, guard: browser.New(o.Loopback, o.Hosts),
+		listener: request.Listener{Log: o.Log, Observe: o.Observe, Trace: request.NewTracer(o.Trace), Anonymous: true}}
+}
+
+func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	x := &exchange{gateway: g}
+	x.Operation = operation
+	if g.AccessLog {
+		defer x.logAccess()
+	}
+	defer x.client.Release()
+	defer x.countEnded()
+	x.Run(&g.listener, w, r, x)
+}

@@ -1,0 +1,111 @@
+package gateway
+
+// This file serves the PURGE requests of plug-ins that were written for Varnish or nginx.
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/host/problem"
+)
+
+const methodPurge = "PURGE"
+
+func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
+	client, isProxy := x.nearestClient() // a proxy within an allowed network would admit everybody
+	if isProxy || !slices.ContainsFunc(x.route.HTTP.Purge, func(network netip.Prefix) bool { return network.Contains(client) }) {
+		return &problem.Problem{Status: http.StatusForbidden, Code: "purge-forbidden",
+			Detail: "the route's purge list does not have this client's address; behind a load balancer, listen.proxy.trusted-proxies must list that"}
+	}
+	target, isPrefix, err := parsePurge(x.route.URLOf(x.target), x.Request.Header)
+	if err == nil && !isPrefix && strings.HasSuffix(x.target, "*") {
+		err = errPrefixWithinKey
+	}
+	if err != nil {
+		return problem.InvalidRequest(err.Error() + "; PURGE accepts an exact URL, or a prefix that ends in .* or *")
+	}
+	ctx, status := x.Request.Context(), http.StatusOK
+	for _, outcome := range proxy.Purge(ctx, x.route.Rules, x.purgedHosts(), target, isPrefix) {
+		if outcome.Err != nil {
+			return problem.Of(ctx, outcome.Err)
+		}
+		if outcome.Queued {
+			status = http.StatusAccepted
+		}
+	}
+	x.setHeader("Cache-Control", "no-store")
+	x.WriteHeader(status)
+	return nil
+}
+
+var errPrefixWithinKey = errors.New("the route's key does not end with the last parameter of its path")
+
+// purgedHosts returns the request's host. Many plug-ins omit its port, so that of the listener counts too.
+func (x *exchange) purgedHosts() []string {
+	hosts := []string{x.Request.Host}
+	local, isTCP := x.Request.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	if _, _, err := net.SplitHostPort(x.Request.Host); err != nil && isTCP {
+		hosts = append(hosts, fmt.Sprint(x.Request.Host, ":", local.Port))
+	}
+	return hosts
+}
+
+// encodedOperator matches the operators that HTTP clients encode, and that paths hardly ever have: | \ ^ *
+var encodedOperator = regexp.MustCompile(`(?i)%(7C|5C|5E|2A)`)
+
+// patternSyntax matches what only a regular expression is likely to have. URLs such as /Dr.+Dre,
+// /Go_(game) and /[id].js?a[]=b|c do not match.
+var patternSyntax = regexp.MustCompile(`(?i)\.\*|\\|\$$|\.\+$|\([^()]*(\||%7C)[^()]*\)|^[^?]*(\.\+[/)?]|[|^]|\[(\w-\w)+[_-]*\]|\][+{])`)
+
+// selectsEntries reports whether a header is one with which plug-ins name tags or patterns. Tags
+// count only with a word of caches, because tracers such as Datadog add headers of their own.
+func selectsEntries(header string) bool {
+	words := strings.Split(strings.TrimPrefix(strings.ToLower(header), "x-"), "-")
+	has := func(list string) bool {
+		return slices.ContainsFunc(strings.Fields(list), func(word string) bool { return slices.Contains(words, word) })
+	}
+	return has("regex regexp pattern patterns xkey xkeys") || has("surrogate") && has("key keys") ||
+		has("tag tags") && (len(words) == 1 || has("cache purge ban invalidate invalidation surrogate varnish vc magento"))
+}
+
+// parsePurge returns the URL or the prefix that a request names. It fails for any other pattern,
+// because success would hide that nothing was invalidated.
+func parsePurge(target string, h http.Header) (_ string, isPrefix bool, _ error) {
+	for name := range h {
+		if selectsEntries(name) {
+			return "", false, fmt.Errorf("the header %.64q is not supported", name)
+		}
+	}
+	method := strings.ToLower(cmp.Or(h.Get("X-Purge-Method"), h.Get("X-Vc-Purge-Method")))
+	if !slices.Contains([]string{"", "default", "exact", "regex"}, method) {
+		return "", false, fmt.Errorf("the purge method %.64q is not supported", method)
+	}
+	prefix, isRegex := strings.CutSuffix(target, ".*")
+	if !isRegex && method != "regex" {
+		prefix, isPrefix = strings.CutSuffix(target, "*")
+		if strings.Contains(pathOf(prefix), "*") {
+			return "", false, errors.New("a * is supported only at the end")
+		}
+		if method != "exact" && patternSyntax.MatchString(prefix) {
+			return "", false, errors.New("the URL looks like a regular expression; if it is none, send X-Purge-Method: exact")
+		}
+		return prefix, isPrefix, nil
+	}
+	// Plug-ins do not escape their URLs, so a dot and a question mark stand for themselves.
+	prefix = strings.NewReplacer(`\.`, ".", `\?`, "?", `\/`, "/", `\-`, "-").Replace(prefix)
+	if at := strings.IndexAny(prefix, `*+^$|\()[]{}`); at >= 0 {
+		return "", false, fmt.Errorf("the character %q of a regular expression is not supported", prefix[at])
+	}
+	if encodedOperator.MatchString(prefix) {
+		return "", false, errors.New("a percent-encoded operator of a regular expression is not supported")
+	}
+	return prefix, true, nil
+}

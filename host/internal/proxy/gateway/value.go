@@ -1,0 +1,58 @@
+package gateway
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+
+	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/httpapi/jsonform"
+	"github.com/cocache/cocache/host/internal/proxy/respond"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+// serveValue answers with a key's value.
+func (x *exchange) serveValue(key string) *problem.Problem {
+	reader, refused := x.reader(key)
+	if refused != nil {
+		return refused
+	}
+	var found cache.Lookup
+	if err := x.Lookup(reader, key, x.want, &found); err != nil {
+		return problem.OfRead(x.Request.Context(), err, !x.namespace.Type().Sole())
+	}
+	x.setHeader("Cache-Status", caching.Status(found))
+	if found.Kind != cache.Value {
+		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
+	}
+	var plan respond.Plan
+	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: found})
+	if plan.Stored.Get("Cache-Control") == "" {
+		x.setHeader("Cache-Control", caching.Control(x.namespace.CacheControl, found.TTL))
+	}
+	if found.ContentType != httpvalue.ContentType { // a loader's response has the headers that it chose
+		x.setHeader("X-Content-Type-Options", "nosniff")
+	}
+	plan.Write(x)
+	return nil
+}
+
+// serveSet answers with a set's members as a sorted JSON array. An absent set has none.
+func (x *exchange) serveSet(key string) *problem.Problem {
+	members, err := x.namespace.Sets.Members(x.Request.Context(), key)
+	if err != nil {
+		return problem.Of(x.Request.Context(), err)
+	}
+	names := make([]jsonform.Name, len(members))
+	for i, member := range slices.Sorted(slices.Values(members)) {
+		names[i] = jsonform.NameOf(member)
+	}
+	x.setHeader("Content-Type", "application/json")
+	x.setHeader("Cache-Control", "no-store")
+	if err := json.NewEncoder(x).Encode(names); err != nil {
+		return problem.Of(x.Request.Context(), err)
+	}
+	return nil
+}

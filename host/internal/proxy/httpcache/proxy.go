@@ -1,0 +1,263 @@
+// Package httpcache serves a namespace with the built-in http loader as a shared HTTP cache. Package
+// internal/httploader has the rules for what is stored. This package looks entries up, sends what
+// cannot be cached to the origin, and invalidates after writes.
+package httpcache
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/internal/proxy/respond"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/notice"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// Proxy is one version of a namespace. It is also the namespace's directory.Reader.
+type Proxy struct {
+	cache     *cache.Cache
+	loader    *httploader.Loader
+	namespace *directory.Namespace
+	policy    policy.Policy
+	log       *slog.Logger
+	warnings  notice.Notice
+	passes    *Passes
+	sending   buffers.Values                                   // the large entries that clients are reading
+	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
+
+	servesWebDAV atomic.Bool // see noteWebDAV
+}
+
+// Configure adapts the options of a cache whose loader is l. Their Logger and LoadFailed must be set.
+func Configure(o *cache.Options, l *httploader.Loader) {
+	caused, loadFailed := o.Caused, o.LoadFailed
+	o.LoadFailed = func(ctx context.Context, key string, err error) { loadFailed(ctx, l.WithoutCredentials(key), err) }
+	o.GraceOf, o.CallerCountsReads = l.GraceOf, true
+	o.Previewed = func(reader context.Context, preview any) bool { return httploader.Join(reader, l, preview) }
+	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards
+	o.Caused = func(background, reader context.Context) context.Context {
+		if caused != nil {
+			background = caused(background, reader)
+		}
+		return httploader.InheritFill(background, reader)
+	}
+	log, name, warnings := o.Logger, o.Name, new(notice.Notice)
+	l.SetHooks(httploader.Hooks{AfterFill: cache.AfterFill, Detach: cache.Detach, CutOff: func() {
+		if warnings.Due() {
+			log.Warn("cut off a slow client, because it kept others waiting for a shared response that could not be stored; "+
+				"a higher limits.max-value-bytes or limits.max-buffer-bytes lets clients fall further behind",
+				"namespace", name, "waited", httploader.MaxHoldUp.String())
+		}
+	}})
+}
+
+// Attach makes a Proxy the Reader, the Invalidator, the Prefixes and the Cache of ns. c is the namespace's cache,
+// opened with o after Configure. The Logger and Failed of o must be set.
+func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cache.Options, passes *Passes) {
+	p := &Proxy{cache: c, passes: passes, loader: l, namespace: ns, policy: c.Policy(), log: o.Logger.With("namespace", ns.Name),
+		failed: func(ctx context.Context, key string, err error) {
+			o.Failed(err)
+			o.LoadFailed(ctx, key, err)
+		}}
+	p.sending.Share = l.Config().Buffers
+	ns.Reader, ns.Invalidator, ns.Prefixes, ns.Cache = p, p, p, p
+}
+
+// Of returns the Proxy of a namespace, or nil if it has no http loader.
+func Of(ns *directory.Namespace) *Proxy {
+	p, _ := ns.Reader.(*Proxy)
+	return p
+}
+
+// Client is the listener's side of one request.
+type Client interface {
+	http.ResponseWriter
+	// FromTrustedProxy reports whether the request's forwarding headers can be believed.
+	FromTrustedProxy() bool
+	// LoadContext returns the context for a read that may load. A hit does not call it.
+	LoadContext() context.Context
+	// InvalidatedTags returns the tags that the route invalidates if the request is a write.
+	InvalidatedTags() []string
+	// WatchStream is called when a response of unknown length or an upgrade begins. The listener may
+	// call end from any goroutine, to cut it off. stop is called when the response has ended.
+	WatchStream(end func()) (stop func())
+	// NotCached is told why the response is not cached, for the access log.
+	NotCached(httploader.Reason)
+	// BrokeOff is called if the origin has failed after the response began.
+	BrokeOff()
+}
+
+// exchange is one client's request.
+type exchange struct {
+	*Proxy
+	w       Client
+	r       *http.Request
+	target  string
+	request httploader.Request
+	relayed *relayed // nil until a response of the origin is relayed
+	// uncounted is the reason of a pass whose response has not yet begun.
+	uncounted httploader.Reason
+
+	// See serveWithoutRoom.
+	awaited      buffers.Room
+	originFailed bool
+}
+
+// Serve answers a request of any method for target, a path and query. If it returns a problem, it
+// has written nothing. It panics with http.ErrAbortHandler if the origin fails in the middle of a body.
+// want limits the age of a cached response.
+func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Route, want cache.Want) *problem.Problem {
+	ctx := r.Context()
+	x := exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.RequestThrough(r, target, w.FromTrustedProxy(), o)}
+	switch {
+	case !x.request.Valid():
+		return problem.InvalidRequest("the request target must not contain spaces or control characters")
+	case x.request.Looped():
+		return &problem.Problem{Status: http.StatusLoopDetected, Code: "loop-detected",
+			Detail: "the request has passed through this cache before; loader.http.origin must not lead back to it"}
+	}
+	if !x.countHop() {
+		return nil
+	}
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return x.pass(ctx, httploader.ReasonMethod)
+	}
+	if reason := x.bypassReason(o); reason != httploader.Cacheable {
+		return x.pass(ctx, reason)
+	}
+	return x.serveCached(ctx, wanted(want, r.Header, o))
+}
+
+func problemOf(ctx context.Context, err error) *problem.Problem {
+	if err == nil {
+		return nil
+	}
+	if _, ofClient := errors.AsType[*httploader.UploadError](err); !ofClient {
+		return problem.OfRead(ctx, err, true)
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return &problem.Problem{Status: http.StatusRequestTimeout, Code: "request-timeout", Close: true,
+			Detail: "the request's body arrived too slowly; an upload must advance by 256 KiB per minute"}
+	}
+	return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-request", Close: true, Detail: "the request's body is incomplete or malformed"}
+}
+
+// bypassReason returns why the response to a GET depends on something that no entry records, or is
+// known to be a stream. Otherwise it returns Cacheable.
+func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
+	h := x.r.Header
+	if !httploader.IsOrdinary(&x.request) {
+		if reason := reasonOfHeaders(h); reason != httploader.Cacheable {
+			return reason
+		}
+	}
+	switch {
+	case x.request.HasBypassCookie():
+		return httploader.ReasonBypassCookie
+	case x.r.ContentLength != 0:
+		return httploader.ReasonRequestBody
+	case slices.ContainsFunc(h["Accept"], func(line string) bool { return strings.Contains(strings.ToLower(line), "text/event-stream") }):
+		return httploader.ReasonEventStream
+	case o.ClientReload && httpfield.HasDirective("no-store", h["Cache-Control"]...):
+		return httploader.ReasonClientNoStore
+	case len(x.request.Key()) > x.policy.Limits.MaxKeyBytes:
+		return httploader.ReasonURLTooLong
+	}
+	return httploader.Cacheable
+}
+
+// reasonOfHeaders returns the reason of a header whose presence keeps a request from the cache, or else Cacheable.
+func reasonOfHeaders(h http.Header) httploader.Reason {
+	for name, values := range h {
+		switch name {
+		case "Upgrade":
+			return httploader.ReasonUpgrade
+		case "If-Match", "If-Unmodified-Since":
+			return httploader.ReasonPrecondition
+		case "X-Http-Method-Override", "X-Http-Method", "X-Method-Override":
+			return httploader.ReasonMethodOverride
+		case "Range":
+			if unit, _, _ := strings.Cut(values[0], "="); !strings.EqualFold(unit, "bytes") {
+				return httploader.ReasonRangeUnit
+			}
+		}
+	}
+	return httploader.Cacheable
+}
+
+// wanted adds a request's Cache-Control header to want. By default a client cannot cause a load.
+func wanted(want cache.Want, h http.Header, o *httploader.Route) cache.Want {
+	asked := caching.Wanted(h)
+	want.Held, want.Anew = asked.Held, o.ClientReload && (asked.Anew || asked.MaxAge == policy.Off)
+	return want
+}
+
+// serveCached answers a request that an entry may suit.
+func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
+	m := match{client: x}
+	err := x.find(ctx, &x.request, want, &m)
+	if m.verdict != httploader.Usable || m.private != nil || m.receiver.isStreaming() {
+		x.awaited.Release() // the entry has gone meanwhile
+	}
+	switch {
+	case m.receiver.isStreaming():
+		return x.countPass(ctx, m.streamReason(), err, m.receiver.wait)
+	case m.private != nil:
+		return x.countPass(ctx, m.private.Reason, err, func() error { return x.relayResponse(ctx, "uri-miss", m.private) })
+	case err != nil:
+		refused := problemOf(ctx, err)
+		if !isGone(refused) {
+			x.cache.CountRead(&m.found, err)
+		}
+		return refused
+	case m.verdict == httploader.Usable:
+		return x.serveUsable(ctx, want, &m)
+	case want.Held:
+		x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
+		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
+	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, buffers.Ordinary, &x.awaited):
+		defer m.release()
+		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error { return x.validate(ctx, &m) })
+	}
+	return x.pass(ctx, m.passReason())
+}
+
+// serveUsable answers a request from the entry that suits it.
+func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *problem.Problem {
+	if !x.hold(m, m.claim(want), &x.awaited) {
+		return x.serveWithoutRoom(ctx, want, m.drop())
+	}
+	defer m.release()
+	if x.originFailed { // a request that has reached the origin is no hit
+		return x.countPass(ctx, httploader.ReasonBufferLimit, nil, func() error {
+			x.serveEntry(m, "cocache; fwd=bypass; detail="+httploader.ReasonBufferLimit.String())
+			return nil
+		})
+	}
+	x.cache.CountRead(&m.found, nil)
+	x.serveEntry(m, caching.Status(m.found))
+	return nil
+}
+
+// pass sends the request to the origin, and stores nothing.
+func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.Problem {
+	return x.countPass(ctx, reason, nil, func() error { return x.forward(ctx, reason) })
+}
+
+func (x *exchange) serveEntry(m *match, status string) {
+	h := x.w.Header()
+	h["Cache-Status"] = append(h["Cache-Status"], status)
+	respond.Write(x.w, x.r, respond.Value{Namespace: x.namespace, Key: m.key, Found: m.found, Allow: httploader.Sendable})
+}

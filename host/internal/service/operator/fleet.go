@@ -1,0 +1,109 @@
+package operator
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+// Health implements fleet.Source.
+func (o *Operator) Health(ctx context.Context) fleet.Health {
+	status := o.Status(ctx)
+	last := status.Configuration.LastReload
+	return fleet.Health{Status: status.Status, Reason: status.Reason, ReloadFailed: last != nil && !last.OK}
+}
+
+// Samples implements fleet.Source.
+func (o *Operator) Samples() iter.Seq[fleet.Sample] {
+	return func(yield func(fleet.Sample) bool) {
+		for v := range o.Registry.OpenVersions() {
+			ns := v.Config()
+			s := fleet.Sample{Description: fleet.Description{Name: ns.Name, Type: ns.Type()}, Serial: v.Serial()}
+			if name := ns.Name; v.Quiet() {
+				s.ReadFigures = func() figures.Figures { return o.Figures(name) }
+			} else {
+				s.Figures = o.Figures(name)
+			}
+			s.LastError, _ = v.Counters().LastFailure()
+			if code := ns.Code(); code != nil {
+				s.Engine = string(code.Engine)
+			}
+			if d, problem := o.Deployments.Live(ns.Name); d.Version > 0 || problem != "" {
+				s.Deployment = &fleet.Deployment{Version: d.Version, Time: d.Time, Token: d.Token, RollbackTo: d.RollbackTo, Error: problem}
+			}
+			if !yield(s) {
+				return
+			}
+		}
+	}
+}
+
+// Members implements fleet.Source.
+func (o *Operator) Members(ctx context.Context) (members []fleet.Member, _ error) {
+	listed, err := o.Roster.List(ctx)
+	if err != nil {
+		return []fleet.Member{{Instance: o.Roster.Self()}}, err
+	}
+	for _, instance := range listed {
+		members = append(members, fleet.Member{Instance: instance})
+	}
+	for _, other := range o.Deployments.Reporters(ctx) {
+		if !slices.ContainsFunc(members, func(m fleet.Member) bool { return m.ID == other.ID }) {
+			members = append(members, fleet.Member{Instance: roster.Instance{ID: other.ID, Host: other.Host}, OlderRelease: true})
+		}
+	}
+	return members, nil
+}
+
+// FleetView returns the last minute.
+func (o *Operator) FleetView(ctx context.Context, viewer fleet.Viewer) fleet.View {
+	return o.Fleet.Snapshot(ctx).View(o.withoutDeletedTenants(viewer))
+}
+
+// FleetHistory returns the last hour.
+func (o *Operator) FleetHistory(ctx context.Context, viewer fleet.Viewer) fleet.Chart {
+	return o.Fleet.Hour(ctx).Chart(o.withoutDeletedTenants(viewer))
+}
+
+// withoutDeletedTenants hides their namespaces, which remain in the reports and the history for a
+// while. A new tenant of the same name must not see them.
+func (o *Operator) withoutDeletedTenants(viewer fleet.Viewer) fleet.Viewer {
+	nameOf := viewer.NameOf
+	viewer.NameOf = func(storage string) (string, bool) {
+		if name := nsname.Parse(storage); name.Tenant != "" && name.ID != o.Catalog.ID(name.Tenant) {
+			return "", false
+		}
+		return nameOf(storage)
+	}
+	return viewer
+}
+
+// Rollback deploys the code of an earlier version again.
+func (o *Operator) Rollback(ctx context.Context, req deploy.Request, version uint64) (deploy.Deployment, error) {
+	return o.Deployments.Rollback(ctx, req, &version)
+}
+
+// Routes returns the routes of the configuration.
+func (s service) Routes() []config.Route { return s.view.Config.Routes }
+
+// InvalidateKey invalidates a key of a cache as the data API does, which includes the variants of a URL.
+func (s service) InvalidateKey(ctx context.Context, storageName, key string) (cache.Invalidation, *problem.Problem) {
+	namespace, handle, refused := s.view.Acquire(ctx, nsname.Parse(storageName))
+	if refused != nil {
+		return cache.Invalidation{}, refused
+	}
+	defer handle.Release()
+	if namespace.Invalidator == nil { // a reload has just replaced the cache
+		return cache.Invalidation{}, problem.NoNamespace()
+	}
+	return namespace.Invalidator.InvalidateAll(context.WithoutCancel(ctx), []string{key})[0], nil
+}

@@ -1,0 +1,94 @@
+package operator
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/config/effective"
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/service/lifecycle"
+	"github.com/cocache/cocache/host/internal/tenants/account"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// service implements admin.Service with the namespaces of one view.
+type service struct {
+	*Operator
+	view *registry.View
+}
+
+var (
+	_ access.Acquirer[*admin.Namespace] = service{}
+	_ access.Accounts                   = service{}
+)
+
+func (s service) Account(tenant string) *account.Account { return s.view.Account(tenant) }
+
+// Names omits the closed namespaces of tenants, which have no statistics.
+func (s service) Names() []string {
+	return append(s.view.Names(), s.Registry.OpenTenantNamespaces()...)
+}
+
+// Namespace cannot keep a namespace open. The admin API uses Acquire.
+func (s service) Namespace(name string) (*admin.Namespace, bool) {
+	namespace, handle, refused := s.Acquire(context.Background(), nsname.Parse(name))
+	if refused == nil {
+		handle.Release()
+	}
+	return namespace, refused == nil
+}
+
+func (s service) Acquire(ctx context.Context, name nsname.Name) (*admin.Namespace, access.Handle, *problem.Problem) {
+	v, refused := s.view.AcquireVersion(ctx, name)
+	if refused != nil {
+		return nil, nil, refused
+	}
+	ns := v.Config()
+	out := &admin.Namespace{Name: ns.Name, Type: policy.Type(ns.Type()), Codec: ns.Policy.Codec, Policy: settings{v}, Space: v.KeyedSpace(), Quota: v.RateLimit()}
+	if !ns.Policy.Type.Sole() {
+		out.Derived, _ = v.Space.(admin.Derived)
+	}
+	if code := ns.Code(); code != nil {
+		out.Loader = &admin.Loader{Engine: string(code.Engine), Digest: code.SHA256, Times: v.Counters()}
+	}
+	if v.Verifiable() {
+		out.Verifier = verifier{v, s.Lifecycle}
+	}
+	return out, v, nil
+}
+
+// TakeScan counts a scan against the limit of a namespace's tenant, or refuses it.
+func (s service) TakeScan(ctx context.Context, storageName string) *problem.Problem {
+	namespace, handle, refused := s.view.Acquire(ctx, nsname.Parse(storageName))
+	if refused != nil {
+		return refused
+	}
+	defer handle.Release()
+	if namespace.Maintenance == nil { // a change has just replaced the cache
+		return problem.NoNamespace()
+	}
+	return namespace.Maintenance.TakeScan(ctx, s.view.Config.Limits.MaxScansPerMinute)
+}
+
+// settings describes a namespace only when it is encoded, which a listing of all of them never does.
+type settings struct{ version *registry.Version }
+
+func (s settings) MarshalJSON() ([]byte, error) {
+	return json.Marshal(effective.Namespace(s.version.Config()))
+}
+
+// verifier implements admin.Verifier. A verification does not delay a shutdown.
+type verifier struct {
+	version   *registry.Version
+	lifecycle *lifecycle.Lifecycle
+}
+
+func (v verifier) Verify(ctx context.Context, o admin.VerifyOptions) (admin.Verification, error) {
+	ctx, cancel := v.lifecycle.UntilStop(ctx)
+	defer cancel()
+	return v.version.Verify(ctx, o)
+}

@@ -1,0 +1,117 @@
+// Package operator implements admin.Service: it reports the health of a service's parts, and
+// passes an operator's commands on to them.
+package operator
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/host/internal/region/mirror"
+	"github.com/cocache/cocache/host/internal/registry"
+	"github.com/cocache/cocache/host/internal/replication"
+	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/service/backend"
+	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/lifecycle"
+	"github.com/cocache/cocache/host/internal/service/reload"
+	"github.com/cocache/cocache/host/internal/tenants"
+	"github.com/cocache/cocache/host/internal/tenants/capacity"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/purge"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// Parts are what an Operator reports on. All are required, except Region and Mirror.
+type Parts struct {
+	Lifecycle   *lifecycle.Lifecycle
+	Backend     *backend.Backend
+	Capacity    *capacity.Monitor
+	Registry    *registry.Registry
+	Reloader    *reload.Reloader
+	Replication *replication.Consumers
+	Region      *region.Region
+	Mirror      *mirror.Mirror
+	FileNames   *purge.Names
+	Removals    *purge.Queue
+	Deployments *deploy.Manager
+	Catalog     *catalog.Catalog
+	Tenants     *tenants.Manager
+	Roster      *roster.Roster
+	Figures     func(namespace string) figures.Figures
+}
+
+// Operator is safe for concurrent use.
+type Operator struct {
+	Parts
+	Fleet *fleet.Monitor
+
+	wasReady atomic.Bool // Redis and all subscriptions have been up at some time
+}
+
+// New returns the operator of a service. shared is the Redis of the fleet, or nil with the embedded store.
+func New(p Parts, shared records.Redis) *Operator {
+	o := &Operator{Parts: p}
+	o.Fleet = fleet.New(shared, p.Roster.Self().ID, o)
+	return o
+}
+
+// Service returns the admin service for the namespaces of a view.
+func (o *Operator) Service(view *registry.View) admin.Service { return service{o, view} }
+
+// Drain implements admin.Service.
+func (o *Operator) Drain() { o.Lifecycle.Stop() }
+
+// Purge deletes the data of a namespace from a configuration file. It does not delay a shutdown.
+func (o *Operator) Purge(ctx context.Context, namespace string) (purge.Report, error) {
+	if o.Lifecycle.Stage() == lifecycle.Starting {
+		return purge.Report{}, problem.Starting()
+	}
+	ctx, cancel := o.Lifecycle.UntilStop(ctx)
+	defer cancel()
+	return o.FileNames.Purge(ctx, namespace)
+}
+
+// Inherit gives a namespace the deployments of its predecessor.
+func (o *Operator) Inherit(ctx context.Context, namespace string) (deploy.Deployment, error) {
+	return o.Deployments.Inherit(ctx, namespace)
+}
+
+// Reload implements admin.Service.
+func (o *Operator) Reload(ctx context.Context, dryRun bool) (admin.Reloaded, error) {
+	done, err := o.Reloader.Reload(ctx, dryRun)
+	if faults := faultsOf(err); len(faults) > 0 {
+		return admin.Reloaded{}, &admin.RefusedError{Restart: errors.As(err, new(*reload.RestartError)), Faults: faults}
+	}
+	return done, err
+}
+
+// faultsOf returns what an operator must correct for a reload to succeed. Other errors appear only in the log.
+func faultsOf(err error) (faults []problem.Fault) {
+	var (
+		invalid  *config.Error
+		restart  *reload.RestartError
+		eviction *backend.EvictionError
+	)
+	switch {
+	case errors.As(err, &invalid):
+		for _, f := range invalid.Faults {
+			faults = append(faults, problem.Fault{File: f.File, Line: f.Line, Column: f.Column, Path: f.Path, Message: f.Message})
+		}
+	case errors.As(err, &restart):
+		for _, field := range restart.Fields {
+			faults = append(faults, problem.Fault{Path: field, Message: "changing this field requires a restart"})
+		}
+	case errors.As(err, &eviction):
+		faults = append(faults, problem.Fault{Path: "redis.eviction-policy", Message: eviction.Error()})
+	case errors.Is(err, reload.ErrNoFile), errors.As(err, new(*reload.ReadError)):
+		faults = append(faults, problem.Fault{Message: err.Error()})
+	}
+	return faults
+}
