@@ -16,9 +16,28 @@ func TestGoAPI(t *testing.T) {
 	t.Parallel()
 	apidiff := filepath.Join(t.TempDir(), "apidiff")
 	servicetest.Shell{Dir: "../tools"}.Run(t, "go", "build", "-o", apidiff, "golang.org/x/exp/cmd/apidiff")
+	current := describeAPI(t, apidiff, "../..")
 	for _, release := range released.All() {
-		t.Run(release.String(), func(t *testing.T) { compareAPI(t, apidiff, release) })
+		t.Run(release.String(), func(t *testing.T) {
+			source := compiledSource(t, release)
+			for prefix, old := range describeAPI(t, apidiff, source) {
+				checkChanges(t, source, servicetest.Shell{}.Run(t, apidiff, "-m", "-incompatible", old, current[prefix]))
+			}
+		})
 	}
+}
+
+// describeAPI writes the export data of a source tree, and returns the files by import path.
+func describeAPI(t *testing.T, apidiff, root string) map[string]string {
+	files := map[string]string{}
+	for prefix, env := range map[string][]string{
+		module:               nil,
+		module + "/sdk/wasm": {"GOOS=wasip1", "GOARCH=wasm"}, // empty on other platforms
+	} {
+		files[prefix] = filepath.Join(t.TempDir(), "exports")
+		servicetest.Shell{Dir: root, Env: env}.Run(t, apidiff, "-m", "-w", files[prefix], prefix)
+	}
+	return files
 }
 
 // compiledSource returns a release's source after its binary is built. A go command that ran
@@ -29,20 +48,12 @@ func compiledSource(t *testing.T, release released.Release) string {
 	return release.Source(t)
 }
 
-func compareAPI(t *testing.T, apidiff string, release released.Release) {
-	source := compiledSource(t, release)
-	for prefix, env := range map[string][]string{
-		module:               nil,
-		module + "/sdk/wasm": {"GOOS=wasip1", "GOARCH=wasm"}, // empty on other platforms
-	} {
-		exports := filepath.Join(t.TempDir(), "exports")
-		servicetest.Shell{Dir: source, Env: env}.Run(t, apidiff, "-m", "-w", exports, prefix)
-		report := servicetest.Shell{Dir: "../..", Env: env}.Run(t, apidiff, "-m", "-incompatible", exports, prefix)
-		for change := range strings.Lines(report) {
-			inTests := strings.HasPrefix(change, "- ./tests/") || strings.HasPrefix(change, "- package "+module+"/tests/")
-			if !inTests && !removesExampleCommand(t, source, change) {
-				t.Errorf("incompatible change %s", change)
-			}
+// checkChanges judges apidiff's report on the release whose source is given.
+func checkChanges(t *testing.T, source, report string) {
+	for change := range strings.Lines(report) {
+		inTests := strings.HasPrefix(change, "- ./tests/") || strings.HasPrefix(change, "- package "+module+"/tests/")
+		if !inTests && !removesExampleCommand(t, source, change) {
+			t.Errorf("incompatible change %s", change)
 		}
 	}
 }
