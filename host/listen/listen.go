@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/internal/rawsocket"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -89,7 +88,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 	for {
 		raw, err := l.inner.Accept()
 		if err == nil {
-			return l.admit(rawsocket.Wrap(raw).(duplex)), nil
+			return l.admit(raw.(duplex)), nil
 		}
 		if errors.Is(err, net.ErrClosed) {
 			return nil, err

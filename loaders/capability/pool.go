@@ -13,7 +13,6 @@ import (
 
 	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
-	"github.com/cocache/cocache/internal/rawsocket"
 )
 
 const (
@@ -75,12 +74,8 @@ type generation struct {
 }
 
 func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transport {
-	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := p.dial(ctx, network, address)
-		return rawsocket.Wrap(conn), err
-	}
 	t := &http.Transport{
-		DialContext: dial, TLSClientConfig: config.Clone(), TLSHandshakeTimeout: dialTimeout,
+		DialContext: p.dial, TLSClientConfig: config.Clone(), TLSHandshakeTimeout: dialTimeout,
 		MaxIdleConns: maxIdleConns, MaxIdleConnsPerHost: maxIdleConns, IdleConnTimeout: idle,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
 		MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true, ExpectContinueTimeout: continueTimeout,

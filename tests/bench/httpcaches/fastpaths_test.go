@@ -31,7 +31,6 @@ var fastPaths = []fastPath{
 	{"The HTTP/1.1 connection loop", "host/internal/serving/httpserver/conn.go",
 		"if _, err := c.in.Peek(1); err != nil {\n\t\treturn nil", "if true {\n\t\treturn c.socket"},
 	{"The HTTP/1.1 client", "loaders/capability/pool.go", "http1.Prepare(req); ok {", "http1.Prepare(req); ok && false {"},
-	{"Raw socket calls", "internal/rawsocket/rawsocket.go", "c.(*net.TCPConn); ok {", "c.(*net.TCPConn); ok && false {"},
 }
 
 // disabled returns the path of the fast path's file, and the content without it.
@@ -97,16 +96,17 @@ func TestFastPaths(t *testing.T) {
 		}
 		table.Target(p.name, strings.Join(results, " "), fmt.Sprintf("≥ %v × either rate", minGain), best >= minGain)
 	}
-	page := fmt.Sprintf(fastPathReport, *rounds, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, roundSeconds, &table)
+	page := fmt.Sprintf(fastPathReport, *rounds, *roundSeconds, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, &table)
 	t.Log("\n" + page)
 	harness.Check(t, os.WriteFile(*fastPathResults, []byte(page), 0o644))
 }
 
-const fastPathReport = "# Fast paths\n\n`go test -C tests/bench ./httpcaches -v -timeout 30m -run TestFastPaths -rounds %d -fast-path-results FASTPATHS.md` " +
+const fastPathReport = "# Fast paths\n\n`go test -C tests/bench ./httpcaches -v -timeout 30m -run TestFastPaths -rounds %d -round-seconds %d -fast-path-results FASTPATHS.md` " +
 	`with %s on %d %s CPUs, which the service shares with wrk, Redis and the origin.
 
-Each row compares the whole service with a build that lacks one fast path. No build uses a profile. They take turns in rounds of %d s.
+Each row compares the whole service with a build that lacks one fast path. No build uses a profile. They take turns in short rounds, because the speed of a shared machine drifts.
 A result is the median of the per-round ratios, with their range. The CPU time is the service's own, per request.
+Hits do not use the client, so that result shows the noise.
 
 wrk sends a browser's requests for responses of 1 KiB, without TLS. Hits read 10,000 URLs over 64 connections.
 Misses read new URLs over 200 connections, from an origin that answers after 5 ms.

@@ -68,7 +68,7 @@ func (m *missSide) measure(t *testing.T, site *harness.Site, o *harness.Origin, 
 	site.Verify(t, m.server, first)
 	loads := o.Requests.Load()
 	ownBefore, redisBefore := cpu()
-	run := harness.Wrk{Connections: connections, Seconds: roundSeconds, Script: harness.NumberedRequests(fmt.Sprint(first, " + 1 + count"))}.Run(t, m.server.URL("/"))
+	run := harness.Wrk{Connections: connections, Seconds: *roundSeconds, Script: harness.NumberedRequests(fmt.Sprint(first, " + 1 + count"))}.Run(t, m.server.URL("/"))
 	own, redis := cpu()
 	if loads = o.Requests.Load() - loads; run.Successes == 0 || run.Errors > 0 || loads < run.Successes {
 		t.Fatalf("%s: %+v and %d requests to the origin; want only misses", m.name, run, loads)

@@ -22,8 +22,7 @@ var trafficResults = flag.String("traffic-results", "", "measure the proxy under
 //go:embed testdata/traffic-method.md
 var trafficMethod string
 
-// roundSeconds is how long one server runs in a round.
-const roundSeconds = 3
+var roundSeconds = flag.Int("round-seconds", 3, "how long one server runs in a round of the proxy's benchmarks")
 
 // TestTraffic compares the proxy with nginx and Varnish, with requests and responses like those of a real site.
 func TestTraffic(t *testing.T) {
@@ -123,7 +122,7 @@ func (h *hitSide) measurePages(t *testing.T, site *harness.Site, o *harness.Orig
 	t.Helper()
 	server := h.server
 	loads, before := o.Requests.Load(), server.Usage().CPU
-	run := harness.Wrk{Connections: connections, Seconds: roundSeconds, Script: harness.NumberedRequests(fmt.Sprintf("math.random(%d) - 1", pages))}.Run(t, server.URL("/"))
+	run := harness.Wrk{Connections: connections, Seconds: *roundSeconds, Script: harness.NumberedRequests(fmt.Sprintf("math.random(%d) - 1", pages))}.Run(t, server.URL("/"))
 	cpu := server.Usage().CPU - before
 	size := site.Verify(t, server, rand.IntN(pages))
 	if loads = o.Requests.Load() - loads; loads != 0 || run.Successes == 0 || run.Errors > 0 || run.Bytes < run.Successes*int64(size) {
@@ -142,7 +141,7 @@ func (s *suite) http2Hits(t *testing.T) {
 	for round := range *rounds {
 		for _, side := range rotated([]*hitSide{ours, nginx, bare}, round) {
 			site.Verify(t, side.server, 0)
-			side.rate = append(side.rate, harness.H2load{Connections: 16, Streams: 8, Seconds: roundSeconds}.Run(t, side.server.URL(harness.SitePath+"0")))
+			side.rate = append(side.rate, harness.H2load{Connections: 16, Streams: 8, Seconds: *roundSeconds}.Run(t, side.server.URL(harness.SitePath+"0")))
 		}
 	}
 	if loads := o.Requests.Load(); loads != 2 {
