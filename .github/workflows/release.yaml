@@ -11,7 +11,9 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    container: { image: "golang:1.26-bookworm", options: --init } # .ci/run needs Debian 12
+    container:
+      image: golang:1.26-bookworm # .ci/run needs Debian 12
+      options: --init --security-opt seccomp=unconfined # Chromium's sandbox needs user namespaces
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4

@@ -14,7 +14,7 @@ PROGRAM
 chmod +x "$scratch/timed"
 
 print_timing() {
-  local slowest
+  local slowest LC_ALL=C # no decimal commas
   slowest=$(awk '($1 == "ok" || $1 == "FAIL") && $3 ~ /^[0-9.]+s$/ { sub(/^github.com\/cocache\/cocache\//, "", $2); printf "%6.0fs  %s\n", $3, $2 }' \
     "$scratch/output" | sort -rn | head -n 10)
   [ -z "$slowest" ] || printf '\nSlowest packages:\n%s\n' "$slowest"
