@@ -94,7 +94,8 @@ func (t *tenants) read(ctx context.Context, _ *config.Config, number int) (map[s
 	return all, err
 }
 
-// store writes all buckets at once. If that fails, as on a full Redis, it still writes the removals.
+// store writes all buckets at once. If that fails, as on a full Redis, it still writes the removals,
+// and then the records that free room or drop a former home region's tokens.
 func (t *tenants) store(ctx context.Context, from origin, buckets []bucket) []outcome {
 	outcomes := make([]outcome, len(buckets))
 	exchanges := make([]catalog.Exchange, len(buckets))
@@ -116,11 +117,18 @@ func (t *tenants) store(ctx context.Context, from origin, buckets []bucket) []ou
 			return all, nil
 		}
 	}
+	reductions := func(turn catalog.Turn) ([]catalog.Record, error) {
+		all, err := propose(false)(turn)
+		return slices.DeleteFunc(all, func(r catalog.Record) bool { return !turn.Reduces(r) }), err
+	}
 	if len(buckets) == 0 {
 		return nil
 	}
 	if err := t.opts.Catalog.Commit(ctx, propose(false)); err != nil {
-		_ = t.opts.Catalog.CommitRemoval(ctx, propose(true)) // the retry of the buckets repeats it
+		// Removals come first, so that a larger definition cannot arrive as part of a revocation.
+		if t.opts.Catalog.CommitRemoval(ctx, propose(true)) == nil {
+			_ = t.opts.Catalog.CommitRemoval(ctx, reductions) // the retry of the buckets repeats both
+		}
 		for i := range outcomes {
 			outcomes[i].err = fmt.Errorf("store the tenants of region %s: %w", from.peer, err)
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"iter"
 	"maps"
+	"slices"
 
 	"github.com/cocache/cocache/host/internal/records"
 )
@@ -35,6 +36,20 @@ func (t Turn) Deleting(name string) *Entry {
 	return nil
 }
 
+// Reduces reports whether r takes less room than its latest revision, or lacks one of its tokens.
+func (t Turn) Reduces(r Record) bool {
+	known := t.Entry(r.ID)
+	if known == nil {
+		return false
+	}
+	kept := digestsOf(r)
+	if slices.ContainsFunc(known.Record().Tokens, func(token Token) bool { return !slices.Contains(kept, token.digest()) }) {
+		return true
+	}
+	stored, err := t.store.keys.Load().encode(r)
+	return err == nil && len(stored) < len(known.Stored)
+}
+
 // End returns the position in Redis that includes an entry.
 func (t Turn) End(e *Entry) records.Position { return t.store.endOf(e) }
 
@@ -61,8 +76,8 @@ func (c *Catalog) Commit(ctx context.Context, propose func(Turn) ([]Record, erro
 	return c.store.commit(ctx, false, propose)
 }
 
-// CommitRemoval is Commit for a change that only deletes tenants, tokens or secrets. No limit on size
-// refuses it, although a new link or a second signature can make a record larger.
+// CommitRemoval is Commit for a change that deletes tenants, tokens or secrets, or frees room. No limit
+// on size refuses it, although a new link or a second signature can make a record larger.
 func (c *Catalog) CommitRemoval(ctx context.Context, propose func(Turn) ([]Record, error)) error {
 	return c.store.commit(ctx, true, propose)
 }
