@@ -22,8 +22,8 @@ build) ;;
 esac
 `
 
-// testedBy returns the packages that a suite of tests/run tests.
-func testedBy(t *testing.T, suite ...string) (tested []string) {
+// testedBy returns the packages that a suite of tests/run tests with the race detector, or those without it.
+func testedBy(t *testing.T, suite string, race bool) (tested []string) {
 	realGo, err := exec.LookPath("go")
 	if err != nil {
 		t.Fatal(err)
@@ -33,10 +33,13 @@ func testedBy(t *testing.T, suite ...string) (tested []string) {
 		t.Fatal(err)
 	}
 	shell := servicetest.Shell{Dir: "../..", Env: []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "REAL_GO=" + realGo}}
-	for line := range strings.Lines(shell.Run(t, "./tests/run", suite...)) {
+	for line := range strings.Lines(shell.Run(t, "./tests/run", suite)) {
+		if !strings.HasPrefix(line, "go test ") || strings.Contains(line, " -race ") != race {
+			continue
+		}
 		for word := range strings.FieldsSeq(line) {
 			pkg := strings.TrimPrefix(strings.TrimPrefix(word, module), "./")
-			if pkg != word && strings.HasPrefix(line, "go test ") {
+			if pkg != word {
 				tested = append(tested, pkg)
 			}
 		}
@@ -44,20 +47,22 @@ func testedBy(t *testing.T, suite ...string) (tested []string) {
 	return tested
 }
 
-// The race detector's suite does not count, because some tests are skipped there.
-func TestCIRunsEveryPackageOnce(t *testing.T) {
+// suitesOfCI returns the default stages of .ci/run that run tests.
+func suitesOfCI(t *testing.T) []string {
 	prereq.Linux(t)
 	servicetest.ReadFile(t, "../run") // so that a change of it discards the cached result
 	stages := regexp.MustCompile(`set -- setup (.*)`).FindStringSubmatch(servicetest.ReadFile(t, "../../.ci/run"))
 	if stages == nil {
 		t.Fatal(".ci/run has no default stages")
 	}
+	return slices.DeleteFunc(strings.Fields(stages[1]), func(stage string) bool { return stage == "lint" })
+}
+
+// A run with the race detector does not count, because some tests are skipped there.
+func TestCIRunsEveryPackageOnce(t *testing.T) {
 	suitesOf := map[string][]string{}
-	for suite := range strings.FieldsSeq(stages[1]) {
-		if suite == "lint" || suite == "race" {
-			continue
-		}
-		for _, pkg := range testedBy(t, suite) {
+	for _, suite := range suitesOfCI(t) {
+		for _, pkg := range testedBy(t, suite, false) {
 			suitesOf[pkg] = append(suitesOf[pkg], suite)
 		}
 	}
@@ -70,8 +75,10 @@ func TestCIRunsEveryPackageOnce(t *testing.T) {
 }
 
 func TestRaceDetectorCoversTheConcurrentCore(t *testing.T) {
-	prereq.Linux(t)
-	raced := testedBy(t, "race")
+	if !slices.Contains(suitesOfCI(t), "race") {
+		t.Error(".ci/run does not run the suite race")
+	}
+	raced := testedBy(t, "race", true)
 	for pkg := range strings.FieldsSeq("runtime/cache runtime/l1 lua loaders/js loaders/wasm host host/internal/region/mirror tests/regions tests/conformance") {
 		if !slices.Contains(raced, pkg) {
 			t.Errorf("./tests/run race does not test %s", pkg)
