@@ -42,6 +42,9 @@ func httpRouteFields(o *httploader.Options) field.Section {
 		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them",
 			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
 				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
+		{Name: "share-public", Doc: "share responses with public or s-maxage between requests with and without credentials; " +
+			"safe only if the origin never marks a protected response that way", Example: "true",
+			Value: field.Unless(&o.SharePublic, field.Switch(&o.SharePublic))},
 		{Name: "credential-headers", Doc: "other request headers that identify a user", Example: "X-Api-Key",
 			Value: field.Texts(&o.CredentialHeaders, field.AnyText, headerName).When(len(o.CredentialHeaders) > 0)},
 		{Name: "credential-parameters", Doc: "other query parameters that identify a user or sign a URL", Example: "ticket",

@@ -20,8 +20,9 @@ var advice = [ReasonCount]struct{ meaning, remedy string }{
 		"Remove client-reload from the route."},
 	ReasonURLTooLong: {"The URL is too long for a key.",
 		"Raise limits.max-key-bytes."},
-	ReasonCredentials: {"The request has a cookie or other credentials, and the response is not marked as public.",
-		"If the response is the same for everyone, have the origin send Cache-Control: public, or list the cookie in the route's cookies.ignore, or set credentials: strip there. To cache it for each user, set credentials: key."},
+	ReasonCredentials: {"The request has a cookie or other credentials, so its response may be meant for one user.",
+		"If the response is the same for everyone, list the cookie in the route's cookies.ignore (--ignore-cookie), or set credentials: strip there. " +
+			"If the origin marks only such responses as public, set share-public (--share-public). To cache it for each user, set credentials: key."},
 	ReasonBypassCookie: {"The request has a cookie that the route's cookies.bypass names.",
 		"Requests without such a cookie use the cache."},
 	ReasonPartial: {"The response answers only HEAD, a range or a condition.",

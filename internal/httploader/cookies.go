@@ -58,6 +58,23 @@ func (c *CookieRule) apply(lines []string, strip bool) cookies {
 	return result
 }
 
+// CredentialCookies returns the names of the cookies that count as credentials, or nil if the request
+// has other credentials too. It leaves out a cookie without a name, whose value would stand in for it.
+func CredentialCookies(r *Request) (names []string) {
+	if !r.onlyCookies {
+		return nil
+	}
+	for _, line := range r.forwarded("Cookie") {
+		for cookie := range strings.SplitSeq(line, ";") {
+			name, value, _ := strings.Cut(textproto.TrimString(cookie), "=")
+			if strings.Trim(value, "=") != "" && !r.route.Cookies.Key.Match(name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return asSet(names)
+}
+
 func cookieName(cookie string) string {
 	name, _, _ := strings.Cut(cookie, "=")
 	return textproto.TrimString(name)

@@ -14,8 +14,8 @@ const absent time.Duration = -1
 
 // directives are the response directives that concern a shared cache.
 type directives struct {
-	noStore, noCache, private, public, mustRevalidate, mustUnderstand bool
-	maxAge, sMaxAge, staleWhileRevalidate, staleIfError               time.Duration // or absent
+	noStore, noCache, private, public, immutable, mustRevalidate, mustUnderstand bool
+	maxAge, sMaxAge, staleWhileRevalidate, staleIfError                          time.Duration // or absent
 	// targeted reports that they come from a header for caches like this one, which replaces Expires too.
 	targeted bool
 }
@@ -30,6 +30,7 @@ func responseDirectives(h http.Header) directives {
 	general := parseDirectives(h["Cache-Control"], false)
 	if d := parseDirectives(h["Surrogate-Control"], true); d.noStore || d.maxAge != absent {
 		d.private, d.public, d.targeted = d.private || general.private, d.public || general.public, true
+		d.immutable = general.immutable
 		return d
 	}
 	return general
@@ -88,6 +89,8 @@ func (d *directives) set(name string, seconds time.Duration) {
 		d.private = true
 	case "public":
 		d.public = true
+	case "immutable":
+		d.immutable = true
 	case "must-revalidate", "proxy-revalidate":
 		d.mustRevalidate = true
 	case "must-understand":

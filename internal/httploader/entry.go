@@ -5,9 +5,13 @@ import (
 	"iter"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -15,7 +19,7 @@ import (
 // The bits of httpvalue.Meta.Flags. They are stored, so their meaning must not change.
 const (
 	flagSelector       uint16 = 1 << iota // the entry has selectorHeader
-	flagPublic                            // requests with credentials may use it
+	flagPublic                            // it has public or s-maxage; see Options.SharePublic
 	flagValidate                          // each use needs a conditional request
 	flagMustRevalidate                    // it must never be served stale
 	flagValidator                         // it has an ETag or Last-Modified
@@ -23,6 +27,11 @@ const (
 	flagNoDefaultStale                    // it may be served stale only as it states
 	flagOnlyIfError                       // it arrived stale, and is stored only for stale-if-error
 	flagIdentified                        // its selector covers all of identity.go, which that of release 0.3.0 does not
+	flagAnonymous                         // its request had no credentials, which release 0.4.0 does not record
+	flagImmutable                         // requests with credentials may use it
+
+	// flagsOfAudience are those that let more requests use an entry.
+	flagsOfAudience = flagPublic | flagAnonymous | flagImmutable
 )
 
 // Entry is a cached response or a pass marker.
@@ -47,13 +56,15 @@ func (e Entry) MustRevalidate() bool { return e.Flags&flagMustRevalidate != 0 }
 // OnlyIfError reports whether the response may be shared only after the origin has failed.
 func (e Entry) OnlyIfError() bool { return e.Flags&flagOnlyIfError != 0 }
 
-func flagsOf(h http.Header, d directives) (flags uint16) {
+func flagsOf(resp *Response, d directives) (flags uint16) {
+	h := resp.Header
 	set := func(flag uint16, on bool) {
 		if on {
 			flags |= flag
 		}
 	}
 	set(flagPublic, d.public || d.sMaxAge != absent)
+	set(flagImmutable, d.immutable && resp.StatusCode == http.StatusOK) // a refusal of visitors may have the same headers
 	set(flagMustRevalidate, d.mustRevalidate || d.noCache)
 	set(flagValidator, h["Etag"] != nil || h["Last-Modified"] != nil)
 	set(flagStaleWindows, d.staleWhileRevalidate != absent || d.staleIfError != absent)
@@ -120,9 +131,16 @@ func (r *Response) restore(e Entry) {
 	header := http.Header(e.Header())
 	delete(header, "Date")
 	delete(header, selectorHeader)
+	stored := header["Vary"]
 	maps.Insert(header, r.Updates())
+	for name := range httpfield.Members(stored) { // the body still depends on these
+		if !httpguts.HeaderValuesContainsToken(header["Vary"], name) {
+			header["Vary"] = append(slices.Clip(header["Vary"]), name)
+		}
+	}
 	r.StatusCode, r.Header, r.ContentLength = e.Status, header, int64(len(e.Body))
-	r.Body, r.restored = readCloser{strings.NewReader(e.Body), r.Body}, true
+	r.Body = readCloser{strings.NewReader(e.Body), r.Body}
+	r.confirmed = &e
 }
 
 type readCloser struct {

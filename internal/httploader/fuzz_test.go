@@ -51,7 +51,7 @@ func FuzzResponse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, responseHeader, first, second string, status int) {
 		for _, credentials := range []Credentials{PassCredentials, KeyCredentials} {
 			newRequest := func(header string) *Request {
-				return new(l.NewRequest(&http.Request{Method: http.MethodGet, Header: parseHeader(header)}, "/", false, &Options{Credentials: credentials}))
+				return new(l.NewRequest(&http.Request{Method: http.MethodGet, Header: parseHeader(header)}, "/", false, &Options{Credentials: credentials, SharePublic: true}))
 			}
 			leader, other, now := newRequest(first), newRequest(second), time.Now()
 			resp := &Response{Response: &http.Response{StatusCode: status, Header: parseHeader(responseHeader), ContentLength: 1,
@@ -73,7 +73,7 @@ func FuzzResponse(f *testing.F) {
 			if verdict := other.Judge(e); verdict != Usable && verdict != Validate {
 				continue
 			}
-			if resp.Header["Set-Cookie"] != nil || other.audience != leader.audience && (credentials == KeyCredentials || e.Flags&flagPublic == 0) {
+			if resp.Header["Set-Cookie"] != nil || other.audience != leader.audience && (credentials == KeyCredentials || e.Flags&(flagPublic|flagImmutable) == 0) {
 				t.Fatal("the response reached another user")
 			}
 			for name := range httpfield.Members(resp.Header["Vary"]) {

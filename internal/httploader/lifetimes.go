@@ -76,6 +76,7 @@ func hasUncacheableHeader(h http.Header) bool {
 // overridden returns what is left of d under an imposed lifetime. The origin made the response
 // public only for the time that it stated, which is often none.
 func (d directives) overridden() directives {
-	d.noCache, d.public, d.maxAge, d.sMaxAge = false, false, absent, absent
+	d.noCache, d.public, d.immutable = false, false, false
+	d.maxAge, d.sMaxAge = absent, absent
 	return d
 }

@@ -149,7 +149,7 @@ func (d *load) plan(resp *Response) storagePlan {
 	}
 	tags, err := tagsOf(resp.Header)
 	p := storagePlan{ttl: f.lifetime - f.age, tags: tags, stated: f.stated, meta: httpvalue.Meta{Status: resp.StatusCode, Received: resp.received,
-		InitialAge: f.age, Lifetime: f.lifetime, Flags: flagsOf(resp.Header, directives)}}
+		InitialAge: f.age, Lifetime: f.lifetime, Flags: flagsOf(resp, directives)}}
 	switch stale := d.staleWindows(directives, -p.ttl); {
 	case err != nil:
 		return storagePlan{reason: ReasonInvalidHeaders}
@@ -185,7 +185,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	}
 	s, reason := d.startSpool(resp, head)
 	if reason != Cacheable {
-		d.answers = d.answers && !resp.restored // its body is in memory that no budget counts
+		d.answers = d.answers && resp.confirmed == nil // its body is in memory that no budget counts
 		return d.pass(resp, reason, 0)
 	}
 
@@ -232,7 +232,15 @@ func (d *load) head(resp *Response, plan storagePlan) ([]byte, Reason) {
 	if d.asSent && !ok {
 		return nil, ReasonVary
 	}
-	plan.meta.Flags |= d.request.label(resp.Header, audience, varyNames(resp.Header, d.asSent && byCoding, plan.stated))
+	if d.request.audience == anonymous {
+		plan.meta.Flags |= flagAnonymous
+	}
+	names := varyNames(resp.Header, d.asSent && byCoding, plan.stated)
+	if stored := resp.confirmed; stored != nil { // a 304 does not make the body suit more requests
+		names = stored.selector().with(names)
+		plan.meta.Flags &= stored.Flags | ^flagsOfAudience
+	}
+	plan.meta.Flags |= d.request.label(resp.Header, audience, names)
 	defer delete(resp.Header, selectorHeader)
 	head, err := httpvalue.Head(plan.meta, resp.Header)
 	switch {

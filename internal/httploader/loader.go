@@ -6,6 +6,7 @@
 //   - A key is a path and query, after the host if the route passes it on. What a route's rules leave
 //     out of the key, they also leave out of a request that may fill.
 //   - A key's entry holds the response to whichever request came first, and records which requests it applies to.
+//   - A request with credentials fills no entry of other clients, unless its route shares public responses.
 //   - An entry whose key has a host is tagged with its path, so that the path invalidates all hosts.
 //   - Any other request uses a variant: a second key that depends on the first, so that
 //     invalidating a URL invalidates all its variants.

@@ -20,7 +20,7 @@ type Response struct {
 	Reason Reason
 
 	sent, received time.Time
-	restored       bool // its body is that of the entry which a 304 has confirmed
+	confirmed      *Entry // whose body it has after a 304; otherwise nil
 	cancel         context.CancelCauseFunc
 	unlink         func() bool // from the context that ends the response
 }

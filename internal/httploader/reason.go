@@ -25,7 +25,7 @@ const (
 	ReasonRangeUnit                        // its range is not in bytes
 	ReasonClientNoStore                    // it has no-store, and the route has client-reload
 	ReasonURLTooLong                       // its key would exceed limits.max-key-bytes
-	ReasonCredentials                      // it has credentials, and the response is not public
+	ReasonCredentials                      // it has credentials
 	ReasonBypassCookie                     // it has a cookie of the route's cookies.bypass
 	ReasonPartial                          // its method, conditions or range made the response incomplete
 

@@ -24,6 +24,7 @@ type Request struct {
 	header   http.Header // nil until it is needed, which it is not for most hits
 
 	hopByHop      hopByHop
+	onlyCookies   bool   // it has credentials, and all are cookies
 	unusual       bool   // a header is not ordinary
 	hasUnderscore bool   // in the name of a header
 	location      digest // see locationDigest
@@ -51,6 +52,7 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 		r.hasUnderscore = r.hasUnderscore || strings.IndexByte(name, '_') >= 0
 		switch {
 		case ordinary && len(o.CredentialHeaders) == 0, r.withholds(name):
+		case name == "Cookie" && slices.Equal(client.Header[name], []string{""}): // left by a proxy that removes cookies
 		case r.isCredential(name):
 			credentials = append(credentials, name)
 		case locates(name):
@@ -58,6 +60,7 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 		}
 	}
 	r.audience = r.audienceOf(credentials, inQuery)
+	r.onlyCookies = len(credentials) == 1 && credentials[0] == "Cookie" && inQuery == noCredential
 	r.location, r.located = r.locationDigest(locating, client.TLS != nil)
 	return r
 }
@@ -88,7 +91,13 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 	if !ok {
 		return Request{}, false
 	}
-	route := l.routeOf(host, target)
+	return l.plainRequest(l.routeOf(host, target), host, target), true
+}
+
+// Plain returns the PlainRequest for the key of r. It has nothing else of r's client.
+func Plain(r *Request) *Request { return new(r.loader.plainRequest(r.route, r.host, r.target)) }
+
+func (l *Loader) plainRequest(route *Route, host, target string) Request {
 	normal, inQuery := route.inspect(target)
 	r := Request{loader: l, route: route, host: host, asked: target, target: normal, header: http.Header{
 		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
@@ -96,7 +105,7 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 		r.audience = unkeyed
 	}
 	r.location, r.located = r.locationDigest(nil, false)
-	return r, true
+	return r
 }
 
 // splitKey returns a key's normalized host, and the rest. It reports false if no route could have that key.

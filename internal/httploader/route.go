@@ -11,7 +11,7 @@ import (
 type Credentials string
 
 const (
-	// PassCredentials sends the request to the origin, and shares only public responses with it.
+	// PassCredentials sends the request to the origin, unless an immutable response is cached.
 	// The empty string means the same.
 	PassCredentials Credentials = "pass"
 	// StripCredentials removes them.
@@ -23,6 +23,8 @@ const (
 // Options are the settings of one route.
 type Options struct {
 	Credentials Credentials
+	// SharePublic lets requests with credentials fill and use the entries that have public or s-maxage.
+	SharePublic bool
 	// CredentialHeaders are the canonical names of credentials besides the common ones.
 	CredentialHeaders []string
 	// CredentialParameters are the names of query parameters that are credentials, besides the common ones.

@@ -48,11 +48,11 @@ const (
 // Judge returns what e means for the request.
 func (r *Request) Judge(e Entry) Verdict {
 	switch s := e.selector(); {
-	case e.Kind != httpvalue.Complete && s.audience == r.audience && s.rules == r.route.rules:
+	case e.Kind != httpvalue.Complete && (s.audience == r.audience && s.rules == r.route.rules || !MayFill(r)):
 		return Pass
 	case e.Kind != httpvalue.Complete:
 		return Mismatch
-	case r.audience == unkeyed && s.audience == anonymous && e.Flags&flagPublic == 0:
+	case r.audience == unkeyed && s.audience == anonymous && !r.route.sharesWithCredentials(e):
 		return Pass
 	case !r.fits(e):
 		return Mismatch
@@ -60,6 +60,15 @@ func (r *Request) Judge(e Entry) Verdict {
 		return Validate
 	}
 	return Usable
+}
+
+// MayFill reports whether the origin's response to a request may become an entry. An origin often checks
+// access in one layer and sets Cache-Control in another, so public does not prove that a response is.
+func MayFill(r *Request) bool { return r.audience != unkeyed || r.route.SharePublic }
+
+// sharesWithCredentials reports whether requests with credentials may use an entry of anonymous requests.
+func (r *Route) sharesWithCredentials(e Entry) bool {
+	return e.Flags&flagImmutable != 0 || r.SharePublic && e.Flags&flagPublic != 0
 }
 
 // IsMarkerForCredentials reports whether e is a pass marker that requests without credentials look past.
@@ -88,8 +97,12 @@ func (r *Request) fits(e Entry) bool {
 	if !isEarlier && s.rules != r.route.rules {
 		return false
 	}
-	isPublic := r.audience == unkeyed && s.audience == anonymous && e.Flags&flagPublic != 0
-	return (s.audience == r.audience || isPublic) && r.hasDigest(s.digest, s.names)
+	mayBeForCredentials := s.audience == anonymous && e.Flags&(flagPublic|flagAnonymous) == flagPublic
+	if mayBeForCredentials && !r.route.SharePublic {
+		return false
+	}
+	isShared := r.audience == unkeyed && s.audience == anonymous && r.route.sharesWithCredentials(e)
+	return (s.audience == r.audience || isShared) && r.hasDigest(s.digest, s.names)
 }
 
 // VariantKey returns the key to try after the given number of mismatches, the last of them with e.
@@ -97,7 +110,11 @@ func (r *Request) fits(e Entry) bool {
 func (r *Request) VariantKey(e Entry, mismatches int) string {
 	sum := sha256.Sum256(append([]byte(r.varyDigest(e.selector().names)+r.route.rules), byte(mismatches)))
 	slot := binary.BigEndian.Uint32(sum[:]) % MaxVariants
-	return r.Key() + " " + r.audience + "#" + strconv.Itoa(int(slot))
+	audience := r.audience
+	if !MayFill(r) {
+		audience = anonymous
+	}
+	return r.Key() + " " + audience + "#" + strconv.Itoa(int(slot))
 }
 
 // label records in h which requests an entry is for, and returns the flag that says so.
@@ -127,6 +144,14 @@ func (e Entry) selector() (s selector) {
 	s.digest, rest, _ = strings.Cut(rest, ";")
 	s.names, s.rules, _ = strings.Cut(rest, ";")
 	return s
+}
+
+// with returns the names of s together with the given ones.
+func (s selector) with(names []string) []string {
+	if s.names == "" {
+		return names
+	}
+	return asSet(append(strings.Split(s.names, ","), names...))
 }
 
 // varyNames returns the request headers that select a response, in canonical form and order.

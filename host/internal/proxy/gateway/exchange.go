@@ -115,6 +115,9 @@ func (x *exchange) countResponse(status int) {
 	}
 }
 
+// RouteName implements httpcache.Client.
+func (x *exchange) RouteName() string { return x.route.Host + x.route.Path }
+
 // NotCached implements httpcache.Client.
 func (x *exchange) NotCached(reason httploader.Reason) { x.notCached = reason }
 

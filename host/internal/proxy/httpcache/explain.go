@@ -28,6 +28,7 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	if names := entryIn(e).SelectedBy(); names != nil {
 		e.Why += "; the response is one variant, and a request with other values of " + alternatives(names) + " has an entry of its own"
 	}
+	e.Why += u.cookies.explanation()
 	if u.loader.OnAllHosts(url) {
 		e.Why = hostNeeded + e.Why
 	}

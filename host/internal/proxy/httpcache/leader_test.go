@@ -274,6 +274,7 @@ func TestPartialRequests(t *testing.T) {
 			t.Run(fmt.Sprint(c, p), func(t *testing.T) {
 				bubble(t, func(w *world) {
 					a := w.instance()
+					a.options.SharePublic = true
 					w.originServes("0123456789", "Cache-Control: "+c.control)
 					w.expectDetail(w.expect(a.start(p.request, p.header, c.client), p.status, p.body), c.detail)
 					first := w.expectRequests(c.requests)[0]
@@ -337,6 +338,7 @@ func TestCodingsAreKept(t *testing.T) {
 		a.get("/anonymous-first", "in identity")
 		w.expectRequests(1)
 
+		a.options.SharePublic = true
 		a.get("/user-first", "in br", "Cookie: u1", "Accept-Encoding: br, gzip")
 		a.get("/user-first", "in br", "Accept-Encoding: gzip, br")
 		a.get("/user-first", "in identity", "Accept-Encoding: gzip")

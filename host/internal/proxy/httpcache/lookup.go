@@ -25,6 +25,8 @@ type match struct {
 	found   cache.Lookup
 	entry   httploader.Entry
 	verdict httploader.Verdict
+	// readOnly reports that the request may not fill, so that nothing is loaded for it.
+	readOnly bool
 	// outdated reports that the request has joined a load whose response it must not get.
 	outdated bool
 	// private is the origin's response to this very request, which no entry holds. It takes
@@ -36,6 +38,8 @@ type match struct {
 // passReason returns why the entry that was found last does not answer the request.
 func (m *match) passReason() httploader.Reason {
 	switch {
+	case m.readOnly:
+		return httploader.ReasonCredentials
 	case m.outdated:
 		return httploader.ReasonOutdated
 	case m.verdict == httploader.Mismatch:
@@ -50,6 +54,7 @@ func (m *match) passReason() httploader.Reason {
 // is judged, because a load that the request joined was made for another client.
 func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
 	m.key = r.Key()
+	m.readOnly = !httploader.MayFill(r)
 	for mismatches := 0; ; {
 		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil || m.receiver.isStreaming() {
 			return err
@@ -91,6 +96,9 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 			return nil
 		}
 	}
+	if m.readOnly {
+		want.Held = true
+	}
 	if m.client != nil {
 		ctx = m.client.w.LoadContext()
 		respond.RestoreETags(r.Header())
@@ -114,6 +122,7 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 	}
 	m.outdated = !m.receiver.isStreaming() && p.joinedTooLate(r, &m.found, began)
 	switch {
+	case m.readOnly && errors.As(err, new(*cache.ReadError)): // the request needs no Redis
 	case errors.Is(err, httploader.ErrOutdated):
 		m.outdated = true
 	case !errors.Is(err, httploader.ErrAnswered):

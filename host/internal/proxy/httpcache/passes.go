@@ -65,6 +65,7 @@ func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, load
 func (x *exchange) countReason() {
 	if x.uncounted != httploader.Cacheable {
 		x.passes.byReason[x.uncounted].Add(1)
+		x.countCookies(x.uncounted)
 		x.uncounted = httploader.Cacheable
 	}
 }

@@ -34,6 +34,7 @@ type Proxy struct {
 	log       *slog.Logger
 	warnings  notice.Notice
 	passes    *Passes
+	cookies   cookieCounts
 	sending   buffers.Values                                   // the large entries that clients are reading
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 
@@ -88,6 +89,8 @@ type Client interface {
 	FromTrustedProxy() bool
 	// LoadContext returns the context for a read that may load. A hit does not call it.
 	LoadContext() context.Context
+	// RouteName returns the host and path of the request's route, for messages.
+	RouteName() string
 	// InvalidatedTags returns the tags that the route invalidates if the request is a write.
 	InvalidatedTags() []string
 	// WatchStream is called when a response of unknown length or an upgrade begins. The listener may

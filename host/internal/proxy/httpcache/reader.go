@@ -142,7 +142,7 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 	var m match
 	switch err := p.findWithRoom(ctx, &r, want, &m); {
 	case m.private != nil, m.outdated:
-	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value:
+	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value && !m.readOnly:
 		return m.found, err
 	case want.Held:
 		return cache.Lookup{Kind: cache.Unpopulated}, nil

@@ -184,6 +184,7 @@ func TestPassedRequestsKeepEverything(t *testing.T) {
 		w.expect(a.start("POST /p?utm_id=1", "Cookie: _ga=1"), 200, "/p?utm_id=1 _ga=1")
 		w.expectRequests(4)
 
+		a.options.SharePublic = true
 		w.originDescribesRequests("Cache-Control: public, max-age=60")
 		a.get("/logo?utm_id=1", "/logo?utm_id=1 _ga=1; user=1", "Cookie: _ga=1; user=1")
 		a.get("/logo", "/logo user=1") // from a second request, without what the key leaves out

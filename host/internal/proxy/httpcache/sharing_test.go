@@ -60,7 +60,7 @@ func TestWaitersGetTheirOwnResponse(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				a, b := w.instance(), w.instance()
-				a.options = httploader.Options{Credentials: c.credentials, CredentialHeaders: []string{"X-Badge"}}
+				a.options = httploader.Options{Credentials: c.credentials, CredentialHeaders: []string{"X-Badge"}, SharePublic: true}
 				b.options = a.options
 				w.originEchoes("for ", c.identity, c.headers...)
 				release := w.hold()
@@ -143,7 +143,7 @@ func TestCredentials(t *testing.T) {
 		}
 		w.expectRequests(3)
 
-		a.options.Credentials = httploader.PassCredentials
+		a.options = httploader.Options{SharePublic: true}
 		w.originSends(200, "for all", "Cache-Control: public, max-age=60")
 		a.get("/public", "for all", "Authorization: u1")
 		a.get("/public", "for all", "Cookie: u2")

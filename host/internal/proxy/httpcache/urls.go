@@ -57,11 +57,12 @@ func (p *Proxy) Purge(ctx context.Context, route *httploader.Route, hosts []stri
 // URLs is the namespace's cache for explain, and for writers whose keys come from data, such as invalidate-on rules.
 type URLs struct {
 	*cache.Cache
-	loader *httploader.Loader
+	loader  *httploader.Loader
+	cookies *cookieCounts
 }
 
 // URLs returns the namespace's cache, with operations that understand hosts and the routes' query rules.
-func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader} }
+func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader, &p.cookies} }
 
 // NormalKey returns the key under which a URL is stored.
 func (u URLs) NormalKey(url string) string {

@@ -255,6 +255,7 @@ func (c *client) WatchStream(end func()) (stop func()) {
 	return func() {}
 }
 
+func (*client) RouteName() string              { return "/" }
 func (*client) BrokeOff()                      {}
 func (*client) NotCached(httploader.Reason)    {}
 func (c *client) FromTrustedProxy() bool       { return c.trusted }
