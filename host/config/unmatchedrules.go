@@ -64,7 +64,7 @@ func refusedPrefix(l *Loader, text string) string {
 		values[0] = []byte("/")
 	}
 	loader := httploader.New("", nil, httploader.Config{PassHost: l.HTTP.PassHost})
-	if _, ok := loader.NormalPrefix(rule.Expand(values)); !ok {
+	if httploader.InvalidatedPrefixes(loader, rule.Expand(values)) == nil {
 		return loader.PrefixSyntax()
 	}
 	return ""

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/host/tenant"
@@ -35,6 +36,7 @@ func withLeases(h handler) row {
 		if k.space.Leases == nil {
 			return nil, problem.NoRemoteLeases()
 		}
+		k.key = request.StoredKey(k.space.Reader, k.key)
 		return h(k)
 	}
 	return row{directory.KindCache: checked, directory.KindVersionedCache: checked}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/runtime/cache"
@@ -16,7 +17,7 @@ func (k *call) update(decide func(cache.Current) (cache.Change, error)) error {
 	if k.space.Keyspace == nil {
 		return errWrongType
 	}
-	err := k.space.Keyspace.Update(k.writing(), k.key, decide)
+	err := k.space.Keyspace.Update(k.writing(), request.StoredKey(k.space.Reader, k.key), decide)
 	if _, refused := err.(refusal); err == nil || refused {
 		return err
 	}

@@ -1,6 +1,7 @@
 package httploader
 
 import (
+	"iter"
 	"net/textproto"
 	"slices"
 	"strings"
@@ -68,22 +69,54 @@ const (
 	signature // it usually expires at a time that the cache cannot tell
 )
 
-// credentialParameterOf returns the highest kind of credential in the query of a target. The listed parameters are tokens.
-func credentialParameterOf(target string, listed []string) (kind credentialKind) {
-	_, query, _ := strings.Cut(target, "?")
-	for query != "" {
-		pair := query
-		query = ""
-		if end := strings.IndexAny(pair, "&;"); end >= 0 {
-			pair, query = pair[:end], pair[end+1:]
-		}
-		name := parameterName(pair)
-		kind = max(kind, kindOfParameter(name))
-		if slices.ContainsFunc(listed, func(other string) bool { return strings.EqualFold(other, name) }) {
-			kind = max(kind, token)
+// span is a part of a text.
+type span struct{ start, end int }
+
+// credentialValues yields where the query of a target has the value of a credential. The listed parameters are tokens.
+func credentialValues(target string, listed []string) iter.Seq2[span, credentialKind] {
+	return func(yield func(span, credentialKind) bool) {
+		for at := len(pathOf(target)) + 1; at < len(target); {
+			pair, _, _ := strings.Cut(target[at:], "&")
+			first, _, _ := strings.Cut(pair, ";") // some origins separate parameters by it, and others do not
+			name := parameterName(first)
+			kind := kindOfParameter(name)
+			if slices.ContainsFunc(listed, func(other string) bool { return strings.EqualFold(other, name) }) {
+				kind = max(kind, token)
+			}
+			end := at + len(pair)
+			if spelled, _, _ := strings.Cut(first, "="); kind != noCredential && !yield(span{min(at+len(spelled)+1, end), end}, kind) {
+				return
+			}
+			at += len(first) + 1
 		}
 	}
-	return kind
+}
+
+// credentialParameterOf returns the highest kind of credential in the query of a target.
+func credentialParameterOf(target string, listed []string) (highest credentialKind) {
+	for _, kind := range credentialValues(target, listed) {
+		highest = max(highest, kind)
+	}
+	return highest
+}
+
+// maskPrefix starts the digest that a key has in place of a credential.
+const maskPrefix = "cocache-sha256-"
+
+// maskCredentials replaces the credentials in a query with digests. These include the path, so that keys
+// do not reveal which URLs one user requested. A digest stays as it is, so a key is its own normal form.
+func maskCredentials(target string, listed []string) string {
+	var masked strings.Builder
+	copied := 0
+	for at := range credentialValues(target, listed) {
+		value := target[at.start:at.end]
+		if at.start < copied || value == "" || strings.HasPrefix(value, maskPrefix) {
+			continue
+		}
+		masked.WriteString(target[copied:at.start] + maskPrefix + digestOf([]byte(pathOf(target)+"?"+value)).String())
+		copied = at.end
+	}
+	return masked.String() + target[copied:]
 }
 
 // WithoutCredentials returns a key for a log. It drops a query that has a credential.

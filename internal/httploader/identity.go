@@ -50,10 +50,13 @@ func lower(c byte) byte {
 // headers and cookies by which its route varies. names are the forwarded headers for which locates
 // is true. It reports false for a plain HTTP request that has none of these.
 func (r *Request) locationDigest(names []string, encrypted bool) (digest, bool) {
-	if len(names)+len(r.route.Vary)+len(r.cookies.selecting) == 0 && !encrypted {
+	if len(names)+len(r.route.Vary)+len(r.cookies.selecting) == 0 && !encrypted && !r.isRespelled() {
 		return digest{}, false
 	}
 	text := make([]byte, 0, 256)
+	if r.isRespelled() {
+		text = append(append(text, r.target...), '\n')
+	}
 	if encrypted && !slices.Contains(names, "X-Forwarded-Proto") {
 		text = appendField(text, "X-Forwarded-Proto", []string{"https"})
 	}

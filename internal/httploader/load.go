@@ -153,8 +153,8 @@ func (d *load) plan(resp *Response) storagePlan {
 	switch stale := d.staleWindows(directives, -p.ttl); {
 	case err != nil:
 		return storagePlan{reason: ReasonInvalidHeaders}
-	case d.request.redirectsToOwnKey(resp):
-		return storagePlan{reason: ReasonStatus}
+	case isRedirect(resp.StatusCode) && d.request.target != d.request.normal:
+		return storagePlan{reason: ReasonOwnRequest}
 	case d.request.audience == unkeyed && p.meta.Flags&flagPublic == 0:
 		return storagePlan{reason: ReasonCredentials, ttl: p.ttl} // variants for anonymous requests cannot outlive the marker
 	case resp.ContentLength > d.config.MaxValueBytes:
@@ -282,5 +282,5 @@ func (d *load) marker(resp *Response, reason Reason, ttl time.Duration) (loader.
 	meta := httpvalue.Meta{Kind: httpvalue.Pass, Status: resp.StatusCode, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
 	value, err := httpvalue.Head(meta, header)
 	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.WithTags(nil),
-		NoStore: reason == ReasonPartial || reason == ReasonBufferLimit}, err
+		NoStore: reason == ReasonPartial || reason == ReasonOwnRequest || reason == ReasonBufferLimit}, err
 }

@@ -3,8 +3,8 @@
 //
 // The rules:
 //
-//   - A key is a path and query, after the host if the route passes it on. What a route's rules leave
-//     out of the key, they also leave out of a request that may fill.
+//   - A key is a path and query in normal form, after the host if the route passes it on. What a route's
+//     rules leave out of the key, they also leave out of a request that may fill.
 //   - A key's entry holds the response to whichever request came first, and records which requests it applies to.
 //   - A request with credentials fills no entry of other clients, unless its route shares public responses.
 //   - An entry whose key has a host is tagged with its path, so that the path invalidates all hosts.

@@ -1,7 +1,6 @@
 package httploader
 
 import (
-	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -15,21 +14,6 @@ type QueryRule struct {
 }
 
 func (q *QueryRule) isSet() bool { return q.Sort || len(q.Ignore)+len(q.Only) > 0 }
-
-// normalize returns a path and query as a key has them.
-func (r *Route) normalize(target string) string {
-	normal, _ := r.inspect(target)
-	return normal
-}
-
-// inspect is normalize, and also returns the highest kind of credential in the query. A query with
-// a credential stays as it is, because a signature may cover all of it.
-func (r *Route) inspect(target string) (normal string, _ credentialKind) {
-	if kind := credentialParameterOf(target, r.CredentialParameters); kind != noCredential || !r.Query.isSet() {
-		return target, kind
-	}
-	return r.Query.apply(target), noCredential
-}
 
 // apply drops and sorts the parameters of a target. They keep their spelling.
 func (q *QueryRule) apply(target string) string {
@@ -59,20 +43,6 @@ func (q *QueryRule) apply(target string) string {
 		return target
 	}
 	return string(normal)
-}
-
-// redirectsToOwnKey reports whether a response leads to another spelling of the request's key. Stored,
-// it would answer that spelling too, and its clients would be redirected without end.
-func (r *Request) redirectsToOwnKey(resp *Response) bool {
-	if !r.route.Query.isSet() || resp.StatusCode/100 != 3 {
-		return false
-	}
-	to, err := url.Parse(resp.Header.Get("Location"))
-	if err != nil {
-		return false
-	}
-	target := cmp.Or(to.EscapedPath(), pathOf(r.target)) + "?" + to.RawQuery
-	return to.RawQuery != "" && target != r.target && r.route.normalize(target) == r.target
 }
 
 // parameterName returns the decoded name of a name=value pair.

@@ -28,6 +28,8 @@ const (
 	ReasonCredentials                      // it has credentials
 	ReasonBypassCookie                     // it has a cookie of the route's cookies.bypass
 	ReasonPartial                          // its method, conditions or range made the response incomplete
+	ReasonOwnRequest                       // the response may depend on what its key leaves out
+	ReasonAmbiguousPath                    // an origin may read its path as that of another route
 
 	// Reasons that lie in the response.
 
@@ -63,6 +65,7 @@ var reasonNames = [ReasonCount]string{
 	ReasonMethod: "method", ReasonUpgrade: "upgrade", ReasonPrecondition: "precondition", ReasonMethodOverride: "method-override",
 	ReasonRequestBody: "request-body", ReasonRangeUnit: "range-unit", ReasonClientNoStore: "client-no-store", ReasonURLTooLong: "url-too-long",
 	ReasonCredentials: "credentials", ReasonBypassCookie: "bypass-cookie", ReasonPartial: "partial",
+	ReasonOwnRequest: "own-request", ReasonAmbiguousPath: "ambiguous-path",
 	ReasonNoStore: "no-store", ReasonPrivate: "private", ReasonSetCookie: "set-cookie", ReasonNoCache: "no-cache", ReasonNoLifetime: "no-lifetime",
 	ReasonExpired: "expired", ReasonOutdated: "outdated",
 	ReasonStatus: "status", ReasonVary: "vary", ReasonEventStream: "event-stream", ReasonInvalidHeaders: "invalid-headers",

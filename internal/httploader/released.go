@@ -17,5 +17,27 @@ func (l *Loader) PathTag(key string) (string, bool) {
 	if !l.OnAllHosts(key) {
 		return "", false
 	}
-	return pathTag(key), true
+	return pathTag(l.routeOf("", key).identify(key).normal), true
+}
+
+// Invalidated is the function of that name, without the keys of earlier releases.
+func (l *Loader) Invalidated(url string) (key string, tags []string, ok bool) {
+	keys, tags, ok := Invalidated(l, url)
+	if !ok {
+		return "", nil, false
+	}
+	return keys[0], tags, true
+}
+
+// NormalPrefix returns the first of InvalidatedPrefixes, and false if there is none.
+func (l *Loader) NormalPrefix(prefix string) (string, bool) {
+	if prefixes := InvalidatedPrefixes(l, prefix); prefixes != nil {
+		return prefixes[0], true
+	}
+	return "", false
+}
+
+// KeyOf returns the key of another path and query on the same host, which may have another route.
+func (r *Request) KeyOf(target string) string {
+	return r.host + r.loader.routeOf(r.host, target).identify(target).normal
 }

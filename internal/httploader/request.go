@@ -12,13 +12,13 @@ import (
 
 // Request is a client's request as the origin sees it. It is not safe for concurrent use.
 type Request struct {
-	loader   *Loader
-	client   *http.Request // nil once it is no longer needed
-	route    *Route
-	trusted  bool
-	host     string // to forward; empty for the origin's own
-	asked    string // the client's path and query
-	target   string // those of the key, and of a request that may fill
+	loader  *Loader
+	client  *http.Request // nil once it is no longer needed
+	route   *Route
+	trusted bool
+	host    string // to forward; empty for the origin's own
+	asked   string // the client's path and query
+	urlForms
 	cookies  cookies
 	audience string
 	header   http.Header // nil until it is needed, which it is not for most hits
@@ -34,8 +34,7 @@ type Request struct {
 // RequestThrough describes a client's request for target, a path and query. trusted reports that the
 // client is a proxy whose forwarding headers can be believed.
 func (l *Loader) RequestThrough(client *http.Request, target string, trusted bool, o *Route) Request {
-	normal, inQuery := o.inspect(target)
-	r := Request{loader: l, client: client, route: o, trusted: trusted, asked: target, target: normal, hopByHop: hopByHopOf(client.Header)}
+	r := Request{loader: l, client: client, route: o, trusted: trusted, asked: target, urlForms: o.identify(target), hopByHop: hopByHopOf(client.Header)}
 	if o.PassHost {
 		r.host = NormalHost(client.Host)
 	}
@@ -59,8 +58,8 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 			locating = append(locating, name)
 		}
 	}
-	r.audience = r.audienceOf(credentials, inQuery)
-	r.onlyCookies = len(credentials) == 1 && credentials[0] == "Cookie" && inQuery == noCredential
+	r.audience = r.audienceOf(credentials)
+	r.onlyCookies = len(credentials) == 1 && credentials[0] == "Cookie" && r.credential == noCredential
 	r.location, r.located = r.locationDigest(locating, client.TLS != nil)
 	return r
 }
@@ -98,24 +97,13 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 func Plain(r *Request) *Request { return new(r.loader.plainRequest(r.route, r.host, r.target)) }
 
 func (l *Loader) plainRequest(route *Route, host, target string) Request {
-	normal, inQuery := route.inspect(target)
-	r := Request{loader: l, route: route, host: host, asked: target, target: normal, header: http.Header{
+	r := Request{loader: l, route: route, host: host, asked: target, urlForms: route.identify(target), header: http.Header{
 		"User-Agent": {"cocache-loader"}, "Accept": {"*/*"}, "Via": {"1.1 " + l.via}}}
-	if inQuery != noCredential {
+	if r.credential != noCredential {
 		r.audience = unkeyed
 	}
 	r.location, r.located = r.locationDigest(nil, false)
 	return r
-}
-
-// splitKey returns a key's normalized host, and the rest. It reports false if no route could have that key.
-func (l *Loader) splitKey(key string) (host, target string, ok bool) {
-	slash := strings.IndexByte(key, '/')
-	if slash < 0 || slash > 0 && (!l.config.PassHost || key[slash-1] == ':') || strings.Contains(key, "#") {
-		return "", "", false
-	}
-	host, target = NormalHost(key[:slash]), key[slash:]
-	return host, target, isValid(host, target)
 }
 
 // Valid reports whether the request can be forwarded. The key of a valid request is never that of
@@ -132,18 +120,17 @@ func isValid(host, target string) bool {
 }
 
 // Key returns the key of the request's URL.
-func (r *Request) Key() string { return r.host + r.target }
-
-// KeyOf returns the key of another path and query on the same host, which may have another route.
-func (r *Request) KeyOf(target string) string {
-	return r.host + r.loader.routeOf(r.host, target).normalize(target)
-}
+func (r *Request) Key() string { return r.host + r.normal }
 
 // HasBypassCookie reports whether the route sends the request to the origin because of a cookie.
 func (r *Request) HasBypassCookie() bool { return r.cookies.bypass }
 
 // leavesOut reports whether a request that may fill lacks something that the client sent.
 func (r *Request) leavesOut() bool { return r.asked != r.target || r.cookies.leavesOut }
+
+// IsNormal reports whether the key alone stands for the request's URL: the client has spelled it
+// as the key does, and the route leaves nothing out.
+func IsNormal(r *Request) bool { return r.asked == r.normal && !r.leavesOut() }
 
 // Host returns the Host header to forward, or "" for the origin's own.
 func (r *Request) Host() string { return r.host }

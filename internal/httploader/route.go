@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 // Credentials says what a route does with the credentials of a GET or HEAD request.
@@ -119,7 +121,7 @@ type Routes interface {
 // routeOf returns the route whose rules apply to a key.
 func (l *Loader) routeOf(host, target string) *Route {
 	if l.config.Routes != nil {
-		if route := l.config.Routes.Of(host, pathOf(target)); route != nil {
+		if route := l.config.Routes.Of(host, urlnorm.Target(pathOf(target))); route != nil {
 			return route
 		}
 	}

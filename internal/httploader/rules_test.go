@@ -23,7 +23,7 @@ func TestNormalize(t *testing.T) {
 		{only, "/p?x=1&page=2&cat[]=a&Page=3", "/p?page=2&cat[]=a"},
 		{only, "/p?x=1&api_key=k", "/p?x=1&api_key=k"},
 	} {
-		if got := NewRoute(Options{Query: c.rule}, nil).normalize(c.target); got != c.want {
+		if got := NewRoute(Options{Query: c.rule}, nil).identify(c.target).target; got != c.want {
 			t.Errorf("%+v gives %s the form %s, want %s", c.rule, c.target, got, c.want)
 		}
 	}
@@ -34,8 +34,8 @@ func FuzzNormalize(f *testing.F) {
 	f.Add("b=1&utm_id=2&a=3&b=0&c[]=1")
 	route := NewRoute(Options{Query: QueryRule{Ignore: Names{"utm_*"}, Sort: true}}, nil)
 	f.Fuzz(func(t *testing.T, query string) {
-		normal := route.normalize("/p?" + query)
-		if again := route.normalize(normal); again != normal {
+		normal := route.identify("/p?" + query).normal
+		if again := route.identify(normal).normal; again != normal {
 			t.Fatalf("%q becomes %q", normal, again)
 		}
 		want, err := url.ParseQuery(query)
@@ -76,5 +76,19 @@ func TestKeysInLogsHaveNoCredentials(t *testing.T) {
 		if got := l.WithoutCredentials(key); got != want {
 			t.Errorf("%s is logged as %s, want %s", key, got, want)
 		}
+	}
+}
+
+func TestInvalidationsNameWhatRelease040Stores(t *testing.T) {
+	l := New("", nil, Config{})
+	if keys, _, _ := Invalidated(l, "/%7ea"); !reflect.DeepEqual(keys, []string{"/~a", "/%7ea"}) {
+		t.Errorf("the keys are %q", keys)
+	}
+	if prefixes := InvalidatedPrefixes(l, "/%7ea/"); !reflect.DeepEqual(prefixes, []string{"/~a/", "/%7ea/"}) {
+		t.Errorf("the prefixes are %q", prefixes)
+	}
+	keys, _, _ := Invalidated(l, "/a?token=SECRET")
+	if all := append(keys, InvalidatedPrefixes(l, "/a?token=SECRET")...); len(all) != 2 || strings.Contains(all[0]+all[1], "SECRET") {
+		t.Errorf("a credential gives %q", all)
 	}
 }

@@ -51,26 +51,6 @@ func Groups(lines []string) (groups []string, err error) {
 	return groups, err
 }
 
-// Invalidated returns the key and the tags whose invalidation removes a URL in any spelling. A URL
-// without a host stands for all hosts, whose routes may give it different forms.
-func (l *Loader) Invalidated(url string) (key string, tags []string, ok bool) {
-	host, target, ok := l.splitKey(url)
-	if !ok {
-		return "", nil, false
-	}
-	key = host + l.routeOf(host, target).normalize(target)
-	if !l.OnAllHosts(url) {
-		return key, nil, true
-	}
-	tags = []string{pathTag(key)}
-	if l.config.Routes != nil {
-		for _, route := range l.config.Routes.All(pathOf(target)) {
-			tags = append(tags, pathTag(route.normalize(target)))
-		}
-	}
-	return key, asSet(tags), true
-}
-
 // pathTag returns the tag that the entries for a path and query have on all hosts. It uses a digest,
 // because a key may be longer than a tag.
 func pathTag(target string) string { return "cocache-path:" + digestOf([]byte(target)).String() }
@@ -78,10 +58,10 @@ func pathTag(target string) string { return "cocache-path:" + digestOf([]byte(ta
 // WithTags appends the tags that every entry for the request's URL has.
 func (r *Request) WithTags(tags []string) []string {
 	if len(r.route.Tags) > 0 {
-		tags = append(tags, r.route.tagger.TagsOf(pathOf(r.target))...)
+		tags = append(tags, r.route.tagger.TagsOf(pathOf(r.normal))...)
 	}
 	if r.host != "" {
-		tags = append(tags, pathTag(r.target))
+		tags = append(tags, pathTag(r.normal))
 	}
 	return tags
 }

@@ -54,6 +54,8 @@ func (r *Request) Judge(e Entry) Verdict {
 		return Mismatch
 	case r.audience == unkeyed && s.audience == anonymous && !r.route.sharesWithCredentials(e):
 		return Pass
+	case isRedirect(e.Status) && !IsNormal(r): // its Location may repeat the URL, or lead to this very spelling
+		return Pass
 	case !r.fits(e):
 		return Mismatch
 	case e.Flags&flagValidate != 0:
@@ -61,6 +63,8 @@ func (r *Request) Judge(e Entry) Verdict {
 	}
 	return Usable
 }
+
+func isRedirect(status int) bool { return status/100 == 3 }
 
 // MayFill reports whether the origin's response to a request may become an entry. An origin often checks
 // access in one layer and sets Cache-Control in another, so public does not prove that a response is.
@@ -243,11 +247,11 @@ func (r *Request) aliasesOf(name string) (aliases []string) {
 }
 
 // audienceOf returns the audience of a client whose forwarded credentials are in the named headers, or in the query.
-func (r *Request) audienceOf(names []string, inQuery credentialKind) string {
+func (r *Request) audienceOf(names []string) string {
 	switch {
-	case len(names) == 0 && inQuery == noCredential:
+	case len(names) == 0 && r.credential == noCredential:
 		return anonymous
-	case r.route.Credentials != KeyCredentials, inQuery == signature:
+	case r.route.Credentials != KeyCredentials, r.credential == signature:
 		return unkeyed
 	}
 	text := append([]byte(r.Key()), '\n') // so that Redis does not reveal which URLs one user requested

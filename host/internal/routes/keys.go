@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 // urlPattern returns the pattern of the paths for which the route asks its origin. A segment that
@@ -26,7 +27,7 @@ func (r *Route) urlPattern() pattern {
 	parameters, texts := r.pattern.parameters(), strings.Split(r.key.Expand(values)[1:], "/")
 	for i, text := range texts {
 		parts := strings.Split(text, mark)
-		next := segment{literal, unescape(text)}
+		next := segment{literal, urlnorm.Unescape(text)}
 		for n := 1; n < len(parts); n += 2 {
 			next = segment{kind: max(next.kind, r.pattern[parameters[parts[n]]].kind)}
 		}

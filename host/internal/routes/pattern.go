@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 // kind is what a segment of a pattern matches. Each kind matches more than the one before it.
@@ -36,7 +38,7 @@ func parsePattern(path string, whole bool) (pattern, error) {
 		return nil, fmt.Errorf("%q does not start with /", path)
 	case strings.ContainsAny(path, "?#"):
 		return nil, fmt.Errorf("%q has a query or a fragment, but a route matches only the path", path)
-	case strings.Contains(path, "//") || HasDotSegment(unescape(path)):
+	case strings.Contains(path, "//") || hasDotSegment(urlnorm.Unescape(path)):
 		return nil, fmt.Errorf(`%q has an empty, "." or ".." segment; remove it`, path)
 	}
 	var p pattern
@@ -83,29 +85,6 @@ func parseSegment(text string) (segment, error) {
 	return segment{literal, decoded}, nil
 }
 
-// unescape decodes part of a path. The HTTP server has already rejected invalid escapes.
-func unescape(text string) string {
-	if decoded, err := url.PathUnescape(text); err == nil {
-		return decoded
-	}
-	return text
-}
-
-// HasDotSegment reports whether a decoded path has a segment that an origin may read as "." or
-// "..", which would let a request leave its route. Some servers also split at a backslash, or
-// ignore what follows a semicolon.
-func HasDotSegment(path string) bool {
-	if !strings.Contains(path, ".") {
-		return false
-	}
-	for part := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
-		if name, _, _ := strings.Cut(part, ";"); name == "." || name == ".." {
-			return true
-		}
-	}
-	return false
-}
-
 // parameters returns the index of each named segment.
 func (p pattern) parameters() map[string]int {
 	indexes := map[string]int{}
@@ -129,7 +108,7 @@ func (p pattern) matches(path string) bool {
 		}
 		var text string
 		text, rest, more = strings.Cut(rest, "/")
-		if !s.accepts(unescape(text)) {
+		if !s.accepts(urlnorm.Unescape(text)) {
 			return false
 		}
 	}

@@ -1,5 +1,7 @@
 package routes
 
+import "slices"
+
 // Source finds the routes of tenants, which change one tenant at a time and without a reload.
 type Source interface {
 	// Routes returns the routes of the tenant that owns a normalized host or a wildcard, or nil.
@@ -44,6 +46,23 @@ func (r Router) Match(host, path string, anyHost bool) (_ *Route, known bool) {
 		return first(list, path), true
 	}
 	return nil, known
+}
+
+// LeadsOnlyTo reports whether every path of a normalized host reaches the namespace, as its own key.
+func (r Router) LeadsOnlyTo(host, namespace string) bool {
+	for _, name := range [...]string{host, wildcardOf(host), ""} {
+		list := r.Configured.hosts()[name]
+		if list == nil && name != "" && r.Tenants != nil {
+			list = r.Tenants.Routes(name).hosts()[name]
+		}
+		if slices.ContainsFunc(list, func(route *Route) bool { return !route.PassesURLTo(namespace) }) {
+			return false
+		}
+		if slices.ContainsFunc(list, func(route *Route) bool { return (pattern{{kind: remainder}}).within(route.pattern) }) {
+			return true
+		}
+	}
+	return false
 }
 
 func first(list []*Route, path string) *Route {

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 // Spec is a route as users write it.
@@ -130,6 +131,11 @@ func newRoute(spec Spec) (_ *Route, fault *Error) {
 // IsPrefix reports whether the route matches any rest of a path.
 func (r *Route) IsPrefix() bool { return r.pattern[len(r.pattern)-1].kind == remainder }
 
+// PassesURLTo reports whether the route leads to the namespace, and leaves the URL as it is. r may be nil.
+func (r *Route) PassesURLTo(namespace string) bool {
+	return r != nil && r.Namespace == namespace && r.Key == ""
+}
+
 // MaxKeyBytes limits what a key template makes of a path. A namespace has its own limit for what it caches.
 const MaxKeyBytes = 128 << 10
 
@@ -145,7 +151,7 @@ func (r *Route) KeyOf(target string) string {
 		return target
 	}
 	path, _, _ := strings.Cut(target, "?")
-	return r.expand(path, unescape)
+	return r.expand(path, urlnorm.Unescape)
 }
 
 // URLOf is KeyOf for a namespace whose keys are URLs. Parameters stay encoded, and the query is kept.

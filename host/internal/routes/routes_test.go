@@ -137,13 +137,13 @@ func TestRepeatedParameterIsNotExpandedBeyondTheLimits(t *testing.T) {
 	}
 }
 
-func TestHasDotSegment(t *testing.T) {
+func TestHasDoubtfulDots(t *testing.T) {
 	for path, want := range map[string]bool{
-		"/a/../b": true, "/a/..": true, "/./a": true, `/a/..\b`: true, "/a/..;x/b": true,
+		"/a/../b": true, "/a/..": true, "/./a": false, "/%2e/a": true, "/a%2F.": true, "/%/%2e%2E": true, `/a/..\b`: true, "/a/..;x/b": true,
 		"/a.b/...": false, "/.well-known/a..b": false, "/": false,
 	} {
-		if HasDotSegment(path) != want {
-			t.Errorf("HasDotSegment(%q) = %v", path, !want)
+		if HasDoubtfulDots(path) != want {
+			t.Errorf("HasDoubtfulDots(%q) = %v", path, !want)
 		}
 	}
 }

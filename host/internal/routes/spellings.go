@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 var (
@@ -13,7 +15,7 @@ var (
 
 // plainID decodes a parameter, and spells an integer or a UUID as a database prints it.
 func plainID(text string) string {
-	text = unescape(text)
+	text = urlnorm.Unescape(text)
 	if m := integerSpelling.FindStringSubmatch(text); m != nil {
 		return m[1] + m[2]
 	}
@@ -29,6 +31,31 @@ func WithOtherEnd(path string) string {
 		return bare
 	}
 	return path + "/"
+}
+
+// HasDoubtfulDots reports whether an encoded path has a segment that an origin may read as "..", or that
+// only some origins read as ".". It could then leave its route in more ways than OtherSpellings lists.
+func HasDoubtfulDots(path string) bool {
+	for segment := range strings.SplitSeq(path, "/") {
+		if segment != "." && hasDotSegment(urlnorm.Unescape(segment)) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasDotSegment reports whether a decoded path has a segment that an origin may read as "." or "..".
+// Some servers also split at a backslash, or ignore what follows a semicolon.
+func hasDotSegment(path string) bool {
+	if !strings.Contains(path, ".") {
+		return false
+	}
+	for part := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
+		if name, _, _ := strings.Cut(part, ";"); name == "." || name == ".." {
+			return true
+		}
+	}
+	return false
 }
 
 // respellings are the steps that common servers take before they resolve a path.

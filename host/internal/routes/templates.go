@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keytemplate"
+	"github.com/cocache/cocache/internal/urlnorm"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -73,7 +74,7 @@ func (l tagList) TagsOf(path string) (tags []string) {
 	texts := l.pattern.values(make([]string, 0, 8), path)
 	for _, t := range l.templates {
 		// The origin may read 02 as 2, or as a text of its own, so it gets both tags.
-		for _, convert := range [...]func(string) string{unescape, plainID} {
+		for _, convert := range [...]func(string) string{urlnorm.Unescape, plainID} {
 			if tag := t.expand(texts, convert, loader.MaxTagBytes); tag != "" && !slices.Contains(tags, tag) {
 				tags = append(tags, tag)
 			}

@@ -20,16 +20,18 @@ type exchange struct {
 	*gateway
 	request.Frame
 
-	target    string // the path and query as the client sent them
-	route     *routes.Route
-	client    access.Request[*directory.Namespace]
-	namespace *directory.Namespace
-	want      cache.Want // zero unless the request presents a position
-	hidesHost bool       // the route leads to an origin, which gets its own address as Host
-	notCached httploader.Reason
-	uncounted bool   // the response has begun, and is not yet in the namespace's figures
-	brokeOff  bool   // the origin has failed in the middle of the body
-	limit     string // the setting of the limit that has refused the request
+	target     string   // the path and query as the client sent them
+	path       string   // that path without dot segments
+	otherPaths []string // see OtherPaths
+	route      *routes.Route
+	client     access.Request[*directory.Namespace]
+	namespace  *directory.Namespace
+	want       cache.Want // zero unless the request presents a position
+	hidesHost  bool       // the route leads to an origin, which gets its own address as Host
+	notCached  httploader.Reason
+	uncounted  bool   // the response has begun, and is not yet in the namespace's figures
+	brokeOff   bool   // the origin has failed in the middle of the body
+	limit      string // the setting of the limit that has refused the request
 
 	cacheStatus []string
 	bodyBytes   int64

@@ -4,7 +4,7 @@
 // It keeps three rules:
 //
 //   - A request reaches only the namespace of its route. A path that an origin could resolve to
-//     another route's is rejected.
+//     that of another namespace, or of none, is rejected.
 //   - Clients are anonymous, so they cannot force a load, and their errors are redacted.
 //   - No timeout or size limit applies to a request as a whole, because responses may be streams.
 //     A tenant's streams end with their route.

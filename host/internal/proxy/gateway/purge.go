@@ -17,7 +17,10 @@ import (
 	"github.com/cocache/cocache/host/problem"
 )
 
-const methodPurge = "PURGE"
+const (
+	methodPurge = "PURGE"
+	purgeSyntax = "; PURGE accepts an exact URL, or a prefix that ends in .* or *"
+)
 
 func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
 	client, isProxy := x.nearestClient() // a proxy within an allowed network would admit everybody
@@ -25,12 +28,16 @@ func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
 		return &problem.Problem{Status: http.StatusForbidden, Code: "purge-forbidden",
 			Detail: "the route's purge list does not have this client's address; behind a load balancer, listen.proxy.trusted-proxies must list that"}
 	}
-	target, isPrefix, err := parsePurge(x.route.URLOf(x.target), x.Request.Header)
-	if err == nil && !isPrefix && strings.HasSuffix(x.target, "*") {
+	if err := checkPurgeHeaders(x.Request.Header); err != nil {
+		return problem.InvalidRequest(err.Error() + purgeSyntax)
+	}
+	method := purgeMethod(x.Request.Header)
+	target, isPrefix, err := parsePurge(x.originTarget(), method)
+	if err == nil && !isPrefix && method != "exact" && strings.HasSuffix(x.target, "*") {
 		err = errPrefixWithinKey
 	}
-	if err != nil {
-		return problem.InvalidRequest(err.Error() + "; PURGE accepts an exact URL, or a prefix that ends in .* or *")
+	if err != nil { // MediaWiki leaves * and $ in its URLs unescaped, and ignores the response
+		target, isPrefix = x.originTarget(), false
 	}
 	ctx, status := x.Request.Context(), http.StatusOK
 	for _, outcome := range proxy.Purge(ctx, x.route.Rules, x.purgedHosts(), target, isPrefix) {
@@ -40,6 +47,9 @@ func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
 		if outcome.Queued {
 			status = http.StatusAccepted
 		}
+	}
+	if err != nil {
+		return problem.InvalidRequest(err.Error() + ", so only the exact URL was invalidated" + purgeSyntax)
 	}
 	x.setHeader("Cache-Control", "no-store")
 	x.WriteHeader(status)
@@ -76,26 +86,34 @@ func selectsEntries(header string) bool {
 		has("tag tags") && (len(words) == 1 || has("cache purge ban invalidate invalidation surrogate varnish vc magento"))
 }
 
-// parsePurge returns the URL or the prefix that a request names. It fails for any other pattern,
-// because success would hide that nothing was invalidated.
-func parsePurge(target string, h http.Header) (_ string, isPrefix bool, _ error) {
+func purgeMethod(h http.Header) string {
+	return strings.ToLower(cmp.Or(h.Get("X-Purge-Method"), h.Get("X-Vc-Purge-Method")))
+}
+
+// checkPurgeHeaders refuses a request whose URL is not what it means to invalidate.
+func checkPurgeHeaders(h http.Header) error {
 	for name := range h {
 		if selectsEntries(name) {
-			return "", false, fmt.Errorf("the header %.64q is not supported", name)
+			return fmt.Errorf("the header %.64q is not supported", name)
 		}
 	}
-	method := strings.ToLower(cmp.Or(h.Get("X-Purge-Method"), h.Get("X-Vc-Purge-Method")))
-	if !slices.Contains([]string{"", "default", "exact", "regex"}, method) {
-		return "", false, fmt.Errorf("the purge method %.64q is not supported", method)
+	if method := purgeMethod(h); !slices.Contains([]string{"", "default", "exact", "regex"}, method) {
+		return fmt.Errorf("the purge method %.64q is not supported", method)
+	}
+	return nil
+}
+
+// parsePurge returns the URL or the prefix that a request names. It fails for any other pattern,
+// because success would hide that its URLs were not invalidated.
+func parsePurge(target, method string) (_ string, isPrefix bool, _ error) {
+	if method == "exact" {
+		return target, false, nil
 	}
 	prefix, isRegex := strings.CutSuffix(target, ".*")
 	if !isRegex && method != "regex" {
 		prefix, isPrefix = strings.CutSuffix(target, "*")
-		if strings.Contains(pathOf(prefix), "*") {
-			return "", false, errors.New("a * is supported only at the end")
-		}
-		if method != "exact" && patternSyntax.MatchString(prefix) {
-			return "", false, errors.New("the URL looks like a regular expression; if it is none, send X-Purge-Method: exact")
+		if strings.Contains(pathOf(prefix), "*") || patternSyntax.MatchString(prefix) {
+			return "", false, errors.New("the URL looks like a pattern and the request lacks X-Purge-Method: exact")
 		}
 		return prefix, isPrefix, nil
 	}

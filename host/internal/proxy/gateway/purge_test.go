@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 	"testing"
@@ -36,6 +37,7 @@ func TestParsePurge(t *testing.T) {
 		{"/p$", ""}:                                 "error",
 		{"/p?a=.*&b=1", ""}:                         "error",
 		{"/p/(a|b)", "X-Purge-Method: exact"}:       "/p/(a|b)",
+		{"/M*A*S*H*", "X-Purge-Method: exact"}:      "/M*A*S*H*",
 		{"/Dr.+Dre/Go_(game)/[id].js?a[]=b|c", ""}:  "/Dr.+Dre/Go_(game)/[id].js?a[]=b|c",
 		{"/", "Surrogate-Key: a"}:                   "error",
 	} {
@@ -43,8 +45,8 @@ func TestParsePurge(t *testing.T) {
 		if name, value, ok := strings.Cut(request[1], ": "); ok {
 			h.Set(name, value)
 		}
-		got, isPrefix, err := parsePurge(request[0], h)
-		if err != nil {
+		got, isPrefix, err := parsePurge(request[0], purgeMethod(h))
+		if err = cmp.Or(checkPurgeHeaders(h), err); err != nil {
 			got = "error"
 		} else if isPrefix {
 			got = "prefix " + got
@@ -59,8 +61,8 @@ func TestParsePurge(t *testing.T) {
 func FuzzPurge(f *testing.F) {
 	f.Add(`/a\.b/.*`, "regex")
 	f.Fuzz(func(t *testing.T, target, method string) {
-		got, isPrefix, err := parsePurge(target, http.Header{"X-Purge-Method": {method}})
-		if err == nil && (!isPrefix && got != target || strings.Contains(pathOf(got), "*")) {
+		got, isPrefix, err := parsePurge(target, method)
+		if err == nil && (!isPrefix && got != target || isPrefix && strings.Contains(pathOf(got), "*")) {
 			t.Fatalf("got %q, as a prefix: %t", got, isPrefix)
 		}
 	})

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"strings"
 
@@ -47,48 +46,6 @@ func dropUpgradeOffers(h http.Header) {
 	}
 }
 
-func (x *exchange) findRoute() *problem.Problem {
-	x.target = x.Request.RequestURI
-	if !strings.HasPrefix(x.target, "/") { // an absolute URL, "*" or CONNECT
-		x.target = x.Request.URL.RequestURI()
-	}
-	path := pathOf(x.target)
-	switch {
-	case x.Request.Method == http.MethodConnect || !strings.HasPrefix(path, "/") || strings.Contains(x.target, "#"):
-		return problem.InvalidRequest("the request target must be a path with an optional query")
-	case routes.HasDotSegment(x.Request.URL.Path):
-		return problem.InvalidRequest(`the path must not have a "." or ".." segment, not even between encoded slashes`)
-	}
-	var known bool
-	x.route, known = x.match(path)
-	switch {
-	case !known:
-		return &problem.Problem{Status: http.StatusMisdirectedRequest, Code: "misdirected-host",
-			Detail: "no route serves this host; name it in a route or, for routes without a host, in listen.proxy.hosts"}
-	case x.route == nil:
-		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no route matches this path"}
-	case !x.route.KeyFits(path):
-		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-key",
-			Detail: fmt.Sprintf("invalid key: the route's key for this path exceeds the limit of %d bytes", routes.MaxKeyBytes)}
-	}
-	return nil
-}
-
-func (x *exchange) match(path string) (_ *routes.Route, known bool) {
-	return x.Router.Match(routes.NormalizeHost(x.Request.Host), path, x.guard.AllowsHost(x.Request.Host))
-}
-
-// leavesRoute reports whether an origin may resolve the path to one that has another route, or none.
-func (x *exchange) leavesRoute() bool {
-	path := pathOf(x.target)
-	for _, spelling := range routes.OtherSpellings(path) {
-		if route, _ := x.match(spelling); route != x.route {
-			return true
-		}
-	}
-	return false
-}
-
 // acquire opens the route's namespace and applies its tenant's limits. The route is the permission, so
 // the client is authenticated as in a service without tokens.
 func (x *exchange) acquire() (refused *problem.Problem) {
@@ -114,19 +71,22 @@ func (x *exchange) acquire() (refused *problem.Problem) {
 // serveNamespace answers from the acquired namespace.
 func (x *exchange) serveNamespace() *problem.Problem {
 	if proxy := httpcache.Of(x.namespace); proxy != nil {
-		if x.leavesRoute() {
-			return problem.InvalidRequest("the path belongs to another route, or to none, once its slashes are decoded and merged and its ;parameters are removed")
+		if refused := x.checkSpellings(); refused != nil {
+			return refused
 		}
 		if x.Request.Method == methodPurge && len(x.route.HTTP.Purge) > 0 {
 			return x.servePurge(proxy)
 		}
 		x.hidesHost = !x.route.HTTP.PassHost
-		return proxy.Serve(x, x.Request, x.route.URLOf(x.target), x.route.Rules, x.want)
+		return proxy.Serve(x, x.Request, x.originTarget(), x.route.Rules, x.want)
+	}
+	if x.otherPaths != nil { // a loader may put its key into a URL
+		return refuseDots()
 	}
 	if x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead {
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: "this route is read-only; use GET or HEAD", Allow: "GET, HEAD"}
 	}
-	key := x.route.KeyOf(x.target)
+	key := x.route.KeyOf(x.routedTarget())
 	if x.namespace.Sets != nil {
 		return x.serveSet(key)
 	}
@@ -135,15 +95,14 @@ func (x *exchange) serveNamespace() *problem.Problem {
 
 // InvalidatedTags implements httpcache.Client. A write to /products/2/ may change what /products/{id} serves.
 func (x *exchange) InvalidatedTags() []string {
-	path := pathOf(x.target)
-	tags, other := x.route.InvalidatedTags(path), routes.WithOtherEnd(path)
+	tags, other := x.route.InvalidatedTags(x.path), routes.WithOtherEnd(x.path)
 	if route, _ := x.match(other); route != nil && !route.IsPrefix() && route.Namespace == x.route.Namespace {
 		tags = append(tags, route.InvalidatedTags(other)...)
 	}
+	for _, path := range x.otherPaths {
+		if route, _ := x.match(path); route != nil && route != x.route {
+			tags = append(tags, route.InvalidatedTags(path)...)
+		}
+	}
 	return tags
-}
-
-func pathOf(target string) string {
-	path, _, _ := strings.Cut(target, "?")
-	return path
 }

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -26,7 +25,7 @@ func (x *exchange) WatchStream(end func()) (stop func()) {
 		return func() {}
 	}
 	router, namespaces, host := x.Router, x.Namespaces, routes.NormalizeHost(x.Request.Host)
-	path, _, _ := strings.Cut(x.target, "?")
+	path := x.path
 	response := http.NewResponseController(x.Unwrap())
 	var mu sync.Mutex
 	var stopped bool // guarded by mu; the response must not be touched afterwards

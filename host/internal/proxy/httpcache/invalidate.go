@@ -10,6 +10,8 @@ import (
 
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/runtime/cache"
 )
 
 func isSafe(method string) bool {
@@ -40,7 +42,7 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 		keys, tags, collections = x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(status)
 		for _, ref := range slices.Concat(resp.Header["Location"], resp.Header["Content-Location"]) {
 			if target, ok := resolve(x.r.Host, x.target, ref); ok {
-				keys = append(keys, x.request.KeyOf(target))
+				keys = append(keys, x.urlOf(target))
 			}
 		}
 	}
@@ -55,23 +57,29 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 // only options or a signature, as in S3, and readers omit it. In a POST to "/" it usually selects an
 // action instead, and such requests must not keep the home page out of the cache.
 func (x *exchange) writtenKeys() []string {
-	keys := []string{x.request.Key()}
+	keys := []string{x.request.Key(), x.urlOf(x.target)}
+	for _, path := range x.w.OtherPaths() {
+		keys = append(keys, x.urlOf(path))
+	}
 	path, _, hasQuery := strings.Cut(x.target, "?")
 	if hasQuery && (x.r.Method != http.MethodPost || path != "/") {
-		keys = append(keys, x.request.KeyOf(path))
+		keys = append(keys, x.urlOf(path))
 	}
 	if bare := strings.TrimRight(path, "/"); bare != path && bare != "" { // many origins ignore a final slash
-		keys = append(keys, x.request.KeyOf(bare))
+		keys = append(keys, x.urlOf(bare))
 	}
 	if target, ok := x.destination(); ok {
-		keys = append(keys, x.request.KeyOf(target))
+		keys = append(keys, x.urlOf(target))
 	}
 	return keys
 }
 
+// urlOf returns a path and query of the request's host, as an invalidation names it.
+func (x *exchange) urlOf(target string) string { return x.request.Host() + target }
+
 // resolve returns the path and query of a reference in the response for target, if it is on the same host.
 func resolve(host, target, ref string) (string, bool) {
-	base, err := url.ParseRequestURI(target)
+	base, err := url.ParseRequestURI(urlnorm.Target(target))
 	if err != nil {
 		return "", false
 	}
@@ -91,11 +99,12 @@ func (p *Proxy) invalidate(ctx context.Context, keys, tags, collections []string
 			keys = append(keys, key)
 		}
 	}
-	isTooLong := func(key string) bool { return len(key) > p.policy.Limits.MaxKeyBytes }
-	keys, prefixes = slices.DeleteFunc(slices.Compact(keys), isTooLong), slices.DeleteFunc(prefixes, isTooLong)
+	keys = slices.Compact(keys)
 	var errs []error
 	for _, outcome := range slices.Concat(p.URLs().InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, tags), p.InvalidatePrefixes(ctx, prefixes)) {
-		errs = append(errs, outcome.Err)
+		if invalid, ok := errors.AsType[*cache.InvalidError](outcome.Err); !ok || invalid.Limit == "" { // no entry's key is too long
+			errs = append(errs, outcome.Err)
+		}
 	}
 	p.warn(errors.Join(errs...))
 }

@@ -36,7 +36,7 @@ type match struct {
 }
 
 // passReason returns why the entry that was found last does not answer the request.
-func (m *match) passReason() httploader.Reason {
+func (m *match) passReason(r *httploader.Request) httploader.Reason {
 	switch {
 	case m.readOnly:
 		return httploader.ReasonCredentials
@@ -46,6 +46,8 @@ func (m *match) passReason() httploader.Reason {
 		return httploader.ReasonTooManyVariants
 	case m.found.Kind != cache.Value:
 		return httploader.ReasonPassMarker
+	case m.entry.Reason() == httploader.Cacheable && m.entry.Status/100 == 3 && !httploader.IsNormal(r):
+		return httploader.ReasonOwnRequest
 	}
 	return m.entry.PassReason()
 }

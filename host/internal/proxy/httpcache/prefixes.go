@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -12,24 +13,24 @@ func (p *Proxy) InvalidatePrefixes(ctx context.Context, prefixes []string) []cac
 	return p.URLs().InvalidatePrefixes(ctx, prefixes)
 }
 
-// InvalidatePrefixes accepts any spelling of a host, and invalidates a path without a host on all
+// InvalidatePrefixes accepts any spelling of a URL, and invalidates a path without a host on all
 // hosts. A path and a question mark stand for that path with any query, or none.
 // It refuses a prefix that no URL could have, because success would hide the mistake.
 func (u URLs) InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation {
 	outcomes := make([]cache.Invalidation, len(prefixes))
 	var ofKeys, ofPaths, withoutQuery batch
 	for i, prefix := range prefixes {
-		normal, ok := u.loader.NormalPrefix(prefix)
-		if path, query, hasQuery := strings.Cut(normal, "?"); ok && hasQuery && query == "" {
-			withoutQuery.add(i, path)
-		}
+		forms := httploader.InvalidatedPrefixes(u.loader, prefix)
 		switch {
-		case !ok:
+		case forms == nil:
 			outcomes[i].Err = &cache.InvalidError{What: "prefix", Text: u.loader.PrefixSyntax()}
-		case u.loader.OnAllHosts(normal):
-			ofPaths.add(i, normal)
+		case u.loader.OnAllHosts(prefix):
+			ofPaths.add(i, u.withoutLongAliases(forms)...)
 		default:
-			ofKeys.add(i, normal)
+			ofKeys.add(i, u.withoutLongAliases(forms)...)
+		}
+		if path, query, hasQuery := strings.Cut(prefix, "?"); forms != nil && hasQuery && query == "" {
+			withoutQuery.add(i, path)
 		}
 	}
 	ofKeys.send(ctx, u.Cache.InvalidatePrefixes, outcomes)

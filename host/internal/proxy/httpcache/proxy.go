@@ -91,6 +91,8 @@ type Client interface {
 	LoadContext() context.Context
 	// RouteName returns the host and path of the request's route, for messages.
 	RouteName() string
+	// OtherPaths returns the paths for which an origin may take the request's, if their rules may differ.
+	OtherPaths() []string
 	// InvalidatedTags returns the tags that the route invalidates if the request is a write.
 	InvalidatedTags() []string
 	// WatchStream is called when a response of unknown length or an upgrade begins. The listener may
@@ -169,6 +171,8 @@ func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
 	switch {
 	case x.request.HasBypassCookie():
 		return httploader.ReasonBypassCookie
+	case x.w.OtherPaths() != nil:
+		return httploader.ReasonAmbiguousPath
 	case x.r.ContentLength != 0:
 		return httploader.ReasonRequestBody
 	case slices.ContainsFunc(h["Accept"], func(line string) bool { return strings.Contains(strings.ToLower(line), "text/event-stream") }):
@@ -234,7 +238,7 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 		defer m.release()
 		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error { return x.validate(ctx, &m) })
 	}
-	return x.pass(ctx, m.passReason())
+	return x.pass(ctx, m.passReason(&x.request))
 }
 
 // serveUsable answers a request from the entry that suits it.

@@ -7,7 +7,6 @@ package httpcache
 
 import (
 	"context"
-	"slices"
 	"time"
 	"unsafe"
 
@@ -32,12 +31,6 @@ func (p *Proxy) Peek(ctx context.Context, key string) (cache.Lookup, error) {
 func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 	ctx, end := buffers.EnsureHolder(ctx)
 	defer end()
-	keys = slices.Clone(keys)
-	for i, key := range keys {
-		if r, ok := p.loader.PlainRequest(key); ok {
-			keys[i] = r.Key()
-		}
-	}
 	items, states := p.readTogether(ctx, keys)
 	room := p.policy.Limits.MaxBatchBytes
 	for i, key := range keys {
@@ -72,16 +65,24 @@ const (
 
 // readTogether returns the results that answer a plain GET and have room. It leaves the other items empty.
 func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.Item, states []itemState) {
-	batch, finish := httploader.NewBatch(ctx)
+	items, states = make([]cache.Item, len(keys)), make([]itemState, len(keys))
+	var together batch
+	for i, key := range keys {
+		// The load of a batch has only the key, and would ask the origin for that.
+		if r, ok := p.loader.PlainRequest(key); !ok || httploader.IsNormal(&r) && r.IsAnonymous() {
+			together.add(i, p.NormalKey(key))
+		}
+	}
+	batchCtx, finish := httploader.NewBatch(ctx)
 	defer finish()
 	began := time.Now()
-	items, states = p.cache.GetAll(batch, keys), make([]itemState, len(keys))
-	for i, key := range keys {
-		m := match{key: key, found: items[i].Lookup}
+	for n, item := range p.cache.GetAll(batchCtx, together.names) {
+		i := together.indexes[n]
+		m := match{key: together.names[n], found: item.Lookup}
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
-		r, ok := p.loader.PlainRequest(key)
+		r, ok := p.loader.PlainRequest(m.key)
 		switch {
-		case items[i].Err != nil:
+		case item.Err != nil:
 			states[i] = itemFound
 		case !ok || r.Judge(m.entry) != httploader.Usable:
 		case p.joinedTooLate(&r, &m.found, began):
@@ -89,10 +90,9 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 		case p.holdForReader(ctx, &m, new(buffers.Room)):
 			states[i] = itemFound
 		}
-		if states[i] != itemFound {
-			m.drop()
+		if states[i] == itemFound {
+			items[i] = cache.Item{Lookup: m.found, Err: item.Err}
 		}
-		items[i].Lookup = m.found
 	}
 	return items, states
 }

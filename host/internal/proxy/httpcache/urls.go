@@ -16,6 +16,9 @@ func (p *Proxy) InvalidateAll(ctx context.Context, keys []string) []cache.Invali
 	return p.URLs().InvalidateAll(ctx, keys)
 }
 
+// NormalKey serves request.StoredKey.
+func (p *Proxy) NormalKey(url string) string { return p.URLs().NormalKey(url) }
+
 // Put implements directory.Cache.
 func (p *Proxy) Put(ctx context.Context, key string, value []byte, o cache.PutOptions) error {
 	put := p.normalPut(cache.Put{Key: key, Value: value, PutOptions: o})
@@ -78,8 +81,8 @@ func (u URLs) InvalidateAll(ctx context.Context, urls []string) []cache.Invalida
 	outcomes := make([]cache.Invalidation, len(urls))
 	var keys, tags batch
 	for i, url := range urls {
-		if key, ofURL, ok := u.loader.Invalidated(url); ok {
-			keys.add(i, key)
+		if ofKeys, ofURL, ok := httploader.Invalidated(u.loader, url); ok {
+			keys.add(i, u.withoutLongAliases(ofKeys)...)
 			tags.add(i, ofURL...)
 		} else {
 			outcomes[i].Err = &cache.InvalidError{What: "key", Text: u.loader.KeySyntax()}
@@ -88,6 +91,12 @@ func (u URLs) InvalidateAll(ctx context.Context, urls []string) []cache.Invalida
 	keys.send(ctx, u.Cache.InvalidateAll, outcomes)
 	tags.send(ctx, u.InvalidateTags, outcomes)
 	return outcomes
+}
+
+// withoutLongAliases drops the forms that are too long for a key, except the first, whose error the caller gets.
+func (u URLs) withoutLongAliases(forms []string) []string {
+	limit := u.Policy().Limits.MaxKeyBytes
+	return append(forms[:1], slices.DeleteFunc(forms[1:], func(form string) bool { return len(form) > limit })...)
 }
 
 // batch is what some of a call's items need invalidated, with the items' indexes in the call.

@@ -36,7 +36,7 @@ func (x *exchange) writtenCollections(status int) (keys []string) {
 	}
 	add := func(target string) {
 		path, _, _ := strings.Cut(target, "?")
-		keys = append(keys, strings.TrimSuffix(x.request.KeyOf(path), "/"))
+		keys = append(keys, strings.TrimSuffix(x.urlOf(path), "/"))
 	}
 	if x.r.Method == "MOVE" || x.deletesCollection() { // a MOVE need not show whether its source is a file
 		add(x.target)

@@ -57,6 +57,17 @@ func (c changes) add(namespace string, in invalidation.Invalidation) {
 	}
 }
 
+// addRow adds the invalidations of a rule for the values of its template's columns.
+func (c changes) addRow(rule *Rule, values [][]byte) {
+	if rule.Keys == AnyKeys || rule.Kind == invalidation.KindTag {
+		c.add(rule.Namespace, rule.invalidationOf(values))
+		return
+	}
+	for _, spelled := range rule.spellInURL(values) {
+		c.add(rule.Namespace, rule.invalidationOf(spelled))
+	}
+}
+
 func (c changes) sweep(namespace, reason string) {
 	set := c.of(namespace)
 	set.Add(invalidation.Everything.Invalidation())

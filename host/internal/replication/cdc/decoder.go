@@ -178,12 +178,12 @@ func (d *decoder) addRow(b binding, row, old *pglogrepl.TupleData) {
 			return
 		}
 	}
-	d.open.changes.add(b.Namespace, b.invalidationOf(values))
+	d.open.changes.addRow(b.Rule, values)
 	if len(b.padded) > 0 { // queries return char(n) with its padding, but applications omit it
 		for _, i := range b.padded {
 			values[i] = bytes.TrimRight(values[i], " ")
 		}
-		d.open.changes.add(b.Namespace, b.invalidationOf(values))
+		d.open.changes.addRow(b.Rule, values)
 	}
 }
 

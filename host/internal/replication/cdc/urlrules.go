@@ -1,11 +1,41 @@
 package cdc
 
 import (
+	"bytes"
 	"fmt"
+	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/internal/invalidation"
 )
+
+// urlSpellings are the ways in which applications put a value into a URL. The first takes the value for
+// a part of a URL, such as a path, and encodes only what no key can have.
+var urlSpellings = [...]func(string) string{
+	strings.NewReplacer(" ", "%20", "#", "%23").Replace,
+	func(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") },
+	url.QueryEscape,
+}
+
+// spellInURL returns the distinct spellings of a row's values. A value that starts the template is
+// a host or a path, and so is not encoded as a whole.
+func (r *Rule) spellInURL(values [][]byte) (all [][][]byte) {
+	literals := r.Template.Expand(slices.Repeat([][]byte{{0}}, len(values)))
+	for _, spell := range urlSpellings {
+		spelled := make([][]byte, len(values))
+		for i, value := range values {
+			spelled[i] = []byte(spell(string(value)))
+		}
+		if len(all) > 0 && strings.HasPrefix(literals, "\x00") {
+			spelled[0] = all[0][0]
+		}
+		if len(all) == 0 || !slices.EqualFunc(spelled, all[len(all)-1], bytes.Equal) {
+			all = append(all, spelled)
+		}
+	}
+	return all
+}
 
 // unmatchedURL returns why a rule for a namespace whose keys are URLs matches none, or "" if it may.
 func (t table) unmatchedURL(rule *Rule) string {

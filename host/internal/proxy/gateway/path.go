@@ -1,0 +1,93 @@
+package gateway
+
+// This file finds a request's route, and keeps the request from reaching more than that route serves.
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/urlnorm"
+)
+
+func (x *exchange) findRoute() *problem.Problem {
+	x.target = x.Request.RequestURI
+	if !strings.HasPrefix(x.target, "/") { // an absolute URL, "*" or CONNECT
+		x.target = x.Request.URL.RequestURI()
+	}
+	sent := pathOf(x.target)
+	if x.Request.Method == http.MethodConnect || !strings.HasPrefix(sent, "/") || strings.Contains(x.target, "#") {
+		return problem.InvalidRequest("the request target must be a path with an optional query")
+	}
+	x.path = urlnorm.ResolveDots(sent)
+	route, known := x.match(x.path)
+	if strings.Contains(x.Request.URL.Path, ".") && routes.HasDoubtfulDots(sent) {
+		if route == nil || !x.Router.LeadsOnlyTo(routes.NormalizeHost(x.Request.Host), route.Namespace) {
+			return refuseDots()
+		}
+		x.otherPaths = []string{urlnorm.Target(sent)}
+	}
+	x.route = route
+	switch {
+	case !known:
+		return &problem.Problem{Status: http.StatusMisdirectedRequest, Code: "misdirected-host",
+			Detail: "no route serves this host; name it in a route or, for routes without a host, in listen.proxy.hosts"}
+	case route == nil:
+		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "no route matches this path"}
+	case !route.KeyFits(x.path):
+		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-key",
+			Detail: fmt.Sprintf("invalid key: the route's key for this path exceeds the limit of %d bytes", routes.MaxKeyBytes)}
+	}
+	return nil
+}
+
+func refuseDots() *problem.Problem {
+	return problem.InvalidRequest(`the path must not have a ".." segment or an encoded "." segment, not even between encoded slashes`)
+}
+
+func (x *exchange) match(path string) (_ *routes.Route, known bool) {
+	return x.Router.Match(routes.NormalizeHost(x.Request.Host), path, x.guard.AllowsHost(x.Request.Host))
+}
+
+// checkSpellings looks for paths of other routes to which an origin may resolve the request's. It refuses
+// the request unless those routes would send it to the same origin.
+func (x *exchange) checkSpellings() *problem.Problem {
+	for _, spelling := range routes.OtherSpellings(x.path) {
+		spelling = urlnorm.Target(spelling)
+		switch route, _ := x.match(spelling); {
+		case route == x.route:
+		case route.PassesURLTo(x.route.Namespace) && x.route.Key == "":
+			x.otherPaths = append(x.otherPaths, spelling)
+		default:
+			return problem.InvalidRequest("the path belongs to another route, or to none, " +
+				"once its slashes are decoded and merged and its ;parameters are removed")
+		}
+	}
+	return nil
+}
+
+// OtherPaths implements httpcache.Client.
+func (x *exchange) OtherPaths() []string { return x.otherPaths }
+
+// routedTarget returns the path that has selected the route, and the query.
+func (x *exchange) routedTarget() string {
+	if sent := pathOf(x.target); sent != x.path {
+		return x.path + x.target[len(sent):]
+	}
+	return x.target
+}
+
+// originTarget returns the path and query to ask the origin for.
+func (x *exchange) originTarget() string {
+	if x.route.Key == "" {
+		return x.target
+	}
+	return x.route.URLOf(x.routedTarget())
+}
+
+func pathOf(target string) string {
+	path, _, _ := strings.Cut(target, "?")
+	return path
+}

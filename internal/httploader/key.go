@@ -1,0 +1,105 @@
+package httploader
+
+// This file gives a URL its key. Every reader and every invalidation gets it from Route.identify.
+
+import (
+	"strings"
+
+	"github.com/cocache/cocache/internal/urlnorm"
+)
+
+// urlForms are the forms of one path and query.
+type urlForms struct {
+	// target is what a request that may fill asks for: the URL as it was spelled, after the query rule.
+	target string
+	// normal is what the key has. It is the same for equivalent spellings, and has no credential.
+	normal     string
+	credential credentialKind // the highest in the query
+}
+
+// identify applies no query rule to a query with a credential, because a signature may cover all of it.
+func (r *Route) identify(target string) urlForms {
+	if kind := credentialParameterOf(target, r.CredentialParameters); kind != noCredential {
+		return urlForms{target, maskCredentials(urlnorm.Target(target), r.CredentialParameters), kind}
+	}
+	if r.Query.isSet() {
+		target = r.Query.apply(target)
+	}
+	return urlForms{target: target, normal: urlnorm.Target(target)}
+}
+
+// isRespelled reports whether an origin could answer target and normal differently. The letter case of
+// an escape does not count. Other spellings are variants, or a 404 for /%61pp.js could replace /app.js.
+func (u urlForms) isRespelled() bool {
+	return u.target != u.normal && !strings.EqualFold(u.target, u.normal)
+}
+
+// stored returns the forms that keys have. Release 0.4.0 stores a URL as it was spelled, and may share the Redis.
+func (u urlForms) stored() []string {
+	if u.target == u.normal || u.credential != noCredential {
+		return []string{u.normal}
+	}
+	return []string{u.normal, u.target}
+}
+
+// splitKey returns a key's normalized host, and the rest as a client would send it. It reports false
+// if no route could have that key.
+func (l *Loader) splitKey(key string) (host, target string, ok bool) {
+	slash := strings.IndexByte(key, '/')
+	if slash < 0 || slash > 0 && (!l.config.PassHost || key[slash-1] == ':') || strings.Contains(key, "#") {
+		return "", "", false
+	}
+	host, target = NormalHost(key[:slash]), urlnorm.Sendable(key[slash:])
+	return host, target, isValid(host, target)
+}
+
+// Invalidated returns the keys and the tags whose invalidation removes a URL in any spelling. The first
+// key is the URL's own. A URL without a host stands for all hosts, whose routes may give it different forms.
+func Invalidated(l *Loader, url string) (keys, tags []string, ok bool) {
+	host, target, ok := l.splitKey(url)
+	if !ok {
+		return nil, nil, false
+	}
+	routes := []*Route{l.routeOf(host, target)}
+	for _, form := range routes[0].identify(target).stored() {
+		keys = append(keys, host+form)
+	}
+	if !l.OnAllHosts(url) {
+		return keys, nil, true
+	}
+	if l.config.Routes != nil {
+		routes = append(routes, l.config.Routes.All(urlnorm.Target(pathOf(target)))...)
+	}
+	for _, route := range routes {
+		for _, form := range route.identify(target).stored() {
+			tags = append(tags, pathTag(form))
+		}
+	}
+	return keys, asSet(tags), true
+}
+
+// InvalidatedPrefixes returns the key prefixes that cover the URLs with a prefix, in any spelling. The
+// first is the normal one. It returns nil if no URL's key can start with the prefix.
+func InvalidatedPrefixes(l *Loader, prefix string) []string {
+	complete := prefix
+	if !strings.Contains(prefix, "/") { // it ends within the host
+		complete += "/"
+	}
+	host, target, ok := l.splitKey(complete)
+	switch {
+	case !ok:
+		return nil
+	case complete != prefix:
+		return []string{host}
+	}
+	forms := urlForms{target: target, normal: urlnorm.Prefix(target)}
+	for at, kind := range credentialValues(forms.normal, l.routeOf(host, target).CredentialParameters) {
+		forms = urlForms{normal: forms.normal[:at.start], credential: kind} // keys have a digest from here on
+		break
+	}
+	prefixes := forms.stored()
+	for i := range prefixes {
+		prefixes[i] = host + prefixes[i]
+	}
+	return prefixes
+}
