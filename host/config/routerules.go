@@ -37,6 +37,12 @@ func httpRouteFields(o *httploader.Options) field.Section {
 		{Name: "cookies", Doc: "what cookies mean; a name may end in *, and other cookies count as credentials", Value: cookiesValue(&o.Cookies)},
 		{Name: "vary", Doc: "request headers that select a response although its Vary header omits them", Example: "X-Api-Version",
 			Value: ruleList(&o.Vary, field.Texts(&o.Vary, field.AnyText, varyName))},
+		{Name: "implied-vary", Doc: "give each Accept, Accept-Language and Origin its own entry if the origin states no lifetime; " +
+			"with false, a request that may fill lacks these headers", Example: "false", Value: negatedSwitch(&o.NoImpliedVary)},
+		{Name: "bypass-headers", Doc: "request headers with which a request always goes to the origin", Example: "X-Preview",
+			Value: ruleList(&o.BypassHeaders, field.Texts(&o.BypassHeaders, field.AnyText, bypassName))},
+		{Name: "drop-set-cookie", Doc: "remove Set-Cookie from the route's responses, so that they can be cached", Example: "true",
+			Value: field.Unless(&o.DropSetCookie, field.Switch(&o.DropSetCookie))},
 		{Name: "purge", Doc: "networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)", Example: "10.0.0.0/8",
 			Value: purgeValue(&o.Purge)},
 		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them",
@@ -54,6 +60,12 @@ func httpRouteFields(o *httploader.Options) field.Section {
 		{Name: "client-reload", Doc: "let a request with Cache-Control: no-cache, max-age=0 or no-store reach the origin", Example: "true",
 			Value: field.Unless(&o.ClientReload, field.Switch(&o.ClientReload))},
 	}
+}
+
+// negatedSwitch is a field that is true by default, and sets off if it is false.
+func negatedSwitch(off *bool) field.Value {
+	on := !*off
+	return field.Switch(&on).Then(func(*field.Reader, *document.Node) { *off = !on }).When(*off)
 }
 
 // ruleList makes the list v, which reads into dst, optional and bounded.
@@ -108,6 +120,17 @@ func varyName(text string) (string, error) {
 		return "", errors.New("the origin gets the client's Host only with pass-host: true, which also gives each host its own entries")
 	case name == "Cookie":
 		return "", errors.New("name the cookies that select a response in cookies.key")
+	default:
+		return name, err
+	}
+}
+
+func bypassName(text string) (string, error) {
+	switch name, err := headerName(text); {
+	case strings.Contains(name, "*"):
+		return "", fmt.Errorf("%q is a pattern; name each header", text)
+	case err == nil && !httploader.IsEndToEnd(name):
+		return "", fmt.Errorf("%s belongs to the connection or the message, and cannot select requests", name)
 	default:
 		return name, err
 	}

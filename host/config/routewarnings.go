@@ -49,7 +49,8 @@ func (r *reader) warnOmittedRules(n *document.Node, list []Route) {
 		}
 		var omitted, empty []string
 		for _, rule := range [...]struct{ name, none string }{
-			{"query", "{}"}, {"cookies", "{}"}, {"vary", "[]"}, {"credential-headers", "[]"}, {"credential-parameters", "[]"},
+			{"query", "{}"}, {"cookies", "{}"}, {"vary", "[]"}, {"bypass-headers", "[]"},
+			{"credential-headers", "[]"}, {"credential-parameters", "[]"},
 		} {
 			if at := n.Items[outer].Get(rule.name); at != nil && len(at.Items)+len(at.Entries) > 0 && item.Get(rule.name) == nil {
 				omitted, empty = append(omitted, rule.name), append(empty, rule.name+": "+rule.none)

@@ -40,7 +40,7 @@ func (c *Client) Do(ctx context.Context, r Request) (_ *http.Response, reused bo
 	for mayReuse := true; ; mayReuse = false {
 		conn, err := c.acquire(ctx, r.address, mayReuse)
 		if err != nil {
-			return nil, false, err
+			return nil, false, NotSent(err)
 		}
 		reused = conn.pooled
 		resp, err := conn.roundTrip(ctx, r)

@@ -105,7 +105,7 @@ func (b *buffering) fetch(reader context.Context, r *Request, resp *Response) (v
 	defer cancel(nil)
 	if resp == nil {
 		plain := Fill{request: *r}
-		if resp, err = b.Send(ctx, makeWhole(plain.ownRequest()), r.asked); err != nil {
+		if resp, err = SendFor(ctx, r, makeWhole(plain.ownRequest()), r.asked); err != nil {
 			return nil, err
 		}
 	}

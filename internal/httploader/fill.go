@@ -8,6 +8,7 @@ import (
 	"net/http/httptrace"
 	"net/textproto"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/http/httpguts"
@@ -39,6 +40,8 @@ type Fill struct {
 	request       Request
 	method        string
 	wantsTrailers bool
+	ofClient      bool                    // request is not a plain one
+	forwarded     atomic.Bool             // a load has sent all of request
 	began         time.Time               // when the read did
 	cancel        context.CancelCauseFunc // of the read; nil if there is none
 	batch         *buffers.Holder         // keeps the spool of a load that no single read waits for; may be nil
@@ -67,7 +70,7 @@ func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Contex
 		r = Plain(r)
 	}
 	r.Header() // a background load must not use the client's *http.Request
-	f := &Fill{key: key, request: *r, method: http.MethodGet, began: time.Now()}
+	f := &Fill{key: key, request: *r, method: http.MethodGet, ofClient: r.client != nil, began: time.Now()}
 	if r.client != nil {
 		f.method, f.wantsTrailers = r.client.Method, httpguts.HeaderValuesContainsToken(r.client.Header["Te"], "trailers")
 	}
@@ -75,6 +78,9 @@ func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Contex
 	ctx, f.cancel = context.WithCancelCause(ctx)
 	return f, context.WithValue(ctx, fillKey{}, f)
 }
+
+// Forwarded reports whether the reader has led a load whose request lacked nothing of its own.
+func (f *Fill) Forwarded() bool { return f.forwarded.Load() }
 
 // Leave ends the read. Its load ends too, unless another reader waits for it.
 func (f *Fill) Leave() { f.endRead(context.Canceled) }
@@ -100,7 +106,8 @@ func InheritFill(background, reader context.Context) context.Context {
 	if f == nil {
 		return background
 	}
-	return context.WithValue(background, fillKey{}, &Fill{Depend: f.Depend, key: f.key, request: f.request, method: f.method, answered: true, finished: true})
+	return context.WithValue(background, fillKey{}, &Fill{Depend: f.Depend, key: f.key, request: f.request, method: f.method,
+		ofClient: f.ofClient, answered: true, finished: true})
 }
 
 // HasLeader reports whether a load with this context forwards a client's request. See cache.Options.Forwards.

@@ -10,12 +10,15 @@ package httploader
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -37,6 +40,10 @@ type load struct {
 	asSent bool
 	// answers reports that the origin's response can be the client's as it is.
 	answers bool
+	// leftOut reports that the origin's request lacks something of the client's. See leftout.go.
+	leftOut bool
+	// wholeRange is the Content-Range of a 206 that had the whole body, and is now treated as a 200.
+	wholeRange []string
 }
 
 // Load implements loader.Loader. It sends the request of the context's Fill, or else a plain GET.
@@ -48,40 +55,81 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	if fill.Depend != nil { // before the request, so that an invalidation during it is noticed
 		fill.Depend(ctx)
 	}
-	previous, revalidates := EntryOf(req.Previous, req.PreviousContentType)
-	revalidates = revalidates && previous.Kind == httpvalue.Complete && fill.request.fits(previous)
+	d := &load{Loader: l, fill: fill, request: &fill.request}
+	var previous *Entry
+	if e, ok := EntryOf(req.Previous, req.PreviousContentType); ok && e.Kind == httpvalue.Complete && fill.request.fits(e) {
+		previous = new(e)
+	}
+	result, err := d.run(ctx, previous)
+	if err != nil && d.mayBlameClient(ctx, err, previous) {
+		err = caller.OwnFailure(err)
+	}
+	return result, err
+}
 
+// mayBlameClient reports whether the client's own request may have caused a failure. The proxy then finds
+// out with a plain request. It cannot do so while a stale response covers for an origin that hangs, and
+// each client would wait for the timeout unless those failures opened the circuit breaker.
+func (d *load) mayBlameClient(ctx context.Context, err error, previous *Entry) bool {
+	failure, _ := errors.AsType[*loader.Error](err)
+	hangs := ctx.Err() != nil || failure != nil && failure.Kind == loader.TimedOut
+	return d.fill.ofClient && !http1.WasNotSent(err) && (!hangs || previous == nil || !d.mayBeStale(*previous))
+}
+
+// run chooses the request and sends it. previous is the entry that the load replaces, or nil if none suits the request.
+func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) {
+	fill, r := d.fill, d.request
+	// A client keeps what the key leaves out if its response is seldom stored, or if it cannot ask twice.
+	passes := r.leavesOut() && fill.Receiver != nil && (r.audience == unkeyed || previous == nil && mayWorkOnce(r.target))
 	// Credentials may sign the method and any header. A partial request is changed only for a
 	// response that is known to be cacheable.
-	d := &load{Loader: l, fill: fill, request: &fill.request}
-	d.asSent = d.request.audience != anonymous || fill.IsPartial() && fill.Receiver != nil && !revalidates
+	d.asSent = passes || r.audience != anonymous || fill.IsPartial() && fill.Receiver != nil && previous == nil
 	d.answers = d.asSent || !fill.IsPartial()
-	out, target := fill.ownRequest(), d.request.target
-	// A response to credentials is seldom stored, so their client keeps what the key leaves out.
-	passes := d.request.audience == unkeyed && d.request.leavesOut() && fill.Receiver != nil
+	d.leftOut = r.leavesOut() && !passes
+	fill.forwarded.Store(!d.leftOut)
+	out, target := fill.ownRequest(), r.target
 	if passes {
-		target = d.request.asked
-		maps.Copy(out.Header, d.request.PassedHeader())
+		target = r.asked
+		maps.Copy(out.Header, r.PassedHeader())
 	} else if !d.asSent {
 		makeWhole(out)
 	}
-	isCurrent := previous.Flags&flagIdentified != 0 // a 304 must not prolong the entry of an earlier release
-	conditional := revalidates && isCurrent && !d.asSent && addValidators(out.Header, previous)
+	// A 304 must not prolong the entry of release 0.3.0.
+	conditional := previous != nil && previous.Flags&flagIdentified != 0 && !d.asSent && addValidators(out.Header, *previous)
 
-	resp, err := l.Send(fill.informing(ctx), out, target)
+	resp, err := SendFor(fill.informing(ctx), r, out, target)
 	switch {
 	case err != nil:
 		return loader.Result{}, err
-	case revalidates && resp.StatusCode >= http.StatusInternalServerError && l.mayBeStale(previous):
+	case previous != nil && resp.StatusCode >= http.StatusInternalServerError && d.mayBeStale(*previous):
 		err = loader.Failf("the origin answered with status %d", resp.StatusCode) // which keeps the stale response
 		d.deliver(resp, ReasonStatus)
 		return loader.Result{}, err
 	case conditional && resp.StatusCode == http.StatusNotModified:
-		resp.restore(previous)
+		resp.restore(*previous)
+	case !passes && resp.isWholeRange(out):
+		d.wholeRange = resp.Header["Content-Range"]
+		delete(resp.Header, "Content-Range")
+		resp.StatusCode = http.StatusOK
 	case passes, d.asSent && fill.IsPartial() && (out.Method == http.MethodHead || resp.StatusCode != http.StatusOK || resp.Header["Content-Range"] != nil):
 		return d.complete(ctx, resp)
 	}
 	return d.store(ctx, resp)
+}
+
+// isWholeRange reports whether r is a 206 with all of a 200. After If-Range, it may lack some headers.
+func (r *Response) isWholeRange(request *http.Request) bool {
+	return r.StatusCode == http.StatusPartialContent && request.Method == http.MethodGet && request.Header["If-Range"] == nil &&
+		r.Header.Get("Content-Range") == fmt.Sprintf("bytes 0-%d/%d", r.ContentLength-1, r.ContentLength)
+}
+
+// asReceived undoes the treatment of a 206 as a 200, for the client that asked for the range.
+func (d *load) asReceived(resp *Response) *Response {
+	if d.wholeRange != nil {
+		resp.StatusCode = http.StatusPartialContent
+		resp.Header["Content-Range"] = d.wholeRange
+	}
+	return resp
 }
 
 // complete handles a response that depends on the request's method, conditions or range, or on what
@@ -97,19 +145,23 @@ func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, err
 		return d.pass(resp, plan.reason, plan.ttl)
 	case plan.meta.Flags&flagValidate != 0:
 		return d.pass(resp, ReasonNoCache, 0)
+	case d.leftOut && !plan.suitsAnyRequest():
+		return d.pass(resp, ReasonOwnRequest, 0)
 	case d.request.audience != anonymous && d.fill.IsPartial():
 		return d.pass(resp, ReasonPartial, 0)
-	case d.request.audience != anonymous:
+	case d.request.audience == unkeyed:
 		resp.Reason = ReasonCredentials
-	default:
+	case d.fill.IsPartial():
 		resp.Reason = ReasonPartial
+	default:
+		resp.Reason = ReasonOwnRequest
 	}
 	resp.unlink()
 	d.hooks.Load().Detach(ctx)
 	d.fill.deliver(resp)
 	d.fill.endRead(ErrAnswered)
 	d.asSent, d.answers = false, false
-	whole, err := d.Send(ctx, makeWhole(d.fill.ownRequest()), d.request.target)
+	whole, err := SendFor(ctx, d.request, makeWhole(d.fill.ownRequest()), d.request.target)
 	if err != nil {
 		return loader.Result{}, err
 	}
@@ -134,6 +186,11 @@ type storagePlan struct {
 	meta   httpvalue.Meta
 	tags   []string
 	stated bool // the lifetime is the origin's
+}
+
+// suitsAnyRequest reports whether the entry answers a request that the origin has not seen as it was sent.
+func (p storagePlan) suitsAnyRequest() bool {
+	return !isRedirect(p.meta.Status) && p.meta.Flags&(flagValidate|flagOnlyIfError) == 0
 }
 
 func (d *load) plan(resp *Response) storagePlan {
@@ -191,9 +248,9 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 
 	streams, tags := false, d.request.WithTags(plan.tags)
 	value, reason, err := s.await(ctx, func() {
-		streams = d.answers && d.fill.Receiver != nil
+		streams = d.answers && d.fill.Receiver != nil && (!d.leftOut || plan.suitsAnyRequest())
 		if streams {
-			d.fill.stream(s.follow())
+			d.fill.stream(d.asReceived(s.follow()))
 		}
 	}, func() {
 		// Clients that share a body which is too large to store would have to keep the same pace.
@@ -235,7 +292,7 @@ func (d *load) head(resp *Response, plan storagePlan) ([]byte, Reason) {
 	if d.request.audience == anonymous {
 		plan.meta.Flags |= flagAnonymous
 	}
-	names := varyNames(resp.Header, d.asSent && byCoding, plan.stated)
+	names := varyNames(resp.Header, d.asSent && byCoding, !plan.stated && !d.request.route.NoImpliedVary)
 	if stored := resp.confirmed; stored != nil { // a 304 does not make the body suit more requests
 		names = stored.selector().with(names)
 		plan.meta.Flags &= stored.Flags | ^flagsOfAudience
@@ -262,13 +319,13 @@ func (d *load) pass(resp *Response, reason Reason, ttl time.Duration) (loader.Re
 // deliver lets a response outlive the load, and hands it to the client. If it does not answer the
 // client's request, the client finds the marker and asks the origin itself.
 func (d *load) deliver(resp *Response, reason Reason) {
-	if !d.answers && resp.StatusCode == http.StatusOK {
+	if d.leftOut || !d.answers && resp.StatusCode == http.StatusOK {
 		resp.Close()
 		return
 	}
 	resp.Reason = reason
 	resp.unlink()
-	d.fill.deliver(resp)
+	d.fill.deliver(d.asReceived(resp))
 }
 
 // marker returns a pass marker that lasts for at least ttl. One whose reason says nothing about the

@@ -15,6 +15,8 @@
 //   - A load's result goes to every waiter. A response that must not be shared is therefore never
 //     a result. It is handed to the request that caused it, and the result is a pass marker, which
 //     sends all others to the origin.
+//   - A load that fails after it has sent a client's request has failed for that client alone. Only a plain
+//     request can show that the URL fails for everybody.
 package httploader
 
 import (

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -37,7 +38,7 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 	}
 	var err error
 	if resp.Response, err = l.fetch.Forward(own, req, target); err != nil {
-		err = l.failure(own, err)
+		err = http1.KeepNotSent(err, l.failure(own, err))
 		resp.Close()
 		return nil, err
 	}
@@ -49,6 +50,16 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 		resp.relativizeLocation(scheme + "://" + host)
 	}
 	return resp, nil
+}
+
+// SendFor is Loader.Send for a request that r has caused, and applies the rules of r's route to the response.
+func SendFor(ctx context.Context, r *Request, req *http.Request, target string) (*Response, error) {
+	resp, err := r.loader.Send(ctx, req, target)
+	if err == nil && r.route.DropSetCookie {
+		delete(resp.Header, "Set-Cookie")
+		delete(resp.Header, "Set-Cookie2")
+	}
+	return resp, err
 }
 
 // CloseWith makes the end of ctx abort the response, in place of the context that did so before.

@@ -27,6 +27,7 @@ const (
 	ReasonURLTooLong                       // its key would exceed limits.max-key-bytes
 	ReasonCredentials                      // it has credentials
 	ReasonBypassCookie                     // it has a cookie of the route's cookies.bypass
+	ReasonBypassHeader                     // it has a header of the route's bypass-headers
 	ReasonPartial                          // its method, conditions or range made the response incomplete
 	ReasonOwnRequest                       // the response may depend on what its key leaves out
 	ReasonAmbiguousPath                    // an origin may read its path as that of another route
@@ -42,7 +43,7 @@ const (
 	ReasonOutdated       // the one that is being loaded has expired, or is from a former origin
 	ReasonStatus         // its status must not be stored
 	ReasonVary           // it varies by more than request headers
-	ReasonEventStream    // it is one, or the request asks for one
+	ReasonEventStream    // it is one, or the request accepts nothing else
 	ReasonInvalidHeaders // its tags or other headers cannot be stored
 
 	// Reasons that lie in a limit.
@@ -65,7 +66,7 @@ var reasonNames = [ReasonCount]string{
 	ReasonMethod: "method", ReasonUpgrade: "upgrade", ReasonPrecondition: "precondition", ReasonMethodOverride: "method-override",
 	ReasonRequestBody: "request-body", ReasonRangeUnit: "range-unit", ReasonClientNoStore: "client-no-store", ReasonURLTooLong: "url-too-long",
 	ReasonCredentials: "credentials", ReasonBypassCookie: "bypass-cookie", ReasonPartial: "partial",
-	ReasonOwnRequest: "own-request", ReasonAmbiguousPath: "ambiguous-path",
+	ReasonBypassHeader: "bypass-header", ReasonOwnRequest: "own-request", ReasonAmbiguousPath: "ambiguous-path",
 	ReasonNoStore: "no-store", ReasonPrivate: "private", ReasonSetCookie: "set-cookie", ReasonNoCache: "no-cache", ReasonNoLifetime: "no-lifetime",
 	ReasonExpired: "expired", ReasonOutdated: "outdated",
 	ReasonStatus: "status", ReasonVary: "vary", ReasonEventStream: "event-stream", ReasonInvalidHeaders: "invalid-headers",

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 // Request is a client's request as the origin sees it. It is not safe for concurrent use.
@@ -22,13 +24,16 @@ type Request struct {
 	cookies  cookies
 	audience string
 	header   http.Header // nil until it is needed, which it is not for most hits
+	omitted  http.Header // what header lacks because of Route.omits; set with it
 
-	hopByHop      hopByHop
-	onlyCookies   bool   // it has credentials, and all are cookies
-	unusual       bool   // a header is not ordinary
-	hasUnderscore bool   // in the name of a header
-	location      digest // see locationDigest
-	located       bool   // location is set
+	hopByHop         hopByHop
+	bypassHeader     bool   // it has one of Options.BypassHeaders
+	omitsNegotiation bool   // see Route.omitsNegotiation
+	onlyCookies      bool   // it has credentials, and all are cookies
+	unusual          bool   // a header is not ordinary
+	hasUnderscore    bool   // in the name of a header
+	location         digest // see locationDigest
+	located          bool   // location is set
 }
 
 // RequestThrough describes a client's request for target, a path and query. trusted reports that the
@@ -39,7 +44,11 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 		r.host = NormalHost(client.Host)
 	}
 	credentials, locating := make([]string, 0, 4), make([]string, 0, 4)
-	if o.Cookies.isSet() && isRead(client.Method) && !r.hopByHop.has("Cookie") {
+	r.omitsNegotiation = o.omitsNegotiation(client.Header)
+	r.bypassHeader = r.hasAny(o.BypassHeaders)
+	if r.bypassHeader {
+		r.cookies.bypass = true // so that it keeps its cookies and credentials
+	} else if o.Cookies.isSet() && isRead(client.Method) && !r.hopByHop.has("Cookie") {
 		r.cookies = o.Cookies.apply(client.Header["Cookie"], o.Credentials == StripCredentials)
 	}
 	if r.cookies.identifies {
@@ -54,7 +63,7 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 		case name == "Cookie" && slices.Equal(client.Header[name], []string{""}): // left by a proxy that removes cookies
 		case r.isCredential(name):
 			credentials = append(credentials, name)
-		case locates(name):
+		case locates(name) && !o.omits(name):
 			locating = append(locating, name)
 		}
 	}
@@ -63,6 +72,22 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 	r.location, r.located = r.locationDigest(locating, client.TLS != nil)
 	return r
 }
+
+// hasAny reports whether the origin would get one of the named headers.
+func (r *Request) hasAny(names []string) bool {
+	if len(names) == 0 { // cheaper than an empty loop over a map
+		return false
+	}
+	for sent := range r.client.Header {
+		if slices.ContainsFunc(names, func(name string) bool { return sameHeader(name, sent) }) && !r.hopByHop.stops(sent, r.trusted) {
+			return true
+		}
+	}
+	return false
+}
+
+// HasBypassHeader reports whether the route sends the request to the origin because of a header.
+func HasBypassHeader(r *Request) bool { return r.bypassHeader }
 
 // IsOrdinary reports whether a request has only the headers that browsers send for any page. None of them
 // keeps a request from the cache, except by its value.
@@ -94,7 +119,9 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 }
 
 // Plain returns the PlainRequest for the key of r. It has nothing else of r's client.
-func Plain(r *Request) *Request { return new(r.loader.plainRequest(r.route, r.host, r.target)) }
+func Plain(r *Request) *Request {
+	return new(r.loader.plainRequest(r.route, r.host, urlnorm.Target(r.target)))
+}
 
 func (l *Loader) plainRequest(route *Route, host, target string) Request {
 	r := Request{loader: l, route: route, host: host, asked: target, urlForms: route.identify(target), header: http.Header{
@@ -123,14 +150,7 @@ func isValid(host, target string) bool {
 func (r *Request) Key() string { return r.host + r.normal }
 
 // HasBypassCookie reports whether the route sends the request to the origin because of a cookie.
-func (r *Request) HasBypassCookie() bool { return r.cookies.bypass }
-
-// leavesOut reports whether a request that may fill lacks something that the client sent.
-func (r *Request) leavesOut() bool { return r.asked != r.target || r.cookies.leavesOut }
-
-// IsNormal reports whether the key alone stands for the request's URL: the client has spelled it
-// as the key does, and the route leaves nothing out.
-func IsNormal(r *Request) bool { return r.asked == r.normal && !r.leavesOut() }
+func (r *Request) HasBypassCookie() bool { return r.cookies.bypass && !r.bypassHeader }
 
 // Host returns the Host header to forward, or "" for the origin's own.
 func (r *Request) Host() string { return r.host }
@@ -146,6 +166,7 @@ func (r *Request) Looped() bool {
 // PassedHeader returns the end-to-end headers of a request whose response is not stored. The caller may change the map.
 func (r *Request) PassedHeader() http.Header {
 	h := maps.Clone(r.Header())
+	maps.Copy(h, r.omitted)
 	if r.cookies.leavesOut {
 		h["Cookie"] = r.cookies.forPass
 	}
@@ -160,8 +181,14 @@ func (r *Request) Header() http.Header {
 	client := r.client
 	h := make(http.Header, len(client.Header)+4)
 	for name, values := range client.Header {
-		if !r.withholds(name) {
+		switch {
+		case r.withholds(name):
+		case !r.route.omits(name):
 			h[name] = slices.Clip(values)
+		case r.omitted == nil:
+			r.omitted = http.Header{name: slices.Clip(values)}
+		default:
+			r.omitted[name] = slices.Clip(values)
 		}
 	}
 	if r.cookies.forFill != nil {
@@ -201,7 +228,7 @@ func (r *Request) forwarded(name string) []string {
 		return r.cookies.forFill
 	}
 	values := r.client.Header[name]
-	if values == nil || r.withholds(name) {
+	if values == nil || r.withholds(name) || r.route.omits(name) {
 		return nil
 	}
 	return values

@@ -33,6 +33,12 @@ type Options struct {
 	CredentialParameters []string
 	// Vary has the canonical names of headers that select a response, whatever its Vary header says.
 	Vary []string
+	// NoImpliedVary says that Accept, Accept-Language and Origin select nothing, unless Vary has them.
+	NoImpliedVary bool
+	// BypassHeaders has the canonical names of headers with which a request goes to the origin.
+	BypassHeaders []string
+	// DropSetCookie removes Set-Cookie from the origin's responses.
+	DropSetCookie bool
 	// PassHost forwards the client's Host header, and makes it part of the key.
 	PassHost bool
 	// ClientReload lets a request's Cache-Control header bypass or replace the cached response.
@@ -54,7 +60,13 @@ func (o *Options) ShapesEntries() bool {
 
 // changesMeaning reports whether the route has rules that an entry of another route may not satisfy.
 // The query rule is none of them, because an entry always holds the response for its own key.
-func (o *Options) changesMeaning() bool { return o.TTL.isSet() || len(o.Tags) > 0 || o.Cookies.isSet() }
+func (o *Options) changesMeaning() bool {
+	return o.TTL.isSet() || len(o.Tags) > 0 || o.Cookies.isSet() || o.hasHeaderRules()
+}
+
+func (o *Options) hasHeaderRules() bool {
+	return o.NoImpliedVary || o.DropSetCookie || len(o.BypassHeaders) > 0
+}
 
 // Normalization is equal for routes that give every query the same form.
 func (o *Options) Normalization() string {
@@ -95,6 +107,9 @@ func NewRoute(o Options, tagger Tagger) *Route {
 		const bytesKept = 9
 		text := fmt.Appendf(nil, "%d %d %q %q %q %q %q %q", o.TTL.Override, o.TTL.Status, asSet(o.Tags), tagSources,
 			asSet(o.Cookies.Ignore), asSet(o.Cookies.Bypass), asSet(o.Cookies.Key), asSet(o.CredentialHeaders))
+		if o.hasHeaderRules() { // without them, the digest is that of release 0.4.0
+			text = fmt.Appendf(text, " %t %t %q", o.NoImpliedVary, o.DropSetCookie, asSet(o.BypassHeaders))
+		}
 		r.rules = digestOf(text).String()[:2*bytesKept]
 	}
 	return r

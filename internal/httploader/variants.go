@@ -64,7 +64,7 @@ func (r *Request) Judge(e Entry) Verdict {
 	return Usable
 }
 
-func isRedirect(status int) bool { return status/100 == 3 }
+func isRedirect(status int) bool { return status/100 == 3 && status != http.StatusNotModified }
 
 // MayFill reports whether the origin's response to a request may become an entry. An origin often checks
 // access in one layer and sets Cache-Control in another, so public does not prove that a response is.
@@ -159,8 +159,8 @@ func (s selector) with(names []string) []string {
 }
 
 // varyNames returns the request headers that select a response, in canonical form and order.
-// Accept-Encoding is one of them only with byCoding. stated reports that the lifetime is the origin's.
-func varyNames(h http.Header, byCoding, stated bool) (names []string) {
+// Accept-Encoding is one of them only with byCoding. The implied headers are among them with byNegotiation.
+func varyNames(h http.Header, byCoding, byNegotiation bool) (names []string) {
 	for name := range httpfield.Members(h["Vary"]) {
 		if name = textproto.CanonicalMIMEHeaderKey(name); name != "Accept-Encoding" {
 			names = append(names, name)
@@ -170,7 +170,7 @@ func varyNames(h http.Header, byCoding, stated bool) (names []string) {
 		names = append(names, "Accept-Encoding")
 	}
 	slices.Sort(names)
-	if !stated {
+	if byNegotiation {
 		names = append(names, negotiation)
 	}
 	return slices.Compact(names)

@@ -31,7 +31,7 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 	o := f.origins[0]
 	proxied := f.pool.proxy.handles(o)
 	if proxied && f.pool.h2c {
-		return nil, errors.New("forward request: loader.http.h2c does not work through an egress proxy")
+		return nil, http1.NotSent(errors.New("forward request: loader.http.h2c does not work through an egress proxy"))
 	}
 	if o.scheme == "https" || f.pool.h2c {
 		keepSmallBody(req)
@@ -55,7 +55,7 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 		err = f.pool.proxy.refusal(resp.StatusCode)
 	}
 	if err != nil {
-		err = fetchError(o, err)
+		err = http1.KeepNotSent(err, fetchError(o, err))
 		if !isAbandoned(ctx) {
 			f.counts.add(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
 )
 
@@ -58,7 +59,7 @@ func (f *Fetcher) prepareHeaders(templates map[string]string) *forwardedHeaders 
 // forwardWith is Forward with headers to add.
 func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *http.Request, target string) (*http.Response, error) {
 	if own.err != nil {
-		return nil, own.err
+		return nil, http1.NotSent(own.err)
 	}
 	header := make(http.Header, len(req.Header)+len(own.header)+1)
 	maps.Copy(header, req.Header)

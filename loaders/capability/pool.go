@@ -134,8 +134,11 @@ func (p *pool) send(ctx context.Context, g *generation, req *http.Request) (*htt
 			return g.simple.Do(ctx, simple)
 		}
 	}
-	var reused atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused.Store(c.Reused) }})
+	var connected, reused atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+		connected.Store(true)
+		reused.Store(c.Reused)
+	}})
 	transport := g.transportFor(req)
 	switch {
 	case p.needsHTTP1(req):
@@ -148,6 +151,9 @@ func (p *pool) send(ctx context.Context, g *generation, req *http.Request) (*htt
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
 	if err == nil && resp.ProtoMajor == 2 && transport == g.shortLived {
 		g.http2.Store(req.URL.Host, nil)
+	}
+	if err != nil && !connected.Load() {
+		err = http1.NotSent(err)
 	}
 	return resp, reused.Load(), err
 }

@@ -70,6 +70,7 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 			}
 			if accepted {
 				r.basis = res.basis
+				res.Err = r.markForwardTimeout(res.Err)
 				r.answer(items, res.Item)
 				break
 			}

@@ -3,6 +3,7 @@ package cache
 import (
 	"errors"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/internal/origin"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -43,7 +44,7 @@ func (l *load) protected() bool { return l.mode != modeReload && l.callerLoader 
 // recordOrigin updates the backoff and the circuit breaker after one loader call. callErr is
 // the error of the call as a whole.
 func (c *Cache) recordOrigin(loads []*load, callErr error) {
-	if loads[0].callerLoader != nil {
+	if loads[0].callerLoader != nil || caller.IsOwnFailure(callErr) {
 		return
 	}
 	call := origin.Call{FailedAsWhole: callErr != nil}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/witness"
 )
@@ -108,6 +109,15 @@ func (l *load) begin() bool {
 
 // isForward reports whether the load forwards its reader's request. See Options.Forwards.
 func (l *load) isForward() bool { return l.forwards != nil && l.flight != nil && l.forwards(l.ctx) }
+
+// markForwardTimeout marks the timeout of a flight that forwards its leader's request, as the loader
+// marks its own errors.
+func (r *read) markForwardTimeout(err error) error {
+	if err != nil && r.forwards != nil && errors.As(err, new(*LoadTimeoutError)) && r.forwards(r.flight.Context()) {
+		return caller.OwnFailure(err)
+	}
+	return err
+}
 
 // loaderCall identifies a running loader call in its context, so that reads made by
 // the loader can be recognized. It is nil outside of a loader.

@@ -32,7 +32,7 @@ var namespaceFields = allow(`
 var routeFields = allow(`
 	ttl.override ttl.status.* tags invalidates query.ignore query.only query.sort cookies.bypass cookies.key cookies.ignore vary purge
 	path namespace key loader-headers cors.origins cors.credentials credentials credential-headers credential-parameters pass-host client-reload
-	share-public`, map[string]*grant{"host": hosts})
+	share-public implied-vary bypass-headers drop-set-cookie`, map[string]*grant{"host": hosts})
 
 // alternatives tell a tenant what to use in place of a forbidden field, by the field's name.
 var alternatives = map[string]string{

@@ -53,7 +53,7 @@ func (x *exchange) forward(ctx context.Context, reason httploader.Reason) error 
 
 // send makes a request outside a load, and logs a failure as the cache would.
 func (x *exchange) send(ctx context.Context, out *http.Request) (*httploader.Response, error) {
-	resp, err := x.loader.Send(ctx, out, x.target)
+	resp, err := httploader.SendFor(ctx, &x.request, out, x.target)
 	if _, ofOrigin := errors.AsType[*loader.Error](err); ofOrigin && x.r.Context().Err() == nil {
 		x.failed(x.w.LoadContext(), x.request.Key(), err)
 	} else if err == nil && resp.StatusCode >= http.StatusInternalServerError {

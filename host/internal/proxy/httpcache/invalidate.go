@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/urlnorm"
@@ -33,8 +34,10 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 		sending = client
 	}
 	resp, err := x.send(sending, out)
-	if err != nil { // the origin may have committed
-		x.invalidate(ctx, x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(0))
+	if err != nil {
+		if !http1.WasNotSent(err) { // the origin may have committed
+			x.invalidate(ctx, x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(0))
+		}
 		return nil, err
 	}
 	var keys, tags, collections []string

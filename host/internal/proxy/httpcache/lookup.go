@@ -7,6 +7,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
@@ -27,6 +28,8 @@ type match struct {
 	verdict httploader.Verdict
 	// readOnly reports that the request may not fill, so that nothing is loaded for it.
 	readOnly bool
+	// forwarded is Fill.Forwarded of the last read.
+	forwarded bool
 	// outdated reports that the request has joined a load whose response it must not get.
 	outdated bool
 	// private is the origin's response to this very request, which no entry holds. It takes
@@ -68,10 +71,10 @@ func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 		m.verdict = r.Judge(m.entry)
 		switch invalidated := m.found.Source == cache.FromStale && m.found.Grace == cache.NoGrace; {
-		case m.verdict == httploader.Validate && m.isOwnLoad():
+		case m.verdict == httploader.Validate && m.isOwnResponse():
 			m.verdict = httploader.Usable
 			return nil
-		case m.verdict == httploader.Usable && m.entry.OnlyIfError() && !m.isOwnLoad() && m.found.Grace == cache.NoGrace:
+		case m.verdict == httploader.Usable && m.entry.OnlyIfError() && !m.isOwnResponse() && m.found.Grace == cache.NoGrace:
 			m.verdict = httploader.Pass
 			return nil
 		case invalidated && (m.verdict != httploader.Usable || m.entry.MustRevalidate()) && want.MaxStale != policy.Off:
@@ -87,7 +90,10 @@ func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want
 	}
 }
 
-// isOwnLoad reports whether the result came from the origin's response to this request.
+// isOwnResponse reports whether the result came from the origin's response to all of this request.
+func (m *match) isOwnResponse() bool { return m.isOwnLoad() && m.forwarded }
+
+// isOwnLoad reports whether the result came from a load that this request has led.
 func (m *match) isOwnLoad() bool { return m.found.Source == cache.FromLoader && !m.found.Joined }
 
 // read reads m.key. If that takes a load which this request leads, the origin gets this request.
@@ -106,18 +112,17 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		respond.RestoreETags(r.Header())
 	}
 	began := time.Now()
-	fill, ctx := httploader.NewFill(ctx, r, m.key)
+	fill, reading := p.newFill(ctx, r, m.key, isVariant)
 	if m.client != nil {
 		m.receiver = &receiver{exchange: m.client, leave: fill.Leave}
 		fill.Receiver = m.receiver
 	}
-	fill.Preview = cache.Preview
-	if url := r.Key(); isVariant {
-		// The cache records the read as a dependency, and stores nothing if it fails or finds nothing.
-		fill.Depend = func(ctx context.Context) { _, _ = p.cache.Peek(ctx, url) }
-	}
-	m.found, err = p.cache.Read(ctx, m.key, want)
+	m.found, err = p.cache.Read(reading, m.key, want)
 	m.private = fill.Finish()
+	m.forwarded = fill.Forwarded()
+	if caller.IsOwnFailure(err) {
+		err = p.afterOwnFailure(ctx, r, want, isVariant, m, err)
+	}
 	if m.private != nil && err == nil && !m.isOwnLoad() {
 		m.private.Close() // the origin failed, and the cache has something better
 		m.private = nil
@@ -131,6 +136,18 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		return err
 	}
 	return nil
+}
+
+// newFill is httploader.NewFill for a read of the cache.
+func (p *Proxy) newFill(ctx context.Context, r *httploader.Request, key string, isVariant bool) (*httploader.Fill, context.Context) {
+	fill, ctx := httploader.NewFill(ctx, r, key)
+	fill.Preview = cache.Preview
+	if isVariant {
+		url := r.Key()
+		// The cache records the read as a dependency, and stores nothing if it fails or finds nothing.
+		fill.Depend = func(ctx context.Context) { _, _ = p.cache.Peek(ctx, url) }
+	}
+	return fill, ctx
 }
 
 // joinedTooLate reports whether a read has joined a load whose response had expired before the read began.

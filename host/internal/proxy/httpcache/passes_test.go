@@ -50,8 +50,8 @@ func TestPassThatGetsNoResponseIsAFailedRead(t *testing.T) {
 
 func TestBrokenBodyIsAFailedRead(t *testing.T) {
 	for header, want := range map[string]outcomes{
-		cacheable:                {failedReads: 1, failedLoads: 1, logged: 1},
-		"Cache-Control: private": {failedReads: 1, logged: 1}, // its load has ended before
+		cacheable:                {failedReads: 1, failedLoads: 2, logged: 2}, // a plain request follows
+		"Cache-Control: private": {failedReads: 1, logged: 1},                 // its load has ended before
 	} {
 		t.Run(header, func(t *testing.T) {
 			bubble(t, func(w *world) {

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
-	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -171,11 +170,13 @@ func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
 	switch {
 	case x.request.HasBypassCookie():
 		return httploader.ReasonBypassCookie
+	case httploader.HasBypassHeader(&x.request):
+		return httploader.ReasonBypassHeader
 	case x.w.OtherPaths() != nil:
 		return httploader.ReasonAmbiguousPath
 	case x.r.ContentLength != 0:
 		return httploader.ReasonRequestBody
-	case slices.ContainsFunc(h["Accept"], func(line string) bool { return strings.Contains(strings.ToLower(line), "text/event-stream") }):
+	case acceptsOnlyEvents(h["Accept"]):
 		return httploader.ReasonEventStream
 	case o.ClientReload && httpfield.HasDirective("no-store", h["Cache-Control"]...):
 		return httploader.ReasonClientNoStore
@@ -183,6 +184,17 @@ func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
 		return httploader.ReasonURLTooLong
 	}
 	return httploader.Cacheable
+}
+
+// acceptsOnlyEvents reports whether the response must be an event stream. Otherwise its Content-Type decides.
+func acceptsOnlyEvents(accept []string) (only bool) {
+	for member := range httpfield.Members(accept) {
+		mediaType, _, _ := strings.Cut(member, ";")
+		if only = strings.EqualFold(strings.TrimSpace(mediaType), "text/event-stream"); !only {
+			break
+		}
+	}
+	return only
 }
 
 // reasonOfHeaders returns the reason of a header whose presence keeps a request from the cache, or else Cacheable.

@@ -11,6 +11,7 @@ import (
 	"unsafe"
 
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
@@ -82,6 +83,7 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 		r, ok := p.loader.PlainRequest(m.key)
 		switch {
+		case caller.IsOwnFailure(item.Err):
 		case item.Err != nil:
 			states[i] = itemFound
 		case !ok || r.Judge(m.entry) != httploader.Usable:

@@ -128,6 +128,9 @@ func TestChangedRuleServesNoEarlierEntry(t *testing.T) {
 		"a shorter override":  {httploader.Options{TTL: override}, httploader.Options{TTL: httploader.Lifetimes{Override: time.Second}}},
 		"a cookie":            {after: httploader.Options{Cookies: httploader.CookieRule{Key: httploader.Names{"currency"}}}},
 		"a header":            {after: httploader.Options{Vary: []string{"X-Version"}}},
+		"no implied variants": {before: httploader.Options{NoImpliedVary: true}},
+		"a bypass header":     {after: httploader.Options{BypassHeaders: []string{"X-Preview"}}},
+		"dropped cookies":     {before: httploader.Options{DropSetCookie: true}},
 		"a credential header": {after: httploader.Options{CredentialHeaders: []string{"X-Customer"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -179,10 +182,10 @@ func TestPassedRequestsKeepEverything(t *testing.T) {
 		a.options = visitorRules
 		w.originDescribesRequests("Cache-Control: private")
 		a.get("/own?utm_id=1", "/own?utm_id=1 _ga=1; user=1", "Cookie: _ga=1; user=1")
-		a.get("/p?utm_id=1", "/p ", "Cookie: _ga=1") // it may fill
+		a.get("/p?utm_id=1", "/p?utm_id=1 _ga=1", "Cookie: _ga=1") // after a request that may fill
 		a.get("/p?utm_id=1", "/p?utm_id=1 _ga=1", "Cookie: _ga=1")
 		w.expect(a.start("POST /p?utm_id=1", "Cookie: _ga=1"), 200, "/p?utm_id=1 _ga=1")
-		w.expectRequests(4)
+		w.expectRequests(5)
 
 		a.options.SharePublic = true
 		w.originDescribesRequests("Cache-Control: public, max-age=60")
@@ -210,7 +213,7 @@ func TestCookieRulesWithOtherModes(t *testing.T) {
 	})
 }
 
-func TestRedirectToAnIgnoredParameterIsNotStored(t *testing.T) {
+func TestRedirectToAnIgnoredParameterEnds(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
 		a.options = httploader.Options{TTL: override, Query: httploader.QueryRule{Only: httploader.Names{"page"}}}

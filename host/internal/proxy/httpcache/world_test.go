@@ -10,12 +10,14 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
@@ -29,11 +31,12 @@ import (
 // world has one Redis and one origin in virtual time, and any number of instances.
 type world struct {
 	*testing.T
-	redis    *embedded.Server
-	policy   policy.Policy
-	config   httploader.Config
-	failures atomic.Int32 // that instances have logged
-	log      capture.Buffer
+	redis       *embedded.Server
+	policy      policy.Policy
+	config      httploader.Config
+	failures    atomic.Int32 // that instances have logged
+	log         capture.Buffer
+	unreachable atomic.Bool // the origin refuses connections
 
 	mu       sync.Mutex
 	answer   func(*http.Request) *http.Response // guarded by mu; nil from it breaks the connection
@@ -92,6 +95,9 @@ func (w *world) hold() (release func()) {
 
 // Forward implements httploader.Transport.
 func (w *world) Forward(ctx context.Context, r *http.Request, target string) (*http.Response, error) {
+	if w.unreachable.Load() {
+		return nil, http1.NotSent(syscall.ECONNREFUSED)
+	}
 	r.RequestURI = target
 	w.mu.Lock()
 	w.requests = append(w.requests, r)
