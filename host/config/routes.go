@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/internal/templates"
 	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/internal/httploader"
 )
 
 // Route serves a host and a path from a namespace.
@@ -123,8 +124,9 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 			r.checkHTTPRoute(item, route, *ns)
 		}
 	}
+	affectsEntries := func(route Route) bool { return route.HTTP.ShapesEntries() || httploader.Audience(&route.HTTP) != "" }
 	for _, ns := range c.Namespaces {
-		if l := ns.Loader; l != nil && !slices.ContainsFunc(l.routes, func(route Route) bool { return route.HTTP.ShapesEntries() }) {
+		if l := ns.Loader; l != nil && !slices.ContainsFunc(l.routes, affectsEntries) {
 			l.routes = nil // so that a change of such routes leaves the namespace alone
 		}
 	}

@@ -1,6 +1,7 @@
 package httploader
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -56,6 +57,16 @@ type Options struct {
 // ShapesEntries reports whether the route's keys or entries differ from those of a route without options.
 func (o *Options) ShapesEntries() bool {
 	return o.changesMeaning() || len(o.CredentialHeaders)+len(o.CredentialParameters)+len(o.Vary) > 0 || o.Query.isSet()
+}
+
+// Audience describes the settings that decide which clients share an entry. It is empty for the defaults.
+// Release 0.4.0 leaves them out of its digest, so they are not part of ShapesEntries.
+func Audience(o *Options) string {
+	credentials := cmp.Or(o.Credentials, PassCredentials)
+	if !o.PassHost && !o.SharePublic && credentials == PassCredentials {
+		return ""
+	}
+	return fmt.Sprint(credentials, " ", o.PassHost, o.SharePublic)
 }
 
 // changesMeaning reports whether the route has rules that an entry of another route may not satisfy.
@@ -129,7 +140,8 @@ type Routes interface {
 	Of(host, path string) *Route
 	// All returns the routes that lead to a path on any host.
 	All(path string) []*Route
-	// Digest identifies the rules that shape the namespace's entries. It is empty without any.
+	// Digest identifies the rules that shape the namespace's entries. After a space follows a digest of
+	// the routes' Audience, if they have any. Either is empty without such settings.
 	Digest() string
 }
 

@@ -142,7 +142,7 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 			existed, err = k.l1.Delete(logged.Behind(ctx), key)
 			return []error{err}
 		})
-		outcome = c.invalidated(key, errs[0])
+		outcome = c.invalidated(ctx, key, errs[0])
 		return errs
 	})
 	outcomes := []Invalidation{outcome}

@@ -65,7 +65,7 @@ func (c *Cache) sendPrefixes(ctx context.Context, op Op, prefixes []invalidation
 	c.tiers.Write(frameKeys, func() []error {
 		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tiers.SendPrefixes(ctx, prefixes) })
 		for i, err := range errs {
-			outcome[0] = c.queueIfFailed(queueKeys[i], c.written(op, err))
+			outcome[0] = c.queueIfFailed(ctx, queueKeys[i], c.written(op, err))
 		}
 		return errs
 	})

@@ -8,14 +8,13 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/runtime/internal/coherence"
-	"github.com/cocache/cocache/runtime/policy"
 )
 
 // commit appends a write that was applied locally. A failed append is always queued, and is also an
 // error if the policy asks for one.
 func (c *Cache) commit(ctx context.Context, op Op, w coherence.Logged) Invalidation {
 	queued, err := w.Commit(ctx)
-	if err == nil || queued && c.policy.InvalidateFailure != policy.Error {
+	if err == nil || queued && c.retries(ctx) {
 		return Invalidation{Queued: queued}
 	}
 	return Invalidation{Err: notLogged(op, err)}

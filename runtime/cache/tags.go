@@ -133,7 +133,7 @@ func (c *Cache) InvalidateTags(ctx context.Context, tags []string) []Invalidatio
 		ctx := logged.Behind(ctx)
 		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tagL1.InvalidateTags(ctx, valid) })
 		for j, err := range errs {
-			outcomes[at[j]] = c.queueIfFailed(queueKeys[j], c.written(OpInvalidateTag, err))
+			outcomes[at[j]] = c.queueIfFailed(ctx, queueKeys[j], c.written(OpInvalidateTag, err))
 		}
 		return errs
 	})

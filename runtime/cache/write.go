@@ -167,7 +167,7 @@ func (c *Cache) invalidateAll(ctx context.Context, keys []string, why reason) []
 		ctx := logged.Behind(ctx)
 		errs := c.tiers.Supersede(valid, func() []error { return c.l1.Invalidate(ctx, valid, c.rules.Remains()) })
 		for j, err := range errs {
-			outcomes[at[j]] = c.invalidated(valid[j], err)
+			outcomes[at[j]] = c.invalidated(ctx, valid[j], err)
 		}
 		return errs
 	})
@@ -177,15 +177,20 @@ func (c *Cache) invalidateAll(ctx context.Context, keys []string, why reason) []
 
 // invalidated decides what a failure means; it is queued before the second
 // bump, so that a read which comes after that sees it.
-func (c *Cache) invalidated(key string, err error) Invalidation {
-	return c.queueIfFailed(key, c.written(OpInvalidate, err))
+func (c *Cache) invalidated(ctx context.Context, key string, err error) Invalidation {
+	return c.queueIfFailed(ctx, key, c.written(OpInvalidate, err))
 }
 
-func (c *Cache) queueIfFailed(key string, failed error) Invalidation {
-	if failed != nil && c.policy.InvalidateFailure != policy.Error && c.tiers.Retrier.Add(key) {
+func (c *Cache) queueIfFailed(ctx context.Context, key string, failed error) Invalidation {
+	if failed != nil && c.retries(ctx) && c.tiers.Retrier.Add(key) {
 		return Invalidation{Queued: true}
 	}
 	return Invalidation{Err: failed}
+}
+
+// retries reports whether a failed invalidation is left to the background rather than to its caller.
+func (c *Cache) retries(ctx context.Context) bool {
+	return c.policy.InvalidateFailure != policy.Error || invalidation.IsUnattended(ctx)
 }
 
 // written counts a write and makes its error the caller's.

@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"container/list"
+	"strings"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
@@ -124,6 +125,9 @@ func (k *keyspace) measure(key string, old record) record {
 // Store values are recognized by their digest, so they are safe even while their
 // namespace is missing from the configuration.
 func (k *keyspace) afterEviction(key, value string) (tombstone string, ttl time.Duration, ok bool) {
+	if isTag(key) {
+		return "", 0, true
+	}
 	e, err := entry.Decode(value)
 	if err != nil || e.Digest != "" || e.State == entry.Lease || e.State == entry.Tombstone {
 		return "", 0, false
@@ -143,6 +147,13 @@ func (k *keyspace) afterEviction(key, value string) (tombstone string, ttl time.
 	}
 	tombstone, err = entry.Encode(t)
 	return tombstone, time.Duration(t.FloorUntil-now) * time.Millisecond, err == nil
+}
+
+// isTag reports whether a key is a tag, or the journal of tags. Losing either only causes misses.
+func isTag(key string) bool {
+	_, rest, _ := strings.Cut(key, "{}")
+	owner, _, _ := strings.Cut(rest, ":")
+	return strings.HasSuffix(owner, "!tags")
 }
 
 func (k *keyspace) evict(key string) {

@@ -24,8 +24,8 @@ type Limit struct {
 	TombstoneTTL func(key string) time.Duration
 }
 
-// NewLimited returns a server that evicts the least recently used cache entries to
-// stay within limit. It never evicts store values, sets, leases or version floors:
+// NewLimited returns a server that evicts the least recently used cache entries and
+// tags to stay within limit. It never evicts store values, sets, leases or version floors:
 // a script that does not fit beside those changes nothing and gets an OOM error.
 // Keys expire as described for InSteps.
 func NewLimited(limit Limit) (*Server, error) {

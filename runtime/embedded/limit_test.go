@@ -154,3 +154,13 @@ func TestDeletedKeysLeaveNoMemoryBehind(t *testing.T) {
 		t.Errorf("after compaction: %q, %v, TTL %s", got, err, k.redis.TTL("kept"))
 	}
 }
+
+func TestTagsAreEvicted(t *testing.T) {
+	limited(t, func(f fixture) {
+		for i := range 2 * testLimit / keyOverhead {
+			_, err := f.ns.TagIDs(f.Context(), []string{strconv.Itoa(i)}, 24*time.Hour)
+			f.must(err)
+		}
+		f.must(f.store("value", value(32, 1, time.Hour)))
+	})
+}

@@ -31,6 +31,8 @@ type scan struct {
 	removals      []*removal
 	tombstoneTTLs map[string]time.Duration // of the caches that this client has open
 
+	seen map[string]census // by namespace; only the callback for a page writes it
+
 	results sync.Mutex
 	found   map[string]uint64 // guarded by results; the matching keys, for each name that is served or has any
 	failed  map[string]error  // guarded by results; by name
@@ -51,7 +53,7 @@ func (s *sweeper) sweep(ctx context.Context) error {
 
 func (s *sweeper) prepareScan(ctx context.Context) (*scan, error) {
 	sc := &scan{sweeper: s, began: time.Now(), served: records{}, tombstoneTTLs: map[string]time.Duration{},
-		found: map[string]uint64{}, failed: map[string]error{}}
+		seen: map[string]census{}, found: map[string]uint64{}, failed: map[string]error{}}
 	names, err := s.listed(ctx)
 	if err != nil {
 		return nil, err
@@ -82,9 +84,12 @@ func (sc *scan) run(ctx context.Context) error {
 		for _, r := range sc.removals {
 			r.offer(prefix, rests)
 		}
-		return sc.sweepPage(ctx, entriesByNamespace(prefix, rests))
+		entries := entriesByNamespace(prefix, rests)
+		sc.count(prefix, rests, entries)
+		return sc.sweepPage(ctx, entries)
 	})
 	if err == nil {
+		_ = sc.freeUnusedTags(ctx) // they expire in any case, and the invalidations must not wait for that
 		sc.forEach(slices.Collect(maps.Keys(sc.found)), func(name string) error {
 			return sc.client.Namespace(name, sc.node).publisher.ResetEarlierReleases(ctx)
 		})
@@ -103,11 +108,15 @@ func (sc *scan) commonPrefix() string {
 		if isGroup(name) {
 			return ""
 		}
-		prefixes = append(prefixes, name+":")
+		prefixes = append(prefixes, name)
 	}
 	for _, r := range sc.removals {
 		prefixes = append(prefixes, r.prefix)
 	}
+	return commonPrefix(prefixes)
+}
+
+func commonPrefix(prefixes []string) string {
 	common, last := slices.Min(prefixes), slices.Max(prefixes)
 	for !strings.HasPrefix(last, common) {
 		common = common[:len(common)-1]

@@ -324,3 +324,28 @@ func testPromotion(t *testing.T, binary string) {
 	p.us.deploy("second", "--invalidate")
 	p.eu.want(p.team, "a", "second true")
 }
+
+// testRulesRolledBack changes a route twice while neither region has its namespace open.
+func testRulesRolledBack(t *testing.T, binary string) {
+	p := startPair(t, binary, 1)
+	apply := func(passHost bool) {
+		p.eu.run(clientToken, "tenant", "apply", "shop", "--wait", "0", servicetest.WriteFile(p, p.TempDir(), "shop.yaml", fmt.Sprintf(`
+namespaces: { pages: { loader: { http: { origin: %q, default-ttl: 1h } } } }
+routes: [{ host: shop.example.com, path: /, namespace: pages, pass-host: %t }]
+`, p.origin, passHost)))
+	}
+	status := func(headers ...string) int {
+		return servicetest.Do(t, p.us.processes[0].Proxy, "GET /a", "", append(headers, "Host: shop.example.com")...).Status
+	}
+	const onlyIfCached = "Cache-Control: only-if-cached"
+	apply(true)
+	p.eu.run(clientToken, "tenant", "wait", "shop")
+	servicetest.Eventually(t, "the page is cached", func() bool { return status() == http.StatusOK && status(onlyIfCached) == http.StatusOK })
+
+	p.us.kill()
+	apply(false)
+	apply(true)
+	p.us.launch()
+	p.us.processes[0].AwaitReady(t)
+	servicetest.Eventually(t, "the page is invalidated", func() bool { return status(onlyIfCached) == http.StatusGatewayTimeout })
+}

@@ -43,6 +43,7 @@ var (
 	Storage       = Kind{"!storage:{namespace}", Namespace}
 	Suspension    = Kind{"{namespace}!suspension", Namespace}
 	RouteRules    = Kind{"{namespace}!route-rules", Namespace}
+	RouteAudience = Kind{"{namespace}!route-audience", Namespace}
 
 	Usage = Kind{"{tenant}!usage", Tenant}
 
@@ -72,8 +73,8 @@ var (
 	RegionCursor   = Kind{"!region:cursor:{peer}", Service}
 
 	// Kinds lists all of the above.
-	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension, RouteRules, Usage,
-		DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
+	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
+		RouteRules, RouteAudience, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
 		Checkpoint, KnownNames, LastPurge, Instances, Activity, History, RegionPeers, RegionCopies, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 

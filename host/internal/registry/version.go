@@ -39,7 +39,7 @@ type Version struct {
 	batches    bool             // Space knows that source takes batches
 	inputs     inputs
 	storage    *quota.Quota // nil without storage.max-bytes
-	routeRules string       // see rulesOf; empty without an http loader
+	routeRules rules        // see rulesOf
 	api        directory.Namespace
 
 	requests *drain.Group

@@ -79,6 +79,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		}
 	}
 	result := Applied{DryRun: req.DryRun, Warnings: next.warnings}
+	routed := m.routedNamespaces(cfg, before, next.Record)
 	action := "update"
 	if before.ID == "" {
 		action = "create"
@@ -115,6 +116,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if refused != nil {
 		return Applied{}, refused
 	}
+	if routed != nil && result.Changed && !req.DryRun {
+		m.opts.InvalidateChangedRules(context.WithoutCancel(ctx), req.Name, routed, next.own.Namespaces)
+	}
 	if len(result.Dropped) > 0 && !req.DryRun && r.PurgeAfter == 0 && m.opts.Removals.Await(ctx, r.ID) {
 		r.Purge = nil
 	}
@@ -131,6 +135,19 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		m.addProgress(ctx, &result.Tenant)
 	}
 	return result, nil
+}
+
+// routedNamespaces returns a tenant's namespaces before a change, or nil unless the change may alter the
+// rules of routes that other regions have used.
+func (m *Manager) routedNamespaces(cfg *config.Config, before, next catalog.Record) []config.Namespace {
+	if m.opts.Mirror == nil || m.opts.InvalidateChangedRules == nil || before.ID == "" || len(before.Hosts)+len(next.Hosts) == 0 {
+		return nil
+	}
+	t, err := m.catalog.Peek(cfg, before.Name)
+	if err != nil { // such a definition serves nothing
+		return nil
+	}
+	return t.Namespaces
 }
 
 // applyReusingNames is apply for a change that may need the name of a dropped namespace. If that

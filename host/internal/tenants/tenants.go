@@ -54,7 +54,9 @@ type Options struct {
 	Mirror      *mirror.Mirror // nil without a region section
 	// ChargeCPU receives the time spent on parsing for an existing tenant. It may be nil.
 	ChargeCPU func(tenant, id string, cpu time.Duration)
-	Log       *slog.Logger
+	// InvalidateChangedRules is the method of *registry.Registry. It may be nil.
+	InvalidateChangedRules func(ctx context.Context, tenant string, before, after []config.Namespace)
+	Log                    *slog.Logger
 }
 
 // Manager is safe for concurrent use.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 const (
@@ -39,7 +40,7 @@ func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
 	if err != nil { // MediaWiki leaves * and $ in its URLs unescaped, and ignores the response
 		target, isPrefix = x.originTarget(), false
 	}
-	ctx, status := x.Request.Context(), http.StatusOK
+	ctx, status := invalidation.Unattended(x.Request.Context()), http.StatusOK // plug-ins do not repeat a request
 	for _, outcome := range proxy.Purge(ctx, x.route.Rules, x.purgedHosts(), target, isPrefix) {
 		if outcome.Err != nil {
 			return problem.Of(ctx, outcome.Err)

@@ -113,11 +113,13 @@ func (x *exchange) validate(ctx context.Context, m *match) error {
 // relayResponse streams and closes a response that has arrived.
 func (x *exchange) relayResponse(ctx context.Context, fwd string, resp *httploader.Response) error {
 	defer resp.Close()
-	resp.CloseWith(ctx)
 	if x.r.Method == http.MethodHead {
 		resp.Body = headBody{resp.Body}
 	}
-	return x.relay(ctx, fwd, resp.Reason, func(*http.Request) (*httploader.Response, error) { return resp, nil })
+	return x.relay(ctx, fwd, resp.Reason, func(out *http.Request) (*httploader.Response, error) {
+		resp.CloseWith(out.Context())
+		return resp, nil
+	})
 }
 
 // headBody hides the body of a GET from a client that sent HEAD.
@@ -127,9 +129,10 @@ func (headBody) Read([]byte) (int, error) { return 0, io.EOF }
 
 // relay streams the response that send returns. ReverseProxy takes care of hop-by-hop headers,
 // flushing, trailers, informational responses and upgrades. fwd is that parameter of Cache-Status (RFC 9211).
+// The response must end with the context of the request that send gets.
 func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reason, send func(*http.Request) (*httploader.Response, error)) (failure error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	var resp *httploader.Response
 	stopWatching := func() {}
 	defer func() {
@@ -146,8 +149,7 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 				return nil, err
 			}
 			if resp.ContentLength < 0 || resp.StatusCode == http.StatusSwitchingProtocols {
-				resp.CloseWith(ctx)
-				stopWatching = x.w.WatchStream(cancel)
+				stopWatching = x.w.WatchStream(func() { cancel(errStreamEnded) })
 			}
 			x.relayed = watch(ctx, resp.Response)
 			if reason != httploader.Cacheable { // otherwise the load is still running, and the reason is not yet known

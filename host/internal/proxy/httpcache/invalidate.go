@@ -1,5 +1,7 @@
 package httpcache
 
+// This file finds what a write changes, and invalidates it.
+
 import (
 	"context"
 	"errors"
@@ -8,52 +10,40 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/http1"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/urlnorm"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
-func isSafe(method string) bool {
-	switch method {
-	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace, "QUERY", "PROPFIND":
-		return true
-	}
-	return false
+// changes are what a write may have changed.
+type changes struct {
+	keys, tags []string
+	// collections are keys without a final slash, below which everything may have changed.
+	collections []string
 }
 
-// write forwards an unsafe request, and invalidates what it may have changed before the client can
-// learn the outcome (RFC 9111, section 4.4). It waits for the origin even if the client leaves,
-// because an invalidation before the origin's commit would achieve nothing.
-func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
-	client := out.Context()
-	ctx := context.WithoutCancel(client)
-	sending := ctx
-	if httpfield.IsGRPC(out.Header) { // canceling a call is part of that protocol
-		sending = client
-	}
-	resp, err := x.send(sending, out)
-	if err != nil {
-		if !http1.WasNotSent(err) { // the origin may have committed
-			x.invalidate(ctx, x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(0))
-		}
-		return nil, err
-	}
-	var keys, tags, collections []string
+func (c changes) isEmpty() bool { return len(c.keys)+len(c.tags)+len(c.collections) == 0 }
+
+// written returns what the request names. status is 0 if there was no response.
+func (x *exchange) written(status int) changes {
+	return changes{x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(status)}
+}
+
+// changedBy returns what the request and its response name.
+func (x *exchange) changedBy(resp *httploader.Response) (c changes) {
 	if status := resp.StatusCode; status < http.StatusBadRequest || status >= http.StatusInternalServerError {
-		keys, tags, collections = x.writtenKeys(), x.w.InvalidatedTags(), x.writtenCollections(status)
+		c = x.written(status)
 		for _, ref := range slices.Concat(resp.Header["Location"], resp.Header["Content-Location"]) {
 			if target, ok := resolve(x.r.Host, x.target, ref); ok {
-				keys = append(keys, x.urlOf(target))
+				c.keys = append(c.keys, x.urlOf(target))
 			}
 		}
 	}
 	groups, err := httploader.Groups(resp.Header["Cache-Group-Invalidation"])
 	x.warn(err)
-	x.invalidate(ctx, keys, append(tags, groups...), collections)
-	resp.CloseWith(client)
-	return resp, nil
+	c.tags = append(c.tags, groups...)
+	return c
 }
 
 // writtenKeys returns the keys that a write names by its URL or Destination. A write's query often holds
@@ -93,10 +83,12 @@ func resolve(host, target, ref string) (string, bool) {
 	return u.RequestURI(), true
 }
 
-// invalidate only logs failures, because the client needs the origin's response in any case.
-func (p *Proxy) invalidate(ctx context.Context, keys, tags, collections []string) {
+// invalidate queues what Redis does not accept, because the client needs the origin's response in any case.
+func (p *Proxy) invalidate(ctx context.Context, c changes) {
+	ctx = invalidation.Unattended(ctx)
+	keys := slices.Clone(c.keys)
 	var prefixes []string
-	for _, key := range collections {
+	for _, key := range c.collections {
 		prefixes = append(prefixes, key+"/")
 		if strings.Contains(key, "/") { // the root has no spelling without its slash
 			keys = append(keys, key)
@@ -104,7 +96,7 @@ func (p *Proxy) invalidate(ctx context.Context, keys, tags, collections []string
 	}
 	keys = slices.Compact(keys)
 	var errs []error
-	for _, outcome := range slices.Concat(p.URLs().InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, tags), p.InvalidatePrefixes(ctx, prefixes)) {
+	for _, outcome := range slices.Concat(p.URLs().InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, c.tags), p.InvalidatePrefixes(ctx, prefixes)) {
 		if invalid, ok := errors.AsType[*cache.InvalidError](outcome.Err); !ok || invalid.Limit == "" { // no entry's key is too long
 			errs = append(errs, outcome.Err)
 		}
