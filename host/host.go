@@ -142,7 +142,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.logs = tenantlog.NewStore(h.backend.Logs, self.Name())
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
-	h.loaders.SetBufferBudget(cfg.Limits.MaxBufferBytes)
+	h.loaders.SetBufferBudget(cmp.Or(cfg.Limits.MaxBufferBytes, memory.BufferBudgetFor(cfg.Limits.MaxValueBytes)))
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)

@@ -15,25 +15,35 @@ import (
 
 // proxyCommand serves one route with an http loader, from a configuration that it writes itself.
 type proxyCommand struct {
-	Origin      string   `arg:"" help:"The server to cache, such as http://127.0.0.1:3000."`
-	Listen      string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address for clients (default: ${default})."`
-	Host        []string `placeholder:"NAME" help:"Serve only these host names."`
-	PassHost    bool     `help:"Send the client's Host header to the origin. Your own application usually needs this; a third-party API does not."`
-	Timeout     string   `placeholder:"DURATION" help:"How long to wait for the origin's response headers (default: 30s)."`
-	TTL         string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s. Users are told apart only by common credential headers and by --credential-header."`
-	OverrideTTL string   `name:"override-ttl" placeholder:"DURATION" help:"Cache responses for this long even if they have no-cache or another lifetime. Those with private, no-store or Set-Cookie, and the answers to requests with credentials, are still not shared."`
-	Credentials []string `name:"credential-header" placeholder:"NAME" help:"Request headers that identify a user, besides Authorization, Cookie, X-Api-Key and other common ones."`
-	CORS        []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
-	Redis       string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
-	Admin       string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics, the admin page, and commands such as explain, invalidate and tail."`
-	AccessLog   bool     `help:"Log a line for every request."`
-	PrintConfig bool     `help:"Print the equivalent configuration file and exit."`
+	Origin        string   `arg:"" help:"The server to cache, such as http://127.0.0.1:3000."`
+	Listen        string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address for clients (default: ${default})."`
+	Host          []string `placeholder:"NAME" help:"Serve only these host names."`
+	PassHost      bool     `help:"Send the client's Host header to the origin. Your own application usually needs this; a third-party API does not."`
+	Timeout       string   `placeholder:"DURATION" help:"How long to wait for the origin's response headers (default: 1m)."`
+	TTL           string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s. Users are told apart only by common credential headers and by --credential-header."`
+	OverrideTTL   string   `name:"override-ttl" placeholder:"DURATION" help:"Cache responses for this long even if they have no-cache or another lifetime. Those with private, no-store or Set-Cookie, and the answers to requests with credentials, are still not shared."`
+	Credentials   []string `name:"credential-header" placeholder:"NAME" help:"Request headers that identify a user, besides Authorization, Cookie, X-Api-Key and other common ones."`
+	IgnoreCookies []string `name:"ignore-cookie" placeholder:"NAME" help:"Cookies that do not change the response, such as '_ga*'. A request with any other cookie goes to the origin."`
+	SharePublic   bool     `help:"Share responses with public or s-maxage between requests with and without credentials. Safe only if the origin never marks a protected response that way."`
+	MaxSize       string   `placeholder:"SIZE" help:"Cache responses up to this size, such as 256MiB (default: 8MiB)."`
+	CORS          []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
+	Redis         string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
+	Admin         string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics, the admin page, and commands such as explain, invalidate and tail."`
+	AccessLog     bool     `help:"Log a line for every request."`
+	PrintConfig   bool     `help:"Print the equivalent configuration file and exit."`
 	logFlags
 }
 
+// largeValuesKept is how many responses of --max-size the embedded store has room for, at least.
+const largeValuesKept = 4
+
 // Run serves until ctx ends.
 func (p proxyCommand) Run(ctx context.Context, io *streams) error {
-	text := p.configuration()
+	maxValueBytes, err := p.maxValueBytes()
+	if err != nil {
+		return blameFlag(err)
+	}
+	text := p.configuration(maxValueBytes)
 	cfg, err := config.Load("-", strings.NewReader(text), os.LookupEnv)
 	switch {
 	case err != nil:
@@ -48,13 +58,35 @@ func (p proxyCommand) Run(ctx context.Context, io *streams) error {
 	}, false)
 }
 
-func (p proxyCommand) configuration() string {
+// maxValueBytes returns the limit for a value with a body of --max-size, or 0 without that flag.
+func (p proxyCommand) maxValueBytes() (int64, error) {
+	const headerBytes = 65 << 10
+	if p.MaxSize == "" {
+		return 0, nil
+	}
+	text := "version: 1\nredis: { mode: embedded }\nnamespaces: { a: {} }\nlimits:\n  max-value-bytes: " + field.Quote(p.MaxSize)
+	cfg, err := config.Load("-", strings.NewReader(text), os.LookupEnv)
+	if err != nil {
+		return 0, err
+	}
+	return cfg.Limits.MaxValueBytes + headerBytes, nil
+}
+
+func (p proxyCommand) configuration(maxValueBytes int64) string {
 	// Proxies of different origins may share a Redis, and must not share their entries.
 	namespace := fmt.Sprintf("proxy-%.4x", sha256.Sum256([]byte(strings.TrimSuffix(p.Origin, "/"))))
 	var b strings.Builder
 	add := func(line, value string) {
 		if value != "" {
 			fmt.Fprintf(&b, "%s %s\n", line, field.Quote(value))
+		}
+	}
+	addList := func(start, indent string, items []string) {
+		if len(items) > 0 {
+			b.WriteString(start + "\n")
+		}
+		for _, item := range items {
+			fmt.Fprintf(&b, "%s- %s\n", indent, field.Quote(item))
 		}
 	}
 	b.WriteString("version: 1\nlisten:\n  proxy:\n")
@@ -65,6 +97,12 @@ func (p proxyCommand) configuration() string {
 	add("  admin:\n    address:", p.Admin)
 	if add("redis:\n  addresses:", p.Redis); p.Redis == "" {
 		b.WriteString("redis:\n  mode: embedded\n")
+		if room := largeValuesKept * maxValueBytes; room > config.DefaultEmbeddedMaxBytes {
+			fmt.Fprintf(&b, "  embedded-max-bytes: %dKiB\n", room>>10)
+		}
+	}
+	if maxValueBytes > 0 {
+		fmt.Fprintf(&b, "limits:\n  max-value-bytes: %dKiB # includes the headers\n", maxValueBytes>>10)
 	}
 	b.WriteString("routes:\n")
 	hosts := p.Host
@@ -78,18 +116,12 @@ func (p proxyCommand) configuration() string {
 		if p.PassHost {
 			b.WriteString("    pass-host: true\n")
 		}
-		if len(p.Credentials) > 0 {
-			b.WriteString("    credential-headers:\n")
+		if p.SharePublic {
+			b.WriteString("    share-public: true\n")
 		}
-		for _, name := range p.Credentials {
-			fmt.Fprintf(&b, "      - %s\n", field.Quote(name))
-		}
-		if len(p.CORS) > 0 {
-			b.WriteString("    cors:\n      origins:\n")
-		}
-		for _, origin := range p.CORS {
-			add("        -", origin)
-		}
+		addList("    credential-headers:", "      ", p.Credentials)
+		addList("    cookies:\n      ignore:", "        ", p.IgnoreCookies)
+		addList("    cors:\n      origins:", "        ", p.CORS)
 	}
 	fmt.Fprintf(&b, "namespaces:\n  %s:\n    loader:\n      http:\n", namespace)
 	add("        origin:", p.Origin)
@@ -104,6 +136,7 @@ func (p proxyCommand) configuration() string {
 // proxyFlags maps a part of a field's path to the argument that sets it. The first match counts.
 var proxyFlags = []struct{ field, flag string }{
 	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
+	{"limits", "--max-size"}, {".cookies", "--ignore-cookie"},
 	{".credential-headers", "--credential-header"}, {".ttl.override", "--override-ttl"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {".timeout", "--timeout"}, {"namespaces", "ORIGIN"},
 }
 

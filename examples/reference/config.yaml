@@ -240,10 +240,16 @@ metrics:                                     # Prometheus metrics
   #   cookies: ""
   ## request headers that select a response although its Vary header omits them
   #   vary: X-Api-Version
+  ## give each Accept, Accept-Language and Origin its own entry if the origin states no lifetime; with false, a request that may fill lacks these headers
+  #   implied-vary: false
+  #   bypass-headers: X-Preview              # request headers with which a request always goes to the origin
+  #   drop-set-cookie: true                  # remove Set-Cookie from the route's responses, so that they can be cached
   ## networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)
   #   purge: 10.0.0.0/8
   ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them
   #   credentials: key
+  ## share responses with public or s-maxage between requests with and without credentials; safe only if the origin never marks a protected response that way
+  #   share-public: true
   #   credential-headers: X-Api-Key          # other request headers that identify a user
   #   credential-parameters: ticket          # other query parameters that identify a user or sign a URL
   #   pass-host: true                        # send the client's Host header to the origin, and start the key with it

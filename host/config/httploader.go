@@ -10,6 +10,9 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 )
 
+// defaultHTTPTimeout is the loads.timeout of a namespace with an http loader. Varnish and nginx wait as long.
+const defaultHTTPTimeout = time.Minute
+
 // httpLoader takes the settings of loader.http, and refuses those that only code can use.
 func (r *reader) httpLoader(n *document.Node, l *Loader) {
 	allow, limits := n.Get("allow"), n.Get("limits")
@@ -46,6 +49,9 @@ func (r *reader) settleHTTP(n *document.Node, ns *Namespace) {
 		l.HTTP.DefaultTTL = p.TTL
 	}
 	l.HTTP.LimitsForwards = p.Loads.MaxConcurrent != 0
+	if !r.tenant { // the built-in maximum of plans is lower
+		p.Loads.Timeout = cmp.Or(p.Loads.Timeout, defaultHTTPTimeout)
+	}
 	l.Limits.Timeout = cmp.Or(l.Limits.Timeout, p.WithDefaults().Loads.Timeout)
 	p.LeaseTTL = cmp.Or(p.LeaseTTL, min(max(l.Limits.Timeout, policy.Default().LeaseTTL), time.Hour))
 }

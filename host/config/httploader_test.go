@@ -22,10 +22,10 @@ namespaces:
 	}
 	// The defaults are meant for other loaders, and must not make responses cacheable.
 	a, b := cfg.Namespaces[0], cfg.Namespaces[1]
-	if l := a.Loader; l.HTTP.Origin != "http://127.0.0.1:3000" || l.HTTP.DefaultTTL != policy.Off || l.Limits.Timeout != 30*time.Second {
+	if l := a.Loader; l.HTTP.Origin != "http://127.0.0.1:3000" || l.HTTP.DefaultTTL != policy.Off || l.Limits.Timeout != time.Minute {
 		t.Errorf("loader: %+v, %+v", l, l.HTTP)
 	}
-	if p := a.Policy; !p.Tags || p.Codec != policy.Raw || p.LeaseTTL != 30*time.Second {
+	if p := a.Policy; !p.Tags || p.Codec != policy.Raw || p.LeaseTTL != time.Minute {
 		t.Errorf("policy: %+v", p)
 	}
 	if got := b.Loader.HTTP.DefaultTTL; got != 5*time.Minute {

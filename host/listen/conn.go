@@ -166,6 +166,14 @@ func (c *conn) Close() error {
 	return nil
 }
 
+// reset ends the connection with an error for the client.
+func (c *conn) reset() {
+	if tcp, ok := c.duplex.(*net.TCPConn); ok && !c.closing.Swap(true) {
+		_ = tcp.SetLinger(0) // fails only for a closed connection
+		_ = c.hangUp()
+	}
+}
+
 // hangUp ends the connection without a word.
 func (c *conn) hangUp() error {
 	defer c.crowd.all.Done()

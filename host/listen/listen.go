@@ -43,7 +43,8 @@ type patience struct {
 }
 
 func usualPatience() patience {
-	return patience{header: 10 * time.Second, idle: 5 * time.Minute, quiet: time.Second, transfer: time.Minute, farewell: time.Second}
+	// A load balancer must be the one to close an idle connection, and Google's waits 10 minutes.
+	return patience{header: 10 * time.Second, idle: 11 * time.Minute, quiet: time.Second, transfer: time.Minute, farewell: time.Second}
 }
 
 // Open takes an address. Its errors name the setting below listen.<name>.

@@ -42,7 +42,22 @@ func (p *patient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer s.end()
 		w = s
 	}
+	if !r.ProtoAtLeast(1, 1) {
+		defer resetIfAborted(r)
+	}
 	p.next.ServeHTTP(w, r)
+}
+
+// resetIfAborted must be deferred. HTTP/1.0 has no chunks, so its client would take a clean close for the end of the body.
+func resetIfAborted(r *http.Request) {
+	aborted := recover()
+	if aborted == nil {
+		return
+	}
+	if c, ok := r.Context().Value(connKey{}).(*conn); ok {
+		c.reset()
+	}
+	panic(aborted)
 }
 
 // upload is a body that has to keep coming.

@@ -44,6 +44,9 @@ func parseDirectives(lines []string, surrogate bool) directives {
 		if surrogate && (strings.Contains(name, ";") || strings.Contains(argument, ";")) {
 			continue
 		}
+		if surrogate { // max-age=300+600 has a grace period
+			argument, _, _ = strings.Cut(argument, "+")
+		}
 		seconds, _ := httpfield.Seconds(argument)
 		d.set(name, seconds)
 	}

@@ -107,6 +107,12 @@ func isAbsolutePath(ref string) bool {
 	return strings.HasPrefix(ref, "/") && (len(ref) == 1 || !strings.ContainsAny(ref[1:2], "/\\\t"))
 }
 
+// TimeoutError returns the error of a request that has exceeded Config.Timeout.
+func TimeoutError(l *Loader) error {
+	return &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.config.Timeout),
+		Message: "the origin did not respond; this limit follows loads.timeout, which the proxy command sets with --timeout"}
+}
+
 // failure classifies the error of a request that was made under ctx.
 func (l *Loader) failure(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
@@ -114,8 +120,7 @@ func (l *Loader) failure(ctx context.Context, err error) error {
 	limit, isLimit := errors.AsType[*loader.Error](err)
 	switch {
 	case errors.Is(cause, context.DeadlineExceeded):
-		err = &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.config.Timeout),
-			Message: "the origin did not respond"}
+		err = TimeoutError(l)
 	case cause != nil:
 		return cause
 	case isLimit:

@@ -3,7 +3,6 @@ package capability
 import (
 	"bytes"
 	"compress/gzip"
-	"errors"
 	"io"
 	"net/http"
 	"slices"
@@ -79,12 +78,7 @@ type maskedConn struct {
 }
 
 // CloseWrite passes on the end of the client's data.
-func (c maskedConn) CloseWrite() error {
-	if conn, ok := c.Writer.(interface{ CloseWrite() error }); ok {
-		return conn.CloseWrite()
-	}
-	return errors.ErrUnsupported
-}
+func (c maskedConn) CloseWrite() error { return closeWrite(c.Writer) }
 
 // gunzipper decodes a body. Unlike gzip.NewReader, creating it does not wait for the body.
 type gunzipper struct {

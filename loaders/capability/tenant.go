@@ -128,6 +128,9 @@ type limitedConn struct {
 // NetConn serves rawsocket.ReadableFunc.
 func (c limitedConn) NetConn() net.Conn { return c.Conn }
 
+// CloseWrite is as for countedConn.
+func (c limitedConn) CloseWrite() error { return closeWrite(c.Conn) }
+
 func (c limitedConn) Close() error {
 	defer c.release()
 	return c.Conn.Close()

@@ -2,6 +2,7 @@ package capability
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync/atomic"
 )
@@ -27,6 +28,16 @@ type countedConn struct {
 
 // NetConn serves rawsocket.ReadableFunc.
 func (c countedConn) NetConn() net.Conn { return c.Conn }
+
+// CloseWrite lets an upgraded connection pass on the end of its client's data.
+func (c countedConn) CloseWrite() error { return closeWrite(c.Conn) }
+
+func closeWrite(conn any) error {
+	if half, ok := conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return errors.ErrUnsupported
+}
 
 func (c countedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)

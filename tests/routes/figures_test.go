@@ -73,7 +73,7 @@ routes:
 
 func TestReasonHasOneName(t *testing.T) {
 	t.Parallel()
-	in := start(t, loggingListeners+embedded+"routes: [{ path: /, namespace: site }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
+	in := start(t, loggingListeners+embedded+"routes: [{ path: /, namespace: site, share-public: true }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", r.Header.Get("Answer"))
 		w.Header().Set("ETag", `"1"`)
 	}))
@@ -126,7 +126,7 @@ func TestExplainAsksForAHost(t *testing.T) {
 
 func TestExplainLooksPastAMarkerForCredentials(t *testing.T) {
 	t.Parallel()
-	in := start(t, listeners+embedded+"routes: [{ path: /, namespace: site }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
+	in := start(t, listeners+embedded+"routes: [{ path: /, namespace: site, share-public: true }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", r.Header.Get("Answer"))
 	}))
 	for i, c := range []struct {

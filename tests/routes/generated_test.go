@@ -23,14 +23,16 @@ func oneOf[T any](d dice, choices ...T) T { return choices[d.IntN(len(choices))]
 
 func (d dice) oneIn(n int) bool { return d.IntN(n) == 0 }
 
-// resource is how the origin answers for one path. It is honest: whatever selects its response is
-// in Vary or in the route's rules, or is a credential, except for the usual negotiation where it states no lifetime.
+// resource is how the origin answers for one path. Whatever selects its response is in Vary or in the route's
+// rules, or is a credential, except for the usual negotiation where it states no lifetime. One layer checks
+// access and another sets Cache-Control, so public means nothing unless the route has share-public.
 type resource struct {
 	status    int
 	header    http.Header
 	storable  bool
 	selectors []string // request headers that change the body
 	personal  bool     // credentials change the body
+	guarded   bool     // a request without a user's credentials gets 401
 	priced    bool     // so does the cookie currency
 	size      int
 	coding    string // "negotiated", "always" or empty
@@ -41,13 +43,11 @@ type resource struct {
 var negotiated = []string{"Accept", "Accept-Language", "Origin"}
 
 func (d dice) resource(route rules) resource {
-	r := resource{status: oneOf(d, 200, 200, 200, 200, 404, 301), header: http.Header{}, personal: true, priced: route.cookies, storable: true,
+	r := resource{status: oneOf(d, 200, 200, 200, 200, 404, 301, 302), header: http.Header{}, personal: true, guarded: d.oneIn(4),
+		priced: route.cookies, storable: true,
 		size: oneOf(d, 0, 40, 3000, 90_000), coding: oneOf(d, "", "", "negotiated", "always"), serves: d.oneIn(2), chunked: d.oneIn(3)}
 	r.header["X-List"] = []string{"a", "b, c"}
 	r.header.Set("Content-Type", oneOf(d, "text/plain", "application/json"))
-	if r.status == http.StatusMovedPermanently {
-		r.header.Set("Location", "/elsewhere")
-	}
 	for _, name := range append([]string{"X-Version", "User-Agent"}, negotiated...) {
 		if d.oneIn(4) {
 			r.selectors = append(r.selectors, name)
@@ -57,7 +57,9 @@ func (d dice) resource(route rules) resource {
 	if route.vary {
 		r.selectors = append(r.selectors, "X-Unlisted")
 	}
-	switch lifetime := oneOf(d, "max-age=600", "max-age=600", "public, max-age=600", "s-maxage=600", "no-cache", "none", "unstorable", "unstorable", "unstorable"); lifetime {
+	const renewed = "max-age=0, stale-while-revalidate=600"
+	switch lifetime := oneOf(d, "max-age=600", "public, max-age=600", "s-maxage=600", "max-age=600, immutable", renewed, renewed,
+		"no-cache", "none", "unstorable", "unstorable", "unstorable"); lifetime {
 	case "none":
 		r.selectors = append(r.selectors, negotiated...)
 	case "unstorable":
@@ -68,22 +70,26 @@ func (d dice) resource(route rules) resource {
 		r.status = oneOf(d, r.status, r.status, 403, 503)
 	default:
 		r.header.Set("Cache-Control", lifetime)
-		r.personal = lifetime == "max-age=600" || lifetime == "no-cache"
+		r.serves = r.serves || lifetime == renewed
+		isPublic := route.sharePublic && (strings.Contains(lifetime, "public") || strings.Contains(lifetime, "s-maxage"))
+		r.personal = !isPublic && !strings.Contains(lifetime, "immutable")
+		r.guarded = r.guarded && !isPublic
 	}
 	return r
 }
 
 // rules are those of the route.
 type rules struct {
-	override, status, vary, cookies bool
-	query                           string
+	override, status, vary, cookies, sharePublic, tags bool
+	query                                              string
 }
 
 func (d dice) rules() rules {
 	if d.oneIn(3) {
-		return rules{}
+		return rules{tags: d.oneIn(2)}
 	}
-	return rules{d.oneIn(2), d.oneIn(2), d.oneIn(2), d.oneIn(2), oneOf(d, "", "sort: true", "ignore: 'utm_*', sort: true", "only: [a, b]")}
+	return rules{d.oneIn(3), d.oneIn(3), d.oneIn(2), d.oneIn(2), d.oneIn(4), !d.oneIn(4),
+		oneOf(d, "", "sort: true", "ignore: 'utm_*', sort: true", "only: [a, b]")}
 }
 
 func (r rules) String() string {
@@ -92,6 +98,8 @@ func (r rules) String() string {
 		"ttl: { override: 10m }":                                   r.override && !r.status,
 		"ttl: { status: { 2xx: 10m, 404: off } }":                  r.status && !r.override,
 		"ttl: { override: 10m, status: { 301: 1m } }":              r.override && r.status,
+		"share-public: true":                                       r.sharePublic,
+		"tags: '{id}', invalidates: '{id}'":                        r.tags,
 		"vary: X-Unlisted":                                         r.vary,
 		"cookies: { ignore: '_ga*', bypass: user, key: currency }": r.cookies,
 	} {
@@ -100,6 +108,21 @@ func (r rules) String() string {
 		}
 	}
 	return text
+}
+
+// target returns a URL of the resource with that number, in one of its spellings. Only tags let a write reach other queries.
+func (d dice) target(resource int, route rules) string {
+	path := fmt.Sprint(oneOf(d, "/%C3%A9~", "/%C3%A9~", "/%C3%A9~", "/%c3%a9~", "/%C3%A9%7E", "/./%C3%A9~"), resource)
+	if !route.tags {
+		return path
+	}
+	return path + oneOf(d, "", "", "", "?a=1&b=%2F", "?b=%2F&utm_id=1&a=1", "?a=2&a=1", "?utm_id=2")
+}
+
+// resourceOf returns the number at the end of a target's path.
+func resourceOf(target string) string {
+	path, _, _ := strings.Cut(target, "?")
+	return path[strings.LastIndexAny(path, "~E")+1:]
 }
 
 // filling returns what the origin is asked for in a request that may fill.
@@ -129,10 +152,10 @@ type received struct {
 
 // generatedOrigin serves resources. A write changes the responses for its path.
 type generatedOrigin struct {
-	resources map[string]resource
+	resources map[string]resource // by number
 
 	mu       sync.Mutex
-	written  map[string]string     // by path
+	written  map[string]string     // by resource
 	received map[string][]received // by the request's X-Probe
 }
 
@@ -150,20 +173,30 @@ func (o *generatedOrigin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	probe := r.Header.Get("X-Probe")
 	o.received[probe] = append(o.received[probe], received{r.Method + " " + r.RequestURI, string(upload), r.Header.Clone()})
 	if isWrite(r.Method) {
-		o.written[r.URL.Path] = string(upload)
+		o.written[resourceOf(r.RequestURI)] = string(upload)
 	}
-	content := r.RequestURI + " " + o.written[r.URL.Path]
+	content := strings.ToUpper(r.RequestURI) + " " + o.written[resourceOf(r.RequestURI)]
 	o.mu.Unlock()
+	if r.Header[breaking] != nil {
+		time.Sleep(time.Millisecond) // so that others wait for it
+		panic(http.ErrAbortHandler)
+	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		_, _ = io.WriteString(w, r.Method+" "+content) //nolint:gosec // no browser reads it
 		return
 	}
-	o.resources[r.URL.Path].serve(w, r, content)
+	o.resources[resourceOf(r.RequestURI)].serve(w, r, content)
 }
+
+// breaking is a header with which a request fails.
+const breaking = "X-Break"
 
 func isWrite(method string) bool { return method == "POST" || method == "PUT" || method == "DELETE" }
 
 func (res resource) serve(w http.ResponseWriter, r *http.Request, content string) {
+	if _, err := r.Cookie("user"); res.guarded && err != nil && r.Header["Authorization"] == nil && r.Header["X-Api-Key"] == nil {
+		res.status = http.StatusUnauthorized
+	}
 	names := res.selectors
 	if res.personal {
 		names = slices.Concat(names, []string{"Authorization", "Cookie", "X-Api-Key"})
@@ -177,6 +210,9 @@ func (res resource) serve(w http.ResponseWriter, r *http.Request, content string
 	body := bytes.Repeat([]byte(content+"\n"), (res.size+len(content))/(len(content)+1))
 	h := w.Header()
 	maps.Copy(h, res.header.Clone())
+	if res.status/100 == 3 {
+		h.Set("Location", fmt.Sprintf("/elsewhere%s#%x", r.RequestURI, sha256.Sum256([]byte(content))))
+	}
 	if res.coding == "negotiated" {
 		h.Add("Vary", "Accept-Encoding")
 	}
@@ -190,6 +226,10 @@ func (res resource) serve(w http.ResponseWriter, r *http.Request, content string
 	}
 	if res.serves && res.status == http.StatusOK {
 		h.Set("Etag", fmt.Sprintf(`W/"%x"`, sha256.Sum256([]byte(content))))
+		if res.storable && r.Header.Get("If-None-Match") == h.Get("Etag") { // yet another layer answers that
+			h.Set("Vary", "Accept-Encoding")
+			h.Set("Cache-Control", "public, max-age=600, immutable")
+		}
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
 		return
 	}
@@ -212,6 +252,8 @@ func (d dice) request(method, target, etag string) generatedRequest {
 	r := generatedRequest{method: method, target: target, headers: []string{"User-Agent: " + oneOf(d, "one", "two")}}
 	if isWrite(method) {
 		r.body = fmt.Sprint(d.Uint32())
+	} else if d.oneIn(10) {
+		r.headers = append(r.headers, breaking+": 1")
 	}
 	for _, choices := range [][]string{
 		{"Accept: text/html", "Accept: application/json"},

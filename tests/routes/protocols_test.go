@@ -36,10 +36,16 @@ routes:
   - { path: "/u/{id}", namespace: site, key: "/users/{id}" }
   - { path: /api, namespace: site }
   - { path: /api/me, namespace: site, credential-headers: [X-Customer] }
+  - { path: /api/open, namespace: site, cors: { origins: "*" } }
 `+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.RequestURI) }))
-	for _, path := range []string{"/users/7%2Forders", "/u/7%2forders", "/users/7%5Corders", "/api//me", "/api/%2Fme", "/api/me;x", "/api/me%2F1"} {
+	for _, path := range []string{"/users/7%2Forders", "/u/7%2forders", "/users/7%5Corders", "/api//open"} {
 		in.expect("GET "+path, 400, "another route")
 		in.expect("DELETE "+path, 400, "another route")
+	}
+	for _, path := range []string{"/api//me", "/api/%2Fme", "/api/me;x", "/api/me%2F1"} {
+		if status := in.expect("GET "+path, 200, path).Header.Get("Cache-Status"); !strings.HasSuffix(status, "detail=ambiguous-path") {
+			t.Errorf("%s: %s", path, status)
+		}
 	}
 	for _, path := range []string{"/api/projects/group%2Fname", "/api/a//b;c", "/users/7?next=%2Fa//b"} {
 		in.expect("GET "+path, 200, path)

@@ -45,10 +45,11 @@ func TestProxyIsTransparent(t *testing.T) {
 			d := dice{rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // it must be repeatable
 			c := newComparison(t, d)
 			for n := 0; n < 150 && !t.Failed(); n++ {
-				target := fmt.Sprint("/", d.IntN(len(c.origin.resources)), oneOf(d, "", "", "", "?a=1&b=%2F", "?b=%2F&utm_id=1&a=1", "?a=2&a=1", "?utm_id=2"))
+				resource := d.IntN(len(c.origin.resources))
 				if d.oneIn(8) {
-					c.compare(d.request(oneOf(d, "POST", "PUT", "DELETE", "OPTIONS"), target, `"none"`))
+					c.compare(d.request(oneOf(d, "POST", "PUT", "DELETE", "OPTIONS"), d.target(resource, c.rules), `"none"`))
 				}
+				target := d.target(resource, c.rules)
 				etag, _ := c.etags.LoadOrStore(target, `"none"`)
 				var clients sync.WaitGroup
 				for range 1 + d.IntN(4) {
@@ -68,11 +69,11 @@ func newComparison(t *testing.T, d dice) *comparison {
 	o := &generatedOrigin{resources: map[string]resource{}, written: map[string]string{}, received: map[string][]received{}}
 	rules := d.rules()
 	for n := range 12 {
-		o.resources[fmt.Sprint("/", n)] = d.resource(rules)
+		o.resources[fmt.Sprint(n)] = d.resource(rules)
 	}
 	server := httptest.NewServer(o)
 	t.Cleanup(server.Close)
-	in := start(t, listeners+embedded+fmt.Sprintf("routes: [{ path: '/{id}', namespace: site, tags: '{id}', invalidates: '{id}', credentials: %s, %s }]\n"+
+	in := start(t, listeners+embedded+fmt.Sprintf("routes: [{ path: '/{id}', namespace: site, credentials: %s, %s }]\n"+
 		"namespaces: { site: { loader: { http: { origin: '%s', default-ttl: %s } } } }\n", oneOf(d, "pass", "key"), rules, server.URL, oneOf(d, "10m", "off")))
 	c := &comparison{T: t, origin: o, rules: rules, direct: server.Listener.Addr().String(), proxy: in.proxy, transport: &http.Transport{DisableCompression: true}}
 	t.Cleanup(c.transport.CloseIdleConnections)
@@ -106,8 +107,11 @@ func (c *comparison) compare(r generatedRequest) {
 	if isHit(got) {
 		c.hits.Add(1)
 	}
-	path, _, _ := strings.Cut(r.target, "?")
-	res := c.origin.resources[path]
+	if r.has(breaking) && got.Status == http.StatusBadGateway {
+		return
+	}
+	r = r.without(breaking) // the cache has answered it
+	res := c.origin.resources[resourceOf(r.target)]
 	var fault string
 	if res.storable && (r.method == http.MethodGet || r.method == http.MethodHead) {
 		fault = c.judgeStorable(c.answered(r, got, forwarded), got)
@@ -122,13 +126,13 @@ func (c *comparison) compare(r generatedRequest) {
 	}
 }
 
-// answered returns the request whose response the client must get. An entry never depends on what the
-// rules leave out of its key, and a request that goes straight to the origin keeps all of that.
+// answered returns the request whose response the client must get. That is its own, except that an entry,
+// or a part of a response that is being stored, does not depend on what the rules leave out of its key.
 func (c *comparison) answered(r generatedRequest, got servicetest.Response, forwarded []received) generatedRequest {
 	status := got.Header.Get("Cache-Status")
 	isEntry := strings.HasPrefix(status, "cocache-l") || strings.HasSuffix(status, "detail=storing")
-	ledALoad := strings.Contains(status, "fwd=uri-miss") && len(forwarded) > 0
-	if isEntry || ledALoad && forwarded[0].differsFrom(r) {
+	isPart := strings.Contains(status, "fwd=uri-miss") && strings.HasSuffix(status, "detail=partial") && forwarded[0].differsFrom(r)
+	if (isEntry || isPart) && got.Header["Redirect"] == nil {
 		return c.rules.filling(r)
 	}
 	return r
@@ -136,10 +140,12 @@ func (c *comparison) answered(r generatedRequest, got servicetest.Response, forw
 
 // judgeUnstorable requires that neither side can tell the proxy from the other side.
 func (c *comparison) judgeUnstorable(r generatedRequest, got servicetest.Response, forwarded []received) string {
+	if len(forwarded) == 2 && forwarded[0].differsFrom(r) { // the first could have filled
+		forwarded = forwarded[1:]
+	}
 	if len(forwarded) != 1 {
 		return fmt.Sprintf("the origin got %d requests", len(forwarded))
 	}
-	r = c.answered(r, got, forwarded)
 	if forwarded[0].header.Get("Accept-Encoding") == "identity" && !r.has("Authorization", "X-Api-Key") && !r.hasValue("Cookie", "user=") && r.method == http.MethodGet {
 		r = r.without("Accept-Encoding") // as in an anonymous request that may fill
 		r.headers = append(r.headers, "Accept-Encoding: identity")

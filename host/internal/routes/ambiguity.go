@@ -12,13 +12,14 @@ import (
 	"strings"
 )
 
-// shape returns p with the same text in every segment whose text is not empty.
+// shape returns p with the same text in every segment whose text is not empty, and without a suffix.
 func (p pattern) shape() pattern {
 	shape := slices.Clone(p)
 	for i, s := range shape {
 		if s.text != "" {
 			shape[i].text = "x"
 		}
+		shape[i].suffix = ""
 	}
 	return shape
 }
@@ -69,12 +70,19 @@ func findRivals(list []*Route, rivals map[*Route]*Route) {
 			if !a.shape.overlaps(b.shape) || a.shape.within(b.shape) != b.shape.within(a.shape) {
 				continue
 			}
-			first := make(map[string]*Route, len(a.routes))
+			suffixDecides := a.shape.within(b.shape) // they match the same paths otherwise
+			keyOf := func(r *Route, other pattern) [2]string {
+				if suffixDecides {
+					return [2]string{r.pattern.literals(other), r.pattern.suffix()}
+				}
+				return [2]string{r.pattern.literals(other)}
+			}
+			first := make(map[[2]string]*Route, len(a.routes))
 			for _, r := range slices.Backward(a.routes) {
-				first[r.pattern.literals(b.shape)] = r
+				first[keyOf(r, b.shape)] = r
 			}
 			for _, r := range b.routes {
-				rival := first[r.pattern.literals(a.shape)]
+				rival := first[keyOf(r, a.shape)]
 				if rival != nil && rival.index < cmp.Or(rivals[r], r).index {
 					rivals[r] = rival
 				}

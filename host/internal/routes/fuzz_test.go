@@ -24,7 +24,7 @@ func FuzzParse(f *testing.F) {
 				segments[i] = url.PathEscape(value)
 			}
 		}
-		target := strings.Join(segments, "/")
+		target := "/" + strings.TrimPrefix(strings.Join(segments, "/"), "/") // a suffix needs no slash
 		for name := range set.byHost {
 			host = strings.ToUpper(strings.Replace(name, "*", "any", 1)) + ":8000"
 		}
@@ -51,6 +51,8 @@ func FuzzParse(f *testing.F) {
 func FuzzMatch(f *testing.F) {
 	f.Add("/", "/users/{id}", "users/7")
 	f.Add("/a/{x}", "/{y}/b", "a/b")
+	f.Add("/a/*.css", "/a/*css", "a/b.css")
+	f.Add("/*.css", "*.css", "a.css")
 	f.Add("/a/{x...}", "/a/{x}/", "%61/%2F/")
 	f.Fuzz(func(t *testing.T, first, second, path string) {
 		a, b := Spec{Path: first, Namespace: "a"}, Spec{Path: second, Namespace: "b"}

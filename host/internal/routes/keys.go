@@ -27,7 +27,7 @@ func (r *Route) urlPattern() pattern {
 	parameters, texts := r.pattern.parameters(), strings.Split(r.key.Expand(values)[1:], "/")
 	for i, text := range texts {
 		parts := strings.Split(text, mark)
-		next := segment{literal, urlnorm.Unescape(text)}
+		next := segment{kind: literal, text: urlnorm.Unescape(text)}
 		for n := 1; n < len(parts); n += 2 {
 			next = segment{kind: max(next.kind, r.pattern[parameters[parts[n]]].kind)}
 		}
@@ -148,7 +148,8 @@ func (s *Set) queryConflict(r, earlier *Route) *Error {
 		return nil
 	}
 	shortest := r.urls.commonPath(earlier.urls)
-	for _, path := range [...]string{shortest, strings.TrimSuffix(shortest, "/") + "/x/y/z"} {
+	deep := strings.TrimSuffix(shortest, "/") + "/x/y/z"
+	for _, path := range [...]string{shortest, deep, deep + r.urls.suffix(), deep + earlier.urls.suffix()} {
 		if s.reaches(r, path) && s.reaches(earlier, path) {
 			field := "query"
 			if r.HTTP.Normalization() == "" {

@@ -22,8 +22,9 @@ const (
 )
 
 type segment struct {
-	kind kind
-	text string // the decoded literal, or the parameter's name; empty at the end of a prefix
+	kind   kind
+	text   string // the decoded literal, or the parameter's name; empty at the end of a prefix
+	suffix string // with which the decoded path must end; only of a remainder without a name
 }
 
 // pattern is a parsed path. Only its last segment can be a remainder.
@@ -31,8 +32,14 @@ type pattern []segment
 
 var parameterSyntax = regexp.MustCompile(`^\{([A-Za-z_][A-Za-z0-9_-]*)(\.\.\.)?\}$`)
 
+// suffixSyntax matches a path whose last segment is a * and a suffix.
+var suffixSyntax = regexp.MustCompile(`^(|/|/.*/)\*([^/*{}?#]+)$`)
+
 // parsePattern reads a path. Without parameters it is a prefix, unless whole is set.
 func parsePattern(path string, whole bool) (pattern, error) {
+	if m := suffixSyntax.FindStringSubmatch(path); m != nil {
+		return parseSuffixPattern(cmp.Or(m[1], "/"), urlnorm.Unescape(m[2]))
+	}
 	switch {
 	case !strings.HasPrefix(path, "/"):
 		return nil, fmt.Errorf("%q does not start with /", path)
@@ -68,21 +75,37 @@ func parsePattern(path string, whole bool) (pattern, error) {
 	return append(p, segment{kind: remainder}), nil
 }
 
+// parseSuffixPattern returns the pattern of the paths below a directory, at any depth, that end in suffix.
+func parseSuffixPattern(directory, suffix string) (pattern, error) {
+	p, err := parsePattern(directory, true)
+	if err != nil {
+		return nil, err
+	}
+	p[len(p)-1].kind = anything
+	if directory == "/" {
+		p = nil
+	}
+	return append(p, segment{kind: remainder, suffix: suffix}), nil
+}
+
+// suffix returns what the paths of p must end with, if anything.
+func (p pattern) suffix() string { return p[len(p)-1].suffix }
+
 func parseSegment(text string) (segment, error) {
 	switch m := parameterSyntax.FindStringSubmatch(text); {
 	case m != nil && m[2] != "":
-		return segment{remainder, m[1]}, nil
+		return segment{kind: remainder, text: m[1]}, nil
 	case m != nil:
-		return segment{parameter, m[1]}, nil
+		return segment{kind: parameter, text: m[1]}, nil
 	case strings.ContainsAny(text, "{}*") || strings.HasPrefix(text, ":"): // other routers' syntax would silently match nothing
 		return segment{}, fmt.Errorf("invalid segment %q; write {name} for one whole segment, {name...} for the rest of the path, "+
-			"or percent-encode the character", text)
+			"*.css as the last segment for a suffix, or percent-encode the character", text)
 	}
 	decoded, err := url.PathUnescape(text)
 	if err != nil {
 		return segment{}, fmt.Errorf("invalid segment %q; write a literal %% as %%25", text)
 	}
-	return segment{literal, decoded}, nil
+	return segment{kind: literal, text: decoded}, nil
 }
 
 // parameters returns the index of each named segment.
@@ -101,7 +124,7 @@ func (p pattern) matches(path string) bool {
 	rest, more := path[1:], true
 	for _, s := range p {
 		if s.kind == remainder {
-			return true
+			return s.suffix == "" || strings.HasSuffix(urlnorm.Unescape(path), s.suffix)
 		}
 		if !more {
 			return false
@@ -139,7 +162,7 @@ func (p pattern) values(texts []string, path string) []string {
 func (p pattern) within(q pattern) bool {
 	for i, s := range q {
 		if s.kind == remainder {
-			return true
+			return strings.HasSuffix(p.suffix(), s.suffix)
 		}
 		if i == len(p) || p[i].kind > s.kind || !s.accepts(p[i].text) {
 			return false
@@ -148,7 +171,7 @@ func (p pattern) within(q pattern) bool {
 	return len(p) == len(q)
 }
 
-// overlaps reports whether some path matches both p and q.
+// overlaps reports whether some path matches both p and q, apart from their suffixes.
 func (p pattern) overlaps(q pattern) bool {
 	if len(p) > len(q) {
 		p, q = q, p
@@ -182,7 +205,9 @@ func (p pattern) commonPath(q pattern) string {
 	return cmp.Or(path.String(), "/")
 }
 
-// compare orders patterns so that one precedes all that it is strictly within.
+// compare orders patterns so that one precedes all that it is strictly within. Suffixes decide last.
 func (p pattern) compare(q pattern) int {
-	return slices.CompareFunc(p, q, func(a, b segment) int { return cmp.Compare(a.kind, b.kind) })
+	return slices.CompareFunc(p, q, func(a, b segment) int {
+		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(len(b.suffix), len(a.suffix)))
+	})
 }

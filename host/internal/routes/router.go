@@ -48,14 +48,14 @@ func (r Router) Match(host, path string, anyHost bool) (_ *Route, known bool) {
 	return nil, known
 }
 
-// LeadsOnlyTo reports whether every path of a normalized host reaches the namespace, as its own key.
-func (r Router) LeadsOnlyTo(host, namespace string) bool {
+// ExposesAllLike reports whether every path of a normalized host has a route that ExposesLike the given one.
+func (r Router) ExposesAllLike(host string, like *Route) bool {
 	for _, name := range [...]string{host, wildcardOf(host), ""} {
 		list := r.Configured.hosts()[name]
 		if list == nil && name != "" && r.Tenants != nil {
 			list = r.Tenants.Routes(name).hosts()[name]
 		}
-		if slices.ContainsFunc(list, func(route *Route) bool { return !route.PassesURLTo(namespace) }) {
+		if slices.ContainsFunc(list, func(route *Route) bool { return !like.ExposesLike(route) }) {
 			return false
 		}
 		if slices.ContainsFunc(list, func(route *Route) bool { return (pattern{{kind: remainder}}).within(route.pattern) }) {

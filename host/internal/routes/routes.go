@@ -5,6 +5,7 @@
 //   - The most specific host wins: a name, then a wildcard, then any host.
 //   - Among the routes of one host, the most specific path wins. Two paths that match a common
 //     request are an error unless one matches strictly fewer, so the order of routes never matters.
+//     Suffixes decide only between paths that are otherwise the same, and the longest wins.
 //   - A tenant's host is served by that tenant's routes only, and never replaces a configured host.
 package routes
 
@@ -131,9 +132,11 @@ func newRoute(spec Spec) (_ *Route, fault *Error) {
 // IsPrefix reports whether the route matches any rest of a path.
 func (r *Route) IsPrefix() bool { return r.pattern[len(r.pattern)-1].kind == remainder }
 
-// PassesURLTo reports whether the route leads to the namespace, and leaves the URL as it is. r may be nil.
-func (r *Route) PassesURLTo(namespace string) bool {
-	return r != nil && r.Namespace == namespace && r.Key == ""
+// ExposesLike reports whether two routes differ only in how they cache: they send a URL unchanged to the
+// same namespace, and let the same pages read the response. other may be nil.
+func (r *Route) ExposesLike(other *Route) bool {
+	return other != nil && r.Namespace == other.Namespace && r.Key == "" && other.Key == "" &&
+		r.CORS.Credentials == other.CORS.Credentials && slices.Equal(r.CORS.Origins, other.CORS.Origins)
 }
 
 // MaxKeyBytes limits what a key template makes of a path. A namespace has its own limit for what it caches.

@@ -24,7 +24,7 @@ func (x *exchange) findRoute() *problem.Problem {
 	x.path = urlnorm.ResolveDots(sent)
 	route, known := x.match(x.path)
 	if strings.Contains(x.Request.URL.Path, ".") && routes.HasDoubtfulDots(sent) {
-		if route == nil || !x.Router.LeadsOnlyTo(routes.NormalizeHost(x.Request.Host), route.Namespace) {
+		if route == nil || !x.Router.ExposesAllLike(routes.NormalizeHost(x.Request.Host), route) {
 			return refuseDots()
 		}
 		x.otherPaths = []string{urlnorm.Target(sent)}
@@ -52,13 +52,13 @@ func (x *exchange) match(path string) (_ *routes.Route, known bool) {
 }
 
 // checkSpellings looks for paths of other routes to which an origin may resolve the request's. It refuses
-// the request unless those routes would send it to the same origin.
+// the request unless those routes differ only in how they cache.
 func (x *exchange) checkSpellings() *problem.Problem {
 	for _, spelling := range routes.OtherSpellings(x.path) {
 		spelling = urlnorm.Target(spelling)
 		switch route, _ := x.match(spelling); {
 		case route == x.route:
-		case route.PassesURLTo(x.route.Namespace) && x.route.Key == "":
+		case x.route.ExposesLike(route):
 			x.otherPaths = append(x.otherPaths, spelling)
 		default:
 			return problem.InvalidRequest("the path belongs to another route, or to none, " +

@@ -203,6 +203,7 @@ func TestUnusualFreshnessHeaders(t *testing.T) {
 			{200, 2, []string{cacheable, "Age: 900, 5"}},
 			{200, 2, []string{cacheable, "Age: 900;a=b"}},
 			{200, 1, []string{cacheable, "Age: soon"}},
+			{200, 1, []string{"Surrogate-Control: max-age=300+600"}},
 			{200, 1, []string{cacheable, "Age: -5"}},
 			{200, 2, []string{"Expires: Fri, 01  Jan 2038 09:00:00 GMT"}},
 			{200, 2, []string{"Expires: Fri, 01 Jan 2038 9:00:00 GMT"}},

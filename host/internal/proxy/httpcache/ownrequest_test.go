@@ -119,6 +119,7 @@ func TestOriginThatHangsBehindStaleResponsesOpensTheBreaker(t *testing.T) {
 		w.originIs(failures["hangs"].answer)
 		for _, url := range urls {
 			a.get(url, "stale")
+			synctest.Wait()
 		}
 		w.expectRequests(3 + 2)
 	})

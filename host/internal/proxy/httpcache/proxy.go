@@ -40,10 +40,19 @@ type Proxy struct {
 	servesWebDAV atomic.Bool // see noteWebDAV
 }
 
-// Configure adapts the options of a cache whose loader is l. Their Logger and LoadFailed must be set.
+// Configure adapts the options of a cache whose loader is l. Their Logger, Failed and LoadFailed must be set.
 func Configure(o *cache.Options, l *httploader.Loader) {
-	caused, loadFailed := o.Caused, o.LoadFailed
-	o.LoadFailed = func(ctx context.Context, key string, err error) { loadFailed(ctx, l.WithoutCredentials(key), err) }
+	caused, failed, loadFailed := o.Caused, o.Failed, o.LoadFailed
+	explained := func(err error) error { // by default, the cache's timeout and the loader's end together
+		if timeout, ok := errors.AsType[*cache.LoadTimeoutError](err); ok && timeout.Timeout == l.Config().Timeout {
+			return httploader.TimeoutError(l)
+		}
+		return err
+	}
+	o.Failed = func(err error) { failed(explained(err)) }
+	o.LoadFailed = func(ctx context.Context, key string, err error) {
+		loadFailed(ctx, l.WithoutCredentials(key), explained(err))
+	}
 	o.GraceOf, o.CallerCountsReads = l.GraceOf, true
 	o.Previewed = func(reader context.Context, preview any) bool { return httploader.Join(reader, l, preview) }
 	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards

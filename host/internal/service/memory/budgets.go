@@ -55,6 +55,9 @@ func BufferBudget() int64 {
 	return budget
 }
 
+// BufferBudgetFor is BufferBudget, but leaves room to store one value of that size.
+func BufferBudgetFor(maxValueBytes int64) int64 { return max(BufferBudget(), maxValueBytes/2*3) }
+
 // Usage is the memory that the Go runtime could not free at its last garbage collection.
 type Usage struct {
 	Collections uint64 // how many there were

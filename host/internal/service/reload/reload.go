@@ -230,7 +230,7 @@ func (r *Reloader) ResizeBudgets() {
 	limits := r.opts.Registry.View().Config.Limits
 	r.opts.Loaders.SetMemoryBudget(limits.MaxLoaderMemory)
 	r.opts.LocalBudget.SetLimit(cmp.Or(limits.MaxLocalBytes, memory.LocalBudget(r.opts.Backend.EmbeddedBytes())))
-	r.opts.Loaders.SetBufferBudget(limits.MaxBufferBytes)
+	r.opts.Loaders.SetBufferBudget(cmp.Or(limits.MaxBufferBytes, memory.BufferBudgetFor(limits.MaxValueBytes)))
 }
 
 // apply publishes the namespaces of cfg, and then passes on its service-wide settings. The

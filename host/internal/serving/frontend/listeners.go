@@ -74,7 +74,7 @@ func Listen(cfg config.Listen, log *slog.Logger) (*Listeners, error) {
 	}{
 		{"http", cfg.HTTP, func(l *listen.Listener, h *Handlers) server { return httpServer{httpserver.New(l.HTTP(h))} }},
 		{"resp", cfg.RESP, func(_ *listen.Listener, h *Handlers) server { return h.newRESPServer() }},
-		{"proxy", cfg.Proxy.Listener, func(l *listen.Listener, h *Handlers) server { return httpServer{httpserver.New(l.HTTP(h.Proxy()))} }},
+		{"proxy", cfg.Proxy.Listener, newProxyServer},
 		{"admin", cfg.Admin, func(l *listen.Listener, h *Handlers) server { return httpServer{httpserver.New(l.HTTP(h.Admin()))} }},
 	} {
 		if kind.cfg.Address == "" {

@@ -6,6 +6,8 @@ import (
 	"github.com/cocache/cocache/host/internal/proxy/gateway"
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/routes"
+	"github.com/cocache/cocache/host/internal/serving/httpserver"
+	"github.com/cocache/cocache/host/listen"
 )
 
 // Proxy returns the handler of the routes.
@@ -14,6 +16,12 @@ func (h *Handlers) Proxy() http.Handler {
 		h.Lifecycle.AwaitStart()
 		h.active().proxy.ServeHTTP(w, r)
 	})
+}
+
+func newProxyServer(l *listen.Listener, h *Handlers) server {
+	s := httpserver.New(l.HTTP(h.Proxy()))
+	s.AcceptStrayPercents()
+	return httpServer{s}
 }
 
 func (h *Handlers) newGateway(view *registry.View) http.Handler {

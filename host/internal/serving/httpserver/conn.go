@@ -101,7 +101,7 @@ func (c *conn) readRequest(timeout time.Duration) (*http.Request, net.Conn) {
 		return r, nil
 	}
 	c.source.start(buffered, timeout)
-	r, err := http.ReadRequest(c.in)
+	r, err := c.parseRequest(buffered)
 	if err != nil || c.source.err != nil || !supported(r) {
 		replay := &replayConn{Conn: c.socket, unread: c.source.recorded, err: c.source.err}
 		if c.tlsState != nil {

@@ -45,6 +45,8 @@ type Server struct {
 	stopping   atomic.Bool
 	dismissing atomic.Bool // every response ends its connection
 
+	acceptsStrayPercents bool
+
 	mu       sync.Mutex
 	listener net.Listener          // guarded by mu
 	conns    map[*conn]struct{}    // guarded by mu; excludes those that were handed off
