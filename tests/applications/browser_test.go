@@ -9,6 +9,7 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -16,8 +17,9 @@ import (
 // browser does what applications check in a browser's requests: it keeps cookies, follows
 // redirects, accepts gzip, and sends Origin with forms.
 type browser struct {
-	site   *site
-	client *http.Client
+	site    *site
+	client  *http.Client
+	headers []string // of each request, as "Name: value"
 }
 
 func (s *site) browser() browser {
@@ -25,7 +27,17 @@ func (s *site) browser() browser {
 	s.check(err)
 	transport := new(http.Transport)
 	s.Cleanup(transport.CloseIdleConnections)
-	return browser{s, &http.Client{Jar: jar, Transport: transport, Timeout: time.Minute}}
+	return browser{site: s, client: &http.Client{Jar: jar, Transport: transport, Timeout: time.Minute}}
+}
+
+// visitor returns a browser with a language and the cookies of an analytics script.
+func (s *site) visitor(language, cookies string) browser {
+	return s.browser().with("Accept-Language: "+language, "Cookie: "+cookies)
+}
+
+func (b browser) with(headers ...string) browser {
+	b.headers = slices.Concat(b.headers, headers)
+	return b
 }
 
 // send returns the final status, URL, content type and body, or the error.
@@ -33,6 +45,10 @@ func (b browser) send(method, path, contentType, body string) string {
 	req, err := http.NewRequestWithContext(b.site.Context(), method, b.site.url+path, strings.NewReader(body))
 	b.site.check(err)
 	req.Header.Set("Accept", "text/html,*/*;q=0.8")
+	for _, line := range b.headers {
+		name, value, _ := strings.Cut(line, ": ")
+		req.Header.Set(name, value)
+	}
 	if method == http.MethodPost {
 		req.Header.Set("Origin", b.site.url)
 		req.Header.Set("Content-Type", contentType)

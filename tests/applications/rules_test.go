@@ -18,18 +18,13 @@ import (
 // TestWordPressWithRules uses the route of the guide, with a visitor and a signed-in user in Chromium.
 func TestWordPressWithRules(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, proxied)
+	s := newSite(t, routed)
 	code, start := installWordPress(t)
 	start(s)
 	plugins := filepath.Join(code, "wp-content", "mu-plugins")
 	s.check(os.MkdirAll(plugins, 0o700))
 	servicetest.WriteFile(t, plugins, "purge.php", servicetest.ReadFile(t, testdata(t, "wp-purge.php")))
-	_, config, _ := strings.Cut(servicetest.ReadFile(t, "../../docs/guides/operators/unchanged-api.md"), "## WordPress")
-	config = strings.Replace(strings.Split(config, "```")[1], "127.0.0.1:3000", s.origin, 1)
-	s.startProxy(func(admin string) []string {
-		return []string{servicetest.WriteFile(t, s.dir, "config.yaml", fmt.Sprintf("version: 1\nredis: { mode: embedded, command-timeout: 20s }\n"+
-			"listen: { proxy: { address: %q }, admin: { address: %q } }%s", s.address, admin, strings.TrimPrefix(config, "yaml")))}
-	})
+	s.proxyOrRoutes("WordPress")
 
 	evaluate := s.chromium(s.url + "/hello-world/?utm_source=mail")
 	// Without credentials: "omit", a request has the browser's cookies.

@@ -44,6 +44,7 @@ const (
 	direct  mode = "direct"
 	proxied mode = "proxy"
 	withTTL mode = "ttl"
+	routed  mode = "routes" // with those of the guide
 )
 
 // site is one installation of an application, with its own data.
@@ -71,11 +72,16 @@ func newSite(t *testing.T, m mode) *site {
 	return s
 }
 
-// compare runs a scenario in each mode, on a new site.
+// compare runs a scenario directly, and through the one-line command with and without --ttl.
 func compare(t *testing.T, scenario func(*site)) {
+	compareIn(t, []mode{direct, proxied, withTTL}, scenario)
+}
+
+// compareIn runs a scenario in each mode, on a new site.
+func compareIn(t *testing.T, modes []mode, scenario func(*site)) {
 	servicetest.DependOnSources(t)
 	results := map[string]string{}
-	for _, m := range []mode{direct, proxied, withTTL} {
+	for _, m := range modes {
 		passed := t.Run(string(m), func(t *testing.T) {
 			s := newSite(t, m)
 			s.results = results
@@ -116,13 +122,17 @@ func (s *site) expect(step, got, want string) {
 // that they are related, so with --ttl the result is still that of an earlier step.
 func (s *site) expectStaleWithTTL(step, got, want, earlier string) {
 	s.Helper()
-	// On a busy machine, the embedded store can time out. Reads then go to the origin.
-	excused := strings.Contains(s.log.String(), "continuing without Redis") && strings.Contains(s.withoutAddress(got), want)
+	excused := s.hasLostItsStore() && strings.Contains(s.withoutAddress(got), want)
 	if s.mode == withTTL && !excused {
 		s.expectResultOf(earlier, s.withoutAddress(got))
 	} else {
 		s.expect(step, got, want)
 	}
+}
+
+// hasLostItsStore reports that the embedded store has timed out, as it can on a busy machine. Reads then go to the origin.
+func (s *site) hasLostItsStore() bool {
+	return strings.Contains(s.log.String(), "continuing without Redis")
 }
 
 func (s *site) expectResultOf(step, got string) {
@@ -168,6 +178,17 @@ func (s *site) expectCachedWithTTL(step, path string, read func() string, want s
 	s.expectNoHits(path)
 }
 
+// expectAllHits is expect for a visit of that many requests, each of which must be a hit.
+func (s *site) expectAllHits(step string, requests int, visit func() string, want string) {
+	s.Helper()
+	hits := func() int { return strings.Count(s.log.String(), "; hit") }
+	before := hits()
+	s.expect(step, visit(), want)
+	servicetest.Eventually(s, fmt.Sprintf("%s has %d hits", step, requests), func() bool {
+		return s.mode == direct || hits() >= before+requests || s.hasLostItsStore()
+	})
+}
+
 func (s *site) expectNoHits(path string) {
 	s.Helper()
 	if hits := s.count(path, "; hit"); hits > 0 {
@@ -196,6 +217,20 @@ func (s *site) proxy(flags ...string) {
 	}
 	s.startProxy(func(admin string) []string {
 		return append([]string{"proxy", "http://" + s.origin, "--listen", s.address, "--admin", admin, "--access-log"}, flags...)
+	})
+}
+
+// proxyOrRoutes is proxy, except that the mode routed has the configuration of a section of the guide.
+func (s *site) proxyOrRoutes(section string, flags ...string) {
+	if s.mode != routed {
+		s.proxy(flags...)
+		return
+	}
+	_, config, _ := strings.Cut(servicetest.ReadFile(s, "../../docs/guides/operators/unchanged-api.md"), "## "+section)
+	config = strings.Replace(strings.Split(config, "```")[1], "127.0.0.1:3000", s.origin, 1)
+	s.startProxy(func(admin string) []string {
+		return []string{servicetest.WriteFile(s, s.dir, "config.yaml", fmt.Sprintf("version: 1\nredis: { mode: embedded, command-timeout: 20s }\n"+
+			"listen: { proxy: { address: %q, access-log: true }, admin: { address: %q } }%s", s.address, admin, strings.TrimPrefix(config, "yaml")))}
 	})
 }
 

@@ -65,6 +65,9 @@ func testRelease(t *testing.T, release released.Release, current string) {
 	if release == released.Version("0.3.0") { // it has regions, but no home region
 		parallel(t, "peer without a home region", func(t *testing.T) { testPeerWithoutHome(t, old, current) })
 	}
+	if release == released.Version("0.4.0") {
+		parallel(t, "guarded page", func(t *testing.T) { testGuardedPage(t, old, current) })
+	}
 	if release.AtLeast("0.4.0") {
 		surfaces["route metrics"] = routeMetrics
 		surfaces["home region metrics"] = homeRegionMetrics

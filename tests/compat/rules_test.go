@@ -108,3 +108,36 @@ func routeMetrics(t *testing.T, binary string) surface {
 	p.stored(get("/products/1", "response"))
 	return p.metricsWith("cocache_route_").require(t, "metric cocache_route_responses_total counter")
 }
+
+// testGuardedPage has release 0.4.0 store a member's page where visitors find it. Its other entries stay in use,
+// although that release keeps no record of pass-host.
+func testGuardedPage(t *testing.T, old, current string) {
+	var reads atomic.Int64
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", map[string]string{"/members": "s-maxage=3600", "/page": "max-age=3600"}[r.URL.Path])
+		_, _ = fmt.Fprint(w, "read ", reads.Add(1), " by a member: ", r.Header["Cookie"] != nil)
+	}))
+	t.Cleanup(origin.Close)
+	env := []string{"REDIS=" + redistest.Start(t).Addr, "ORIGIN=" + origin.URL}
+	start := func(binary string) process {
+		p := launch(t, binary, "testdata/pass-host.yaml", env...)
+		p.running.AwaitReady(t)
+		return p
+	}
+	visit := func(path, want string) exchange { return get(path, want).with("Host: shop.test") }
+
+	before := start(old)
+	before.stored(get("/members", "member: true").with("Cookie: session=1"))
+	before.expect(get("/members", "member: true"))
+	page := before.stored(visit("/page", "member: false"))
+	before.stored(visit("/%70age", "member: false"))
+
+	after := start(current)
+	after.expect(get("/members", "member: false"), visit("/page", page))
+	stale := before.expect(visit("/%70age", "")).Body
+	before.stop()
+	after.expect(visit("/page", page), exchange{request: "PUT /%70age", header: "Host: shop.test", status: http.StatusOK})
+	if start(old).expect(visit("/%70age", "")).Body == stale {
+		t.Error("a write has missed the entry of release 0.4.0")
+	}
+}

@@ -3,6 +3,7 @@ package httpcache
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ func TestProxy(t *testing.T) {
 	binary := servicetest.Build(t)
 	for name, test := range map[string]func(*testing.T, string){
 		"http-cache-tests": testSuite,
+		"share-public":     testSuiteWithSharing,
 		"cookies":          testCookies,
 		"streams":          testStreams,
 		"upgrade":          testUpgrade,
@@ -30,16 +32,16 @@ func TestProxy(t *testing.T) {
 }
 
 // startProxy serves origin on every path. Only a test of the timeout should set a short one.
-func startProxy(t *testing.T, binary, origin string, timeout time.Duration) *servicetest.Process {
+func startProxy(t *testing.T, binary, origin string, timeout time.Duration, routeFields ...string) *servicetest.Process {
 	config := fmt.Sprintf(`version: 1
 listen:
   http: { address: "${HTTP}" }
   admin: { address: "${ADMIN}" }
   proxy: { address: "${PROXY}" }
 redis: { mode: embedded, command-timeout: 30s }
-routes: [{ path: /, namespace: api }]
+routes: [{ path: /, namespace: api, %s }]
 namespaces:
   api: { loader: { http: { origin: %q, pass-ttl: 5m }, limits: { timeout: %s } }, loads: { timeout: 5m } }
-`, origin, timeout)
+`, strings.Join(routeFields, ", "), origin, timeout)
 	return servicetest.Shell{}.Start(t, binary, servicetest.WriteFile(t, t.TempDir(), "config.yaml", config))
 }

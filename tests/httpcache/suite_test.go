@@ -38,18 +38,35 @@ func (all results) count(kind string) (total int, failed []string) {
 	return total, failed
 }
 
-// testSuite requires the manual to explain every required test that fails.
-func testSuite(t *testing.T, binary string) {
+// startSuite returns a function that runs the named tests, or all, against a route with those fields.
+func startSuite(t *testing.T, binary string, routeFields ...string) (all results, run func(ids ...string)) {
 	prereq.NodeModules(t, ".")
 	port := strconv.Itoa(redistest.FreePort(t))
-	proxy := startProxy(t, binary, "http://127.0.0.1:"+port, patient)
-	all := results{}
-	run := func(ids ...string) {
+	proxy := startProxy(t, binary, "http://127.0.0.1:"+port, patient, routeFields...)
+	all = results{}
+	return all, func(ids ...string) {
 		out := servicetest.Shell{}.Run(t, prereq.Node(t), append([]string{"testdata/suite.mjs", port, "http://" + proxy.Proxy}, ids...)...)
 		if err := json.Unmarshal([]byte(out), &all); err != nil {
 			t.Fatal(err)
 		}
 	}
+}
+
+// testSuiteWithSharing runs the tests that expect a response to credentials to be shared.
+func testSuiteWithSharing(t *testing.T, binary string) {
+	ids := []string{"other-authorization-public", "other-authorization-smaxage"}
+	all, run := startSuite(t, binary, "share-public: true")
+	run(append(ids, "other-authorization", "freshness-max-age", "freshness-none")...)
+	for _, id := range ids {
+		if all[id].Kind == "" || !all.passes(id) {
+			t.Errorf("%s: %+v", id, all[id])
+		}
+	}
+}
+
+// testSuite requires the manual to explain every required test that fails.
+func testSuite(t *testing.T, binary string) {
+	all, run := startSuite(t, binary)
 	manual := servicetest.ReadFile(t, "../../docs/reference/http-caching.md")
 	unexplained := func() []string {
 		_, failed := all.count("required")

@@ -1,0 +1,5 @@
+import { latestTitle } from "./title.js"
+
+export default async function Home() {
+  return <h1>{`Latest: ${await latestTitle()}`}</h1>
+}
