@@ -62,8 +62,8 @@ func TestImposedLifetimes(t *testing.T) {
 func TestOverrideSharesNothingWithCredentials(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
-		a.options.TTL = override
-		w.originEchoes("for ", "Cookie", "Cache-Control: public, max-age=0")
+		a.options = httploader.Options{TTL: override, SharePublic: true}
+		w.originEchoes("for ", "Cookie", "Cache-Control: public, max-age=0, immutable")
 		a.get("/a", "for user=1", "Cookie: user=1")
 		a.get("/a", "for ")
 		a.get("/b", "for ")
