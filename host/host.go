@@ -172,8 +172,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.mirror = mirror.New(cfg, mirror.Options{Peers: h.region, Redis: h.backend.Redis, Catalog: h.catalog, Deployments: h.deployments,
 		Rollouts: h.removals, Usage: h.usage, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Capacity: h.capacity, Removals: h.removals,
-		Usage: h.usage, Deployments: h.deployments, Mirror: h.mirror, ChargeCPU: h.loaders.ChargeCPU, Log: log,
-		InvalidateChangedRules: h.registry.InvalidateChangedRules})
+		Usage: h.usage, Deployments: h.deployments, Mirror: h.mirror, ChargeCPU: h.loaders.ChargeCPU, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Region: h.region, Mirror: h.mirror, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})

@@ -80,7 +80,11 @@ func (s *sheet) entry(e entryDetails, state string) {
 // explained has a line for what a read would do, and one for each thing that is known.
 func explained(e admin.Explanation) string {
 	var text sheet
-	text.line("next read", cmp.Or(tierNames[e.Next], e.Next)+": "+e.Why)
+	why, hint, hasHint := strings.Cut(e.Why, "\n")
+	text.line("next read", cmp.Or(tierNames[e.Next], e.Next)+": "+why)
+	if hasHint {
+		text.line("hint", hint)
+	}
 	if n := e.NotCached; n != nil {
 		text.line("not cached", word(n.OnlyWithCredentials, "only for requests with credentials; ", "")+n.Reason+": "+n.Meaning)
 		text.line("remedy", n.Remedy)

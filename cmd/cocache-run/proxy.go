@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -41,14 +42,18 @@ const largeValuesKept = 4
 func (p proxyCommand) Run(ctx context.Context, io *streams) error {
 	maxValueBytes, err := p.maxValueBytes()
 	if err != nil {
-		return blameFlag(err)
+		return err
 	}
 	text := p.configuration(maxValueBytes)
 	cfg, err := config.Load("-", strings.NewReader(text), os.LookupEnv)
-	switch {
-	case err != nil:
+	if err != nil {
 		return blameFlag(err)
-	case p.PrintConfig:
+	}
+	for _, w := range cfg.Warnings {
+		_, _ = fmt.Fprintf(io.err, "warning: %s: %s\n", cmp.Or(flagOf(w.Path), w.Path), w.Message)
+	}
+	cfg.Warnings = nil // the log would name lines of a file that does not exist
+	if p.PrintConfig {
 		_, err = fmt.Fprint(io.out, text)
 		return err
 	}
@@ -67,7 +72,10 @@ func (p proxyCommand) maxValueBytes() (int64, error) {
 	text := "version: 1\nredis: { mode: embedded }\nnamespaces: { a: {} }\nlimits:\n  max-value-bytes: " + field.Quote(p.MaxSize)
 	cfg, err := config.Load("-", strings.NewReader(text), os.LookupEnv)
 	if err != nil {
-		return 0, err
+		return 0, blameFlag(err)
+	}
+	if cfg.Limits.MaxValueBytes < 1<<10 {
+		return 0, misuse("--max-size: %q is less than 1KiB; give it a unit, such as 256MiB", p.MaxSize)
 	}
 	return cfg.Limits.MaxValueBytes + headerBytes, nil
 }
@@ -140,15 +148,20 @@ var proxyFlags = []struct{ field, flag string }{
 	{".credential-headers", "--credential-header"}, {".ttl.override", "--override-ttl"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {".timeout", "--timeout"}, {"namespaces", "ORIGIN"},
 }
 
+// flagOf returns the argument that sets the field with that path, or "".
+func flagOf(path string) string {
+	for _, f := range proxyFlags {
+		if strings.Contains(path, f.field) {
+			return f.flag
+		}
+	}
+	return ""
+}
+
 // blameFlag reports a configuration error in terms of the command line.
 func blameFlag(err error) error {
-	if invalid, ok := errors.AsType[*config.Error](err); ok {
-		fault := invalid.Faults[0]
-		for _, f := range proxyFlags {
-			if strings.Contains(fault.Path, f.field) {
-				return misuse("%s: %s", f.flag, fault.Message)
-			}
-		}
+	if invalid, ok := errors.AsType[*config.Error](err); ok && flagOf(invalid.Faults[0].Path) != "" {
+		return misuse("%s: %s", flagOf(invalid.Faults[0].Path), invalid.Faults[0].Message)
 	}
 	return refuse(err)
 }

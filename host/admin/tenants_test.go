@@ -23,10 +23,12 @@ type noNamespaces struct{}
 
 func (noNamespaces) AwaitClosed(context.Context, string) error                  { return nil }
 func (noNamespaces) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }
-func (noNamespaces) PurgeLocal(purge.Selection) (int, error)                    { return 0, nil }
-func (noNamespaces) LocalNames() []string                                       { return nil }
-func (noNamespaces) ForgetScans(context.Context, string, string) error          { return nil }
-func (noNamespaces) Delete(context.Context, string, string) error               { return nil }
+
+func (noNamespaces) InvalidateChangedRules(_ context.Context, _ string, _, _ []config.Namespace) {}
+func (noNamespaces) PurgeLocal(purge.Selection) (int, error)                                     { return 0, nil }
+func (noNamespaces) LocalNames() []string                                                        { return nil }
+func (noNamespaces) ForgetScans(context.Context, string, string) error                           { return nil }
+func (noNamespaces) Delete(context.Context, string, string) error                                { return nil }
 
 func (noNamespaces) CountScan(context.Context, string, string) (time.Duration, error) { return 0, nil }
 

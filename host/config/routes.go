@@ -124,7 +124,7 @@ func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
 			r.checkHTTPRoute(item, route, *ns)
 		}
 	}
-	affectsEntries := func(route Route) bool { return route.HTTP.ShapesEntries() || httploader.Audience(&route.HTTP) != "" }
+	affectsEntries := func(route Route) bool { return route.HTTP.ShapesEntries() || httploader.Sharing(&route.HTTP) != "" }
 	for _, ns := range c.Namespaces {
 		if l := ns.Loader; l != nil && !slices.ContainsFunc(l.routes, affectsEntries) {
 			l.routes = nil // so that a change of such routes leaves the namespace alone

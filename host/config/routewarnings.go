@@ -18,6 +18,9 @@ func (r *reader) warnIneffectiveRules(item *document.Node, o *httploader.Options
 	if limit := ns.Policy.MaxTTL; limit > 0 && o.TTL.Override > limit {
 		r.Warn(item.Get("ttl", "override"), "exceeds the max-ttl of namespace %s, so responses are cached for %s", ns.Name, policy.Text(limit))
 	}
+	if path := item.Get("path"); o.DropSetCookie && path != nil && path.Text == "/" {
+		r.Warn(item.Get("drop-set-cookie"), "applies to every path and method here, so nobody can sign in; set it on a route for static files, such as /*.css")
+	}
 	for i, name := range o.Query.Ignore {
 		if o.IsCredentialParameter(name) {
 			r.Warn(item.Get("query", "ignore").Items[i], "never applies, because a query with this parameter has credentials, and is left as it is")
@@ -52,6 +55,10 @@ func (r *reader) warnOmittedRules(n *document.Node, list []Route) {
 			{"query", "{}"}, {"cookies", "{}"}, {"vary", "[]"}, {"bypass-headers", "[]"},
 			{"credential-headers", "[]"}, {"credential-parameters", "[]"},
 		} {
+			if cookies := list[outer].HTTP.Cookies; rule.name == "cookies" && route.HTTP.Credentials == httploader.StripCredentials &&
+				len(cookies.Bypass)+len(cookies.Key) == 0 {
+				continue // it ignores all cookies already
+			}
 			if at := n.Items[outer].Get(rule.name); at != nil && len(at.Items)+len(at.Entries) > 0 && item.Get(rule.name) == nil {
 				omitted, empty = append(omitted, rule.name), append(empty, rule.name+": "+rule.none)
 			}

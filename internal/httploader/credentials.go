@@ -2,6 +2,7 @@ package httploader
 
 import (
 	"iter"
+	"net/http"
 	"net/textproto"
 	"slices"
 	"strings"
@@ -98,6 +99,23 @@ func credentialParameterOf(target string, listed []string) (highest credentialKi
 		highest = max(highest, kind)
 	}
 	return highest
+}
+
+// isEchoedIn reports whether a response's headers repeat a credential of the query, as links to further pages do.
+func (r *Request) isEchoedIn(h http.Header) bool {
+	if r.credential == noCredential {
+		return false
+	}
+	for at := range credentialValues(r.target, r.route.CredentialParameters) {
+		pair := r.target[strings.LastIndexAny(r.target[:at.start], "?&;")+1 : at.end]
+		echoes := func(value string) bool { return strings.Contains(value, pair) }
+		for _, values := range h {
+			if at.start < at.end && slices.ContainsFunc(values, echoes) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // maskPrefix starts the digest that a key has in place of a credential.

@@ -29,6 +29,7 @@ const (
 	flagIdentified                        // its selector covers all of identity.go, which that of release 0.3.0 does not
 	flagAnonymous                         // its request had no credentials, which release 0.4.0 does not record
 	flagImmutable                         // requests with credentials may use it
+	flagOneSpelling                       // it is a marker for the spelling in its selector
 
 	// flagsOfAudience are those that let more requests use an entry.
 	flagsOfAudience = flagPublic | flagAnonymous | flagImmutable

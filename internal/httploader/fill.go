@@ -35,13 +35,16 @@ type Fill struct {
 	Preview func(ctx context.Context, tags []string, preview any)
 	// Receiver is nil for a reader that has only a key.
 	Receiver Receiver
+	// OnlyChecks makes the load a check of the origin. It stores nothing, and fails after a 5xx too.
+	OnlyChecks bool
 
 	key           string
 	request       Request
 	method        string
 	wantsTrailers bool
 	ofClient      bool                    // request is not a plain one
-	forwarded     atomic.Bool             // a load has sent all of request
+	led           atomic.Bool             // a load has sent request
+	forwarded     atomic.Bool             // and has left nothing out
 	began         time.Time               // when the read did
 	cancel        context.CancelCauseFunc // of the read; nil if there is none
 	batch         *buffers.Holder         // keeps the spool of a load that no single read waits for; may be nil
@@ -78,6 +81,9 @@ func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Contex
 	ctx, f.cancel = context.WithCancelCause(ctx)
 	return f, context.WithValue(ctx, fillKey{}, f)
 }
+
+// Led reports whether the reader has led a load.
+func (f *Fill) Led() bool { return f.led.Load() }
 
 // Forwarded reports whether the reader has led a load whose request lacked nothing of its own.
 func (f *Fill) Forwarded() bool { return f.forwarded.Load() }

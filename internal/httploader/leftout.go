@@ -5,14 +5,22 @@ package httploader
 
 import (
 	"net/http"
+	pathpkg "path"
 	"slices"
 	"strings"
+	"unicode"
+
+	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 // leavesOut reports whether a request that may fill lacks something that the client sent.
 func (r *Request) leavesOut() bool {
 	return r.asked != r.target || r.cookies.leavesOut || r.omitsNegotiation
 }
+
+// HasStandIn reports whether Plain can show if the origin fails r's URL for everybody. It cannot for a
+// request with credentials, which the origin may treat quite differently.
+func HasStandIn(r *Request) bool { return r.audience == anonymous }
 
 // IsNormal reports whether the key alone stands for the request's URL: the client has spelled it
 // as the key does, and the route leaves nothing out.
@@ -39,20 +47,30 @@ func (r *Route) omitsNegotiation(h http.Header) bool {
 	})
 }
 
-// minTokenLength is that of 96 random bits in base64.
-const minTokenLength = 16
-
-// mayWorkOnce reports whether a target has what looks like a random token, as a link for signing in does.
-// A request that is repeated would find it used. A file's name does not count, because it often has a hash.
+// mayWorkOnce reports whether a target has what looks like a code or a random token, as a link for signing
+// in does. A request that is repeated would find it used. A file's name does not count, because it often has a hash.
 func mayWorkOnce(target string) bool {
-	path := pathOf(target)
-	if last := strings.LastIndexByte(path, '/'); strings.Contains(path[last+1:], ".") {
-		target = path[:last+1] + target[len(path):]
+	path, query, _ := strings.Cut(target, "?")
+	if extension := pathpkg.Ext(path); extension != "" && len(extension) <= len(".woff2") {
+		path = pathpkg.Dir(path)
 	}
-	for word := range strings.FieldsFuncSeq(target, func(r rune) bool { return strings.ContainsRune("/?&=;", r) }) {
-		if len(word) >= minTokenLength && strings.ContainsFunc(word, func(r rune) bool { return '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' }) {
+	for pair := range strings.SplitSeq(query, "&") {
+		name, value, _ := strings.Cut(strings.ToLower(pair), "=")
+		if value != "" && slices.ContainsFunc(codeSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) }) {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(strings.FieldsFunc(urlnorm.Unescape(path+"?"+query), func(r rune) bool { return strings.ContainsRune("/?&=;", r) }), looksRandom)
+}
+
+// codeSuffixes end the names of parameters whose values may be too short to look random.
+var codeSuffixes = []string{"code", "key", "nonce", "otp", "ticket", "token"}
+
+func looksRandom(word string) bool {
+	const short, long = 8, 16
+	if strings.ContainsFunc(word, func(r rune) bool { return r <= ' ' || r > unicode.MaxASCII }) { // it is prose
+		return false
+	}
+	hasDigit, hasCapital := strings.ContainsFunc(word, unicode.IsDigit), strings.ContainsFunc(word, unicode.IsUpper)
+	return len(word) >= long && (hasDigit || hasCapital) || len(word) >= short && hasDigit && hasCapital
 }

@@ -61,19 +61,10 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 		previous = new(e)
 	}
 	result, err := d.run(ctx, previous)
-	if err != nil && d.mayBlameClient(ctx, err, previous) {
+	if err != nil && fill.ofClient && !http1.WasNotSent(err) {
 		err = caller.OwnFailure(err)
 	}
 	return result, err
-}
-
-// mayBlameClient reports whether the client's own request may have caused a failure. The proxy then finds
-// out with a plain request. It cannot do so while a stale response covers for an origin that hangs, and
-// each client would wait for the timeout unless those failures opened the circuit breaker.
-func (d *load) mayBlameClient(ctx context.Context, err error, previous *Entry) bool {
-	failure, _ := errors.AsType[*loader.Error](err)
-	hangs := ctx.Err() != nil || failure != nil && failure.Kind == loader.TimedOut
-	return d.fill.ofClient && !http1.WasNotSent(err) && (!hangs || previous == nil || !d.mayBeStale(*previous))
 }
 
 // run chooses the request and sends it. previous is the entry that the load replaces, or nil if none suits the request.
@@ -86,6 +77,7 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 	d.asSent = passes || r.audience != anonymous || fill.IsPartial() && fill.Receiver != nil && previous == nil
 	d.answers = d.asSent || !fill.IsPartial()
 	d.leftOut = r.leavesOut() && !passes
+	fill.led.Store(true)
 	fill.forwarded.Store(!d.leftOut)
 	out, target := fill.ownRequest(), r.target
 	if passes {
@@ -101,7 +93,7 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 	switch {
 	case err != nil:
 		return loader.Result{}, err
-	case previous != nil && resp.StatusCode >= http.StatusInternalServerError && d.mayBeStale(*previous):
+	case resp.StatusCode >= http.StatusInternalServerError && (fill.OnlyChecks || previous != nil && d.mayBeStale(*previous)):
 		err = loader.Failf("the origin answered with status %d", resp.StatusCode) // which keeps the stale response
 		d.deliver(resp, ReasonStatus)
 		return loader.Result{}, err
@@ -194,6 +186,9 @@ func (p storagePlan) suitsAnyRequest() bool {
 }
 
 func (d *load) plan(resp *Response) storagePlan {
+	if d.fill.OnlyChecks || d.request.standsIn && resp.StatusCode/100 != 2 {
+		return storagePlan{reason: ReasonOwnRequest}
+	}
 	directives := responseDirectives(resp.Header)
 	f := d.freshnessOf(resp, directives)
 	if ttl, imposed := d.request.route.TTL.imposedOn(resp); imposed && ttl > 0 {
@@ -210,7 +205,7 @@ func (d *load) plan(resp *Response) storagePlan {
 	switch stale := d.staleWindows(directives, -p.ttl); {
 	case err != nil:
 		return storagePlan{reason: ReasonInvalidHeaders}
-	case isRedirect(resp.StatusCode) && d.request.target != d.request.normal:
+	case isRedirect(resp.StatusCode) && d.request.target != d.request.normal, d.request.isEchoedIn(resp.Header):
 		return storagePlan{reason: ReasonOwnRequest}
 	case d.request.audience == unkeyed && p.meta.Flags&flagPublic == 0:
 		return storagePlan{reason: ReasonCredentials, ttl: p.ttl} // variants for anonymous requests cannot outlive the marker
@@ -337,6 +332,9 @@ func (d *load) marker(resp *Response, reason Reason, ttl time.Duration) (loader.
 	}
 	header := http.Header{reasonHeader: {reason.String()}}
 	meta := httpvalue.Meta{Kind: httpvalue.Pass, Status: resp.StatusCode, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
+	if d.request.isRespelled() {
+		meta.Flags |= flagOneSpelling
+	}
 	value, err := httpvalue.Head(meta, header)
 	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.WithTags(nil),
 		NoStore: reason == ReasonPartial || reason == ReasonOwnRequest || reason == ReasonBufferLimit}, err

@@ -20,7 +20,7 @@ func (l *Loader) PathTag(key string) (string, bool) {
 	return pathTag(l.routeOf("", key).identify(key).normal), true
 }
 
-// Invalidated is the function of that name, without the keys of earlier releases.
+// Invalidated returns the key and the tags whose invalidation removes a URL in any spelling.
 func (l *Loader) Invalidated(url string) (key string, tags []string, ok bool) {
 	keys, tags, ok := Invalidated(l, url)
 	if !ok {

@@ -29,6 +29,7 @@ type Request struct {
 	hopByHop         hopByHop
 	bypassHeader     bool   // it has one of Options.BypassHeaders
 	omitsNegotiation bool   // see Route.omitsNegotiation
+	standsIn         bool   // see Plain
 	onlyCookies      bool   // it has credentials, and all are cookies
 	unusual          bool   // a header is not ordinary
 	hasUnderscore    bool   // in the name of a header
@@ -118,9 +119,12 @@ func (l *Loader) PlainRequest(key string) (Request, bool) {
 	return l.plainRequest(l.routeOf(host, target), host, target), true
 }
 
-// Plain returns the PlainRequest for the key of r. It has nothing else of r's client.
+// Plain returns the PlainRequest that stands in for r. It has nothing of r's client but the key. Nobody has
+// asked for its response, and a filter for bots may refuse it, so only a success is stored.
 func Plain(r *Request) *Request {
-	return new(r.loader.plainRequest(r.route, r.host, urlnorm.Target(r.target)))
+	plain := r.loader.plainRequest(r.route, r.host, urlnorm.Target(r.target))
+	plain.standsIn = true
+	return &plain
 }
 
 func (l *Loader) plainRequest(route *Route, host, target string) Request {

@@ -59,9 +59,9 @@ func (o *Options) ShapesEntries() bool {
 	return o.changesMeaning() || len(o.CredentialHeaders)+len(o.CredentialParameters)+len(o.Vary) > 0 || o.Query.isSet()
 }
 
-// Audience describes the settings that decide which clients share an entry. It is empty for the defaults.
+// Sharing describes the settings that decide which clients share an entry. It is empty for the defaults.
 // Release 0.4.0 leaves them out of its digest, so they are not part of ShapesEntries.
-func Audience(o *Options) string {
+func Sharing(o *Options) string {
 	credentials := cmp.Or(o.Credentials, PassCredentials)
 	if !o.PassHost && !o.SharePublic && credentials == PassCredentials {
 		return ""
@@ -141,7 +141,7 @@ type Routes interface {
 	// All returns the routes that lead to a path on any host.
 	All(path string) []*Route
 	// Digest identifies the rules that shape the namespace's entries. After a space follows a digest of
-	// the routes' Audience, if they have any. Either is empty without such settings.
+	// the routes' Sharing, if they have any. Either is empty without such settings.
 	Digest() string
 }
 

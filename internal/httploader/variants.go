@@ -48,13 +48,15 @@ const (
 // Judge returns what e means for the request.
 func (r *Request) Judge(e Entry) Verdict {
 	switch s := e.selector(); {
+	case e.Flags&flagOneSpelling != 0 && !r.hasDigest(s.digest, s.names):
+		return Mismatch
 	case e.Kind != httpvalue.Complete && (s.audience == r.audience && s.rules == r.route.rules || !MayFill(r)):
 		return Pass
 	case e.Kind != httpvalue.Complete:
 		return Mismatch
 	case r.audience == unkeyed && s.audience == anonymous && !r.route.sharesWithCredentials(e):
 		return Pass
-	case isRedirect(e.Status) && !IsNormal(r): // its Location may repeat the URL, or lead to this very spelling
+	case IsForOtherRequest(e, r):
 		return Pass
 	case !r.fits(e):
 		return Mismatch
@@ -65,6 +67,10 @@ func (r *Request) Judge(e Entry) Verdict {
 }
 
 func isRedirect(status int) bool { return status/100 == 3 && status != http.StatusNotModified }
+
+// IsForOtherRequest reports whether e is a redirect, and r differs from its key. The Location may repeat the
+// URL that the origin got, or lead to the very spelling of r.
+func IsForOtherRequest(e Entry, r *Request) bool { return isRedirect(e.Status) && !IsNormal(r) }
 
 // MayFill reports whether the origin's response to a request may become an entry. An origin often checks
 // access in one layer and sets Cache-Control in another, so public does not prove that a response is.

@@ -127,6 +127,9 @@ func ResolveDots(path string) string {
 	return strings.Join(kept, "/")
 }
 
+// Valid encodes what a URL must not contain, and decodes nothing. net/url refuses such a URL, or decodes its escapes.
+func Valid(url string) string { return respell(url, unreserved+1) }
+
 // Sendable encodes bytes outside ASCII, as a browser does with what its user types.
 func Sendable(target string) string {
 	mustEncode := func(r rune) bool { return r > 0x7f }

@@ -128,7 +128,7 @@ type limitedConn struct {
 // NetConn serves rawsocket.ReadableFunc.
 func (c limitedConn) NetConn() net.Conn { return c.Conn }
 
-// CloseWrite is as for countedConn.
+// CloseWrite lets an upgraded connection pass on the end of its client's data.
 func (c limitedConn) CloseWrite() error { return closeWrite(c.Conn) }
 
 func (c limitedConn) Close() error {

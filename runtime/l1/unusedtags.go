@@ -1,12 +1,11 @@
 package l1
 
-// This file deletes the tags that a scan has left without entries. They would otherwise stay for as long as
+// This file deletes the tags whose entries are gone. They would otherwise stay for as long as
 // those entries were meant to. Deleting a tag is always safe: at worst, it makes an entry obsolete.
 
 import (
 	"context"
 	"hash/maphash"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -45,19 +44,29 @@ func (sc *scan) count(prefix string, rests []string, entries map[string][]string
 
 // freeUnusedTags takes a second scan, for the namespaces that have tags and have lost a large part of their entries.
 func (sc *scan) freeUnusedTags(ctx context.Context) error {
-	namespaces := map[string]*Namespace{}
+	var names []string
 	for name, found := range sc.found {
 		if seen := sc.seen[name]; seen.hasTags && found*entriesPerRemoval >= seen.entries && sc.failed[name] == nil {
-			namespaces[name] = sc.client.Namespace(name, sc.node)
+			names = append(names, name)
 		}
 	}
-	if len(namespaces) == 0 {
+	return sc.client.FreeUnusedTags(ctx, names)
+}
+
+// FreeUnusedTags scans Redis, and deletes the tags of those namespaces that none of their entries names.
+// An entry that is stored meanwhile may become obsolete.
+func (c *Client) FreeUnusedTags(ctx context.Context, names []string) error {
+	if len(names) == 0 {
 		return nil
+	}
+	namespaces := map[string]*Namespace{}
+	for _, name := range names {
+		namespaces[name] = c.Namespace(name, c.sweeper.node)
 	}
 	var tags []string // their keys
 	seed, used := maphash.MakeSeed(), map[uint64]bool{}
-	prefix := commonPrefix(slices.Collect(maps.Keys(namespaces)))
-	err := sc.client.scanner.Scan(ctx, sc.client.opts.KeyPrefix+"{}"+prefix, func(rests []string) error {
+	prefix := commonPrefix(names)
+	err := c.scanner.Scan(ctx, c.opts.KeyPrefix+"{}"+prefix, func(rests []string) error {
 		for _, rest := range rests {
 			if name, _, ok := cutTag(prefix + rest); ok && namespaces[name] != nil && len(tags) < maxExaminedTags {
 				tags = append(tags, prefix+rest)
@@ -85,5 +94,5 @@ func (sc *scan) freeUnusedTags(ctx context.Context) error {
 		return err
 	}
 	unused := slices.DeleteFunc(tags, func(key string) bool { return used[maphash.String(seed, key)] })
-	return sc.client.deleteKeys(ctx, unused, func(string) {})
+	return c.deleteKeys(ctx, unused, func(string) {})
 }

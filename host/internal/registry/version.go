@@ -149,6 +149,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	}
 	if v.storage != nil {
 		v.storage.CleanUp = v.api.Keyspace.CleanUp
+		v.storage.HasTags = v.config.Policy.Tags
 	}
 	return nil
 }

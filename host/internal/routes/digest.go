@@ -13,7 +13,7 @@ import (
 // invalidates these namespaces.
 func (index byKey) Digest() string {
 	all := slices.Concat(index.withHost, index.withoutHost)
-	audience := func(r *Route) string { return httploader.Audience(&r.HTTP) }
+	audience := func(r *Route) string { return httploader.Sharing(&r.HTTP) }
 	ofRules := digestOf(all, func(r *Route) bool { return r.HTTP.ShapesEntries() }, func(r *Route) string { return r.Rules.Shape() })
 	ofAudience := digestOf(all, func(r *Route) bool { return audience(r) != "" }, audience)
 	return strings.TrimSuffix(ofRules+" "+ofAudience, " ")

@@ -38,7 +38,7 @@ var suffixSyntax = regexp.MustCompile(`^(|/|/.*/)\*([^/*{}?#]+)$`)
 // parsePattern reads a path. Without parameters it is a prefix, unless whole is set.
 func parsePattern(path string, whole bool) (pattern, error) {
 	if m := suffixSyntax.FindStringSubmatch(path); m != nil {
-		return parseSuffixPattern(cmp.Or(m[1], "/"), urlnorm.Unescape(m[2]))
+		return parseSuffixPattern(cmp.Or(m[1], "/"), m[2])
 	}
 	switch {
 	case !strings.HasPrefix(path, "/"):
@@ -77,6 +77,9 @@ func parsePattern(path string, whole bool) (pattern, error) {
 
 // parseSuffixPattern returns the pattern of the paths below a directory, at any depth, that end in suffix.
 func parseSuffixPattern(directory, suffix string) (pattern, error) {
+	if strings.ContainsAny(suffix, `$|()[]\`) {
+		return nil, fmt.Errorf("the suffix %q is not plain text; give each extension a route of its own, such as /*.css", suffix)
+	}
 	p, err := parsePattern(directory, true)
 	if err != nil {
 		return nil, err
@@ -85,7 +88,7 @@ func parseSuffixPattern(directory, suffix string) (pattern, error) {
 	if directory == "/" {
 		p = nil
 	}
-	return append(p, segment{kind: remainder, suffix: suffix}), nil
+	return append(p, segment{kind: remainder, suffix: urlnorm.Unescape(suffix)}), nil
 }
 
 // suffix returns what the paths of p must end with, if anything.

@@ -211,6 +211,8 @@ func (r *slowRotation) Rotating(settings config.Deploy) bool {
 
 func (*instance) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }
 
+func (*instance) InvalidateChangedRules(_ context.Context, _ string, _, _ []config.Namespace) {}
+
 func (i *instance) AwaitClosed(ctx context.Context, tenant string) error {
 	if closed, ok := i.closing.Load(tenant); ok {
 		select {

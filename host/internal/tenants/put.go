@@ -117,7 +117,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		return Applied{}, refused
 	}
 	if routed != nil && result.Changed && !req.DryRun {
-		m.opts.InvalidateChangedRules(context.WithoutCancel(ctx), req.Name, routed, next.own.Namespaces)
+		m.opts.Registry.InvalidateChangedRules(context.WithoutCancel(ctx), req.Name, routed, next.own.Namespaces)
 	}
 	if len(result.Dropped) > 0 && !req.DryRun && r.PurgeAfter == 0 && m.opts.Removals.Await(ctx, r.ID) {
 		r.Purge = nil
@@ -140,7 +140,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 // routedNamespaces returns a tenant's namespaces before a change, or nil unless the change may alter the
 // rules of routes that other regions have used.
 func (m *Manager) routedNamespaces(cfg *config.Config, before, next catalog.Record) []config.Namespace {
-	if m.opts.Mirror == nil || m.opts.InvalidateChangedRules == nil || before.ID == "" || len(before.Hosts)+len(next.Hosts) == 0 {
+	if m.opts.Mirror == nil || before.ID == "" || len(before.Hosts)+len(next.Hosts) == 0 {
 		return nil
 	}
 	t, err := m.catalog.Peek(cfg, before.Name)

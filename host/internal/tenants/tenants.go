@@ -23,6 +23,7 @@ import (
 // Registry compiles the tenants' code; *registry.Registry implements it.
 type Registry interface {
 	CheckTenant(ctx context.Context, name string, t *catalog.Tenant) error
+	InvalidateChangedRules(ctx context.Context, tenant string, before, after []config.Namespace)
 }
 
 // Usage accounts for what tenants use; *usage.Ledger implements it.
@@ -54,9 +55,7 @@ type Options struct {
 	Mirror      *mirror.Mirror // nil without a region section
 	// ChargeCPU receives the time spent on parsing for an existing tenant. It may be nil.
 	ChargeCPU func(tenant, id string, cpu time.Duration)
-	// InvalidateChangedRules is the method of *registry.Registry. It may be nil.
-	InvalidateChangedRules func(ctx context.Context, tenant string, before, after []config.Namespace)
-	Log                    *slog.Logger
+	Log       *slog.Logger
 }
 
 // Manager is safe for concurrent use.

@@ -45,6 +45,7 @@ end`
 
 const (
 	plainRoute     = "{ path: /, namespace: site }"
+	sharingRoute   = "{ path: /, namespace: site, share-public: true }"
 	routeWithRules = `{ path: "/{kind}/{id}", namespace: site, ttl: { override: 10m, status: { 404: 10s } }, tags: [items, "item:{id}"], invalidates: items,
   query: { ignore: "utm_*", sort: true }, cookies: { ignore: "_ga*", bypass: session, key: currency }, vary: Accept-Language, purge: 127.0.0.1/32 }`
 )
@@ -56,7 +57,7 @@ type routeBench struct {
 	table  harness.Table
 }
 
-// TestRoutes compares hits and misses through a route with release 0.3.0, in alternating rounds.
+// TestRoutes compares hits and misses through a route with release 0.4.0, in alternating rounds.
 func TestRoutes(t *testing.T) {
 	prereq.OptIn(t, *routeResults != "", "-route-results FILE")
 	if *binary == "" {
@@ -73,18 +74,19 @@ func TestRoutes(t *testing.T) {
 	defer origin.Close()
 	b := &routeBench{T: t, origin: origin.URL}
 
-	current, old := b.start(*binary, plainRoute), b.start(released.Version("0.3.0").Binary(t), plainRoute)
+	current, old := b.start(*binary, plainRoute), b.start(released.Version("0.4.0").Binary(t), plainRoute)
 	for _, w := range []struct{ name, path, script string }{
 		{"Hits", "/max-age=600/item", ""},
 		{"Hits with a browser's headers and `default-ttl`", "/no-transform/item", browserHeaders},
 		{"Misses that are stored", "/max-age=600/%d-", distinctURLs},
 		{"Misses with `no-store`", "/no-store/%d-", distinctURLs},
 	} {
-		b.compare(w.name+", relative to release 0.3.0", 0.95, b.rate(current, w.path, w.script), b.rate(old, w.path, w.script))
+		b.compare(w.name+", relative to release 0.4.0", 0.95, b.rate(current, w.path, w.script), b.rate(old, w.path, w.script))
 	}
 	const visitor = browserHeaders + `wrk.headers["Cookie"] = "_ga=GA1.1.123456789.1700000000; currency=EUR"` + "\n"
 	b.compare("Hits that use every rule, relative to those on a route without rules", 0.9,
-		b.rate(b.start(*binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor), b.rate(current, "/s-maxage=600/item?page=2&utm_source=news&cat=a", visitor))
+		b.rate(b.start(*binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor),
+		b.rate(b.start(*binary, sharingRoute), "/s-maxage=600/item?page=2&utm_source=news&cat=a", visitor))
 	b.compare("Requests with 4,000 headers and 14,000 options in `Connection`, relative to those without the options", 0.5,
 		b.rate(current, "/no-store/item", manyHeaders+manyOptions), b.rate(current, "/no-store/item", manyHeaders))
 

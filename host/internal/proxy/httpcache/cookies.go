@@ -79,20 +79,20 @@ func (c *cookieCounts) count(route string, names []string) (toLog string) {
 	return toLog
 }
 
-// explanation returns a clause for each route whose passes are mostly caused by cookies.
+// explanation returns a further line that names the routes whose passes are mostly caused by cookies, or "".
 func (c *cookieCounts) explanation() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var clauses []string
 	for _, route := range slices.Sorted(maps.Keys(c.byRoute)) {
 		if names := c.byRoute[route].causes(); names != "" && len(clauses) < maxNamedRoutes {
-			clauses = append(clauses, fmt.Sprintf("; most passes of the route %q are caused by cookies (%s)", route, names))
+			clauses = append(clauses, fmt.Sprintf("the cookies %s cause most passes of the route %q", names, route))
 		}
 	}
 	if clauses == nil {
 		return ""
 	}
-	return strings.Join(clauses, "") + "; " + cookieRemedy
+	return "\n" + strings.Join(append(clauses, cookieRemedy), "; ")
 }
 
 func (p *routePasses) add(names []string) {

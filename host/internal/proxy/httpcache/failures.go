@@ -18,27 +18,51 @@ const maxPlainReads = 3
 // afterOwnFailure continues a read whose load has failed with some client's request. The client that
 // has sent it keeps the error. Any other gets the result of a plain request, which all of them share.
 func (p *Proxy) afterOwnFailure(ctx context.Context, r *httploader.Request, want cache.Want, isVariant bool, m *match, failure error) error {
-	plain, key := httploader.Plain(r), m.key
+	isOwn := m.forwarded || m.receiver.isStreaming()
 	want.Anew = false
-	readPlain := func(ctx context.Context) (cache.Lookup, error) {
-		fill, ctx := p.newFill(ctx, plain, key, isVariant)
-		found, err := p.cache.Read(ctx, key, want)
-		if resp := fill.Finish(); resp != nil {
-			resp.Close()
-		}
-		return found, err
-	}
-	if m.forwarded || m.receiver.isStreaming() {
-		go func() { _, _ = readPlain(context.WithoutCancel(ctx)) }() // it ends with the load, which Close of the cache waits for
+	switch {
+	case !httploader.HasStandIn(r) && isOwn:
+		return failure
+	case !httploader.HasStandIn(r):
+		return httploader.ErrOutdated
+	case isOwn:
+		fill, ctx := p.newFill(context.WithoutCancel(ctx), httploader.Plain(r), m.key, isVariant)
+		p.readInBackground(ctx, fill, m.key, want)
 		return failure
 	}
 	for range maxPlainReads {
-		found, err := readPlain(ctx)
-		if !caller.IsOwnFailure(err) {
+		fill, ctx := p.newFill(ctx, httploader.Plain(r), m.key, isVariant)
+		if found, err := p.readPlainFill(ctx, fill, m.key, want); !caller.IsOwnFailure(err) {
 			m.found = found
 			m.found.Joined = true // it is not the response to this request
 			return err
 		}
 	}
 	return httploader.ErrOutdated
+}
+
+// checkOrigin tells the circuit breaker about a failure that a stale response has hidden. The key's own
+// loads pause after that failure, so the plain request has a key of its own.
+func (p *Proxy) checkOrigin(ctx context.Context, r *httploader.Request) {
+	if p.policy.Loads.CircuitBreaker.Failures == 0 || !httploader.HasStandIn(r) {
+		return
+	}
+	key := r.Key() + " #check"
+	fill, ctx := httploader.NewFill(context.WithoutCancel(ctx), httploader.Plain(r), key)
+	fill.OnlyChecks = true
+	p.readInBackground(ctx, fill, key, cache.Want{})
+}
+
+// readInBackground starts a goroutine that only waits for the read's load, and so ends when the cache closes.
+func (p *Proxy) readInBackground(ctx context.Context, fill *httploader.Fill, key string, want cache.Want) {
+	go func() { _, _ = p.readPlainFill(ctx, fill, key, want) }() // the cache logs a failure
+}
+
+// readPlainFill reads a key with the context of a Fill whose response no client wants.
+func (p *Proxy) readPlainFill(ctx context.Context, fill *httploader.Fill, key string, want cache.Want) (cache.Lookup, error) {
+	found, err := p.cache.Read(ctx, key, want)
+	if resp := fill.Finish(); resp != nil {
+		resp.Close()
+	}
+	return found, err
 }

@@ -76,7 +76,7 @@ func resolve(host, target, ref string) (string, bool) {
 	if err != nil {
 		return "", false
 	}
-	u, err := base.Parse(ref)
+	u, err := base.Parse(urlnorm.Valid(ref))
 	if err != nil || u.Opaque != "" || u.Host != "" && httploader.NormalHost(u.Host) != httploader.NormalHost(host) {
 		return "", false
 	}

@@ -49,7 +49,7 @@ func (m *match) passReason(r *httploader.Request) httploader.Reason {
 		return httploader.ReasonTooManyVariants
 	case m.found.Kind != cache.Value:
 		return httploader.ReasonPassMarker
-	case m.entry.Reason() == httploader.Cacheable && m.entry.Status/100 == 3 && !httploader.IsNormal(r):
+	case m.entry.Reason() == httploader.Cacheable && httploader.IsForOtherRequest(m.entry, r):
 		return httploader.ReasonOwnRequest
 	}
 	return m.entry.PassReason()
@@ -122,6 +122,8 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 	m.forwarded = fill.Forwarded()
 	if caller.IsOwnFailure(err) {
 		err = p.afterOwnFailure(ctx, r, want, isVariant, m, err)
+	} else if m.found.Grace == cache.GraceError && m.client != nil && fill.Led() {
+		p.checkOrigin(ctx, r)
 	}
 	if m.private != nil && err == nil && !m.isOwnLoad() {
 		m.private.Close() // the origin failed, and the cache has something better

@@ -106,22 +106,75 @@ func TestKeyThatFailsForEverybodyBacksOff(t *testing.T) {
 	})
 }
 
-func TestOriginThatHangsBehindStaleResponsesOpensTheBreaker(t *testing.T) {
+func TestFailuresBehindStaleResponsesAndTheBreaker(t *testing.T) {
+	for name, failure := range map[string]func(*http.Request) *http.Response{
+		"closes": failures["closes"].answer, "hangs": failures["hangs"].answer,
+		"503": func(*http.Request) *http.Response { return response(503, "") },
+	} {
+		for _, forAll := range []bool{true, false} {
+			t.Run(fmt.Sprint(name, " for all: ", forAll), func(t *testing.T) {
+				bubble(t, func(w *world) {
+					w.policy.Loads.CircuitBreaker = policy.CircuitBreaker{Failures: 2, Cooldown: time.Hour}
+					a, urls := w.instance(), []string{"/a", "/b", "/c"}
+					w.originSends(200, "stale", cacheable+", stale-if-error=3600")
+					for _, url := range urls {
+						a.get(url, "stale")
+					}
+					w.originIs(func(r *http.Request) *http.Response {
+						if forAll || r.Header["X-Odd"] != nil {
+							return failure(r)
+						}
+						return response(200, "new", cacheable)
+					})
+					for _, url := range urls {
+						time.Sleep(2 * time.Minute)
+						a.get(url, "stale", "X-Odd: 1")
+					}
+					if synctest.Wait(); a.cache.Stats().CircuitOpen != forAll {
+						w.Errorf("the breaker is open: %t", !forAll)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestPlainRequestDecidesNothingForOthers(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.policy.Loads.CircuitBreaker = policy.CircuitBreaker{Failures: 2, Cooldown: time.Hour}
 		a := w.instance()
-		w.originSends(200, "stale", cacheable+", stale-if-error=3600")
-		urls := []string{"/a", "/b", "/c"}
-		for _, url := range urls {
-			a.get(url, "stale")
+		a.options.Credentials = httploader.KeyCredentials
+		w.originIs(func(r *http.Request) *http.Response {
+			switch token := r.Header.Get("Authorization"); {
+			case r.Header["X-Odd"] != nil, r.RequestURI == "/me" && token != "valid":
+				return nil
+			case r.UserAgent() == "cocache-loader":
+				return response(403, "no bots", cacheable)
+			}
+			return response(200, "page", cacheable)
+		})
+		w.expect(a.start("GET /page", "X-Odd: 1"), 502, "")
+		a.get("/page", "page")
+		for range 8 {
+			w.expect(a.start("GET /me", "Authorization: expired"), 502, "")
 		}
-		time.Sleep(2 * time.Minute)
-		w.originIs(failures["hangs"].answer)
-		for _, url := range urls {
-			a.get(url, "stale")
-			synctest.Wait()
-		}
-		w.expectRequests(3 + 2)
+		a.get("/me", "page", "Authorization: valid")
+	})
+}
+
+func TestBrokenUploadInvalidatesNoTags(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		a.options = listRules
+		w.originSends(200, "list", cacheable)
+		a.get("/list", "list")
+		w.originIs(func(r *http.Request) *http.Response {
+			_, _ = io.ReadAll(r.Body)
+			return nil
+		})
+		a.upload = iotest.ErrReader(io.ErrUnexpectedEOF)
+		w.expect(a.start("POST /item"), 400, "")
+		a.upload = nil
+		a.get("/list", "list")
 	})
 }
 
@@ -187,7 +240,8 @@ func TestLinkThatWorksOnceIsRequestedOnce(t *testing.T) {
 		a := w.instance()
 		a.options = visitorRules
 		w.originDescribesRequests("Set-Cookie: session=1")
-		for _, url := range []string{"/verify?code=0f8fad5b-d9cb-469f&utm_id=1", "/reset/MQ/cs1xkq-9d2e41b7aa03/"} {
+		for _, url := range []string{"/verify?code=0f8fad5b-d9cb-469f&utm_id=1", "/reset/MQ/cs1xkq-9d2e41b7aa03/",
+			"/verify/eyJhbGciOiJIUzI1NiJ9.eyJ1IjoxfQ.c2lnbmF0dXJl", "/verify?code=482913", "/i/Ab3dE9xQ2z"} {
 			a.get(url, url+" _ga=1", "Cookie: _ga=1")
 			w.expectRequests(1)
 		}

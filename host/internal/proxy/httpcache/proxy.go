@@ -199,9 +199,10 @@ func (x *exchange) bypassReason(o *httploader.Route) httploader.Reason {
 func acceptsOnlyEvents(accept []string) (only bool) {
 	for member := range httpfield.Members(accept) {
 		mediaType, _, _ := strings.Cut(member, ";")
-		if only = strings.EqualFold(strings.TrimSpace(mediaType), "text/event-stream"); !only {
-			break
+		if !strings.EqualFold(strings.TrimSpace(mediaType), "text/event-stream") {
+			return false
 		}
+		only = true
 	}
 	return only
 }

@@ -96,10 +96,12 @@ func TestRedisHasNoCredentialOfAQuery(t *testing.T) {
 		const url = "/me?page=1&access_token=SEC;RET&x=1"
 		w.originSends(302, "", cacheable, "Location: "+url)
 		w.expect(a.start("GET /old?token=SECRET"), 302, "")
+		w.originSends(200, "first page", cacheable, "Link: </list?page=2&token=SECRET>; rel=next")
+		a.get("/list?token=SECRET", "first page")
 		w.originSends(200, "mine", cacheable)
 		a.get(url, "mine")
 		a.get(url, "mine")
-		w.expectRequests(2)
+		w.expectRequests(3)
 
 		var keys []string
 		err := a.l1.EachKey(ctx, func(some []string) error {
@@ -120,6 +122,32 @@ func TestRedisHasNoCredentialOfAQuery(t *testing.T) {
 			w.originSends(200, name, cacheable)
 			invalidate()
 			a.get(url, name)
+		}
+	})
+}
+
+func TestMarkerOfOneSpellingLeavesTheOthersCached(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		w.originSends(404, "")
+		w.expect(a.start("GET /%61"), 404, "")
+		w.originSends(200, "a", cacheable)
+		a.get("/a", "a")
+		a.get("/a", "a")
+		w.expectRequests(2)
+	})
+}
+
+func TestLocationThatIsNoValidURL(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		for location, url := range map[string]string{"/100%-cotton": "/100%25-cotton", "/g%2Fp/café": "/g%2Fp/caf%C3%A9", "/s?q=a b": "/s?q=a%20b"} {
+			w.originSends(201, "", cacheable, "Location: "+location)
+			w.expect(a.start("GET "+url), 201, "")
+			w.expect(a.start("POST /new"), 201, "")
+			if a.holds(url) {
+				w.Errorf("%s has missed %s", location, url)
+			}
 		}
 	})
 }

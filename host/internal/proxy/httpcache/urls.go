@@ -16,7 +16,7 @@ func (p *Proxy) InvalidateAll(ctx context.Context, keys []string) []cache.Invali
 	return p.URLs().InvalidateAll(ctx, keys)
 }
 
-// NormalKey serves request.StoredKey.
+// NormalKey returns the key under which a URL is stored, for the operations that bypass the Proxy.
 func (p *Proxy) NormalKey(url string) string { return p.URLs().NormalKey(url) }
 
 // Put implements directory.Cache.

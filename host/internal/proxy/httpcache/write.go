@@ -41,7 +41,11 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	}
 	resp, err := x.send(sending, out)
 	if err != nil {
-		if !http1.WasNotSent(err) { // the origin may have committed
+		switch {
+		case http1.WasNotSent(err):
+		case errors.As(err, new(*httploader.UploadError)): // any visitor can cause that, without the origin's consent
+			x.invalidate(ctx, changes{keys: x.writtenKeys()})
+		default: // the origin may have committed
 			x.invalidate(ctx, x.written(0))
 		}
 		return nil, err
@@ -52,7 +56,8 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 		resp.CloseWith(client)
 		return resp, nil
 	}
-	body := &writeBody{ReadCloser: resp.Body, unread: resp.ContentLength, ended: sync.OnceFunc(func() { x.invalidate(ctx, changed) })}
+	body := &writeBody{ReadCloser: resp.Body, unread: resp.ContentLength}
+	body.ended = sync.OnceFunc(func() { x.invalidate(ctx, changed) })
 	// A client stops a stream of events by leaving, and expects the origin to notice.
 	if sending != client && !strings.HasPrefix(strings.ToLower(resp.Header.Get("Content-Type")), "text/event-stream") {
 		body.patience, body.maxDrained = x.loader.Config().Timeout, x.policy.Limits.MaxValueBytes
@@ -75,7 +80,7 @@ type writeBody struct {
 	patience   time.Duration
 	maxDrained int64
 
-	abandon func() // starts that time
+	abandon func() // tells that the client has left
 	release func() // ends the origin's response
 
 	first     bytes.Reader  // what endsAtOnce has read
@@ -143,6 +148,9 @@ func (b *writeBody) Close() error {
 	b.abandon()
 	_, _ = io.CopyN(io.Discard, b, b.maxDrained) // a failure ends the write too
 	b.release()
+	if b.firstRead != nil {
+		<-b.firstRead
+	}
 	b.ended()
 	return b.ReadCloser.Close()
 }

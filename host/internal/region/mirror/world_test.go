@@ -314,6 +314,8 @@ func (i *instance) untilStop(ctx context.Context) (context.Context, context.Canc
 
 func (*instance) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }
 
+func (*instance) InvalidateChangedRules(_ context.Context, _ string, _, _ []config.Namespace) {}
+
 func (*instance) AwaitClosed(ctx context.Context, _ string) error { return ctx.Err() }
 
 func (i *instance) Config() *config.Config { return i.catalog.Config() }

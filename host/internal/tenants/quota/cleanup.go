@@ -39,6 +39,27 @@ func (q *Quota) cleanupDue() bool {
 	return q.CleanUp != nil && full && time.Now().After(q.nextCleanup)
 }
 
+// tagScanRest is the pause after a scan for unused tags, as a multiple of the time that it took.
+const tagScanRest = 50
+
+// freeTags deletes the unused tags of the namespaces that are being cleaned up. That takes a scan of its own.
+func (m *Monitor) freeTags(ctx context.Context, cleanups map[string]*cleanup) {
+	var names []string
+	for name, c := range cleanups {
+		if c.quota.HasTags {
+			names = append(names, name)
+		}
+	}
+	began := time.Now()
+	if len(names) == 0 || began.Before(m.nextTagScan) {
+		return
+	}
+	if err := m.Redis.FreeUnusedTags(ctx, names); err != nil && ctx.Err() == nil && !l1.Away(err) && m.failures.Due() {
+		m.Log.Warn("failed to free unused tags; they still count toward the quota", "error", err)
+	}
+	m.nextTagScan = time.Now().Add(tagScanRest * time.Since(began))
+}
+
 // page cleans up some keys. It does nothing if c is nil or has failed, and the scan goes on.
 func (c *cleanup) page(ctx context.Context, keys []string) {
 	if c == nil || c.err != nil {

@@ -40,9 +40,10 @@ type Monitor struct {
 	Redis Redis
 	Log   *slog.Logger
 
-	failures notice.Notice
-	requests scanRequests
-	nextScan time.Time // belongs to Run
+	failures    notice.Notice
+	requests    scanRequests
+	nextScan    time.Time // belongs to Run
+	nextTagScan time.Time // likewise; see freeTags
 
 	mu       sync.Mutex
 	borrowed map[string]borrowed // guarded by mu; by namespace
@@ -130,6 +131,7 @@ func (m *Monitor) measure(ctx context.Context, id string, quotas []*Quota) error
 	wait.Sleep(ctx, settleTime)
 	cleanups := beginCleanups(quotas)
 	defer m.endCleanups(ctx, cleanups)
+	m.freeTags(ctx, cleanups)
 	pageBegan := time.Now()
 	stored, err := m.Redis.ScanStorage(ctx, names, func(namespace string, keys []string) { cleanups[namespace].page(ctx, keys) }, func() error {
 		wait.Sleep(ctx, pauseFactor*time.Since(pageBegan))

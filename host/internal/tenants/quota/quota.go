@@ -41,6 +41,7 @@ var (
 type Redis interface {
 	records.Redis
 	ScanStorage(ctx context.Context, namespaces []string, visit func(namespace string, keys []string), pause func() error) (map[string]int64, error)
+	FreeUnusedTags(ctx context.Context, namespaces []string) error
 }
 
 // ExceededError reports a write that does not fit in the quota.
@@ -64,6 +65,8 @@ type Quota struct {
 	// CleanUp frees the space of those keys that can never be served again, and returns their number.
 	// It must be set before a Monitor sees the Quota. If it is nil, nothing is freed.
 	CleanUp func(ctx context.Context, keys []string) (int, error)
+	// HasTags reports that the namespace may have tags, which can outlast their entries. It is set with CleanUp.
+	HasTags bool
 
 	maxBytes int64
 	*meter
