@@ -69,6 +69,7 @@ func TestUnusualPathsReachTheOriginAsSent(t *testing.T) {
 			}
 		}
 	}
+	in.expect("GET /flat/./Packages", http.StatusOK, "") // a write to another spelling may have invalidated it
 	in.expectHits("/flat/./Packages")
 	in.call("DELETE", "site/tags/index", "")
 	in.expectHits("!/flat/./Packages")

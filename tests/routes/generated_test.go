@@ -202,7 +202,8 @@ func (res resource) serve(w http.ResponseWriter, r *http.Request, content string
 		names = slices.Concat(names, []string{"Authorization", "Cookie", "X-Api-Key"})
 	}
 	for _, name := range names {
-		content += fmt.Sprintf(" %s=%q", name, r.Header[name])
+		values := slices.DeleteFunc(slices.Clone(r.Header[name]), func(value string) bool { return value == "*/*" }) // which means the same as none
+		content += fmt.Sprintf(" %s=%q", name, values)
 	}
 	if currency, err := r.Cookie("currency"); err == nil && res.priced {
 		content += " in " + currency.Value

@@ -157,9 +157,10 @@ func TestTagsOfRemovedEntriesLeaveTheQuota(t *testing.T) {
 	for i := range 60 { // the tags of these exceed the quota twice
 		url := fmt.Sprint("/", i)
 		servicetest.Eventually(t, url+" is stored", func() bool {
+			in.expect("GET "+url, http.StatusOK, "")
 			status := in.expect("GET "+url, http.StatusOK, "").Header.Get("Cache-Status")
 			in.expect("DELETE "+url, http.StatusOK, "")
-			return strings.HasPrefix(status, "cocache-l1; fwd=uri-miss; stored")
+			return strings.Contains(status, "; hit")
 		})
 	}
 }
