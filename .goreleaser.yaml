@@ -24,7 +24,7 @@ before:
     - cp -R examples/deploy/chart build/chart
     - sh -c 'sed "s|registry.example.com/cocache|{{ .Env.IMAGE }}|" examples/deploy/chart/values.yaml > build/chart/values.yaml'
     - helm package build/chart --version {{ .Version }} --app-version {{ .Version }} --destination build
-    - npm pack ./sdk/client --pack-destination build
+    - .ci/sdks {{ .Version }} build
 
 builds:
   - main: ./cmd/cocache-run
@@ -85,7 +85,7 @@ docker_manifests:
 
 checksum:
   name_template: SHA256SUMS
-  extra_files: [glob: build/*.tgz]
+  extra_files: [glob: build/*.tgz, glob: build/*.crate]
 
 changelog:
   disable: true
@@ -93,4 +93,4 @@ changelog:
 release:
   prerelease: auto
   header: See the [changelog](https://github.com/cocache/cocache/blob/{{ .Tag }}/CHANGELOG.md).
-  extra_files: [glob: build/*.tgz]
+  extra_files: [glob: build/*.tgz, glob: build/*.crate]

@@ -4,10 +4,13 @@ package sdk
 
 import "embed"
 
+// Version is that of all SDKs. The main file of each has it in a comment, as "cocache SDK 1.2.3".
+const Version = "0.5.0"
+
 // Kits are the files that an author copies beside a loader, each under its place
 // in this folder.
 //
 //go:embed wasm/README.md c/cocache.h c/README.md rust/cocache.rs rust/README.md
 //go:embed assemblyscript/*.ts assemblyscript/README.md js/*.d.ts
-//go:embed abi/*.go wasm/*.go process/*.go process/loaderv1/*.go
+//go:embed abi/*.go wasm/*.go wasm/nethttp/*.go process/*.go process/loaderv1/*.go
 var Kits embed.FS

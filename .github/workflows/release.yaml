@@ -64,7 +64,7 @@ jobs:
       - name: Publish the chart
         run: helm push "build/cocache-${GITHUB_REF_NAME#v}.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
 
-      - name: Publish the npm client
+      - name: Publish the npm packages
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: npm publish "./build/cocache-client-${GITHUB_REF_NAME#v}.tgz" --access public
+        run: for package in client loader; do npm publish "./build/cocache-$package-${GITHUB_REF_NAME#v}.tgz" --access public; done

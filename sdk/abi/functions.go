@@ -55,7 +55,7 @@ func Functions() []Function {
 		{"random", "Fills all of buf with random bytes and returns 0.", []Param{room}, Length},
 		{"traceparent", "Returns the load's W3C traceparent header.", []Param{room}, Length},
 		{"fetch", "Starts the HTTP request `METHOD URL\\n`, lines of `name: value\\n`, `\\n`, body, and returns a handle without waiting.", []Param{{"request", Bytes}}, Length},
-		{"get", "Reads a key of another namespace and returns a handle.", []Param{{"namespace", Bytes}, {"key", Bytes}}, Length},
+		{"get", "Reads a key of another namespace and returns a handle.", []Param{{"ns", Bytes}, {"key", Bytes}}, Length},
 		{"query", "Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.",
 			[]Param{{"database", Bytes}, {"sql", Bytes}, {"params", Bytes}}, Length},
 		{"info", "Waits for a fetch: `STATUS URL\\n`, lines of `name: value\\n`. For a get, the lines are ttl and version.", []Param{handle, room}, Length},

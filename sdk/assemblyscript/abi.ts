@@ -94,7 +94,7 @@ export declare function hostTraceparent(buf: usize, bufSize: u32): i32;
 export declare function hostFetch(request: usize, requestSize: u32): i32;
 /** Reads a key of another namespace and returns a handle. */
 @external("cocache", "get")
-export declare function hostGet(namespace: usize, namespaceSize: u32, key: usize, keySize: u32): i32;
+export declare function hostGet(ns: usize, nsSize: u32, key: usize, keySize: u32): i32;
 /** Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value. */
 @external("cocache", "query")
 export declare function hostQuery(database: usize, databaseSize: u32, sql: usize, sqlSize: u32, params: usize, paramsSize: u32): i32;

@@ -96,13 +96,18 @@ export function fetch(url: string, init: Init = {}): Response {
 
 /** Starts a request and returns at once, so that several can run concurrently. */
 export function startFetch(url: string, init: Init = {}): Pending {
-  let head = `${init.method} ${url}\n`;
-  for (let i = 0; i < init.headers.length; i++) head += `${init.headers[i][0]}: ${init.headers[i][1]}\n`;
+  let head = headLine(`${init.method} ${url}`);
+  for (let i = 0; i < init.headers.length; i++) head += headLine(`${init.headers[i][0]}: ${init.headers[i][1]}`);
   const h = bytes(head + "\n");
   const request = new Uint8Array(h.byteLength + init.body.byteLength);
   request.set(h);
   request.set(init.body, h.byteLength);
   return new Pending(hostFetch(request.dataStart, request.byteLength));
+}
+
+// A carriage return does not end a line, so a key that is part of one cannot add a header.
+function headLine(line: string): string {
+  return line.replaceAll("\n", "\r") + "\n";
 }
 
 /** A request that the host performs. The end of the call ends it too. */
@@ -145,9 +150,14 @@ export class Response {
   /** @hidden */ body: Uint8Array = new Uint8Array(0);
 
   constructor(
-    /** 0, or one of the ERR numbers when there is no response. The log says more. */
+    /** 0, or one of the ERR numbers when there is no response. */
     readonly failure: i32,
   ) {}
+
+  /** Why there is no response, or "". If the load fails with this message, the host replaces it by the cause. */
+  get error(): string {
+    return this.failure < 0 ? reason(this.failure) : "";
+  }
 
   /** True for the statuses from 200 to 299. */
   get ok(): bool {
@@ -342,5 +352,5 @@ function reason(failure: i32): string {
     case ERR_RECURSION:
       return "recursive namespace read";
   }
-  return "failed; see the namespace's log";
+  return "failed";
 }

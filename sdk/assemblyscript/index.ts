@@ -1,3 +1,5 @@
+// cocache SDK 0.5.0
+//
 // What the author of a loader uses. host.ts is what a loader may ask of its
 // host, exports.ts what the host calls, abi.ts what both sides agree on.
 

@@ -1,19 +1,29 @@
 /*
- * cocache.h: a Wasm loader in one C function, ABI version 1.
+ * cocache SDK 0.5.0: a Wasm loader in one C or C++ function, ABI version 1.
  *
- * Include it in one source file and define cocache_handle. It needs no C library.
- * README.md has a whole loader and how to build it.
+ * Include it in one source file and define cocache_handle. It needs no C library, and
+ * also works with wasi-libc.
  *
  * Define COCACHE_BATCH before the include to also accept batches, which are loaded key by key.
  *
  * Memory from cocache_new lives until the call ends; there is no free. Static
- * variables live as long as the instance, of which there may be several.
+ * variables live as long as the instance, of which there may be several. So does
+ * memory from cocache_new in a constructor, which runs once per instance.
  */
 #ifndef COCACHE_H
 #define COCACHE_H
 
 #include <stddef.h>
 #include <stdint.h>
+
+#if defined(__wasi__) && __STDC_HOSTED__
+#define COCACHE_USES_MALLOC
+#include <stdlib.h>
+#endif
+
+#ifdef __cplusplus
+extern "C" {
+#endif
 
 #define COCACHE_IMPORT(name) __attribute__((import_module("cocache"), import_name(#name)))
 #define COCACHE_EXPORT(name) __attribute__((export_name(#name)))
@@ -116,7 +126,7 @@ COCACHE_IMPORT(fetch)
 int32_t cocache_fetch(const void *request, uint32_t request_size);
 /* Reads a key of another namespace and returns a handle. */
 COCACHE_IMPORT(get)
-int32_t cocache_get(const void *namespace, uint32_t namespace_size, const void *key, uint32_t key_size);
+int32_t cocache_get(const void *ns, uint32_t ns_size, const void *key, uint32_t key_size);
 /* Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value. */
 COCACHE_IMPORT(query)
 int32_t cocache_query(const void *database, uint32_t database_size, const void *sql, uint32_t sql_size, const void *params, uint32_t params_size);
@@ -165,14 +175,41 @@ typedef struct {
 /* The loader. The author defines it. */
 void cocache_handle(const cocache_request *request, cocache_answer *answer);
 
-/* Memory of the call: everything from cocache_top on is free, and cocache_alloc
- * goes back to the beginning. */
-extern uint8_t __heap_base;
-static uint8_t *cocache_top;
+/* cocache_new allocates len bytes that are valid until the call ends, or returns NULL.
+ * cocache_release frees what the previous call allocated, but not what constructors did. */
+#ifdef COCACHE_USES_MALLOC
+/* The C library owns the heap. Each block starts with a pointer to the previous one. */
+static void *cocache_blocks;
+static int cocache_started;
 
-/* cocache_new allocates len bytes that are valid until the call ends, or returns NULL. */
 static inline void *cocache_new(uint32_t len) {
-  uint64_t begin = (uint32_t)(uintptr_t)cocache_top;
+  void **block = len < 0x7FFFFFFF ? (void **)malloc(len + 8) : NULL;
+  if (!block) return NULL;
+  *block = cocache_blocks;
+  cocache_blocks = block;
+  return (uint8_t *)block + 8;
+}
+
+static inline void cocache_release(void) {
+  for (void *block = cocache_started ? cocache_blocks : NULL, *next; block; block = next) {
+    next = *(void **)block;
+    free(block);
+  }
+  cocache_blocks = NULL;
+  cocache_started = 1;
+}
+#else
+/* Everything from cocache_top on is free, and each call starts at cocache_floor. */
+extern uint8_t __heap_base;
+static uint8_t *cocache_top = &__heap_base, *cocache_floor;
+
+static inline void cocache_release(void) {
+  if (!cocache_floor) cocache_floor = cocache_top;
+  cocache_top = cocache_floor;
+}
+
+static inline void *cocache_new(uint32_t len) {
+  uint64_t begin = ((uint64_t)(uintptr_t)cocache_top + 7) & ~(uint64_t)7;
   uint64_t end = (begin + len + 7) & ~(uint64_t)7;
   uint64_t have = (uint64_t)__builtin_wasm_memory_size(0) << 16;
   if (end >= 0xFFFFFFFFu) return NULL;
@@ -180,19 +217,21 @@ static inline void *cocache_new(uint32_t len) {
   cocache_top = (uint8_t *)(uintptr_t)end;
   return (void *)(uintptr_t)begin;
 }
+#endif
 
-/* cocache_room reserves space for more bytes, or returns 0 if memory is exhausted.
- * The most recent allocation grows in place. */
+/* cocache_room reserves space for more bytes, or returns 0 if memory is exhausted. */
 static inline int cocache_room(cocache_buffer *b, uint64_t more) {
   uint64_t need = b->len + more;
   if (need <= b->cap) return 1;
   if (need > 0x7FFFFFFF) return 0;
-  if (b->ptr && b->ptr + b->cap == cocache_top) {
+#ifndef COCACHE_USES_MALLOC
+  if (b->ptr && b->ptr + b->cap == cocache_top) { /* the most recent allocation grows in place */
     uint32_t step = (uint32_t)(need - b->cap + 7) & ~7u;
     if (!cocache_new(step)) return 0;
     b->cap += step;
     return 1;
   }
+#endif
   uint32_t cap = b->cap < need / 2 ? (uint32_t)need : (uint32_t)need + b->cap;
   cap = (cap + 7) & ~7u;
   uint8_t *ptr = (uint8_t *)cocache_new(cap);
@@ -209,13 +248,33 @@ static inline uint32_t cocache_len(const char *text) {
   return n;
 }
 
-static inline cocache_bytes cocache_text(const char *text) {
-  return (cocache_bytes){(const uint8_t *)text, cocache_len(text)};
+static inline cocache_bytes cocache_slice(const void *ptr, uint32_t len) {
+  cocache_bytes b = {(const uint8_t *)ptr, len};
+  return b;
+}
+
+static inline cocache_bytes cocache_text(const char *text) { return cocache_slice(text, cocache_len(text)); }
+
+/* cocache_add appends bytes to a buffer that starts zeroed. It traps if memory is exhausted. */
+static inline void cocache_add(cocache_buffer *b, cocache_bytes more) {
+  if (!cocache_room(b, more.len)) __builtin_trap();
+  if (more.len) __builtin_memcpy(b->ptr + b->len, more.ptr, more.len);
+  b->len += more.len;
+}
+
+/* cocache_get_setting returns a value from loader.settings, which is empty if it is not set. */
+static inline cocache_bytes cocache_get_setting(const char *name) {
+  int32_t size = cocache_setting(name, cocache_len(name), NULL, 0);
+  if (size <= 0) return cocache_text("");
+  void *text = cocache_new((uint32_t)size);
+  if (!text) __builtin_trap();
+  cocache_setting(name, cocache_len(name), text, (uint32_t)size);
+  return cocache_slice(text, (uint32_t)size);
 }
 
 static inline void cocache_value(cocache_answer *a, const void *ptr, uint32_t len) {
   a->status = COCACHE_STATUS_VALUE;
-  a->body = (cocache_bytes){(const uint8_t *)ptr, len};
+  a->body = cocache_slice(ptr, len);
 }
 
 static inline void cocache_absent(cocache_answer *a) {
@@ -249,7 +308,7 @@ static inline void cocache_respond(cocache_answer *a, uint32_t status, const coc
   *p++ = '\n';
   __builtin_memcpy(p, body.ptr, body.len);
   a->status = COCACHE_STATUS_RESPONSE;
-  a->body = (cocache_bytes){message.ptr, (uint32_t)size};
+  a->body = cocache_slice(message.ptr, (uint32_t)size);
 }
 
 /* cocache_no_store returns the value to waiting readers without caching it. */
@@ -273,6 +332,17 @@ static inline void cocache_error(cocache_answer *a, const char *code, const char
   a->code = cocache_text(code);
 }
 
+/* cocache_fail reports the COCACHE_ERR number of a host function. The host replaces these words by the cause. */
+static inline void cocache_fail(cocache_answer *a, int32_t number) {
+  const char *message = "failed";
+  if (number == COCACHE_ERR_DENIED) message = "not allowed by the namespace's configuration";
+  if (number == COCACHE_ERR_LIMIT) message = "namespace limit exceeded";
+  if (number == COCACHE_ERR_DEADLINE) message = "deadline exceeded";
+  if (number == COCACHE_ERR_BAD_ARGUMENT) message = "bad argument";
+  if (number == COCACHE_ERR_RECURSION) message = "recursive namespace read";
+  cocache_error(a, "", message);
+}
+
 /* cocache_is reports whether the bytes equal a C string. */
 static inline int cocache_is(cocache_bytes b, const char *text) {
   if (b.len != cocache_len(text)) return 0;
@@ -289,7 +359,7 @@ static inline int32_t cocache_read_all(int32_t handle, cocache_bytes *all) {
   for (;;) {
     if (!cocache_room(&b, 4096)) return COCACHE_ERR_LIMIT;
     int32_t n = cocache_read(handle, b.ptr + b.len, b.cap - b.len);
-    *all = (cocache_bytes){b.ptr, b.len};
+    *all = cocache_slice(b.ptr, b.len);
     if (n <= 0) return n;
     b.len += (uint32_t)n;
   }
@@ -362,7 +432,8 @@ static inline void cocache_param(cocache_buffer *params, uint32_t kind, const vo
  * element from an array's data. It returns 0 at the end. */
 static inline int cocache_next(cocache_bytes *values, cocache_sql_value *v) {
   if (values->len < COCACHE_VALUE_HEADER) return 0;
-  *v = (cocache_sql_value){values->ptr[0], {values->ptr + COCACHE_VALUE_HEADER, cocache_get32(values->ptr + 1)}};
+  v->kind = values->ptr[0];
+  v->data = cocache_slice(values->ptr + COCACHE_VALUE_HEADER, cocache_get32(values->ptr + 1));
   values->ptr += COCACHE_VALUE_HEADER + v->data.len;
   values->len -= COCACHE_VALUE_HEADER + v->data.len;
   return 1;
@@ -392,8 +463,8 @@ static inline int cocache_select(cocache_answer *a, const char *database, const 
   uint32_t space = 0;
   while (first.data.ptr[space] != ' ') space++;
   a->status = first.kind == COCACHE_VALUE_RETRY ? COCACHE_STATUS_RETRY : COCACHE_STATUS_ERROR;
-  a->code = (cocache_bytes){first.data.ptr, space};
-  a->body = (cocache_bytes){first.data.ptr + space + 1, first.data.len - space - 1};
+  a->code = cocache_slice(first.data.ptr, space);
+  a->body = cocache_slice(first.data.ptr + space + 1, first.data.len - space - 1);
   return 0;
 }
 
@@ -420,14 +491,16 @@ static inline int cocache_append(cocache_buffer *b, const cocache_answer *a) {
  * host adds are stepped over. */
 static inline uint64_t cocache_answer_all(const uint8_t *frame) {
   cocache_buffer out = {0, 0, 0};
-  cocache_request r = {0};
+  cocache_request r;
   const uint8_t *record = frame + (frame[0] | (uint32_t)frame[1] << 8);
   r.batch = frame[2] == COCACHE_KIND_LOAD_ALL;
   r.background = frame[3] & COCACHE_FLAG_BACKGROUND;
   r.deadline = cocache_now_ms() + cocache_get32(frame + 4);
   for (uint32_t left = cocache_get32(frame + 8); left > 0; left--) {
-    cocache_answer a = {.ttl_ms = COCACHE_TTL_DEFAULT};
-    r.key = (cocache_bytes){record + COCACHE_REQUEST_RECORD, cocache_get32(record + 4)};
+    cocache_answer a;
+    __builtin_memset(&a, 0, sizeof a);
+    a.ttl_ms = COCACHE_TTL_DEFAULT;
+    r.key = cocache_slice(record + COCACHE_REQUEST_RECORD, cocache_get32(record + 4));
     r.previous_version = cocache_get64(record + 8);
     cocache_handle(&r, &a);
     if (!cocache_append(&out, &a)) return 0;
@@ -438,8 +511,14 @@ static inline uint64_t cocache_answer_all(const uint8_t *frame) {
 
 COCACHE_EXPORT(cocache_abi_v1) void cocache_abi_v1(void) {}
 
+/* With WASI, -mexec-model=reactor provides the initializer. */
+#ifndef __wasi__
+void __wasm_call_ctors(void);
+COCACHE_EXPORT(_initialize) void cocache_initialize(void) { __wasm_call_ctors(); }
+#endif
+
 COCACHE_EXPORT(cocache_alloc) void *cocache_alloc(uint32_t size) {
-  cocache_top = (uint8_t *)(((uintptr_t)&__heap_base + 7) & ~(uintptr_t)7);
+  cocache_release();
   return cocache_new(size);
 }
 
@@ -452,6 +531,10 @@ COCACHE_EXPORT(cocache_load) uint64_t cocache_load(const uint8_t *frame, uint32_
 COCACHE_EXPORT(cocache_load_all) uint64_t cocache_load_all(const uint8_t *frame, uint32_t len) {
   (void)len;
   return cocache_answer_all(frame);
+}
+#endif
+
+#ifdef __cplusplus
 }
 #endif
 

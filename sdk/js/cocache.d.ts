@@ -1,4 +1,4 @@
-// Types for cocache's JavaScript loaders. Only editors and tsc read this file.
+// cocache SDK 0.5.0: the types for JavaScript loaders. Only editors and tsc read this file.
 
 /** A JSON value. A bigint is encoded with all its digits. */
 export type Json = null | boolean | number | bigint | string | Json[] | { [name: string]: Json }
@@ -71,8 +71,8 @@ export type Row = Record<string, any>
 
 /** The types of the global fetch, from globals.d.ts or the "dom" library, or a subset if the project has neither. */
 type Fetch = typeof globalThis extends { fetch(input: infer Input, init?: infer Init): Promise<infer Output> }
-  ? { input: Input; init: Init | BasicInit; response: Output }
-  : { input: string; init: BasicInit; response: unknown }
+  ? { input: Input; init: Init | BasicInit; request: Extract<Input, { url: string }>; response: Output }
+  : { input: string; init: BasicInit; request: { url: string }; response: unknown }
 
 interface BasicInit {
   method?: string
@@ -101,6 +101,19 @@ export interface Loader<Key = string> {
   load(key: Key, ctx: Context): Answer | Promise<Answer>
   /** Loads a batch. Return a Map that omits absent keys, or an array in key order. An Error element fails only its key. */
   loadAll?(keys: Key[], ctx: Context): Map<Key, unknown> | unknown[] | Promise<Map<Key, unknown> | unknown[]>
+}
+
+/** The default export of an application as on Cloudflare Workers, Deno and Bun. The key is the path and query of the request. */
+export interface Handler {
+  /** env has the settings and the exposed secrets. The response's Cache-Control decides how long it is cached. */
+  fetch(request: Fetch["request"], env: Record<string, string>, ctx: HandlerContext): Fetch["response"] | Result | Promise<Fetch["response"] | Result>
+}
+
+export interface HandlerContext extends Context {
+  /** Has no effect: work that is unfinished when the response is complete is canceled. */
+  waitUntil(promise: Promise<unknown>): void
+  /** Has no effect. */
+  passThroughOnException(): void
 }
 
 /** The key for the right side of a join: a string, an integer, or null if there is none. */

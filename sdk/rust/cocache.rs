@@ -1,7 +1,7 @@
-//! A Wasm loader in one Rust function, ABI version 1.
+//! cocache SDK 0.5.0: a Wasm loader in one Rust function, ABI version 1.
 //!
-//! Copy this file beside your source, say `mod cocache;`, and give your function to
-//! `cocache::handle!`. README.md has a whole loader and how to build it.
+//! Depend on the crate, or copy this file beside your source and say `mod cocache;`.
+//! Then give your function to `cocache::handle!`.
 //!
 //! A load may keep what it likes in statics: they live as long as the instance, of
 //! which there may be several. No two calls of one instance overlap.
@@ -141,7 +141,9 @@ fn milliseconds(d: Duration) -> u32 {
 }
 
 /// Makes a function the module's loader.
-macro_rules! handle {
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __cocache_handle {
     ($load:path) => {
         $crate::cocache::exports! {
             fn cocache_abi_v1() {}
@@ -153,7 +155,9 @@ macro_rules! handle {
 
 /// Makes a function the loader of batches: `fn(&[&[u8]], &Context) -> Vec<Result>`,
 /// with one result for each key, in their order. Without it the host loads key by key.
-macro_rules! handle_all {
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __cocache_handle_all {
     ($load_all:path) => {
         $crate::cocache::exports! {
             fn cocache_load_all(frame: *const u8, size: usize) -> u64 {
@@ -163,17 +167,22 @@ macro_rules! handle_all {
     };
 }
 
-pub(crate) use {handle, handle_all};
+#[doc(inline)]
+pub use {__cocache_handle as handle, __cocache_handle_all as handle_all};
 
 /// Takes the first text in edition 2024, where such attributes and blocks have to
 /// be called unsafe, and the second one in older editions, whose compilers may not
 /// know that. The difference that it sees: `_` is an expression since 2024.
-macro_rules! edition {
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __cocache_edition {
     ($_2024:expr => { $($new:tt)* } { $($old:tt)* }) => { $($new)* };
     (_ => { $($new:tt)* } { $($old:tt)* }) => { $($old)* };
 }
 
-macro_rules! exports {
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __cocache_exports {
     ($(fn $name:ident($($param:ident: $type:ty),*) $(-> $result:ty)? $body:block)*) => {
         $($crate::cocache::edition! { _ => {
             #[unsafe(no_mangle)]
@@ -187,7 +196,7 @@ macro_rules! exports {
 
 macro_rules! imports {
     ($module:literal $($functions:tt)*) => {
-        edition! { _ => {
+        __cocache_edition! { _ => {
             #[link(wasm_import_module = $module)]
             unsafe extern "C" { $($functions)* }
         } {
@@ -197,7 +206,8 @@ macro_rules! imports {
     };
 }
 
-pub(crate) use {edition, exports};
+#[doc(hidden)]
+pub use {__cocache_edition as edition, __cocache_exports as exports};
 
 // Written by `go generate ./sdk/abi` from the package of that name.
 
@@ -287,7 +297,7 @@ mod host {
         /// Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting.
         pub fn fetch(request: *const u8, request_size: usize) -> i32;
         /// Reads a key of another namespace and returns a handle.
-        pub fn get(namespace: *const u8, namespace_size: usize, key: *const u8, key_size: usize) -> i32;
+        pub fn get(ns: *const u8, ns_size: usize, key: *const u8, key_size: usize) -> i32;
         /// Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.
         pub fn query(database: *const u8, database_size: usize, sql: *const u8, sql_size: usize, params: *const u8, params_size: usize) -> i32;
         /// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version.
@@ -301,8 +311,8 @@ mod host {
 
 // End of what is written.
 
-/// An error from a host function: one of the `ERR` codes. The namespace's log
-/// has details.
+/// An error from a host function: one of the `ERR` codes. If the load fails with
+/// it, the host replaces its text by the cause, which is also in the namespace's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HostError(pub i32);
 
@@ -394,6 +404,13 @@ pub struct Response {
     pub body: Vec<u8>,
 }
 
+impl Response {
+    /// The first header with this name, in any letter case.
+    pub fn header(&self, name: &str) -> Option<&str> {
+        self.headers.iter().find(|(n, _)| n.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
+    }
+}
+
 /// Performs a request.
 pub fn fetch<'a>(request: impl Into<Request<'a>>) -> std::result::Result<Response, HostError> {
     start_fetch(request)?.response()
@@ -403,9 +420,11 @@ pub fn fetch<'a>(request: impl Into<Request<'a>>) -> std::result::Result<Respons
 pub fn start_fetch<'a>(request: impl Into<Request<'a>>) -> std::result::Result<Pending, HostError> {
     let r = request.into();
     let method = if r.method.is_empty() { "GET" } else { r.method };
-    let mut frame = format!("{} {}\n", method, r.url);
+    // A carriage return does not end a line, so a key that is part of one cannot add a header.
+    let line = |text: String| text.replace('\n', "\r") + "\n";
+    let mut frame = line(format!("{method} {}", r.url));
     for (name, value) in r.headers {
-        frame += &format!("{}: {}\n", name, value);
+        frame += &line(format!("{name}: {value}"));
     }
     let frame = [frame.as_bytes(), b"\n", r.body].concat();
     let handle = unsafe { host::fetch(frame.as_ptr(), frame.len()) };

@@ -132,9 +132,11 @@ func (r *Request) frame() string {
 	if method == "" {
 		method = "GET"
 	}
-	b.WriteString(method + " " + r.URL + "\n")
+	// A carriage return does not end a line, so a key that is part of one cannot add a header.
+	line := func(text string) { b.WriteString(strings.ReplaceAll(text, "\n", "\r") + "\n") }
+	line(method + " " + r.URL)
 	for _, h := range r.Header {
-		b.WriteString(h[0] + ": " + h[1] + "\n")
+		line(h[0] + ": " + h[1])
 	}
 	b.WriteByte('\n')
 	b.Write(r.Body)

@@ -49,7 +49,7 @@ func hostFetch(request unsafe.Pointer, requestSize uint32) int32
 // Reads a key of another namespace and returns a handle.
 //
 //go:wasmimport cocache get
-func hostGet(namespace unsafe.Pointer, namespaceSize uint32, key unsafe.Pointer, keySize uint32) int32
+func hostGet(ns unsafe.Pointer, nsSize uint32, key unsafe.Pointer, keySize uint32) int32
 
 // Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.
 //

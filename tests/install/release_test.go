@@ -5,6 +5,7 @@ import (
 	"debug/elf"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,6 +27,15 @@ const (
 	chartPackage  = "build/cocache-" + version + ".tgz"
 	clientPackage = "build/cocache-client-" + version + ".tgz"
 )
+
+// sdkPackages are the SDKs of a release, each with a file that it must have besides the license.
+var sdkPackages = map[string]string{
+	clientPackage: "dist/index.js",
+	"build/cocache-loader-" + version + ".tgz":         "cocache.d.ts",
+	"build/cocache-assemblyscript-" + version + ".tgz": "index.ts",
+	"build/cocache-c-" + version + ".tgz":              "cocache.h",
+	"build/cocache-" + version + ".crate":              "cocache.rs",
+}
 
 // TestRelease builds a tag as the release workflow does, but for one platform and without publishing.
 func TestRelease(t *testing.T) {
@@ -66,6 +76,7 @@ func cloneTag(t *testing.T) servicetest.Shell {
 	prereq.Linux(t)
 	prereq.Program(t, "goreleaser", "install GoReleaser (conda-forge: goreleaser)")
 	prereq.Program(t, "helm", "install Helm (conda-forge: kubernetes-helm)")
+	prereq.Program(t, "cargo", "install the package cargo")
 	tools := prereq.NodeModules(t, "../tools")
 	bin, err := filepath.Abs("testdata/bin")
 	if err != nil {
@@ -87,6 +98,14 @@ func testPackages(t *testing.T, dir string, platforms ...string) {
 	t.Run("checksums", func(t *testing.T) { testChecksums(t, dir, platforms) })
 	t.Run("chart", func(t *testing.T) { testChart(t, filepath.Join(dir, chartPackage)) })
 
+	t.Run("SDKs", func(t *testing.T) {
+		for archive, file := range sdkPackages {
+			shell := servicetest.Shell{Dir: t.TempDir()}
+			shell.Run(t, "tar", "-xzf", filepath.Join(dir, archive), "--strip-components=1")
+			wantContents(t, shell.Dir, map[string]string{"LICENSE": "Apache License", file: "ocache"})
+		}
+	})
+
 	name := "cocache_" + version + "_linux_" + runtime.GOARCH
 	unpacked := t.TempDir()
 	servicetest.Shell{Dir: unpacked}.Run(t, "tar", "-xzf", dir+"/dist/"+name+".tar.gz")
@@ -104,7 +123,7 @@ func testPackages(t *testing.T, dir string, platforms ...string) {
 }
 
 func testChecksums(t *testing.T, dir string, platforms []string) {
-	files := []string{chartPackage, clientPackage}
+	files := append(slices.Collect(maps.Keys(sdkPackages)), chartPackage)
 	for _, platform := range platforms {
 		files = append(files, "dist/cocache_"+version+"_"+platform+".tar.gz")
 		if arch, ok := strings.CutPrefix(platform, "linux_"); ok {

@@ -75,7 +75,7 @@ function load(key: Uint8Array, ctx: Context): Result {
   }
   if (verb == "fetch") {
     const r = fetch(text(rest));
-    return r.ok ? value(r.bytes()) : error("", `fetch failed with ${r.failure}, status ${r.status}`);
+    return r.ok ? value(r.bytes()) : error("", r.failure ? r.error : `status ${r.status}`);
   }
   return error("", "no such key");
 }

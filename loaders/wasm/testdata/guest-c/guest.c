@@ -57,7 +57,7 @@ static void read(cocache_answer *a, int32_t handle) {
   cocache_bytes all;
   int32_t failure = cocache_read_all(handle, &all);
   if (failure == COCACHE_ERR_NOT_FOUND) cocache_absent(a);
-  else if (failure) cocache_error(a, "E_READ", failure == COCACHE_ERR_DENIED ? "denied" : "failed");
+  else if (failure) cocache_fail(a, failure);
   else cocache_value(a, all.ptr, all.len);
 }
 
