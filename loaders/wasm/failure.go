@@ -18,6 +18,14 @@ func (c *call) failure(err error) error {
 	if over := c.Over(); over != nil {
 		return over
 	}
+	e := c.guestFailure(err)
+	if e.Kind == loader.Failed {
+		c.Explain(e)
+	}
+	return e
+}
+
+func (c *call) guestFailure(err error) *loader.Error {
 	var own *loader.Error
 	if errors.As(err, &own) {
 		return own

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/loaders/wasm/gate"
 )
 
 // What a folder keeps of modules that nobody has started lately.
@@ -40,14 +42,14 @@ func newFolder(path string) *folder { return &folder{path: path, age: keptFor, b
 // form is that of earlier versions, which had one place for all.
 var places = regexp.MustCompile(`^([0-9a-f]{64}|wazero-.+)$`)
 
-// place is where the code of a binary is, or is to be; empty when nothing is kept.
-func (f *folder) place(binary []byte) (string, error) {
+// place is where the code of a module is, or is to be; empty when nothing is kept.
+func (f *folder) place(module []byte, o gate.Options) (string, error) {
 	if f.path == "" {
 		return "", nil
 	}
 	sum := sha256.New()
-	sum.Write([]byte(engineVersion() + "\n")) // another version's code would stay with this one's
-	sum.Write(binary)
+	sum.Write(fmt.Appendln(nil, engineVersion(), gateVersion, o)) // another version's code would stay with this one's
+	sum.Write(module)
 	dir := filepath.Join(f.path, hex.EncodeToString(sum.Sum(nil)))
 	if _, err := os.Stat(dir); err != nil {
 		f.tidy.Store(false)

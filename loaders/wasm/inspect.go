@@ -157,6 +157,7 @@ func exports() []export {
 		{abi.Load, true, load},
 		{abi.LoadAll, false, load},
 		{abi.Initialize, false, gate.Signature{}},
+		{constructors, false, gate.Signature{}},
 	}
 }
 

@@ -2,7 +2,9 @@ package wasm
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -12,6 +14,7 @@ import (
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/notice"
 	"github.com/cocache/cocache/runtime/units"
 	"github.com/cocache/cocache/sdk/abi"
 )
@@ -26,6 +29,9 @@ type single struct {
 	holdings holdings
 	usage    *budget.Entry
 	tally    tally.Tally
+
+	reruns       atomic.Uint64
+	rerunWarning notice.Notice
 }
 
 // batch is a module that loads several keys a call as well.
@@ -83,9 +89,22 @@ func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) 
 		return nil, err
 	}
 	defer l.pool.release(slot)
+	hasState := slot.inst != nil && l.spec.Isolation == Pooled
+	out, full, err := l.attempt(ctx, slot, kind, reqs)
+	if full && hasState { // what earlier calls have left may be the cause
+		l.noteRerun(ctx)
+		slot.clear()
+		out, _, err = l.attempt(ctx, slot, kind, reqs)
+	}
+	return out, err
+}
+
+// attempt runs a call in the slot's instance, or in a new one. full reports that it failed after the
+// instance had reached its memory limit.
+func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []loader.Request) (out []loader.Outcome, full bool, err error) {
 	task, err := l.spec.CPU.Start(ctx, reqs)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	// The guest's time starts when it has an instance: waiting is bounded by
 	// the caller's context alone.
@@ -93,22 +112,43 @@ func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) 
 	c.SetTask(task)
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	out, err := slot.inst.run(c, kind, reqs)
+	out, err = slot.inst.run(c, kind, reqs)
 	capability.Spend(ctx, c.Spent(), int64(slot.inst.module.Memory().Size()))
+	reported := reportedFailures(out)
+	full = c.memory.refused && (err != nil || len(reported) > 0) && c.Err() == nil
 	// Whatever went wrong may have left the guest's memory half changed or full.
 	switch {
 	case err != nil:
 		slot.retire()
-		return nil, l.lost(c.failure(err))
-	case l.tally.Loads(out):
+		return nil, full, l.lost(c.failure(err))
+	case l.tally.Loads(out) || full:
 		slot.retire()
 		l.tally.Lost(false)
 	case !slot.inst.ready(l.spec.Isolation):
 		slot.retire()
 	}
-	return out, nil
+	c.Explain(reported...)
+	return out, full, nil
+}
+
+// reportedFailures returns the errors among the outcomes, except those that name a limit.
+func reportedFailures(out []loader.Outcome) (failures []*loader.Error) {
+	for i := range out {
+		if e, ok := errors.AsType[*loader.Error](out[i].Err); ok && e.Limit == "" {
+			failures = append(failures, e)
+		}
+	}
+	return failures
+}
+
+func (l *single) noteRerun(ctx context.Context) {
+	l.reruns.Add(1)
+	if l.rerunWarning.Due() {
+		l.spec.Capabilities.Log.WarnContext(ctx, "running a call again in a new instance, which repeats its requests: the previous one reached "+
+			loader.LimitMemory+" = "+units.SizeText(l.spec.MaxMemory))
+	}
 }
 
 // lost counts an instance that ended with an error, and what the error says.
@@ -122,6 +162,9 @@ func (l *single) lost(err error) error {
 func (l *single) Figures() tally.Figures {
 	f := l.tally.Figures(l.spec.Capabilities.Fetch)
 	f.Instances, f.MemoryBytes = int(l.holdings.instances.Load()), l.holdings.bytes.Load()
+	if n := l.reruns.Load(); n > 0 {
+		f.Reruns = map[string]uint64{loader.LimitMemory: n}
+	}
 	return f
 }
 

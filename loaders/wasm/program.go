@@ -1,6 +1,7 @@
 package wasm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,8 @@ type program struct {
 // compileTimeout bounds the compilation of one module.
 const compileTimeout = time.Minute
 
+var errCompileTimeout = fmt.Errorf("compile module: it took longer than the limit of %v", compileTimeout)
+
 // compile checks a module and compiles it, or finds it in the folder.
 // Nothing of it runs yet.
 //
@@ -47,23 +50,29 @@ func compile(ctx context.Context, f *folder, module []byte, o gate.Options) (p *
 	if len(module) == 0 {
 		return nil, errors.New("the module is empty")
 	}
-	gated, err := gate.Rewrite(module, o)
+	dir, unkept := f.place(module, o)
+	gated := readGated(dir)
+	stored := gated != nil
+	if !stored {
+		gated, err = gate.Rewrite(module, o)
+	}
+	if err == nil {
+		err = cmp.Or(inspectVersion(gated), inspectImports(gated))
+	}
 	if err != nil {
+		_ = os.Remove(dir) // if it is empty
 		return nil, err
 	}
-	if err := inspectVersion(gated); err != nil {
-		return nil, err
-	}
-	if err := inspectImports(gated); err != nil {
-		return nil, err
-	}
-	dir, unkept := f.place(gated.Binary)
 	p, err = newProgram(ctx, dir, gated)
-	if err != nil && dir != "" && ctx.Err() == nil {
+	switch {
+	case dir == "" || ctx.Err() != nil || errors.Is(err, errCompileTimeout):
+	case err != nil:
 		// What is in the folder, or that nothing more goes in, is no fault of the
 		// module: it is compiled as if there were none.
 		unkept = errors.Join(err, os.RemoveAll(dir))
 		p, err = newProgram(ctx, "", gated)
+	case !stored:
+		unkept = writeGated(dir, *gated)
 	}
 	if err == nil {
 		p.unkept = unkept
@@ -108,10 +117,13 @@ func (p *program) compile(ctx context.Context) (err error) {
 	if err := errors.Join(hostcall.Instantiate(ctx, p.runtime), extism.Instantiate(ctx, p.runtime)); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, compileTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, compileTimeout, errCompileTimeout)
 	defer cancel()
 	// Several workers look at the context between functions, one does not.
 	p.module, err = p.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, max(2, runtime.GOMAXPROCS(0))), p.gated.Binary)
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("compile module: %s", oneLine(err))
 	}
@@ -172,14 +184,18 @@ func newDialect(c *call, s *slot) (dialect, context.Context) {
 	}
 }
 
+// constructors is the function in which LLVM's linker collects a module's constructors. If the module
+// has an initializer, that calls it.
+const constructors = "__wasm_call_ctors"
+
 // initialize calls the exports that must run once before the first load.
 func initialize(ctx context.Context, mod api.Module, spec *Spec) error {
 	if spec.isCommand() { // which initializes itself
 		return nil
 	}
 	start := mod.ExportedFunction(abi.Initialize)
-	if start == nil && spec.ABI == Extism {
-		start = mod.ExportedFunction("__wasm_call_ctors") // from older compilers
+	if start == nil {
+		start = mod.ExportedFunction(constructors)
 	}
 	if start != nil {
 		if _, err := start.Call(ctx); err != nil {

@@ -42,6 +42,13 @@ func (s *slot) retire() {
 	s.inst = nil
 }
 
+// clear prepares a slot whose instance was retired for another one. It keeps its reservation.
+func (s *slot) clear() {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	s.instanceBytes, s.callBytes = 0, 0
+}
+
 // grow reserves memory for the lifetime of the instance. It fails only if the
 // current call ends while it waits.
 func (s *slot) grow(bytes int64) error { return s.charge(s.call, &s.instanceBytes, bytes) }

@@ -42,6 +42,18 @@ func Node(t testing.TB) string {
 	return Program(t, "node", "install Node.js 20 or later")
 }
 
+// Rust calls [Missing] unless cargo can build the Rust template without a network.
+func Rust(t testing.TB) {
+	t.Helper()
+	Program(t, "cargo", "install the package cargo")
+	if exec.Command("sh", "-c", `test -d "$(rustc --print target-libdir --target wasm32-unknown-unknown)"`).Run() != nil {
+		Missing(t, "Rust for WebAssembly", "run rustup target add wasm32-unknown-unknown")
+	}
+	if found, _ := filepath.Glob("/usr/share/cargo/registry/serde_json-*"); len(found) == 0 {
+		Missing(t, "Debian's crates", "install the package librust-serde-json-dev")
+	}
+}
+
 // NodeModules returns the absolute path of dir/node_modules. It calls [Missing]
 // if that directory or Node.js is absent. CI runs "npm ci" in every directory
 // that has a committed package-lock.json.

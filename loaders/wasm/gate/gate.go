@@ -8,9 +8,9 @@
 // module's header. A module from this package calls its host at least every few
 // hundred microseconds of work, and each such pause may end it.
 //
-// A module that passes behaves as before. Its types are not checked here: what
-// is written is as well typed as the original was, and the engine's validation
-// decides. Nothing is copied that was not understood.
+// A module that passes behaves as before, except as initializer.go describes. Its
+// types are not checked here: what is written is as well typed as the original was,
+// and the engine's validation decides. Nothing is copied that was not understood.
 package gate
 
 import (
@@ -73,6 +73,7 @@ func Rewrite(module []byte, o Options) (*Module, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.unwrapExports()
 	if o.Lines {
 		m.lines = m.readLines()
 	}

@@ -39,6 +39,9 @@ type Host struct {
 // NewHost makes a host of what is set in h.
 func NewHost(h Host) *Host {
 	h.epoch = time.Now()
+	if h.Capabilities.Log == nil {
+		h.Capabilities.Log = slog.New(slog.DiscardHandler)
+	}
 	return &h
 }
 
@@ -67,6 +70,9 @@ type Call struct {
 	stdio     [2]*capability.Output // standard output and error, once used
 	streams   *Streams              // nil unless redirected
 	resources Resources
+
+	refusals   []refusal
+	waitingFor string // empty unless the guest waits, or did so when the call ended
 
 	usedCapabilities bool
 }
@@ -109,7 +115,13 @@ func (c *Call) Over() error {
 	if d, ok := c.parent.Deadline(); err == nil || c.parent.Err() != nil || ok && d.Equal(c.deadline) {
 		return err
 	}
-	return &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(c.host.Timeout)}
+	message := "the module timed out while computing"
+	if c.waitingFor != "" {
+		message = "the module timed out while waiting for " + c.waitingFor
+	} else if !c.turn.blockedAt.IsZero() {
+		message = "the module timed out while waiting for memory that the namespace's other calls were using"
+	}
+	return &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(c.host.Timeout), Message: message}
 }
 
 // Done implements context.Context. Its caller is about to wait, for example for memory, so the
@@ -167,8 +179,8 @@ func (c *Call) Setting(name string) (text string, ok bool) {
 
 // Fetch performs a request within what one load may ask for.
 func (c *Call) Fetch(r capability.FetchRequest) (capability.FetchResponse, error) {
-	c.setBlocked(true)
-	defer c.setBlocked(false)
+	c.startWaiting("fetch")
+	defer c.stopWaiting()
 	return c.requests().Do(c.waiting(), r)
 }
 
@@ -206,5 +218,5 @@ func (c *Call) output(fd uint32, b []byte) {
 func (c *Call) sleep(d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
-	await(c, t.C)
+	await(c, "a timer", t.C)
 }

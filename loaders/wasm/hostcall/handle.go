@@ -2,9 +2,7 @@ package hostcall
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"math"
 	"net/http"
@@ -72,8 +70,11 @@ func (h *handles) closeAll() {
 // hostFetch starts a request and does not wait for it, so that a guest can have
 // several under way.
 func hostFetch(c *Call, mem api.Memory, a []uint32) int32 {
-	if c.handles.full() || a[1] > maxFetch {
-		return abi.ErrLimit
+	if c.handles.full() {
+		return c.refusal("fetch", errTooManyHandles)
+	}
+	if a[1] > maxFetch {
+		return c.refusal("fetch", errRequestSize)
 	}
 	b, ok := mem.Read(a[0], a[1])
 	if !ok {
@@ -84,7 +85,7 @@ func hostFetch(c *Call, mem api.Memory, a []uint32) int32 {
 	req, ok := parseFetch(string(b))
 	if !ok {
 		c.resources.Release(size)
-		return abi.ErrBadArgument
+		return c.refusal("fetch", errRequestSyntax)
 	}
 	return c.handles.fetch(c.waiting(), c.requests(), req, size)
 }
@@ -143,7 +144,7 @@ func fetchInfo(r capability.FetchResponse) string {
 // whether there is one.
 func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	if a[3] > maxKey {
-		return abi.ErrLimit
+		return c.refusal("get", errKeySize)
 	}
 	namespace, ok := readText(mem, a[0], min(a[1], maxName+1))
 	key, ok2 := readText(mem, a[2], a[3])
@@ -151,14 +152,14 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 		return abi.ErrBadArgument
 	}
 	if c.capabilities().Namespaces == nil {
-		return abi.ErrDenied
+		return c.refusal("get "+namespace, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied))
 	}
 	if c.handles.full() {
-		return abi.ErrLimit
+		return c.refusal("get "+namespace, errTooManyHandles)
 	}
-	c.setBlocked(true)
+	c.startWaiting("get")
 	v, found, err := c.capabilities().Namespaces.Read(c.waiting(), namespace, key)
-	c.setBlocked(false)
+	c.stopWaiting()
 	if err != nil {
 		return c.refusal("get "+namespace, err)
 	}
@@ -186,7 +187,7 @@ func (c *Call) wait(id uint32) (*handle, int32) {
 	if !ok {
 		return nil, abi.ErrBadArgument
 	}
-	await(c, h.done)
+	await(c, "fetch", h.done)
 	if h.err == nil {
 		return h, 0
 	}
@@ -195,33 +196,6 @@ func (c *Call) wait(id uint32) (*handle, int32) {
 	}
 	h.logged = true
 	return nil, c.refusal("fetch", h.err)
-}
-
-// refusal says in numbers why something failed. The guest's author gets the
-// words in the log, since a number alone does not say what to change.
-func (c *Call) refusal(what string, err error) int32 {
-	if c.Err() != nil {
-		panic(errOver)
-	}
-	c.Log(slog.LevelWarn, what+" failed: "+err.Error())
-	return refusalNumber(err)
-}
-
-func refusalNumber(err error) int32 {
-	var limit *loader.Error
-	switch {
-	case errors.Is(err, capability.ErrDenied):
-		return abi.ErrDenied
-	case errors.Is(err, capability.ErrRecursion):
-		return abi.ErrRecursion
-	case errors.Is(err, capability.ErrBadRequest):
-		return abi.ErrBadArgument
-	case errors.As(err, &limit) && limit.Kind == loader.Limited:
-		return abi.ErrLimit
-	case errors.Is(err, context.DeadlineExceeded):
-		return abi.ErrDeadline
-	}
-	return abi.ErrFailed
 }
 
 func hostInfo(c *Call, mem api.Memory, a []uint32) int32 {

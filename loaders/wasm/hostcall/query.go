@@ -17,8 +17,11 @@ const maxSQL = 1 << 20
 // hostQuery runs a SQL query and returns a handle for its result. A failed query has a result too,
 // so that the guest gets the SQLSTATE and the message.
 func hostQuery(c *Call, mem api.Memory, a []uint32) int32 {
-	if a[3] > maxSQL || c.handles.full() {
-		return abi.ErrLimit
+	if a[3] > maxSQL {
+		return c.refusal("query", errStatementSize)
+	}
+	if c.handles.full() {
+		return c.refusal("query", errTooManyHandles)
 	}
 	database, databaseOK := readText(mem, a[0], min(a[1], maxName+1))
 	sql, sqlOK := readText(mem, a[2], a[3])
@@ -29,9 +32,9 @@ func hostQuery(c *Call, mem api.Memory, a []uint32) int32 {
 	if c.queries == nil {
 		c.queries = c.capabilities().BeginQueries(c.resources)
 	}
-	c.setBlocked(true)
+	c.startWaiting("a query")
 	result, err := c.queries.Query(c.waiting(), capability.Query{Database: database, SQL: sql, Params: params})
-	c.setBlocked(false)
+	c.stopWaiting()
 	reserved := int64(len(result))
 	if err != nil {
 		failure, ok := errors.AsType[*loader.Error](err)

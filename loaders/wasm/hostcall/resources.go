@@ -36,14 +36,14 @@ func (c *Call) reserve(bytes int64) {
 }
 
 // await blocks the guest until ready can be read, and stops it if the call ends first.
-func await[T any](c *Call, ready <-chan T) {
+func await[T any](c *Call, what string, ready <-chan T) {
 	select {
 	case <-ready:
 		return
 	default:
 	}
-	c.setBlocked(true)
-	defer c.setBlocked(false)
+	c.startWaiting(what)
+	defer c.stopWaiting()
 	select {
 	case <-ready:
 	case <-c.Done():

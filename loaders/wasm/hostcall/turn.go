@@ -61,14 +61,19 @@ func (t *turn) end() {
 	t.task.End()
 }
 
-// setBlocked reports that the guest starts or stops waiting for I/O or a timer.
-func (c *Call) setBlocked(blocked bool) {
-	c.resources.SetBlocked(blocked)
-	if blocked {
-		c.turn.block()
-	} else {
-		c.turn.unblock()
+// startWaiting reports that the guest waits for I/O or a timer, which a timeout then names.
+func (c *Call) startWaiting(what string) {
+	c.waitingFor = what
+	c.resources.SetBlocked(true)
+	c.turn.block()
+}
+
+func (c *Call) stopWaiting() {
+	if c.Err() == nil {
+		c.waitingFor = ""
 	}
+	c.resources.SetBlocked(false)
+	c.turn.unblock()
 }
 
 // giveWay ends a turn that was long enough, and waits for the next one.

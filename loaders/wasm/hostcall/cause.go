@@ -1,0 +1,125 @@
+package hostcall
+
+// A host function tells a guest only a number when it fails. This file keeps the cause, and adds it
+// to the error that the guest then reports, so that modules of any age and language name it.
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"regexp"
+	"strings"
+
+	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/sdk/abi"
+)
+
+// maxRefusals bounds the causes that a call keeps. Later ones replace the last.
+const maxRefusals = 256
+
+// sdkTexts are the words in which the SDKs report each number.
+var sdkTexts = map[int32]string{
+	abi.ErrDenied:      "not allowed by the namespace's configuration",
+	abi.ErrLimit:       "namespace limit exceeded",
+	abi.ErrDeadline:    "deadline exceeded",
+	abi.ErrBadArgument: "bad argument",
+	abi.ErrRecursion:   "recursive namespace read",
+	abi.ErrFailed:      "failed",
+}
+
+// GoHTTPAdvice is for a module whose net/http client tries to open a socket.
+const GoHTTPAdvice = `a Wasm loader has no sockets; add import _ "github.com/cocache/cocache/sdk/wasm/nethttp", ` +
+	`and give a client that has its own Transport a nethttp.Transport`
+
+// goDialError matches what Go's net package reports in a module, where it only simulates a network.
+var goDialError = regexp.MustCompile(`dial tcp.*: (Connection refused|Connection reset by peer)`)
+
+// refusal is the failure of a host function.
+type refusal struct {
+	operation string
+	err       error
+}
+
+// refusal logs and keeps the cause of a failure, and returns its number.
+func (c *Call) refusal(operation string, err error) int32 {
+	if c.Err() != nil {
+		panic(errOver)
+	}
+	c.Log(slog.LevelWarn, operation+" failed: "+err.Error())
+	c.refusals = append(c.refusals[:min(len(c.refusals), maxRefusals-1)], refusal{operation, err})
+	return refusalNumber(err)
+}
+
+// Violations of the limits and the syntax of host functions.
+var (
+	errTooManyHandles = &numberedError{abi.ErrLimit, "a call may have at most 64 requests, reads and queries open"}
+	errRequestSize    = &numberedError{abi.ErrLimit, "a request may have at most 1MiB, including its body"}
+	errRequestSyntax  = &numberedError{abi.ErrBadArgument, "a request must have a method, a URL, header lines and an empty line"}
+	errKeySize        = &numberedError{abi.ErrLimit, "a key may have at most 64KiB"}
+	errStatementSize  = &numberedError{abi.ErrLimit, "a statement may have at most 1MiB"}
+)
+
+type numberedError struct {
+	number int32
+	text   string
+}
+
+func (e *numberedError) Error() string { return e.text }
+
+func refusalNumber(err error) int32 {
+	var limit *loader.Error
+	var numbered *numberedError
+	switch {
+	case errors.As(err, &numbered):
+		return numbered.number
+	case errors.Is(err, capability.ErrDenied):
+		return abi.ErrDenied
+	case errors.Is(err, capability.ErrRecursion):
+		return abi.ErrRecursion
+	case errors.Is(err, capability.ErrBadRequest):
+		return abi.ErrBadArgument
+	case errors.As(err, &limit) && limit.Kind == loader.Limited:
+		return abi.ErrLimit
+	case errors.Is(err, context.DeadlineExceeded):
+		return abi.ErrDeadline
+	}
+	return abi.ErrFailed
+}
+
+// Explain adds causes to the failures of a call, which are in the order of its keys. If several keys
+// have failed, it does so only if each can be paired with one failed host function.
+func (c *Call) Explain(failures ...*loader.Error) {
+	causes := c.refusals
+	if len(failures) == 1 && len(causes) > 1 {
+		causes = causes[len(causes)-1:]
+	}
+	for i, e := range failures {
+		switch {
+		case goDialError.MatchString(e.Message):
+			e.Message = loader.Clean(e.Message + " (" + GoHTTPAdvice + ")")
+		case len(causes) == len(failures):
+			causes[i].explain(e)
+		}
+	}
+}
+
+// explain replaces the SDK's words if the guest has passed them on. The failure is then the one that
+// a script gets if it does not catch the error. Otherwise the guest may have failed for another reason.
+func (r refusal) explain(e *loader.Error) {
+	cause := loader.Error{Kind: loader.Failed, Message: r.err.Error()}
+	if own, ok := errors.AsType[*loader.Error](r.err); ok && (r.operation == "fetch" || own.Kind == loader.Retry) {
+		cause = *own // the limits of another namespace are not this one's
+	}
+	prefix, passedOn := strings.CutSuffix(e.Message, sdkTexts[refusalNumber(r.err)])
+	switch {
+	case !passedOn || prefix != "" && !strings.HasSuffix(prefix, ": "):
+		e.Message = loader.Clean(e.Message + " (after " + r.operation + " failed: " + r.err.Error() + ")")
+	case e.Kind == loader.Failed:
+		cause.Message = loader.Clean(prefix + cause.Message)
+		cause.Code, cause.Stack = e.Code, e.Stack
+		*e = cause
+	default:
+		e.Message = loader.Clean(prefix + r.err.Error())
+	}
+}
