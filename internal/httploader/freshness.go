@@ -120,6 +120,29 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 	return Cacheable
 }
 
+// Caching is what a response's headers say about caching it.
+type Caching struct {
+	Allowed bool
+	TTL     time.Duration // 0 if the response states no lifetime
+	Tags    []string
+}
+
+// CachingOf applies the proxy's rules to a response that a loader has just made, as if the namespace's
+// TTL were the default lifetime.
+func CachingOf(status int, header http.Header) Caching {
+	now := time.Now()
+	resp := &Response{Response: &http.Response{StatusCode: status, Header: header}, sent: now, received: now}
+	d := responseDirectives(header)
+	f := (&Loader{config: Config{DefaultTTL: time.Hour}}).freshnessOf(resp, d)
+	tags, err := tagsOf(header)
+	s := Caching{Allowed: err == nil && unshareable(resp, d, f) == Cacheable, Tags: tags}
+	if f.stated {
+		s.TTL = (f.lifetime - f.age).Truncate(time.Millisecond)
+		s.Allowed = s.Allowed && s.TTL > 0
+	}
+	return s
+}
+
 // staleWindows are how long a response may be served after it has expired (RFC 5861).
 type staleWindows struct{ whileRevalidate, ifError time.Duration }
 

@@ -43,11 +43,11 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 		return nil, err
 	}
 	resp.received = time.Now()
-	resp.relativizeLocation(l.origin)
+	RelativizeLocation(resp.Header, l.origin)
 	if scheme := req.Header.Get("X-Forwarded-Proto"); req.Host == "" && scheme != "" { // the origin may combine it with its own Host
 		scheme, _, _ = strings.Cut(scheme, ",")
 		_, host, _ := strings.Cut(httpfield.NormalOrigin(l.origin), "://")
-		resp.relativizeLocation(scheme + "://" + host)
+		RelativizeLocation(resp.Header, scheme+"://"+host)
 	}
 	return resp, nil
 }
@@ -79,10 +79,10 @@ func (r *Response) Close() {
 	}
 }
 
-// relativizeLocation keeps a redirect to the origin's own address from leading clients around the cache.
-func (r *Response) relativizeLocation(origin string) {
+// RelativizeLocation keeps a redirect to the origin's own address from leading clients around the cache.
+func RelativizeLocation(h http.Header, origin string) {
 	for _, name := range [...]string{"Location", "Content-Location"} {
-		if values := r.Header[name]; len(values) == 1 {
+		if values := h[name]; len(values) == 1 {
 			if path, ok := cutOrigin(values[0], origin); ok && isAbsolutePath(path) {
 				values[0] = path
 			}

@@ -20,8 +20,11 @@ const (
 	maxDelay = time.Second
 )
 
-// Measurement receives the time of one namespace's top level.
-type Measurement struct{ took atomic.Int64 }
+// Measurement receives what is known of one namespace's top level.
+type Measurement struct {
+	took    atomic.Int64
+	handler atomic.Bool
+}
 
 type contextKey struct{ namespace string }
 
@@ -50,6 +53,16 @@ func Measure(ctx context.Context, namespace string, run func() (time.Duration, e
 	}
 	m.took.Store(int64(fastest))
 }
+
+// NoteHandler records that the top level has exported a fetch handler, if ctx has a request for the namespace.
+func NoteHandler(ctx context.Context, namespace string) {
+	if m, ok := ctx.Value(contextKey{namespace}).(*Measurement); ok {
+		m.handler.Store(true)
+	}
+}
+
+// HasHandler reports whether NoteHandler was called.
+func (m *Measurement) HasHandler() bool { return m.handler.Load() }
 
 // Warnings recommends pooled state if the top level was slow.
 func (m *Measurement) Warnings() []string {

@@ -32,6 +32,7 @@ type attempt struct {
 	isolated  bool          // it needs an instance to itself
 	dedicated bool          // it must not run in a shared worker
 	shared    bool          // it runs in one
+	first     bool          // no earlier attempt counts
 	admitted  chan struct{} // closed when it leaves the queue
 	member    *member       // nil after admission: it must start an instance
 	activity  guest.Activity
@@ -66,7 +67,7 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 	log := capability.NewLog(l.spec.Capabilities.Log, 0)
 	var evicted time.Time // when the previous attempt began, if it computed too long for a shared worker
 	for n, dedicated := 0, false; n < maxAttempts; {
-		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts, dedicated: dedicated}
+		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts, dedicated: dedicated, first: n == 0}
 		if err := l.pool.acquire(ctx, a); err != nil {
 			return err
 		}
@@ -186,6 +187,8 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 		p.density.reduce(1)
 		return true
 	case a.shared: // whatever becomes of the worker, this outcome is the call's own
+	case limit == loader.LimitMemory && p.spec.State == Pooled && a.first && !a.isolated && a.member.assigned > 1:
+		return true // what earlier calls have left may be the cause
 	case timedOut && a.activity == guest.Computing, limit == loader.LimitMemory:
 		p.blame(a)
 	case err != nil && a.member.Crashed():

@@ -154,6 +154,9 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), l.Close())
 	}
+	if exports.Handler {
+		toplevel.NoteHandler(ctx, s.Capabilities.Namespace)
+	}
 	if s.State != Pooled {
 		toplevel.Measure(ctx, s.Capabilities.Namespace, func() (time.Duration, error) { return l.timeTopLevel(ctx) })
 	}

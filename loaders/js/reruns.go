@@ -35,7 +35,7 @@ func (l *single) noteRerun(ctx context.Context, a *attempt, err error) {
 	case a.shared && !exited && a.dedicated:
 		cause, detail = moved, "it leaves a shared worker, because it computed for long or had to wait there"
 	case ok && failure.Limit != "" && (!a.shared || !exited):
-		cause, detail = failure.Limit, "concurrent calls together exceeded "+failure.Limit+" = "+failure.Value
+		cause, detail = failure.Limit, "the calls of its worker together exceeded "+failure.Limit+" = "+failure.Value
 	}
 	r := &l.reruns
 	r.mu.Lock()

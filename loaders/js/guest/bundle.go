@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 
@@ -114,7 +113,7 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		Sourcemap: api.SourceMapExternal, SourcesContent: api.SourcesContentExclude,
 		LegalComments:    api.LegalCommentsInline, // at the end of the file, they would be listed by path
 		MinifyWhitespace: minify, MinifySyntax: minify, MinifyIdentifiers: minify,
-		Plugins: []api.Plugin{record, {Name: nodeNamespace, Setup: resolveNodeBuiltins}, {Name: "aws-xml", Setup: usePortableXMLParser}},
+		Plugins: []api.Plugin{record, {Name: nodeNamespace, Setup: nodeResolver{root}.setup}, {Name: "aws-xml", Setup: usePortableXMLParser}},
 	}
 	result := api.Build(options)
 	var meta metafile
@@ -181,50 +180,4 @@ func usePortableXMLParser(b api.PluginBuild) {
 		source, err := os.ReadFile(strings.TrimSuffix(a.Path, ".browser.js") + ".js")
 		return api.OnLoadResult{Contents: new(string(source))}, err
 	})
-}
-
-// nodeNamespace is the esbuild namespace of the modules that stand in for Node's.
-const nodeNamespace = "node-builtin"
-
-// resolveNodeBuiltins rejects a static import of a built-in module of Node. Packages often
-// call require or import() only after detecting Node, so those throw when they run instead.
-func resolveNodeBuiltins(b api.PluginBuild) {
-	b.OnResolve(api.OnResolveOptions{Filter: `^[a-z]`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
-		if a.PluginData != nil || a.Kind == api.ResolveEntryPoint || !isNodeBuiltin(a.Path) {
-			return api.OnResolveResult{}, nil
-		}
-		// An installed package of that name, or the importer's "browser" field, takes precedence.
-		// PluginData stops the recursion.
-		found := b.Resolve(a.Path, api.ResolveOptions{Importer: a.Importer, ResolveDir: a.ResolveDir, Kind: a.Kind, PluginData: true})
-		switch {
-		case len(found.Errors) == 0:
-			return api.OnResolveResult{}, nil
-		case a.Kind == api.ResolveJSImportStatement:
-			return api.OnResolveResult{}, importError(a.Path)
-		}
-		warning := fmt.Sprintf("%.100q is a built-in module of Node; this import throws if it is executed", a.Path)
-		return api.OnResolveResult{Path: a.Path, Namespace: nodeNamespace, Warnings: []api.Message{{Text: warning}}}, nil
-	})
-	b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: nodeNamespace}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
-		message, err := json.Marshal(importError(a.Path).Error())
-		return api.OnLoadResult{Contents: new("throw new Error(" + string(message) + ")")}, err
-	})
-}
-
-// importError explains why a script cannot import a module at run time.
-func importError(module string) error {
-	if isNodeBuiltin(module) {
-		return fmt.Errorf("import %.100q: Node's built-in modules are unavailable; use web APIs such as fetch and crypto.subtle", module)
-	}
-	return fmt.Errorf("import %.100q: a loader is one file; bundle it with \"cocache-run loader build\"", module)
-}
-
-// nodeBuiltins are the modules of Node that can be imported without the "node:" prefix.
-var nodeBuiltins = strings.Fields(`assert async_hooks buffer child_process cluster console constants crypto dgram
-	diagnostics_channel dns domain events fs http http2 https inspector module net os path perf_hooks process punycode
-	querystring readline repl stream string_decoder sys timers tls trace_events tty url util v8 vm wasi worker_threads zlib`)
-
-func isNodeBuiltin(module string) bool {
-	root, _, _ := strings.Cut(module, "/")
-	return strings.HasPrefix(module, "node:") || slices.Contains(nodeBuiltins, root)
 }

@@ -193,7 +193,7 @@ func lower(name, source string, language api.Loader, module bool) (string, []byt
 	if len(r.Errors) > 0 {
 		return "", nil, syntaxError(name, r.Errors[0])
 	}
-	return fixAsyncGenerators(withoutHelpers(string(r.Code))), r.Map, nil
+	return addAsyncPrototypes(fixAsyncGenerators(withoutHelpers(string(r.Code)))), r.Map, nil
 }
 
 func syntaxError(name string, m api.Message) error {

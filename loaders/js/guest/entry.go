@@ -17,10 +17,11 @@ type entry struct {
 	this          goja.Value
 	load, loadAll goja.Callable
 	bytes         bool
+	handler       bool // load is the fetch method of the default export
 }
 
 // enter runs the top level and finds load: in the default export, as it, among
-// the exports, or as a plain function, in this order.
+// the exports, or as a plain function, in this order. The last resort is a fetch handler.
 func (r *run) enter() (e entry, err error) {
 	if r.module == nil { // with pooled state, an earlier call may still be awaiting the top level
 		if err := r.startTopLevel(); err != nil {
@@ -88,6 +89,9 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 	def, _ := exports.Get("default").(*goja.Object)
 	locals, _ := plain.(*goja.Object)
 	if def != nil {
+		if isRouter(def) {
+			return handlerEntry(def), nil
+		}
 		if e.load = method(def, "load"); e.load != nil {
 			e.this = def
 			e.loadAll = method(def, "loadAll")
@@ -103,10 +107,13 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 			e.loadAll = method(o, "loadAll")
 		}
 	}
-	if e.load == nil {
-		return e, loader.Failf("the script has no load function; write: export default { load(key, ctx) { … } }")
+	switch {
+	case e.load != nil:
+		return e, nil
+	case method(def, "fetch") != nil:
+		return handlerEntry(def), nil
 	}
-	return e, nil
+	return e, loader.Failf("the script has no load function; write: export default { load(key, ctx) { … } }, or export default { fetch(request, env) { … } }")
 }
 
 func method(o *goja.Object, name string) goja.Callable {
@@ -128,6 +135,9 @@ func (r *run) invoke(f goja.Callable, this, arg goja.Value, what string) (goja.V
 
 // load answers an outcome, or the error that ends the call.
 func (r *run) load(e entry, req loader.Request) (loader.Outcome, error) {
+	if e.handler {
+		return r.handle(e, req.Key)
+	}
 	key, err := r.key(e, req.Key)
 	if err != nil {
 		return loader.Outcome{}, err
@@ -159,7 +169,7 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 	}
 	if o, ok := v.(*goja.Object); ok {
 		if a, ok := answerOf(o); ok && a.response != nil {
-			return r.respond(a.response, a.outcome.Result)
+			return r.respond(a.response, a.outcome.Result, false)
 		} else if ok {
 			return a.outcome
 		}
@@ -178,7 +188,7 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 		return err
 	})
 	if found.isResponse && err == nil {
-		return r.respond(v, loader.Result{})
+		return r.respond(v, loader.Result{}, false)
 	}
 	b := found.encoded
 	return loader.Outcome{Result: loader.Result{Value: b}, Err: err}

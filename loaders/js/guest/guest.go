@@ -72,13 +72,15 @@ type Exports struct {
 	LoadAll bool
 	// Bytes: keys are given as bytes.
 	Bytes bool
+	// Handler reports that the script has a fetch handler instead of load.
+	Handler bool
 }
 
 // Inspect runs the script's top level and reports what it exports. It fails
 // when there is no load, or no default export for a call that is to derive.
 func (s *Script) Inspect(ctx context.Context, h Host, c Call) (e Exports, err error) {
 	err = s.within(ctx, h, c, func(_ *run, entry entry) error {
-		e = Exports{LoadAll: entry.loadAll != nil, Bytes: entry.bytes}
+		e = Exports{LoadAll: entry.loadAll != nil, Bytes: entry.bytes, Handler: entry.handler}
 		return nil
 	})
 	return e, err

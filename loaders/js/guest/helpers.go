@@ -49,3 +49,25 @@ var resumeAfterAwait = regexp.MustCompile(` === "return" (\? k\d* : "next", (v\d
 func fixAsyncGenerators(code string) string {
 	return resumeAfterAwait.ReplaceAllString(code, ` === "return" && $2 $1`)
 }
+
+// asyncGeneratorPrototypes declares the prototypes of async generator functions, of their generators
+// and of all async iterators. esbuild turns the functions into plain ones, which have none of them.
+const asyncGeneratorPrototypes = `var __asyncGeneratorFunction = Object.create(Function.prototype, { prototype: { value: ` +
+	`Object.create({ [Symbol.asyncIterator]() { return this; } }, { [Symbol.toStringTag]: { value: "AsyncGenerator" } }) } }); `
+
+var (
+	asyncGeneratorHelper = regexp.MustCompile(`(?s)var __asyncGenerator\d* = \(.*?, it\d* = \{`)
+	// emptyAsyncGenerator matches `async function* () {}` where it is an argument, which is how libraries
+	// reach the prototypes.
+	emptyAsyncGenerator = regexp.MustCompile(`\(\s*function ?\w*\(\) \{\s+return __asyncGenerator\d*\(this, null, function\* \(\) \{\s+\}\);\s+\}\s*\)`)
+)
+
+// addAsyncPrototypes keeps the numbers of all lines.
+func addAsyncPrototypes(code string) string {
+	at := asyncGeneratorHelper.FindStringIndex(code)
+	if at == nil {
+		return code
+	}
+	rest := emptyAsyncGenerator.ReplaceAllString(code[at[1]:], "(Object.setPrototypeOf($0, __asyncGeneratorFunction))")
+	return code[:at[0]] + asyncGeneratorPrototypes + code[at[0]:at[1]] + "__proto__: __asyncGeneratorFunction.prototype" + rest
+}

@@ -7,7 +7,7 @@ import (
 )
 
 // respond converts a returned Response. options has what the script gave to ctx.value.
-func (r *run) respond(response goja.Value, options loader.Result) loader.Outcome {
+func (r *run) respond(response goja.Value, options loader.Result, ofHandler bool) loader.Outcome {
 	var consumed goja.Value
 	err := r.guarded(func() error {
 		consumed = r.realm.Consume(response)
@@ -22,6 +22,9 @@ func (r *run) respond(response goja.Value, options loader.Result) loader.Outcome
 	returned := r.realm.Returned(consumed)
 	if returned == nil {
 		return loader.Outcome{Err: loader.Failf("the body of the returned Response cannot be read")}
+	}
+	if ofHandler {
+		options = applyProxyRules(returned.Response, options)
 	}
 	result, err := returned.Response.Result(options, r.script.MaxOutput)
 	if err == nil && returned.Held != nil {

@@ -43,7 +43,11 @@ func nameSources(meta metafile, root, entry string) sourceNames {
 		n.add(file, name)
 		for _, i := range meta.Inputs[file].Imports {
 			_, bundled := meta.Inputs[i.Path]
-			if _, named := n.files[i.Path]; bundled && !named && !hasNamespace(i.Path) {
+			switch _, named := n.files[i.Path]; {
+			case named || !bundled:
+			case strings.HasPrefix(i.Path, nodeNamespace+":"): // it may import unenv
+				visit(i.Path, i.Path)
+			case !hasNamespace(i.Path):
 				visit(i.Path, n.imported(file, i.Original, i.Path))
 			}
 		}
@@ -87,13 +91,24 @@ func (n sourceNames) imported(importer, specifier, file string) string {
 		name, _, _ := strings.Cut(subpath, "/")
 		pkg += "/" + name
 	}
-	for dir, previous := from, ""; dir != previous; dir, previous = filepath.Dir(dir), dir {
-		if rest, ok := below(filepath.Join(dir, "node_modules", pkg), target); ok {
-			return path.Join("node_modules", pkg, rest)
-		}
+	if name, ok := inPackage(pkg, from, target); ok {
+		return name
+	}
+	if name, ok := inPackage("unenv", n.root, target); ok { // for one of Node's modules
+		return name
 	}
 	rest, _ := filepath.Rel(from, target) // an alias of tsconfig.json or package.json; both paths are absolute
 	return path.Join(fromName, filepath.ToSlash(rest))
+}
+
+// inPackage names a file if it belongs to the package that the modules in dir find under that name.
+func inPackage(pkg, dir, file string) (string, bool) {
+	for previous := ""; dir != previous; dir, previous = filepath.Dir(dir), dir {
+		if rest, ok := below(filepath.Join(dir, "node_modules", pkg), file); ok {
+			return path.Join("node_modules", pkg, rest), true
+		}
+	}
+	return "", false
 }
 
 // below returns the path of a file relative to dir, if it is inside the directory that dir leads to.

@@ -138,7 +138,7 @@ func patternNatives(r *Realm) members {
 	x.engineSource = r.nativeOf(descriptor.ToObject(r.rt).Get("get"))
 	compile := r.nativeOf(prototype.Get("compile"))
 
-	x.wrapper = r.wrapConstructor(x.builtin, x.prepare)
+	x.wrapper = r.wrapConstructor(x.builtin, x.prepareCached)
 	r.must(x.wrapper.DefineDataProperty("escape", x.builtin.Get("escape"), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
 	r.must(x.wrapper.DefineAccessorPropertySymbol(goja.SymSpecies, r.named(x.species, "get [Symbol.species]", 0), nil, goja.FLAG_TRUE, goja.FLAG_FALSE))
 	r.must(prototype.DefineAccessorProperty("source", r.named(x.source, "get source", 0), nil, goja.FLAG_TRUE, goja.FLAG_FALSE))
@@ -186,6 +186,22 @@ func (x *regexpClass) species(c goja.FunctionCall) goja.Value {
 		return x.builtin
 	}
 	return c.This
+}
+
+// prepareCached is prepare, but makes the result itself if the pattern is in the script's cache.
+func (x *regexpClass) prepareCached(c goja.ConstructorCall) ([]goja.Value, *goja.Object) {
+	args, result := x.prepare(c)
+	isSubclass := c.NewTarget != nil && c.NewTarget != x.wrapper && c.NewTarget != x.builtin
+	if len(args) != 2 || isSubclass {
+		return args, result
+	}
+	program := x.platform.patterns.literal(args[0], args[1])
+	if program == nil {
+		return args, nil
+	}
+	regexp, err := x.rt.RunProgram(program)
+	x.must(err)
+	return nil, regexp.ToObject(x.rt)
 }
 
 func (x *regexpClass) prepare(c goja.ConstructorCall) ([]goja.Value, *goja.Object) {

@@ -152,3 +152,8 @@ func (r *Realm) promise(f func() goja.Value) goja.Value {
 	}
 	return r.rt.ToValue(promise)
 }
+
+// NewRequest returns a GET request. It does not depend on the script's global variables.
+func (r *Realm) NewRequest(url string, headers goja.Value) goja.Value {
+	return r.construct(r.require("request").Get("Request"), r.rt.ToValue(url), r.newObject(members{"headers": headers}))
+}

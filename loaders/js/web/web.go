@@ -31,6 +31,7 @@ type Platform struct {
 	byName   map[string]compiledPart
 	byGlobal map[string]string // the name of the part that exports each global
 	preload  []string
+	patterns *patternCache
 }
 
 type compiledPart struct {
@@ -45,6 +46,7 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 // whose members the script's source mentions.
 func NewPlatformFor(script string) *Platform {
 	p := new(*basePlatforms[utcGlobals() != nil]())
+	p.patterns = &patternCache{}
 	for _, part := range parts() {
 		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||
 			part.detect != nil && part.detect(script) {

@@ -209,6 +209,7 @@ func (m *Result) code(c *coder) {
 	c.failure(&m.Err)
 	c.flag(&m.Exports.LoadAll)
 	c.flag(&m.Exports.Bytes)
+	c.flag(&m.Exports.Handler)
 	list(c, &m.Outcomes, c.outcome)
 	number(c, &m.CPU)
 }

@@ -1,0 +1,151 @@
+package guest
+
+// This file runs a script that exports default { fetch }, as on Cloudflare Workers, Deno and Bun.
+// Its request is made only of what selects the entry: the key, and the route's loader-headers.
+
+import (
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/loaders/internal/httpresult"
+	"github.com/cocache/cocache/loaders/js/encode"
+	"github.com/cocache/cocache/loaders/js/web"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// handlerOrigin stands for the client's host, which is not part of the key. The name cannot exist.
+const handlerOrigin = "https://loader.invalid"
+
+// changedByParsing matches a request target that a URL parser would turn into another path, which
+// the route might not serve: one with a dot segment, a backslash, a fragment or a control character.
+var changedByParsing = regexp.MustCompile(`(?i)^[^?]*(/(\.|%2e){1,2}(/|\?|$)|\\)|[#\x00-\x1f]| $`)
+
+func handlerEntry(app *goja.Object) entry {
+	return entry{this: app, load: method(app, "fetch"), handler: true}
+}
+
+// isRouter reports whether o has a fetch method and answers to any other name too, as routers that are
+// built on a Proxy do. Its load is then not a loader.
+func isRouter(o *goja.Object) bool {
+	return method(o, "fetch") != nil && method(o, "cocache: no such method") != nil
+}
+
+// requestURL takes a key with a leading slash as a path and query, and any other as the text of a path.
+func requestURL(key string) (string, error) {
+	target := key
+	if !strings.HasPrefix(key, "/") {
+		target = (&url.URL{Path: "/" + key}).EscapedPath()
+	}
+	if !utf8.ValidString(target) || changedByParsing.MatchString(target) {
+		return "", &loader.Error{Kind: loader.BadKey,
+			Message: "the key of a fetch handler must be a UTF-8 path without dot segments, backslashes, # and control characters"}
+	}
+	return handlerOrigin + target, nil
+}
+
+// handle is load for a fetch handler.
+func (r *run) handle(e entry, key string) (loader.Outcome, error) {
+	target, err := requestURL(key)
+	if err != nil {
+		return loader.Outcome{}, err
+	}
+	var args []goja.Value
+	err = r.guarded(func() error {
+		args = []goja.Value{r.realm.NewRequest(target, r.requestHeaders()), r.newEnv(), r.newHandlerContext()}
+		return nil
+	})
+	if err != nil {
+		return loader.Outcome{}, err
+	}
+	v, err := e.load(e.this, args...)
+	if err != nil {
+		return loader.Outcome{}, r.failure(err)
+	}
+	if v, err = r.await(v, "the result of fetch"); err != nil {
+		return loader.Outcome{}, err
+	}
+	o := r.handlerOutcome(v)
+	return o, o.Err
+}
+
+// handlerOutcome accepts a Response, or a result that a method of ctx has made.
+func (r *run) handlerOutcome(v goja.Value) loader.Outcome {
+	if o, ok := v.(*goja.Object); ok {
+		if a, ok := answerOf(o); ok && a.response != nil {
+			return r.respond(a.response, a.outcome.Result, true)
+		} else if ok {
+			return a.outcome
+		}
+	}
+	err := r.guarded(func() error {
+		if !web.IsResponse(v) {
+			return loader.Failf("fetch returned %s; it must return a Response", encode.Describe(v))
+		}
+		return nil
+	})
+	if err != nil {
+		return loader.Outcome{Err: err}
+	}
+	return r.respond(v, loader.Result{}, true)
+}
+
+// requestHeaders has one character for each byte, as the Fetch Standard requires.
+func (r *run) requestHeaders() goja.Value {
+	headers := make(map[string]string, len(r.call.Headers))
+	for name, value := range r.call.Headers {
+		chars := make([]rune, len(value))
+		for i := range len(value) {
+			chars[i] = rune(value[i])
+		}
+		headers[name] = string(chars)
+	}
+	return r.newTexts(headers)
+}
+
+// newEnv returns an ordinary object, because frameworks add to it.
+func (r *run) newEnv() goja.Value {
+	env := r.rt.NewObject()
+	for _, texts := range []map[string]string{r.script.Settings, r.script.Secrets} {
+		for _, name := range slices.Sorted(maps.Keys(texts)) {
+			r.defineMember(env, name, texts[name])
+		}
+	}
+	return env
+}
+
+// newHandlerContext extends ctx. Nothing of a call outlives it, so waitUntil has no effect.
+func (r *run) newHandlerContext() goja.Value {
+	ctx := r.rt.CreateObject(r.context)
+	for _, name := range []string{"waitUntil", "passThroughOnException"} {
+		r.defineMember(ctx, name, func(goja.FunctionCall) goja.Value { return goja.Undefined() })
+	}
+	return ctx
+}
+
+func (r *run) defineMember(o *goja.Object, name string, v any) {
+	if err := o.DefineDataProperty(name, r.rt.ToValue(v), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE); err != nil {
+		r.throw(err)
+	}
+}
+
+// applyProxyRules completes the options from the response's headers. A TTL of the script's own overrides them.
+func applyProxyRules(response httpresult.Response, options loader.Result) loader.Result {
+	httploader.RelativizeLocation(response.Header, handlerOrigin)
+	caching := httploader.CachingOf(response.Status, response.Header)
+	options.Tags = slices.Compact(slices.Sorted(slices.Values(slices.Concat(options.Tags, caching.Tags))))
+	switch {
+	case options.TTL != 0:
+	case caching.Allowed:
+		options.TTL = caching.TTL
+	default:
+		options.NoStore = true
+	}
+	return options
+}
