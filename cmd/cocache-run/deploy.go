@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -24,7 +25,7 @@ const rolloutPoll = 100 * time.Millisecond
 type rolloutFlags struct {
 	tenantAPI
 	Invalidate bool          `help:"Discard the values that earlier versions loaded."`
-	Try        []string      `sep:"none" placeholder:"KEY" help:"Load this key with the new code first, and change nothing if that fails. Repeatable."`
+	Try        []string      `sep:"none" placeholder:"KEY" help:"Load this key with the new code first, show the result beside the live code's, and change nothing if the load fails. Repeatable."`
 	DryRun     bool          `help:"Run the checks without changing anything."`
 	Wait       time.Duration `default:"1m" help:"How long to wait for all instances to switch; 0 does not wait."`
 	regionFlags
@@ -95,17 +96,24 @@ func (r rollbackCommand) nextCommands(ctx context.Context, api *apiClient) strin
 }
 
 func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, namespace string, req request) error {
-	var d deployment
-	if _, err := api.call(ctx, req, &d); err != nil {
-		return err
-	}
-	if err := printWarnings(io, d.Warnings); err != nil {
-		return err
-	}
 	progress := func(format string, args ...any) {
 		if !f.JSON {
 			_, _ = fmt.Fprintln(io.out, escapeControls(fmt.Sprintf(format, args...)))
 		}
+	}
+	var d deployment
+	_, err := api.call(ctx, req, &d)
+	if rejected, ok := errors.AsType[*client.Problem](err); ok {
+		d.Trials = rejected.Trials
+	}
+	for _, line := range describeTrials(d.Trials) {
+		progress("%s", line)
+	}
+	if err != nil {
+		return err
+	}
+	if err := printWarnings(io, d.Warnings); err != nil {
+		return err
 	}
 	switch {
 	case f.DryRun:

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -21,16 +22,17 @@ type deploymentStatus struct {
 const absentState = "has another configuration and does not report this namespace"
 
 type deployment struct {
-	Version    uint64    `json:"version"`
-	Engine     string    `json:"engine,omitempty"`
-	SHA256     string    `json:"sha256,omitempty"`
-	Bytes      int       `json:"bytes,omitempty"`
-	Time       time.Time `json:"time"`
-	Token      string    `json:"token,omitempty"`
-	Invalidate bool      `json:"invalidate,omitempty"`
-	RollbackTo *uint64   `json:"rollbackTo,omitempty"`
-	Region     string    `json:"region,omitempty"`
-	Warnings   []string  `json:"warnings,omitempty"` // only in the response to an upload
+	Version    uint64          `json:"version"`
+	Engine     string          `json:"engine,omitempty"`
+	SHA256     string          `json:"sha256,omitempty"`
+	Bytes      int             `json:"bytes,omitempty"`
+	Time       time.Time       `json:"time"`
+	Token      string          `json:"token,omitempty"`
+	Invalidate bool            `json:"invalidate,omitempty"`
+	RollbackTo *uint64         `json:"rollbackTo,omitempty"`
+	Region     string          `json:"region,omitempty"`
+	Warnings   []string        `json:"warnings,omitempty"` // only in the response to an upload
+	Trials     json.RawMessage `json:"trials,omitempty"`   // likewise
 }
 
 func (d deployment) code() string {

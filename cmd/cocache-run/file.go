@@ -33,12 +33,12 @@ func (f file) load(io *streams) (*config.Config, error) {
 	if err != nil {
 		return nil, refuse(err)
 	}
-	warn(io, cfg)
+	warn(io, cfg.Warnings)
 	return cfg, nil
 }
 
-func warn(io *streams, cfg *config.Config) {
-	for _, w := range cfg.Warnings {
+func warn(io *streams, warnings []config.Fault) {
+	for _, w := range warnings {
 		at := ""
 		if w.File != "" {
 			at = fmt.Sprintf("%s:%d:%d: ", w.File, w.Line, w.Column)

@@ -13,7 +13,8 @@ var helpGroups = []struct {
 	commands []commandHelp
 }{
 	{"Commands for tenant developers (write a loader)", []commandHelp{
-		{"loader new", "Create a loader project from a template", []string{"cocache-run loader new users --template ts"}},
+		{"loader new", "Create a loader project from a template", []string{"cocache-run loader new users --template rust"}},
+		{"loader update", "Update a project's copy of its SDK", []string{"cocache-run loader update users"}},
 		{"loader dev", "Serve a loader locally, and reload it on every save", []string{
 			"cocache-run loader dev loader.ts --allow https://api.example.com",
 			"cocache-run loader dev loader.ts --config config.yaml --namespace users",
@@ -25,6 +26,7 @@ var helpGroups = []struct {
 		{"loader call", "Load keys with a loader, without a cache", []string{
 			"cocache-run loader call loader.ts 7 --allow https://api.example.com",
 			"cocache-run loader call --config config.yaml --namespace users 7",
+			"cocache-run loader call loader.wasm 7 --config shop.yaml --namespace users --secret api-key=key.txt",
 		}},
 		{"loader check", "Check that the service would accept a loader", []string{"cocache-run loader check loader.ts"}},
 		{"loader build", "Bundle a script and its imports into one file", []string{"cocache-run loader build loader.ts --minify -o users.js"}},

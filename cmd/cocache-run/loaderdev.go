@@ -51,6 +51,8 @@ func (d loaderDev) checkFlags() error {
 		return nil
 	case len(d.Store) > 0:
 		return misuse("--config cannot be combined with --store; add the store to the configuration and to loader.allow.namespaces")
+	case d.Namespace == "":
+		return misuse("--config requires --namespace")
 	}
-	return grants{}.checkWithConfig(d.Namespace) // which flags apply depends on the file
+	return nil
 }

@@ -14,6 +14,7 @@ type loaderTest struct {
 	Paths  []string `arg:"" optional:"" help:"Test files, directories to search for *.test.yaml (default: the current one), or - for standard input."`
 	Filter string   `name:"run" placeholder:"REGEXP" help:"Run only the tests whose names match."`
 	JSON   bool     `name:"json" help:"Print JSON."`
+	projectFlags
 }
 
 // Run fails if a test fails, or if none ran.
@@ -26,9 +27,15 @@ func (t loaderTest) Run(ctx context.Context, io *streams) error {
 	if err != nil {
 		return err
 	}
+	project := &author.Project{}
+	if t.projectFlags != (projectFlags{}) {
+		if project, err = t.project(io, author.Grants{}); err != nil {
+			return err
+		}
+	}
 	var results []author.TestResult
 	failed := 0
-	for result, err := range author.RunTests(ctx, t.Paths, io.in, filter, worker) {
+	for result, err := range project.RunTests(ctx, t.Paths, io.in, filter, worker) {
 		if err != nil {
 			return err
 		}

@@ -50,7 +50,7 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 	if refused != nil && !errors.As(refused, &faults) {
 		return nil, refuse(refused)
 	}
-	warn(io, cfg)
+	warn(io, cfg.Warnings)
 	log := logging.New(io.err, logging.Options{})
 	log.Hide(cfg.Secrets()...)
 	err = host.Check(ctx, cfg, host.Options{Logger: log.Logger, Worker: worker}, v.Offline || refused != nil)
@@ -83,7 +83,7 @@ func checkOnline(ctx context.Context, io *streams, cfg *config.Config) error {
 	warnings, err := host.CheckReplication(ctx, cfg)
 	warnings = append(warnings, host.CheckTenants(ctx, cfg)...)
 	warnings = append(warnings, host.CheckCapacity(ctx, cfg)...)
-	warn(io, &config.Config{Warnings: warnings})
+	warn(io, warnings)
 	cfg.Warnings = append(cfg.Warnings, warnings...)
 	if err == nil {
 		err = host.CheckPeers(ctx, cfg)

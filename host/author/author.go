@@ -34,7 +34,8 @@ type Loader struct {
 	all       []config.Namespace // of the configuration
 	worker    []string
 	warnings  []string
-	file      *code // nil if it comes from a configuration
+	file      *code             // nil if it comes from a configuration
+	hints     *strings.Replacer // nil if advice about the configuration applies as it is
 }
 
 // FromConfig finds the loader of a configuration's namespace. worker is the
@@ -45,7 +46,7 @@ func FromConfig(cfg *config.Config, namespace string, worker []string) (*Loader,
 		return nil, err
 	}
 	if ns.Deployable() && ns.Loader.Engine == "" {
-		return nil, Misuse("namespace %s has no code in the configuration; to check a loader under its grants, run cocache-run deploy --dry-run", namespace)
+		return nil, Misuse("namespace %s has no code in the configuration; specify the loader's file, or check it in the service with cocache-run deploy --dry-run", namespace)
 	}
 	l := &Loader{namespace: ns, all: cfg.Namespaces, worker: worker}
 	if l.namespace.Deployable() {
@@ -86,10 +87,10 @@ func (l *Loader) open(ctx context.Context, log *slog.Logger, adjust func(*loader
 
 // advise makes a message name flags instead of configuration fields, unless there is a configuration.
 func (l *Loader) advise(message string) string {
-	if l.file == nil {
+	if l.hints == nil {
 		return message
 	}
-	return flagHints.Replace(message)
+	return l.hints.Replace(message)
 }
 
 // advised is advise for an error, which may be nil.

@@ -2,19 +2,13 @@ package author
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
-	"errors"
 	"log/slog"
-	"strconv"
 	"time"
-	"unicode/utf8"
 
+	outcomes "github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/runtime/policy"
 )
 
 // Call is one call of a loader and what it took.
@@ -25,42 +19,17 @@ type Call struct {
 	Log []Line `json:"log,omitempty"`
 }
 
-// Answer is what became of a key.
-type Answer struct {
-	Key Bytes `json:"key"`
-	// Status is "value" or "absent", or how the load failed.
-	Status      string    `json:"status"`
-	Value       *Bytes    `json:"value,omitempty"`
-	TTL         string    `json:"ttl,omitempty"`     // empty: the namespace's
-	Version     string    `json:"version,omitempty"` // digits; empty: none
-	Tags        *[]Bytes  `json:"tags,omitempty"`    // a pointer keeps Answer comparable
-	ContentType string    `json:"contentType,omitempty"`
-	HTTP        *HTTPHead `json:"http,omitempty"` // of a response, whose body is Value
-	NoStore     bool      `json:"noStore,omitempty"`
-	Error       string    `json:"error,omitempty"`
-	RetryAfter  string    `json:"retryAfter,omitempty"`
-	Code        string    `json:"code,omitempty"` // the loader's own word for its error
-	// Stack has the error's frames, followed by its properties and causes, one per line.
-	Stack string `json:"stack,omitempty"`
-}
-
-// HTTPHead is the status and headers that are cached with a response's body.
-type HTTPHead struct {
-	Status  int                 `json:"status"`
-	Headers map[string][]string `json:"headers"`
-}
-
-// Bytes are a key or a value. In JSON they are a text or, when they are not
-// UTF-8, {"b64": "…"}, as over HTTP.
-type Bytes string
-
-// MarshalJSON implements json.Marshaler.
-func (b Bytes) MarshalJSON() ([]byte, error) {
-	if utf8.ValidString(string(b)) {
-		return json.Marshal(string(b))
-	}
-	return json.Marshal(map[string]string{"b64": base64.RawURLEncoding.EncodeToString([]byte(b))})
-}
+type (
+	// Answer is what became of a key.
+	Answer = outcomes.Answer
+	// HTTPHead is the status and headers that are cached with a response's body.
+	HTTPHead = outcomes.HTTPHead
+	// Bytes are a key or a value. In JSON they are a text or, when they are not
+	// UTF-8, {"b64": "…"}, as over HTTP.
+	Bytes = outcomes.Bytes
+	// Line is one that a loader logged, or its engine about it.
+	Line = outcomes.Line
+)
 
 // Call loads each key in a call of its own or, in a batch, all in one. Its error
 // says why there was no call; how a load failed is in its Answer.
@@ -114,7 +83,7 @@ func measured(ctx context.Context, log *lines, keys []string, load func(context.
 	out := load(ctx)
 	c.Took, c.Cost, c.Log = time.Since(began), usage.Cost(), log.take()
 	for i, key := range keys {
-		c.Answers = append(c.Answers, answerOf(key, out[i].Result, out[i].Err))
+		c.Answers = append(c.Answers, outcomes.AnswerOf(key, out[i].Result, out[i].Err))
 	}
 	return c
 }
@@ -129,46 +98,4 @@ func WithoutValue(calls []Call) (n int) {
 		}
 	}
 	return n
-}
-
-func answerOf(key string, r loader.Result, err error) Answer {
-	a := Answer{Key: Bytes(key)}
-	if err != nil {
-		a.Status, a.Error = loader.Failed.String(), err.Error()
-		var failure *loader.Error
-		if errors.As(err, &failure) {
-			a.Status, a.Code, a.Stack = failure.Kind.String(), failure.Code, failure.Stack
-			a.RetryAfter = lifetime(failure.After)
-		}
-		return a
-	}
-	a.Status, a.ContentType, a.NoStore = "absent", r.ContentType, r.NoStore
-	if r.Status == loader.Value {
-		value := Bytes(r.Value)
-		if r.ContentType == httpvalue.ContentType {
-			response, _ := httpvalue.Parse(string(value)) // the result has been checked
-			value, a.ContentType, a.HTTP = Bytes(response.Body), response.Get("Content-Type"), &HTTPHead{response.Status, response.Header()}
-		}
-		a.Status, a.Value = "value", &value
-	}
-	a.TTL = lifetime(r.TTL)
-	if len(r.Tags) > 0 {
-		tags := make([]Bytes, len(r.Tags))
-		for i, tag := range r.Tags {
-			tags[i] = Bytes(tag)
-		}
-		a.Tags = &tags
-	}
-	if r.Version != 0 {
-		a.Version = strconv.FormatUint(r.Version, 10)
-	}
-	return a
-}
-
-// lifetime is empty for one that was not said.
-func lifetime(d time.Duration) string {
-	if d == 0 {
-		return ""
-	}
-	return policy.Text(d)
 }

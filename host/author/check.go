@@ -1,6 +1,7 @@
 package author
 
 import (
+	"bytes"
 	"context"
 	"log/slog"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/wasm/gate"
+	"github.com/cocache/cocache/loaders/wasm/hostcall"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -46,7 +48,9 @@ func (l *Loader) Check(ctx context.Context) (Report, error) {
 		r.describe(source.Source)
 	}
 	if l.file != nil && l.file.name != "-" {
-		r.Name, r.Warnings = l.file.name, l.file.warnings
+		r.Name, r.Warnings = l.file.name, slices.Concat(r.Warnings, l.file.warnings, outdatedSDKs(l.file.name))
+	} else if source.File != "" {
+		r.Warnings = append(r.Warnings, outdatedSDKs(source.File)...)
 	}
 	if source.Engine == config.JS {
 		if err := guest.CheckNesting(source.Name, source.Source); err != nil {
@@ -70,12 +74,15 @@ func (l *Loader) Check(ctx context.Context) (Report, error) {
 	r.Accepted, r.Warnings = true, slices.Concat(r.Warnings, topLevel.Warnings())
 	_, r.Batch = h.open[l.namespace.Name].(loader.BatchLoader)
 	if source.Engine == config.JS {
-		r.Exports = scriptExports(r.Batch)
+		r.Exports = scriptExports(r.Batch, topLevel.HasHandler())
 	}
 	return r, h.close()
 }
 
-func scriptExports(batch bool) []string {
+func scriptExports(batch, handler bool) []string {
+	if handler {
+		return []string{"fetch"}
+	}
 	if batch {
 		return []string{"load", "loadAll"}
 	}
@@ -88,6 +95,10 @@ func (r *Report) describe(module []byte) {
 	m, err := gate.Rewrite(module, gate.Options{})
 	if err != nil {
 		return
+	}
+	// Go keeps the names of its functions even in a stripped module.
+	if bytes.Contains(module, []byte("net/http.(*Client).do")) && !bytes.Contains(module, []byte("/sdk/wasm/nethttp.")) {
+		r.Warnings = append(r.Warnings, "the module uses net/http, but "+hostcall.GoHTTPAdvice)
 	}
 	r.Memory = int64(m.Memory) * pageSize
 	for _, f := range m.Exports {

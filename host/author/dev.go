@@ -116,7 +116,7 @@ func (d *devServer) build() (names []string, err error) {
 
 // buildProject is build for a namespace of a configuration.
 func (d *devServer) buildProject() ([]string, error) {
-	p, names, err := readProject(d.Config, d.Namespace, d.grants)
+	p, names, err := readProject(d.Config, nil, d.Namespace, d.grants)
 	if err != nil {
 		return names, err
 	}
@@ -129,14 +129,10 @@ func (d *devServer) buildProject() ([]string, error) {
 		return names, err
 	}
 	names = append(names, c.watchedFiles()...)
-	if d.code, err = p.withEngineOptions(c); err != nil {
+	var cfg *config.Config
+	if cfg, d.code, err = p.configure(c, d.extend); err != nil {
 		return names, err
 	}
-	cfg, err := Grants{}.configure(d.code, d.Namespace, d.extend)
-	if err != nil {
-		return names, err
-	}
-	p.apply(cfg)
 	d.config = cfg
 	return names, d.code.refusal
 }

@@ -1,13 +1,16 @@
 package author
 
-// loader dev --config copies from a configuration only what a loader needs. The development server
+// With --config, a command copies from a configuration only what a loader needs. The development server
 // never uses its Redis, listeners, tokens, regions or replication.
 
 import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"io"
 	"maps"
+	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,8 +18,8 @@ import (
 	"github.com/cocache/cocache/host/config"
 )
 
-// project is a namespace in the user's own configuration, or in a tenant's definition.
-type project struct {
+// Project is a namespace in the user's own configuration, or in a tenant's definition. The zero Project has none.
+type Project struct {
 	config       *config.Config
 	namespace    config.Namespace
 	isDefinition bool
@@ -29,14 +32,76 @@ var definitionHints = strings.NewReplacer(
 	"ask the operator to define it", "pass --database NAME=URL",
 )
 
+// ReadProject reads a namespace from a configuration or a definition. For a definition, the Secrets,
+// Networks and Databases of g stand in for what the service supplies. g must have nothing else.
+func ReadProject(file string, stdin io.Reader, namespace string, g Grants) (*Project, error) {
+	p, _, err := readProject(file, stdin, namespace, g)
+	return p, err
+}
+
+// Warnings are those of the configuration.
+func (p Project) Warnings() []config.Fault { return p.config.Warnings }
+
+// IsLoaderFile reports whether the first of a command's arguments names a loader and not a key. It does if
+// the namespace has no code. A definition usually has none, so there an existing file's name counts too.
+func (p Project) IsLoaderFile(argument string) bool {
+	if p.namespace.Loader.Engine == "" {
+		return true
+	}
+	extension := strings.ToLower(filepath.Ext(argument))
+	_, err := os.Stat(argument)
+	return p.isDefinition && err == nil && (extension == ".wasm" || slices.Contains(scriptExtensions, extension))
+}
+
+// Loader returns the namespace's loader. Unless file is empty, it runs the code in that file. worker is that of FromConfig.
+func (p Project) Loader(file string, stdin io.Reader, worker []string) (*Loader, error) {
+	cfg, c := p.config, code{}
+	var err error
+	if file != "" {
+		if c, err = readCode(file, stdin); err != nil {
+			return nil, err
+		}
+		if cfg, c, err = p.configure(c, nil); err != nil {
+			return nil, err
+		}
+	}
+	l, err := FromConfig(cfg, p.namespace.Name, worker)
+	if err != nil {
+		return nil, err
+	}
+	if file != "" {
+		l.file = &c
+	}
+	if p.isDefinition {
+		l.hints = definitionHints
+	}
+	return l, nil
+}
+
+// configure returns a configuration in which the namespace runs c. extend is that of Grants.configure.
+func (p Project) configure(c code, extend func(root, ns tree)) (*config.Config, code, error) {
+	c, err := p.withEngineOptions(c)
+	if err != nil {
+		return nil, c, err
+	}
+	cfg, err := Grants{}.configure(c, p.namespace.Name, extend)
+	if err == nil {
+		p.apply(cfg)
+	}
+	return cfg, c, err
+}
+
 // readProject also returns the files that it depends on.
-func readProject(file, namespace string, g Grants) (_ *project, names []string, _ error) {
+func readProject(file string, stdin io.Reader, namespace string, g Grants) (_ *Project, names []string, _ error) {
 	cfg, err := readDefinition(file, namespace, g)
 	isDefinition := cfg != nil || err != nil
 	if isDefinition {
 		g.Secrets, g.Networks, g.Databases = nil, nil, nil
 	} else {
-		cfg, err = config.Load(file, nil, nil)
+		if file != "-" {
+			stdin = nil
+		}
+		cfg, err = config.Load(file, stdin, nil)
 	}
 	if cfg != nil {
 		names = cfg.Files
@@ -52,7 +117,7 @@ func readProject(file, namespace string, g Grants) (_ *project, names []string, 
 	if err != nil {
 		return nil, names, err
 	}
-	return &project{cfg, ns, isDefinition}, names, nil
+	return &Project{cfg, ns, isDefinition}, names, nil
 }
 
 // readDefinition is config.LoadDefinition, with g in place of the service.
@@ -77,7 +142,7 @@ func readDefinition(file, namespace string, g Grants) (*config.Config, error) {
 }
 
 // loaderFile returns the file on the command line, or else the configured one.
-func (p *project) loaderFile(given string) (string, error) {
+func (p Project) loaderFile(given string) (string, error) {
 	file := cmp.Or(given, p.namespace.Loader.File)
 	if file == "" {
 		return "", Misuse("the configuration names no loader file for %s; specify the file to run", p.namespace.Name)
@@ -86,7 +151,7 @@ func (p *project) loaderFile(given string) (string, error) {
 }
 
 // withEngineOptions returns c with the options that the configuration has for its engine.
-func (p *project) withEngineOptions(c code) (code, error) {
+func (p Project) withEngineOptions(c code) (code, error) {
 	l, engine := p.namespace.Loader, config.Engine(c.engine)
 	if l.Deployable && engine != config.Process {
 		l = l.WithCode(engine, nil)
@@ -111,7 +176,7 @@ func (p *project) withEngineOptions(c code) (code, error) {
 
 // apply gives the only namespace of a generated configuration the project's policy and grants, and
 // adds the namespaces that it reads.
-func (p *project) apply(cfg *config.Config) {
+func (p Project) apply(cfg *config.Config) {
 	ns, own := &cfg.Namespaces[0], p.namespace.Loader
 	ns.Policy, ns.CacheControl = p.namespace.Policy, p.namespace.CacheControl
 	ns.Policy.Tags = ns.Policy.Tags || len(cfg.Routes) > 0 // loader-headers needs them

@@ -60,7 +60,7 @@ func (c code) loader(cfg *config.Config, namespace string, worker []string) (*Lo
 	if err != nil {
 		return nil, err
 	}
-	found.file = &c
+	found.file, found.hints = &c, flagHints
 	for _, w := range cfg.Warnings {
 		if secret, ok := strings.CutSuffix(w.Path, ".value"); ok {
 			found.warnings = append(found.warnings, strings.TrimPrefix(secret, "namespaces."+namespace+".")+": "+w.Message)

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/moduledir"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -24,6 +27,9 @@ type household struct {
 	open       map[string]loaders.Loader // written by admit alone, one at a time
 	adjust     func(*loaders.Spec)       // may be nil
 }
+
+// modules keeps compiled modules from one command to the next. Without a safe directory, each compiles its own.
+var modules = sync.OnceValue(func() *wasm.Library { return wasm.NewLibrary(moduledir.Find(slog.New(slog.DiscardHandler))) })
 
 // admit opens a namespace's loader unless that was done, its neighbours first.
 func (h *household) admit(ctx context.Context, ns config.Namespace, worker []string, log *slog.Logger) error {
@@ -40,6 +46,9 @@ func (h *household) admit(ctx context.Context, ns config.Namespace, worker []str
 	}
 	spec := loading.Spec(ns)
 	spec.Worker, spec.Log, spec.Lines = worker, log, true
+	if ns.Loader.Engine == config.Wasm {
+		spec.Modules = modules()
+	}
 	if len(ns.Loader.AllowNamespaces) > 0 {
 		spec.Namespaces = &neighbours{h, ns.Loader.AllowNamespaces}
 	}

@@ -2,15 +2,13 @@ package author
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"runtime/debug"
 )
 
-// writeSDKModule turns the copy of the Go SDK in a new loader project into a
+// sdkModule returns the go.mod that turns the copy of the Go SDK in a new loader project into a
 // module. The project's go.mod points at it with a replace directive, so it
 // builds whether or not this version of cocache has been published.
-func writeSDKModule(project string, dependencies []*debug.Module) error {
+func sdkModule(dependencies []*debug.Module) []byte {
 	text := []byte("module github.com/cocache/cocache\n\ngo 1.26.0\n")
 	if len(dependencies) > 0 {
 		text = append(text, "\n// The versions that cocache-run was built with. Go downloads only the modules that the SDK imports.\nrequire (\n"...)
@@ -19,7 +17,7 @@ func writeSDKModule(project string, dependencies []*debug.Module) error {
 		}
 		text = append(text, ")\n"...)
 	}
-	return os.WriteFile(filepath.Join(project, "cocache", "go.mod"), text, 0o644)
+	return text
 }
 
 // buildDependencies returns the modules linked into this binary, if they are recorded.

@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/config/files"
-	"github.com/cocache/cocache/sdk"
 )
 
 // Each folder is a loader that works, with a test of its own. A name that ends
@@ -52,18 +51,6 @@ func Templates() []string {
 	return names
 }
 
-// kits are the files that a loader gets from the kit for its language: the place
-// in the kits, and the name beside the loader.
-var kits = map[string]map[string]string{
-	"go":             {"wasm/README.md": "cocache.md", "wasm": "cocache/sdk/wasm", "abi": "cocache/sdk/abi"},
-	"go-process":     {"process": "cocache/sdk/process"},
-	"c":              {"c/cocache.h": "cocache.h", "c/README.md": "cocache.md"},
-	"rust":           {"rust/cocache.rs": "cocache.rs", "rust/README.md": "cocache.md"},
-	"assemblyscript": {"assemblyscript": "cocache"},
-	"ts":             {"js/cocache.d.ts": "cocache.d.ts", "js/globals.d.ts": "globals.d.ts"},
-	"js":             {"js/cocache.d.ts": "cocache.d.ts", "js/globals.d.ts": "globals.d.ts"},
-}
-
 // New writes a loader into a new folder, and nothing into one that is there.
 func New(dir, template string) error {
 	if known := Templates(); !slices.Contains(known, template) {
@@ -77,16 +64,9 @@ func New(dir, template string) error {
 	} else if err != nil {
 		return fmt.Errorf("create directory: %w", err)
 	}
-	name := projectName(dir)
-	err := copyTree(dir, templates, path.Join("templates", template), name)
-	for from, to := range kits[template] {
-		err = errors.Join(err, copyTree(filepath.Join(dir, to), sdk.Kits, from, name))
-	}
-	switch template {
-	case "go": // uses only the standard library
-		err = errors.Join(err, writeSDKModule(dir, nil))
-	case "go-process":
-		err = errors.Join(err, writeSDKModule(dir, buildDependencies()))
+	err := copyTree(dir, path.Join("templates", template), projectName(dir))
+	for name, content := range kits[template].contents() {
+		err = errors.Join(err, replaceFile(filepath.Join(dir, name), content))
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", dir, err)
@@ -94,17 +74,17 @@ func New(dir, template string) error {
 	return nil
 }
 
-// copyTree writes a file, or a folder with everything in it except Go tests.
-func copyTree(to string, source fs.FS, from, project string) error {
-	return fs.WalkDir(source, from, func(name string, e fs.DirEntry, err error) error {
-		if err != nil || strings.HasSuffix(name, "_test.go") {
+// copyTree writes a template.
+func copyTree(to, from, project string) error {
+	return fs.WalkDir(templates, from, func(name string, e fs.DirEntry, err error) error {
+		if err != nil {
 			return err
 		}
 		target := filepath.Join(to, filepath.FromSlash(strings.TrimSuffix(strings.TrimPrefix(name, from), ".txt")))
 		if e.IsDir() {
 			return os.MkdirAll(target, 0o755)
 		}
-		content, err := fs.ReadFile(source, name)
+		content, err := templates.ReadFile(name)
 		if err != nil {
 			return err
 		}

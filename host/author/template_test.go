@@ -20,7 +20,7 @@ func TestNewWritesAllFiles(t *testing.T) {
 		if err := New(dir, name); err != nil {
 			t.Fatal(err)
 		}
-		for _, file := range append([]string{"README.md", "config.yaml", "loader.test.yaml", ".gitignore"}, slices.Collect(maps.Values(kits[name]))...) {
+		for _, file := range append([]string{"README.md", "config.yaml", "loader.test.yaml", ".gitignore"}, slices.Collect(maps.Values(kits[name].files))...) {
 			if _, err := os.Stat(filepath.Join(dir, file)); err != nil {
 				t.Errorf("%s: %v", file, err)
 			}

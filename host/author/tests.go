@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"iter"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -19,7 +20,6 @@ import (
 	"github.com/cocache/cocache/host/internal/testcase"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/loaders"
-	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -44,15 +44,20 @@ type TestResult struct {
 // files, or - for stdin; the default is the current directory. An error means that tests could not
 // run, and ends the sequence. worker is that of FromConfig.
 func RunTests(ctx context.Context, paths []string, stdin io.Reader, filter *regexp.Regexp, worker []string) iter.Seq2[TestResult, error] {
+	return Project{}.RunTests(ctx, paths, stdin, filter, worker)
+}
+
+// RunTests is the function RunTests, except that what a test file does not state comes from the
+// namespace: its name, codec, settings, engine options and limits.
+func (p Project) RunTests(ctx context.Context, paths []string, stdin io.Reader, filter *regexp.Regexp, worker []string) iter.Seq2[TestResult, error] {
 	return func(yield func(TestResult, error) bool) {
 		names, err := findTestFiles(paths)
 		if err != nil {
 			yield(TestResult{}, err)
 			return
 		}
-		modules := wasm.NewLibrary("")
 		for _, name := range names {
-			s, err := openSuite(name, stdin, worker, modules)
+			s, err := p.openSuite(name, stdin, worker)
 			if err != nil {
 				yield(TestResult{}, err)
 				return
@@ -98,11 +103,10 @@ func findTestFiles(paths []string) (names []string, err error) {
 // suite is a test file with its loader.
 type suite struct {
 	*testcase.File
-	loader  *Loader
-	modules *wasm.Library
+	loader *Loader
 }
 
-func openSuite(name string, stdin io.Reader, worker []string, modules *wasm.Library) (*suite, error) {
+func (p Project) openSuite(name string, stdin io.Reader, worker []string) (*suite, error) {
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {
@@ -119,14 +123,14 @@ func openSuite(name string, stdin io.Reader, worker []string, modules *wasm.Libr
 	if err != nil {
 		return nil, fmt.Errorf("invalid test file\n%w", err)
 	}
-	l, err := loaderUnderTest(f, filepath.Dir(name), worker)
+	l, err := p.loaderUnderTest(f, filepath.Dir(name), worker)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s", name, err.Error()) // not a mistake on the command line
 	}
-	return &suite{f, l, modules}, nil
+	return &suite{f, l}, nil
 }
 
-func loaderUnderTest(f *testcase.File, dir string, worker []string) (*Loader, error) {
+func (p Project) loaderUnderTest(f *testcase.File, dir string, worker []string) (*Loader, error) {
 	path := f.Loader
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
@@ -134,6 +138,11 @@ func loaderUnderTest(f *testcase.File, dir string, worker []string) (*Loader, er
 	c, err := readCode(path, strings.NewReader(""))
 	if err = cmp.Or(err, c.refusal); err != nil {
 		return nil, err
+	}
+	if p.config != nil {
+		if c, err = p.completeTest(f, c); err != nil {
+			return nil, err
+		}
 	}
 	namespace, timeout := cmp.Or(f.Namespace, trial), cmp.Or(f.Timeout, testTimeout)
 	g := Grants{Codec: f.Codec, State: f.State, Entry: f.Entry, Settings: f.Settings, Timeout: timeout}
@@ -147,7 +156,23 @@ func loaderUnderTest(f *testcase.File, dir string, worker []string) (*Loader, er
 	if err != nil {
 		return nil, err
 	}
+	if p.config != nil {
+		limits := p.namespace.Loader.Limits
+		limits.Timeout = timeout
+		cfg.Namespaces[0].Loader.Limits = limits
+	}
 	return c.loader(cfg, namespace, worker)
+}
+
+// completeTest gives a test file the namespace's values for what it does not state.
+func (p Project) completeTest(f *testcase.File, c code) (code, error) {
+	settings := map[string]string{}
+	maps.Copy(settings, p.namespace.Loader.Settings)
+	maps.Copy(settings, f.Settings)
+	f.Settings = settings
+	f.Namespace = cmp.Or(f.Namespace, p.namespace.Name)
+	f.Codec = cmp.Or(f.Codec, string(p.namespace.Policy.Codec))
+	return p.withEngineOptions(c)
 }
 
 // run reports whether the caller wants more results.
@@ -163,7 +188,7 @@ func (s *suite) run(ctx context.Context, filter *regexp.Regexp, yield func(TestR
 		}
 		log, stubs := &lines{}, test.Stubs()
 		h, err := s.loader.open(ctx, slog.New(log), func(spec *loaders.Spec) {
-			spec.Stubs, spec.Namespaces, spec.Modules = stubs, stubs, s.modules
+			spec.Stubs, spec.Namespaces = stubs, stubs
 		})
 		var differences []string
 		if err == nil {
@@ -180,7 +205,10 @@ func (s *suite) run(ctx context.Context, filter *regexp.Regexp, yield func(TestR
 		if err != nil {
 			differences = []string{err.Error()}
 		}
-		r := TestResult{Name: test.Name, Position: test.Position, Failures: append(stubs.Failures(), differences...), Log: log.take()}
+		r := TestResult{Name: test.Name, Position: test.Position, Failures: differences, Log: log.take()}
+		if h != nil { // a loader that did not start has had no chance to use its stubs
+			r.Failures = append(stubs.Failures(), differences...)
+		}
 		texts := make([]string, len(r.Log))
 		for i, line := range r.Log {
 			texts[i] = line.String()

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/internal/textfile"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -91,8 +92,9 @@ func (c *call) deploy() *problem.Problem {
 		return problem.InvalidRequest("the request body is empty; send the script or the module")
 	}
 	ctx, topLevel := toplevel.Request(c.Request.Context(), req.Namespace)
+	ctx, trials := trial.Request(ctx, c.client.Token().May(tenant.Read))
 	d, err := c.deployments.Deploy(ctx, req, engine, code)
-	return c.deployed(req, deploymentResponse{d, topLevel.Warnings()}, err)
+	return c.deployed(req, deploymentResponse{d, append(topLevel.Warnings(), trials.Warnings...), trials.Results}, err)
 }
 
 // artifactLimit returns the size limit of an upload, and the refusal of a larger one. An uploaded
@@ -122,8 +124,9 @@ func (c *call) rollback() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	d, err := c.deployments.Rollback(c.Request.Context(), req, version)
-	return c.deployed(req, deploymentResponse{Deployment: d}, err)
+	ctx, trials := trial.Request(c.Request.Context(), c.client.Token().May(tenant.Read))
+	d, err := c.deployments.Rollback(ctx, req, version)
+	return c.deployed(req, deploymentResponse{d, trials.Warnings, trials.Results}, err)
 }
 
 func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem) {
@@ -169,12 +172,17 @@ func artifactEngine(r *http.Request) (config.Engine, *problem.Problem) {
 
 type deploymentResponse struct {
 	deploy.Deployment
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings []string       `json:"warnings,omitempty"`
+	Trials   []trial.Result `json:"trials,omitempty"`
 }
 
 func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *problem.Problem {
 	if err != nil {
-		return c.deploymentProblem(err)
+		refused := c.deploymentProblem(err)
+		if errors.As(err, new(*deploy.RejectedError)) && len(d.Trials) > 0 {
+			refused.Trials, _ = json.Marshal(d.Trials) // only texts and numbers
+		}
+		return refused
 	}
 	status := http.StatusCreated
 	if req.DryRun {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/loaders/js/guest"
-	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -78,23 +78,25 @@ func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits co
 	if s.neighbours != nil {
 		s.neighbours.among.Store(&among)
 	}
+	return s.try(ctx, keys)
+}
+
+// try loads keys, and checks that the cache would accept the results.
+func (s *Source) try(ctx context.Context, keys []string) error {
+	report, recorded := trial.From(ctx), s.log.Record()
+	log := func() (lines []trial.Line) {
+		for _, e := range recorded() {
+			line := trial.Line{Text: e.Message}
+			_ = line.Level.UnmarshalText([]byte(e.Level)) // it is one of slog's names
+			lines = append(lines, line)
+		}
+		return lines
+	}
 	for _, key := range keys {
-		if err := s.try(ctx, key); err != nil {
+		if err := report.Try(ctx, s.of.Policy, loader.Func(s.load), key, log); err != nil {
 			s.LogFailure(ctx, key, err)
 			return fmt.Errorf("load trial key %.64q: %w", key, err)
 		}
 	}
 	return nil
-}
-
-// try loads a key and checks that the cache would accept the value.
-func (s *Source) try(ctx context.Context, key string) error {
-	p := s.of.Policy
-	ctx, cancel := context.WithTimeout(ctx, p.Loads.Timeout)
-	defer cancel()
-	result, err := s.load(ctx, loader.Request{Key: key})
-	if err != nil {
-		return err
-	}
-	return cache.CheckResult(p, result)
 }

@@ -85,7 +85,7 @@ func TestOnlyNewCodeHasTheLowNestingLimits(t *testing.T) {
 		if err != nil {
 			t.Fatalf("a script in use does not open: %v", err)
 		}
-		if err := s.try(t.Context(), "a"); err != nil {
+		if err := s.try(t.Context(), []string{"a"}); err != nil {
 			t.Error(err)
 		}
 		_ = s.GiveWay(t.Context(), nil)

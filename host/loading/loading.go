@@ -26,6 +26,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/moduledir"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js"
@@ -63,7 +64,7 @@ type Opener struct {
 // NewOpener is one whose loaders' lines go to log. worker is the command line of a process
 // that calls ServeWorker; without one there are no scripts but trusted ones.
 func NewOpener(log *slog.Logger, worker []string) *Opener {
-	dir := modulesDir(log)
+	dir := moduledir.Find(log)
 	return &Opener{log: log, worker: worker, modules: wasm.NewLibrary(dir), uploadCache: newUploadCache(dir), turns: newTurns()}
 }
 

@@ -8,6 +8,7 @@ package problem
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -41,6 +42,8 @@ type Members struct {
 	CurrentETag    string  `json:"currentEtag,omitempty"`
 	NamespaceType  string  `json:"namespaceType,omitempty"` // which does not have the operation
 	Errors         []Fault `json:"errors,omitempty"`        // of a configuration
+	// Trials has the results of the keys that a rejected deployment has tried.
+	Trials json.RawMessage `json:"trials,omitempty"`
 }
 
 // Fault is one thing that is wrong in a file.

@@ -7,7 +7,7 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/pgconnect internal/rawsocket internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
+	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/moduledir internal/pgconnect internal/rawsocket internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
 		"runtime/members runtime/notice runtime/stack runtime/stamp " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter",
 
@@ -40,7 +40,8 @@ var tiers = []string{
 	"internal/sched loaders/child loaders/redact loaders/internal/...",
 	"loaders/capability",
 	"loaders/tally loaders/internal/postgres",
-	"loaders/js/... loaders/wasm/... loaders/process loaders/loadertest internal/httploader internal/sqlloader",
+	"internal/httploader",
+	"loaders/js/... loaders/wasm/... loaders/process loaders/loadertest internal/sqlloader",
 	"loaders",
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
@@ -60,7 +61,7 @@ var tiers = []string{
 	"host/internal/tenants/account host/internal/region/homeregion",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
 	"host/internal/tenants/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
-	"host/internal/tenants/capacity host/internal/deploy host/internal/maintenance host/internal/region",
+	"host/internal/tenants/capacity host/internal/deploy host/internal/deploy/trial host/internal/maintenance host/internal/region",
 	"host/internal/region/mirror",
 
 	// Serving a namespace.

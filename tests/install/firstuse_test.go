@@ -15,10 +15,9 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-// configAdditions continue the generated config, which ends in its loader section.
+// configAdditions continue the generated config, which ends in its loader's allow list.
 const configAdditions = `
-      settings: { origin: "${ORIGIN}" }
-      allow: { http: ["${ORIGIN}"], networks: [127.0.0.0/8] }
+        networks: [127.0.0.0/8]
       limits: { timeout: 20s }
 redis: { addresses: ["${REDIS}"], command-timeout: 20s }
 `
@@ -60,7 +59,7 @@ func testReadThrough(t *testing.T, binary string) {
 	config := servicetest.ReadFile(t, filepath.Join(shell.Dir, "config.yaml"))
 	servicetest.WriteFile(t, shell.Dir, "config.yaml", strings.Replace(config, "127.0.0.1:8080", "${HTTP}", 1)+configAdditions)
 	servicetest.WriteFile(t, shell.Dir, "loader.ts", servicetest.ReadFile(t, "testdata/loader.ts"))
-	shell.Env = append(shell.Env, "REDIS="+redis.Addr, "ORIGIN="+origin.URL)
+	shell.Env = append(shell.Env, "REDIS="+redis.Addr, "API="+origin.URL)
 	service := shell.Serve(t, binary, "config.yaml")
 
 	for _, step := range []struct {

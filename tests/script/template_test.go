@@ -1,9 +1,13 @@
 package script
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/cocache/cocache/host/author"
@@ -25,14 +29,59 @@ func TestTemplates(t *testing.T) {
 			switch name {
 			case "js", "ts":
 				b.run(t, "npm test --no-update-notifier && npm run typecheck --no-update-notifier")
-			case "rust":
-				b.run(t, "cargo build && cocache-run loader check target/wasm32-unknown-unknown/debug/loader.wasm")
-				fallthrough
-			case "c", "go":
+			case "c", "go", "rust":
 				b.run(t, "cmp loader.wasm "+filepath.Join(newProject(t, name).dir, "loader.wasm")) // built in another directory
 			}
 		})
 	}
+}
+
+// With a current Rust, the template also builds with the SDK as a crate, and in edition 2024.
+func TestRustTemplateWithCurrentRust(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds a loader")
+	}
+	t.Parallel()
+	if os.Getenv("COCACHE_TEST_CURRENT_RUST") == "" {
+		prereq.Missing(t, "a current Rust", "set COCACHE_TEST_CURRENT_RUST")
+	}
+	prereq.Rust(t)
+	builder{t.TempDir()}.run(t, `set -e
+		cocache-run loader new users --template rust; cd users
+		export PATH=$COCACHE_TEST_CURRENT_RUST:$PATH
+		./build.sh; cocache-run loader test
+		cp -R `+sources+`/sdk/rust ../sdk; rm cocache.rs
+		sed -i '/^mod cocache/d' loader.rs
+		sed -i 's/"2021"/"2024"/; /^serde_json/a cocache = { path = "../sdk" }' Cargo.toml
+		./build.sh; cocache-run loader test`)
+}
+
+func TestGoLoaderWithNetHTTP(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds a loader")
+	}
+	t.Parallel()
+	var both sync.WaitGroup // neither request is answered until the other has arrived
+	both.Add(2)
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		both.Done()
+		both.Wait()
+		w.Header().Set("X-Got", r.Header.Get("Content-Type"))
+		w.WriteHeader(http.StatusAccepted)
+		_, _ = io.Copy(w, r.Body)
+	}))
+	t.Cleanup(origin.Close)
+	builder{t.TempDir()}.run(t, `set -ex
+		export CACHE_DIRECTORY=$PWD
+		cocache-run loader new users --template go; cd users
+		cp `+sources+`/tests/script/testdata/nethttp/main.go.txt main.go; ./build.sh
+		call() { cocache-run loader call loader.wasm --codec string --timeout 20s --allow `+origin.URL+` --allow-network 127.0.0.0/8 "$1" 2>&1 | tee /dev/stderr; }
+		call `+origin.URL+` | grep -x '202 Accepted text/plain body'
+		compiled=$(find ../modules -type f | xargs ls -i); test -n "$compiled"
+		call own:`+origin.URL+` | grep 'no sockets; add import _ "github.com/cocache/cocache/sdk/wasm/nethttp"'
+		call own:https://api.invalid | grep 'no sockets'
+		call https://api.invalid | grep -e '--allow ORIGIN'
+		test "$compiled" = "$(find ../modules -type f | xargs ls -i)"`)
 }
 
 // newProject creates and builds a loader.
@@ -57,11 +106,10 @@ func (b builder) run(t *testing.T, script string) {
 // builder builds in one folder.
 type builder struct{ dir string }
 
-// command finds cocache-run, and Debian's compilers before others: they are those
-// that know WebAssembly.
+// command finds cocache-run, and keeps cargo from using the network.
 func (b builder) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
-	cmd.Env = append(os.Environ(), "PATH="+binaries+":/usr/bin:"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "PATH="+binaries+":"+os.Getenv("PATH"), "CARGO_NET_OFFLINE=true")
 	return cmd
 }
 
@@ -80,10 +128,7 @@ func (b builder) prepare(t *testing.T, template string) {
 		prereq.Program(t, "wasm-ld", "install the package lld")
 		prereq.Program(t, "clang", "install the package clang")
 	case "rust":
-		prereq.Program(t, "cargo", "install the package cargo")
-		if b.command("sh", "-c", `test -d "$(rustc --print target-libdir --target wasm32-unknown-unknown)"`).Run() != nil {
-			prereq.Missing(t, "Rust for WebAssembly", "run rustup target add wasm32-unknown-unknown")
-		}
+		prereq.Rust(t)
 	case "assemblyscript", "js", "ts":
 		if err := os.Symlink(prereq.NodeModules(t, "../tools"), filepath.Join(b.dir, "node_modules")); err != nil {
 			t.Fatal(err)

@@ -612,6 +612,37 @@ components:
         rollbackTo: { type: integer, description: The version whose code this one restored }
         region: { type: string, description: The home region in which it was made }
         warnings: { type: array, items: { type: string }, description: Advice from the checks; only in the response to an upload }
+        trials: { $ref: "#/components/schemas/Trials" }
+    Trials:
+      type: array
+      description: The result of each key in try, up to the first that failed
+      items:
+        allOf:
+          - $ref: "#/components/schemas/TrialOutcome"
+          - type: object
+            properties:
+              log: { type: array, items: { type: object, properties: { level: { type: string }, text: { type: string } } } }
+              live: { $ref: "#/components/schemas/TrialOutcome" }
+              differences: { type: array, description: The parts in which live differs, items: { enum: [status, value, headers, tags, ttl, version] } }
+    TrialOutcome:
+      type: object
+      description: What a loader returned. value has at most 64 KiB of it, and like http.headers needs the read scope
+      required: [key, status]
+      properties:
+        key: { $ref: "#/components/schemas/Name" }
+        status: { type: string, description: "value, absent, or how the load failed" }
+        value: { $ref: "#/components/schemas/Name" }
+        bytes: { type: integer, description: The size of the whole value }
+        ttl: { type: string }
+        noStore: { type: boolean }
+        version: { type: string }
+        tags: { type: array, items: { $ref: "#/components/schemas/Name" } }
+        contentType: { type: string }
+        http: { type: object, properties: { status: { type: integer }, headers: { description: Lists of values by name } } }
+        error: { type: string }
+        code: { type: string }
+        retryAfter: { type: string }
+        stack: { type: string }
     Deployments:
       type: object
       required: [version, deployments, instances]
@@ -670,4 +701,5 @@ components:
           items:
             type: object
             properties: { file: { type: string }, line: { type: integer }, column: { type: integer }, message: { type: string } }
+        trials: { $ref: "#/components/schemas/Trials" }
         namespaceType: { type: string, description: The namespace type that does not support the operation }

@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/deploy/compiler"
+	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
@@ -31,6 +32,9 @@ func (t deployTarget) Check(ctx context.Context, release deploy.Release, keys []
 	d := v.definition
 	if d.release = release; !d.namespace.Deployable() {
 		return deploy.ErrNotDeployable
+	}
+	if v.definition.effective().Code().Engine != "" {
+		trial.From(ctx).Live = v.source.Loader()
 	}
 	check := t.entry.registry.opts.Loaders.Check
 	if release.RollbackTo != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
+	"sync"
 
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/loaders/redact"
@@ -32,6 +33,10 @@ type Writer struct {
 	namespace string
 	loader    Loader
 	secrets   *redact.Redactor
+
+	mu        sync.Mutex // guards the following fields
+	recording bool
+	recorded  []Entry
 }
 
 // Writer returns a Writer that redacts the given secrets, or nil if s is nil. Pass only the
@@ -64,6 +69,28 @@ func (w *Writer) add(ctx context.Context, e Entry) {
 	e.RequestID, _ = ctx.Value(requestIDKey{}).(string)
 	e.Loader = w.loader
 	w.store.add(w.namespace, e)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.recording {
+		w.recorded = append(w.recorded, e)
+	}
+}
+
+// Record makes w also keep its entries, for a loader that makes only a few calls. take returns those
+// since it was last called.
+func (w *Writer) Record() (take func() []Entry) {
+	if w == nil {
+		return func() []Entry { return nil }
+	}
+	take = func() (entries []Entry) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		entries, w.recorded = w.recorded, nil
+		w.recording = true
+		return entries
+	}
+	take()
+	return take
 }
 
 func (w *Writer) clean(text string) string { return loader.Clean(w.secrets.Text(text)) }

@@ -36,6 +36,11 @@ func digestOf(codec policy.Codec, found cache.Lookup) digest {
 	return digest{found.Kind, response.Status, sha256.Sum256(content)}
 }
 
+// SameValue reports whether two values are equal, apart from the order of their objects' members.
+func SameValue(codec policy.Codec, a, b string) bool {
+	return digestOf(codec, cache.Lookup{Value: a}) == digestOf(codec, cache.Lookup{Value: b})
+}
+
 // canonical sorts the members of objects, whose order is random in some loaders' languages.
 // Larger values are left as they are, because decoding multiplies their size.
 func canonical(codec policy.Codec, value string) ([]byte, error) {

@@ -1,11 +1,25 @@
 // The loader for the PROJECT_NAME namespace.
 // @ts-check
 
+/** @typedef {{ id: number, name: string, org: string }} User */
+
 /** @type {import("./cocache").Loader} */
 export default {
-  // Returns the value of a key. A real loader would query its origin with fetch.
-  load(key, ctx) {
-    if (key === "hello") return ctx.value("world", { ttl: "1h" })
-    return null // the key does not exist
+  // Loads the user whose ID is the key.
+  async load(key, ctx) {
+    // Readers choose the key, so check it before it becomes part of a URL.
+    if (!/^\d+$/.test(key)) return null // not found
+    if (!ctx.settings.api) throw new Error("the setting api is missing")
+
+    // The service replaces the placeholder, so the script never sees the secret.
+    const response = await fetch(`${ctx.settings.api}/users/${key}`, {
+      headers: { authorization: "Bearer {{secret:api-key}}" },
+    })
+    if (response.status === 404) return null
+    if (response.status === 429 || response.status >= 500) return ctx.retry("the API is unavailable")
+    if (response.status !== 200) throw new Error(`the API answered ${response.status}`)
+
+    const { id, name, org } = /** @type {User} */ (await response.json())
+    return ctx.value({ id, name }, { ttl: "5m", tags: [`org:${org}`] })
   },
 }

@@ -1,19 +1,37 @@
 # Run these tests with: cocache-run loader test
+# Stubs answer the loader's requests, so the tests never reach the network.
 loader: loader.js
 namespace: PROJECT_NAME
+state: pooled
+settings: { api: "https://api.example.com" }
+secrets: { api-key: test-key }
 tests:
-  - name: returns a known key
-    key: hello
-    expect: { value: world, ttl: 1h }
+  - name: returns a user
+    key: 7
+    fetch:
+      - url: https://api.example.com/users/7
+        headers: { authorization: Bearer test-key }
+        response: { json: { id: 7, name: Ada, org: acme, password: hunter2 } }
+    expect: { value: { id: 7, name: Ada }, ttl: 5m, tags: ["org:acme"] }
 
-  - name: reports any other key as not found
-    key: nobody
+  - name: reports an unknown user as not found
+    key: 8
+    fetch:
+      - { url: "https://api.example.com/users/8", response: { status: 404 } }
     expect: { absent: true }
 
-  # When the loader calls an origin, give the test a stub. Tests never reach the network.
-  # - name: returns what the origin has
-  #   key: 7
-  #   fetch:
-  #     - url: https://api.example.com/items/7
-  #       response: { json: { id: 7 } }
-  #   expect: { value: { id: 7 } }
+  - name: does not put other keys into a URL
+    key: ../admin
+    expect: { absent: true }
+
+  - name: asks for a retry during an outage
+    key: 7
+    fetch:
+      - { url: "https://api.example.com/users/7", response: { status: 503 } }
+    expect: { retry: the API is unavailable }
+
+  - name: fails if the API refuses the key
+    key: 7
+    fetch:
+      - { url: "https://api.example.com/users/7", response: { status: 401 } }
+    expect: { error: the API answered 401 }

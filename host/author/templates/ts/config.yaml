@@ -4,5 +4,12 @@ namespaces:
   PROJECT_NAME:
     type: cache
     ttl: 10m
+    tags: true
     loader:
-      js: { file: loader.ts }
+      js: { file: loader.ts, state: pooled } # the top level runs once, not for every load
+      settings: { api: "${API:-https://api.example.com}" }
+      secrets:
+        api-key: { value: "${API_KEY:-replace-this-key}" }
+      allow:
+        http: ["${API:-https://api.example.com}"]
+        # networks: [127.0.0.0/8] # for an API at a local or private address

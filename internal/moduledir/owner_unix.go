@@ -1,6 +1,6 @@
 //go:build unix
 
-package loading
+package moduledir
 
 import (
 	"io/fs"

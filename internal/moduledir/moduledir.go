@@ -1,4 +1,5 @@
-package loading
+// Package moduledir finds the directory in which compiled Wasm modules are kept.
+package moduledir
 
 import (
 	"fmt"
@@ -9,10 +10,10 @@ import (
 	"strings"
 )
 
-// modulesDir is the folder for compiled modules, so that a restart need not
+// Find returns the folder for compiled modules, so that a restart need not
 // compile them again; empty when there is no safe one. It is the service
 // manager's cache folder, or the user's.
-func modulesDir(log *slog.Logger) string {
+func Find(log *slog.Logger) string {
 	dir, _, _ := strings.Cut(os.Getenv("CACHE_DIRECTORY"), ":") // systemd: CacheDirectory=, which may name several
 	if dir == "" {
 		base, err := os.UserCacheDir()

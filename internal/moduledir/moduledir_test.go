@@ -1,4 +1,4 @@
-package loading
+package moduledir
 
 import (
 	"log/slog"
@@ -41,7 +41,7 @@ func TestPrivate(t *testing.T) {
 func TestModulesDir(t *testing.T) {
 	first := t.TempDir()
 	t.Setenv("CACHE_DIRECTORY", first+":"+t.TempDir())
-	if dir := modulesDir(slog.New(slog.DiscardHandler)); dir != filepath.Join(first, "modules") {
+	if dir := Find(slog.New(slog.DiscardHandler)); dir != filepath.Join(first, "modules") {
 		t.Errorf("compiled modules go to %q", dir)
 	}
 }

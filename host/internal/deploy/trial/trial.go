@@ -1,0 +1,174 @@
+// Package trial loads keys with code that is not live, and reports the results to its author.
+//
+// A request for a deployment asks for the report through its context, because the checks between it
+// and the loader have a fixed signature.
+package trial
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/cocache/cocache/host/internal/verify"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+// maxShown is how many bytes of a value a report has.
+const maxShown = 64 << 10
+
+// Result is what the new code has returned for one key.
+type Result struct {
+	Outcome
+	Log []Line `json:"log,omitempty"`
+	// Live is what the live code returns now. It is nil without such code, and if the new code has failed.
+	Live *Outcome `json:"live,omitempty"`
+	// Differences names the parts in which the two differ.
+	Differences []string `json:"differences,omitempty"`
+}
+
+// Outcome has the TTL that the cache would use, and a value that may be cut off or withheld.
+type Outcome struct {
+	Answer
+	// Size is that of the whole value.
+	Size int `json:"bytes,omitempty"`
+}
+
+// Line is one that a loader logged, or its engine about it.
+type Line struct {
+	Level slog.Level `json:"level"`
+	Text  string     `json:"text"`
+}
+
+// Report collects the results of one request. It is not safe for concurrent use.
+type Report struct {
+	Results  []Result
+	Warnings []string
+	// Live is the loader to compare with, or nil.
+	Live loader.Loader
+
+	withValues bool
+}
+
+type contextKey struct{}
+
+// Request returns a context under which a check fills the report. withValues is for a caller who may
+// read the namespace.
+func Request(ctx context.Context, withValues bool) (context.Context, *Report) {
+	r := &Report{withValues: withValues}
+	return context.WithValue(ctx, contextKey{}, r), r
+}
+
+// From returns the requested report, or else one that nobody reads.
+func From(ctx context.Context) *Report {
+	if r, ok := ctx.Value(contextKey{}).(*Report); ok {
+		return r
+	}
+	return &Report{}
+}
+
+// Try loads a key, and fails unless the cache would accept the result. log returns the lines that
+// candidate has logged since it was last called.
+func (r *Report) Try(ctx context.Context, p policy.Policy, candidate loader.Loader, key string, log func() []Line) error {
+	loaded, err := load(ctx, p, candidate, key)
+	answer := answerUnder(p, key, loaded, err)
+	result := Result{Outcome: r.shown(answer), Log: log()}
+	if err == nil && r.Live != nil {
+		loaded, err := load(ctx, p, r.Live, key)
+		live := answerUnder(p, key, loaded, err)
+		result.Live, result.Differences = new(r.shown(live)), differences(p.Codec, answer, live)
+	}
+	if answer.Tags != nil && !p.Tags {
+		r.Warnings = []string{"the loader returns tags, but the namespace ignores them; set tags: true to invalidate by them"}
+	}
+	r.Results = append(r.Results, result)
+	return err
+}
+
+func load(ctx context.Context, p policy.Policy, l loader.Loader, key string) (loader.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, p.Loads.Timeout)
+	defer cancel()
+	result, err := l.Load(ctx, loader.Request{Key: key})
+	if err != nil {
+		return result, err
+	}
+	return result, cache.CheckResult(p, result)
+}
+
+// answerUnder states the TTL that applies, apart from jitter.
+func answerUnder(p policy.Policy, key string, loaded loader.Result, err error) Answer {
+	a := AnswerOf(key, loaded, err)
+	if err != nil || loaded.NoStore {
+		return a
+	}
+	ttl := loaded.TTL
+	if ttl == 0 && (a.Value == nil || a.HTTP != nil && a.HTTP.Status >= 400) {
+		ttl = p.AbsentTTL
+	} else if ttl == 0 {
+		ttl = p.TTL
+	}
+	a.TTL = lifetime(min(ttl, p.MaxTTL))
+	return a
+}
+
+func (r *Report) shown(a Answer) Outcome {
+	if a.Value == nil {
+		return Outcome{Answer: a}
+	}
+	value := *a.Value
+	end := min(len(value), maxShown)
+	for end < len(value) && end > maxShown-utf8.UTFMax && !utf8.RuneStart(value[end]) {
+		end--
+	}
+	a.Value = new(Bytes([]byte(value[:end]))) // a copy, which lets the rest be freed
+	if !r.withValues {
+		a.Value = nil
+		if a.HTTP != nil {
+			a.HTTP = &HTTPHead{Status: a.HTTP.Status}
+		}
+	}
+	return Outcome{a, len(value)}
+}
+
+func differences(codec policy.Codec, a, b Answer) (parts []string) {
+	if a.Status != b.Status || (a.HTTP == nil) != (b.HTTP == nil) || a.HTTP != nil && a.HTTP.Status != b.HTTP.Status {
+		return []string{"status"}
+	}
+	if a.HTTP != nil {
+		codec = policy.JSON // if the bodies are JSON
+	}
+	for _, part := range []struct {
+		name string
+		same bool
+	}{
+		{"value", a.Value == nil || verify.SameValue(codec, string(*a.Value), string(*b.Value))},
+		{"headers", a.ContentType == b.ContentType && maps.EqualFunc(a.stableHeaders(), b.stableHeaders(), slices.Equal)},
+		{"tags", slices.Equal(a.sortedTags(), b.sortedTags())},
+		{"ttl", a.TTL == b.TTL && a.NoStore == b.NoStore},
+		{"version", a.Version == b.Version},
+	} {
+		if !part.same {
+			parts = append(parts, part.name)
+		}
+	}
+	return parts
+}
+
+func (a Answer) stableHeaders() map[string][]string {
+	if a.HTTP == nil {
+		return nil
+	}
+	headers := maps.Clone(a.HTTP.Headers)
+	delete(headers, "Date")
+	return headers
+}
+
+func (a Answer) sortedTags() []Bytes {
+	if a.Tags == nil {
+		return nil
+	}
+	return slices.Compact(slices.Sorted(slices.Values(*a.Tags)))
+}
