@@ -19,6 +19,7 @@ var libraries = map[string]func(t *testing.T, dir string){
 	"@cocache/client": provideClient,
 	"go-redis":        provideGoRedis,
 	"redis-py":        provideRedisPy,
+	"rust":            func(t *testing.T, _ string) { prereq.Rust(t) },
 }
 
 // provideClient only compiles the client. tests/remoteleases checks its types and its package.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
@@ -45,6 +46,7 @@ func readmeCommand(t *testing.T, page, text string) string {
 
 // followReadme runs the README's commands as they are written, except for their ports.
 func followReadme(t *testing.T, bin string) {
+	prereq.Rust(t)
 	free := freePorts(t)
 	page := free(readme(t))
 
@@ -56,10 +58,10 @@ func followReadme(t *testing.T, bin string) {
 	validate := "```sh\n" + readmeCommand(t, page, "cocache-run validate ") + "\n```\n"
 	follow(t, strings.Replace(page, quickstart, "", 1)+validate, dir, bin)
 
-	source := servicetest.ReadFile(t, dir+"/greetings/main.go")
+	source := servicetest.ReadFile(t, dir+"/profiles/loader.rs")
 	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
-		if block[1] == "go" && !strings.Contains(source, block[2]) {
-			t.Errorf("the Go template does not contain the README's excerpt:\n%s", block[2])
+		if block[1] == "rust" && !strings.Contains(source, block[2]) {
+			t.Errorf("the Rust template does not contain the README's excerpt:\n%s", block[2])
 		}
 	}
 

@@ -108,7 +108,7 @@ func follow(t *testing.T, page, dir, bin string, env ...string) {
 			expected[len(expected)-1] = body
 		default:
 			name := fileComment.FindStringSubmatch(body)
-			if name == nil && language == "go" {
+			if name == nil && (language == "go" || language == "rust") {
 				continue // an excerpt of a program that followReadme or tests/install checks
 			}
 			if name == nil {
@@ -132,7 +132,7 @@ func runScript(t *testing.T, script, dir, bin string, env []string) string {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+bin+":"+filepath.Join(dir, pagePrograms)+":"+os.Getenv("PATH"))
-	cmd.Env = append(cmd.Env, env...)
+	cmd.Env = append(append(cmd.Env, "CARGO_NET_OFFLINE=true"), env...)
 	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, 5*time.Second
 	output, err := cmd.CombinedOutput()
 	if err != nil {

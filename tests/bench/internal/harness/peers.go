@@ -91,3 +91,18 @@ func daemon(t *testing.T, name, debianPackage string) string {
 	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
 	return prereq.Program(t, name, "install the package "+debianPackage)
 }
+
+// StartWorkerd runs a bundled script whose fetch handler answers every path. It may reach loopback addresses.
+func StartWorkerd(t *testing.T, program, script string) *Server {
+	address, config := freeAddress(t), filepath.Join(filepath.Dir(script), "workerd.capnp")
+	Check(t, os.WriteFile(config, fmt.Appendf(nil, `using Workerd = import "/workerd/workerd.capnp";
+const config :Workerd.Config = (
+  services = [
+    (name = "main", worker = (modules = [(name = "main", esModule = embed %q)], compatibilityDate = "2026-01-01")),
+    (name = "internet", network = (allow = ["local"])),
+  ],
+  sockets = [(name = "http", address = %q, http = (), service = "main")],
+);
+`, filepath.Base(script), address), 0o644))
+	return start(t, address, program, "serve", config)
+}

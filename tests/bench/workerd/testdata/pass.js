@@ -1,0 +1,1 @@
+export const work = async (origin) => (await fetch(`${origin}/small`)).text()
