@@ -17,6 +17,7 @@ type loaderDev struct {
 	Namespace    string   `placeholder:"NAME" help:"Name of the namespace (default: the name of the file's directory)."`
 	Store        []string `placeholder:"NAME" help:"Add an empty namespace that you can write to and the loader can read. Repeatable."`
 	LoaderHeader []string `placeholder:"NAME" help:"Request header to pass to the loader, through a route on --proxy-listen whose paths are the keys. Repeatable."`
+	Route        bool     `help:"Serve the loader on --proxy-listen, with a request's path and query as the key, as a fetch handler expects."`
 	ProxyListen  string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address of that route (default: ${default})."`
 	JSON         bool     `name:"json" help:"Write each message as a line of JSON."`
 	grants
@@ -36,7 +37,7 @@ func (d loaderDev) Run(ctx context.Context, io *streams) error {
 		write = func(message string) { _ = json.NewEncoder(io.err).Encode(map[string]string{"message": message}) }
 	}
 	err = author.Dev(ctx, d.File, d.parsed(), worker, author.DevOptions{Listen: d.Listen, Config: d.Config, Namespace: d.Namespace, Stores: d.Store,
-		Headers: d.LoaderHeader, ProxyListen: d.ProxyListen, Print: write})
+		Headers: d.LoaderHeader, Route: d.Route, ProxyListen: d.ProxyListen, Print: write})
 	if d.Config != "" && errors.As(err, new(*config.Error)) {
 		return refuse(err)
 	}

@@ -218,7 +218,7 @@ metrics:                                     # Prometheus metrics
   # max-per-minute: 30                       # maximum deployment attempts per namespace and instance
   # max-history: 10                          # versions kept per namespace, including the live one
   # compile-timeout: 30s                     # time limit for compiling an upload
-  # compile-memory: 256MiB                   # memory limit for compiling an upload
+  # compile-memory: 512MiB                   # memory limit for compiling an upload
 
 ## hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins
 # routes:

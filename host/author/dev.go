@@ -35,6 +35,8 @@ type DevOptions struct {
 	// Headers are passed to the loader by a route on ProxyListen, whose paths are the keys.
 	Headers     []string
 	ProxyListen string
+	// Route serves the namespace on ProxyListen with the whole path and query as the key, as a fetch handler expects.
+	Route bool
 	// Print receives each message. It is called by one goroutine at a time.
 	Print func(message string)
 }
@@ -145,9 +147,15 @@ func (d *devServer) extend(root, ns tree) {
 		root["auth"] = tree{"anonymous": true}
 	}
 	ns["tags"] = true
-	if len(d.Headers) > 0 {
-		root["listen"].(tree)["proxy"] = tree{"address": d.ProxyListen}
-		root["routes"] = []tree{{"path": "/{key...}", "key": "{key}", "namespace": d.Namespace, "loader-headers": d.Headers}}
+	if len(d.Headers) > 0 || d.Route {
+		route := tree{"path": "/", "namespace": d.Namespace}
+		if !d.Route {
+			route["path"], route["key"] = "/{key...}", "{key}"
+		}
+		if len(d.Headers) > 0 {
+			route["loader-headers"] = d.Headers
+		}
+		root["listen"].(tree)["proxy"], root["routes"] = tree{"address": d.ProxyListen}, []tree{route}
 	}
 	if d.grants.Timeout > 0 {
 		ns["loads"] = tree{"timeout": max(2*d.grants.Timeout, 30*time.Second).String()}
@@ -208,6 +216,8 @@ func (d *devServer) start(ctx context.Context) error {
 	d.printf("serving %s at http://%s/v1/namespaces/%s/keys/KEY", d.file, h.Addr("http"), d.Namespace)
 	if len(d.Headers) > 0 {
 		d.printf("passing %s to the loader at http://%s/KEY", strings.Join(d.Headers, ", "), h.Addr("proxy"))
+	} else if d.Route {
+		d.printf("serving its paths at http://%s/", h.Addr("proxy"))
 	}
 	return nil
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/cocache/cocache/host/config"
 )
 
-// Project is a namespace in the user's own configuration, or in a tenant's definition. The zero Project has none.
+// Project is a namespace in the user's own configuration, or in a tenant's definition. The zero Project
+// has none, and can only run tests.
 type Project struct {
 	config       *config.Config
 	namespace    config.Namespace
@@ -40,7 +41,7 @@ func ReadProject(file string, stdin io.Reader, namespace string, g Grants) (*Pro
 }
 
 // Warnings are those of the configuration.
-func (p Project) Warnings() []config.Fault { return p.config.Warnings }
+func (p Project) Warnings() []config.Fault { return cmp.Or(p.config, new(config.Config)).Warnings }
 
 // IsLoaderFile reports whether the first of a command's arguments names a loader and not a key. It does if
 // the namespace has no code. A definition usually has none, so there an existing file's name counts too.

@@ -170,6 +170,9 @@ func (u *SDKUpdate) backUp(project, file string, content []byte) (err error) {
 		if u.Backup, err = os.MkdirTemp(project, backupDir+"-"); err != nil {
 			return err
 		}
+		if err := replaceFile(filepath.Join(u.Backup, ".gitignore"), []byte("*\n")); err != nil {
+			return err
+		}
 	}
 	name, err := filepath.Rel(project, file)
 	if err != nil {

@@ -32,7 +32,7 @@ const (
 )
 
 func defaultDeploy() Deploy {
-	return Deploy{MaxBytes: 16 << 20, MaxPerMinute: 30, MaxHistory: 10, CompileTimeout: 30 * time.Second, CompileMemory: 256 << 20}
+	return Deploy{MaxBytes: 16 << 20, MaxPerMinute: 30, MaxHistory: 10, CompileTimeout: 30 * time.Second, CompileMemory: 512 << 20}
 }
 
 func (d *Deploy) value() field.Value {

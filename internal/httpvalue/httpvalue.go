@@ -59,6 +59,9 @@ type Meta struct {
 	Flags uint16
 }
 
+// FlagPersonal marks a response that only the reader who caused its load may get. It is never stored.
+const FlagPersonal uint16 = 1 << 15
+
 // Age returns the age of the response at now. It is at least the initial age, even if the
 // clock of the instance that loaded the response is ahead.
 func (m Meta) Age(now time.Time) time.Duration {

@@ -88,11 +88,23 @@ func TestHandlerResponseFollowsTheProxysRules(t *testing.T) {
 	}
 }
 
-func TestLoadTakesPrecedenceOverFetch(t *testing.T) {
-	for _, source := range []string{`export default { load: () => "load", fetch }`, `export default { fetch }; export const load = () => "load"`} {
+func TestExportedLoadTakesPrecedenceOverFetch(t *testing.T) {
+	for _, source := range []string{`export default { load: () => "load", fetch }`, `export default { fetch }; export const load = () => "load"`,
+		`await 0; function load() { return "load" }`} {
 		expectLoad(t, openScript(t, js.Spec{Isolation: js.Trusted}, source), "k", "load")
 	}
-	expectError(t, openScript(t, js.Spec{Isolation: js.Trusted}, `export default { fetch: () => ({}) }`), "k", "it must return a Response")
+	for _, prefix := range []string{"", "await 0;"} { // this load is only a helper
+		l := openScript(t, js.Spec{Isolation: js.Trusted}, prefix+`function load() { return {} }; export default { fetch: () => load() }`)
+		expectError(t, l, "k", "it must return a Response")
+	}
+}
+
+func TestComputedImportFailsWhenItRuns(t *testing.T) {
+	for _, prefix := range []string{"", "await 0;"} {
+		l := openScript(t, js.Spec{Isolation: js.Trusted}, prefix+`export const load = (key) => key ? import(key) : "unused"`)
+		expectLoad(t, l, "", "unused")
+		expectError(t, l, "cloudflare:workers", "a computed import() cannot be bundled")
+	}
 }
 
 func TestPooledStateThatFillsItsWorkerFailsNoRead(t *testing.T) {

@@ -155,6 +155,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		return nil, errors.Join(fmt.Errorf("open script %s: %w", s.Name, err), l.Close())
 	}
 	if exports.Handler {
+		l.isHandler = true
 		toplevel.NoteHandler(ctx, s.Capabilities.Namespace)
 	}
 	if s.State != Pooled {
@@ -236,12 +237,13 @@ func (s *Spec) script() guest.Script {
 
 // single is a script without loadAll.
 type single struct {
-	spec   Spec
-	gate   *gate
-	pool   *pool
-	bodies *bodyLimiter
-	tally  tally.Tally
-	reruns reruns
+	spec      Spec
+	gate      *gate
+	pool      *pool
+	bodies    *bodyLimiter
+	tally     tally.Tally
+	isHandler bool // the script has a fetch handler; set by Open
+	reruns    reruns
 	// extended limits the warnings that a call got more time.
 	extended notice.Notice
 	// attemptBegan lets tests choose when the time is up. It may be nil.
@@ -256,6 +258,10 @@ var _ loader.BatchLoader = (*batch)(nil)
 
 // Load calls the script's load.
 func (l *single) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
+	if l.isHandler && caller.HasDecodedDelimiter(ctx, req.Key) {
+		return loader.Result{}, caller.OwnFailure(&loader.Error{Kind: loader.BadKey,
+			Message: "a route with a key cannot pass %2F, %3F or %25 to a fetch handler; use a route without a key"})
+	}
 	out, err := l.run(ctx, guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}, Headers: caller.Headers(ctx)})
 	if err != nil {
 		return loader.Result{}, err

@@ -15,6 +15,7 @@ type call struct {
 	*hostcall.Call
 	spec   *Spec
 	memory *memory // of the instance that is called
+	batch  bool    // it has several keys
 }
 
 func (l *single) begin(ctx context.Context, s *slot) *call {

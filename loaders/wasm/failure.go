@@ -20,7 +20,7 @@ func (c *call) failure(err error) error {
 	}
 	e := c.guestFailure(err)
 	if e.Kind == loader.Failed {
-		c.Explain(e)
+		c.Explain(e, c.batch)
 	}
 	return e
 }

@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/loaders/wasm/gate"
+	"github.com/cocache/cocache/sdk/abi"
 )
 
 func TestGateVersionFollowsItsSources(t *testing.T) {
 	names, _ := filepath.Glob("gate/*.go") // the pattern is valid
 	sum := sha256.New()
+	sum.Write([]byte(abi.Marker + abi.Load + abi.Initialize)) // which the gate looks for
 	for _, name := range names {
 		source, err := os.ReadFile(name)
 		if err != nil {

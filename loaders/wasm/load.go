@@ -109,6 +109,7 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	// The guest's time starts when it has an instance: waiting is bounded by
 	// the caller's context alone.
 	c := l.begin(ctx, slot)
+	c.batch = len(reqs) > 1
 	c.SetTask(task)
 	defer c.End()
 	if err := l.start(c, slot); err != nil {
@@ -129,7 +130,9 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	case !slot.inst.ready(l.spec.Isolation):
 		slot.retire()
 	}
-	c.Explain(reported...)
+	for _, e := range reported {
+		c.Explain(e, c.batch)
+	}
 	return out, full, nil
 }
 

@@ -99,21 +99,25 @@ func TestEnginesNameTheSameCause(t *testing.T) {
 	})
 }
 
-func TestEachKeyOfABatchGetsItsOwnCause(t *testing.T) {
+func TestNoKeyOfABatchGetsAnothersCause(t *testing.T) {
 	table, granted := mistakes(t)
+	secret, origin := table[0], table[1] // the SDKs have the same words for both
 	l := mustOpen(t, Spec{Module: built(t, "rust"), Capabilities: granted}).(loader.BatchLoader)
-	out, err := l.LoadAll(t.Context(), []loader.Request{{Key: table[0].key}, {Key: "echo/a"}, {Key: table[1].key}})
-	if err != nil || out[1].Err != nil {
-		t.Fatal(out, err)
-	}
-	for i, m := range table[:2] {
-		if err := out[2*i].Err; err == nil || !strings.Contains(err.Error(), m.cause) {
-			t.Errorf("%s: %v", m.name, err)
+	errorsOf := func(a, b string) (string, string) {
+		out, err := l.LoadAll(t.Context(), []loader.Request{{Key: a}, {Key: b}})
+		if err != nil {
+			t.Fatal(err)
 		}
+		return out[0].Err.Error(), out[1].Err.Error()
 	}
-	out, err = l.LoadAll(t.Context(), []loader.Request{{Key: "error"}, {Key: table[0].key}})
-	if err != nil || strings.Contains(out[0].Err.Error(), "secret") {
-		t.Errorf("a key got the cause of another: %v, %v", out, err)
+	if a, b := errorsOf("error", secret.key); strings.Contains(a, secret.cause) || !strings.Contains(b, secret.cause) {
+		t.Errorf("beside an error of the module's own: %q, %q", a, b)
+	}
+	if a, b := errorsOf(secret.key, secret.key+"&other"); !strings.Contains(a, secret.cause) || a != b {
+		t.Errorf("with one cause: %q, %q", a, b)
+	}
+	if a, b := errorsOf(secret.key, origin.key); strings.Contains(a, origin.cause) || strings.Contains(b, secret.cause) {
+		t.Errorf("with two causes: %q, %q", a, b)
 	}
 }
 

@@ -72,6 +72,7 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 				r.basis = res.basis
 				res.Err = r.markForwardTimeout(res.Err)
 				r.answer(items, res.Item)
+				r.replacePersonal(ctx, parent, &items[r.index])
 				break
 			}
 			if r.latest { // any flight that started after the caller arrived is recent enough (I17)

@@ -17,7 +17,8 @@
 #include <stdint.h>
 
 #if defined(__wasi__) && __STDC_HOSTED__
-#define COCACHE_USES_MALLOC
+#define COCACHE_HAS_LIBC
+#include <stdio.h>
 #include <stdlib.h>
 #endif
 
@@ -177,7 +178,7 @@ void cocache_handle(const cocache_request *request, cocache_answer *answer);
 
 /* cocache_new allocates len bytes that are valid until the call ends, or returns NULL.
  * cocache_release frees what the previous call allocated, but not what constructors did. */
-#ifdef COCACHE_USES_MALLOC
+#ifdef COCACHE_HAS_LIBC
 /* The C library owns the heap. Each block starts with a pointer to the previous one. */
 static void *cocache_blocks;
 static int cocache_started;
@@ -224,7 +225,7 @@ static inline int cocache_room(cocache_buffer *b, uint64_t more) {
   uint64_t need = b->len + more;
   if (need <= b->cap) return 1;
   if (need > 0x7FFFFFFF) return 0;
-#ifndef COCACHE_USES_MALLOC
+#ifndef COCACHE_HAS_LIBC
   if (b->ptr && b->ptr + b->cap == cocache_top) { /* the most recent allocation grows in place */
     uint32_t step = (uint32_t)(need - b->cap + 7) & ~7u;
     if (!cocache_new(step)) return 0;
@@ -503,6 +504,9 @@ static inline uint64_t cocache_answer_all(const uint8_t *frame) {
     r.key = cocache_slice(record + COCACHE_REQUEST_RECORD, cocache_get32(record + 4));
     r.previous_version = cocache_get64(record + 8);
     cocache_handle(&r, &a);
+#ifdef COCACHE_HAS_LIBC
+    fflush(stdout); /* or an unfinished line would be logged for the next key */
+#endif
     if (!cocache_append(&out, &a)) return 0;
     record += 4 + cocache_get32(record);
   }

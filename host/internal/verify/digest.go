@@ -38,6 +38,9 @@ func digestOf(codec policy.Codec, found cache.Lookup) digest {
 
 // SameValue reports whether two values are equal, apart from the order of their objects' members.
 func SameValue(codec policy.Codec, a, b string) bool {
+	if codec == policy.JSON && (!json.Valid([]byte(a)) || !json.Valid([]byte(b))) {
+		codec = policy.Raw
+	}
 	return digestOf(codec, cache.Lookup{Value: a}) == digestOf(codec, cache.Lookup{Value: b})
 }
 

@@ -22,6 +22,8 @@ type Response struct {
 	Status int
 	Header http.Header
 	Body   []byte
+	// Flags are those of httpvalue.Meta.
+	Flags uint16
 }
 
 // Parse reads the body of a Wasm answer with the status abi.StatusResponse. The response's Body
@@ -54,7 +56,7 @@ func (r Response) Result(options loader.Result, maxOutput int64) (loader.Result,
 	if maxOutput == 0 {
 		maxOutput = math.MaxInt64
 	}
-	meta := httpvalue.Meta{Status: r.Status, Received: time.Now()}
+	meta := httpvalue.Meta{Status: r.Status, Received: time.Now(), Flags: r.Flags}
 	if seconds, err := strconv.ParseUint(r.Header.Get("Age"), 10, 31); err == nil {
 		meta.InitialAge = time.Duration(seconds) * time.Second
 	}

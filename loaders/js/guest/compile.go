@@ -181,7 +181,7 @@ func lower(name, source string, language api.Loader, module bool) (string, []byt
 	options := api.TransformOptions{
 		Loader: language, Sourcefile: name, Format: api.FormatCommonJS, Platform: api.PlatformNeutral, Target: api.ES2017,
 		// A lowered pattern would be compiled each time it is evaluated.
-		Supported:   map[string]bool{"bigint": true, "regexp-unicode-property-escapes": true},
+		Supported:   map[string]bool{"bigint": true, "regexp-unicode-property-escapes": true, "dynamic-import": false},
 		TreeShaking: api.TreeShakingFalse, LegalComments: api.LegalCommentsNone, Charset: api.CharsetUTF8,
 		LogLevel: api.LogLevelSilent, Banner: banner, Footer: tail, TsconfigRaw: "{}",
 		Sourcemap: api.SourceMapExternal, SourcesContent: api.SourcesContentExclude,
@@ -193,7 +193,7 @@ func lower(name, source string, language api.Loader, module bool) (string, []byt
 	if len(r.Errors) > 0 {
 		return "", nil, syntaxError(name, r.Errors[0])
 	}
-	return addAsyncPrototypes(fixAsyncGenerators(withoutHelpers(string(r.Code)))), r.Map, nil
+	return addAsyncPrototypes(fixAsyncGenerators(rejectDynamicImports(withoutHelpers(string(r.Code))))), r.Map, nil
 }
 
 func syntaxError(name string, m api.Message) error {

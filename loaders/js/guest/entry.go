@@ -21,7 +21,8 @@ type entry struct {
 }
 
 // enter runs the top level and finds load: in the default export, as it, among
-// the exports, or as a plain function, in this order. The last resort is a fetch handler.
+// the exports, or as a plain function, in this order. A fetch handler comes before the plain
+// function, which is then only a helper.
 func (r *run) enter() (e entry, err error) {
 	if r.module == nil { // with pooled state, an earlier call may still be awaiting the top level
 		if err := r.startTopLevel(); err != nil {
@@ -99,6 +100,12 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 		}
 		e.load, _ = goja.AssertFunction(def)
 	}
+	if own, ok := exports.Get(plainMember).(*goja.Object); ok {
+		locals = own
+	}
+	if e.load == nil && method(exports, "load") == nil && method(def, "fetch") != nil {
+		return handlerEntry(def), nil
+	}
 	for _, o := range []*goja.Object{exports, locals} {
 		if e.load == nil {
 			e.load = method(o, "load")
@@ -107,13 +114,11 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 			e.loadAll = method(o, "loadAll")
 		}
 	}
-	switch {
-	case e.load != nil:
-		return e, nil
-	case method(def, "fetch") != nil:
-		return handlerEntry(def), nil
+	if e.load == nil {
+		return e, loader.Failf("the script has no load function; write: export default { load(key, ctx) { … } }, " +
+			"or export default { fetch(request, env) { … } }")
 	}
-	return e, loader.Failf("the script has no load function; write: export default { load(key, ctx) { … } }, or export default { fetch(request, env) { … } }")
+	return e, nil
 }
 
 func method(o *goja.Object, name string) goja.Callable {

@@ -14,6 +14,7 @@ import (
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/cocache/cocache/loaders/js/encode"
 	"github.com/cocache/cocache/loaders/js/web"
@@ -136,7 +137,7 @@ func (r *run) defineMember(o *goja.Object, name string, v any) {
 }
 
 // applyProxyRules completes the options from the response's headers. A TTL of the script's own overrides them.
-func applyProxyRules(response httpresult.Response, options loader.Result) loader.Result {
+func applyProxyRules(response *httpresult.Response, options loader.Result) loader.Result {
 	httploader.RelativizeLocation(response.Header, handlerOrigin)
 	caching := httploader.CachingOf(response.Status, response.Header)
 	options.Tags = slices.Compact(slices.Sorted(slices.Values(slices.Concat(options.Tags, caching.Tags))))
@@ -146,6 +147,7 @@ func applyProxyRules(response httpresult.Response, options loader.Result) loader
 		options.TTL = caching.TTL
 	default:
 		options.NoStore = true
+		response.Flags = httpvalue.FlagPersonal
 	}
 	return options
 }

@@ -40,6 +40,15 @@ func withoutHelpers(code string) string {
 	return code
 }
 
+// dynamicImport matches the start of what esbuild makes of an import() whose argument is computed.
+var dynamicImport = regexp.MustCompile(`(Promise\.resolve\(\)\.then\(\(\) => __toESM\d*\()(__)?require\d*\(`)
+
+// rejectDynamicImports makes such an import fail when it runs. Libraries use them to probe for a runtime's own modules.
+func rejectDynamicImports(code string) string {
+	return dynamicImport.ReplaceAllString(code,
+		`$1((name) => { throw new TypeError("import " + name + ": a loader is one file, and a computed import() cannot be bundled"); })(`)
+}
+
 // resumeAfterAwait matches the place where esbuild's async generator helper continues
 // after an await. The helper's variables get a number if the script uses their names.
 var resumeAfterAwait = regexp.MustCompile(` === "return" (\? k\d* : "next", (v\d*\[1\]) \? \{ done: )`)

@@ -24,7 +24,7 @@ func (r *run) respond(response goja.Value, options loader.Result, ofHandler bool
 		return loader.Outcome{Err: loader.Failf("the body of the returned Response cannot be read")}
 	}
 	if ofHandler {
-		options = applyProxyRules(returned.Response, options)
+		options = applyProxyRules(&returned.Response, options)
 	}
 	result, err := returned.Response.Result(options, r.script.MaxOutput)
 	if err == nil && returned.Held != nil {

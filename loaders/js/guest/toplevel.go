@@ -3,6 +3,7 @@ package guest
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/evanw/esbuild/pkg/api"
@@ -11,6 +12,9 @@ import (
 // exportList matches the statement in which esbuild collects a module's exports.
 // It is the last one, with one export per line.
 var exportList = regexp.MustCompile(`\nexport \{\n((?:  .+\n)+)\};\n$`)
+
+// plainMember has the plain functions of a module with top-level await, among its exports.
+const plainMember = "cocache:plain"
 
 func usesTopLevelAwait(errors []api.Message) bool {
 	return slices.ContainsFunc(errors, func(m api.Message) bool { return strings.HasPrefix(m.Text, "Top-level await") })
@@ -25,7 +29,7 @@ func transformAsync(source string, options api.TransformOptions) api.TransformRe
 	// The inner function lets the module declare its own "exports" or "module".
 	options.Banner = `(async function (exports, module) {"use strict"; module.exports = await (async () => {`
 	result := api.Transform(source, options)
-	code, members := string(result.Code), []string{plainFunctions}
+	code, members := string(result.Code), []string{strconv.Quote(plainMember) + ": {" + plainFunctions + "}"}
 	if m := exportList.FindStringSubmatch(code); m != nil {
 		code = strings.TrimSuffix(code, m[0])
 		for line := range strings.Lines(m[1]) {

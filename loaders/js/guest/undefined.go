@@ -21,7 +21,7 @@ import (
 var alternatives = map[string]string{
 	"require":        `; bundle imports with "cocache-run loader build"`,
 	"process":        "; read configuration from ctx.settings",
-	"Buffer":         `; use Uint8Array, TextEncoder or btoa, or import it from "node:buffer"`,
+	"Buffer":         `; use Uint8Array, TextEncoder or btoa, or set globalThis.Buffer to that of "node:buffer" in the first module that you import`,
 	"XMLHttpRequest": "; use fetch",
 	"setImmediate":   "; use setTimeout",
 	"global":         "; use globalThis",

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -87,21 +88,28 @@ func refusalNumber(err error) int32 {
 	return abi.ErrFailed
 }
 
-// Explain adds causes to the failures of a call, which are in the order of its keys. If several keys
-// have failed, it does so only if each can be paired with one failed host function.
-func (c *Call) Explain(failures ...*loader.Error) {
+// Explain adds the cause to the failure of a key. In a batch, the host cannot tell for which key a
+// function was called, and readers must not learn about each other's. There it only replaces the SDK's
+// words, and only if they can mean one cause.
+func (c *Call) Explain(e *loader.Error, batch bool) {
+	if goDialError.MatchString(e.Message) {
+		e.Message = loader.Clean(e.Message + " (" + GoHTTPAdvice + ")")
+		return
+	}
 	causes := c.refusals
-	if len(failures) == 1 && len(causes) > 1 {
-		causes = causes[len(causes)-1:]
+	if batch {
+		causes = slices.DeleteFunc(slices.Clone(causes), func(r refusal) bool { _, ok := r.cutFrom(e.Message); return !ok })
+		causes = slices.CompactFunc(causes, func(a, b refusal) bool { return a.err.Error() == b.err.Error() })
 	}
-	for i, e := range failures {
-		switch {
-		case goDialError.MatchString(e.Message):
-			e.Message = loader.Clean(e.Message + " (" + GoHTTPAdvice + ")")
-		case len(causes) == len(failures):
-			causes[i].explain(e)
-		}
+	if len(causes) == 1 || len(causes) > 1 && !batch {
+		causes[len(causes)-1].explain(e)
 	}
+}
+
+// cutFrom returns what precedes the SDK's words for r, if a message ends with them.
+func (r refusal) cutFrom(message string) (prefix string, ok bool) {
+	prefix, ok = strings.CutSuffix(message, sdkTexts[refusalNumber(r.err)])
+	return prefix, ok && (prefix == "" || strings.HasSuffix(prefix, ": "))
 }
 
 // explain replaces the SDK's words if the guest has passed them on. The failure is then the one that
@@ -111,9 +119,9 @@ func (r refusal) explain(e *loader.Error) {
 	if own, ok := errors.AsType[*loader.Error](r.err); ok && (r.operation == "fetch" || own.Kind == loader.Retry) {
 		cause = *own // the limits of another namespace are not this one's
 	}
-	prefix, passedOn := strings.CutSuffix(e.Message, sdkTexts[refusalNumber(r.err)])
+	prefix, passedOn := r.cutFrom(e.Message)
 	switch {
-	case !passedOn || prefix != "" && !strings.HasSuffix(prefix, ": "):
+	case !passedOn:
 		e.Message = loader.Clean(e.Message + " (after " + r.operation + " failed: " + r.err.Error() + ")")
 	case e.Kind == loader.Failed:
 		cause.Message = loader.Clean(prefix + cause.Message)

@@ -46,6 +46,12 @@ type Job struct {
 	CacheDir   string // receives the machine code of a module; may be empty
 }
 
+// request is what the child reads.
+type request struct {
+	Job
+	Memory int64 // Limits.Memory
+}
+
 // Limits bound the child process.
 type Limits struct {
 	Timeout time.Duration
@@ -57,7 +63,7 @@ type Limits struct {
 type LimitError struct{ Setting, Value string }
 
 func (e *LimitError) Error() string {
-	return fmt.Sprintf("compiling the loader exceeded %s = %s", e.Setting, e.Value)
+	return fmt.Sprintf("compiling the loader exceeded %s = %s, which only the operator can raise", e.Setting, e.Value)
 }
 
 // verdict is the child's answer. Both fields are empty if the code compiled.
@@ -99,7 +105,7 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 			cancel(outOfMemory)
 		}
 	})
-	_ = gob.NewEncoder(stdin).Encode(job) // if the child is gone, Wait says why
+	_ = gob.NewEncoder(stdin).Encode(request{job, limits.Memory}) // if the child is gone, Wait says why
 	err = cmd.Wait()
 	watched.Close(cmd.ProcessState)
 	close(exited)
@@ -130,10 +136,11 @@ func Requested() bool { return os.Getenv(modeVariable) != "" }
 func Serve(in io.Reader, out io.Writer) error {
 	debug.SetTraceback("none")
 	signal.Ignore(syscall.SIGTERM, os.Interrupt) // the service ends this process when it has drained
-	var job Job
+	var job request
 	if err := gob.NewDecoder(in).Decode(&job); err != nil {
 		return fmt.Errorf("read the compiler's input: %w", err)
 	}
+	debug.SetMemoryLimit(job.Memory - job.Memory/4) // garbage must not count toward the limit
 	var err error
 	if job.Wasm {
 		err = wasm.Precompile(context.Background(), wasm.Spec{Name: job.Name, Module: job.Code, ABI: wasm.ABI(job.ABI), Entry: job.Entry,

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strconv"
 	"strings"
 	"time"
@@ -132,6 +133,12 @@ func (a Answer) String() string {
 		words = append(words, "not cached")
 	}
 	return strings.Join(words, ", ")
+}
+
+// Line is one that a loader logged, or its engine about it.
+type Line struct {
+	Level slog.Level `json:"level"`
+	Text  string     `json:"text"`
 }
 
 func (l Line) String() string { return strings.ToLower(l.Level.String()) + ": " + l.Text }

@@ -6,7 +6,6 @@ package trial
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"slices"
 	"unicode/utf8"
@@ -37,12 +36,6 @@ type Outcome struct {
 	Size int `json:"bytes,omitempty"`
 }
 
-// Line is one that a loader logged, or its engine about it.
-type Line struct {
-	Level slog.Level `json:"level"`
-	Text  string     `json:"text"`
-}
-
 // Report collects the results of one request. It is not safe for concurrent use.
 type Report struct {
 	Results  []Result
@@ -70,12 +63,15 @@ func From(ctx context.Context) *Report {
 	return &Report{}
 }
 
-// Try loads a key, and fails unless the cache would accept the result. log returns the lines that
+// Try loads a key, and fails if a read would count as failed. log returns the lines that
 // candidate has logged since it was last called.
 func (r *Report) Try(ctx context.Context, p policy.Policy, candidate loader.Loader, key string, log func() []Line) error {
 	loaded, err := load(ctx, p, candidate, key)
 	answer := answerUnder(p, key, loaded, err)
 	result := Result{Outcome: r.shown(answer), Log: log()}
+	if answer.HTTP != nil && answer.HTTP.Status >= 500 { // frameworks turn an exception into such a response
+		err = loader.Failf("the response has status %d", answer.HTTP.Status)
+	}
 	if err == nil && r.Live != nil {
 		loaded, err := load(ctx, p, r.Live, key)
 		live := answerUnder(p, key, loaded, err)

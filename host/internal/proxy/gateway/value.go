@@ -1,14 +1,19 @@
 package gateway
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/internal/proxy/respond"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -18,6 +23,9 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 	reader, refused := x.reader(key)
 	if refused != nil {
 		return refused
+	}
+	if path, _, _ := strings.Cut(x.routedTarget(), "?"); x.route.Key != "" && encodedDelimiter.MatchString(path) {
+		reader = decodedReader{reader}
 	}
 	var found cache.Lookup
 	if err := x.Lookup(reader, key, x.want, &found); err != nil {
@@ -37,6 +45,15 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 	}
 	plan.Write(x)
 	return nil
+}
+
+var encodedDelimiter = regexp.MustCompile(`(?i)%(2f|3f|25)`)
+
+// decodedReader tells the loader that the key has a decoded delimiter.
+type decodedReader struct{ from request.Reader }
+
+func (r decodedReader) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
+	return r.from.Read(caller.WithDecodedDelimiter(ctx, key), key, want)
 }
 
 // serveSet answers with a set's members as a sorted JSON array. An absent set has none.

@@ -5,7 +5,7 @@ static volatile int runs;
 static char *table;
 
 __attribute__((constructor)) static void build_table(void) {
-#ifdef COCACHE_USES_MALLOC
+#ifdef COCACHE_HAS_LIBC
   table = (char *)malloc(10);
 #else
   table = (char *)cocache_new(10);

@@ -1,9 +1,10 @@
 import { Hono } from "hono"
 import { setCookie } from "hono/cookie"
 import { etag } from "hono/etag"
+import { logger } from "hono/logger"
 import { secureHeaders } from "hono/secure-headers"
 
-const app = new Hono().use(etag(), secureHeaders())
+const app = new Hono().use(logger(), etag(), secureHeaders())
 
 app.get("/users/:id", (c) => {
   c.executionCtx.waitUntil(Promise.resolve())
