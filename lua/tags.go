@@ -8,6 +8,8 @@ var (
 	Witness string
 	//go:embed tag.lua
 	Tag string
+	//go:embed tag-expiry.lua
+	TagExpiry string
 	//go:embed journal.lua
 	Journal string
 	//go:embed retain.lua

@@ -7,7 +7,12 @@ import (
 	"context"
 	"hash/maphash"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
+
+	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/runtime/internal/script"
 )
 
 const (
@@ -15,6 +20,10 @@ const (
 	maxExaminedTags = 1 << 20
 	// entriesPerRemoval is the most entries that are read for each one that the scan has removed.
 	entriesPerRemoval = 4
+	// markedTagTTL is shorter than tagMargin, so each use of a tag removes the mark.
+	markedTagTTL = tagMargin / 2
+	// fillTime lets an entry arrive whose tag was used just before the mark.
+	fillTime = 200 * time.Millisecond
 )
 
 // census is what a scan has seen of one namespace.
@@ -42,7 +51,7 @@ func (sc *scan) count(prefix string, rests []string, entries map[string][]string
 	}
 }
 
-// freeUnusedTags takes a second scan, for the namespaces that have tags and have lost a large part of their entries.
+// freeUnusedTags takes further scans, for the namespaces that have tags and have lost a large part of their entries.
 func (sc *scan) freeUnusedTags(ctx context.Context) error {
 	var names []string
 	for name, found := range sc.found {
@@ -54,19 +63,75 @@ func (sc *scan) freeUnusedTags(ctx context.Context) error {
 }
 
 // FreeUnusedTags scans Redis, and deletes the tags of those namespaces that none of their entries names.
-// An entry that is stored meanwhile may become obsolete.
 func (c *Client) FreeUnusedTags(ctx context.Context, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
+	tags, isUsed, err := c.scanTags(ctx, names)
+	if err != nil {
+		return err
+	}
+	if tags = slices.DeleteFunc(tags, isUsed); len(tags) == 0 {
+		return nil
+	}
+	return c.Namespace(names[0], c.sweeper.node).freeTags(ctx, tags, func() (func(string) bool, error) {
+		wait.Sleep(ctx, fillTime)
+		_, isUsed, err := c.scanTags(ctx, names)
+		return isUsed, err
+	})
+}
+
+// freeTags deletes tags of any namespace that were unused in one scan. An entry may have been stored behind
+// that scan's cursor: scanAgain finds it if that was before the mark, and otherwise it has removed the mark.
+func (n *Namespace) freeTags(ctx context.Context, keys []string, scanAgain func() (isUsed func(key string) bool, _ error)) error {
+	marked := markedTagTTL.Milliseconds()
+	before, err := n.changeTagExpiry(ctx, keys, func(int) (string, int64) { return "mark", marked })
+	if err != nil {
+		return err
+	}
+	isUsed, err := scanAgain()
+	if err != nil {
+		return err
+	}
+	_, err = n.changeTagExpiry(ctx, keys, func(i int) (string, int64) {
+		if isUsed(keys[i]) {
+			return "restore", before[i]
+		}
+		return "free", marked
+	})
+	return err
+}
+
+// changeTagExpiry runs tag-expiry.lua on keys that lack the client's prefix, and returns their previous lifetimes.
+func (n *Namespace) changeTagExpiry(ctx context.Context, keys []string, step func(i int) (op string, ms int64)) (left []int64, _ error) {
+	for batch := range slices.Chunk(keys, keysPerTrip) {
+		calls := make([]script.Call, len(batch))
+		for i, key := range batch {
+			op, ms := step(len(left) + i)
+			calls[i] = script.TagExpiry.Call([]string{n.client.opts.KeyPrefix + "{}" + key}, op, strconv.FormatInt(ms, 10))
+		}
+		for r, err := range n.each(ctx, calls) {
+			if err != nil {
+				return nil, err
+			}
+			left = append(left, r.Int(0))
+			if err := r.Err(); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return left, nil
+}
+
+// scanTags returns the keys of the namespaces' tags, and a function that reports whether an entry names one.
+func (c *Client) scanTags(ctx context.Context, names []string) (tags []string, isUsed func(key string) bool, err error) {
 	namespaces := map[string]*Namespace{}
 	for _, name := range names {
 		namespaces[name] = c.Namespace(name, c.sweeper.node)
 	}
-	var tags []string // their keys
 	seed, used := maphash.MakeSeed(), map[uint64]bool{}
 	prefix := commonPrefix(names)
-	err := c.scanner.Scan(ctx, c.opts.KeyPrefix+"{}"+prefix, func(rests []string) error {
+	err = c.scanner.Scan(ctx, c.opts.KeyPrefix+"{}"+prefix, func(rests []string) error {
 		for _, rest := range rests {
 			if name, _, ok := cutTag(prefix + rest); ok && namespaces[name] != nil && len(tags) < maxExaminedTags {
 				tags = append(tags, prefix+rest)
@@ -90,9 +155,5 @@ func (c *Client) FreeUnusedTags(ctx context.Context, names []string) error {
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	unused := slices.DeleteFunc(tags, func(key string) bool { return used[maphash.String(seed, key)] })
-	return c.deleteKeys(ctx, unused, func(string) {})
+	return tags, func(key string) bool { return used[maphash.String(seed, key)] }, err
 }

@@ -111,6 +111,9 @@ var (
 	Tag = New("tag", lua.Tag,
 		[]string{"not-after", "id", "keep"},
 		Replies{TagLate: now, TagValue: {"now", "id"}})
+	TagExpiry = New("tag-expiry", lua.TagExpiry,
+		[]string{"not-after", "op", "ttl"},
+		Replies{TagLate: now, TagValue: {"now", "left"}})
 	Retain = New("retain", lua.Retain,
 		[]string{"not-after", "kind", "keep"},
 		Replies{TagLate: now, TagDone: now, TagMiss: now})
