@@ -2,6 +2,8 @@ package author
 
 import (
 	"context"
+	"encoding/base64"
+	"encoding/json"
 	"log/slog"
 	"time"
 
@@ -19,17 +21,48 @@ type Call struct {
 	Log []Line `json:"log,omitempty"`
 }
 
-type (
-	// Answer is what became of a key.
-	Answer = outcomes.Answer
-	// HTTPHead is the status and headers that are cached with a response's body.
-	HTTPHead = outcomes.HTTPHead
-	// Bytes are a key or a value. In JSON they are a text or, when they are not
-	// UTF-8, {"b64": "…"}, as over HTTP.
-	Bytes = outcomes.Bytes
-	// Line is one that a loader logged, or its engine about it.
-	Line = outcomes.Line
-)
+// Answer is what became of a key.
+type Answer struct {
+	Key Bytes `json:"key"`
+	// Status is "value" or "absent", or how the load failed.
+	Status      string    `json:"status"`
+	Value       *Bytes    `json:"value,omitempty"`
+	TTL         string    `json:"ttl,omitempty"`     // empty: the namespace's
+	Version     string    `json:"version,omitempty"` // digits; empty: none
+	Tags        *[]Bytes  `json:"tags,omitempty"`    // a pointer keeps Answer comparable
+	ContentType string    `json:"contentType,omitempty"`
+	HTTP        *HTTPHead `json:"http,omitempty"` // of a response, whose body is Value
+	NoStore     bool      `json:"noStore,omitempty"`
+	Error       string    `json:"error,omitempty"`
+	RetryAfter  string    `json:"retryAfter,omitempty"`
+	Code        string    `json:"code,omitempty"` // the loader's own word for its error
+	// Stack has the error's frames, followed by its properties and causes, one per line.
+	Stack string `json:"stack,omitempty"`
+}
+
+// HTTPHead is the status and headers that are cached with a response's body.
+type HTTPHead struct {
+	Status  int                 `json:"status"`
+	Headers map[string][]string `json:"headers"`
+}
+
+// Bytes are a key or a value. In JSON they are a text or, when they are not
+// UTF-8, {"b64": "…"}, as over HTTP.
+type Bytes string
+
+// MarshalJSON implements json.Marshaler.
+func (b Bytes) MarshalJSON() ([]byte, error) { return outcomes.Bytes(b).MarshalJSON() }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (b *Bytes) UnmarshalJSON(data []byte) error {
+	var binary struct{ B64 string }
+	if json.Unmarshal(data, &binary) != nil {
+		return json.Unmarshal(data, (*string)(b))
+	}
+	decoded, err := base64.RawURLEncoding.DecodeString(binary.B64)
+	*b = Bytes(decoded)
+	return err
+}
 
 // Call loads each key in a call of its own or, in a batch, all in one. Its error
 // says why there was no call; how a load failed is in its Answer.
@@ -83,7 +116,7 @@ func measured(ctx context.Context, log *lines, keys []string, load func(context.
 	out := load(ctx)
 	c.Took, c.Cost, c.Log = time.Since(began), usage.Cost(), log.take()
 	for i, key := range keys {
-		c.Answers = append(c.Answers, outcomes.AnswerOf(key, out[i].Result, out[i].Err))
+		c.Answers = append(c.Answers, answerOf(key, out[i].Result, out[i].Err))
 	}
 	return c
 }
@@ -98,4 +131,19 @@ func WithoutValue(calls []Call) (n int) {
 		}
 	}
 	return n
+}
+
+func answerOf(key string, r loader.Result, err error) Answer {
+	o := outcomes.AnswerOf(key, r, err)
+	a := Answer{
+		Key: Bytes(o.Key), Status: o.Status, Value: (*Bytes)(o.Value), TTL: o.TTL, Version: o.Version, ContentType: o.ContentType,
+		HTTP: (*HTTPHead)(o.HTTP), NoStore: o.NoStore, Error: o.Error, RetryAfter: o.RetryAfter, Code: o.Code, Stack: o.Stack,
+	}
+	if o.Tags != nil {
+		a.Tags = new([]Bytes)
+		for _, tag := range *o.Tags {
+			*a.Tags = append(*a.Tags, Bytes(tag))
+		}
+	}
+	return a
 }

@@ -8,6 +8,12 @@ import (
 	"sync"
 )
 
+// Line is one that a loader logged, or its engine about it.
+type Line struct {
+	Level slog.Level `json:"level"`
+	Text  string     `json:"text"`
+}
+
 // lines is a log that is read between calls. Engines bound what a call logs.
 type lines struct {
 	mu   sync.Mutex
@@ -47,7 +53,7 @@ func lineOf(r slog.Record) Line {
 		words = append(words, a.String())
 		return true
 	})
-	return Line{Level: r.Level, Text: strings.Join(words, " ")}
+	return Line{r.Level, strings.Join(words, " ")}
 }
 
 func (l *lines) WithAttrs([]slog.Attr) slog.Handler { return l }

@@ -4,10 +4,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"strconv"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -16,7 +14,7 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 )
 
-// Answer is what became of a key.
+// Answer is what became of a key. host/author has a public copy, which reads its JSON.
 type Answer struct {
 	Key Bytes `json:"key"`
 	// Status is "value" or "absent", or how the load failed.
@@ -51,17 +49,6 @@ func (b Bytes) MarshalJSON() ([]byte, error) {
 		return json.Marshal(string(b))
 	}
 	return json.Marshal(map[string]string{"b64": base64.RawURLEncoding.EncodeToString([]byte(b))})
-}
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (b *Bytes) UnmarshalJSON(data []byte) error {
-	var binary struct{ B64 string }
-	if json.Unmarshal(data, &binary) != nil {
-		return json.Unmarshal(data, (*string)(b))
-	}
-	decoded, err := base64.RawURLEncoding.DecodeString(binary.B64)
-	*b = Bytes(decoded)
-	return err
 }
 
 // AnswerOf describes the outcome of a load whose result the cache has checked.
@@ -107,38 +94,8 @@ func lifetime(d time.Duration) string {
 	return policy.Text(d)
 }
 
-// String says what became of a key, all but its value.
-func (a Answer) String() string {
-	words := []string{fmt.Sprintf("%q: %s", string(a.Key), a.Status)}
-	if a.Error != "" {
-		words[0] = fmt.Sprintf("%q: %s", string(a.Key), a.Error)
-	}
-	if a.HTTP != nil {
-		words = append(words, fmt.Sprintf("HTTP status %d", a.HTTP.Status))
-	}
-	for _, w := range []struct{ name, text string }{
-		{"ttl", a.TTL}, {"version", a.Version}, {"content type", a.ContentType}, {"code", a.Code}, {"retry after", a.RetryAfter},
-	} {
-		if w.text != "" {
-			words = append(words, w.name+" "+w.text)
-		}
-	}
-	if a.Tags != nil {
-		words = append(words, fmt.Sprintf("tags %q", *a.Tags))
-	}
-	if a.HTTP != nil && len(a.HTTP.Headers) > 0 {
-		words = append(words, fmt.Sprintf("headers %s", strings.TrimPrefix(fmt.Sprintf("%q", a.HTTP.Headers), "map")))
-	}
-	if a.NoStore {
-		words = append(words, "not cached")
-	}
-	return strings.Join(words, ", ")
-}
-
 // Line is one that a loader logged, or its engine about it.
 type Line struct {
 	Level slog.Level `json:"level"`
 	Text  string     `json:"text"`
 }
-
-func (l Line) String() string { return strings.ToLower(l.Level.String()) + ": " + l.Text }
