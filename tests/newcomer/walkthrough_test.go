@@ -128,7 +128,7 @@ func follow(t *testing.T, page, dir, bin string, env ...string) {
 
 // runScript returns a script's output and kills what it left running.
 func runScript(t *testing.T, script, dir, bin string, env []string) string {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // ends a hang; a page may compile Rust beside other tests
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+bin+":"+filepath.Join(dir, pagePrograms)+":"+os.Getenv("PATH"))
