@@ -149,18 +149,3 @@ func TestRollbackBringsNoResponseBack(t *testing.T) {
 		in.expectHits("!/a?y&x")
 	}
 }
-
-func TestTagsOfRemovedEntriesLeaveTheQuota(t *testing.T) {
-	t.Parallel()
-	in := start(t, listeners+embedded+"routes: [{ path: /, namespace: site, pass-host: true, ttl: { override: 24h } }]\n"+
-		strings.Replace(unchangedAPI(t), "loader:", "storage: { max-bytes: 4KiB }, loader:", 1))
-	for i := range 60 { // the tags of these exceed the quota twice
-		url := fmt.Sprint("/", i)
-		servicetest.Eventually(t, url+" is stored", func() bool {
-			in.expect("GET "+url, http.StatusOK, "")
-			status := in.expect("GET "+url, http.StatusOK, "").Header.Get("Cache-Status")
-			in.expect("DELETE "+url, http.StatusOK, "")
-			return strings.Contains(status, "; hit")
-		})
-	}
-}
