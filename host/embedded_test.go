@@ -30,10 +30,11 @@ func TestEmbeddedStoreLimit(t *testing.T) {
 }
 
 func TestEmbeddedStoreIsDeductedFromTheMemoryBudget(t *testing.T) {
-	whole := memory.LocalBudget(0)
-	for size, want := range map[int64]int64{1 << 20: whole - 1<<20, whole: whole / 4} {
+	whole := memory.NewLocal(memory.Settings{}).Budget.Limit()
+	for _, size := range []int64{1 << 20, whole} {
+		want := memory.NewLocal(memory.Settings{EmbeddedBytes: size}).Budget.Limit()
 		s := serveWithRedis(t, fmt.Sprintf("mode: embedded, embedded-max-bytes: %dB", size), itemsNamespace)
-		if got := int64(s.metric("cocache_l2_budget_bytes")); got != want {
+		if got := int64(s.metric("cocache_l2_budget_bytes")); got != want || got > whole-min(size, whole*3/4) {
 			t.Errorf("with a store of %d bytes, the budget is %d, want %d", size, got, want)
 		}
 	}

@@ -10,7 +10,6 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -47,7 +46,6 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
-	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/loaders/child"
 )
 
@@ -66,6 +64,7 @@ type Host struct {
 	deployments *deploy.Manager
 	logs        *tenantlog.Store
 	loaders     *loading.Opener
+	local       *memory.Local
 	storage     *quota.Monitor
 	usage       *usage.Ledger
 	accounts    *account.Book
@@ -142,7 +141,10 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.logs = tenantlog.NewStore(h.backend.Logs, self.Name())
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
-	h.loaders.SetBufferBudget(cmp.Or(cfg.Limits.MaxBufferBytes, memory.BufferBudgetFor(cfg.Limits.MaxValueBytes)))
+	budgets := reload.MemorySettings(cfg.Limits, h.backend)
+	h.local = memory.NewLocal(budgets)
+	h.loaders.SetBufferBudget(budgets.BufferBytes)
+	h.loaders.ShareMemoryWith(h.local)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
@@ -152,7 +154,6 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 			h.accounts.Close(c.New.ID)
 		}
 	})
-	localBudget := memshare.New(cmp.Or(cfg.Limits.MaxLocalBytes, memory.LocalBudget(h.backend.EmbeddedBytes())))
 	var definitions registry.Catalog
 	if cfg.Tenants.Enabled() {
 		definitions = h.catalog
@@ -160,8 +161,8 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.loaders.SetCPUReport(func(tenant string, cpu time.Duration) { h.accounts.Of(tenant).ChargeCPU("", cpu) })
 	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, Storage: h.storage, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
-		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: localBudget,
-		Memory:  func() memory.Usage { return memory.Measure(localBudget) },
+		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: h.local.Budget,
+		Memory:  h.local.Measure,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log})
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
@@ -175,7 +176,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Usage: h.usage, Deployments: h.deployments, Mirror: h.mirror, ChargeCPU: h.loaders.ChargeCPU, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Region: h.region, Mirror: h.mirror, Names: h.fileNames, LocalBudget: localBudget, Systemd: h.systemd, Log: log, Roster: h.roster})
+		Region: h.region, Mirror: h.mirror, Names: h.fileNames, Local: h.local, Systemd: h.systemd, Log: log, Roster: h.roster})
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
 		Replication: h.replication, Region: h.region, Mirror: h.mirror, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
 		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, Figures: m.Figures}, shared)
@@ -188,7 +189,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		m.Register(region.Metrics(h.region.Stats))
 		m.Register(mirror.Metrics(h.mirror.Followers))
 	}
-	m.Register(memory.BudgetMetrics(localBudget, h.loaders.BufferUsage))
+	m.Register(memory.BudgetMetrics(h.local.Budget, h.loaders.BufferUsage))
 	m.State(h.operator.Metrics)
 	m.Replication(h.replication.Metrics)
 	if o.LogDropped != nil {
@@ -233,7 +234,7 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.usage.Run(ctx) })
 	tasks.Go(func() { h.fileNames.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.reloader.ResizeBudgets, h.log) })
-	tasks.Go(func() { memory.Pace(ctx) })
+	tasks.Go(func() { memory.Pace(ctx, h.local.Budget.Used) })
 	tasks.Go(func() { child.BuryOrphans(ctx) })
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })
 	return func() { cancel(); tasks.Wait() }

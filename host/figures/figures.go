@@ -64,6 +64,7 @@ type L2 struct {
 	Entries   int    `json:"entries"`
 	Bytes     int64  `json:"bytes"`
 	Evictions uint64 `json:"evictions"`
+	Renewals  uint64 `json:"renewals"`
 }
 
 // Storage is a namespace's use of its storage quota. Only Refused is specific to this process.
@@ -105,7 +106,7 @@ func Of(s cache.Stats) Figures {
 		Leases: s.Leases, Fills: s.Fills, Writes: nested(s.Writes), Retries: s.Retries, Refreshes: s.Refreshes, Resets: s.Resets,
 		Invalidations: Invalidations{Sent: s.Sent, Received: s.Received, Pending: s.Pending, Dropped: s.Dropped},
 		Waiters:       s.Waiters,
-		L2:            L2{Entries: s.L2Entries, Bytes: s.L2Bytes, Evictions: s.L2Evictions},
+		L2:            L2{Entries: s.L2Entries, Bytes: s.L2Bytes, Evictions: s.L2Evictions, Renewals: s.L2Renewals},
 	}
 }
 

@@ -60,7 +60,7 @@ func (f Figures) with(g Figures, c counter, now gauge) Figures {
 			Pending: now.int(f.Invalidations.Pending, g.Invalidations.Pending), Dropped: c(f.Invalidations.Dropped, g.Invalidations.Dropped)},
 		Waiters: now.int(f.Waiters, g.Waiters),
 		L2: L2{Entries: now.int(f.L2.Entries, g.L2.Entries), Bytes: now(f.L2.Bytes, g.L2.Bytes),
-			Evictions: c(f.L2.Evictions, g.L2.Evictions)},
+			Evictions: c(f.L2.Evictions, g.L2.Evictions), Renewals: c(f.L2.Renewals, g.L2.Renewals)},
 		RateLimited: c(f.RateLimited, g.RateLimited), InflightLimited: c(f.InflightLimited, g.InflightLimited),
 		Times: Times{Reads: c.histograms(f.Times.Reads, g.Times.Reads), Loads: c.histogram(f.Times.Loads, g.Times.Loads),
 			LeaseWaits: c.histogram(f.Times.LeaseWaits, g.Times.LeaseWaits)},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
+	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -60,7 +61,7 @@ func (c *call) get() *problem.Problem {
 	}
 	want.Held = want.Held || head
 	var found cache.Lookup
-	if err := c.Lookup(c.space.Reader, c.Key, want, &found); err != nil {
+	if err := c.Lookup(c.space.Reader, respond.CompressedSource(c.space, c.Request), c.Key, want, &found); err != nil {
 		return c.readFault(err, want.Held)
 	}
 	if found.Source == cache.FromLoader { // the ID leads to the loader's log entries

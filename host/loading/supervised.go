@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"log/slog"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/sched"
@@ -25,6 +26,18 @@ func (o *Opener) SetMemoryBudget(limit int64) {
 	if o.supervisor != nil {
 		o.supervisor.Budget().SetLimit(cmp.Or(limit, memory.LoaderBudget()))
 	}
+}
+
+// ShareMemoryWith lets cached values use the loaders' memory while no script, module or plug-in is open.
+// It must precede the first use of o.
+func (o *Opener) ShareMemoryWith(cached *memory.Local) { o.cached = cached }
+
+// reserveMemory takes that memory back for a loader, until release is called.
+func (o *Opener) reserveMemory(engine config.Engine) (release func()) {
+	if engine == config.JS || engine == config.Wasm || engine == config.Process {
+		return o.cached.ReserveForLoader()
+	}
+	return func() {}
 }
 
 // SetBufferBudget limits the responses that the http loaders of a supervised opener hold in memory.

@@ -158,21 +158,3 @@ func (r Response) Header() map[string][]string {
 	}
 	return header
 }
-
-// Derived is what an instance computes from a value to send it over HTTP. It is kept with the
-// value's copy in memory, and is not changed once it is there.
-type Derived struct {
-	// ETag is a hash of the content in quotes, unless the value has an entity tag of its own.
-	ETag string
-	// Compressed reports that compression has been tried. Gzip is empty if it saved too little.
-	Compressed bool
-	Gzip       string
-}
-
-// Size returns the bytes of d's strings. d may be nil.
-func (d *Derived) Size() int {
-	if d == nil {
-		return 0
-	}
-	return len(d.ETag) + len(d.Gzip)
-}

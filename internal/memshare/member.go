@@ -71,17 +71,3 @@ func (m *Member) MakeRoom(bytes int64) {
 		b.reclaim(2 * bytes) // more than was added, so that any excess disappears
 	}
 }
-
-// MayGrow reports whether a cache that was shrunk may return to its own capacity. It may if the
-// budget has room, or if a larger cache would shrink in its place.
-func (m *Member) MayGrow() bool {
-	b := m.budget.Load()
-	margin := 2 * b.step()
-	if b.Used()+margin <= b.Limit() {
-		return true
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	t := b.byName[m.tenant]
-	return t == nil || t.size+margin < b.tenants[0].size || m.size+margin < t.members[0].size
-}

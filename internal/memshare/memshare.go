@@ -25,8 +25,7 @@ const (
 
 // Cache is what a Member controls. Its methods are called without any lock held.
 type Cache interface {
-	// Shrink evicts about that many bytes, and at least one entry. The cache must then keep its
-	// smaller capacity until MayGrow returns true.
+	// Shrink evicts about that many bytes, and at least one entry.
 	Shrink(bytes int64)
 }
 

@@ -35,7 +35,7 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 			continue
 		}
 		first[key] = i
-		if found := &items[i].Lookup; c.checkL2(ctx, key, inLoader, nil, found) {
+		if found := &items[i].Lookup; c.checkL2(ctx, key, inLoader, nil, false, found) {
 			c.countHit(found)
 			continue
 		}

@@ -291,6 +291,9 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation, Grace: p.Grace(),
 		RequireTracked: p.Tags && o.Loader != nil, Disabled: p.Type.Sole()}
 	c.lag = newLagLimits(slices.Clone(o.LagLimits), c.l2.Now())
+	if heads, ok := c.l1.(headReader); ok {
+		c.l2.SetRenewal(p.Local.MaxAge, func(keys []string) error { return c.renewLocal(heads, keys) })
+	}
 	return c, nil
 }
 

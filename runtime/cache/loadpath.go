@@ -16,6 +16,7 @@ package cache
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
 // (expired values), prefixes.go (invalidated prefixes), protect.go (backoff and circuit breaker), turns.go (batches that
 // wait for slots), previous.go (revalidation by the loader), callers.go (entries for one caller) and lag.go (max-lag).
+// l2renewal.go repeats step 3 in the background, for L2 entries that are in use.
 
 import (
 	"cmp"
@@ -35,18 +36,20 @@ import (
 
 // checkL2 is step 1. It writes to found because returning a Lookup would take a
 // large share of a hit's time. Loaders skip L2, which may lag behind L1 (I9).
-func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own loader.Loader, found *Lookup) bool {
+func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own loader.Loader, compressed bool, found *Lookup) bool {
 	if inLoader || caller.IsEntryKey(key) && c.callerOf(ctx, key) == nil {
 		return false
 	}
-	local, now, ok := c.l2.Get(key)
+	var local l2.Copy
+	var marks l2.Marks
+	now, ok := c.l2.Find(key, compressed, &local, &marks)
 	if !ok || local.Kind == Unpopulated && (own != nil || c.loader != nil) || c.lag.exceeded(now) != nil {
 		return false
 	}
 	if c.loader != nil && local.RefreshDue(now) { // a config reload may have removed the loader
-		c.startRefresh(ctx, key, local)
+		c.startRefresh(ctx, key, local.L1Until)
 	}
-	found.fromCopy(local, now)
+	found.fromCopy(&local, &marks, now)
 	return true
 }
 
@@ -450,22 +453,21 @@ func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err
 	} else {
 		l.sent, l.Lookup.StoredL1, l.Lookup.TTL = sent, true, l.value.TTL
 		l.basis.inL1, l.basis.writeID = true, cmp.Or(reply.RenewalID, l.token)
-		l.store(&l.Lookup, l.localEntry(&l.Lookup))
+		l.store(&l.Lookup, l.localEntry(new(l2.Copy), l.Lookup.TTL))
 	}
 	if l.mode == modeReload {
 		l.publishReload(ctx)
 	}
 }
 
-// store is step 6, the only write to L2. It has no effect if the key was invalidated
-// after the stamp was taken (I3).
+// store is step 6, the only write of a value to L2. local has the entry's times. It has no effect if
+// the key was invalidated after the stamp was taken (I3).
 func (r *read) store(found *Lookup, local *l2.Copy) {
 	if r.epoch < r.latestEpoch.Load() || !r.basis.guard.Holds() { // I24, I22
 		return
 	}
-	if r.basis.guard != nil {
-		local.SetGuard(r.basis.guard)
-	}
+	local.Kind, local.Value = found.Kind, found.Value
+	local.Marks = &l2.Marks{ContentType: found.ContentType, Version: found.Version, Digest: found.Digest, Guard: r.basis.guard}
 	now := r.l2.Now()
 	if !r.tiers.Local().Disabled && local.Until > now && r.l2.Store(r.key, r.stamp, local) {
 		found.LocalTTL = local.Until.Sub(now)

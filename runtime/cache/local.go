@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"time"
+
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
@@ -8,23 +10,16 @@ import (
 )
 
 // fromCopy fills in a zero Lookup.
-func (found *Lookup) fromCopy(copy *l2.Copy, now l2.Instant) {
+func (found *Lookup) fromCopy(copy *l2.Copy, m *l2.Marks, now l2.Instant) {
 	found.Kind, found.Source, found.Value = copy.Kind, FromL2, copy.Value
-	found.LocalTTL, found.Age = copy.Until.Sub(now), now.Sub(copy.Asked)
-	if m := copy.Marks; m != nil {
-		found.ContentType, found.Version, found.Digest, found.Derived = m.ContentType, m.Version, m.Digest, m.Derived
-	}
+	found.LocalTTL, found.Age = copy.Until.Sub(now), max(now.Sub(copy.Asked), 0)
+	found.ContentType, found.Version, found.Digest, found.Derived = m.ContentType, m.Version, m.Digest, m.Derived
 	if copy.Degraded {
 		found.Degraded = FillRefused
 	}
 	if copy.L1Until > now {
 		found.TTL = copy.L1Until.Sub(now)
 	}
-}
-
-// marks are those of a copy of the answer.
-func (found *Lookup) marks() *l2.Marks {
-	return l2.NewMarks(found.ContentType, found.Version, found.Digest)
 }
 
 // lookupOf converts an L1 hit.
@@ -41,13 +36,15 @@ func kindOf(s entry.State) Kind {
 	return Value
 }
 
-// localEntry builds the L2 entry for a result that is in L1, and which it must not
-// outlive (I11). An entry that is already inside the refresh window gets no refresh
+// localEntry sets the times and the write ID of the L2 entry for a result that is in L1 for ttl, and
+// which it must not outlive (I11). An entry that is already inside the refresh window gets no refresh
 // time, because every hit would reload it.
-func (r *read) localEntry(found *Lookup) *l2.Copy {
-	ttl := found.TTL
-	local := &l2.Copy{Kind: found.Kind, Value: found.Value, Marks: found.marks(),
-		Asked: r.sent, L1Until: r.sent.Add(ttl), Until: r.sent.Add(min(ttl, r.tiers.Registry.MaxAge(r.tiers.MaxAge(), r.basis.witnesses)))}
+func (r *read) localEntry(local *l2.Copy, ttl time.Duration) *l2.Copy {
+	local.Asked, local.L1Until = r.sent, r.sent.Add(ttl)
+	local.Until = r.sent.Add(min(ttl, r.tiers.Registry.MaxAge(r.tiers.MaxAge(), r.basis.witnesses)))
+	if r.basis.writeID != (entry.Token{}) {
+		local.WriteID = string(r.basis.writeID[:])
+	}
 	if window := r.policy.RefreshWindow; window != policy.Off && ttl != Forever && ttl > window && r.loader != nil {
 		local.SetRefresh(r.sent.Add(ttl - window))
 	}
@@ -58,16 +55,14 @@ func (r *read) localEntry(found *Lookup) *l2.Copy {
 func (r *read) storeHit(hit *l1.Reading) Lookup {
 	found := lookupOf(hit)
 	r.basis = r.basisOf(&hit.Entry)
-	if !r.tiers.Local().Disabled { // saves an allocation
-		r.store(&found, r.localEntry(&found))
-	}
+	r.store(&found, r.localEntry(new(l2.Copy), found.TTL))
 	return found
 }
 
 // storeMiss caches an L1 miss in L2 only. A negative entry in L1 would hide a later put.
 func (r *read) storeMiss(found Lookup) Lookup {
 	r.basis.inL1 = true
-	r.store(&found, &l2.Copy{Kind: found.Kind, Asked: r.sent, Until: r.sent.Add(min(r.policy.AbsentTTL, r.tiers.MaxAge()))})
+	r.store(&found, &l2.Copy{Asked: r.sent, Until: r.sent.Add(min(r.policy.AbsentTTL, r.tiers.MaxAge()))})
 	return found
 }
 
@@ -79,6 +74,5 @@ func (l *load) storeDegraded() {
 		return
 	}
 	found, ttl := &l.Lookup, min(l.value.TTL, l.tiers.Local().DegradedMaxAge)
-	l.store(found, &l2.Copy{Kind: found.Kind, Degraded: true, Value: found.Value, Marks: found.marks(),
-		Asked: l.sent, Until: l.l2.Now().Add(ttl)})
+	l.store(found, &l2.Copy{Degraded: true, Asked: l.sent, Until: l.l2.Now().Add(ttl)})
 }

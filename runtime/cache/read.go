@@ -71,7 +71,7 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 		return nil
 	}
 	inLoader := loaderCallOf(ctx) != nil
-	held := c.checkL2(ctx, key, inLoader, own, found)
+	held := c.checkL2(ctx, key, inLoader, own, false, found)
 	if held && w.takesCopy(found) {
 		c.countHit(found)
 		return nil
@@ -125,7 +125,7 @@ func (c *Cache) peek(ctx context.Context, key string, latest bool) Item {
 
 // AtHand is Get where this process has the answer; false, at once, where it has not.
 func (c *Cache) AtHand(ctx context.Context, key string) (found Lookup, ok bool) {
-	if ok = c.checkL2(ctx, key, false, nil, &found); ok {
+	if ok = c.checkL2(ctx, key, false, nil, false, &found); ok {
 		c.countHit(&found)
 	}
 	return found, ok

@@ -15,9 +15,9 @@ import (
 
 // startRefresh renews a copy whose refresh point has passed, in the background;
 // the hit that found it is answered from the copy all the same.
-func (c *Cache) startRefresh(reader context.Context, key string, copy *l2.Copy) {
+func (c *Cache) startRefresh(reader context.Context, key string, l1Until l2.Instant) {
 	ctx := c.backgroundContext(reader)
-	c.start(func() { c.refresh(ctx, key, copy) }) // a closed cache refreshes nothing
+	c.start(func() { c.refresh(ctx, key, l1Until) }) // a closed cache refreshes nothing
 }
 
 // backgroundContext returns the context of a load that a reader causes but does not wait for.
@@ -32,12 +32,12 @@ func (c *Cache) backgroundContext(reader context.Context) context.Context {
 // refresh reads L1 asking for the refresh token: the one instance of the
 // cluster that gets it loads, the others take over what L1 holds. Should the copy still be
 // there in the end, because that failed or the stripe was bumped, a hit looks again.
-func (c *Cache) refresh(ctx context.Context, key string, copy *l2.Copy) {
+func (c *Cache) refresh(ctx context.Context, key string, l1Until l2.Instant) {
 	l := &load{read: read{Cache: c, key: key, mode: modeRefresh}, ctx: ctx}
 	defer func() { // also runs if the loader calls runtime.Goexit
 		l.reportRefreshFailure()
 		now := c.l2.Now()
-		copy.SetRefresh(l.nextLook(now, copy.L1Until.Sub(now)))
+		c.l2.RetryRefresh(key, l.nextLook(now, l1Until.Sub(now)))
 	}()
 	c.run(c.life, []*load{l}, unlimited)
 }
@@ -58,7 +58,7 @@ func (l *load) routeRefresh(kind l1.Kind, reading *l1.Reading) {
 		l.counts.refreshes.Followed.Add(1)
 		found := lookupOf(reading)
 		l.basis = l.basisOf(&reading.Entry)
-		local := l.localEntry(&found)
+		local := l.localEntry(new(l2.Copy), found.TTL)
 		if reading.Left <= l.policy.RefreshWindow {
 			local.SetRefresh(l.nextLook(l.sent, reading.Left))
 		}

@@ -85,7 +85,7 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 		return Grant{}, err
 	}
 	var local Lookup
-	if c.checkL2(ctx, key, false, clientLoader{}, &local) && (Want{MaxAge: o.MaxAge}).takesCopy(&local) {
+	if c.checkL2(ctx, key, false, clientLoader{}, false, &local) && (Want{MaxAge: o.MaxAge}).takesCopy(&local) {
 		c.countHit(&local)
 		return Grant{Lookup: local}, nil
 	}

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"context"
 	"strconv"
 
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -48,6 +49,15 @@ func (found Lookup) Content(c policy.Codec) (Lookup, error) {
 // Lookup.Derived.
 func (k *Keyspace) Attach(key string, found *Lookup, d *httpvalue.Derived) {
 	k.cache.l2.Attach(key, found.ContentType, found.Value, d)
+}
+
+// AtHandCompressed is Cache.AtHand for a reader that sends Lookup.Derived's compressed form if there is
+// one. The value may then lack its body.
+func (k *Keyspace) AtHandCompressed(ctx context.Context, key string) (found Lookup, ok bool) {
+	if ok = k.cache.checkL2(ctx, key, false, nil, true, &found); ok {
+		k.cache.countHit(&found)
+	}
+	return found, ok
 }
 
 // responseStatus returns the status of an HTTP response or of its pass marker, and 0 for any other value.

@@ -237,6 +237,7 @@ type Stats struct {
 	L2Entries                  int
 	L2Bytes                    int64
 	L2Evictions                uint64
+	L2Renewals                 uint64
 
 	Expired     map[string]uint64 // reads answered with an expired value, by Grace
 	Suppressed  map[string]uint64 // loads that were not started, by reason
@@ -257,7 +258,7 @@ func (c *Cache) Stats() Stats {
 		Sent: frames.Sent.Load(), Received: frames.Received.Load(),
 		Dropped: c.tiers.Retrier.Dropped(), Pending: c.pending.Len(),
 		LoadsInFlight: running + int(n.forwards.Load()), LoadsQueued: queued, Waiters: int(n.waiters.Load()),
-		L2Entries: tier.Entries, L2Bytes: tier.Bytes, L2Evictions: tier.Evicted,
+		L2Entries: tier.Entries, L2Bytes: tier.Bytes, L2Evictions: tier.Evicted, L2Renewals: tier.Renewed,
 		Expired: map[string]uint64{}, Suppressed: n.suppressed.Snapshot(), CircuitOpen: c.breaker.Open(),
 	}
 	for grace := GraceRevalidating; int(grace) < len(graceNames); grace++ {

@@ -170,6 +170,13 @@ func Decode(s string) (e Entry, err error) {
 
 // decode works in place, because copying an Entry costs about as much as decoding it.
 func (e *Entry) decode(s string) error {
+	if err := e.decodeHeader(s); err != nil {
+		return err
+	}
+	return e.decodeBody(s)
+}
+
+func (e *Entry) decodeHeader(s string) error {
 	if len(s) < formatAt+1 || s[magicAt:formatAt] != magic {
 		return ErrForeign
 	}
@@ -219,7 +226,7 @@ func (e *Entry) decodeFields(s string) error {
 	if !ok1 || !ok2 {
 		return fmt.Errorf("%w: invalid version field", ErrForeign)
 	}
-	return e.decodeBody(s)
+	return nil
 }
 
 func (e *Entry) decodeBody(s string) error {

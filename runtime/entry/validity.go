@@ -50,18 +50,26 @@ func (b Body) extension() string {
 	return string(header) + string(b.Validity.Mark) + string(b.Validity.Witnesses)
 }
 
-func (e *Entry) decodeExtended(s string) error {
+// decodeValidity returns what follows the validity at the start of s, and its flags.
+func (e *Entry) decodeValidity(s string) (rest string, flags byte, err error) {
 	if len(s) < extensionHeader || s[0]&^(flagCompressed|flagTracked) != 0 || e.Digest != "" {
-		return fmt.Errorf("%w: invalid format 3 header", ErrForeign)
+		return "", 0, fmt.Errorf("%w: invalid format 3 header", ErrForeign)
 	}
 	flags, size := s[0], uint64(binary.BigEndian.Uint32([]byte(s[9:extensionHeader])))
 	e.Validity = Validity{Tracked: flags&flagTracked != 0, Generation: binary.BigEndian.Uint64([]byte(s[1:9]))}
 	if s = s[extensionHeader:]; size > uint64(len(s)) || !Witnesses(s[:size]).each(func(Witness) {}) {
-		return fmt.Errorf("%w: invalid witness list", ErrForeign)
+		return "", 0, fmt.Errorf("%w: invalid witness list", ErrForeign)
 	}
 	e.Validity.Mark = leadingMark(s[:size])
-	e.Validity.Witnesses, s = Witnesses(s[len(e.Validity.Mark):size]), s[size:]
+	e.Validity.Witnesses = Witnesses(s[len(e.Validity.Mark):size])
+	return s[size:], flags, nil
+}
+
+func (e *Entry) decodeExtended(s string) error {
+	s, flags, err := e.decodeValidity(s)
 	switch {
+	case err != nil:
+		return err
 	case flags&flagCompressed == 0:
 		e.Payload = s
 	case s == "":

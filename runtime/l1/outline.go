@@ -2,7 +2,6 @@ package l1
 
 import (
 	"context"
-	"encoding/binary"
 	"strconv"
 
 	"github.com/cocache/cocache/runtime/entry"
@@ -12,7 +11,7 @@ import (
 // Outline is a value, negative entry or stale copy of a cache, without the value itself.
 type Outline struct {
 	Key   string
-	Entry entry.Entry // has at most the first byte of the value
+	Entry entry.Entry // without its value
 	Now   int64       // the server's time when it was read, ms
 
 	header string
@@ -37,23 +36,11 @@ func (n *Namespace) Outlines(ctx context.Context, keys []string) (outlines []Out
 		if r.Tag != script.TagValue {
 			continue
 		}
-		if e, err := decodeOutline(r.Text(0)); err == nil {
+		if e, needed, err := entry.DecodeHead(r.Text(0)); err == nil && needed == 0 {
 			outlines = append(outlines, Outline{Key: key, Entry: e, Now: r.Now, header: r.Text(0)[:entry.HeaderSize]})
 		}
 	}
 	return outlines, nil
-}
-
-// decodeOutline decodes a truncated entry. The header ends with the lengths of the content type
-// (1 byte), the digest (1) and the payload (4); the last is corrected first.
-func decodeOutline(outline string) (entry.Entry, error) {
-	if len(outline) < entry.HeaderSize {
-		return entry.Entry{}, entry.ErrForeign
-	}
-	b := []byte(outline)
-	size := max(len(b)-entry.HeaderSize-int(b[entry.HeaderSize-6]), 0)
-	binary.BigEndian.PutUint32(b[entry.HeaderSize-4:], uint32(size))
-	return entry.Decode(string(b))
 }
 
 // DiscardAll replaces each entry that is unchanged since its outline was read with the remainder

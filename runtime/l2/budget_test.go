@@ -11,7 +11,10 @@ import (
 	"github.com/cocache/cocache/runtime/stamp"
 )
 
-const testBudget = 1 << 20
+const (
+	testBudget    = 4 << 20
+	entryOverhead = 110 // about that of an entry without a write ID
+)
 
 // sharing returns a tier without bounds of its own.
 func sharing(t *testing.T, b *memshare.Budget, tenant string) *Tier {
@@ -33,7 +36,6 @@ func checkFraction(t *testing.T, name string, want float64, tiers ...*Tier) {
 	t.Helper()
 	var got float64
 	for _, tier := range tiers {
-		tier.copies.cache.Load().CleanUp()
 		got += float64(tier.member.Bytes()) / testBudget
 	}
 	if got < want-0.05 || got > want+0.05 {
@@ -96,11 +98,11 @@ func TestSharesFollowDemand(t *testing.T) {
 func TestTheBudgetCountsSmallEntries(t *testing.T) {
 	t.Parallel()
 	tier := sharing(t, memshare.New(testBudget), "tenant")
-	for i := range 20_000 {
+	for i := range 80_000 {
 		tier.store(strconv.Itoa(i), "", time.Hour)
 	}
 	checkFraction(t, "the tenant", 1, tier)
-	if entries := tier.Stats().Entries; entries > testBudget/entryOverhead {
+	if entries := tier.Stats().Entries; entries > testBudget/100 {
 		t.Errorf("%d entries fit into %d bytes", entries, testBudget)
 	}
 }
@@ -118,14 +120,13 @@ func TestAShrunkTierAdmitsANewWorkingSet(t *testing.T) {
 				} else {
 					tier.store(key, value, time.Hour)
 				}
-				tier.copies.cache.Load().CleanUp() // otter drops reads that it has no time to record
 			}
 		}
 		return hits
 	}
-	readAll("old", 850, 3)
-	if hits := readAll("new", 500, 20); hits < 450 {
-		t.Errorf("%d of 500 keys that fit into the budget are hits", hits)
+	readAll("old", 3400, 3)
+	if hits := readAll("new", 2000, 20); hits < 1800 {
+		t.Errorf("%d of 2,000 keys that fit into the budget are hits", hits)
 	}
 }
 
@@ -138,7 +139,6 @@ func TestAnUnsetBoundDoesNotApply(t *testing.T) {
 		for i := range stored {
 			tier.store(strconv.Itoa(10_000+i), value, time.Hour)
 		}
-		tier.copies.cache.Load().CleanUp()
 		if got := tier.Stats().Entries; got != want {
 			t.Errorf("%+v: %d entries, want %d", o, got, want)
 		}
@@ -150,7 +150,7 @@ func TestPopularKeysSurviveAScanOfTenTimesTheBudget(t *testing.T) {
 	t.Parallel()
 	tier := sharing(t, memshare.New(testBudget), "tenant")
 	value, hits := strings.Repeat("v", 1<<10), 0
-	const popular, rounds = 400, 10
+	const popular, rounds = 1600, 10
 	for round := range rounds {
 		hits = 0
 		for i := range 3 * popular {
@@ -159,7 +159,6 @@ func TestPopularKeysSurviveAScanOfTenTimesTheBudget(t *testing.T) {
 			} else if i < popular {
 				hits++
 			}
-			tier.copies.cache.Load().CleanUp()
 		}
 		tier.fill("scan"+strconv.Itoa(round), 1)
 	}

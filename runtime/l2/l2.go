@@ -5,20 +5,21 @@
 // comparison (package stamp), and dropped only after a bump; so once an
 // invalidation has returned no copy that began before it can appear. Only the
 // read path stores. What is handed out is an immutable string; a hit copies
-// nothing, allocates nothing and takes no lock that all keys share.
+// nothing, allocates nothing and takes no lock.
+//
+// Such a string shares up to 64 KiB of memory with other entries. A caller that keeps many short
+// values for long should clone them.
 package l2
 
 import (
-	"cmp"
 	"math"
-	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/memshare"
+	"github.com/cocache/cocache/runtime/internal/segments"
 	"github.com/cocache/cocache/runtime/stamp"
-	"github.com/maypok86/otter/v2"
 )
 
 // Kind is what is known of a key.
@@ -34,68 +35,6 @@ const (
 var kindNames = [...]string{"unknown", "value", "absent", "unpopulated"}
 
 func (k Kind) String() string { return kindNames[k] }
-
-// Copy is one entry of the tier; it is not changed once stored, but for its
-// refresh point.
-type Copy struct {
-	Kind      Kind
-	Degraded  bool   // bypassed L1
-	filtered  uint32 // filters.count when it was stored
-	Value     string
-	Marks     *Marks       // nil: none, as most have
-	Until     Instant      // end of the copy
-	L1Until   Instant      // end of what L1 holds, or Never; 0 when it does not hold it
-	Asked     Instant      // when L1 was asked for it, or for the lease to load it
-	refreshAt atomic.Int64 // when a hit should start a refresh; 0: never
-}
-
-// Marks are what some values have besides their bytes. Without them a Copy is one line of a
-// processor's cache.
-type Marks struct {
-	ContentType string
-	Version     uint64
-	Digest      string             // of a store's value
-	Guard       *stamp.Guard       // of a value with tags or dependencies
-	Derived     *httpvalue.Derived // see Tier.Attach
-}
-
-// responseMarks are shared by all HTTP responses, which spares the garbage collector two objects for each.
-var responseMarks = Marks{ContentType: httpvalue.ContentType}
-
-// NewMarks is nil where there are none. They share no memory with what they were cut from, and must not be changed.
-func NewMarks(contentType string, version uint64, digest string) *Marks {
-	if contentType == "" && version == 0 && digest == "" {
-		return nil
-	}
-	if contentType == httpvalue.ContentType && version == 0 && digest == "" {
-		return &responseMarks
-	}
-	return &Marks{ContentType: strings.Clone(contentType), Version: version, Digest: strings.Clone(digest)}
-}
-
-// SetGuard makes the copy valid only while g holds. It must be called before Store.
-func (c *Copy) SetGuard(g *stamp.Guard) {
-	var marks Marks
-	if c.Marks != nil {
-		marks = *c.Marks
-	}
-	marks.Guard, c.Marks = g, &marks
-}
-
-// live reports whether the copy may be served (I11, I22).
-func (c *Copy) live(now Instant) bool {
-	return now < c.Until && (c.Marks == nil || c.Marks.Guard.Holds())
-}
-
-// SetRefresh sets when hits should start a refresh.
-func (c *Copy) SetRefresh(at Instant) { c.refreshAt.Store(int64(at)) }
-
-// RefreshDue reports whether a refresh should start, to exactly one of its
-// callers.
-func (c *Copy) RefreshDue(now Instant) bool {
-	at := c.refreshAt.Load()
-	return at != 0 && int64(now) >= at && c.refreshAt.CompareAndSwap(at, 0)
-}
 
 // Instant is a moment on the tier's monotonic clock, in nanoseconds; 0 is
 // before any.
@@ -128,136 +67,119 @@ type Options struct {
 
 // Tier is one namespace's copies.
 type Tier struct {
-	copies  lazyCache
+	entries segments.Store
 	stamps  *stamp.Table
+	guards  stamp.Packer
 	epoch   time.Time
-	share   atomic.Int64  // least weight of a copy
-	bytes   atomic.Int64  // of keys, values and content types
-	evicted atomic.Uint64 // copies that gave way for room
 	member  memshare.Member
 	filters atomic.Pointer[filters]
-	sweeper sweeper
+	sweeper job
+
+	renewal   atomic.Pointer[renewal] // nil: entries are not renewed
+	renewer   job
+	renewed   atomic.Uint64
+	restoring sync.Mutex // held to decompress a value, so that its readers do that once
 }
 
 // New makes an empty tier fenced by stamps.
 func New(o Options, stamps *stamp.Table) *Tier {
 	t := &Tier{stamps: stamps, epoch: time.Now().Add(-1)}
-	t.copies.tier, t.sweeper.tier = t, t
+	t.entries.Resized = t.member.Add
+	t.sweeper.run = t.sweepAndReschedule
+	t.renewer.run = t.renewExpiring
 	t.filters.Store(new(filters))
-	t.copies.SetMaximum(t.weigh(o))
+	t.entries.SetLimits(segments.Limits{Entries: o.MaxEntries, Bytes: o.MaxBytes})
 	return t
 }
 
-func (t *Tier) options() *otter.Options[string, *Copy] {
-	return &otter.Options[string, *Copy]{
-		Weigher: func(key string, c *Copy) uint32 {
-			return uint32(min(max(size(key, c), t.share.Load()), math.MaxUint32))
-		},
-		OnAtomicDeletion: func(e otter.DeletionEvent[string, *Copy]) {
-			t.count(e.Key, e.Value, -1)
-			if e.WasEvicted() {
-				t.evicted.Add(1)
-			}
-		},
-	}
-}
-
-// unbounded is more than any tier can hold, and small enough for otter's arithmetic.
-const unbounded = 1 << 60
-
-// weigh makes one weight keep both bounds: each copy weighs at least the share that
-// MaxEntries leaves it.
-func (t *Tier) weigh(o Options) (most uint64) {
-	if o.MaxEntries == 0 {
-		t.share.Store(1)
-		return uint64(cmp.Or(o.MaxBytes, unbounded))
-	}
-	o.MaxBytes = cmp.Or(o.MaxBytes, unbounded)
-	share := min(max(o.MaxBytes/int64(o.MaxEntries), 1), math.MaxUint32)
-	t.share.Store(share)
-	return uint64(min(share*int64(o.MaxEntries), o.MaxBytes))
-}
-
-// Resize gives the tier other bounds, and empties it: its copies were weighed by the old
-// ones.
+// Resize gives the tier other bounds, and empties it.
 func (t *Tier) Resize(o Options) {
-	t.copies.SetMaximum(t.weigh(o))
 	t.Reset()
+	t.entries.SetLimits(segments.Limits{Entries: o.MaxEntries, Bytes: o.MaxBytes})
 }
 
-func size(key string, c *Copy) int64 {
-	bytes := len(key) + len(c.Value)
-	if c.Marks != nil {
-		bytes += len(c.Marks.ContentType) + c.Marks.Guard.Size() + c.Marks.Derived.Size()
-	}
-	return int64(bytes)
-}
-
-// shortValue is the length up to which an entry's header would be a good part of a copy.
-const shortValue = 2 << 10
-
-// detach gives the key, and a short value, one piece of memory of their own. Else they would keep
-// what they were cut from: a request, an entry with its header.
-func detach(key, value string) (string, string) {
-	if key == "" || value == "" || len(value) > shortValue {
-		return strings.Clone(key), value
-	}
-	both := key + value
-	return both[:len(key)], both[len(key):]
-}
+// SetShare charges the tier to a tenant's share of a memory budget, which applies in addition to
+// the tier's own bounds. Calls must not overlap with each other or with Close.
+func (t *Tier) SetShare(share memshare.Share) { t.member.Join(share, &t.entries) }
 
 // Now is the tier's clock.
 func (t *Tier) Now() Instant { return Instant(time.Since(t.epoch)) }
 
-// Get returns the key's living copy and the moment it was found alive.
-func (t *Tier) Get(key string) (*Copy, Instant, bool) {
-	filters := t.filters.Load() // first, because a sweep removes a copy, or the whole cache, before its filter
-	copies := t.copies.cache.Load()
-	if copies == nil {
-		return nil, 0, false
+// Find is Get into memory of the caller's, which must be zero. It leaves c.Marks nil, and sets m in
+// its place. With compressed, the value may lack its body; see [httpvalue.Derived].
+func (t *Tier) Find(key string, compressed bool, c *Copy, m *Marks) (now Instant, ok bool) {
+	e, now, ok := t.find(key, compressed)
+	if ok {
+		t.describe(e, c, m)
 	}
-	c, ok := copies.GetIfPresent(key)
-	if !ok {
-		return nil, 0, false
-	}
-	now := t.Now()
-	return c, now, c.live(now) && filters.pass(key, c)
+	return now, ok
 }
+
+func (t *Tier) find(key string, compressed bool) (e segments.Entry, now Instant, ok bool) {
+	e, ok = t.entries.Find(key)
+	if ok && e.Flags&flagBodyOmitted != 0 && !compressed {
+		e, ok = t.restoreBody(key)
+	}
+	if !ok {
+		return e, 0, false
+	}
+	now = t.Now()
+	if !t.isValid(e, now) {
+		return e, now, false
+	}
+	if e.Touch() {
+		t.scheduleRenewal(e)
+	}
+	return e, now, true
+}
+
+// isValid reports whether an entry may be served (I3, I11, I22).
+func (t *Tier) isValid(e segments.Entry, now Instant) bool {
+	filtered := e.Filtered.Load() // first, so that it cannot be ahead of the filters
+	return int64(now) < e.Until.Load() && t.guards.Holds(e.Guard()) && t.filters.Load().pass(e.Key(), filtered)
+}
+
+func (t *Tier) isValidNow(e segments.Entry) bool { return t.isValid(e, t.Now()) }
 
 // Store keeps a copy if no invalidation of the key's stripe came since noted,
 // and reports whether it did. A degraded copy never replaces a living one.
 func (t *Tier) Store(key string, noted stamp.Stamp, c *Copy) bool {
-	t.copies.regrow()
-	defer t.sweeper.stored()
-	defer t.member.MakeRoom(size(key, c) + entryOverhead) // outside the section, so that no invalidation waits for it
-	key, c.Value = detach(key, c.Value)
-	stored := false
+	r := t.recordOf(key, c)
+	var keep func(segments.Entry) bool
+	if c.Degraded {
+		keep = t.isValidNow
+	}
+	stored, before := false, t.member.Bytes()
 	t.stamps.Store(noted, func() {
-		if c.Degraded {
-			if _, _, alive := t.Get(key); alive {
-				return
-			}
-		}
-		c.filtered = t.filters.Load().count
-		t.count(key, c, 1)
-		t.copies.Set(key, c)
-		stored = true
+		r.Filtered = t.filters.Load().count
+		stored = t.entries.Put(&r, keep)
 	})
+	t.makeRoom(before) // outside the section, so that no invalidation waits for it
+	t.sweeper.scheduleOnce(sweepInterval)
 	return stored
 }
+
+// makeRoom restores the budget's limit after a write, before which the tier had that many bytes.
+func (t *Tier) makeRoom(before int64) { t.member.MakeRoom(max(t.member.Bytes()-before, 1)) }
 
 // Invalidate drops the key's copy and makes every stamp noted for it so far
 // outdated: first the bump, then the eviction, so that nothing stored under an
 // old stamp survives both.
 func (t *Tier) Invalidate(key string) {
 	t.stamps.Bump(key)
-	t.copies.Invalidate(key)
+	t.entries.Delete(key)
 }
 
 // Drop drops the key's copy if no invalidation came since noted: for a reader
 // that found L1 without the entry.
 func (t *Tier) Drop(key string, noted stamp.Stamp) {
-	t.stamps.Store(noted, func() { t.copies.Invalidate(key) })
+	t.stamps.Store(noted, func() { t.entries.Delete(key) })
+}
+
+// Reset drops every copy and outdates every stamp.
+func (t *Tier) Reset() {
+	t.stamps.BumpAll()
+	t.entries.Clear()
 }
 
 // Stats are the tier's figures.
@@ -265,16 +187,19 @@ type Stats struct {
 	Entries int
 	Bytes   int64
 	Evicted uint64
+	Renewed uint64
 }
 
 // Stats reads the figures. Expired and invalid copies count until a sweep has removed them.
 func (t *Tier) Stats() Stats {
-	return Stats{Entries: t.copies.EstimatedSize(), Bytes: t.bytes.Load(), Evicted: t.evicted.Load()}
+	s := t.entries.Stats()
+	return Stats{Entries: s.Entries, Bytes: s.Bytes, Evicted: s.Evicted, Renewed: t.renewed.Load()}
 }
 
 // Close ends the tier's background work, and releases its part of the budget.
 func (t *Tier) Close() {
 	t.sweeper.close()
+	t.renewer.close()
 	t.member.Leave()
-	t.copies.StopAllGoroutines()
+	t.stamps.Retire()
 }

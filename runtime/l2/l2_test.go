@@ -11,9 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/runtime/internal/segments"
 	"github.com/cocache/cocache/runtime/stamp"
-	"github.com/maypok86/otter/v2"
-	"github.com/maypok86/otter/v2/stats"
 )
 
 // tier has room for plenty unless changed.
@@ -119,19 +120,16 @@ func TestWhatRemovesACopyAndOutdatesStamps(t *testing.T) {
 	}
 }
 
-// asked is what a tier tells of its misses.
-type asked struct {
-	*stats.Counter
-	missed func()
-}
-
-func (a asked) RecordMisses(int) { a.missed() }
-
-// amidStore runs do once within the next store of a degraded copy: between the
-// comparison of its stamp and the write, when it looks for a living copy.
-func (t *Tier) amidStore(do func()) {
-	t.copies.StopAllGoroutines()
-	t.copies.cache.Store(otter.Must(&otter.Options[string, *Copy]{StatsRecorder: asked{stats.NewCounter(), sync.OnceFunc(do)}}))
+// amidStore runs do once within the next store of a degraded copy of the key: between the
+// comparison of its stamp and the write, when it finds that the present copy is invalid.
+func (t *Tier) amidStore(key string, do func()) {
+	t.store(key, "invalid", time.Hour)
+	t.addFilters(invalidation.Everything)
+	once := sync.OnceFunc(do)
+	t.filters.Load().lastMatch = func(string) int {
+		once()
+		return 0
+	}
 }
 
 // TestAStoreThatComparedBeforeTheBumpCannotOutliveInvalidate (I3): the store
@@ -144,7 +142,7 @@ func TestAStoreThatComparedBeforeTheBumpCannotOutliveInvalidate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tr := tier(t, Options{})
 			var invalidating sync.WaitGroup
-			tr.amidStore(func() {
+			tr.amidStore("k", func() {
 				invalidating.Go(func() { invalidate(tr) })
 				for range 1000 { // let it get as far as it can
 					runtime.Gosched()
@@ -215,7 +213,6 @@ func TestBoundsHold(t *testing.T) {
 			for i := range test.entries {
 				tr.store(fmt.Sprintf("key%05d", i), strings.Repeat("v", test.value), time.Hour)
 			}
-			tr.copies.create().CleanUp()
 			stats := tr.Stats()
 			if stats.Entries > test.o.MaxEntries || stats.Bytes > test.o.MaxBytes {
 				t.Errorf("%+v is over %+v", stats, test.o)
@@ -234,7 +231,6 @@ func TestWhatIsLargerThanTheTierIsNotKept(t *testing.T) {
 	tr := tier(t, Options{MaxEntries: 10, MaxBytes: 1000})
 	tr.store("small", "v", time.Hour)
 	tr.store("huge", strings.Repeat("v", 2000), time.Hour)
-	tr.copies.create().CleanUp()
 	if stats := tr.Stats(); stats.Bytes > 1000 || tr.value("huge") != "-" {
 		t.Errorf("%+v", stats)
 	}
@@ -244,7 +240,6 @@ func TestBytesAreExact(t *testing.T) {
 	tr := tier(t, Options{})
 	check := func(after string, entries int, bytes int64) {
 		t.Helper()
-		tr.copies.create().CleanUp()
 		if got := tr.Stats(); got.Entries != entries || got.Bytes != bytes {
 			t.Errorf("after %s: %+v; want %d entries, %d bytes", after, got, entries, bytes)
 		}
@@ -301,10 +296,11 @@ func TestBytesStayExactUnderConcurrency(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	tr.copies.create().CleanUp()
 	var sum int64
-	for key, c := range tr.copies.create().All() {
-		sum += size(key, c)
+	for range tr.entries.Sweep(func(e segments.Entry) bool {
+		sum += int64(len(e.Key()) + len(e.Value()))
+		return true
+	}) {
 	}
 	if got := tr.Stats().Bytes; got != sum || got > 1000 {
 		t.Errorf("%d bytes counted, %d there", got, sum)
@@ -348,6 +344,58 @@ func TestRefreshIsDueToOneCaller(t *testing.T) {
 	c.SetRefresh(200)
 	if c.RefreshDue(199) || !c.RefreshDue(250) || c.RefreshDue(300) {
 		t.Error("a point set anew is not due once")
+	}
+}
+
+func TestARefreshPointFollowsItsEntry(t *testing.T) {
+	tr := tier(t, Options{})
+	stored := &Copy{Kind: Value, Value: "v", Until: Never}
+	stored.SetRefresh(100)
+	tr.Store("k", tr.stamps.Note("k"), stored)
+	isDue := func(now Instant) bool {
+		c, _, _ := tr.Get("k")
+		return c.RefreshDue(now)
+	}
+	move := func() { tr.Attach("k", "", "v", &httpvalue.Derived{ETag: "tag"}) }
+
+	early, _, _ := tr.Get("k")
+	move()
+	if early.RefreshDue(100) || !isDue(100) || isDue(100) {
+		t.Error("a moved entry's refresh is not due once")
+	}
+	move()
+	early.SetRefresh(200)
+	if isDue(199) || !isDue(200) {
+		t.Error("the point of a moved entry cannot be set")
+	}
+	tr.store("k", "newer", time.Hour)
+	tr.RetryRefresh("k", 300)
+	if isDue(300) {
+		t.Error("a newer entry got the point of its predecessor")
+	}
+}
+
+func TestAGuardIsKeptWithoutPointers(t *testing.T) {
+	tr, input, closed := tier(t, Options{}), tier(t, Options{}), New(Options{}, stamp.NewTable())
+	store := func(key string, watched ...*Tier) {
+		guard := stamp.NewGuard(stamp.Now())
+		for _, w := range watched {
+			guard.Watch(w.stamps, key)
+		}
+		c := &Copy{Value: "v", Until: Never}
+		c.SetGuard(guard)
+		tr.Store(key, tr.stamps.Note(key), c)
+	}
+	store("of the closed", closed)
+	closed.Close()
+	store("k", tr, input)
+	c, _, ok := tr.Get("k")
+	if !ok || !c.Marks.Guard.Holds() || tr.value("of the closed") != "-" {
+		t.Fatalf("found %v; the entry that watches a closed namespace: %q", ok, tr.value("of the closed"))
+	}
+	input.Invalidate("k")
+	if tr.value("k") != "-" || c.Marks.Guard.Holds() {
+		t.Error("the entry outlives its input")
 	}
 }
 

@@ -1,18 +1,15 @@
 package l2
 
-// This file invalidates many copies in constant time, and frees the memory of dead copies afterwards.
+// This file invalidates prefixes in constant time, and frees the memory of dead copies afterwards.
 // A tier can have millions, and its invalidations arrive on the goroutine that serves all namespaces.
 
 import (
 	"runtime"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/maypok86/otter/v2"
-
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/runtime/internal/segments"
 )
 
 const (
@@ -22,11 +19,12 @@ const (
 	sweepShare = 50
 	// sweepInterval is how often a tier that is not empty looks for expired copies.
 	sweepInterval = time.Minute
-	// maxSweptAtOnce is the size up to which Reset frees the memory itself.
-	maxSweptAtOnce = 10_000
+	// visitsPerYield is how many entries a walk visits before it lets requests run.
+	visitsPerYield = 256
 )
 
 // filters are the latest invalidated prefixes, whose copies may still be in the tier. They are immutable.
+// Each entry has the count of the last prefix that is known not to apply to it.
 type filters struct {
 	count     uint32 // of all prefixes so far; it may wrap around
 	prefixes  []invalidation.Prefix
@@ -37,27 +35,11 @@ func newFilters(count uint32, prefixes []invalidation.Prefix) *filters {
 	return &filters{count, prefixes, invalidation.Matcher(prefixes)}
 }
 
-// firstAfter returns the position of the first prefix that came after the given count.
-func (f *filters) firstAfter(count uint32) int {
-	return len(f.prefixes) - int(min(f.count-count, uint32(len(f.prefixes))))
-}
-
-// pass reports whether no prefix applies to a copy.
-func (f *filters) pass(key string, c *Copy) bool {
-	first := f.firstAfter(c.filtered)
-	return first == len(f.prefixes) || f.lastMatch(key) < first
-}
-
-// Reset drops every copy and outdates every stamp.
-func (t *Tier) Reset() {
-	t.stamps.BumpAll()
-	t.addFilters(invalidation.Everything)
-	if t.copies.EstimatedSize() <= maxSweptAtOnce {
-		t.copies.InvalidateAll() // removing them one by one yields, which can wait for other tenants' loaders
-		t.sweep()
-	} else {
-		t.sweeper.schedule(0)
-	}
+// pass reports whether no prefix applies to an entry. One that is older than all prefixes that are
+// still listed fails, because a sweep has missed it or is about to remove it.
+func (f *filters) pass(key string, filtered uint32) bool {
+	later := f.count - filtered
+	return later == 0 || later <= uint32(len(f.prefixes)) && f.lastMatch(key) < len(f.prefixes)-int(later)
 }
 
 // InvalidatePrefixes drops the copies whose keys have one of the prefixes, and outdates every stamp.
@@ -77,7 +59,7 @@ func (t *Tier) InvalidatePrefixes(stored []string) {
 func (t *Tier) addFilters(prefixes ...invalidation.Prefix) {
 	t.updateFilters(func(f *filters) *filters {
 		if len(f.prefixes)+len(prefixes) > maxFilters {
-			return newFilters(f.count+1, []invalidation.Prefix{invalidation.Everything})
+			return newFilters(f.count+1, nil)
 		}
 		return newFilters(f.count+uint32(len(prefixes)), slices.Concat(f.prefixes, prefixes))
 	})
@@ -93,96 +75,48 @@ func (t *Tier) updateFilters(update func(*filters) *filters) {
 
 // sweep removes the copies that are expired or invalid, and then the filters that it has applied.
 func (t *Tier) sweep() {
-	applied, now := t.filters.Load(), t.Now()
-	if copies := t.copies.cache.Load(); copies != nil {
-		t.copies.notePeak()
-		defer t.copies.releaseIfSparse()
-		visited := 0
-		for key, c := range copies.All() {
-			if !c.live(now) || !applied.pass(key, c) {
-				copies.ComputeIfPresent(key, func(current *Copy) (*Copy, otter.ComputeOp) {
-					if f := t.filters.Load(); current.live(now) && f.pass(key, current) { // it has been stored again
-						return current, otter.CancelOp
-					}
-					return nil, otter.InvalidateOp
-				})
+	applied, now := t.filters.Load().count, t.Now()
+	keep := func(e segments.Entry) bool {
+		count := t.filters.Load().count // first, because the entry is checked against at least these
+		valid := t.isValid(e, now)
+		if valid && e.Filtered.Load() != count {
+			e.Filtered.Store(count)
+		}
+		return valid
+	}
+	for range t.walk(&t.sweeper, keep) {
+	}
+	t.updateFilters(func(f *filters) *filters {
+		later := min(f.count-applied, uint32(len(f.prefixes)))
+		return newFilters(f.count, f.prefixes[len(f.prefixes)-int(later):])
+	})
+}
+
+// walk is the store's Sweep for a job. It shares the processor, and ends early if the job is closed.
+func (t *Tier) walk(j *job, keep func(segments.Entry) bool) func(yield func() bool) {
+	return func(yield func() bool) {
+		visits := 0
+		counted := func(e segments.Entry) bool {
+			visits++
+			return keep(e)
+		}
+		for range t.entries.Sweep(counted) {
+			if j.closed.Load() || !yield() {
+				return
 			}
-			visited++
-			if visited%256 == 0 {
-				if t.sweeper.closed.Load() {
-					return
-				}
+			if visits >= visitsPerYield {
+				visits = 0
 				runtime.Gosched() // requests would otherwise wait for the end of a time slice
 			}
 		}
 	}
-	t.updateFilters(func(f *filters) *filters { return newFilters(f.count, f.prefixes[f.firstAfter(applied.count):]) })
 }
 
-// sweeper runs the sweeps of a tier, one at a time. It has no goroutine between them.
-type sweeper struct {
-	tier      *Tier
-	scheduled atomic.Bool // written with mu held
-	closed    atomic.Bool // written with mu held
-	running   sync.Mutex  // held during a sweep
-
-	mu        sync.Mutex
-	timer     *time.Timer // guarded by mu; nil until it is needed
-	due, rest Instant     // guarded by mu; no sweep starts before rest
-}
-
-// schedule makes a sweep start within the delay, or as soon afterwards as sweepShare allows.
-func (s *sweeper) schedule(delay time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := s.tier.Now()
-	due := max(now.Add(delay), s.rest)
-	if s.closed.Load() || s.scheduled.Load() && s.due <= due {
-		return
+func (t *Tier) sweepAndReschedule() (rest time.Duration) {
+	began := time.Now()
+	t.sweep()
+	if t.entries.Stats().Entries > 0 {
+		t.sweeper.schedule(sweepInterval)
 	}
-	s.due = due
-	s.scheduled.Store(true)
-	if s.timer == nil {
-		s.timer = time.AfterFunc(due.Sub(now), s.run)
-	} else {
-		s.timer.Reset(due.Sub(now))
-	}
-}
-
-// stored must follow each store, so that the copy's memory is freed after its expiry.
-func (s *sweeper) stored() {
-	if !s.scheduled.Load() {
-		s.schedule(sweepInterval)
-	}
-}
-
-func (s *sweeper) run() {
-	s.running.Lock()
-	defer s.running.Unlock()
-	if s.closed.Load() {
-		return
-	}
-	began := s.tier.Now()
-	s.tier.sweep()
-	s.mu.Lock()
-	s.rest = began.Add(sweepShare * s.tier.Now().Sub(began))
-	s.scheduled.Store(false) // only now, so that requests during the sweep wait for the rest
-	s.mu.Unlock()
-	if len(s.tier.filters.Load().prefixes) > 0 {
-		s.schedule(0)
-	} else if s.tier.copies.EstimatedSize() > 0 {
-		s.schedule(sweepInterval)
-	}
-}
-
-// close waits for a running sweep, and prevents further ones.
-func (s *sweeper) close() {
-	s.mu.Lock()
-	s.closed.Store(true)
-	if s.timer != nil {
-		s.timer.Stop()
-	}
-	s.mu.Unlock()
-	s.running.Lock()
-	defer s.running.Unlock()
+	return (sweepShare - 1) * time.Since(began)
 }

@@ -15,7 +15,7 @@ func (t *Tier) invalidatePrefix(text string) {
 }
 
 // holdSweeps keeps background sweeps from starting for an hour.
-func (t *Tier) holdSweeps() { t.sweeper.rest = t.Now().Add(time.Hour) }
+func (t *Tier) holdSweeps() { t.sweeper.rest = time.Now().Add(time.Hour) }
 
 func (t *Tier) expect(test *testing.T, entries int, values map[string]string) {
 	test.Helper()
@@ -53,23 +53,6 @@ func TestInvalidationsTakeEffectBeforeTheirSweep(t *testing.T) {
 	})
 }
 
-func TestResetOfALargeTierVisitsNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const entries = maxSweptAtOnce + 1
-		tr := tier(t, Options{MaxEntries: 2 * entries, MaxBytes: 1 << 30})
-		tr.holdSweeps()
-		for i := range entries {
-			tr.store(strconv.Itoa(i), "old", 24*time.Hour)
-		}
-		tr.Reset()
-		tr.store("1", "new", 24*time.Hour)
-		want := map[string]string{"0": "-", "1": "new"}
-		tr.expect(t, entries, want)
-		time.Sleep(time.Hour)
-		tr.expect(t, 1, want)
-	})
-}
-
 func TestTooManyInvalidationsDropEverything(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := tier(t, Options{})
@@ -100,17 +83,12 @@ func TestAnInvalidationDuringASweepOutlastsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := tier(t, Options{})
 		tr.store("b1", "old", time.Hour)
-		visiting, resume := make(chan struct{}), make(chan struct{})
 		tr.addFilters(invalidation.KeyPrefix("a"))
 		tr.filters.Load().lastMatch = func(string) int {
-			close(visiting)
-			<-resume
+			tr.addFilters(invalidation.KeyPrefix("b"))
 			return -1
 		}
-		go tr.sweep()
-		<-visiting
-		tr.addFilters(invalidation.KeyPrefix("b"))
-		close(resume)
+		tr.sweep()
 		tr.expect(t, 1, map[string]string{"b1": "-"})
 	})
 }
@@ -131,30 +109,27 @@ func TestAReadDuringASweepGetsNoInvalidCopy(t *testing.T) {
 	})
 }
 
-// If the read is delayed anywhere, one sweep begins to release the cache, and another removes the filter.
-func TestAReadDuringAReleaseGetsNoInvalidCopy(t *testing.T) {
+// A sweep misses an entry that moves to a segment which it has passed.
+func TestAnEntryThatASweepMissesStaysInvalid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := tier(t, Options{})
-		tr.store("a1", "old", time.Hour)
-		tr.addFilters(invalidation.KeyPrefix("a"))
-		read := make(chan string, 1)
-		go func() { read <- tr.value("a1") }()
-		synctest.Wait()
-		defer tr.copies.cache.Swap(nil).StopAllGoroutines()
-		tr.sweep()
-		if got := <-read; got != "-" {
-			t.Errorf("read %q after its invalidation", got)
-		}
+		tr.holdSweeps()
+		tr.storeValue("a1", "old")
+		tr.invalidatePrefix("a")
+		tr.updateFilters(func(f *filters) *filters { return newFilters(f.count, nil) }) // as the end of a sweep does
+		tr.storeValue("a2", "new")
+		tr.expect(t, 2, map[string]string{"a1": "-", "a2": "new"})
 	})
 }
 
 // Each turn that it gave away could take a busy loader's whole time slice.
 func TestResetDoesNotYield(t *testing.T) {
-	tr := tier(t, Options{MaxEntries: 2 * maxSweptAtOnce, MaxBytes: 1 << 30})
+	const entries = 10_000
+	tr := tier(t, Options{MaxEntries: 2 * entries, MaxBytes: 1 << 30})
 	const timeSlice = 10 * time.Millisecond // after which Go preempts a goroutine
-	turns := maxSweptAtOnce
+	turns := entries
 	for range 5 { // the collector may interrupt an attempt
-		for i := range maxSweptAtOnce {
+		for i := range entries {
 			tr.store(strconv.Itoa(i), "old", time.Hour)
 		}
 		began := time.Now()
@@ -197,23 +172,5 @@ func TestExpiredCopiesFreeTheirMemory(t *testing.T) {
 		tr.store("later", "v", time.Second)
 		time.Sleep(sweepInterval)
 		tr.expect(t, 0, nil)
-	})
-}
-
-func TestATierThatHasShrunkReleasesItsTables(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		tr := tier(t, Options{MaxEntries: 2 * largePeak, MaxBytes: 1 << 30})
-		for i := range largePeak {
-			tr.store(strconv.Itoa(i), "v", time.Second)
-		}
-		tr.store("lasting", "v", time.Hour)
-		time.Sleep(sweepInterval)
-		tr.expect(t, 0, map[string]string{"lasting": "-"})
-		if bytes := tr.member.Bytes(); bytes != 0 || tr.copies.cache.Load() != nil {
-			t.Errorf("the tier has %d bytes, and its cache is %p", bytes, tr.copies.cache.Load())
-		}
-		tr.store("lasting", "v", time.Hour)
-		time.Sleep(sweepInterval)
-		tr.expect(t, 1, map[string]string{"lasting": "v"})
 	})
 }

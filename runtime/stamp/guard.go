@@ -18,23 +18,31 @@ func tick() Time { return Time(bumps.Add(1) + 1) }
 type Guard struct {
 	since      Time
 	incomplete bool
-	stripes    []*atomic.Uint64
+	stripes    []watched
 }
+
+// watched is a stripe of a Guard.
+type watched struct {
+	table  *Table
+	number uint32
+}
+
+func (w watched) bumpedAfter(t Time) bool { return Time(w.table.stripe(w.number).count.Load()) > t }
 
 // NewGuard returns a Guard for a value whose read began at since.
 func NewGuard(since Time) *Guard { return &Guard{since: since} }
 
 // Watch adds a key. It must not be called once the Guard is shared.
 func (g *Guard) Watch(t *Table, key string) {
-	g.stripes = append(g.stripes, &t.stripe(t.stripeOf(key)).count)
+	g.stripes = append(g.stripes, watched{table: t, number: t.stripeOf(key)})
 }
 
-// Size returns the bytes of memory that grow with the number of watched keys.
+// Size returns the bytes that the watched keys take in a packed Guard.
 func (g *Guard) Size() int {
 	if g == nil {
 		return 0
 	}
-	return len(g.stripes) * 8
+	return len(g.stripes) * numberBytes
 }
 
 // Break records that the value depends on something that cannot be watched, so the Guard
@@ -47,7 +55,7 @@ func (g *Guard) Holds() bool {
 		return true
 	}
 	for _, stripe := range g.stripes {
-		if Time(stripe.Load()) > g.since {
+		if stripe.bumpedAfter(g.since) {
 			return false
 		}
 	}

@@ -39,6 +39,9 @@ const groupSize = 32
 // Table is one namespace's stamps in this process. All stripes take 64 KiB, so each group of them
 // is allocated when one of its keys is first used.
 type Table struct {
+	id      uint64 // unique in the process
+	retired atomic.Bool
+
 	seed   maphash.Seed
 	groups [Stripes / groupSize]atomic.Pointer[[groupSize]stripe]
 	// beforeOutdate has the count that each stripe had before Outdate, or 0 if it was bumped since.
@@ -56,8 +59,13 @@ type stripe struct {
 
 // NewTable starts every counter at one.
 func NewTable() *Table {
-	return &Table{seed: maphash.MakeSeed(), initial: 1}
+	return &Table{id: tableIDs.Add(1), seed: maphash.MakeSeed(), initial: 1}
 }
+
+var tableIDs atomic.Uint64
+
+// Retire says that the table's namespace is closed, so that no Packer needs to keep the table in memory.
+func (t *Table) Retire() { t.retired.Store(true) }
 
 func (t *Table) stripe(i uint32) *stripe {
 	group := t.groups[i/groupSize].Load()

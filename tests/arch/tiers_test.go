@@ -9,7 +9,7 @@ var tiers = []string{
 	// Foundations: they import nothing of the module.
 	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/moduledir internal/pgconnect internal/rawsocket internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
 		"runtime/members runtime/notice runtime/stack runtime/stamp " +
-		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter",
+		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter runtime/internal/segments",
 
 	// The Redis transport: it knows no entries, leases or scripts.
 	"runtime/internal/redisconn runtime/internal/redisurl",
@@ -92,7 +92,7 @@ var boundaries = []struct{ packages, mustNotImport, except, reason string }{
 	{"runtime lua", "sdk net/http", "", "the cache speaks only to Redis, and knows a loader only as an interface"},
 	{"runtime/entry runtime/loader lua", "internal runtime", "", "formats and contracts stand alone"},
 	{"runtime/l1", "runtime/l2 runtime/loader runtime/stamp", "", "L1 decides nothing, so it needs no other tier and no loader"},
-	{"runtime/l2", "lua runtime", "runtime/stamp", "L2 knows no Redis and no loader"},
+	{"runtime/l2", "lua runtime", "runtime/stamp runtime/internal/segments", "L2 knows no Redis and no loader"},
 	{"runtime/join runtime/transaction", "runtime/l1 runtime/l2", "", "they use a cache and store nothing"},
 	{"loaders internal/httploader internal/sqlloader internal/sched", "lua runtime internal/invalidator internal/memshare internal/regionlog",
 		"runtime/loader runtime/notice runtime/policy runtime/stack runtime/units", "a loader needs its contract and nothing of the cache"},

@@ -48,6 +48,7 @@ var (
 	waitersDesc    = desc("cocache_load_waiters", "Reads waiting for a result.")
 	entriesDesc    = desc("cocache_l2_entries", "Entries in L2 (the in-process cache).")
 	bytesDesc      = desc("cocache_l2_bytes", "Bytes of keys and values in L2.")
+	renewedDesc    = desc("cocache_l2_renewals_total", "Entries that stayed in L2 beyond local.max-age, because they were in use and unchanged in Redis.")
 	evictedDesc    = desc("cocache_l2_evictions_total", "Entries evicted from L2 to stay within its limits.")
 )
 
@@ -136,6 +137,7 @@ func (s sender) tiers(f figures.Figures) {
 	s.gauge(entriesDesc, int64(f.L2.Entries))
 	s.gauge(bytesDesc, f.L2.Bytes)
 	s.counter(evictedDesc, f.L2.Evictions)
+	s.counter(renewedDesc, f.L2.Renewals)
 }
 
 // loads are the way to the source.

@@ -120,6 +120,11 @@ func (r *Reader) GetLarge(ctx context.Context, keys []string, bytes int) ([]Valu
 	return r.fetch(ctx, keys, wholeValue, bytes)
 }
 
+// GetStarts reads the first bytes of each value in one round trip, and waits for them.
+func (r *Reader) GetStarts(ctx context.Context, keys []string, bytes int) ([]Value, []error) {
+	return r.fetch(ctx, keys, bytes-1, bytes*len(keys))
+}
+
 // start runs task inline only if ctx cannot be canceled. On an otherwise idle connection, rueidis
 // ignores cancellation until the deadline and then closes the connection.
 func (r *Reader) start(ctx context.Context, task func(context.Context)) {

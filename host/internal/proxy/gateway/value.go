@@ -28,7 +28,7 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 		reader = decodedReader{reader}
 	}
 	var found cache.Lookup
-	if err := x.Lookup(reader, key, x.want, &found); err != nil {
+	if err := x.Lookup(reader, respond.CompressedSource(x.namespace, x.Request), key, x.want, &found); err != nil {
 		return problem.OfRead(x.Request.Context(), err, !x.namespace.Type().Sole())
 	}
 	x.setHeader("Cache-Status", caching.Status(found))

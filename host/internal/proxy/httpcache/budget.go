@@ -29,21 +29,33 @@ func (m *match) claim(want cache.Want) buffers.Claim {
 // room that the reader has waited for, if any, and the entry takes its place.
 func (p *Proxy) hold(m *match, claim buffers.Claim, awaited *buffers.Room) bool {
 	defer awaited.Release()
-	size := int64(len(m.found.Value))
+	size := int64(len(m.content()))
 	if size <= httploader.UncountedBytes || m.client != nil && m.client.r.Method == http.MethodHead {
 		return true
 	}
 	if size <= awaited.Size() {
 		claim = buffers.Transferred
 	}
-	m.held = p.sending.Hold(m.key, m.found.Value, claim)
+	m.held = p.sending.Hold(m.key, m.content(), claim)
 	if m.held == nil {
 		return false
 	}
-	m.found.Value = m.held.Data
-	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+	if !m.isBodyOmitted() { // which only this instance's memory has, so all readers share it already
+		m.found.Value = m.held.Data
+		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+	}
 	return true
 }
+
+// content returns the form of the entry that has its body.
+func (m *match) content() string {
+	if m.isBodyOmitted() {
+		return m.found.Derived.Gzip
+	}
+	return m.found.Value
+}
+
+func (m *match) isBodyOmitted() bool { return m.found.Derived != nil && m.found.Derived.BodyOmitted }
 
 // release ends Proxy.hold.
 func (m *match) release() {
@@ -54,7 +66,7 @@ func (m *match) release() {
 
 // drop forgets an entry that got no room, so that its memory can be freed. It returns the entry's size.
 func (m *match) drop() int64 {
-	size := len(m.found.Value)
+	size := len(m.content())
 	*m = match{client: m.client}
 	return int64(size)
 }

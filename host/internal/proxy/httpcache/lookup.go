@@ -99,8 +99,7 @@ func (m *match) isOwnLoad() bool { return m.found.Source == cache.FromLoader && 
 // read reads m.key. If that takes a load which this request leads, the origin gets this request.
 func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want, isVariant bool, m *match) (err error) {
 	if m.client != nil && want == (cache.Want{}) && p.policy.RefreshWindow == policy.Off { // a refresh needs the Fill
-		var hit bool
-		if m.found, hit = p.cache.AtHand(ctx, m.key); hit {
+		if m.readMemory(ctx) {
 			return nil
 		}
 	}
@@ -138,6 +137,16 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		return err
 	}
 	return nil
+}
+
+// readMemory reports whether memory has an entry for the client.
+func (m *match) readMemory(ctx context.Context) (hit bool) {
+	if compressed := respond.CompressedSource(m.client.namespace, m.client.r); compressed != nil {
+		m.found, hit = compressed.AtHandCompressed(ctx, m.key)
+	} else {
+		m.found, hit = m.client.cache.AtHand(ctx, m.key)
+	}
+	return hit
 }
 
 // newFill is httploader.NewFill for a read of the cache.

@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
@@ -23,6 +24,14 @@ const (
 	// A compressed form is kept only if it saves this fraction of the body.
 	minSaving = 8
 )
+
+// CompressedSource returns the keyspace from whose memory r can be answered without the plain body, or nil.
+func CompressedSource(ns *directory.Namespace, r *http.Request) *cache.Keyspace {
+	if r.Header["Range"] != nil || !acceptsGzip(r.Header) {
+		return nil
+	}
+	return ns.Keyspace
+}
 
 // selectRepresentation sets the entity tag and the coding. What it has to compute for them is
 // attached to the value's copy in memory, where later hits find it.
@@ -40,7 +49,7 @@ func (p *Plan) selectRepresentation(r *http.Request) {
 			derived.ETag, attach = p.ETag, len(p.body) >= keepETagFrom && v.Found.Source == cache.FromL2
 		}
 	}
-	p.negotiated = len(p.body) > maxUncompressed && !p.fields.fixedCoding && v.Namespace.Keyspace != nil &&
+	p.negotiated = (len(p.body) > maxUncompressed || derived.BodyOmitted) && !p.fields.fixedCoding && v.Namespace.Keyspace != nil &&
 		(p.isResponse || !httpfield.HasDirective("no-transform", v.Namespace.CacheControl))
 	wantsGzip := p.negotiated && acceptsGzip(r.Header) && !p.wantsRange(r)
 	switch {
@@ -52,6 +61,8 @@ func (p *Plan) selectRepresentation(r *http.Request) {
 	}
 	if wantsGzip && derived.Gzip != "" {
 		p.body, p.gzipped, p.ETag = derived.Gzip, true, p.gzipETag()
+	} else if derived.BodyOmitted { // a reload has forbidden compression since
+		p.body, _ = derived.Whole("")
 	}
 }
 

@@ -1,13 +1,9 @@
 package memory
 
 import (
-	"os"
-	"runtime/debug"
 	"runtime/metrics"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
-
-	"github.com/cocache/cocache/internal/memshare"
 )
 
 // fallbackMemory is assumed if the size of the machine's memory is unknown.
@@ -19,12 +15,8 @@ func LoaderBudget() int64 { return available() / 3 }
 
 // available returns the container's limit as it was last read, or else the machine's memory.
 func available() int64 {
-	limit := lastLimit.Load()
-	if limit == nil {
-		limit = new(ContainerLimit())
-	}
-	if *limit > 0 {
-		return *limit
+	if limit := knownContainerLimit(); limit > 0 {
+		return limit
 	}
 	if total, err := memlimit.FromSystem(); err == nil {
 		return int64(total)
@@ -32,28 +24,18 @@ func available() int64 {
 	return fallbackMemory
 }
 
-// LocalBudget returns the default of limits.max-local-bytes: a quarter of the container's memory
-// limit, or of the machine's memory if there is none. The garbage collector needs up to as much again,
-// so the budget is also at most 40 % of GOMEMLIMIT. An embedded store is on the same heap, so its size
-// is deducted, down to a quarter of the budget.
-func LocalBudget(embeddedBytes int64) int64 {
-	budget := available() / 4
-	if os.Getenv("GOMEMLIMIT") != "" {
-		budget = min(budget, debug.SetMemoryLimit(-1)/5*2)
+// knownContainerLimit is ContainerLimit as it was last read.
+func knownContainerLimit() int64 {
+	if limit := lastLimit.Load(); limit != nil {
+		return *limit
 	}
-	return max(budget-embeddedBytes, budget/4)
+	return ContainerLimit()
 }
 
 // BufferBudget returns the default of limits.max-buffer-bytes: a sixteenth of the container's memory
 // limit, or of the machine's memory if there is none, and at most an eighth of GOMEMLIMIT. A response
 // is in memory twice while it is written to Redis.
-func BufferBudget() int64 {
-	budget := available() / 16
-	if os.Getenv("GOMEMLIMIT") != "" {
-		budget = min(budget, debug.SetMemoryLimit(-1)/8)
-	}
-	return budget
-}
+func BufferBudget() int64 { return min(available()/16, goLimit()/8) }
 
 // BufferBudgetFor is BufferBudget, but leaves room to store one value of that size.
 func BufferBudgetFor(maxValueBytes int64) int64 { return max(BufferBudget(), maxValueBytes/2*3) }
@@ -68,18 +50,18 @@ type Usage struct {
 	Reserved int64
 }
 
-// Measure returns the current Usage. Its limit is GOMEMLIMIT, or what the loaders' default budget
-// leaves of the container's or the machine's memory, if that is less.
-func Measure(cached *memshare.Budget) Usage {
-	samples := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"},
-		{Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
+// Measure returns the current Usage. Its limit is GOMEMLIMIT, or what the loaders leave of the
+// container's or the machine's memory, if that is less.
+func (l *Local) Measure() Usage {
+	samples := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	metrics.Read(samples)
-	u := Usage{Collections: samples[0].Value.Uint64(), Used: int64(samples[1].Value.Uint64() + samples[2].Value.Uint64()), Limit: available() - LoaderBudget()}
-	if os.Getenv("GOMEMLIMIT") != "" {
-		u.Limit = min(u.Limit, int64(samples[3].Value.Uint64()))
+	limit := min(available()-l.loaderShare(), goLimit())
+	return Usage{
+		Collections: samples[0].Value.Uint64(),
+		Used:        max(int64(samples[1].Value.Uint64()+samples[2].Value.Uint64())-l.Budget.Used(), 0),
+		Limit:       limit,
+		Reserved:    min(l.Budget.Limit(), limit/3*2),
 	}
-	u.Used, u.Reserved = max(u.Used-cached.Used(), 0), min(cached.Limit(), u.Limit/2)
-	return u
 }
 
 // Room returns by how many bytes Used may grow, which is negative if memory is short. Used may take

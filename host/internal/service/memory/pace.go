@@ -11,7 +11,9 @@ import (
 
 const (
 	defaultGCPercent = 100
-	minGCPercent     = 50
+	// The least garbage per cycle, as percentages of the cached values and of the rest of the live heap.
+	cachedGCPercent = 10
+	otherGCPercent  = 50
 	// smallestHeapGoal is Go's at the default percentage. It grows with the percentage.
 	smallestHeapGoal = 4 << 20
 	// ampleHeadroom is the garbage per cycle above which more of it saves little CPU time.
@@ -23,11 +25,11 @@ const (
 // Pace chooses how much garbage starts a collection, until ctx ends. Go's default lets the heap double.
 //
 // A small heap gets more room. Under load it would be collected several times a second, which
-// delays more than one request in a hundred. A large heap gets only half of its size. It consists
-// mostly of cached values, which have no pointers and cost the collector little.
+// delays more than one request in a hundred. A large heap gets less, and the least for its cached
+// values, which have no pointers and cost the collector almost nothing. cached returns their bytes.
 //
 // Pace returns at once if GOGC or the embedding program has chosen a percentage.
-func Pace(ctx context.Context) {
+func Pace(ctx context.Context, cached func() int64) {
 	sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
 	if metrics.Read(sample); os.Getenv("GOGC") != "" || sample[0].Value.Uint64() != defaultGCPercent {
 		return
@@ -43,7 +45,7 @@ func Pace(ctx context.Context) {
 	// A periodic check would leave a small heap's percentage in force while the heap grows.
 	collected, recheck := nextCollection(), time.After(recheckDelay)
 	for {
-		set(gcPercent(liveHeap(), min(ampleHeadroom, available()/8)))
+		set(gcPercent(liveHeap(), cached(), min(ampleHeadroom, available()/8)))
 		select {
 		case <-ctx.Done():
 			return
@@ -64,11 +66,12 @@ func nextCollection() <-chan struct{} {
 
 // gcPercent changes in steps, so that a steady heap has a steady setting. room is the size
 // to which a small heap may grow.
-func gcPercent(live, room int64) int {
+func gcPercent(live, cached, room int64) int {
 	live = max(live, smallestHeapGoal)
 	if multiple := room/live - 1; multiple > 1 {
 		return int(multiple * 100)
 	}
-	percent := ampleHeadroom * 100 / live / 10 * 10
-	return int(min(max(percent, minGCPercent), defaultGCPercent))
+	cached = min(cached, live) // it is more recent
+	least := (cached*cachedGCPercent + (live-cached)*otherGCPercent) / live
+	return int(min(max(ampleHeadroom*100/live, least), defaultGCPercent) / 5 * 5)
 }

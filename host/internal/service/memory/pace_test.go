@@ -12,13 +12,14 @@ import (
 
 func TestGCPercent(t *testing.T) {
 	for _, c := range []struct {
-		liveMiB, roomMiB int64
-		want             int
+		liveMiB, cachedMiB, roomMiB int64
+		want                        int
 	}{
-		{0, 64, 1500}, {5, 64, 1100}, {21, 64, 200}, {22, 64, 100}, {64, 64, 100}, {80, 64, 80}, {128, 64, 50}, {8192, 64, 50},
-		{5, 16, 200}, {32, 16, 100},
+		{0, 0, 64, 1500}, {5, 0, 64, 1100}, {21, 0, 64, 200}, {22, 0, 64, 100}, {64, 0, 64, 100}, {80, 0, 64, 80}, {128, 0, 64, 50}, {8192, 0, 64, 50},
+		{5, 0, 16, 200}, {32, 0, 16, 100},
+		{128, 120, 64, 50}, {256, 240, 64, 25}, {1400, 1380, 64, 10}, {1400, 1500, 64, 10}, {1400, 700, 64, 30},
 	} {
-		if got := gcPercent(c.liveMiB<<20, c.roomMiB<<20); got != c.want {
+		if got := gcPercent(c.liveMiB<<20, c.cachedMiB<<20, c.roomMiB<<20); got != c.want {
 			t.Errorf("%+v: got %d", c, got)
 		}
 	}
@@ -45,12 +46,12 @@ func TestPaceFollowsTheLiveHeap(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(defaultGCPercent))
 	ctx, cancel := context.WithCancel(t.Context())
 	var pace sync.WaitGroup
-	pace.Go(func() { Pace(ctx) })
+	pace.Go(func() { Pace(ctx, func() int64 { return 0 }) })
 
 	raised := func(percent uint64) bool { return percent > defaultGCPercent }
 	collectUntil(t, raised)
 	values := make([]byte, 3*ampleHeadroom)
-	collectUntil(t, func(percent uint64) bool { return percent == minGCPercent })
+	collectUntil(t, func(percent uint64) bool { return percent == otherGCPercent })
 	runtime.KeepAlive(values)
 	collectUntil(t, raised)
 
@@ -67,7 +68,7 @@ func TestPaceKeepsAChosenPercentage(t *testing.T) {
 		t.Setenv("GOGC", variable)
 		debug.SetGCPercent(int(chosen))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		Pace(ctx)
+		Pace(ctx, func() int64 { return 0 })
 		if got := currentPercent(); got != chosen || ctx.Err() != nil {
 			t.Errorf("with GOGC=%q and %d: the percentage is %d, and the context ended with %v", variable, chosen, got, ctx.Err())
 		}

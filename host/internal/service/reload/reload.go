@@ -37,7 +37,6 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
-	"github.com/cocache/cocache/internal/memshare"
 )
 
 // Listeners have certificates, which every reload reads again.
@@ -54,7 +53,7 @@ type Options struct {
 	Backend     *backend.Backend
 	Listeners   Listeners
 	Loaders     *loading.Opener
-	LocalBudget *memshare.Budget
+	Local       *memory.Local
 	Deployments *deploy.Manager
 	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
@@ -229,8 +228,19 @@ func (r *Reloader) ResizeBudgets() {
 	defer r.resizing.Unlock()
 	limits := r.opts.Registry.View().Config.Limits
 	r.opts.Loaders.SetMemoryBudget(limits.MaxLoaderMemory)
-	r.opts.LocalBudget.SetLimit(cmp.Or(limits.MaxLocalBytes, memory.LocalBudget(r.opts.Backend.EmbeddedBytes())))
-	r.opts.Loaders.SetBufferBudget(cmp.Or(limits.MaxBufferBytes, memory.BufferBudgetFor(limits.MaxValueBytes)))
+	budgets := MemorySettings(limits, r.opts.Backend)
+	r.opts.Local.Resize(budgets)
+	r.opts.Loaders.SetBufferBudget(budgets.BufferBytes)
+}
+
+// MemorySettings returns the sizes of the memory budgets that a configuration asks for.
+func MemorySettings(limits config.Limits, b *backend.Backend) memory.Settings {
+	return memory.Settings{
+		MaxLocalBytes: limits.MaxLocalBytes,
+		LoaderBytes:   limits.MaxLoaderMemory,
+		BufferBytes:   cmp.Or(limits.MaxBufferBytes, memory.BufferBudgetFor(limits.MaxValueBytes)),
+		EmbeddedBytes: b.EmbeddedBytes(),
+	}
 }
 
 // apply publishes the namespaces of cfg, and then passes on its service-wide settings. The

@@ -129,13 +129,17 @@ type Reader interface {
 }
 
 // Lookup reads one key into found, and records the result. It tries memory first, because only
-// a read that may load needs a request ID.
-func (f *Frame) Lookup(from Reader, key string, want cache.Want, found *cache.Lookup) (err error) {
+// a read that may load needs a request ID. compressed is the result of respond.CompressedSource.
+func (f *Frame) Lookup(from Reader, compressed *cache.Keyspace, key string, want cache.Want, found *cache.Lookup) (err error) {
 	type localReader interface {
 		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
 	}
 	hit := false
-	if local, ok := from.(localReader); ok && want == (cache.Want{}) {
+	switch local, ok := from.(localReader); {
+	case !ok || want != (cache.Want{}):
+	case compressed != nil:
+		*found, hit = compressed.AtHandCompressed(f.Request.Context(), key)
+	default:
 		*found, hit = local.AtHand(f.Request.Context(), key)
 	}
 	if !hit {

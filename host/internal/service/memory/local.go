@@ -1,0 +1,126 @@
+package memory
+
+import (
+	"cmp"
+	"math"
+	"os"
+	"runtime/debug"
+	"sync"
+
+	"github.com/cocache/cocache/internal/memshare"
+)
+
+// serviceBytes is the memory that is left for the program, its connections and its requests.
+const serviceBytes = 128 << 20
+
+// Settings are what the budget for cached values depends on.
+type Settings struct {
+	MaxLocalBytes int64 // 0 selects the default
+	LoaderBytes   int64 // 0 selects the default
+	BufferBytes   int64
+	EmbeddedBytes int64
+}
+
+// Local sizes the budget for cached values. By default, that includes the loaders' share of the memory
+// while no loader needs it. It is safe for concurrent use.
+type Local struct {
+	Budget *memshare.Budget
+
+	mu       sync.Mutex
+	settings Settings // guarded by mu
+	loaders  int      // guarded by mu; the reservations
+}
+
+// NewLocal returns a budget for a service without loaders.
+func NewLocal(s Settings) *Local {
+	return &Local{Budget: memshare.New(s.localLimit(false)), settings: s}
+}
+
+// Resize applies new settings, and the container's present limit.
+func (l *Local) Resize(s Settings) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.settings = s
+	l.apply()
+}
+
+// ReserveForLoader returns when the loaders' share is free of cached values, and keeps it so until release
+// is called. It must precede the start of a script, a module or a plug-in. l may be nil.
+func (l *Local) ReserveForLoader() (release func()) {
+	if l == nil {
+		return func() {}
+	}
+	l.countLoader(1)
+	return sync.OnceFunc(func() { l.countLoader(-1) })
+}
+
+func (l *Local) countLoader(change int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.loaders += change
+	l.apply()
+}
+
+// apply needs mu to be held.
+func (l *Local) apply() {
+	limit := l.settings.localLimit(l.loaders > 0)
+	if limit == l.Budget.Limit() {
+		return
+	}
+	excess := l.Budget.Used() - limit
+	l.Budget.SetLimit(limit)
+	if excess > ampleHeadroom/4 {
+		debug.FreeOSMemory() // Go would take minutes to return the pages
+	}
+}
+
+// loaderShare returns the memory that is kept for loaders now.
+func (l *Local) loaderShare() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.loaders == 0 && l.settings.MaxLocalBytes == 0 && ownLimit() > 0 {
+		return 0
+	}
+	return LoaderBudget()
+}
+
+func (s Settings) localLimit(hasLoaders bool) int64 {
+	if s.MaxLocalBytes > 0 {
+		return s.MaxLocalBytes
+	}
+	return max(s.leastLocalBytes(), s.remainder(ownLimit(), hasLoaders))
+}
+
+// leastLocalBytes is a quarter of the memory, and at most 40 % of GOMEMLIMIT. That leaves room for other
+// programs on a machine without a container. An embedded store is deducted, down to a quarter of that.
+func (s Settings) leastLocalBytes() int64 {
+	bytes := min(available()/4, goLimit()/5*2)
+	return max(bytes-s.EmbeddedBytes, bytes/4)
+}
+
+// remainder returns what cached values can have of a limit that is the service's alone. The last third is
+// for garbage, for the usual budget of buffers, and for serviceBytes. It may be negative.
+func (s Settings) remainder(limit int64, hasLoaders bool) int64 {
+	bytes := min(limit/3*2, limit/4*3-serviceBytes)
+	bytes -= 2 * (s.EmbeddedBytes + max(s.BufferBytes-limit/8, 0)) // both take about twice their size
+	if hasLoaders {
+		bytes -= cmp.Or(s.LoaderBytes, LoaderBudget())
+	}
+	return bytes
+}
+
+// ownLimit returns the lower of the container's limit and GOMEMLIMIT, or 0 if there is neither.
+func ownLimit() int64 {
+	if knownContainerLimit() == 0 && goLimit() == math.MaxInt64 {
+		return 0
+	}
+	return min(available(), goLimit())
+}
+
+// goLimit returns GOMEMLIMIT, or the largest number if that is not set.
+func goLimit() int64 {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		return math.MaxInt64
+	}
+	return debug.SetMemoryLimit(-1)
+}

@@ -1,0 +1,177 @@
+package l2
+
+// This file converts between the form in which callers see an entry and the one in which it is stored.
+
+import (
+	"strings"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/internal/segments"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+// Copy describes one entry of the tier. Changing it does not change the entry, except that the refresh
+// point of a Copy that the tier has returned is the entry's.
+type Copy struct {
+	Kind     Kind
+	Degraded bool // bypassed L1
+	Value    string
+	Marks    *Marks  // nil: none, as most have
+	Until    Instant // end of the copy
+	L1Until  Instant // end of what L1 holds, or Never; 0 when it does not hold it
+	Asked    Instant // when L1 was asked for it, or for the lease to load it
+	// WriteID is that of the entry in L1. Without one, the copy is not renewed. Only Store uses it.
+	WriteID string
+
+	refreshAt atomic.Int64 // when a hit should start a refresh; 0: never
+	source    source
+}
+
+// source is the entry that a Copy was made from. It is zero for any other Copy.
+type source struct {
+	tier   *Tier
+	key    string
+	header *segments.Header
+}
+
+// Marks are what some values have besides their bytes.
+type Marks struct {
+	ContentType string
+	Version     uint64
+	Digest      string             // of a store's value
+	Guard       *stamp.Guard       // of a value with tags or dependencies; Find leaves it out
+	Derived     *httpvalue.Derived // see Tier.Attach
+}
+
+// NewMarks is nil where there are none. They share no memory with what they were cut from, and must not be changed.
+func NewMarks(contentType string, version uint64, digest string) *Marks {
+	if contentType == "" && version == 0 && digest == "" {
+		return nil
+	}
+	return &Marks{ContentType: strings.Clone(contentType), Version: version, Digest: strings.Clone(digest)}
+}
+
+// SetGuard makes the copy valid only while g holds. It must be called before Store.
+func (c *Copy) SetGuard(g *stamp.Guard) {
+	var marks Marks
+	if c.Marks != nil {
+		marks = *c.Marks
+	}
+	marks.Guard, c.Marks = g, &marks
+}
+
+// SetRefresh sets when hits should start a refresh.
+func (c *Copy) SetRefresh(at Instant) {
+	if c.source.tier == nil {
+		c.refreshAt.Store(int64(at))
+		return
+	}
+	header := c.source.header
+	c.source.tier.entries.Update(c.source.key, func(e segments.Entry) {
+		if e.Header == header || e.RefreshAt.Load() == segments.Refreshing { // it may have moved
+			e.RefreshAt.Store(int64(at))
+		}
+	})
+}
+
+// RetryRefresh sets the refresh point of the key's entry, if RefreshDue has taken that. It leaves alone an
+// entry that was stored since.
+func (t *Tier) RetryRefresh(key string, at Instant) {
+	t.entries.Update(key, func(e segments.Entry) { e.RefreshAt.CompareAndSwap(segments.Refreshing, int64(at)) })
+}
+
+// RefreshDue reports whether a refresh should start, to exactly one of its
+// callers.
+func (c *Copy) RefreshDue(now Instant) bool {
+	point := c.refreshPoint()
+	at := point.Load()
+	return at > 0 && int64(now) >= at && point.CompareAndSwap(at, segments.Refreshing)
+}
+
+// RefreshAt is when a hit should start a refresh; ok is false when none should.
+func (c *Copy) RefreshAt() (at Instant, ok bool) {
+	at = Instant(max(c.refreshPoint().Load(), 0))
+	return at, at != 0
+}
+
+func (c *Copy) refreshPoint() *atomic.Int64 {
+	if c.source.header != nil {
+		return &c.source.header.RefreshAt
+	}
+	return &c.refreshAt
+}
+
+// The flags of an entry.
+const (
+	flagDegraded    = 1 << iota
+	flagCompressed  // compression has been tried
+	flagBodyOmitted // the value ends before its body, which only the compressed form has
+)
+
+func (t *Tier) recordOf(key string, c *Copy) segments.Record {
+	refreshAt, _ := c.RefreshAt()
+	r := segments.Record{
+		Key: key, Value: c.Value, WriteID: c.WriteID,
+		Until: int64(c.Until), Asked: int64(c.Asked), RefreshAt: int64(refreshAt),
+		Constants: segments.Constants{L1Until: int64(c.L1Until), Kind: uint8(c.Kind)},
+	}
+	if c.Degraded {
+		r.Flags = flagDegraded
+	}
+	if m := c.Marks; m != nil {
+		r.ContentType, r.Version, r.Digest = m.ContentType, m.Version, m.Digest
+		r.Guard = t.guards.Pack(m.Guard)
+		setDerived(&r, m.Derived)
+	}
+	return r
+}
+
+// describe sets the zero c and m, except for the guard.
+func (t *Tier) describe(e segments.Entry, c *Copy, m *Marks) {
+	c.Kind = Kind(e.Kind)
+	c.Degraded = e.Flags&flagDegraded != 0
+	c.Value = e.Value()
+	c.Until, c.L1Until, c.Asked = Instant(e.Until.Load()), Instant(e.L1Until), Instant(e.Asked.Load())
+	c.source = source{tier: t, key: e.Key(), header: e.Header}
+	m.ContentType, m.Version, m.Digest = e.ContentType(), e.Version, e.Digest()
+	m.Derived = derivedOf(e)
+}
+
+// Get returns the key's living copy and the moment it was found alive.
+func (t *Tier) Get(key string) (c *Copy, now Instant, ok bool) {
+	c = new(Copy) // Get is inlined, so this can stay on the caller's stack
+	now, ok = t.get(key, c)
+	return c, now, ok
+}
+
+func (t *Tier) get(key string, c *Copy) (Instant, bool) {
+	e, now, ok := t.find(key, false)
+	if ok {
+		t.describeWhole(e, c)
+	}
+	return now, ok
+}
+
+func (t *Tier) describeWhole(e segments.Entry, c *Copy) {
+	m := Marks{Guard: t.guards.Unpack(e.Guard())}
+	t.describe(e, c, &m)
+	if m != (Marks{}) {
+		c.Marks = new(m)
+	}
+}
+
+// Look is Get for people: it leaves no trace in what gives way for room.
+func (t *Tier) Look(key string) (*Copy, Instant, bool) {
+	e, ok := t.entries.Find(key)
+	now := t.Now()
+	if !ok || !t.isValid(e, now) {
+		return nil, now, false
+	}
+	c := new(Copy)
+	t.describeWhole(e, c)
+	if c.Marks != nil {
+		c.Value, c.Marks.Derived = c.Marks.Derived.Whole(c.Value)
+	}
+	return c, now, true
+}
