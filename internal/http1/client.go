@@ -37,6 +37,7 @@ type Client struct {
 //
 // A server may close an idle connection just as a request is sent. Do then repeats r once, on a new one.
 func (c *Client) Do(ctx context.Context, r Request) (_ *http.Response, reused bool, _ error) {
+	defer heads.Put(r.head)
 	for mayReuse := true; ; mayReuse = false {
 		conn, err := c.acquire(ctx, r.address, mayReuse)
 		if err != nil {

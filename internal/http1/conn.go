@@ -70,7 +70,7 @@ func (c *conn) roundTrip(ctx context.Context, r Request) (*http.Response, error)
 func (c *conn) exchange(r Request, trace *httptrace.ClientTrace) (*http.Response, error) {
 	limit := c.client.MaxHeaderBytes
 	c.limited.N = limit
-	_, err := c.socket.Write(r.head)
+	_, err := c.socket.Write(*r.head)
 	if err == nil {
 		_, err = c.in.Peek(1)
 	}

@@ -7,6 +7,7 @@ import (
 	"net/textproto"
 	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/net/http/httpguts"
 )
@@ -14,12 +15,15 @@ import (
 // maxHeadBytes fits into a socket's buffer. A longer write could block while the server is already responding.
 const maxHeadBytes = 16 << 10
 
-// Request is a request that a [Client] can send.
+// Request is a request that a [Client] can send once.
 type Request struct {
 	source  *http.Request
 	address string
-	head    []byte
+	head    *[]byte // from heads
 }
+
+// heads are the buffers of requests that have been sent.
+var heads = sync.Pool{New: func() any { return new([]byte) }}
 
 // Prepare encodes r exactly as [http.Request.Write] does. It reports false for a request that is left to
 // [http.Transport]: all but a valid GET or HEAD with a User-Agent header, and without TLS, a body or an upgrade.
@@ -38,7 +42,8 @@ func Prepare(r *http.Request) (Request, bool) {
 		return Request{}, false
 	}
 
-	head := make([]byte, 0, size)
+	buffer, _ := heads.Get().(*[]byte)
+	head := slices.Grow((*buffer)[:0], size)
 	for _, part := range [...]string{r.Method, " ", target, " HTTP/1.1\r\n"} {
 		head = append(head, part...)
 	}
@@ -51,7 +56,8 @@ func Prepare(r *http.Request) (Request, bool) {
 			head = f.appendTo(head)
 		}
 	}
-	return Request{r, net.JoinHostPort(r.URL.Hostname(), cmp.Or(r.URL.Port(), "80")), append(head, "\r\n"...)}, true
+	*buffer = append(head, "\r\n"...)
+	return Request{r, net.JoinHostPort(r.URL.Hostname(), cmp.Or(r.URL.Port(), "80")), buffer}, true
 }
 
 // isPlainHost reports whether a host is valid ASCII and has no IPv6 zone.

@@ -27,8 +27,8 @@ func FuzzPrepare(f *testing.F) {
 			return
 		}
 		var want bytes.Buffer
-		if err := r.Write(&want); err != nil || !bytes.Equal(prepared.head, want.Bytes()) {
-			t.Errorf("head = %q; net/http writes %q, %v", prepared.head, &want, err)
+		if err := r.Write(&want); err != nil || !bytes.Equal(*prepared.head, want.Bytes()) {
+			t.Errorf("head = %q; net/http writes %q, %v", *prepared.head, &want, err)
 		}
 	})
 }

@@ -159,9 +159,26 @@ func HasConditions(h http.Header) bool {
 	return h["If-None-Match"] != nil || h["If-Modified-Since"] != nil || h["Range"] != nil
 }
 
+// sentHeaders are the emptied maps of requests that have been answered in full. A browser's headers take more
+// memory in a map than a typical response.
+var sentHeaders = sync.Pool{New: func() any { return http.Header{} }}
+
+// recycle takes back the headers of a request from ownRequest, which nothing may use any more.
+func recycle(out *http.Request) {
+	const maxRecycledFields = 56
+	header := out.Header
+	out.Header = nil
+	if len(header) <= maxRecycledFields {
+		clear(header)
+		sentHeaders.Put(header)
+	}
+}
+
 // ownRequest returns the client's request.
 func (f *Fill) ownRequest() *http.Request {
-	out := &http.Request{Method: f.method, Host: f.request.host, Header: maps.Clone(f.request.header)}
+	header, _ := sentHeaders.Get().(http.Header)
+	maps.Copy(header, f.request.header)
+	out := &http.Request{Method: f.method, Host: f.request.host, Header: header}
 	if f.wantsTrailers {
 		out.Header["Te"] = []string{"trailers"}
 	}

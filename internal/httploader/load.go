@@ -11,8 +11,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -90,6 +92,9 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 	conditional := previous != nil && previous.Flags&flagIdentified != 0 && !d.asSent && addValidators(out.Header, *previous)
 
 	resp, err := SendFor(fill.informing(ctx), r, out, target)
+	if err == nil && http1.IsBuffered(resp.Body) { // net/http could still be using the request
+		defer recycle(out)
+	}
 	switch {
 	case err != nil:
 		return loader.Result{}, err
@@ -235,13 +240,22 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	if reason != Cacheable {
 		return d.pass(resp, reason, 0)
 	}
+	tags := d.request.WithTags(plan.tags)
+	if size := int64(len(head)) + resp.ContentLength; http1.IsBuffered(resp.Body) && size <= min(d.config.MaxValueBytes, UncountedBytes) {
+		defer resp.Close() // nobody has to wait for this body, so it needs no spool
+		value := slices.Grow(head, int(resp.ContentLength))[:size]
+		if _, err := io.ReadFull(resp.Body, value[len(head):]); err != nil {
+			return loader.Result{}, d.unreadable(ctx, err)
+		}
+		return plan.result(value, tags, resp), nil
+	}
 	s, reason := d.startSpool(resp, head)
 	if reason != Cacheable {
 		d.answers = d.answers && resp.confirmed == nil // its body is in memory that no budget counts
 		return d.pass(resp, reason, 0)
 	}
 
-	streams, tags := false, d.request.WithTags(plan.tags)
+	streams := false
 	value, reason, err := s.await(ctx, func() {
 		streams = d.answers && d.fill.Receiver != nil && (!d.leftOut || plan.suitsAnyRequest())
 		if streams {
@@ -266,9 +280,13 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		return d.pass(s.follow(), reason, 0)
 	}
 	d.hooks.Load().AfterFill(ctx, func() { d.fill.releaseAfterRead(s) })
+	return plan.result(value, tags, resp), nil
+}
+
+func (p storagePlan) result(value []byte, tags []string, resp *Response) loader.Result {
 	// A TTL of 0 would mean the namespace's. A stale response expires at once, and its grace period begins.
-	ttl := max(plan.ttl-time.Since(resp.received), time.Millisecond)
-	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: tags}, nil
+	ttl := max(p.ttl-time.Since(resp.received), time.Millisecond)
+	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: tags}
 }
 
 // head returns the start of a response's value, which its body follows.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/buffers"
-	"github.com/cocache/cocache/internal/http1"
 )
 
 const (
@@ -70,11 +69,7 @@ func (l *Loader) startSpool(resp *Response, head []byte) (*spool, Reason) {
 	if !s.growLocked(capacity) {
 		return nil, ReasonBufferLimit
 	}
-	if http1.IsBuffered(resp.Body) {
-		s.run()
-	} else {
-		go s.run()
-	}
+	go s.run()
 	return s, Cacheable
 }
 

@@ -28,7 +28,7 @@ func Encode(m Meta, header map[string][]string, body []byte, maxBytes int64) ([]
 	if err := m.check(); err != nil {
 		return nil, err
 	}
-	fields := storedFields(header)
+	fields := storedFields(nil, header)
 	if isGzip(fields) && len(body) > 0 {
 		var err error
 		if body, err = gunzip(body, maxBytes); err != nil {
@@ -52,7 +52,7 @@ func Head(m Meta, header map[string][]string) ([]byte, error) {
 	if err := m.check(); err != nil {
 		return nil, err
 	}
-	return head(m, storedFields(header), 0)
+	return head(m, storedFields(make([]field, 0, usualFields), header), 0)
 }
 
 // head encodes all that precedes the body, with capacity for bodySize more bytes.
@@ -105,9 +105,11 @@ func Check(value string) error {
 
 type field struct{ name, value string }
 
-// storedFields returns the fields to store, sorted by their canonical names.
-func storedFields(header map[string][]string) []field {
-	fields := make([]field, 0, len(header))
+// usualFields is how many fields get room on the stack.
+const usualFields = 32
+
+// storedFields fills an empty slice with the fields to store, sorted by their canonical names.
+func storedFields(fields []field, header map[string][]string) []field {
 	var connection []string
 	for name, values := range header {
 		if name = textproto.CanonicalMIMEHeaderKey(name); name == "Connection" {

@@ -140,6 +140,9 @@ type Options struct {
 	// CallerCountsReads leaves it to CountRead to count reads, for a caller that may read several keys
 	// for one answer, or may not use what it has read.
 	CallerCountsReads bool
+	// AdoptsValues says that Loader never changes the bytes of a value that it has returned. The cache then
+	// keeps them without a copy.
+	AdoptsValues bool
 	// LocalShare is the service's memory budget for L2. With one, the bounds in Policy.Local have no defaults.
 	LocalShare memshare.Share
 	// Region appends the writes of a cache to the log that other regions follow. The zero value logs nothing.
@@ -199,6 +202,7 @@ type Cache struct {
 	previewed         func(reader context.Context, preview any) bool // may be nil
 	unlimitedForwards bool
 	callerCountsReads bool
+	adoptsValues      bool
 
 	batchLoader loader.BatchLoader // loader, if it has LoadAll
 	batcher     *batcher.Batcher[string, loaded]
@@ -271,6 +275,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
 	c.previewed = o.Previewed
+	c.adoptsValues = o.AdoptsValues
 	c.forwards, c.unlimitedForwards, c.callerCountsReads = o.Forwards, o.UnlimitedForwards, o.CallerCountsReads
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
 	c.batcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}

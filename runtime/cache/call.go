@@ -209,7 +209,11 @@ func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Cont
 
 // setResult validates what the loader returned for the key.
 func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
-	if err == nil {
+	switch {
+	case err != nil:
+	case l.adoptsValues && l.callerLoader == nil && !l.usesLoadAll() && !l.coalesces(): // a batch's values may share one buffer
+		l.value, err = l.rules.Adopted(res)
+	default:
 		l.value, err = l.rules.Loaded(res)
 	}
 	switch {

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -298,8 +299,19 @@ func Tail(version uint64, writeID Token, b Body) (string, error) {
 // Draft is a whole entry in which the fields between the state and the version are unused. The fill
 // script sets them.
 func Draft(s State, version uint64, writeID Token, b Body) (string, error) {
+	draft, err := AppendDraft(nil, s, version, writeID, b)
+	return unsafe.String(unsafe.SliceData(draft), len(draft)), err
+}
+
+// AppendDraft appends the result of Draft to a buffer.
+func AppendDraft(buffer []byte, s State, version uint64, writeID Token, b Body) ([]byte, error) {
 	text, err := fields(version, writeID, b, 0)
-	return magic + string([]byte{byte(b.Format()), byte(s)}) + unusedFields + text + b.ContentType + b.extension() + b.stored(), err
+	buffer = slices.Grow(buffer, HeaderSize+len(b.ContentType)+b.extensionSize()+len(b.stored()))
+	buffer = append(append(buffer, magic...), byte(b.Format()), byte(s))
+	for _, part := range [...]string{unusedFields, text, b.ContentType, b.extension(), b.stored()} {
+		buffer = append(buffer, part...)
+	}
+	return buffer, err
 }
 
 var unusedFields = strings.Repeat("\x00", issuedAt-tokenAt) + strings.Repeat("0", versionAt-issuedAt)

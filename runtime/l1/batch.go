@@ -36,7 +36,7 @@ func (n *Namespace) FillAll(ctx context.Context, fills []KeyFill) []FillOutcome 
 	}
 	var t transport.Batch[script.Call]
 	for i, f := range fills {
-		call, err := n.fillCall(f.Key, f.Token, f.Fill)
+		call, err := n.fillCall(f.Key, f.Token, f.Fill, new([]byte))
 		if err != nil {
 			outcomes[i].Err = err
 			continue

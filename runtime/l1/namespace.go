@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
+	"unsafe"
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
@@ -130,18 +132,29 @@ type Filled struct {
 // Fill stores f if the key still holds exactly the token, which becomes its write ID unless
 // the fill is a renewal.
 func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f Fill) (Filled, error) {
-	call, err := n.fillCall(key, token, f)
+	buffer, _ := drafts.Get().(*[]byte)
+	call, err := n.fillCall(key, token, f, buffer)
 	if err != nil {
 		return Filled{}, err
 	}
-	return filled(n.coalesced(ctx, call))
+	reply, err := n.coalesced(ctx, call)
+	if err == nil && cap(*buffer) <= maxPooledDraft { // without a reply, the command may still be waiting to be sent
+		drafts.Put(buffer)
+	}
+	return filled(reply, err)
 }
 
-func (n *Namespace) fillCall(key string, token entry.Token, f Fill) (script.Call, error) {
-	draft, err := entry.Draft(f.State, f.Version, token, n.compressed(f))
-	if err != nil {
+// drafts are the buffers of fills that Redis has answered.
+var drafts = sync.Pool{New: func() any { return new([]byte) }}
+
+const maxPooledDraft = 64 << 10
+
+// fillCall encodes the entry in buffer, which must not change while the call is in use.
+func (n *Namespace) fillCall(key string, token entry.Token, f Fill, buffer *[]byte) (call script.Call, err error) {
+	if *buffer, err = entry.AppendDraft((*buffer)[:0], f.State, f.Version, token, n.compressed(f)); err != nil {
 		return script.Call{}, fmt.Errorf("encode entry: %w", err)
 	}
+	draft := unsafe.String(unsafe.SliceData(*buffer), len(*buffer))
 	versions, renews := "0", "0"
 	if f.Versions {
 		versions = "1"

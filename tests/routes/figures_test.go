@@ -158,7 +158,7 @@ func TestUnfinishedBodyCountsAgainstWhoEndedIt(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(c.request[:4], c.cacheControl, " ", c.end), func(t *testing.T) {
 			t.Parallel()
-			breakOff := make(chan struct{})
+			breakOff := make(chan struct{}) // ends one response, and not the request that then checks the origin
 			in := start(t, loggingListeners+embedded+"routes: [{ path: /, namespace: site }]\n"+inFrontOf(t, func(w http.ResponseWriter, r *http.Request) {
 				conn, _, err := http.NewResponseController(w).Hijack()
 				if err != nil {
@@ -183,7 +183,7 @@ func TestUnfinishedBodyCountsAgainstWhoEndedIt(t *testing.T) {
 			switch c.end {
 			case "origin":
 				outcome, class = "error", "5xx"
-				close(breakOff)
+				breakOff <- struct{}{}
 			case "client":
 				check(t, conn.Close())
 			default:

@@ -110,6 +110,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 		Loader: r.opts.Tracer.Loader(e.name, v.source.Loader()), LagLimits: r.lagLimits(v.config),
 		Logger: r.opts.Log, Observer: &e.counters, Failed: e.loadFailed, LoadFailed: v.source.LogFailure, Caused: r.opts.Tracer.Caused}
 	o.LocalShare = memshare.Share{Budget: r.opts.LocalBudget, Tenant: v.config.TenantName()}
+	o.AdoptsValues = true // an engine's instance is free for the next call when it returns, so it cannot keep its result
 	r.opts.Region.Configure(&o, v.config)
 	if v.config.Loader != nil {
 		o.Generation = v.config.Loader.Generation

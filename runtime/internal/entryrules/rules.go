@@ -5,11 +5,14 @@ package entryrules
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/segments"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -24,7 +27,16 @@ type Rules struct {
 }
 
 // Loaded validates a loader's result. The error is a *loader.Error.
-func (r *Rules) Loaded(res loader.Result) (l1.Fill, error) {
+func (r *Rules) Loaded(res loader.Result) (l1.Fill, error) { return r.loaded(res, false) }
+
+// Adopted is Loaded for a value that its loader has given up. The fill may share its memory.
+func (r *Rules) Adopted(res loader.Result) (l1.Fill, error) {
+	// L2 keeps a long value as it is, and counts only its length.
+	wastes := len(res.Value) > segments.MaxCopied && cap(res.Value)-len(res.Value) > len(res.Value)/8
+	return r.loaded(res, !wastes)
+}
+
+func (r *Rules) loaded(res loader.Result, shares bool) (l1.Fill, error) {
 	ttl, err := r.loadedTTL(res)
 	if err != nil {
 		return l1.Fill{}, err
@@ -42,7 +54,11 @@ func (r *Rules) Loaded(res loader.Result) (l1.Fill, error) {
 	if limit := r.Policy.Limits.MaxValueBytes; int64(len(res.Value)) > limit {
 		return l1.Fill{}, loader.Limitf("limits.max-value-bytes", fmt.Sprint(limit), "the value has %d bytes", len(res.Value))
 	}
-	f := r.Value(res.Value, res.ContentType, ttl)
+	payload := unsafe.String(unsafe.SliceData(res.Value), len(res.Value))
+	if !shares {
+		payload = strings.Clone(payload)
+	}
+	f := r.fillOf(payload, res.ContentType, ttl)
 	if err := r.checkLoaded(res, f.Body.Payload); err != nil {
 		return l1.Fill{}, err
 	}
@@ -82,7 +98,11 @@ func isErrorResponse(b entry.Body) bool {
 
 // Value returns the fill for a value that has been validated.
 func (r *Rules) Value(value []byte, contentType string, ttl time.Duration) l1.Fill {
-	f := l1.Fill{State: entry.Value, TTL: ttl, Body: entry.Body{Codec: codec.ID(r.Policy.Codec), Payload: string(value)}}
+	return r.fillOf(string(value), contentType, ttl)
+}
+
+func (r *Rules) fillOf(payload, contentType string, ttl time.Duration) l1.Fill {
+	f := l1.Fill{State: entry.Value, TTL: ttl, Body: entry.Body{Codec: codec.ID(r.Policy.Codec), Payload: payload}}
 	f.Body.Validity = r.validity()
 	if contentType == httpvalue.ContentType {
 		f.Body.Codec, f.Body.ContentType = httpvalue.Codec, contentType

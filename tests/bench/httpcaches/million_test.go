@@ -13,86 +13,120 @@ import (
 	"github.com/cocache/cocache/tests/redistest"
 )
 
-var manyPages = flag.Int("pages", 1_000_000, "cached URLs of the workload that measures latency and memory")
+var (
+	manyPages = flag.Int("pages", 1_000_000, "cached URLs of the workload that measures latency and memory")
+	phase     = flag.Duration("phase", time.Minute, "length of one phase of that workload")
+)
 
-// steadyResult is what a cache needs for a fixed rate of hits.
+const (
+	steadyRate = 8000 // requests per second
+	// settlingPhases pass local.max-age, so that every copy has been renewed or read again when the next is measured.
+	settlingPhases = 4
+	missPercent    = 5
+)
+
+// steadyResult is what a cache needs for a fixed rate of requests.
 type steadyResult struct {
 	latencies harness.Latencies
 	mebibytes float64 // at most
+	cpu       time.Duration
+}
+
+func (r steadyResult) ms(share float64) float64 { return 1000 * r.latencies.Quantile(share).Seconds() }
+
+func (r steadyResult) perRequest(cpu time.Duration) float64 {
+	return float64(cpu.Microseconds()) / float64(len(r.latencies))
 }
 
 func (r steadyResult) String() string {
-	ms := func(share float64) float64 { return 1000 * r.latencies.Quantile(share).Seconds() }
-	return fmt.Sprintf("median %.2f ms, p99 %.2f ms, p99.9 %.1f ms", ms(0.5), ms(0.99), ms(0.999))
+	return fmt.Sprintf("median %.2f ms, p99 %.2f ms, p99.9 %.1f ms, %.0f µs of CPU time per request, %.0f MiB",
+		r.ms(0.5), r.ms(0.99), r.ms(0.999), r.perRequest(r.cpu), r.mebibytes)
 }
 
-func (r steadyResult) p99Over(peer steadyResult) float64 {
-	return r.latencies.Quantile(0.99).Seconds() / peer.latencies.Quantile(0.99).Seconds()
-}
-
-// cocacheResult adds what explains the latency.
+// cocacheResult adds what explains the latency, and Redis's part.
 type cocacheResult struct {
 	steadyResult
-	collections, memoryHits float64
+	collections, renewals float64
+	fromMemory            float64 // the share of the requests
+	redisCPU              time.Duration
+	redisMebibytes        float64
 }
 
 func (r cocacheResult) String() string {
-	return fmt.Sprintf("%v; garbage collections: %.0f; hits in memory: %.0f %%", r.steadyResult, r.collections, 100*r.memoryHits/float64(len(r.latencies)))
+	return fmt.Sprintf("%v; %.0f %% from memory, %.0f renewals, %.0f garbage collections; Redis: %.0f µs per request, %.0f MiB",
+		r.steadyResult, 100*r.fromMemory, r.renewals, r.collections, r.perRequest(r.redisCPU), r.redisMebibytes)
 }
 
 // millionPages shows what a large heap costs in latency and memory.
 func (s *suite) millionPages(t *testing.T) {
 	site, redis := harness.NewSite(1<<10), redistest.Start(t)
 	o := site.Start(t, 0)
-	varnish := &hitSide{name: "Varnish", server: startLargeVarnish(t, o)}
-	ours := &hitSide{name: "cocache", server: harness.StartRoute(t, s.binary, redis.Addr, o, nil)}
-	for _, side := range []*hitSide{varnish, ours} {
-		loadPages(t, site, side.server, *manyPages)
-	}
-	for round := range 3 {
-		for _, side := range rotated([]*hitSide{varnish, ours}, round) {
-			side.measurePages(t, site, o, *manyPages)
-		}
-	}
-	load := harness.Paced{Connections: connections, Rate: min(ours.rate.median(), varnish.rate.median()) / 2, Duration: time.Minute, Header: harness.BrowserHeader,
-		Next: func() (string, string) {
-			page := rand.IntN(*manyPages)
+	newPage := *manyPages
+	requests := func(pages, missPercent int) harness.Paced {
+		next := func() (string, string) {
+			page := rand.IntN(pages)
+			if rand.IntN(100) < missPercent {
+				newPage++
+				page = newPage
+			}
 			return fmt.Sprint(harness.SitePath, page), site.Page(page)
-		}}
-	own := runCocacheSteadily(t, load, ours.server)
-	peer := runSteadily(t, load, varnish.server)
-	tuned := harness.StartRoute(t, s.binary, redis.Addr, o, nil, "local: { max-age: 1h }")
-	site.Verify(t, tuned, 0)
-	time.Sleep(warmUp)
-	loadPages(t, site, tuned, *manyPages)
-	inMemory := runCocacheSteadily(t, load, tuned)
-	load.Next = func() (string, string) { return harness.SitePath + "0", site.Page(0) }
-	control := runSteadily(t, load, harness.StartNginx(t, o, "", "keepalive_requests 100000000;"))
+		}
+		return harness.Paced{Connections: connections, Rate: steadyRate, Duration: *phase, Header: harness.BrowserHeader, Next: next}
+	}
+	hits, mixed := requests(*manyPages, 0), requests(*manyPages, missPercent)
 
-	name := fmt.Sprintf("%s URLs of 1 KiB", withSeparators(*manyPages))
-	s.table.Reference(name+": capacity", fmt.Sprintf("cocache %v, Varnish %v", ours, varnish))
-	name += fmt.Sprintf(" at %.0f/s: ", load.Rate)
-	s.table.Reference(name+"nginx with only one URL, as a control", control)
-	s.table.Reference(name+"Varnish", fmt.Sprintf("%v, %.0f MiB", peer, peer.mebibytes))
-	latency, memory := own.p99Over(peer), own.mebibytes/peer.mebibytes
-	s.table.Target(name+"cocache's latency", fmt.Sprintf("%.2f × Varnish's p99: %v", latency, own), "≤ 2 ×", latency <= 2)
-	s.table.Target(name+"cocache's memory", fmt.Sprintf("%.2f × Varnish: %.0f MiB", memory, own.mebibytes), "≤ 1.5 ×", memory <= 1.5)
-	s.table.Reference(name+"cocache with `local.max-age: 1h`", fmt.Sprintf("%.2f × Varnish's p99: %v; %.0f MiB", inMemory.p99Over(peer), inMemory, inMemory.mebibytes))
-	s.table.Reference(name+"Redis's memory", fmt.Sprintf("%.0f MiB", (&harness.Server{PID: redis.PID()}).Usage().Mebibytes))
+	varnish := startLargeVarnish(t, o)
+	loadPages(t, site, varnish, *manyPages)
+	peerHits, peerMixed := runSteadily(t, hits, varnish), runSteadily(t, mixed, varnish)
+
+	ours, redisProcess := harness.StartRoute(t, s.binary, redis.Addr, o, nil), &harness.Server{PID: redis.PID()}
+	site.Verify(t, ours, 0)
+	time.Sleep(warmUp)
+	loadPages(t, site, ours, *manyPages)
+	first := runCocacheSteadily(t, hits, ours, redisProcess)
+	for range settlingPhases - 1 {
+		hits.Run(t, ours)
+	}
+	ownHits, ownMixed := runCocacheSteadily(t, hits, ours, redisProcess), runCocacheSteadily(t, mixed, ours, redisProcess)
+	ours.Suspend(t) // it would go on renewing
+	control := runSteadily(t, requests(1, 0), harness.StartNginx(t, o, "", "keepalive_requests 100000000;"))
+
+	name := fmt.Sprintf("%s URLs of 1 KiB at %s/s", withSeparators(*manyPages), withSeparators(steadyRate))
+	s.table.Reference(name+": nginx with only one URL, as a control", control)
+	s.table.Reference(name+": cocache just after loading", first)
+	s.compareLatency(name, ownHits, peerHits)
+	memory := max(first.mebibytes, ownHits.mebibytes) / peerHits.mebibytes
+	s.table.Target(name+": cocache's peak memory", fmt.Sprintf("%.2f × Varnish", memory), "≤ 0.85 ×", memory <= 0.85)
+	s.table.Target(name+": cocache's reads from memory", fmt.Sprintf("%.1f %%", 100*ownHits.fromMemory), "≥ 90 %", ownHits.fromMemory >= 0.9)
+	s.compareLatency(fmt.Sprintf("%s with %d %% misses", name, missPercent), ownMixed, peerMixed)
+}
+
+func (s *suite) compareLatency(name string, own cocacheResult, peer steadyResult) {
+	s.table.Reference(name+": Varnish", peer)
+	ratio, more := own.ms(0.99)/peer.ms(0.99), own.ms(0.99)-peer.ms(0.99)
+	s.table.Target(name+": cocache", fmt.Sprintf("%.2f × Varnish's p99: %v", ratio, own), "≤ 1.5 ×, or 1 ms more", ratio <= 1.5 || more <= 1)
 }
 
 func runSteadily(t *testing.T, load harness.Paced, server *harness.Server) steadyResult {
 	server.ResetPeakMemory(t)
-	return steadyResult{load.Run(t, server), server.PeakMebibytes(t)}
+	before := server.Usage().CPU
+	latencies := load.Run(t, server)
+	return steadyResult{latencies: latencies, mebibytes: server.PeakMebibytes(t), cpu: server.Usage().CPU - before}
 }
 
-// runCocacheSteadily suspends the server afterwards. An idle Go program also collects garbage, which would delay the next one.
-func runCocacheSteadily(t *testing.T, load harness.Paced, server *harness.Server) cocacheResult {
-	const collections, memoryHits = "go_gc_duration_seconds_count", `cocache_reads_total{cocache_namespace="site",outcome="value",source="l2"}`
-	defer server.Suspend(t)
-	collectionsBefore, hitsBefore := metric(t, server, collections), metric(t, server, memoryHits)
+func runCocacheSteadily(t *testing.T, load harness.Paced, server, redis *harness.Server) cocacheResult {
+	increase := func(series string) func() float64 {
+		before := metric(t, server, series)
+		return func() float64 { return metric(t, server, series) - before }
+	}
+	collections := increase("go_gc_duration_seconds_count")
+	renewals := increase(`cocache_l2_renewals_total{cocache_namespace="site"}`)
+	memoryHits := increase(`cocache_reads_total{cocache_namespace="site",outcome="value",source="l2"}`)
+	redisBefore := redis.Usage().CPU
 	result := runSteadily(t, load, server)
-	return cocacheResult{result, metric(t, server, collections) - collectionsBefore, metric(t, server, memoryHits) - hitsBefore}
+	redisAfter := redis.Usage()
+	return cocacheResult{steadyResult: result, collections: collections(), renewals: renewals(), fromMemory: memoryHits() / float64(len(result.latencies)),
+		redisCPU: redisAfter.CPU - redisBefore, redisMebibytes: redisAfter.Mebibytes}
 }
 
 func withSeparators(n int) string {

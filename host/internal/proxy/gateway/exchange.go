@@ -31,6 +31,7 @@ type exchange struct {
 	notCached  httploader.Reason
 	uncounted  bool   // the response has begun, and is not yet in the namespace's figures
 	brokeOff   bool   // the origin has failed in the middle of the body
+	detached   bool   // see Detached
 	limit      string // the setting of the limit that has refused the request
 
 	cacheStatus []string
@@ -122,6 +123,9 @@ func (x *exchange) RouteName() string { return x.route.Host + x.route.Path }
 
 // NotCached implements httpcache.Client.
 func (x *exchange) NotCached(reason httploader.Reason) { x.notCached = reason }
+
+// Detached implements httpcache.Client.
+func (x *exchange) Detached() { x.detached = true }
 
 // BrokeOff implements httpcache.Client.
 func (x *exchange) BrokeOff() { x.brokeOff = true }

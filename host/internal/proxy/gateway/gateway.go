@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
@@ -64,9 +65,21 @@ func New(o Options) http.Handler {
 		listener: request.Listener{Log: o.Log, Observe: o.Observe, Trace: request.NewTracer(o.Trace), Anonymous: true}}
 }
 
+// exchanges are those of requests that nothing refers to any more.
+var exchanges = sync.Pool{New: func() any { return new(exchange) }}
+
 func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	x := &exchange{gateway: g}
-	x.Operation = operation
+	x, _ := exchanges.Get().(*exchange)
+	x.gateway, x.Operation = g, operation
+	g.serve(w, r, x)
+	if x.detached {
+		x.ReleaseRequest()
+		*x = exchange{}
+		exchanges.Put(x)
+	}
+}
+
+func (g *gateway) serve(w http.ResponseWriter, r *http.Request, x *exchange) {
 	if g.AccessLog {
 		defer x.logAccess()
 	}

@@ -44,6 +44,7 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 		x.setHeader("X-Content-Type-Options", "nosniff")
 	}
 	plan.Write(x)
+	x.Detached() // a load has only the key and a context
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/host/directory"
@@ -110,6 +111,8 @@ type Client interface {
 	NotCached(httploader.Reason)
 	// BrokeOff is called if the origin has failed after the response began.
 	BrokeOff()
+	// Detached is called if the request was answered from an entry, and no other goroutine can use it or the Client any more.
+	Detached()
 }
 
 // exchange is one client's request.
@@ -123,6 +126,8 @@ type exchange struct {
 	// uncounted is the reason of a pass whose response has not yet begun.
 	uncounted httploader.Reason
 
+	detached bool // see Client.Detached
+
 	// See serveWithoutRoom.
 	awaited      buffers.Room
 	originFailed bool
@@ -132,8 +137,22 @@ type exchange struct {
 // has written nothing. It panics with http.ErrAbortHandler if the origin fails in the middle of a body.
 // want limits the age of a cached response.
 func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Route, want cache.Want) *problem.Problem {
-	ctx := r.Context()
-	x := exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.RequestThrough(r, target, w.FromTrustedProxy(), o)}
+	x, _ := exchanges.Get().(*exchange)
+	*x = exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.RequestThrough(r, target, w.FromTrustedProxy(), o)}
+	refused := x.serve(o, want)
+	if x.detached {
+		w.Detached()
+		*x = exchange{}
+		exchanges.Put(x)
+	}
+	return refused
+}
+
+// exchanges are those of detached requests.
+var exchanges = sync.Pool{New: func() any { return new(exchange) }}
+
+func (x *exchange) serve(o *httploader.Route, want cache.Want) *problem.Problem {
+	r, ctx := x.r, x.r.Context()
 	switch {
 	case !x.request.Valid():
 		return problem.InvalidRequest("the request target must not contain spaces or control characters")
@@ -277,6 +296,7 @@ func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *
 	}
 	x.cache.CountRead(&m.found, nil)
 	x.serveEntry(m, caching.Status(m.found))
+	x.detached = true // a load has its own copy of the request, and calls no receiver after Fill.Finish
 	return nil
 }
 

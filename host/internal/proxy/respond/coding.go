@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"net/http"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"unsafe"
@@ -23,6 +24,8 @@ const (
 	maxUncompressed = 1 << 10
 	// A compressed form is kept only if it saves this fraction of the body.
 	minSaving = 8
+	// Compression is given up after any piece of this size, if it has not saved that much so far.
+	compressedPiece = 4 << 20
 )
 
 // CompressedSource returns the keyspace from whose memory r can be answered without the plain body, or nil.
@@ -108,10 +111,19 @@ func compress(body string) string {
 	var out bytes.Buffer
 	w, _ := compressors.Get().(*gzip.Writer)
 	w.Reset(&out)
-	_, _ = w.Write(unsafe.Slice(unsafe.StringData(body), len(body))) // a bytes.Buffer never fails
-	_ = w.Close()
+	saves, read := true, 0
+	for piece := range slices.Chunk(unsafe.Slice(unsafe.StringData(body), len(body)), compressedPiece) {
+		_, _ = w.Write(piece) // a bytes.Buffer never fails
+		read += len(piece)
+		if read == len(body) {
+			_ = w.Close()
+		}
+		if saves = out.Len() <= read-read/minSaving; !saves {
+			break
+		}
+	}
 	compressed := ""
-	if out.Len() <= len(body)-len(body)/minSaving {
+	if saves {
 		compressed = out.String()
 	}
 	out = bytes.Buffer{} // the pooled writer still refers to it

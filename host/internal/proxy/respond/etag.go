@@ -61,8 +61,10 @@ func isStrong(tag string) bool { return len(tag) >= 2 && tag[0] == '"' && tag[le
 // origin's body does not continue a compressed one.
 func RestoreETags(h http.Header) {
 	for _, name := range [...]string{"If-Match", "If-None-Match"} {
-		for i, list := range h[name] {
-			h[name][i] = strings.ReplaceAll(list, gzipSuffix, `"`)
+		lists := slices.Clone(h[name]) // another request may share them
+		for i, list := range lists {
+			lists[i] = strings.ReplaceAll(list, gzipSuffix, `"`)
+			h[name] = lists
 		}
 	}
 }

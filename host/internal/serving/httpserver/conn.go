@@ -25,6 +25,8 @@ type conn struct {
 	source     recorder
 	in         *bufio.Reader // reads source
 	head       *requestHead
+	fields     fieldCache
+	released   bool     // see response.ReleaseRequest
 	response   response // reused for each request
 	// busy is set while a request is served. Shutdown sets it on an idle connection, so
 	// either the request or the shutdown wins, never both.
@@ -96,7 +98,7 @@ func (c *conn) awaitRequest(afterPost bool) bool {
 // readRequest returns either a supported request or the connection to hand off.
 func (c *conn) readRequest(timeout time.Duration) (*http.Request, net.Conn) {
 	buffered, _ := c.in.Peek(c.in.Buffered()) // reads nothing, so it cannot fail
-	if r, size := c.head.parseSimpleGet(buffered); r != nil {
+	if r, size := c.head.parseSimpleGet(buffered, &c.fields); r != nil {
 		_, _ = c.in.Discard(size) // it is buffered
 		return r, nil
 	}
@@ -121,9 +123,10 @@ func (c *conn) handle(r *http.Request) (reusable bool) {
 		if p := recover(); p != nil && p != http.ErrAbortHandler {
 			c.server.standard.ErrorLog.Printf("http: panic serving %s: %v\n%s", c.remoteAddr, p, debug.Stack())
 		}
-		if ctx.end() { // work that the request has waited for may outlast it
+		if ctx.end() && !c.released { // work that the request has waited for may outlast it
 			c.head = new(requestHead)
 		}
+		c.released = false
 	}()
 	*r = *r.WithContext(ctx) // in place, which saves allocating the copy
 	r.RemoteAddr, r.TLS = c.remoteAddr, c.tlsState

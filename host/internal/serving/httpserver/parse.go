@@ -21,10 +21,20 @@ type requestHead struct {
 	header  http.Header
 }
 
+// field is a parsed header line. It is never changed, so requests can share it.
+type field struct {
+	line, name, value string
+	values            []string // has only value
+}
+
+// fieldCache has the fields of a connection's previous request. Clients repeat most of them, and
+// comparing a line takes less time and memory than parsing it.
+type fieldCache struct{ previous, current []field }
+
 // parseSimpleGet parses the most common kind of request with much less work than
 // [http.ReadRequest]: a supported GET without a body, whose whole head is at the start of buffered. It
 // returns the same request and the size of its head, or nil for anything that is not that simple.
-func (h *requestHead) parseSimpleGet(buffered []byte) (_ *http.Request, size int) {
+func (h *requestHead) parseSimpleGet(buffered []byte, known *fieldCache) (_ *http.Request, size int) {
 	end := bytes.Index(buffered, []byte("\r\n\r\n"))
 	if end < 0 || !bytes.HasPrefix(buffered, []byte("GET /")) {
 		return nil, 0
@@ -34,19 +44,18 @@ func (h *requestHead) parseSimpleGet(buffered []byte) (_ *http.Request, size int
 	if !ok || bytes.IndexByte(line, ' ') >= 0 {
 		return nil, 0
 	}
-	target, fields := string(line), string(rest) // apart, because a cache may keep the target as a key
+	target := string(line)
 	if !h.parseTarget(target) {
 		return nil, 0
 	}
-	count := strings.Count(fields, "\n")
 	if h.header == nil || len(h.header) > maxReusedFields {
-		h.header = make(http.Header, count)
+		h.header = make(http.Header, bytes.Count(rest, []byte("\n")))
 	}
 	clear(h.header)
 	h.request = http.Request{Method: http.MethodGet, URL: &h.url, RequestURI: target, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Header: h.header, Body: http.NoBody}
 	r := &h.request
-	if !parseFields(r, fields, count) || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
+	if !known.parse(r, rest) || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return nil, 0
 	}
 	return r, end + len("\r\n\r\n")
@@ -76,50 +85,74 @@ func isPlainPath(path string) bool {
 	return true
 }
 
-// parseFields adds count lines to r. It reports false if one is malformed or repeated, or if net/http has rules for it.
-func parseFields(r *http.Request, fields string, count int) bool {
-	values := make([]string, 0, max(count-1, 0)) // all but Host
-	for fields != "" {
-		name, value, rest := cutField(fields)
-		fields = rest
-		switch name {
+// parse adds lines to r. It reports false if one is malformed or repeated, or if net/http has rules for it.
+func (c *fieldCache) parse(r *http.Request, lines []byte) bool {
+	defer c.advance()
+	for len(lines) > 0 {
+		f := c.first(lines)
+		lines = lines[len(f.line):]
+		c.current = append(c.current, f)
+		switch f.name {
 		case "Host":
-			if r.Host != "" || value == "" {
+			if r.Host != "" || f.value == "" {
 				return false
 			}
-			r.Host = value
+			r.Host = f.value
 			continue
 		case "Connection":
-			r.Close = httpguts.HeaderValuesContainsToken([]string{value}, "close")
+			r.Close = httpguts.HeaderValuesContainsToken(f.values, "close")
 		case "", "Content-Length", "Transfer-Encoding", "Pragma", "Expect", "Te", "Upgrade":
 			return false
 		}
-		values = append(values, value)
-		r.Header[name] = values[len(values)-1 : len(values) : len(values)]
+		r.Header[f.name] = f.values
 	}
-	return len(r.Header) == len(values)
+	return len(r.Header) == len(c.current)-1
 }
 
-// cutField returns the canonical name and the value of the first line, and the other lines. The name
-// is empty if that line is malformed. lines must end with a line feed.
-func cutField(lines string) (name, value, rest string) {
+// advance makes the current request the previous one.
+func (c *fieldCache) advance() {
+	clear(c.previous)
+	c.previous, c.current = c.current, c.previous[:0]
+	if len(c.previous) > maxReusedFields {
+		c.previous = nil
+	}
+}
+
+// first returns the field of the first line. lines must end with a line feed.
+func (c *fieldCache) first(lines []byte) field {
+	line := lines[:bytes.IndexByte(lines, '\n')+1]
+	for i := range c.previous {
+		f := &c.previous[(len(c.current)+i)%len(c.previous)]  // most often it is at the same position
+		if f.line == string(line) && f.values[0] == f.value { // a handler may have changed it
+			return *f
+		}
+	}
+	f := field{line: string(line)}
+	f.name, f.value = parseField(f.line)
+	f.values = []string{f.value}
+	return f
+}
+
+// parseField returns the canonical name and the value of a line that ends with its only line feed. The
+// name is empty if the line is malformed.
+func parseField(line string) (name, value string) {
 	colon, canonical, wrongCase := 0, true, lowerCase
-	for ; nameBytes[lines[colon]] != 0; colon++ {
-		kind := nameBytes[lines[colon]]
+	for ; nameBytes[line[colon]] != 0; colon++ {
+		kind := nameBytes[line[colon]]
 		canonical, wrongCase = canonical && kind != wrongCase, upperCase
-		if lines[colon] == '-' {
+		if line[colon] == '-' {
 			wrongCase = lowerCase
 		}
 	}
-	end := colon + strings.IndexByte(lines[colon:], '\n') - 1
-	if lines[colon] != ':' || lines[end] != '\r' || !isValidValue(lines[colon+1:end]) {
-		return "", "", ""
+	end := len(line) - len("\r\n")
+	if line[colon] != ':' || line[end] != '\r' || !isValidValue(line[colon+1:end]) {
+		return "", ""
 	}
-	name = lines[:colon]
+	name = line[:colon]
 	if !canonical {
 		name = textproto.CanonicalMIMEHeaderKey(name)
 	}
-	return name, textproto.TrimString(lines[colon+1 : end]), lines[end+len("\r\n"):]
+	return name, textproto.TrimString(line[colon+1 : end])
 }
 
 // The kinds of bytes in a field's name.

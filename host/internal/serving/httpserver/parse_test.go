@@ -12,11 +12,12 @@ import (
 func TestSimpleRequestsAreThoseOfReadRequest(t *testing.T) {
 	const original = "GET /a-b/c.d?query=12345678 HTTP/1.1\r\nHost: a\r\nx-Y: 0123456789abcdefg\r\nX-Z:\r\n\r\n"
 	var head requestHead
+	known := new(fieldCache) // so most lines come from the previous request
 	accepted := 0
 	for at := range len(original) {
 		for c := range 256 {
 			raw := original[:at] + string([]byte{byte(c)}) + original[at+1:]
-			got, size := head.parseSimpleGet([]byte(raw))
+			got, size := head.parseSimpleGet([]byte(raw), known)
 			if got == nil {
 				continue
 			}

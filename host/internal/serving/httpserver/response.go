@@ -65,6 +65,9 @@ func (w *response) finish() bool {
 
 func (w *response) Header() http.Header { return w.header }
 
+// ReleaseRequest says that nothing uses the request after the handler has returned.
+func (w *response) ReleaseRequest() { w.conn.released = true }
+
 // FieldWriter serves [httpfield.WriterOf].
 func (w *response) FieldWriter() httpfield.Writer { return w }
 

@@ -15,7 +15,8 @@
 // Handlers see these differences from http.Server:
 //   - A request's context notices a disconnect only after its Done method was called.
 //   - A request, its URL and its header map are reused after the handler has returned, unless it has called
-//     the Done method of the request's context. The strings and slices in them are never reused.
+//     the Done method of the request's context, but not the response's ReleaseRequest. The strings in them
+//     never change. Requests may share a header's slice of values, so a handler must replace that to change it.
 //   - The context has no [http.ServerContextKey].
 //   - Hijacking needs a request with Upgrade. A hijacked connection
 //     counts as a running request until its handler returns.

@@ -102,6 +102,13 @@ func (f *Frame) Run(l *Listener, w http.ResponseWriter, r *http.Request, h Handl
 	}
 }
 
+// ReleaseRequest lets the server reuse the request's memory. Call it only if no goroutine can still use the request.
+func (f *Frame) ReleaseRequest() {
+	if w, ok := f.w.(interface{ ReleaseRequest() }); ok {
+		w.ReleaseRequest()
+	}
+}
+
 // Elapsed returns the time since the request arrived.
 func (f *Frame) Elapsed() time.Duration { return time.Since(start) - f.began }
 
