@@ -40,19 +40,29 @@ type conn struct {
 	moved    atomic.Int64 // bytes written since the first of those
 	ended    atomic.Bool  // nothing more comes
 	closing  atomic.Bool
-	streams  atomic.Int32 // HTTP/2 requests that are being served
-	yields   atomic.Int64 // writes that may still yield to other streams, if it is positive
+
+	streams    atomic.Int32 // HTTP/2 requests that have begun since the last write
+	concurrent atomic.Int32 // requests that may still cause yields
+	yields     atomic.Int64 // writes that may still yield to other streams, if it is positive
 }
 
-// yieldsPerStream bounds what yielding costs a response, because each yield can wait for a busy loader.
-const yieldsPerStream = 4
+const (
+	// yieldsPerStream bounds what yielding costs a response, because each yield can wait for a busy loader.
+	yieldsPerStream = 4
+	// concurrentStreams is for how many requests a client counts as one that sends several at a time.
+	concurrentStreams = 64
+)
 
+// beginStream allows yields if the client has lately sent a request without waiting for the previous one's response.
 func (c *conn) beginStream() {
-	c.streams.Add(1)
-	c.yields.Store(yieldsPerStream)
+	if c.streams.Add(1) > 1 {
+		c.concurrent.Store(concurrentStreams)
+	}
+	if c.concurrent.Load() > 0 {
+		c.concurrent.Add(-1)
+		c.yields.Store(yieldsPerStream)
+	}
 }
-
-func (c *conn) endStream() { c.streams.Add(-1) }
 
 // Read hands on nothing that comes after Close: nobody could answer it.
 func (c *conn) Read(b []byte) (int, error) {
@@ -69,7 +79,9 @@ func (c *conn) Read(b []byte) (int, error) {
 // Write fails when the client takes next to nothing for a while, unless the server has
 // set a deadline itself.
 func (c *conn) Write(b []byte) (written int, err error) {
-	if c.streams.Load() > 1 && c.yields.Add(-1) >= 0 {
+	c.streams.Store(0)
+	if c.yields.Load() > 0 {
+		c.yields.Add(-1)
 		// net/http sends each frame at once unless others are waiting. This lets the other streams add theirs.
 		defer runtime.Gosched()
 	}

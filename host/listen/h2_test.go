@@ -88,8 +88,14 @@ func TestRapidReset(t *testing.T) {
 
 // An answer that would fit into a packet ends too when its client takes nothing.
 func TestNoWindow(t *testing.T) {
+	for name, delay := range map[string]time.Duration{"quick handler": 0, "slow handler": briefTransfer / 2} {
+		t.Run(name, func(t *testing.T) { expectResetWithoutWindow(t, delay) })
+	}
+}
+
+func expectResetWithoutWindow(t *testing.T, delay time.Duration) {
 	l := open(t, config.Listener{H2C: true}, brief)
-	serve(t, l, http.HandlerFunc(hello))
+	serve(t, l, delayed(delay))
 	f := rawHTTP2(t, l, http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
 	if err := f.get(1); err != nil {
 		t.Fatal(err)
@@ -101,6 +107,45 @@ func TestNoWindow(t *testing.T) {
 		}
 		if _, ok := frame.(*http2.RSTStreamFrame); ok {
 			return
+		}
+	}
+}
+
+func delayed(delay time.Duration) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		time.Sleep(delay)
+		hello(w, r)
+	}
+}
+
+func TestOnlyASlowResponseEndsWithAFrameOfItsOwn(t *testing.T) {
+	for name, c := range map[string]struct {
+		patience func(*patience)
+		delay    time.Duration
+		frames   int
+	}{
+		"quick":                       {func(p *patience) { p.transfer = time.Hour }, 0, 1},
+		"beyond the server's timeout": {brief, 2 * streamTimeout(briefTransfer), 2},
+	} {
+		l := open(t, config.Listener{H2C: true}, c.patience)
+		serve(t, l, delayed(c.delay))
+		f := rawHTTP2(t, l)
+		if err := f.get(1); err != nil {
+			t.Fatal(err)
+		}
+		frames := 0
+		for ended := false; !ended; {
+			frame, err := f.ReadFrame()
+			if err != nil || frame.Header().Type == http2.FrameRSTStream {
+				t.Fatalf("%s: %v, %v", name, frame, err)
+			}
+			if data, ok := frame.(*http2.DataFrame); ok {
+				frames++
+				ended = data.StreamEnded()
+			}
+		}
+		if frames != c.frames {
+			t.Errorf("%s: %d frames of data, want %d", name, frames, c.frames)
 		}
 	}
 }

@@ -38,6 +38,7 @@ func (l *Listener) HTTP(h http.Handler) *http.Server {
 		Protocols:         &protocols,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams},
 		ReadHeaderTimeout: l.patience.header,
+		WriteTimeout:      streamTimeout(l.patience.transfer),
 		IdleTimeout:       l.patience.idle,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ConnState:         l.crowd.observe,

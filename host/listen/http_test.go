@@ -42,7 +42,9 @@ func serve(t testing.TB, l *Listener, h http.Handler) *httpserver.Server {
 
 // hasty and brief wait for no header, and for no body or reader, as long as usual.
 func hasty(p *patience) { p.header = 300 * time.Millisecond }
-func brief(p *patience) { p.transfer = 300 * time.Millisecond }
+func brief(p *patience) { p.transfer = briefTransfer }
+
+const briefTransfer = 300 * time.Millisecond
 
 // courteous waits for the other side's end however busy the machine is.
 func courteous(p *patience) { p.farewell = time.Minute }

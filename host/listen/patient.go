@@ -33,14 +33,16 @@ func (p *patient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(r.Context()) // a copy: when its answer begins, the server looks how far its own was read
 		r.Body = u
 	}
-	if r.ProtoMajor == 2 { // whose streams can stall while their connection goes on
-		if c, ok := r.Context().Value(connKey{}).(*conn); ok {
+	switch c, isStandard := r.Context().Value(connKey{}).(*conn); {
+	case r.ProtoMajor == 2: // whose streams can stall while their connection goes on
+		if isStandard {
 			c.beginStream()
-			defer c.endStream()
 		}
-		s := &stream{ResponseWriter: w, control: http.NewResponseController(w), transfer: p.transfer, request: openEnded}
+		s := newStream(w, p.transfer, openEnded)
 		defer s.end()
 		w = s
+	case isStandard:
+		_ = c.SetWriteDeadline(time.Time{}) // the server's WriteTimeout is only for streams
 	}
 	if !r.ProtoAtLeast(1, 1) {
 		defer resetIfAborted(r)
@@ -100,47 +102,3 @@ func (u *upload) Read(b []byte) (int, error) {
 	}
 	return n, err
 }
-
-// stream is an answer over HTTP/2, where a client says how much it takes.
-type stream struct {
-	http.ResponseWriter
-	control  *http.ResponseController
-	transfer time.Duration
-	begun    bool
-	request  *upload // nil unless the request has a body of unknown length
-}
-
-func (s *stream) Write(b []byte) (written int, err error) {
-	s.begun = true
-	for {
-		late := time.AfterFunc(s.transfer, s.cut)
-		n, err := s.ResponseWriter.Write(b[written:min(written+progress, len(b))])
-		late.Stop()
-		written += n
-		if err != nil || written == len(b) {
-			return written, err
-		}
-	}
-}
-
-// cut ends the stream, and with it a Write.
-func (s *stream) cut() { _ = s.control.SetWriteDeadline(time.Unix(1, 0)) }
-
-// Flush is that of http.Flusher.
-func (s *stream) Flush() {
-	if s.request != nil { // both directions now stream, as in gRPC, and may be silent like a WebSocket
-		s.request.end()
-	}
-	defer time.AfterFunc(s.transfer, s.cut).Stop()
-	_ = s.control.Flush() // a client that does not take it has its own troubles
-}
-
-// end sends what is left while there is still somebody to cut it.
-func (s *stream) end() {
-	if s.begun {
-		s.Flush()
-	}
-}
-
-// Unwrap is for http.ResponseController.
-func (s *stream) Unwrap() http.ResponseWriter { return s.ResponseWriter }

@@ -8,6 +8,9 @@ import (
 
 // AcceptsGzip reports whether Accept-Encoding allows gzip: by that name, else as x-gzip, else as *.
 func AcceptsGzip(lines []string) bool {
+	if len(lines) > 0 && strings.HasPrefix(lines[0], "gzip,") { // as browsers send it; this runs for each hit
+		return true
+	}
 	for _, coding := range [...]string{"gzip", "x-gzip", "*"} {
 		if accepted, listed := AcceptsCoding(lines, coding); listed {
 			return accepted

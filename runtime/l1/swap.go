@@ -18,7 +18,7 @@ type Revision string
 
 // RevisionOf returns the revision of a live value.
 func RevisionOf(e *entry.Entry) Revision {
-	return Revision(fmt.Sprintf("%015d%s", e.Until, e.WriteID[:]))
+	return Revision(fmt.Sprintf("%015d", e.Until) + string(e.WriteID[:]))
 }
 
 // Swap is a write that is applied only if the key has the expected revision.
