@@ -141,7 +141,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.logs = tenantlog.NewStore(h.backend.Logs, self.Name())
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
-	budgets := reload.MemorySettings(cfg.Limits, h.backend)
+	budgets := reload.MemorySettings(cfg, h.backend)
 	h.local = memory.NewLocal(budgets)
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
 	h.loaders.ShareMemoryWith(h.local)

@@ -190,7 +190,7 @@ limits:                                      # size and resource limits
   max-inflight-bytes: 256MiB
   ## memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory
   # max-loader-memory: 2GiB
-  ## memory of all namespaces' in-process caches, shared fairly between tenants; default: a quarter of the container's or machine's memory, less the embedded store
+  ## memory of all namespaces' in-process caches, shared fairly between tenants; default: up to two thirds of the container's memory less max-loader-memory while loaders are open, or a quarter of the machine's
   # max-local-bytes: 1GiB
   ## memory for the responses that routes are storing or sending; beyond it, they are streamed from the origin; default: a sixteenth of the container's or machine's memory
   # max-buffer-bytes: 256MiB

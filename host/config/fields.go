@@ -114,7 +114,7 @@ func (l *Limits) fields() field.Section {
 		{Name: "max-inflight-bytes", Doc: "maximum total size of in-flight request bodies per tenant, or per namespace of this file; memory use is about four times this", Value: field.Bytes(&l.MaxInflightBytes)},
 		{Name: "max-loader-memory", Doc: "memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory",
 			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Memory(&l.MaxLoaderMemory))},
-		{Name: "max-local-bytes", Doc: "memory of all namespaces' in-process caches, shared fairly between tenants; default: a quarter of the container's or machine's memory, less the embedded store",
+		{Name: "max-local-bytes", Doc: "memory of all namespaces' in-process caches, shared fairly between tenants; default: up to two thirds of the container's memory less max-loader-memory while loaders are open, or a quarter of the machine's",
 			Example: "1GiB", Value: field.Unless(&l.MaxLocalBytes, field.Memory(&l.MaxLocalBytes))},
 		{Name: "max-buffer-bytes", Doc: "memory for the responses that routes are storing or sending; beyond it, they are streamed from the origin; default: a sixteenth of the container's or machine's memory",
 			Example: "256MiB", Value: field.Unless(&l.MaxBufferBytes, field.Memory(&l.MaxBufferBytes))},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -154,6 +155,28 @@ func TestAStoreThatComparedBeforeTheBumpCannotOutliveInvalidate(t *testing.T) {
 			invalidating.Wait()
 			if got := tr.value("k"); got != "-" {
 				t.Errorf("%q is there after the invalidation", got)
+			}
+		})
+	}
+}
+
+// If the first of a store and an invalidation is delayed anywhere, the other runs meanwhile (I3).
+func TestAStoreAndAnInvalidationInEitherOrder(t *testing.T) {
+	for _, storeFirst := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			tr := tier(t, Options{})
+			noted := tr.stamps.Note("k")
+			steps := []func(){func() { tr.Invalidate("k") }, func() { tr.Store("k", noted, &Copy{Value: "old", Until: Never}) }}
+			if storeFirst {
+				slices.Reverse(steps)
+			}
+			var first sync.WaitGroup
+			first.Go(steps[0])
+			synctest.Wait()
+			steps[1]()
+			first.Wait()
+			if got := tr.value("k"); got != "-" {
+				t.Errorf("with the store first: %v, %q is there after the invalidation", storeFirst, got)
 			}
 		})
 	}

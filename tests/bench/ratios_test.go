@@ -34,6 +34,7 @@ var questions = []struct {
 	{deploymentAmongName, reportDeploymentAmong},
 	{additionName, reportAddition},
 	{memoryName, reportMemory},
+	{evictionName, reportEviction},
 	{gateName, reportGate},
 	{startName, reportStart},
 	{idleName, reportIdleMessages},

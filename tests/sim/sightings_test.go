@@ -28,6 +28,7 @@ func (t tally) stats(c cache.Stats) {
 	for words, n := range c.Writes {
 		t["write: "+words[0]+" "+words[1]] += n
 	}
+	t["l2: renewed"] += c.L2Renewals
 	t["invalidation: given up"] += c.Dropped
 }
 
@@ -66,7 +67,7 @@ var sometimes = []struct {
 		"read: l2 value", "read: l2 absent", "read: l1 value", "read: l1 absent", "read: loader value", "read: loader absent",
 		"read: stale value", "read: none error", "read: none unpopulated",
 		"lease: granted", "lease: taken-over", "lease: timed-out", "lease: released",
-		"glance: hit", "glance: in vain",
+		"glance: hit", "glance: in vain", "l2: renewed",
 		"fill: stored", "fill: refused", "fill: failed",
 		"load: value", "load: absent", "load: error", "load: timeout", "load: rejected",
 		"refresh: loaded", "refresh: followed",

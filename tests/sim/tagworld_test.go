@@ -152,6 +152,9 @@ func newTagPolicy(r *rand.Rand) policy.Policy {
 			CircuitBreaker: policy.CircuitBreaker{Failures: pick(r, 0, 3), Cooldown: time.Second}},
 	}
 	p.AbsentTTL = p.TTL
+	if p.TTL > time.Minute && p.LeaseTTL < time.Second { // so that some histories renew L2 entries
+		p.Local.MaxAge = 2 * time.Second
+	}
 	if r.IntN(3) == 0 {
 		p.RefreshWindow = p.TTL / 2
 	}
@@ -197,6 +200,9 @@ func (h *tagHistory) start(number int, visitor bool) *tagInstance {
 
 func (i *tagInstance) close() {
 	for _, space := range []cache.Space{i.caches[derivedNS], i.caches[baseNS], i.flags} {
+		if space.Stats().L2Renewals > 0 {
+			i.count("l2 renewed")
+		}
 		if pending := space.Stats().Pending; pending > 0 {
 			i.violate("instance %d still has %d queued invalidations", i.number, pending)
 		}

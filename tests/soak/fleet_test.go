@@ -37,6 +37,7 @@ const (
 type fleet struct {
 	instances        [2]*instance
 	abroad           *instance
+	crowded          *crowded // of no region
 	redis            *redistest.Server
 	abroadRedis      *redistest.Server
 	primary, standby *pgtest.Server
@@ -87,10 +88,11 @@ func startFleet(t *testing.T) *fleet {
 	}
 	servicetest.WriteFile(t, files, "guest.wasm", f.module)
 	servicetest.Shell{}.Run(t, "go", "build", "-o", filepath.Join(files, "plugin"), "../../loaders/process/testdata/plugin-go")
-	binary := servicetest.Build(t)
+	binary, tokenDigest := servicetest.Build(t), fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(token)))
+	f.crowded = startCrowded(t, binary, tokenDigest)
 	env := []string{
 		"FILES=" + files, "REDIS=" + f.redis.Addr, "DATABASE_URL=" + pg.URL, "ORIGIN=" + f.origin.url,
-		"DEPLOY_KEY=" + strings.Repeat("5a", 32), fmt.Sprintf("TOKEN_DIGEST=sha256:%x", sha256.Sum256([]byte(token))),
+		"DEPLOY_KEY=" + strings.Repeat("5a", 32), "TOKEN_DIGEST=" + tokenDigest,
 		"OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL, "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
 		"GOGC=100", // the live heap is derived from the collector's goal
 	}

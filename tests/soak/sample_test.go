@@ -42,7 +42,7 @@ func (f *fleet) sample(t *testing.T) sample {
 		add("file descriptors", servicetest.Sum(t, metrics, "process_open_fds"), 0)
 		add("child processes", float64(len(tree)-1), 2)
 	}
-	return slices.Concat(s, sampleRedis(t, f.redis, "Redis"), sampleRedis(t, f.abroadRedis, "follower's Redis"))
+	return slices.Concat(s, f.crowded.sample(t), sampleRedis(t, f.redis, "Redis"), sampleRedis(t, f.abroadRedis, "follower's Redis"))
 }
 
 // countKeys leaves out the records that expire after the end of a run: the usage of deleted tenants

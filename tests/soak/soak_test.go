@@ -41,6 +41,7 @@ var workloads = []workload{
 	{"batches", time.Second, batches},
 	{"keys that are read once", 250 * time.Millisecond, uniqueKeys},
 	{"keys beyond the memory budget", time.Second, growingKeys},
+	{"ten times the memory budget", 100 * time.Millisecond, crowdedMemory},
 	{"key and tag invalidation", 500 * time.Millisecond, invalidation},
 	{"prefix invalidation", time.Second, prefixes},
 	{"whole-namespace invalidation", 5 * time.Second, wholeNamespace}, // within limits.max-scans-per-minute
@@ -118,6 +119,9 @@ var followerEvidence = []string{
 // longEvidence lists counters that only a long run is certain to raise.
 var longEvidence = []string{`cocache_refreshes_total`, `cocache_l2_evictions_total{cocache_namespace="users"}`, `cocache_standby_queries_total`}
 
+// crowdedEvidence is longEvidence for the instance whose memory is full.
+var crowdedEvidence = []string{`cocache_reads_total{source="l2"}`, `cocache_l2_evictions_total`, `cocache_l2_renewals_total`}
+
 func TestSoak(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts several servers")
@@ -157,6 +161,10 @@ func TestSoak(t *testing.T) {
 		result.counters = append(result.counters, counter{"instance 3: " + selector, servicetest.Sum(t, metrics, selector)})
 	}
 	if long {
+		metrics = f.crowded.metrics(t)
+		for _, selector := range crowdedEvidence {
+			result.counters = append(result.counters, counter{"crowded instance: " + selector, servicetest.Sum(t, metrics, selector)})
+		}
 		result.counters = append(result.counters, counter{"trace exports", float64(f.traceExports.Load())})
 		result.trends = trends(samples)
 	}

@@ -217,6 +217,25 @@ func TestAReaderNeverTakesAValueForAnEntry(t *testing.T) {
 	})
 }
 
+func TestACompactionBringsNothingBack(t *testing.T) {
+	var s Store
+	for i := range 1000 {
+		put(&s, strconv.Itoa(i), "v")
+	}
+	before := s.Stats().Memory
+	for i := 0; i < 1000; i += 2 {
+		s.Delete(strconv.Itoa(i))
+	}
+	for i := range 1000 {
+		if got, want := valueOf(&s, strconv.Itoa(i)), []string{"-", "v"}[i%2]; got != want {
+			t.Fatalf("key %d = %q, want %q", i, got, want)
+		}
+	}
+	if after := s.Stats().Memory; after > before*4/5 {
+		t.Errorf("half of the entries take %d of %d bytes", after, before)
+	}
+}
+
 func TestReplacingAKeyOftenTakesNoMemory(t *testing.T) {
 	var s Store
 	value := strings.Repeat("v", 1000)

@@ -24,7 +24,7 @@ func (s *suite) fullMemory(t *testing.T) {
 	service := harness.StartAllListeners(t, s.binary, redistest.Start(t).Addr, fmt.Sprintf("routes: [{ path: /, namespace: busy }]\nnamespaces:\n"+
 		"  busy: { loader: { http: { origin: %q } } }\n  quiet: { loader: { http: { origin: %[1]q } } }\n", site.Start(t, 0).URL()))
 	budget := metric(t, service, "cocache_l2_budget_bytes")
-	quietPages := int(0.3 * budget / pageBytes) // 40 % with their compressed copies
+	quietPages := int(0.4 * budget / (0.3 * pageBytes)) // only their gzip form stays
 	readQuietly := func(page int) {
 		_, err := harness.Get(service.URL(harness.KeyPath("quiet", url.PathEscape(fmt.Sprint(harness.SitePath, page)))), "")
 		harness.Check(t, err)

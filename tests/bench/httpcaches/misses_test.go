@@ -34,7 +34,7 @@ func startMissSide(t *testing.T, name, binary string, o *harness.Origin) *missSi
 
 func (s *suite) pageMisses(t *testing.T) {
 	t.Run("instant", func(t *testing.T) { s.missesAt(t, "All misses, instant origin", 0, 32, 1) })
-	t.Run("slow", func(t *testing.T) { s.missesAt(t, "All misses, 50 ms origin", 50*time.Millisecond, 200, 0.93) })
+	t.Run("slow", func(t *testing.T) { s.missesAt(t, "All misses, 50 ms origin", 50*time.Millisecond, 200, 0.95) })
 }
 
 func (s *suite) missesAt(t *testing.T, name string, delay time.Duration, connections int, target float64) {

@@ -30,9 +30,9 @@ func TestTraffic(t *testing.T) {
 	s := newSuite(t)
 	t.Run("hits", func(t *testing.T) {
 		for _, w := range []pageWorkload{
-			{id: "many", name: "100,000 URLs of 1 KiB", pages: 100_000, size: 1 << 10, target: 1},
-			{id: "one", name: "One URL of 1 KiB", pages: 1, size: 1 << 10, target: 0.9},
-			{id: "gzip", name: "10,000 URLs of 16 KiB in gzip", pages: 10_000, size: 16 << 10, target: 1},
+			{id: "many", name: "100,000 URLs of 1 KiB", pages: 100_000, size: 1 << 10, target: 1.1},
+			{id: "one", name: "One URL of 1 KiB", pages: 1, size: 1 << 10, target: 1},
+			{id: "gzip", name: "10,000 URLs of 16 KiB in gzip", pages: 10_000, size: 16 << 10, target: 1, memory: 1.2},
 			{id: "TLS", name: "10,000 URLs of 1 KiB over TLS", pages: 10_000, size: 1 << 10, encrypted: true, target: 0.85},
 		} {
 			t.Run(w.id, func(t *testing.T) { s.pageHits(t, w) })
@@ -41,6 +41,8 @@ func TestTraffic(t *testing.T) {
 	})
 	t.Run("misses", s.pageMisses)
 	t.Run("full", s.fullMemory)
+	t.Run("limited", s.limitedMemory)
+	t.Run("large", s.largeResponse)
 	t.Run("million", s.millionPages)
 	s.report(t, *trafficResults, "The proxy beside nginx and Varnish", "-timeout 60m -traffic-results TRAFFIC.md", trafficMethod)
 }
@@ -51,6 +53,7 @@ type pageWorkload struct {
 	pages, size int
 	encrypted   bool
 	target      float64 // the share of the faster peer's throughput to reach
+	memory      float64 // the multiple of Varnish's memory to stay within, or 0
 }
 
 // startLargeVarnish gives Varnish room for every page. By default it keeps 100 MB.
@@ -69,7 +72,8 @@ func (s *suite) pageHits(t *testing.T, w pageWorkload) {
 	} else {
 		peers = []*hitSide{{name: "nginx", server: harness.StartNginx(t, o, "")}, {name: "Varnish", server: startLargeVarnish(t, o)}}
 	}
-	ours := &hitSide{name: "cocache", server: harness.StartRoute(t, s.binary, redistest.Start(t).Addr, o, certificate)}
+	redis := redistest.Start(t)
+	ours := &hitSide{name: "cocache", server: harness.StartRoute(t, s.binary, redis.Addr, o, certificate)}
 	sides := append(peers, ours)
 	for _, side := range sides {
 		loadPages(t, site, side.server, w.pages)
@@ -91,6 +95,11 @@ func (s *suite) pageHits(t *testing.T, w pageWorkload) {
 		}
 	}
 	s.compare(w.name, ours, faster, describe(ours), w.target)
+	if w.memory > 0 {
+		ratio := ours.server.Usage().Mebibytes / peers[1].server.Usage().Mebibytes
+		s.table.Target(w.name+": cocache's memory", fmt.Sprintf("%.2f × Varnish; Redis: %.0f MiB", ratio, (&harness.Server{PID: redis.PID()}).Usage().Mebibytes),
+			fmt.Sprintf("≤ %v ×", w.memory), ratio <= w.memory)
+	}
 }
 
 // compare adds the ratio of two sides' throughput to the table and the plot.
@@ -102,13 +111,21 @@ func (s *suite) compare(workload string, ours, peer *hitSide, details string, ta
 
 // loadPages requests each page once.
 func loadPages(t *testing.T, site *harness.Site, server *harness.Server, pages int) {
+	inParallel(t, pages, func(page int) error {
+		_, err := site.Fetch(server, page)
+		return err
+	})
+}
+
+// inParallel calls fetch for each page, with several clients.
+func inParallel(t *testing.T, pages int, fetch func(page int) error) {
 	var next atomic.Int64
 	var clients sync.WaitGroup
 	errs := make([]error, 32)
 	for i := range errs {
 		clients.Go(func() {
 			for page := next.Add(1) - 1; page < int64(pages) && errs[i] == nil; page = next.Add(1) - 1 {
-				_, errs[i] = site.Fetch(server, int(page))
+				errs[i] = fetch(int(page))
 			}
 		})
 	}
@@ -149,5 +166,5 @@ func (s *suite) http2Hits(t *testing.T) {
 	}
 	s.table.Reference(name+": nginx", nginx)
 	s.table.Reference(name+": a bare `net/http` server", bare)
-	s.compare(name, ours, bare, fmt.Sprintf("%v, which is %s", ours, ours.rate.over(nginx.rate).times("nginx")), 0.9)
+	s.compare(name, ours, bare, fmt.Sprintf("%v, which is %s", ours, ours.rate.over(nginx.rate).times("nginx")), 1.15)
 }

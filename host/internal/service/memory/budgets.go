@@ -50,17 +50,17 @@ type Usage struct {
 	Reserved int64
 }
 
-// Measure returns the current Usage. Its limit is GOMEMLIMIT, or what the loaders leave of the
+// Measure returns the current Usage. Its limit is GOMEMLIMIT, or what the loaders' default budget leaves of the
 // container's or the machine's memory, if that is less.
 func (l *Local) Measure() Usage {
 	samples := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	metrics.Read(samples)
-	limit := min(available()-l.loaderShare(), goLimit())
+	limit := min(available()-LoaderBudget(), goLimit())
 	return Usage{
 		Collections: samples[0].Value.Uint64(),
 		Used:        max(int64(samples[1].Value.Uint64()+samples[2].Value.Uint64())-l.Budget.Used(), 0),
 		Limit:       limit,
-		Reserved:    min(l.Budget.Limit(), limit/3*2),
+		Reserved:    min(l.reserved(), limit/2),
 	}
 }
 

@@ -19,6 +19,7 @@ type Settings struct {
 	LoaderBytes   int64 // 0 selects the default
 	BufferBytes   int64
 	EmbeddedBytes int64
+	HasTenants    bool
 }
 
 // Local sizes the budget for cached values. By default, that includes the loaders' share of the memory
@@ -74,21 +75,23 @@ func (l *Local) apply() {
 	}
 }
 
-// loaderShare returns the memory that is kept for loaders now.
-func (l *Local) loaderShare() int64 {
+// reserved returns the part of the budget that the room for namespaces makes way for. What cached values have
+// beyond it is the loaders' share, and the garbage that they do not cause.
+func (l *Local) reserved() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.loaders == 0 && l.settings.MaxLocalBytes == 0 && ownLimit() > 0 {
-		return 0
-	}
-	return LoaderBudget()
+	return cmp.Or(l.settings.MaxLocalBytes, l.settings.leastLocalBytes())
 }
 
 func (s Settings) localLimit(hasLoaders bool) int64 {
 	if s.MaxLocalBytes > 0 {
 		return s.MaxLocalBytes
 	}
-	return max(s.leastLocalBytes(), s.remainder(ownLimit(), hasLoaders))
+	bytes := s.remainder(ownLimit(), hasLoaders)
+	if s.HasTenants { // their namespaces may take much of the Go heap
+		bytes = min(bytes, goLimit()/5*2)
+	}
+	return max(bytes, s.leastLocalBytes())
 }
 
 // leastLocalBytes is a quarter of the memory, and at most 40 % of GOMEMLIMIT. That leaves room for other

@@ -22,16 +22,17 @@ func TestTheBudgetForCachedValues(t *testing.T) {
 		settings           Settings
 		alone, withLoaders int64
 	}{
-		"2 GiB":              {container: 2048, alone: 1365, withLoaders: 682},
-		"1 GiB":              {container: 1024, alone: 640, withLoaders: 298},
-		"512 MiB":            {container: 512, alone: 256, withLoaders: 128},
-		"128 MiB":            {container: 128, alone: 32, withLoaders: 32},
-		"a chosen budget":    {container: 2048, settings: Settings{MaxLocalBytes: 100 * mebibyte}, alone: 100, withLoaders: 100},
-		"an embedded store":  {container: 2048, settings: Settings{EmbeddedBytes: 128 * mebibyte}, alone: 1109, withLoaders: 426},
-		"less for loaders":   {container: 2048, settings: Settings{LoaderBytes: 100 * mebibyte}, alone: 1365, withLoaders: 1265},
-		"more for loaders":   {container: 2048, settings: Settings{LoaderBytes: 1200 * mebibyte}, alone: 1365, withLoaders: 512},
-		"more for buffers":   {container: 2048, settings: Settings{BufferBytes: 456 * mebibyte}, alone: 965, withLoaders: 512},
-		"a lower GOMEMLIMIT": {container: 8192, goLimit: 2048, alone: 1365, withLoaders: 819},
+		"2 GiB":               {container: 2048, alone: 1365, withLoaders: 682},
+		"1 GiB":               {container: 1024, alone: 640, withLoaders: 298},
+		"512 MiB":             {container: 512, alone: 256, withLoaders: 128},
+		"128 MiB":             {container: 128, alone: 32, withLoaders: 32},
+		"a chosen budget":     {container: 2048, settings: Settings{MaxLocalBytes: 100 * mebibyte}, alone: 100, withLoaders: 100},
+		"an embedded store":   {container: 2048, settings: Settings{EmbeddedBytes: 128 * mebibyte}, alone: 1109, withLoaders: 426},
+		"less for loaders":    {container: 2048, settings: Settings{LoaderBytes: 100 * mebibyte}, alone: 1365, withLoaders: 1265},
+		"more for loaders":    {container: 2048, settings: Settings{LoaderBytes: 1200 * mebibyte}, alone: 1365, withLoaders: 512},
+		"more for buffers":    {container: 2048, settings: Settings{BufferBytes: 456 * mebibyte}, alone: 965, withLoaders: 512},
+		"GOMEMLIMIT, tenants": {container: 8192, goLimit: 2048, settings: Settings{HasTenants: true}, alone: 819, withLoaders: 819},
+		"a lower GOMEMLIMIT":  {container: 8192, goLimit: 2048, alone: 1365, withLoaders: 819},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inContainer(t, c.container*mebibyte)

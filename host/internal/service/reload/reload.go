@@ -226,20 +226,21 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 func (r *Reloader) ResizeBudgets() {
 	r.resizing.Lock()
 	defer r.resizing.Unlock()
-	limits := r.opts.Registry.View().Config.Limits
-	r.opts.Loaders.SetMemoryBudget(limits.MaxLoaderMemory)
-	budgets := MemorySettings(limits, r.opts.Backend)
+	budgets := MemorySettings(r.opts.Registry.View().Config, r.opts.Backend)
+	r.opts.Loaders.SetMemoryBudget(budgets.LoaderBytes)
 	r.opts.Local.Resize(budgets)
 	r.opts.Loaders.SetBufferBudget(budgets.BufferBytes)
 }
 
 // MemorySettings returns the sizes of the memory budgets that a configuration asks for.
-func MemorySettings(limits config.Limits, b *backend.Backend) memory.Settings {
+func MemorySettings(cfg *config.Config, b *backend.Backend) memory.Settings {
+	limits := cfg.Limits
 	return memory.Settings{
 		MaxLocalBytes: limits.MaxLocalBytes,
 		LoaderBytes:   limits.MaxLoaderMemory,
 		BufferBytes:   cmp.Or(limits.MaxBufferBytes, memory.BufferBudgetFor(limits.MaxValueBytes)),
 		EmbeddedBytes: b.EmbeddedBytes(),
+		HasTenants:    cfg.Tenants.Enabled(),
 	}
 }
 

@@ -124,11 +124,20 @@ func compress(body []byte) []byte {
 // Fetch requests a page as a browser does, and checks its encoding and its content. It returns the
 // size of the body as it was sent.
 func (s *Site) Fetch(server *Server, number int) (sent int, err error) {
+	return s.fetch(server, number, BrowserHeader, s.Compressed())
+}
+
+// FetchPlain is Fetch for a client that does not accept gzip.
+func (s *Site) FetchPlain(server *Server, number int) (sent int, err error) {
+	return s.fetch(server, number, http.Header{"Accept-Encoding": {"identity"}}, false)
+}
+
+func (s *Site) fetch(server *Server, number int, header http.Header, compressed bool) (sent int, err error) {
 	request, err := http.NewRequest(http.MethodGet, server.URL(SitePath+strconv.Itoa(number)), nil)
 	if err != nil {
 		return 0, err
 	}
-	request.Header = BrowserHeader
+	request.Header = header
 	response, err := client.Do(request)
 	if err != nil {
 		return 0, err
@@ -139,7 +148,7 @@ func (s *Site) Fetch(server *Server, number int) (sent int, err error) {
 	if err == nil && encoding == "gzip" {
 		body, err = decompress(body)
 	}
-	if err == nil && (response.StatusCode != http.StatusOK || s.Compressed() != (encoding == "gzip") || string(body) != s.Page(number)) {
+	if err == nil && (response.StatusCode != http.StatusOK || compressed != (encoding == "gzip") || string(body) != s.Page(number)) {
 		err = fmt.Errorf("%s: %s with Content-Encoding %q:\n%s", request.URL, response.Status, encoding, body)
 	}
 	return sent, err

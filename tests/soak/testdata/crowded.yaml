@@ -1,0 +1,16 @@
+# The short max-age makes the instance renew entries all the time.
+version: 1
+listen:
+  http: { address: "${HTTP}" }
+  resp: { address: "${RESP}" }
+  admin: { address: "${ADMIN}" }
+redis: { addresses: "${REDIS}", command-timeout: 20s }
+limits: { max-local-bytes: 32MiB }
+auth:
+  tokens:
+    soak: { sha256: "${TOKEN_DIGEST}", namespaces: ["*"], scopes: [read, write, admin] }
+namespaces:
+  pages:
+    local: { max-age: 1m }
+    loads: { timeout: 30s }
+    loader: { http: { origin: "${ORIGIN}" } }
