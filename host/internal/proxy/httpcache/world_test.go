@@ -264,6 +264,7 @@ func (c *client) WatchStream(end func()) (stop func()) {
 func (*client) RouteName() string              { return "/" }
 func (*client) OtherPaths() []string           { return nil }
 func (*client) BrokeOff()                      {}
+func (*client) Detached()                      {}
 func (*client) NotCached(httploader.Reason)    {}
 func (c *client) FromTrustedProxy() bool       { return c.trusted }
 func (c *client) LoadContext() context.Context { return c.ctx }
