@@ -105,7 +105,7 @@ func TestCachedValuesUseTheLoadersShareWhileNoneIsOpen(t *testing.T) {
 	const limit, withoutLoaders = 1 << 30, 640 << 20
 	t.Setenv("GOMEMLIMIT", "1GiB")
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	const plain, limits = "  plain: { source: external }\n", "limits: { max-loader-memory: 64MiB }\n"
+	const plain, limits = "  plain: { ttl: 1h }\n", "limits: { max-loader-memory: 64MiB }\n"
 	s := serve(t, plain+limits)
 	whole := s.metric("cocache_l2_budget_bytes")
 	if whole > withoutLoaders || whole < limit/4 {

@@ -146,6 +146,8 @@ func (s *Sets) Members(ctx context.Context, key string) ([]string, error) {
 			all = append(all, list...)
 		}
 		set = members.Pack(all)
+	} else { // a caller that keeps the members would keep a whole segment of L2
+		set = members.Set(strings.Clone(string(set)))
 	}
 	return set.Slice(0, set.Len()), nil
 }

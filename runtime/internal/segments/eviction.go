@@ -9,7 +9,7 @@ package segments
 
 const (
 	// smallQueueDivisor is the inverse of the small queue's share of the bytes.
-	smallQueueDivisor = 10
+	smallQueueDivisor = 20
 	// sparedPerHit bounds the work of an eviction among popular entries. Each time that it has spared
 	// so many, an entry needs one more hit to be spared.
 	sparedPerHit = 1024
@@ -106,7 +106,7 @@ func (s *Store) requeue(g *segment) {
 	g.queue.unlink(g)
 	s.main.pushBack(g)
 	g.hand = 0
-	if int(g.live) < len(g.data)/4*3 { // it may have been closed before it was full
+	if int(g.live) < len(g.data)/8*7 { // memory is short, so less waste is tolerated than otherwise
 		s.sparse = append(s.sparse, g)
 	}
 }

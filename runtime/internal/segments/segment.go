@@ -107,12 +107,12 @@ func (g *segment) append(r *Record, usage uint32) Entry {
 	return e
 }
 
-// memory returns what the segment costs. Go rounds an allocation up by at most an eighth, or one page.
+// memory returns what the segment costs. On average, Go rounds a large part up by a sixteenth, or by half a page.
 func (g *segment) memory() int64 {
-	const pageBytes = 8 << 10
+	const halfPage = 4 << 10
 	bytes := len(g.data)
 	for _, text := range g.large {
-		bytes += len(text) + min(len(text)/8, pageBytes)
+		bytes += len(text) + min(len(text)/16, halfPage)
 	}
 	return int64(bytes) + segmentOverhead
 }

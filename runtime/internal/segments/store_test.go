@@ -266,7 +266,7 @@ func TestMemoryIsWhatTheHeapHolds(t *testing.T) {
 		}
 		bytes, objects := live()
 		stats := s.Stats()
-		if ratio := float64(stats.Memory) / float64(bytes-bytesBefore); ratio < 0.98 || ratio > 1.1 {
+		if ratio := float64(stats.Memory) / float64(bytes-bytesBefore); ratio < 0.97 || ratio > 1.03 {
 			t.Errorf("values of %d bytes: the store counts %.2f of its heap", size, ratio)
 		}
 		if got := float64(stats.Entries) / float64(objects-objectsBefore); got < entriesPerObject {
