@@ -53,8 +53,9 @@ func growingKeys(r round) {
 	for i := range 16 {
 		key := fmt.Sprintf("growing-%d-%d", r.n, i)
 		value := key + strings.Repeat(".", valueBytes-len(key))
-		r.read(r.here, "growing/keys/"+key, value)
-		r.read(r.there, "growing/keys/"+key, value)
+		for _, instance := range []*instance{r.here, r.there} {
+			r.read(instance, "growing/keys/"+key, value, "Accept-Encoding: identity") // in gzip, the padding takes no memory
+		}
 	}
 	// The budget may be exceeded by 1/64.
 	if used := servicetest.Sum(r, r.here.metrics(r.T), `cocache_l2_bytes{cocache_namespace="growing"}`); used > budget+budget/64 {

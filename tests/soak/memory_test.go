@@ -5,6 +5,7 @@ package soak_test
 // This file has an instance of its own, whose memory is mostly cached values.
 
 import (
+	"encoding/hex"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -12,7 +13,6 @@ import (
 	"net/http/httptest"
 	"path"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// crowdedPages have ten times the bytes of the budget in testdata/crowded.yaml.
+	// crowdedPages have, in gzip, ten times the bytes of the budget in testdata/crowded.yaml.
 	crowdedPages  = 24_000
 	readsPerRound = 40
 )
@@ -51,9 +51,13 @@ func startCrowded(t *testing.T, binary, tokenDigest string) *crowded {
 
 func pageTag(n int) string { return "group-" + strconv.Itoa(n%1000) }
 
+// page returns the current version of page n, which gzip reduces to about half.
 func (c *crowded) page(n int) string {
-	line := fmt.Sprintf("page %d, version %d\n", n, c.versions[n].Load())
-	return strings.Repeat(line, pageSizes[n%len(pageSizes)]/len(line)+1)
+	content := make([]byte, pageSizes[n%len(pageSizes)]/2)
+	var seed [32]byte
+	copy(seed[:], fmt.Sprint(n, c.versions[n].Load()))
+	_, _ = rand.NewChaCha8(seed).Read(content) // never fails
+	return hex.EncodeToString(content)
 }
 
 // crowdedMemory reads pages of mixed sizes in both encodings, and invalidates a key, a tag or a prefix.

@@ -31,7 +31,7 @@ func (r report) markdown(failed bool) string {
 	line("# Soak test\n")
 	line("Written by `./tests/run soak`. Two instances, and a third in a region that follows theirs, ran with Redis and PostgreSQL for %s, on %s/%s with %d CPUs and %s. The run %s.",
 		r.duration, runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.Version(), verdict)
-	line("\nA fourth instance is crowded: it has its own Redis, and is asked for pages of 20 bytes to 86 KB that take ten times its budget of 32 MiB.")
+	line("\nA fourth instance is crowded: it has its own Redis, and is asked for pages of 20 bytes to 86 KB that take ten times its budget of 16 MiB.")
 
 	if len(r.trends) > 0 {
 		line("\n## Resources\n")

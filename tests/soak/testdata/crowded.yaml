@@ -5,7 +5,7 @@ listen:
   resp: { address: "${RESP}" }
   admin: { address: "${ADMIN}" }
 redis: { addresses: "${REDIS}", command-timeout: 20s }
-limits: { max-local-bytes: 32MiB }
+limits: { max-local-bytes: 16MiB }
 auth:
   tokens:
     soak: { sha256: "${TOKEN_DIGEST}", namespaces: ["*"], scopes: [read, write, admin] }
