@@ -144,7 +144,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	budgets := reload.MemorySettings(cfg, h.backend)
 	h.local = memory.NewLocal(budgets)
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
-	h.loaders.ShareMemoryWith(h.local)
+	h.loaders.LendMemory(h.local.ReserveForLoader)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)

@@ -47,7 +47,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		return nil, err
 	}
 	defer freeSlot()
-	defer o.reserveMemory(l.Engine)() // for the compiler
+	defer o.reserveMemory(l.Engine).release() // for the compiler
 	cpu := cpuSettingsOf(ns).account(o.scheduler, how.check)
 	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu})
 	cpu.Close()

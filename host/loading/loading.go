@@ -23,7 +23,6 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/drain"
-	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/internal/buffers"
@@ -54,7 +53,8 @@ type Opener struct {
 	scheduler  *sched.Scheduler // may be nil
 	logs       *tenantlog.Store // may be nil
 	buffers    *buffers.Budget  // may be nil
-	cached     *memory.Local    // may be nil
+
+	reclaim func() (release func()) // see LendMemory; may be nil
 
 	turns
 	uploadCache uploadCache
@@ -189,11 +189,11 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	}
 	s.cpu = cpuSettingsOf(ns).account(o.scheduler, how.check)
 	spec.CPU = s.cpu
-	s.releaseMemory = o.reserveMemory(ns.Code().Engine)
+	s.memory = o.reserveMemory(ns.Code().Engine)
 	var err error
 	s.loader, err = loaders.Open(ctx, spec)
 	if err != nil {
-		s.releaseMemory()
+		s.memory.release()
 		s.cpu.Close()
 		o.reportUsage(ns, s.cpu)
 		return nil, err

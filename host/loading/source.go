@@ -31,8 +31,7 @@ type Source struct {
 	log        *tenantlog.Writer
 	counted    *metrics.Account // set when it serves
 	next       *Source          // set before calls is drained; nil: there is none
-
-	releaseMemory func() // see Opener.reserveMemory; may be nil
+	memory     *reservation     // may be nil
 }
 
 // runs reports whether the source is what a namespace asks for. A program that no
@@ -70,9 +69,7 @@ func (s *Source) GiveWay(ctx context.Context, next *Source) error {
 	}
 	s.next = next
 	defer s.cpu.Close()
-	if s.releaseMemory != nil {
-		defer s.releaseMemory()
-	}
+	defer s.memory.release()
 	if err := s.calls.Drain(ctx); err != nil {
 		return fmt.Errorf("close loader of %s: calls are still running: %w", s.of.Name, err)
 	}

@@ -28,16 +28,24 @@ func (o *Opener) SetMemoryBudget(limit int64) {
 	}
 }
 
-// ShareMemoryWith lets cached values use the loaders' memory while no script, module or plug-in is open.
-// It must precede the first use of o.
-func (o *Opener) ShareMemoryWith(cached *memory.Local) { o.cached = cached }
+// LendMemory lets others use the loaders' memory while no script, module or plug-in is open. reclaim is
+// called before one starts, and release when it has closed. LendMemory must precede the first use of o.
+func (o *Opener) LendMemory(reclaim func() (release func())) { o.reclaim = reclaim }
 
-// reserveMemory takes that memory back for a loader, until release is called.
-func (o *Opener) reserveMemory(engine config.Engine) (release func()) {
-	if engine == config.JS || engine == config.Wasm || engine == config.Process {
-		return o.cached.ReserveForLoader()
+// reservation keeps the loaders' memory from being lent. A nil reservation keeps nothing.
+type reservation struct{ end func() }
+
+func (o *Opener) reserveMemory(engine config.Engine) *reservation {
+	if o.reclaim == nil || engine != config.JS && engine != config.Wasm && engine != config.Process {
+		return nil
 	}
-	return func() {}
+	return &reservation{end: o.reclaim()}
+}
+
+func (r *reservation) release() {
+	if r != nil {
+		r.end()
+	}
 }
 
 // SetBufferBudget limits the responses that the http loaders of a supervised opener hold in memory.

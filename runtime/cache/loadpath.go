@@ -467,7 +467,10 @@ func (r *read) store(found *Lookup, local *l2.Copy) {
 		return
 	}
 	local.Kind, local.Value = found.Kind, found.Value
-	local.Marks = &l2.Marks{ContentType: found.ContentType, Version: found.Version, Digest: found.Digest, Guard: r.basis.guard}
+	marks := l2.Marks{ContentType: found.ContentType, Version: found.Version, Digest: found.Digest, Guard: r.basis.guard}
+	if marks != (l2.Marks{}) {
+		local.Marks = new(marks)
+	}
 	now := r.l2.Now()
 	if !r.tiers.Local().Disabled && local.Until > now && r.l2.Store(r.key, r.stamp, local) {
 		found.LocalTTL = local.Until.Sub(now)

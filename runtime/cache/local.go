@@ -42,9 +42,7 @@ func kindOf(s entry.State) Kind {
 func (r *read) localEntry(local *l2.Copy, ttl time.Duration) *l2.Copy {
 	local.Asked, local.L1Until = r.sent, r.sent.Add(ttl)
 	local.Until = r.sent.Add(min(ttl, r.tiers.Registry.MaxAge(r.tiers.MaxAge(), r.basis.witnesses)))
-	if r.basis.writeID != (entry.Token{}) {
-		local.WriteID = string(r.basis.writeID[:])
-	}
+	local.WriteID = r.basis.writeID
 	if window := r.policy.RefreshWindow; window != policy.Off && ttl != Forever && ttl > window && r.loader != nil {
 		local.SetRefresh(r.sent.Add(ttl - window))
 	}

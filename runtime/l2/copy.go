@@ -22,7 +22,7 @@ type Copy struct {
 	L1Until  Instant // end of what L1 holds, or Never; 0 when it does not hold it
 	Asked    Instant // when L1 was asked for it, or for the lease to load it
 	// WriteID is that of the entry in L1. Without one, the copy is not renewed. Only Store uses it.
-	WriteID string
+	WriteID [24]byte
 
 	refreshAt atomic.Int64 // when a hit should start a refresh; 0: never
 	source    source
@@ -30,9 +30,8 @@ type Copy struct {
 
 // source is the entry that a Copy was made from. It is zero for any other Copy.
 type source struct {
-	tier   *Tier
-	key    string
-	header *segments.Header
+	tier  *Tier
+	entry segments.Entry
 }
 
 // Marks are what some values have besides their bytes.
@@ -67,9 +66,9 @@ func (c *Copy) SetRefresh(at Instant) {
 		c.refreshAt.Store(int64(at))
 		return
 	}
-	header := c.source.header
-	c.source.tier.entries.Update(c.source.key, func(e segments.Entry) {
-		if e.Header == header || e.RefreshAt.Load() == segments.Refreshing { // it may have moved
+	original := c.source.entry
+	c.source.tier.entries.Update(original.Key(), func(e segments.Entry) {
+		if e == original || e.RefreshAt.Load() == segments.Refreshing { // it may have moved
 			e.RefreshAt.Store(int64(at))
 		}
 	})
@@ -96,8 +95,8 @@ func (c *Copy) RefreshAt() (at Instant, ok bool) {
 }
 
 func (c *Copy) refreshPoint() *atomic.Int64 {
-	if c.source.header != nil {
-		return &c.source.header.RefreshAt
+	if c.source.tier != nil {
+		return &c.source.entry.RefreshAt
 	}
 	return &c.refreshAt
 }
@@ -112,9 +111,9 @@ const (
 func (t *Tier) recordOf(key string, c *Copy) segments.Record {
 	refreshAt, _ := c.RefreshAt()
 	r := segments.Record{
-		Key: key, Value: c.Value, WriteID: c.WriteID,
+		Key: key, Value: c.Value,
 		Until: int64(c.Until), Asked: int64(c.Asked), RefreshAt: int64(refreshAt),
-		Constants: segments.Constants{L1Until: int64(c.L1Until), Kind: uint8(c.Kind)},
+		Constants: segments.Constants{L1Until: int64(c.L1Until), WriteID: c.WriteID, Kind: uint8(c.Kind)},
 	}
 	if c.Degraded {
 		r.Flags = flagDegraded
@@ -133,9 +132,11 @@ func (t *Tier) describe(e segments.Entry, c *Copy, m *Marks) {
 	c.Degraded = e.Flags&flagDegraded != 0
 	c.Value = e.Value()
 	c.Until, c.L1Until, c.Asked = Instant(e.Until.Load()), Instant(e.L1Until), Instant(e.Asked.Load())
-	c.source = source{tier: t, key: e.Key(), header: e.Header}
+	c.source = source{tier: t, entry: e}
 	m.ContentType, m.Version, m.Digest = e.ContentType(), e.Version, e.Digest()
-	m.Derived = derivedOf(e)
+	if hasDerived(e) {
+		m.Derived = derivedOf(e)
+	}
 }
 
 // Get returns the key's living copy and the moment it was found alive.
@@ -146,16 +147,17 @@ func (t *Tier) Get(key string) (c *Copy, now Instant, ok bool) {
 }
 
 func (t *Tier) get(key string, c *Copy) (Instant, bool) {
-	e, now, ok := t.find(key, false)
+	var m Marks
+	now, ok := t.Find(key, false, c, &m)
 	if ok {
-		t.describeWhole(e, c)
+		t.setMarks(c, m)
 	}
 	return now, ok
 }
 
-func (t *Tier) describeWhole(e segments.Entry, c *Copy) {
-	m := Marks{Guard: t.guards.Unpack(e.Guard())}
-	t.describe(e, c, &m)
+// setMarks completes what describe has set.
+func (t *Tier) setMarks(c *Copy, m Marks) {
+	m.Guard = t.guards.Unpack(c.source.entry.Guard())
 	if m != (Marks{}) {
 		c.Marks = new(m)
 	}
@@ -169,9 +171,9 @@ func (t *Tier) Look(key string) (*Copy, Instant, bool) {
 		return nil, now, false
 	}
 	c := new(Copy)
-	t.describeWhole(e, c)
-	if c.Marks != nil {
-		c.Value, c.Marks.Derived = c.Marks.Derived.Whole(c.Value)
-	}
+	var m Marks
+	t.describe(e, c, &m)
+	c.Value, m.Derived = m.Derived.Whole(c.Value)
+	t.setMarks(c, m)
 	return c, now, true
 }

@@ -39,10 +39,9 @@ func setDerived(r *segments.Record, d *httpvalue.Derived) {
 	}
 }
 
+func hasDerived(e segments.Entry) bool { return e.Flags&flagCompressed != 0 || e.ETag() != "" }
+
 func derivedOf(e segments.Entry) *httpvalue.Derived {
-	if e.Flags&flagCompressed == 0 && e.ETag() == "" {
-		return nil
-	}
 	return &httpvalue.Derived{
 		ETag:        e.ETag(),
 		Compressed:  e.Flags&flagCompressed != 0,

@@ -67,16 +67,16 @@ type Options struct {
 
 // Tier is one namespace's copies.
 type Tier struct {
-	entries segments.Store
+	entries *segments.Store
 	stamps  *stamp.Table
 	guards  stamp.Packer
 	epoch   time.Time
 	member  memshare.Member
 	filters atomic.Pointer[filters]
-	sweeper job
+	sweeper *job
 
 	renewal   atomic.Pointer[renewal] // nil: entries are not renewed
-	renewer   job
+	renewer   *job
 	renewed   atomic.Uint64
 	restoring sync.Mutex // held to decompress a value, so that its readers do that once
 }
@@ -84,9 +84,9 @@ type Tier struct {
 // New makes an empty tier fenced by stamps.
 func New(o Options, stamps *stamp.Table) *Tier {
 	t := &Tier{stamps: stamps, epoch: time.Now().Add(-1)}
-	t.entries.Resized = t.member.Add
-	t.sweeper.run = t.sweepAndReschedule
-	t.renewer.run = t.renewExpiring
+	t.entries = &segments.Store{Resized: t.member.Add}
+	t.sweeper = &job{run: t.sweepAndReschedule}
+	t.renewer = &job{run: t.renewExpiring}
 	t.filters.Store(new(filters))
 	t.entries.SetLimits(segments.Limits{Entries: o.MaxEntries, Bytes: o.MaxBytes})
 	return t
@@ -100,7 +100,7 @@ func (t *Tier) Resize(o Options) {
 
 // SetShare charges the tier to a tenant's share of a memory budget, which applies in addition to
 // the tier's own bounds. Calls must not overlap with each other or with Close.
-func (t *Tier) SetShare(share memshare.Share) { t.member.Join(share, &t.entries) }
+func (t *Tier) SetShare(share memshare.Share) { t.member.Join(share, t.entries) }
 
 // Now is the tier's clock.
 func (t *Tier) Now() Instant { return Instant(time.Since(t.epoch)) }
@@ -108,35 +108,32 @@ func (t *Tier) Now() Instant { return Instant(time.Since(t.epoch)) }
 // Find is Get into memory of the caller's, which must be zero. It leaves c.Marks nil, and sets m in
 // its place. With compressed, the value may lack its body; see [httpvalue.Derived].
 func (t *Tier) Find(key string, compressed bool, c *Copy, m *Marks) (now Instant, ok bool) {
-	e, now, ok := t.find(key, compressed)
-	if ok {
-		t.describe(e, c, m)
-	}
-	return now, ok
-}
-
-func (t *Tier) find(key string, compressed bool) (e segments.Entry, now Instant, ok bool) {
-	e, ok = t.entries.Find(key)
+	e, ok := t.entries.Find(key)
 	if ok && e.Flags&flagBodyOmitted != 0 && !compressed {
 		e, ok = t.restoreBody(key)
 	}
 	if !ok {
-		return e, 0, false
+		return 0, false
 	}
 	now = t.Now()
 	if !t.isValid(e, now) {
-		return e, now, false
+		return now, false
 	}
 	if e.Touch() {
 		t.scheduleRenewal(e)
 	}
-	return e, now, true
+	t.describe(e, c, m)
+	return now, true
 }
 
-// isValid reports whether an entry may be served (I3, I11, I22).
+// isValid reports whether an entry may be served (I3, I11, I22). Most entries need no further call.
 func (t *Tier) isValid(e segments.Entry, now Instant) bool {
 	filtered := e.Filtered.Load() // first, so that it cannot be ahead of the filters
-	return int64(now) < e.Until.Load() && t.guards.Holds(e.Guard()) && t.filters.Load().pass(e.Key(), filtered)
+	if guard := e.Guard(); int64(now) >= e.Until.Load() || guard != "" && !t.guards.Holds(guard) {
+		return false
+	}
+	f := t.filters.Load()
+	return filtered == f.count || f.pass(e.Key(), filtered)
 }
 
 func (t *Tier) isValidNow(e segments.Entry) bool { return t.isValid(e, t.Now()) }

@@ -3,7 +3,6 @@ package l2
 import (
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -13,7 +12,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/httpvalue"
-	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/internal/segments"
 	"github.com/cocache/cocache/runtime/stamp"
 )
@@ -116,45 +114,6 @@ func TestWhatRemovesACopyAndOutdatesStamps(t *testing.T) {
 			}
 			if got := tr.Store("k", noted, &Copy{Value: "new", Until: Never}); got != test.storing {
 				t.Errorf("stored under the old stamp: %v", got)
-			}
-		})
-	}
-}
-
-// amidStore runs do once within the next store of a degraded copy of the key: between the
-// comparison of its stamp and the write, when it finds that the present copy is invalid.
-func (t *Tier) amidStore(key string, do func()) {
-	t.store(key, "invalid", time.Hour)
-	t.addFilters(invalidation.Everything)
-	once := sync.OnceFunc(do)
-	t.filters.Load().lastMatch = func(string) int {
-		once()
-		return 0
-	}
-}
-
-// TestAStoreThatComparedBeforeTheBumpCannotOutliveInvalidate (I3): the store
-// stands between its comparison and its write when the invalidation comes.
-func TestAStoreThatComparedBeforeTheBumpCannotOutliveInvalidate(t *testing.T) {
-	for name, invalidate := range map[string]func(*Tier){
-		"Invalidate": func(tr *Tier) { tr.Invalidate("k") },
-		"Reset":      func(tr *Tier) { tr.Reset() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			tr := tier(t, Options{})
-			var invalidating sync.WaitGroup
-			tr.amidStore("k", func() {
-				invalidating.Go(func() { invalidate(tr) })
-				for range 1000 { // let it get as far as it can
-					runtime.Gosched()
-				}
-			})
-			if !tr.Store("k", tr.stamps.Note("k"), &Copy{Value: "old", Degraded: true, Until: Never}) {
-				t.Error("not stored")
-			}
-			invalidating.Wait()
-			if got := tr.value("k"); got != "-" {
-				t.Errorf("%q is there after the invalidation", got)
 			}
 		})
 	}

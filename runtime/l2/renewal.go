@@ -41,7 +41,7 @@ func (t *Tier) SetRenewal(maxAge time.Duration, check func(keys []string) error)
 func (t *Tier) Renew(key string, noted stamp.Stamp, c *Copy) {
 	t.stamps.Store(noted, func() {
 		t.entries.Update(key, func(e segments.Entry) {
-			isSame := e.WriteID() == c.WriteID && Kind(e.Kind) == c.Kind
+			isSame := e.WriteID == c.WriteID && Kind(e.Kind) == c.Kind
 			until := min(int64(c.Until), e.L1Until)
 			if isSame && isRenewable(e) && until > e.Until.Load() && t.isValidNow(e) {
 				e.Until.Store(until)
@@ -53,7 +53,7 @@ func (t *Tier) Renew(key string, noted stamp.Stamp, c *Copy) {
 }
 
 // isRenewable reports whether L1 keeps an entry for longer than the tier.
-func isRenewable(e segments.Entry) bool { return e.L1Until > e.Until.Load() && e.WriteID() != "" }
+func isRenewable(e segments.Entry) bool { return e.L1Until > e.Until.Load() && e.WriteID != [24]byte{} }
 
 // scheduleRenewal follows an entry's first hit. A tier without hits has no passes.
 func (t *Tier) scheduleRenewal(e segments.Entry) {
@@ -83,7 +83,7 @@ func (t *Tier) renewExpiring() (rest time.Duration) {
 		}
 		return true
 	}
-	for range t.walk(&t.renewer, collect) {
+	for range t.walk(t.renewer, collect) {
 		for ; len(keys) >= renewalBatch; keys = keys[renewalBatch:] {
 			if r.check(keys[:renewalBatch]) != nil {
 				t.renewer.scheduleOnce(r.interval)

@@ -84,7 +84,7 @@ func (t *Tier) sweep() {
 		}
 		return valid
 	}
-	for range t.walk(&t.sweeper, keep) {
+	for range t.walk(t.sweeper, keep) {
 	}
 	t.updateFilters(func(f *filters) *filters {
 		later := min(f.count-applied, uint32(len(f.prefixes)))

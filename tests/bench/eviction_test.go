@@ -85,11 +85,10 @@ func (tr trace) hitRatios() (ours, peer float64) {
 	tier := l2.New(l2.Options{}, stamps)
 	defer tier.Close()
 	tier.SetShare(memshare.Share{Budget: memshare.New(traceMemory)})
-	writeID := strings.Repeat("w", 24)
 	ours = tr.hitRatio(func(key, value string) bool {
 		_, _, hit := tier.Get(key)
 		if !hit {
-			tier.Store(key, stamps.Note(key), &l2.Copy{Value: value, WriteID: writeID, Until: l2.Never})
+			tier.Store(key, stamps.Note(key), &l2.Copy{Value: value, Until: l2.Never})
 		}
 		return hit
 	})

@@ -120,8 +120,11 @@ func (f *responses) testCompression(t *testing.T) {
 	expect(t, f.b, "PUT plain/keys/k", value, "204")
 	plain, before := read(t, f.b, "plain/keys/k", "Accept-Encoding: identity"), localBytes()
 	packed := read(t, f.b, "plain/keys/k", acceptGzip)
-	if got := gunzip(t, packed); got != value || plain.Body != value || localBytes() < before+len(packed.Body) {
-		t.Errorf("%d and %d bytes; memory grew from %d to %d", len(plain.Body), len(got), before, localBytes())
+	if got := gunzip(t, packed); got != value || plain.Body != value || localBytes() > before/10 {
+		t.Errorf("%d and %d bytes; the gzip form alone takes %d bytes instead of %d", len(plain.Body), len(got), localBytes(), before)
+	}
+	if again := read(t, f.b, "plain/keys/k", "Accept-Encoding: identity"); again.Body != value || localBytes() < before+len(packed.Body) {
+		t.Errorf("%d bytes; both forms take %d bytes, and the plain one took %d", len(again.Body), localBytes(), before)
 	}
 	tag := packed.Header.Get("Etag")
 	if tag == plain.Header.Get("Etag") || plain.Header.Get("Vary") != "Accept-Encoding" || read(t, f.a, "plain/keys/k", acceptGzip, "If-None-Match: "+tag).Status != http.StatusNotModified {

@@ -11,7 +11,6 @@ type Record struct {
 	ContentType string
 	Digest      string
 	Guard       string
-	WriteID     string
 	ETag        string
 	Gzip        string
 	Value       string
@@ -27,6 +26,7 @@ type Record struct {
 type Constants struct {
 	L1Until int64
 	Version uint64
+	WriteID [24]byte
 	Kind    uint8
 	Flags   uint8
 }
@@ -37,7 +37,6 @@ const (
 	partContentType
 	partDigest
 	partGuard
-	partWriteID
 	partETag
 	partGzip // this and the next may be kept outside the segment
 	partValue
@@ -45,7 +44,7 @@ const (
 )
 
 func (r *Record) parts() [partCount]string {
-	return [...]string{r.Key, r.ContentType, r.Digest, r.Guard, r.WriteID, r.ETag, r.Gzip, r.Value}
+	return [...]string{r.Key, r.ContentType, r.Digest, r.Guard, r.ETag, r.Gzip, r.Value}
 }
 
 // Header starts an entry in its segment. It must not contain pointers, because the garbage collector
@@ -92,9 +91,6 @@ func (e Entry) Digest() string { return e.part(partDigest) }
 // Guard returns Record.Guard.
 func (e Entry) Guard() string { return e.part(partGuard) }
 
-// WriteID returns Record.WriteID.
-func (e Entry) WriteID() string { return e.part(partWriteID) }
-
 // ETag returns Record.ETag.
 func (e Entry) ETag() string { return e.part(partETag) }
 
@@ -125,7 +121,7 @@ func (e Entry) largePart(i int) string {
 // Record returns the entry's content, which shares its memory.
 func (e Entry) Record() Record {
 	return Record{
-		Key: e.Key(), ContentType: e.ContentType(), Digest: e.Digest(), Guard: e.Guard(), WriteID: e.WriteID(),
+		Key: e.Key(), ContentType: e.ContentType(), Digest: e.Digest(), Guard: e.Guard(),
 		ETag: e.ETag(), Gzip: e.Gzip(), Value: e.Value(),
 		Until: e.Until.Load(), Asked: e.Asked.Load(), RefreshAt: e.RefreshAt.Load(), Filtered: e.Filtered.Load(),
 		Constants: e.Constants,

@@ -36,23 +36,6 @@ type table struct {
 	taken uint32 // including deleted slots
 }
 
-// candidates yields the refs that may belong to the hash.
-func (x *index) candidates(hash uint64, yield func(ref) bool) {
-	t := x.tables[hash%shards].Load()
-	if t == nil {
-		return
-	}
-	for i := t.home(hash); ; i = t.after(i) {
-		slot := t.slots[i].Load()
-		if slot == emptySlot {
-			return
-		}
-		if slot != deletedSlot && (slot^hash)&^refMask == 0 && !yield(ref(slot&refMask)) {
-			return
-		}
-	}
-}
-
 // home returns the first position for a hash, or for a slot that was made from it.
 func (t *table) home(hash uint64) int {
 	return int(hash >> refBits * uint64(len(t.slots)) >> (64 - refBits))

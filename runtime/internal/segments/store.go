@@ -53,23 +53,30 @@ type Store struct {
 // Find returns the key's entry. It takes no lock, and does not count as a hit.
 func (s *Store) Find(key string) (Entry, bool) { return s.find(key, hashOf(key)) }
 
-func (s *Store) find(key string, hash uint64) (found Entry, ok bool) {
-	for again := true; again; {
-		releases := s.directory.releases.Load()
-		again = false
-		s.index.candidates(hash, func(r ref) bool {
-			g := s.directory.get(r.number())
-			if s.directory.releases.Load() != releases { // g may be a later segment, with a value at that offset (I38)
-				again = true
-				return false
-			}
-			if e := g.entry(r.offset()); e.Key() == key {
-				found, ok = e, true
-			}
-			return !ok
-		})
+func (s *Store) find(key string, hash uint64) (Entry, bool) {
+again:
+	releases := s.directory.releases.Load()
+	t := s.index.tables[hash%shards].Load()
+	if t == nil {
+		return Entry{}, false
 	}
-	return found, ok
+	for i := t.home(hash); ; i = t.after(i) {
+		slot := t.slots[i].Load()
+		if slot == emptySlot {
+			return Entry{}, false
+		}
+		if slot == deletedSlot || (slot^hash)&^refMask != 0 {
+			continue
+		}
+		r := ref(slot & refMask)
+		g := s.directory.get(r.number())
+		if s.directory.releases.Load() != releases { // g may be a later segment, with a value at that offset (I38)
+			goto again
+		}
+		if e := g.entry(r.offset()); e.Key() == key {
+			return e, true
+		}
+	}
 }
 
 // Put adds r, or replaces the entry of its key, unless keep is true for that. keep may be nil. It reports

@@ -84,8 +84,8 @@ func TestARecordComesBackWhole(t *testing.T) {
 	large := strings.Repeat("l", MaxCopied+1)
 	for name, r := range map[string]Record{
 		"empty": {},
-		"every field": {Key: "k", ContentType: "c", Digest: "d", Guard: "g", WriteID: "w", ETag: "e", Gzip: "z", Value: "v",
-			Until: 1, Asked: 2, RefreshAt: 3, Filtered: 4, Constants: Constants{L1Until: 5, Version: 6, Kind: 7, Flags: 8}},
+		"every field": {Key: "k", ContentType: "c", Digest: "d", Guard: "g", ETag: "e", Gzip: "z", Value: "v",
+			Until: 1, Asked: 2, RefreshAt: 3, Filtered: 4, Constants: Constants{L1Until: 5, Version: 6, WriteID: [24]byte{9}, Kind: 7, Flags: 8}},
 		"large value":     {Key: "k", Gzip: "z", Value: large},
 		"both large":      {Key: "k", Gzip: large + "z", Value: large},
 		"beyond segments": {Key: strings.Repeat("k", 2*maxSegmentBytes), Value: "v"},

@@ -53,7 +53,7 @@ func TestCredentialsRenewNothing(t *testing.T) {
 	}{
 		"expired":                {"public, max-age=60, immutable", policy.Off, 61 * time.Second},
 		"stale-while-revalidate": {"public, max-age=60, immutable, stale-while-revalidate=60", policy.Off, 61 * time.Second},
-		"refresh window":         {"public, max-age=60, immutable", 30 * time.Second, 59 * time.Second},
+		"refresh window":         {"public, max-age=8, immutable", 4 * time.Second, 7 * time.Second}, // still in memory
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
@@ -63,7 +63,12 @@ func TestCredentialsRenewNothing(t *testing.T) {
 				w.originEchoes("for ", "Cookie", "Cache-Control: "+c.control, `ETag: "1"`)
 				a.get("/a", "for ")
 				time.Sleep(c.age)
+				w.expectRequests(1)
 				<-a.start("GET /a", "Cookie: u=1").done
+				// It is either passed to the origin, or a hit that causes a refresh.
+				if sent := w.expectRequests(1)[0]; c.window != policy.Off && sent.Header.Get("Cookie") != "" {
+					w.Errorf("the refresh has the headers %v", sent.Header)
+				}
 				a.get("/a", "for u=1", "Cookie: u=1", "Cache-Control: no-cache")
 				found, err := a.Peek(context.Background(), "/a")
 				if err != nil || strings.Contains(found.Value, "u=1") {

@@ -46,11 +46,8 @@ func (l *Local) Resize(s Settings) {
 }
 
 // ReserveForLoader returns when the loaders' share is free of cached values, and keeps it so until release
-// is called. It must precede the start of a script, a module or a plug-in. l may be nil.
+// is called. It must precede the start of a script, a module or a plug-in.
 func (l *Local) ReserveForLoader() (release func()) {
-	if l == nil {
-		return func() {}
-	}
 	l.countLoader(1)
 	return sync.OnceFunc(func() { l.countLoader(-1) })
 }
