@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/urlnorm"
 )
 
@@ -211,6 +212,7 @@ func (r *Request) Header() http.Header {
 	}
 	setDefault(h, "User-Agent", "") // or net/http would send its own
 	h["Via"] = append(h["Via"], strings.TrimPrefix(client.Proto, "HTTP/")+" "+r.loader.via)
+	httpvalue.RestoreETags(h)
 	r.header = h
 	return h
 }

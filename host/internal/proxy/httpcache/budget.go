@@ -7,7 +7,6 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
@@ -76,7 +75,6 @@ func (m *match) drop() int64 {
 func (x *exchange) serveWithoutRoom(ctx context.Context, want cache.Want, size int64) *problem.Problem {
 	if !want.Held && !x.originFailed {
 		out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: x.request.PassedHeader()}
-		respond.RestoreETags(out.Header)
 		resp, err := x.send(ctx, out)
 		if err == nil && resp.StatusCode < http.StatusInternalServerError {
 			resp.Reason = httploader.ReasonBufferLimit

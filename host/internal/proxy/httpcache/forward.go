@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -37,7 +36,6 @@ func (x *exchange) forward(ctx context.Context, reason httploader.Reason) error 
 				header[name] = values
 			}
 		}
-		respond.RestoreETags(header)
 		out.Header, out.Host = header, x.request.Host()
 		if out.Body != nil && x.r.ProtoMajor == 2 {
 			// The transport reports the end or failure of a stream only after its pending read of the body.

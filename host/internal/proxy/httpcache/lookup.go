@@ -108,7 +108,6 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 	}
 	if m.client != nil {
 		ctx = m.client.w.LoadContext()
-		respond.RestoreETags(r.Header())
 	}
 	began := time.Now()
 	fill, reading := p.newFill(ctx, r, m.key, isVariant)

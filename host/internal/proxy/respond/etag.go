@@ -3,7 +3,6 @@ package respond
 import (
 	"crypto/sha256"
 	"encoding/base64"
-	"net/http"
 	"slices"
 	"strings"
 	"unsafe"
@@ -11,11 +10,8 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httpvalue"
 )
-
-// gzipSuffix ends the strong entity tag of a compressed body. It differs from the "-gzip" that
-// some origins add, so that RestoreETags leaves theirs alone.
-const gzipSuffix = `+gzip"`
 
 // keepETagFrom is the size from which a hash is kept with the value. Hashing less on each hit is
 // cheaper than the memory.
@@ -51,23 +47,10 @@ func (p *Plan) gzipETag() string {
 	if p.value.Namespace.Kind == directory.KindStore || !isStrong(p.ETag) {
 		return p.ETag
 	}
-	return p.ETag[:len(p.ETag)-1] + gzipSuffix
+	return p.ETag[:len(p.ETag)-1] + httpvalue.GzipSuffix
 }
 
 func isStrong(tag string) bool { return len(tag) >= 2 && tag[0] == '"' && tag[len(tag)-1] == '"' }
-
-// RestoreETags changes the tags of compressed responses in a request's conditions back to the
-// origin's, for a request that is forwarded. If-Range is left alone, because a range of the
-// origin's body does not continue a compressed one.
-func RestoreETags(h http.Header) {
-	for _, name := range [...]string{"If-Match", "If-None-Match"} {
-		lists := slices.Clone(h[name]) // another request may share them
-		for i, list := range lists {
-			lists[i] = strings.ReplaceAll(list, gzipSuffix, `"`)
-			h[name] = lists
-		}
-	}
-}
 
 // listsTag reports whether an If-Match or If-None-Match header names tag, in any coding.
 func listsTag(lines []string, tag string, weak bool) bool {
@@ -85,7 +68,7 @@ func listsTag(lines []string, tag string, weak bool) bool {
 
 // withoutCoding returns the part of a tag that is the same in every coding.
 func withoutCoding(tag httpfield.EntityTag) string {
-	if base, ok := strings.CutSuffix(tag.Opaque, gzipSuffix); ok {
+	if base, ok := strings.CutSuffix(tag.Opaque, httpvalue.GzipSuffix); ok {
 		return base
 	}
 	return strings.TrimSuffix(tag.Opaque, `"`)

@@ -149,13 +149,6 @@ func TestCodings(t *testing.T) {
 	}
 }
 
-func TestRestoreETags(t *testing.T) {
-	h := headerOf([]string{`If-Match: "a+gzip", "b-gzip"`, `If-Range: "a+gzip"`})
-	if RestoreETags(h); h.Get("If-Match") != `"a", "b-gzip"` || h.Get("If-Range") != `"a+gzip"` {
-		t.Errorf("headers = %v", h)
-	}
-}
-
 // FuzzRange compares ranges with those of net/http, which accepts some malformed ones as well.
 func FuzzRange(f *testing.F) {
 	const body = "0123456789"
