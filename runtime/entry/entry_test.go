@@ -295,12 +295,19 @@ func FuzzDecode(f *testing.F) {
 	f.Add(magic + "3")
 	f.Add("")
 	f.Fuzz(func(t *testing.T, s string) {
+		head, needed, headErr := DecodeHead(s)
+		if needed != 0 && needed <= len(s) {
+			t.Fatalf("DecodeHead asks for %d of %d bytes", needed, len(s))
+		}
 		e, err := Decode(s)
 		if err != nil {
 			if !errors.Is(err, ErrForeign) && !errors.Is(err, ErrNewer) {
 				t.Fatalf("untyped error: %v", err)
 			}
 			return
+		}
+		if headErr != nil || needed != 0 || head.WriteID != e.WriteID || head.State != e.State || head.Validity != e.Validity {
+			t.Fatalf("the head of %+v is %+v, %d, %v", e, head, needed, headErr)
 		}
 		again, err := Encode(e)
 		if err != nil {
