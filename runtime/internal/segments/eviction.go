@@ -10,9 +10,13 @@ package segments
 const (
 	// smallQueueDivisor is the inverse of the small queue's share of the bytes.
 	smallQueueDivisor = 20
-	// sparedPerHit bounds the work of an eviction among popular entries. Each time that it has spared
-	// so many, an entry needs one more hit to be spared.
+
+	// An eviction among popular entries must not take long. Once it has spared patience entries, it turns to the
+	// newest ones. For each sparedPerHit that it has spared, an entry needs one more hit to be spared.
+	patience     = 512
 	sparedPerHit = 1024
+	// sparedPerVictim is how many spared entries each evicted one makes up for.
+	sparedPerVictim = 16
 )
 
 // queue is a list of segments, oldest first.
@@ -56,10 +60,12 @@ func (q *queue) unlink(g *segment) {
 func (s *Store) evictWhile(needed func() bool) {
 	s.compact()
 	for spared := 0; s.entries() > 0 && needed(); s.compact() {
-		q := s.nextQueue()
-		g := q.first
-		if q.open == g {
-			q.open = nil
+		g := s.nextQueue().first
+		if spared >= patience && s.small.entries > 1 {
+			g = s.small.last
+		}
+		if g.queue.open == g {
+			g.queue.open = nil
 		}
 		e := g.entry(int(g.hand))
 		g.hand += uint32(e.size())
@@ -70,6 +76,7 @@ func (s *Store) evictWhile(needed func() bool) {
 			spared++
 		default:
 			s.evict(e)
+			spared = max(spared-sparedPerVictim, 0)
 		}
 		if g.hand == g.used {
 			s.requeue(g)

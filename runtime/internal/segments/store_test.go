@@ -313,6 +313,33 @@ func TestAnEvictionAmongPopularEntriesIsShort(t *testing.T) {
 	}
 }
 
+func TestManyPopularEntriesInARowSurvive(t *testing.T) {
+	const popular, others = 10 * sparedPerHit, 40 * sparedPerHit
+	for name, evict := range map[string]func(*Store){
+		"a scan": func(s *Store) {
+			for i := range 2 * others {
+				put(s, "scanned "+strconv.Itoa(i), "v")
+			}
+		},
+		"a smaller budget": func(s *Store) { s.Shrink(s.Stats().Memory / 2) },
+	} {
+		var s Store
+		s.SetLimits(Limits{Entries: popular + others})
+		for i := range popular + others {
+			put(&s, strconv.Itoa(i), "v")
+			if e, _ := s.Find(strconv.Itoa(i)); i < popular {
+				e.Touch()
+			}
+		}
+		evict(&s)
+		for i := range popular {
+			if _, ok := s.Find(strconv.Itoa(i)); !ok {
+				t.Fatalf("%s has displaced entry %d", name, i)
+			}
+		}
+	}
+}
+
 func TestALargeNewEntryDisplacesNoPopularOnes(t *testing.T) {
 	var s Store
 	s.SetLimits(Limits{Bytes: 100_000})

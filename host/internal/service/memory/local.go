@@ -2,6 +2,7 @@ package memory
 
 import (
 	"cmp"
+	"log/slog"
 	"math"
 	"os"
 	"runtime/debug"
@@ -26,6 +27,7 @@ type Settings struct {
 // while no loader needs it. It is safe for concurrent use.
 type Local struct {
 	Budget *memshare.Budget
+	Log    *slog.Logger // must be set before the first use, if at all
 
 	mu       sync.Mutex
 	settings Settings // guarded by mu
@@ -67,6 +69,10 @@ func (l *Local) apply() {
 	}
 	excess := l.Budget.Used() - limit
 	l.Budget.SetLimit(limit)
+	if excess > 0 && l.Log != nil {
+		l.Log.Info("evicted cached values, because their memory budget has shrunk",
+			"evictedBytes", excess, "budgetBytes", limit, "loadersNeedMemory", l.loaders > 0)
+	}
 	if excess > ampleHeadroom/4 {
 		debug.FreeOSMemory() // Go would take minutes to return the pages
 	}

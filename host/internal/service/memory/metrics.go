@@ -19,7 +19,7 @@ func BudgetMetrics(b *memshare.Budget, bufferUsage func() (used, limit int64)) p
 
 var (
 	limitDesc = prometheus.NewDesc("cocache_l2_budget_bytes", "Memory that the L2 of all namespaces may use: limits.max-local-bytes or its default.", nil, nil)
-	usedDesc  = prometheus.NewDesc("cocache_l2_budget_used_bytes", "Used part of the L2 budget, including the overhead of each entry.", nil, nil)
+	usedDesc  = prometheus.NewDesc("cocache_l2_budget_used_bytes", "Used part of the L2 budget, including the overhead of entries and the gaps in their segments.", nil, nil)
 
 	bufferLimitDesc = prometheus.NewDesc("cocache_buffer_budget_bytes", "Memory that routes may hold for responses: limits.max-buffer-bytes or its default.", nil, nil)
 	bufferUsedDesc  = prometheus.NewDesc("cocache_buffer_budget_used_bytes", "Used part of the budget for responses.", nil, nil)
