@@ -9,6 +9,7 @@
 package memshare
 
 import (
+	"math"
 	"sync"
 	"sync/atomic"
 )
@@ -67,7 +68,10 @@ func (b *Budget) Used() int64 { return b.used.Load() }
 // SetLimit changes the limit, and evicts what exceeds the new one.
 func (b *Budget) SetLimit(limit int64) {
 	b.limit.Store(limit)
-	b.reclaim(b.Used())
+	for before := int64(math.MaxInt64); b.Used() < before; { // a small cache loses less than reclaim expects
+		before = b.Used()
+		b.reclaim(before)
+	}
 }
 
 func (b *Budget) step() int64 { return min(max(b.Limit()/stepDivisor, 1), maxStep) }

@@ -67,3 +67,18 @@ func TestRandomHistories(t *testing.T) {
 		t.Errorf("%d bytes and %d tenants remain after all have left", b.Used(), len(b.byName))
 	}
 }
+
+func TestALowerLimitHoldsAmongSmallCaches(t *testing.T) {
+	t.Parallel()
+	const caches, size = 8000, 32 << 10
+	b := New(caches * size)
+	for i := range caches {
+		c := new(exactCache)
+		c.Join(Share{b, strconv.Itoa(i)}, c)
+		c.Add(size)
+	}
+	b.SetLimit(caches * size / 2)
+	if b.Used() > b.Limit() {
+		t.Errorf("%d of %d bytes are used", b.Used(), b.Limit())
+	}
+}

@@ -315,7 +315,8 @@ func (c *Cache) succeed(instead Space) error {
 	}
 	c.core, c.epoch = old.core, old.latestEpoch.Load()
 	c.tiers.Reconfigure(c.rules)
-	if c.rules.Generation > old.rules.Generation || c.policy.Tags && !was.Tags {
+	lowersLimit := c.policy.Limits.MaxValueBytes < was.Limits.MaxValueBytes // a renewal does not check a value's size
+	if c.rules.Generation > old.rules.Generation || c.policy.Tags && !was.Tags || lowersLimit {
 		c.epoch = c.latestEpoch.Add(1) // before the reset, after which no predecessor may store
 		c.l2.Reset()
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 const maxAge = time.Minute
@@ -210,5 +211,37 @@ func TestARenewalIsShortWhileMessagesMayBeMissed(t *testing.T) {
 		if got := a.keepReading(t, "k", 3*maxAge); got > maxAge+5*time.Second {
 			t.Errorf("the entry stayed for %v", got)
 		}
+	})
+}
+
+func TestEntriesInUseFollowAReload(t *testing.T) {
+	reloaded := func(t *testing.T, w *world, change func(*policy.Policy)) renewing {
+		a := w.renewing(0, func(o *cache.Options) { o.Policy.TTL = 10 * maxAge })
+		w.source.set("k", "value")
+		a.get(t, "k")
+		p := a.Policy()
+		change(&p)
+		next, err := cache.New(t.Context(), cache.Options{Policy: p, Loader: w.source, Instead: a.Cache}) //nolint:staticcheck // deprecated only for applications
+		if err != nil {
+			t.Fatal(err)
+		}
+		a.Cache = next
+		return a
+	}
+	t.Run("a refresh window", func(t *testing.T) {
+		bubble(t, func(w *world) {
+			a := reloaded(t, w, func(p *policy.Policy) { p.RefreshWindow = maxAge })
+			if got := a.keepReading(t, "k", 15*maxAge); got != 15*maxAge {
+				t.Errorf("it stayed for %v", got)
+			}
+		})
+	})
+	t.Run("a lower max-value-bytes", func(t *testing.T) {
+		bubble(t, func(w *world) {
+			a := reloaded(t, w, func(p *policy.Policy) { p.Limits.MaxValueBytes = 4 })
+			if got := a.keepReading(t, "k", time.Hour); got > maxAge {
+				t.Errorf("it stayed for %v", got)
+			}
+		})
 	})
 }

@@ -46,6 +46,7 @@ func (t *Tier) Renew(key string, noted stamp.Stamp, c *Copy) {
 			if isSame && isRenewable(e) && until > e.Until.Load() && t.isValidNow(e) {
 				e.Until.Store(until)
 				e.Asked.Store(int64(c.Asked))
+				e.RefreshAt.CompareAndSwap(0, c.refreshAt.Load()) // a reload may have added a refresh window
 				t.renewed.Add(1)
 			}
 		})

@@ -1,7 +1,9 @@
 package segments
 
 import (
+	"runtime/metrics"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"unsafe"
 )
@@ -107,14 +109,26 @@ func (g *segment) append(r *Record, usage uint32) Entry {
 	return e
 }
 
-// memory returns what the segment costs. On average, Go rounds a large part up by a sixteenth, or by half a page.
+// memory returns what the segment costs.
 func (g *segment) memory() int64 {
-	const halfPage = 4 << 10
-	bytes := len(g.data)
-	for _, text := range g.large {
-		bytes += len(text) + min(len(text)/16, halfPage)
+	return int64(len(g.data)+allocated(len(g.large[0]))+allocated(len(g.large[1]))) + segmentOverhead
+}
+
+// sizeClassEnds has, for each of Go's size classes, the first size that exceeds it. It starts with 1, and ends with infinity.
+var sizeClassEnds = sync.OnceValue(func() []float64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/allocs-by-size:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Float64Histogram().Buckets
+})
+
+// allocated rounds the size of an object up as Go does: to a size class, or else to whole pages.
+func allocated(size int) int {
+	const pageBytes = 8 << 10
+	ends := sizeClassEnds()
+	if i, _ := slices.BinarySearch(ends, float64(size+1)); i < len(ends)-1 {
+		return int(ends[i]) - 1
 	}
-	return int64(bytes) + segmentOverhead
+	return (size + pageBytes - 1) / pageBytes * pageBytes
 }
 
 // directory finds segments by their numbers, which start at 1. Readers need no lock.

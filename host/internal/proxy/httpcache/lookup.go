@@ -98,10 +98,8 @@ func (m *match) isOwnLoad() bool { return m.found.Source == cache.FromLoader && 
 
 // read reads m.key. If that takes a load which this request leads, the origin gets this request.
 func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want, isVariant bool, m *match) (err error) {
-	if m.client != nil && want == (cache.Want{}) && p.policy.RefreshWindow == policy.Off { // a refresh needs the Fill
-		if m.readMemory(ctx) {
-			return nil
-		}
+	if m.client != nil && want == (cache.Want{}) && p.readMemory(ctx, r, isVariant, m) {
+		return nil
 	}
 	if m.readOnly {
 		want.Held = true
@@ -139,7 +137,12 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 }
 
 // readMemory reports whether memory has an entry for the client.
-func (m *match) readMemory(ctx context.Context) (hit bool) {
+func (p *Proxy) readMemory(ctx context.Context, r *httploader.Request, isVariant bool, m *match) (hit bool) {
+	if p.policy.RefreshWindow != policy.Off { // a refresh needs a Fill
+		var fill *httploader.Fill
+		fill, ctx = p.newFill(m.client.w.LoadContext(), r, m.key, isVariant)
+		defer fill.Finish()
+	}
 	if compressed := respond.CompressedSource(m.client.namespace, m.client.r); compressed != nil {
 		m.found, hit = compressed.AtHandCompressed(ctx, m.key)
 	} else {

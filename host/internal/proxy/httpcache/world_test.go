@@ -139,6 +139,7 @@ type instance struct {
 	w       *world
 	cache   *cache.Cache
 	l1      *stagedL1
+	ns      *directory.Namespace
 	passes  *httpcache.Passes
 	options httploader.Options
 	trusted bool
@@ -193,7 +194,7 @@ func (w *world) instance() *instance {
 	ns := &directory.Namespace{Name: "api", Offer: directory.OfCache(c), Codec: policy.Raw}
 	passes := new(httpcache.Passes)
 	httpcache.Attach(ns, c, loader, o, passes)
-	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: staged, passes: passes}
+	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: staged, ns: ns, passes: passes}
 }
 
 const testOrigin = "http://origin.test"

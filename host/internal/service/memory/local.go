@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/memshare"
 )
@@ -29,21 +30,24 @@ type Local struct {
 	Budget *memshare.Budget
 	Log    *slog.Logger // must be set before the first use, if at all
 
-	mu       sync.Mutex
-	settings Settings // guarded by mu
-	loaders  int      // guarded by mu; the reservations
+	settings atomic.Pointer[Settings]
+
+	mu      sync.Mutex // held while values are evicted
+	loaders int        // guarded by mu; the reservations
 }
 
 // NewLocal returns a budget for a service without loaders.
 func NewLocal(s Settings) *Local {
-	return &Local{Budget: memshare.New(s.localLimit(false)), settings: s}
+	l := &Local{Budget: memshare.New(s.localLimit(false))}
+	l.settings.Store(&s)
+	return l
 }
 
 // Resize applies new settings, and the container's present limit.
 func (l *Local) Resize(s Settings) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.settings = s
+	l.settings.Store(&s)
 	l.apply()
 }
 
@@ -63,7 +67,7 @@ func (l *Local) countLoader(change int) {
 
 // apply needs mu to be held.
 func (l *Local) apply() {
-	limit := l.settings.localLimit(l.loaders > 0)
+	limit := l.settings.Load().localLimit(l.loaders > 0)
 	if limit == l.Budget.Limit() {
 		return
 	}
@@ -81,9 +85,8 @@ func (l *Local) apply() {
 // reserved returns the part of the budget that the room for namespaces makes way for. What cached values have
 // beyond it is the loaders' share, and the garbage that they do not cause.
 func (l *Local) reserved() int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return cmp.Or(l.settings.MaxLocalBytes, l.settings.leastLocalBytes())
+	s := l.settings.Load()
+	return cmp.Or(s.MaxLocalBytes, s.leastLocalBytes())
 }
 
 func (s Settings) localLimit(hasLoaders bool) int64 {
