@@ -16,7 +16,7 @@ func streamTimeout(transfer time.Duration) time.Duration { return transfer + tra
 //
 // The server sends the end of a response after the handler has returned, when only its WriteTimeout can
 // end a stream that the client has stalled. A slower handler gets rid of that timeout, and sends
-// everything before it returns. That takes one more frame, which would slow down a hit by a sixth.
+// everything before it returns. That takes one more frame, which would slow down a hit.
 type stream struct {
 	http.ResponseWriter
 	control  *http.ResponseController
