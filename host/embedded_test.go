@@ -2,6 +2,7 @@ package host_test
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strconv"
 	"strings"
@@ -30,9 +31,9 @@ func TestEmbeddedStoreLimit(t *testing.T) {
 }
 
 func TestEmbeddedStoreIsDeductedFromTheMemoryBudget(t *testing.T) {
-	whole := memory.NewLocal(memory.Settings{}).Budget.Limit()
+	whole := memory.NewLocal(memory.Settings{}, slog.Default()).Budget.Limit()
 	for _, size := range []int64{1 << 20, whole} {
-		want := memory.NewLocal(memory.Settings{EmbeddedBytes: size}).Budget.Limit()
+		want := memory.NewLocal(memory.Settings{EmbeddedBytes: size}, slog.Default()).Budget.Limit()
 		s := serveWithRedis(t, fmt.Sprintf("mode: embedded, embedded-max-bytes: %dB", size), itemsNamespace)
 		if got := int64(s.metric("cocache_l2_budget_bytes")); got != want || got > whole-min(size, whole*3/4) {
 			t.Errorf("with a store of %d bytes, the budget is %d, want %d", size, got, want)

@@ -142,8 +142,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
 	budgets := reload.MemorySettings(cfg, h.backend)
-	h.local = memory.NewLocal(budgets)
-	h.local.Log = log
+	h.local = memory.NewLocal(budgets, log)
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
 	h.loaders.LendMemory(h.local.ReserveForLoader)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"log/slog"
 	"runtime"
 	"testing"
 
@@ -13,7 +14,7 @@ func (fixedCache) Shrink(int64) {}
 
 func TestAFullBudgetLeavesTheRoomForNamespaces(t *testing.T) {
 	const size = 32 << 20
-	local := NewLocal(Settings{MaxLocalBytes: size})
+	local := NewLocal(Settings{MaxLocalBytes: size}, slog.Default())
 	room := func() int64 {
 		runtime.GC()
 		return local.Measure().Room()

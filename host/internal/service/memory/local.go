@@ -28,8 +28,8 @@ type Settings struct {
 // while no loader needs it. It is safe for concurrent use.
 type Local struct {
 	Budget *memshare.Budget
-	Log    *slog.Logger // must be set before the first use, if at all
 
+	log      *slog.Logger
 	settings atomic.Pointer[Settings]
 
 	mu      sync.Mutex // held while values are evicted
@@ -37,8 +37,8 @@ type Local struct {
 }
 
 // NewLocal returns a budget for a service without loaders.
-func NewLocal(s Settings) *Local {
-	l := &Local{Budget: memshare.New(s.localLimit(false))}
+func NewLocal(s Settings, log *slog.Logger) *Local {
+	l := &Local{Budget: memshare.New(s.localLimit(false)), log: log}
 	l.settings.Store(&s)
 	return l
 }
@@ -73,8 +73,8 @@ func (l *Local) apply() {
 	}
 	excess := l.Budget.Used() - limit
 	l.Budget.SetLimit(limit)
-	if excess > 0 && l.Log != nil {
-		l.Log.Info("evicted cached values, because their memory budget has shrunk",
+	if excess > 0 {
+		l.log.Info("evicted cached values, because their memory budget has shrunk",
 			"evictedBytes", excess, "budgetBytes", limit, "loadersNeedMemory", l.loaders > 0)
 	}
 	if excess > ampleHeadroom/4 {

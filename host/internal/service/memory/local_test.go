@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"log/slog"
 	"runtime/debug"
 	"testing"
 
@@ -50,7 +51,7 @@ func TestTheBudgetForCachedValues(t *testing.T) {
 
 func TestAMachineKeepsMostOfItsMemoryForOtherPrograms(t *testing.T) {
 	inContainer(t, 0)
-	if got, want := NewLocal(Settings{}).Budget.Limit(), available()/4; got != want {
+	if got, want := NewLocal(Settings{}, slog.Default()).Budget.Limit(), available()/4; got != want {
 		t.Errorf("the budget is %d, want %d", got, want)
 	}
 }
@@ -62,7 +63,7 @@ func (c *shrinkingCache) Shrink(bytes int64) { c.Add(-bytes) }
 
 func TestALoaderStartsOnlyWhenItsShareIsFree(t *testing.T) {
 	inContainer(t, 2048*mebibyte)
-	local, cache := NewLocal(Settings{}), new(shrinkingCache)
+	local, cache := NewLocal(Settings{}, slog.Default()), new(shrinkingCache)
 	whole := local.Budget.Limit()
 	cache.Join(memshare.Share{Budget: local.Budget}, cache)
 	cache.Add(whole)
