@@ -15,7 +15,5 @@ func handlerScripts() []hostile {
 		handler("huge Cache-Control", `return new Response("a", {headers: {"cdn-cache-control": "a=1,".repeat(2 ** 20) + "b"}})`, outputLimit, memoryLimit, timeout),
 		handler("flood of tags", `return new Response("a", {headers: {"cache-tag": Array.from({length: 5e4}, (_, i) => i).join()}})`, outputLimit, memoryLimit, timeout),
 		handler("result that loops", `return {get [Symbol.toStringTag]() { for (;;) {} }}`, timeout),
-		{name: "js handler that loops when it is looked for", ends: []string{timeout}, within: started, room: room,
-			make: source(`export default new Proxy({}, {get() { for (;;) {} }})`)},
 	}
 }

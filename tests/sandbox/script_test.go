@@ -107,6 +107,7 @@ func topLevels() []hostile {
 	}
 	return []hostile{
 		run("top level that loops", `for (;;) {}`, timeout),
+		run("default export that loops when it is inspected", `export default new Proxy({}, {get() { for (;;) {} }})`, timeout),
 		run("top level that awaits in a loop", `for (;;) await 0`, timeout),
 		run("top level that awaits a long timer", `await new Promise(resolve => setTimeout(resolve, 1e9))`, timeout),
 		run("top level that takes memory", `const all = []; for (;;) all.push("x".repeat(2 ** 20) + all.length)`, memoryLimit, timeout),
