@@ -31,13 +31,16 @@ func TestGzipClientsKeepOnlyThatFormInMemory(t *testing.T) {
 	}
 }
 
-// The race detector fails this if the request's headers change while the revalidation reads them.
-func TestAVariantIsReadBesideARevalidation(t *testing.T) {
+// A request's headers must not change once a background load can read them. Each further
+// restoration of its entity tags would remove another suffix.
+func TestEntityTagsAreRestoredOnce(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
-		w.originEchoes("for ", "X-Client", "Cache-Control: s-maxage=60, stale-while-revalidate=30", "Vary: X-Client")
+		w.originEchoes("for ", "X-Client", "Cache-Control: s-maxage=60", "Vary: X-Client")
 		a.get("/a", "for a", "X-Client: a")
-		time.Sleep(61 * time.Second)
-		a.get("/a", "for b", "X-Client: b", `If-None-Match: "old+gzip"`)
+		w.originEchoes("", "If-None-Match", "Cache-Control: no-store")
+		for range 2 { // a load of the variant, and then a pass
+			a.get("/a", `"old+gzip"`, "X-Client: b", `If-None-Match: "old+gzip+gzip"`)
+		}
 	})
 }
