@@ -22,6 +22,7 @@ before:
     - sh -c '.ci/licenses > build/THIRD_PARTY_LICENSES'
     - sh -ec 'for shell in bash zsh fish; do go run -pgo=off ./cmd/cocache-run completion $shell > build/completions/cocache-run.$shell; done'
     - cp -R examples/deploy/chart build/chart
+    - cp LICENSE build/chart
     - sh -c 'sed "s|registry.example.com/cocache|{{ .Env.IMAGE }}|" examples/deploy/chart/values.yaml > build/chart/values.yaml'
     - helm package build/chart --version {{ .Version }} --app-version {{ .Version }} --destination build
     - .ci/sdks {{ .Version }} build
@@ -56,6 +57,7 @@ nfpms:
     section: net
     dependencies: [ca-certificates, procps] # the unit reloads with /bin/kill
     umask: 0o022
+    scripts: { preremove: .ci/preremove }
     contents:
       - { src: examples/deploy/cocache.service, dst: /usr/lib/systemd/system/cocache.service }
       - { src: examples/deploy/config.yaml, dst: /etc/cocache/config.yaml, type: config }
@@ -66,18 +68,19 @@ nfpms:
       - { src: build/THIRD_PARTY_LICENSES, dst: /usr/share/doc/cocache/THIRD_PARTY_LICENSES }
 
 # --build-context replaces the Dockerfile's build stage, so the image has the binary of the archive.
+# An attestation would make each image a manifest list, which "docker manifest create" refuses to join.
 dockers:
   - &image
     goarch: amd64
     image_templates: ["{{ .Env.IMAGE }}:{{ .Version }}-amd64"]
-    build_flag_templates: [--platform=linux/amd64, --build-context=build=.]
+    build_flag_templates: [--platform=linux/amd64, --build-context=build=., --provenance=false, --sbom=false]
     use: buildx
     dockerfile: examples/deploy/Dockerfile
     extra_files: [LICENSE, build/THIRD_PARTY_LICENSES]
   - <<: *image
     goarch: arm64
     image_templates: ["{{ .Env.IMAGE }}:{{ .Version }}-arm64"]
-    build_flag_templates: [--platform=linux/arm64, --build-context=build=.]
+    build_flag_templates: [--platform=linux/arm64, --build-context=build=., --provenance=false, --sbom=false]
 
 docker_manifests:
   - name_template: "{{ .Env.IMAGE }}:{{ .Version }}"

@@ -40,12 +40,14 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/internal/tenants/capacity"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
 	"github.com/cocache/cocache/host/telemetry/tracing"
+	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/loaders/child"
 )
 
@@ -61,8 +63,8 @@ type Host struct {
 	backend     *backend.Backend
 	roster      *roster.Roster
 	catalog     *catalog.Catalog
-	deployments *deploy.Manager
 	logs        *tenantlog.Store
+	deployments *deploy.Manager
 	loaders     *loading.Opener
 	local       *memory.Local
 	storage     *quota.Monitor
@@ -137,18 +139,21 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		shared = h.backend.Redis
 	}
 	h.catalog = catalog.New(catalog.Options{Enabled: cfg.Tenants.Enabled(), Redis: shared, Log: log})
-	h.deployments = deploy.NewManager(h.backend.Redis, h.roster, log)
 	h.logs = tenantlog.NewStore(h.backend.Logs, self.Name())
+	invalidations := tenantlog.InvalidationsOf(h.logs)
+	h.deployments = deploy.NewManager(h.backend.Redis, h.roster, invalidations, log)
 	h.loaders = loading.NewSupervisedOpener(log, o.Worker)
 	h.loaders.SetTenantLogs(h.logs)
 	budgets := reload.MemorySettings(cfg, h.backend)
 	h.local = memory.NewLocal(budgets, log)
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
+	resources, _ := h.loaders.Resources().(owner.Resources)
 	h.loaders.LendMemory(h.local.ReserveForLoader)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
-	h.accounts = account.NewBook(account.Options{Terms: h.catalog.Terms, Ledger: h.usage, MaxConnections: h.listeners.MaxConnections})
+	h.accounts = account.NewBook(account.Options{Terms: h.catalog.Terms, Ledger: h.usage, MaxConnections: h.listeners.MaxConnections,
+		Buffers: resources.Buffers, HasTenants: cfg.Tenants.Enabled()})
 	h.catalog.Subscribe(func(c catalog.Change) {
 		if c.New.Deleted {
 			h.accounts.Close(c.New.ID)
@@ -159,27 +164,31 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		definitions = h.catalog
 	}
 	h.loaders.SetCPUReport(func(tenant string, cpu time.Duration) { h.accounts.Of(tenant).ChargeCPU("", cpu) })
-	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, Storage: h.storage, UntilStop: h.lifecycle.UntilStop, Log: log})
+	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, Storage: h.storage, UntilStop: h.lifecycle.UntilStop, Log: log,
+		Invalidations: invalidations})
+	keyStats := keystats.New(self.ID)
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: h.local.Budget,
-		Memory:  h.local.Measure,
+		Memory: h.local.Measure, Resources: resources, Invalidations: invalidations, KeyStats: keyStats,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log})
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
 		CompiledDir: h.loaders.UploadCacheDir()})
 	h.fileNames = purge.NewNames(purger, log)
-	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage, Redis: shared, Self: self, Log: log})
+	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage,
+		Region: h.region, Redis: shared, Self: self, Log: log})
 	h.mirror = mirror.New(cfg, mirror.Options{Peers: h.region, Redis: h.backend.Redis, Catalog: h.catalog, Deployments: h.deployments,
 		Rollouts: h.removals, Usage: h.usage, UntilStop: h.lifecycle.UntilStop, Log: log})
 	h.tenants = tenants.New(tenants.Options{Catalog: h.catalog, Registry: h.registry, Rules: h.replication, Capacity: h.capacity, Removals: h.removals,
 		Usage: h.usage, Deployments: h.deployments, Mirror: h.mirror, ChargeCPU: h.loaders.ChargeCPU, Log: log})
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
-		Region: h.region, Mirror: h.mirror, Names: h.fileNames, Local: h.local, Systemd: h.systemd, Log: log, Roster: h.roster})
+		Region: h.region, Mirror: h.mirror, Names: h.fileNames, Local: h.local, Buffers: resources.Buffers, Systemd: h.systemd, Log: log, Roster: h.roster})
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
 		Replication: h.replication, Region: h.region, Mirror: h.mirror, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
-		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, Figures: m.Figures}, shared)
+		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, LocalBudget: h.local.Budget, Figures: m.Figures,
+		KeyStats: keyStats, Invalidations: invalidations}, shared)
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Mirror: h.mirror, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
@@ -190,6 +199,9 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		m.Register(mirror.Metrics(h.mirror.Followers))
 	}
 	m.Register(memory.BudgetMetrics(h.local.Budget, h.loaders.BufferUsage))
+	m.Register(memory.WatchBuffers(resources.Buffers, log))
+	m.Register(h.capacity.Metrics())
+	m.Register(h.operator.Fleet.FailureMetrics())
 	m.State(h.operator.Metrics)
 	m.Replication(h.replication.Metrics)
 	if o.LogDropped != nil {

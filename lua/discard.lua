@@ -23,7 +23,8 @@ local head = redis.pcall('GETRANGE', KEYS[1], 0, 173)
 if type(head) == 'table' and not string.find(head.err, 'WRONGTYPE', 1, true) then return head end
 if head ~= ARGV[2] then return {'changed', clock} end
 
-redis.call('DEL', KEYS[1]) -- first, so that a full Redis accepts the smaller remainder
 local left = tonumber(ARGV[4]) - now
+-- Without a remainder this deletes the key. With one, it makes a full Redis accept the SET.
+redis.call('PEXPIRE', KEYS[1], string.format('%.0f', math.max(left, 0)))
 if left > 0 then redis.call('SET', KEYS[1], ARGV[3], 'PX', string.format('%.0f', left)) end
 return {'done', clock}

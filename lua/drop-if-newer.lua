@@ -54,7 +54,10 @@ if stale_until > now then
   redis.call('PEXPIRE', KEYS[1], string.format('%.0f', math.max(stale_until - now, tonumber(ARGV[5]))))
   redis.call('SETRANGE', KEYS[1], 3, 'S' .. rest .. pad(stale_until) .. since)
 else
-  if ours or existed then redis.call('DEL', KEYS[1]) end -- on a full Redis a tombstone may replace a key, but not add one
+  if ours or existed then -- on a full Redis a tombstone may replace a key, but not add one
+    local life = redis.call('PTTL', KEYS[1]) -- for a write that changes nothing
+    if life < 0 then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], math.max(life, 1)) end
+  end
   redis.call('SET', KEYS[1], '\255\2041T' .. rest .. string.rep('0', 50) .. string.rep('\0', 31), 'PX', ARGV[5])
 end
 return {'dropped', clock, existed and '1' or '0'}

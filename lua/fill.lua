@@ -60,7 +60,7 @@ if ARGV[5] == '1' then
       redis.call('PEXPIRE', KEYS[1], string.format('%.0f', math.max(stale_left, floor_left)))
       redis.call('SETRANGE', KEYS[1], 3, 'S' .. NONE .. string.rep('0', 15))
     elseif lease then
-      redis.call('DEL', KEYS[1])
+      redis.call('PEXPIRE', KEYS[1], string.format('%.0f', floor_left)) -- after this write, a full Redis accepts the next
       redis.call('SET', KEYS[1], '\255\2041T' .. NONE .. string.rep('0', 15) .. floor .. string.rep('0', 50)
         .. string.rep('\0', 31), 'PX', string.format('%.0f', floor_left))
     end
@@ -80,10 +80,14 @@ end
 local retention, left = '000000000000000', floor_left
 if id ~= '' and retained > now then retention, left = pad(retained), math.max(left, retained - now) end
 
+local entry, fields = ARGV[4], times .. floor .. '000000000000000' .. retention .. tail
+-- A draft has no floor and no version that counts, so it must not replace either: SETRANGE may be refused.
+local whole = ARGV[5] == '1' and (floor_left > 0 or string.sub(head, 4, 4) ~= 'L')
+if whole then entry = string.sub(entry, 1, 28) .. fields .. string.sub(entry, 168) end
 if ARGV[3] == '-1' then
-  redis.call('SET', KEYS[1], ARGV[4])
+  redis.call('SET', KEYS[1], entry)
 else
-  redis.call('SET', KEYS[1], ARGV[4], 'PX', left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left))
+  redis.call('SET', KEYS[1], entry, 'PX', left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left))
 end
-redis.call('SETRANGE', KEYS[1], '28', times .. floor .. '000000000000000' .. retention .. tail)
+if not whole then redis.call('SETRANGE', KEYS[1], '28', fields) end
 return {'stored', clock, string.sub(tail, 1, 20), id}

@@ -35,8 +35,11 @@ for _, key in ipairs(KEYS) do
     if (tonumber(string.sub(head, 44, 58)) or 0) > now and string.sub(head, 124, 143) > floor then
       floor = string.sub(head, 124, 143)
     end
-    redis.call('DEL', key) -- after this write, a full Redis accepts the next
-    if floor > NO_VERSION and ARGV[4] ~= '0' then
+    if floor == NO_VERSION or ARGV[4] == '0' then
+      redis.call('DEL', key)
+    else
+      local life = redis.call('PTTL', key) -- for a write that changes nothing, after which a full Redis accepts the next
+      if life < 0 then redis.call('PERSIST', key) else redis.call('PEXPIRE', key, math.max(life, 1)) end
       local floor_until = string.format('%015.0f', now + tonumber(ARGV[4]))
       redis.call('SET', key, '\255\2041T' .. string.rep('\0', 24) .. string.rep('0', 30) .. floor .. floor_until
         .. string.rep('0', 50) .. string.rep('\0', 31), 'PX', ARGV[4])

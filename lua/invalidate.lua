@@ -62,8 +62,11 @@ for _, key in ipairs(KEYS) do
     end
   end
   if type(kept) ~= 'number' then
-    redis.call('DEL', key) -- after which memory is refused to nothing
-    if counts then
+    if not counts then
+      redis.call('DEL', key)
+    else
+      local life = redis.call('PTTL', key) -- for a write that changes nothing, after which a full Redis accepts the next
+      if life < 0 then redis.call('PERSIST', key) else redis.call('PEXPIRE', key, math.max(life, 1)) end
       redis.call('SET', key, '\255\2041T' .. NONE .. floor .. string.rep('0', 50) .. string.rep('\0', 31), 'PX', ARGV[5])
     end
   end

@@ -27,6 +27,6 @@ if type(record) == 'table' then
 end
 if string.sub(record, 1, 17) ~= ARGV[4] then return {'conflict', clock, record} end
 
-redis.call('DEL', KEYS[1]) -- after this write, a full Redis accepts the next
+redis.call('PERSIST', KEYS[1]) -- after this write, a full Redis accepts the next
 redis.call('SET', KEYS[1], ARGV[5])
 return {'done', clock}

@@ -45,7 +45,10 @@ if not matches then return {'unmatched', clock, digest} end
 local ends = ARGV[6] == '-1' and 999999999999999 or now + tonumber(ARGV[6])
 local entry = '\255\204' .. ARGV[5] .. string.rep('\0', 24) .. string.rep('0', 15)
   .. string.format('%015.0f', ends) .. string.rep('0', 65) .. ARGV[7]
-if ARGV[5] == '1T' and (exists or head ~= '') then redis.call('DEL', KEYS[1]) end -- on a full Redis a tombstone may replace a key, but not add one
+if ARGV[5] == '1T' and (exists or head ~= '') then -- on a full Redis a tombstone may replace a key, but not add one
+  local life = redis.call('PTTL', KEYS[1]) -- for a write that changes nothing
+  if life < 0 then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], math.max(life, 1)) end
+end
 if ARGV[6] == '-1' then
   redis.call('SET', KEYS[1], entry)
 else

@@ -44,9 +44,10 @@ local times = string.rep('\0', 24) .. string.rep('0', 15) .. string.format('%015
 if ends <= now then
   redis.call('DEL', KEYS[1])
 elseif ARGV[7] == '' then
-  -- The expiry comes first, so that a full Redis accepts the SETRANGE, which adds no data.
-  if ends == NEVER then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], left) end
+  local life = redis.call('PTTL', KEYS[1]) -- for a write that changes nothing, after which a full Redis accepts the next
+  if life < 0 then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], math.max(life, 1)) end
   redis.call('SETRANGE', KEYS[1], 4, times)
+  if ends == NEVER then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], left) end
 else
   local entry = '\255\204' .. ARGV[7] .. times .. string.rep('0', 65) .. ARGV[8]
   if ends == NEVER then redis.call('SET', KEYS[1], entry) else redis.call('SET', KEYS[1], entry, 'PX', left) end

@@ -129,7 +129,7 @@ func TestTopInAPipe(t *testing.T) {
 	if code != 0 || strings.Count(out, "users") != 1 || !strings.HasPrefix(out, "cocache v1  ready  configuration 7\n") || strings.Contains(out, "\x1b") {
 		t.Errorf("exit %d\n%s%s", code, out, err)
 	}
-	if len(s.asked) != 4 || time.Since(began) < 100*time.Millisecond {
+	if len(s.asked) != 6 || time.Since(began) < 100*time.Millisecond {
 		t.Errorf("asked %q: two moments make a rate", s.asked)
 	}
 	if code, out, _ := call(t, "", "top", "--every", "100ms", "--json", "--admin", s.URL); code != 0 || !strings.Contains(out, `"copies": 5`) {
@@ -182,7 +182,7 @@ func TestInvalidateAndTailOnTheAdminListener(t *testing.T) {
 		want string
 	}{
 		{"invalidate shop /a /b --admin " + working.URL, exitOK, "\"/a\": invalidated\n\"/b\": queued"},
-		{"invalidate shop /a /unanswered --admin " + working.URL, exitUnavailable, "stopped at key 2 of 2"},
+		{"invalidate shop /a /unanswered --admin " + working.URL, exitUnavailable, "stopped after 1 of 2 keys"},
 		{"invalidate shop a a --admin " + refusing.URL, exitFailed, "2 of 2 keys were not invalidated"},
 		{"tail shop --no-follow --admin " + working.URL, exitOK, "| it failed"},
 		{"tail shop --admin " + working.URL + " --address " + stopped, exitUsage, "--admin"},

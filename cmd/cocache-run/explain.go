@@ -24,7 +24,7 @@ type explain struct {
 	eitherAPI
 }
 
-// entryDetails is what only the HTTP listener adds to an explanation.
+// entryDetails is where an entry came from. Only the HTTP listener adds the value.
 type entryDetails struct {
 	Value      map[string]json.RawMessage
 	Status     int
@@ -35,6 +35,17 @@ type entryDetails struct {
 	}
 }
 
+// invalidationLog has the recent invalidations that concern a key.
+type invalidationLog struct {
+	Entries []struct {
+		Time               time.Time
+		Kind, Text, Sender string
+		Count              int
+	}
+	Since   time.Time
+	Dropped int
+}
+
 // Run says what each tier holds of a key.
 func (e explain) Run(ctx context.Context, io *streams, api *apiClient) error {
 	key, err := e.key()
@@ -43,12 +54,16 @@ func (e explain) Run(ctx context.Context, io *streams, api *apiClient) error {
 	}
 	var found struct {
 		admin.Explanation
-		Entry *entryDetails
+		Entry         *entryDetails
+		Invalidations *invalidationLog
 	}
 	return api.report(ctx, io, request{method: http.MethodGet, path: client.Key(e.Namespace, key) + "/explain"}, &found, func() string {
 		text := sheet{explained(found.Explanation)}
 		if found.Entry != nil {
 			text.entry(*found.Entry, found.L1.State)
+		}
+		if found.Invalidations != nil {
+			text.invalidations(*found.Invalidations)
 		}
 		return escapeControls(strings.Join(text, "\n"))
 	})
@@ -64,7 +79,7 @@ func (s *sheet) entry(e entryDetails, state string) {
 		s.line("value", word(form == "b64", "base64url ", "")+shown+word(len(shown) < len(value), "… (--json prints all of it)", ""))
 	}
 	if !e.LoadedAt.IsZero() {
-		s.line("loaded", e.LoadedAt.Format(time.RFC3339), max(time.Since(e.LoadedAt), 0).Round(time.Second).String()+" ago")
+		s.line("loaded", timeAndAge(e.LoadedAt))
 	} else if state == "value" || state == "absent" || state == "expired" {
 		s.line("loaded", "not recorded: a client wrote the entry, an earlier release loaded it, or a refresh has been tried since")
 	}
@@ -75,6 +90,24 @@ func (s *sheet) entry(e entryDetails, state string) {
 		}
 		s.line("deployment", text, word(d.Version == d.Live, "and still is", fmt.Sprintf("but version %d is live now", d.Live)))
 	}
+}
+
+// invalidations adds a line for each one, and says what the log may lack.
+func (s *sheet) invalidations(log invalidationLog) {
+	for _, e := range log.Entries {
+		what := e.Kind + word(e.Text == "", "", ` "`+e.Text+`"`) + " invalidated by " + e.Sender
+		s.line("history", timeAndAge(e.Time), what+word(e.Count > 1, fmt.Sprintf(" (%d times)", e.Count), ""))
+	}
+	if len(log.Entries) == 0 {
+		s.line("history", "no invalidation in the log"+word(log.Since.IsZero(), "", ", which starts at "+timeAndAge(log.Since)))
+	}
+	if log.Dropped > 0 {
+		s.line("history", fmt.Sprintf("may be incomplete: %d of the namespace's invalidations were not logged", log.Dropped))
+	}
+}
+
+func timeAndAge(t time.Time) string {
+	return t.Format(time.RFC3339) + ", " + max(time.Since(t), 0).Round(time.Second).String() + " ago"
 }
 
 // explained has a line for what a read would do, and one for each thing that is known.

@@ -67,6 +67,10 @@ var helpGroups = []struct {
 		}},
 		{"invalidate-tag", "Invalidate the entries that have a tag", []string{"cocache-run invalidate-tag products category:kitchen"}},
 		{"invalidate-all", "Invalidate every entry of a namespace", []string{"cocache-run invalidate-all users"}},
+		{"diagnose", "Name the cause of misses, failures or slow loads", []string{
+			"cocache-run diagnose users",
+			"cocache-run diagnose --json",
+		}},
 		{"explain", "Show a key's state, and what the next read would do", []string{"cocache-run explain users 7"}},
 		{"tail", "Follow a loader's output and failures", []string{
 			"cocache-run tail users",

@@ -16,6 +16,9 @@ import (
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 )
 
+// defaultBatchKeys is the default of limits.max-batch-keys.
+const defaultBatchKeys = 1000
+
 type invalidateCommand struct {
 	Namespace string   `arg:"" help:"Namespace of type cache, versioned-cache or join."`
 	Keys      []string `arg:"" name:"key" sep:"none" help:"Keys to invalidate, or prefixes with --prefix."`
@@ -24,7 +27,7 @@ type invalidateCommand struct {
 	tenantOrAdminAPI
 }
 
-// Run invalidates the keys or prefixes. The HTTP listener gets them in one batch.
+// Run invalidates the keys or prefixes.
 func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient) (err error) {
 	for n := 0; i.B64 && n < len(i.Keys); n++ {
 		if i.Keys[n], err = keyFromB64(i.Keys[n]); err != nil {
@@ -37,13 +40,13 @@ func (i invalidateCommand) Run(ctx context.Context, io *streams, api *apiClient)
 		return misuse("--prefix needs the HTTP listener (--address); %s", proxyNeedsFile)
 	case i.Prefix:
 		hint, api.moreHint = i.starHint(), proxyNeedsFile
-		err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-prefixes", "prefixes", i.Keys), "prefixes")
+		err = api.invalidate(ctx, io, i.Namespace, "invalidate-prefixes", "prefixes", i.Keys)
 	case i.Admin != "":
 		hint = i.patternHint(ctx, api)
 		err = api.invalidateEach(ctx, io, i.Namespace, i.Keys)
 	default:
 		hint = i.patternHint(ctx, api) // first, because the invalidation removes the entries
-		err = api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate", "keys", i.Keys), "keys")
+		err = api.invalidate(ctx, io, i.Namespace, "invalidate", "keys", i.Keys)
 	}
 	if err == nil && hint != "" {
 		_, _ = fmt.Fprintln(io.err, hint)
@@ -91,10 +94,10 @@ type invalidateTag struct {
 	tenantAPI
 }
 
-// Run invalidates the tags in one batch.
+// Run invalidates the tags.
 func (i invalidateTag) Run(ctx context.Context, io *streams, api *apiClient) error {
 	api.moreHint = proxyNeedsFile
-	return api.invalidate(ctx, io, batchRequest(i.Namespace, "invalidate-tags", "tags", i.Tags), "tags")
+	return api.invalidate(ctx, io, i.Namespace, "invalidate-tags", "tags", i.Tags)
 }
 
 // batchRequest posts a list of keys, tags or prefixes to batch/{operation}.
@@ -133,45 +136,77 @@ func readableName(name json.RawMessage) string {
 	return strconv.Quote(text)
 }
 
-// invalidate sends a batch, and shows its outcomes.
-func (c *apiClient) invalidate(ctx context.Context, io *streams, r request, what string) error {
-	response, body, err := c.read(ctx, r)
-	if err != nil {
-		return err
-	}
-	outcomes := invalidations{Position: response.Header.Get(positionHeader)}
-	if err := c.decode(body, &outcomes); err != nil {
-		return err
-	}
-	return c.showInvalidations(io, outcomes, what)
+// invalidate sends a list of keys, tags or prefixes to batch/{operation}, and shows the outcomes.
+func (c *apiClient) invalidate(ctx context.Context, io *streams, namespace, operation, what string, list []string) error {
+	return c.invalidateInParts(ctx, io, what, list, defaultBatchKeys, func(batch []string) (outcomes invalidations, _ error) {
+		response, body, err := c.read(ctx, batchRequest(namespace, operation, what, batch))
+		if err != nil {
+			return outcomes, err
+		}
+		outcomes.Position = response.Header.Get(positionHeader)
+		err = c.decode(body, &outcomes)
+		return outcomes, err
+	})
 }
 
 // invalidateEach is invalidate for the admin listener, which takes one key at a time. It goes on
-// after a key that is invalid, and stops at any other failure.
+// after a key that is invalid.
 func (c *apiClient) invalidateEach(ctx context.Context, io *streams, namespace string, keys []string) error {
-	var outcomes invalidations
-	for n, key := range keys {
+	return c.invalidateInParts(ctx, io, "keys", keys, 1, func(batch []string) (outcomes invalidations, _ error) {
 		item := invalidation{Status: http.StatusNoContent}
-		item.Key, _ = json.Marshal(jsonform.NameOf(key)) // every name can be encoded
+		item.Key, _ = json.Marshal(jsonform.NameOf(batch[0])) // every name can be encoded
 		var answer struct{ Queued bool }
-		response, body, err := c.read(ctx, request{method: http.MethodPost, path: client.Key(namespace, key) + "/invalidate"})
+		response, body, err := c.read(ctx, request{method: http.MethodPost, path: client.Key(namespace, batch[0]) + "/invalidate"})
 		if err == nil {
-			outcomes.Position = cmp.Or(response.Header.Get(positionHeader), outcomes.Position)
+			outcomes.Position = response.Header.Get(positionHeader)
 			err = c.decode(body, &answer)
 		}
 		switch p, refused := errors.AsType[*client.Problem](err); {
 		case refused && (p.Status == http.StatusBadRequest || p.Status == http.StatusRequestURITooLong):
 			item.Status, item.Code, item.Detail = p.Status, p.Code, p.Detail
-		case err != nil && n > 0:
-			return fmt.Errorf("stopped at key %d of %d: %w", n+1, len(keys), err)
 		case err != nil:
-			return err
+			return outcomes, err
 		case answer.Queued:
 			item.Status = http.StatusAccepted
 		}
-		outcomes.Items = append(outcomes.Items, item)
+		outcomes.Items = []invalidation{item}
+		return outcomes, nil
+	})
+}
+
+// invalidateInParts sends a list in order, in batches that the service accepts, and waits for rate limits.
+// At any other failure it stops, and shows the outcomes so far.
+func (c *apiClient) invalidateInParts(ctx context.Context, io *streams, what string, list []string, size int,
+	send func(batch []string) (invalidations, error)) error {
+	var all invalidations
+	for done := 0; done < len(list); {
+		batch := list[done:min(done+size, len(list))]
+		outcomes, err := send(batch)
+		switch p, refused := errors.AsType[*client.Problem](err); {
+		case err == nil:
+			done += len(batch)
+			all.Items = append(all.Items, outcomes.Items...)
+			all.Position = cmp.Or(outcomes.Position, all.Position) // it covers the earlier writes
+		case isTooLarge(err) && len(batch) > 1:
+			size, err = len(batch)/2, nil
+		case refused && p.Status == http.StatusTooManyRequests:
+			err = awaitRateLimit(ctx, io.err, p)
+		}
+		if err != nil && done == 0 {
+			return err
+		}
+		if err != nil {
+			return errors.Join(c.showInvalidations(io, all, what),
+				fmt.Errorf("stopped after %d of %d %s; repeat the command for the others: %w", done, len(list), what, err))
+		}
 	}
-	return c.showInvalidations(io, outcomes, "keys")
+	return c.showInvalidations(io, all, what)
+}
+
+// isTooLarge reports whether a smaller batch could succeed.
+func isTooLarge(err error) bool {
+	p, refused := errors.AsType[*client.Problem](err)
+	return errors.Is(err, client.ErrProxyLimit) || refused && (p.Code == "batch-too-large" || strings.HasSuffix(p.Limit, "max-inflight-bytes"))
 }
 
 // showInvalidations prints the outcomes, and fails unless each item was invalidated or queued.

@@ -28,7 +28,7 @@ type regionFlags struct {
 // credentialFlags are regionFlags for the commands that wait for nothing else.
 type credentialFlags struct {
 	regionFlags
-	Wait time.Duration `default:"1m" help:"How long to wait for the other regions with --all-regions. Without that flag, 0 does not ask them."`
+	Wait time.Duration `default:"1m" help:"How long to wait for the loaders that get a new secret, and for the other regions with --all-regions; 0 does not wait."`
 }
 
 // regionState is the state of a change in another region.
@@ -119,7 +119,11 @@ type tenantWait struct {
 
 // Run prints each region's state, and fails unless all are current.
 func (w tenantWait) Run(ctx context.Context, s *streams, api *apiClient) error {
-	regions, err := awaitRegions(ctx, api, w.regions(), time.Now().Add(w.Wait), transientStates)
+	deadline := time.Now().Add(w.Wait)
+	if err := w.checkName(ctx, api); err != nil {
+		return err
+	}
+	regions, err := awaitRegions(ctx, api, w.regions(), deadline, transientStates)
 	if err != nil {
 		return err
 	}
@@ -130,10 +134,30 @@ func (w tenantWait) Run(ctx context.Context, s *streams, api *apiClient) error {
 	return cmp.Or(api.show(s, map[string]any{"regions": regions}, strings.Join(lines, "\n")), missingRegions(regions))
 }
 
+// checkName refuses a name of which no region has a trace, because it would count as current everywhere.
+// A deleted tenant leaves its final usage. Other failures are left to the wait.
+func (w tenantWait) checkName(ctx context.Context, api *apiClient) error {
+	for _, path := range []string{w.path(), w.path("usage")} { // in the order in which a deletion passes them
+		switch _, err := api.call(ctx, request{method: http.MethodGet, path: path}, nil); problemCode(err) {
+		case "tenant-not-found":
+		case "tenants-unavailable":
+			return err
+		default:
+			return nil
+		}
+	}
+	var answer struct{ Regions []regionState }
+	_, err := api.call(ctx, w.regions(), &answer)
+	if err != nil || slices.ContainsFunc(answer.Regions, func(r regionState) bool { return r.State == "behind" || r.State == "differs" }) {
+		return nil
+	}
+	return fmt.Errorf("no such tenant: %s does not exist, and was not deleted recently; see cocache-run tenant list", escapeControls(w.Tenant))
+}
+
 type tenantAdopt struct {
 	oneTenant
 	Tokens     string   `enum:",keep,revoke" default:"" placeholder:"keep|revoke" help:"What happens to the tokens that only this region has: keep makes them valid in all regions."`
-	DropStores []string `placeholder:"NAME" help:"Confirm the deletion of these stores, which the home region's tenant does not have."`
+	DropStores []string `placeholder:"NAME" help:"Confirm the deletion of these stores and caches with deployed code, which the home region's tenant does not have."`
 	DryRun     bool     `help:"Show what would happen without changing anything."`
 }
 

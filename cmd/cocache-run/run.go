@@ -50,7 +50,7 @@ type commands struct {
 	Warm       warmCommand       `cmd:"" help:"Load a list of keys into the cache, and report how many were stored."`
 
 	Explain       explain        `cmd:"" help:"Show a key's state in a running service's memory and in Redis, and what the next read would do."`
-	Status        statusCommand  `cmd:"" help:"Show whether a running service is ready, how its routes answer, and the instances of its fleet."`
+	Status        statusCommand  `cmd:"" help:"Show whether a running service is ready, its memory and largest tenants, how its routes answer, and the instances of its fleet."`
 	Top           topTable       `cmd:"" help:"Show live statistics for the namespaces of a running service, busiest first."`
 	Reload        reload         `cmd:"" help:"Reload the configuration of a running service."`
 	Drain         drain          `cmd:"" help:"Shut down a running service after its in-flight requests finish."`
@@ -58,6 +58,7 @@ type commands struct {
 	InvalidateTag invalidateTag  `cmd:"" help:"Invalidate every entry that has one of the given tags, in Redis and in every instance."`
 	Purge         purgeCommand   `cmd:"" help:"Delete a namespace's entries, tags, deployments, log and disk copies, also after its removal."`
 	Inherit       inheritCommand `cmd:"" help:"Let a namespace that was removed and added again run its earlier deployments."`
+	Diagnose      diagnose       `cmd:"" help:"Name the cause of a low hit ratio, of failures or of slow loads, and the setting that would help."`
 	Verify        verify         `cmd:"" help:"Compare a sample of a namespace's entries with its source, and report or repair the stale ones."`
 	Healthcheck   healthcheck    `cmd:"" help:"Exit with 0 if a running service is ready, otherwise with 1."`
 

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -14,18 +15,20 @@ import (
 
 type statusCommand struct{ sharedAdminAPI }
 
-// Run prints the health of one instance, the recent responses of routes, and the fleet's instances.
+// Run prints the health of one instance, the use of memory, the recent responses of routes, and the fleet's instances.
 func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	var status admin.Status
 	if _, err := api.call(ctx, request{method: http.MethodGet, path: "status"}, &status); err != nil {
 		return err
 	}
 	routes := routeTraffic(ctx, api)
+	memory := readMemory(ctx, api)
 	if s.JSON {
 		return writeJSON(io.out, struct {
 			admin.Status
 			Routes []routedNamespace `json:"routes,omitempty"`
-		}{status, routes})
+			Memory json.RawMessage   `json:"memory,omitempty"`
+		}{status, routes, memory.text})
 	}
 	rows := []string{strings.TrimSuffix(status.Status+": "+status.Reason, ": ")}
 	if status.Tenant != "" {
@@ -36,9 +39,11 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 			rows = append(rows, "warning: "+warning)
 		}
 	}
+	rows = append(rows, memory.rows(status)...)
 	if status.Region != nil {
 		rows = append(rows, regionRows(status.Region)...)
 	}
+	rows = append(rows, memory.tenantRows()...)
 	rows = append(rows, routeRows(routes)...)
 	if status.Instances == nil {
 		return writeTable(io.out, rows)

@@ -93,5 +93,18 @@ func (f credentialFlags) change(ctx context.Context, s *streams, api *apiClient,
 	if err := api.show(s, map[string]bool{"ok": true}, escapeControls("tenant "+t.Tenant+": "+outcome)); err != nil {
 		return err
 	}
+	if r.method == http.MethodPut && f.Wait != 0 { // a secret can replace loaders
+		if err := t.await(ctx, api, f.Wait, secretObstacle); err != nil {
+			return fmt.Errorf("the secret is stored, but its rollout is incomplete: %w", err)
+		}
+	}
 	return f.followRegions(ctx, s, api, t.regions(), f.Wait)
+}
+
+// secretObstacle ignores a definition that does not fit its plan, which no secret causes or repairs.
+func secretObstacle(state tenantState, err error) error {
+	if len(state.Errors) > 0 {
+		return nil
+	}
+	return rolloutObstacle(state, err)
 }

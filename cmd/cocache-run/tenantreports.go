@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/admin/top"
 	"github.com/cocache/cocache/host/problem"
 )
 
@@ -38,15 +39,16 @@ func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 	if l.JSON {
 		return writeJSON(s.out, map[string]any{"tenants": all})
 	}
-	rows := []string{"TENANT\tPLAN\tVERSION\tNAMESPACES"}
+	rows := []string{"TENANT\tPLAN\tVERSION\tSTORED\tNAMESPACES"}
 	for _, text := range all {
 		var t struct {
-			Name, Plan string
-			Version    uint64
-			Namespaces []string
-			Deleting   bool
-			Errors     []problem.Fault
-			Overlaps   []string
+			Name, Plan  string
+			Version     uint64
+			Namespaces  []string
+			Deleting    bool
+			Errors      []problem.Fault
+			Overlaps    []string
+			StoredBytes *int64
 		}
 		if err := json.Unmarshal(text, &t); err != nil {
 			return fmt.Errorf("read the service's response: %w", err)
@@ -58,7 +60,7 @@ func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 		if len(t.Overlaps) > 0 {
 			namespaces += " (overlap: " + escapeControls(t.Overlaps[0]) + ")"
 		}
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%s", t.Name, t.Plan, t.Version, namespaces))
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%s\t%s", t.Name, t.Plan, t.Version, top.Size(t.StoredBytes), namespaces))
 	}
 	return writeTable(s.out, rows)
 }

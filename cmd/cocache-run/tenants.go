@@ -58,6 +58,7 @@ type tenantState struct {
 	Dropped   []string        `json:"dropped"`
 	Purging   []string        `json:"purging"`
 	Warnings  []problem.Fault `json:"warnings"`
+	Errors    []problem.Fault `json:"errors"`
 	Rollout   struct {
 		Complete  bool `json:"complete"`
 		Instances []struct {
@@ -120,7 +121,7 @@ type tenantApply struct {
 	File       string        `arg:"" help:"File with plan, namespaces and routes, or - for standard input."`
 	DryRun     bool          `help:"Check the definition without applying it."`
 	IfMatch    string        `placeholder:"ETAG" help:"Apply only if the tenant still has this etag, as printed by tenant get."`
-	DropStores []string      `placeholder:"NAME" help:"Confirm the deletion of these stores, which the definition no longer has."`
+	DropStores []string      `placeholder:"NAME" help:"Confirm the deletion of these stores and caches with deployed code, which the definition no longer has."`
 	Wait       time.Duration `default:"1m" help:"How long to wait for all instances; 0 does not wait."`
 	regionFlags
 }

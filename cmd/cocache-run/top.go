@@ -55,6 +55,9 @@ func look(ctx context.Context, api *apiClient) (top.Snapshot, error) {
 		_, err = api.call(ctx, request{method: http.MethodGet, path: "status"}, &s.Status)
 	}
 	s.Namespaces = all.Namespaces
+	if err == nil {
+		s.Notes = readMemory(ctx, api).topNotes(s.Status)
+	}
 	return s, err
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,11 +15,13 @@ import (
 )
 
 type verify struct {
-	Namespace string `arg:"" help:"Cache namespace that has a loader."`
-	Sample    int    `default:"1000" placeholder:"N" help:"Maximum number of keys to check (default ${default})."`
-	Rate      int    `default:"100" placeholder:"N" help:"Maximum loads per second (default ${default})."`
-	Settle    string `default:"2s" placeholder:"DURATION" help:"How long an invalidation may take before a difference counts as stale (default ${default})."`
-	Repair    bool   `help:"Invalidate the stale entries."`
+	Namespace string   `arg:"" help:"Cache namespace that has a loader."`
+	Keys      []string `arg:"" optional:"" name:"key" sep:"none" help:"Keys to check instead of a sample, at most 100."`
+	B64       bool     `name:"b64" help:"The keys are in unpadded base64url."`
+	Sample    int      `default:"1000" placeholder:"N" help:"Maximum number of keys to check if none is named (default ${default})."`
+	Rate      int      `default:"100" placeholder:"N" help:"Maximum loads per second (default ${default})."`
+	Settle    string   `default:"2s" placeholder:"DURATION" help:"How long an invalidation may take before a difference counts as stale (default ${default})."`
+	Repair    bool     `help:"Invalidate the stale entries."`
 	eitherAPI
 }
 
@@ -28,13 +31,20 @@ func (v verify) Run(ctx context.Context, io *streams, api *apiClient) error {
 	if v.Repair {
 		query.Set("repair", "true")
 	}
-	var report admin.Verification
+	if len(v.Keys) > 0 {
+		query.Del("sample")
+		query[word(v.B64, "key-b64", "key")] = v.Keys
+	}
+	var report verification
 	err := api.report(ctx, io, request{method: http.MethodPost, path: client.Namespace(v.Namespace) + "/verify", query: query}, &report,
 		func() string {
-			if report.Sampled == v.Sample {
-				return verificationText(report) + "\nthe cache may have more keys than were checked; raise --sample to check them"
+			if len(v.Keys) > 0 {
+				return report.namedText()
 			}
-			return verificationText(report)
+			if report.Sampled == v.Sample {
+				return verificationText(report.Verification) + "\nthe cache may have more keys than were checked; raise --sample to check them"
+			}
+			return verificationText(report.Verification)
 		})
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Code == "invalid-request" {
 		return misuse("%s", p.Detail)
@@ -52,6 +62,41 @@ func (v verify) Run(ctx context.Context, io *streams, api *apiClient) error {
 	return nil
 }
 
+// verification is the API's answer. It has Keys if the request has named some.
+type verification struct {
+	admin.Verification
+	Keys []struct {
+		admin.StaleKey
+		Outcome string
+	}
+}
+
+var outcomeTexts = map[string]string{
+	"not-cached": "not cached: Redis has no live entry that a plain read would get, so there is nothing to compare",
+	"changed":    "changed: the entry was invalidated or replaced during the check, or it expired",
+	"volatile":   "volatile: the loader returns another value on every call",
+}
+
+// namedText has a line for each key.
+func (v verification) namedText() string {
+	var lines []string
+	for _, k := range v.Keys {
+		name := word(k.KeyB64 == "", strconv.Quote(k.Key), "base64url "+k.KeyB64)
+		lines = append(lines, name+": "+cmp.Or(outcomeTexts[k.Outcome], k.Outcome))
+	}
+	if v.Repaired > 0 {
+		lines = append(lines, repairText(v.Verification))
+	}
+	if v.Failed > 0 {
+		lines = append(lines, fmt.Sprintf("first failure: %q", v.Error))
+	}
+	return escapeControls(strings.Join(lines, "\n"))
+}
+
+func repairText(r admin.Verification) string {
+	return fmt.Sprintf("repaired %d of %d: the next read loads a new value", r.Repaired, r.Stale)
+}
+
 func verificationText(r admin.Verification) string {
 	lines := []string{fmt.Sprintf("%d sampled: %d stale, %d fresh, %d skipped, %d volatile, %d failed", r.Sampled, r.Stale, r.Fresh, r.Skipped, r.Volatile, r.Failed)}
 	for _, k := range r.StaleKeys {
@@ -61,7 +106,7 @@ func verificationText(r admin.Verification) string {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	if r.Repaired > 0 {
-		lines = append(lines, fmt.Sprintf("repaired %d of %d: the next read loads a new value", r.Repaired, r.Stale))
+		lines = append(lines, repairText(r))
 	}
 	if r.Fresh+r.Stale == 0 {
 		lines = append(lines, "warning: no entry was compared, so stale entries may exist")

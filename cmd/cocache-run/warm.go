@@ -158,7 +158,7 @@ func (w *warmer) run(ctx context.Context, keys keyList, batchSize int) error {
 	for shown := time.Now(); keys.count > 0; {
 		batch, rest := keys.split(batchSize)
 		items, err := w.readPatiently(ctx, batch)
-		if problemCode(err) == "batch-too-large" && len(batch) > 1 {
+		if isTooLarge(err) && len(batch) > 1 {
 			batchSize = len(batch) / 2
 			continue
 		}
@@ -233,22 +233,29 @@ func (w *warmer) readPatiently(ctx context.Context, keys []string) ([]warmItem, 
 		if err == nil || !isTemporary(err) {
 			return items, err
 		}
-		pause := warmPause
 		p, answered := errors.AsType[*client.Problem](err)
+		pause := warmPause
 		if answered {
 			pause = max(pause, p.RetryAfter)
 		}
-		if !answered || p.Status != http.StatusTooManyRequests {
-			if failures++; failures == maxWarmAttempts {
-				return nil, err
-			}
-		} else if pause > progressInterval {
-			_, _ = fmt.Fprintf(w.progress, "waiting %s for the rate limit\n", pause)
+		if answered && p.Status == http.StatusTooManyRequests {
+			err = awaitRateLimit(ctx, w.progress, p)
+		} else if failures++; failures < maxWarmAttempts {
+			err = sleep(ctx, pause)
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}
+}
+
+// awaitRateLimit waits for as long as a 429 asks.
+func awaitRateLimit(ctx context.Context, progress io.Writer, p *client.Problem) error {
+	pause := max(warmPause, p.RetryAfter)
+	if pause > progressInterval {
+		_, _ = fmt.Fprintf(progress, "waiting %s for the rate limit\n", pause)
+	}
+	return sleep(ctx, pause)
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

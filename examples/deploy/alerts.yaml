@@ -1,6 +1,6 @@
-# Prometheus alerting rules. CocacheDown expects the scrape job to be named cocache.
+# Prometheus alerting rules. CocacheDown and CocacheFleetMissing expect the scrape job to be named cocache.
 # Rules that compare or add up instances treat each job as one fleet. If one Prometheus scrapes
-# several regions, give each region its own job, named cocache-REGION.
+# several regions or environments, give each its own job, named cocache-NAME.
 groups:
   - name: cocache
     rules:
@@ -11,6 +11,18 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           description: Check that the process is running and that the scrape token has the observe scope.
+
+      # A target that service discovery drops has no up series. This fires for a day after a job has
+      # lost its last target, and for as long as no job has any.
+      - alert: CocacheFleetMissing
+        expr: |
+          (group by (job) (last_over_time(up{job=~"cocache(-.+)?"}[1d])) unless on (job) up)
+            or on () absent(up{job=~"cocache(-.+)?"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus finds no instance of {{ or $labels.job "cocache" }}'
+          description: Check that the instances exist, and that the scrape job selects them. If you removed or renamed the job, silence this alert for a day.
 
       - alert: CocacheNotReady
         expr: cocache_ready == 0
@@ -27,6 +39,41 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use Redis"
           description: Cache misses go straight to the origin and writes fail. GET /readyz reports the cause.
+
+      # Every instance reports the same Redis. One that evicts is always nearly full, and has the next rule.
+      - alert: CocacheRedisAlmostFull
+        expr: |
+          max by (job) (cocache_redis_memory_used_bytes / (cocache_redis_memory_max_bytes > 0)) > 0.9
+            unless max by (job) (increase(cocache_redis_evicted_keys_total[1h])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Redis uses {{ $value | humanizePercentage }} of its maxmemory"
+          description: &largest-tenants >-
+            Raise maxmemory, or lower TTLs and storage quotas. cocache-run status ranks all tenants by stored bytes.
+            {{- range $i, $tenant := printf `topk(3, sum by (tenant) (label_replace(max by (cocache_namespace)
+            (cocache_storage_bytes{job="%s", cocache_namespace=~".+/.+"}), "tenant", "$1", "cocache_namespace", "(.+)/.+")))`
+            $labels.job | query }}{{ if $i }},{{ else }} The largest in the metrics:{{ end }}
+            {{ $tenant.Labels.tenant }} {{ $tenant.Value | humanize1024 }}B{{ end }}
+
+      - alert: CocacheRedisEvicting
+        expr: max by (job) (rate(cocache_redis_evicted_keys_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Redis is full, and evicts {{ $value | humanize }} keys per second"
+          description: *largest-tenants
+
+      # Some evictions are normal. This needs one for every second read.
+      - alert: CocacheMemoryEvicting
+        expr: |
+          sum by (job, instance) (rate(cocache_l2_evictions_total[5m])) / sum by (job, instance) (rate(cocache_reads_total[5m])) > 0.5
+            and on (job, instance) cocache_l2_budget_used_bytes / cocache_l2_budget_bytes > 0.9
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The memory tier of {{ $labels.instance }} is too small for the values in use"
+          description: More reads go to Redis. Give the instance more memory, or raise limits.max-local-bytes.
 
       # A refused fill is normal: an invalidation has overtaken the load.
       - alert: CocacheReadsDegraded
@@ -69,9 +116,23 @@ groups:
           summary: "{{ $labels.instance }} may have lost invalidations for {{ $labels.cocache_namespace }}"
           description: Other instances may serve old values. Unless the log shows a shutdown without "invalidations dropped", run cocache-run invalidate-all on the namespace once Redis is available.
 
+      # Failed reads of any cause. The second condition finds the namespaces that are summed as _other.
+      - alert: CocacheReadsFailing
+        expr: |
+          sum by (job, cocache_namespace) (rate(cocache_reads_total{outcome="error"}[5m]))
+            / sum by (job, cocache_namespace) (rate(cocache_reads_total[5m])) > 0.05
+            or max by (job, cocache_namespace) (
+              cocache_failed_reads_ratio unless on (job, instance, cocache_namespace) cocache_reads_total
+            ) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of reads fail in {{ $labels.cocache_namespace }}"
+          description: The admin page shows the namespace's last error, and its loader's log.
+
       - alert: CocacheLoaderFailing
         expr: |
-          sum by (job, cocache_namespace) (rate(cocache_loads_total{outcome=~"error|limit|timeout"}[5m]))
+          sum by (job, cocache_namespace) (rate(cocache_loads_total{outcome=~"error|limit|timeout|retry"}[5m]))
             / sum by (job, cocache_namespace) (rate(cocache_loads_total[5m])) > 0.05
         for: 10m
         labels: { severity: warning }

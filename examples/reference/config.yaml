@@ -25,7 +25,7 @@ listen:                                      # network listeners (default: HTTP 
     ## Host header values that a loopback listener accepts in addition to localhost
     # hosts: [cache.internal]
     h2c: false                               # also accept HTTP/2 without TLS
-    ## also serve /admin/v1/ to tenants' own tokens, so that a tenant needs only this address
+    ## also serve /admin/v1/ and the admin page to tenants' own tokens, so that a tenant needs only this address
     tenant-api: false
   # resp:                                    # listener for the Redis protocol (RESP)
     # address: "127.0.0.1:6380"              # host:port or unix:/path
@@ -192,7 +192,7 @@ limits:                                      # size and resource limits
   # max-loader-memory: 2GiB
   ## memory of all namespaces' in-process caches, shared fairly between tenants; default: up to two thirds of the container's memory less max-loader-memory while loaders are open, or a quarter of the machine's
   # max-local-bytes: 1GiB
-  ## memory for the responses that routes are storing or sending; beyond it, they are streamed from the origin; default: a sixteenth of the container's or machine's memory
+  ## memory for large answers and for the responses that routes are storing; beyond it, they wait or are streamed from the origin; default: a sixteenth of the container's or machine's memory
   # max-buffer-bytes: 256MiB
   ## how often each tenant may start a scan of Redis, as invalidate-all and verify do, across all instances
   max-scans-per-minute: 10

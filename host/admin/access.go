@@ -19,7 +19,7 @@ func (c *call) admit(scope tenant.Scope, allNamespaces bool) *problem.Problem {
 		connections = account.Admin
 	}
 	if refused == nil {
-		refused = c.client.Admit(c.service, connections, c.Request)
+		refused = c.client.Admit(c.service, connections, c.Request, c.op.kind)
 	}
 	if refused == nil && !c.Resource.NamesKey() {
 		refused = c.client.TakeAdminRequest(c.Request.Context(), c.op.kind)
@@ -27,12 +27,12 @@ func (c *call) admit(scope tenant.Scope, allNamespaces bool) *problem.Problem {
 	return refused
 }
 
-// takeKey applies the rate limits of the data API to a tenant's token.
-func (c *call) takeKey() *problem.Problem {
+// takeKeys applies the rate limits of the data API to a tenant's token.
+func (c *call) takeKeys(count int) *problem.Problem {
 	if c.client.Token().Tenant == "" {
 		return nil
 	}
-	if err := c.client.TakeKeys(c.space.Quota, 1); err != nil {
+	if err := c.client.TakeKeys(c.space.Quota, c.op.kind, count); err != nil {
 		return problem.Of(c.Request.Context(), err)
 	}
 	return nil
@@ -68,6 +68,18 @@ func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Proble
 		c.metrics.AuthFailed(c.listenerName)
 	}
 	return refused
+}
+
+// maySeeKeys reports whether the token may be shown the keys and tags of a namespace, given its storage
+// name. That takes the read scope in the namespace, or the admin scope, to which verify lists keys too.
+func (c *call) maySeeKeys(storageName string) bool {
+	return c.maySeeKeysOf(c.client.NameOf(storageName))
+}
+
+// maySeeKeysOf is maySeeKeys for the client's name of a namespace.
+func (c *call) maySeeKeysOf(name string) bool {
+	token := c.client.Token()
+	return token.May(tenant.Read) && token.Sees(name) || token.May(tenant.Admin) && c.client.Sees(name)
 }
 
 // scanLimiter is implemented by a Service that limits the scans of tenants.

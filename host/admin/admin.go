@@ -138,8 +138,8 @@ func New(o Options) http.Handler {
 	return p
 }
 
-// ForTenants serves the paths below /admin/v1/ on the HTTP listener. It accepts only tenants' own tokens,
-// and has no page, because tenants' values have the same origin there.
+// ForTenants serves the page and the paths below /admin/v1/ on the HTTP listener. It accepts only tenants' own tokens.
+// Tenants' values have the page's origin there, so the caller must not let a browser run them as scripts or documents.
 func ForTenants(o Options) http.Handler {
 	own := routes()
 	delete(own, aNamespace+"/purge") // these two are for the namespaces of the configuration
@@ -153,6 +153,7 @@ func ForTenants(o Options) http.Handler {
 	p := newPlane(o, own, "http")
 	p.connections, p.tenantsOnly = account.HTTP, true
 	p.logs, p.deployments, p.tenants = o.Logs, o.Deployments, o.Tenants
+	p.page = o.Page
 	return p
 }
 

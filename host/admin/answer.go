@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"compress/gzip"
 	"encoding/json"
 	"io"
@@ -13,25 +14,37 @@ import (
 func (c *call) answer(body any) *problem.Problem { return c.answerWith(c.op.status, body) }
 
 func (c *call) answerWith(status int, body any) *problem.Problem {
-	c.Header().Set("Cache-Control", "no-store")
-	c.Header().Set("X-Content-Type-Options", "nosniff")
 	if body == nil {
+		c.Header().Set("Cache-Control", "no-store")
+		c.Header().Set("X-Content-Type-Options", "nosniff")
 		c.WriteHeader(status)
 		return nil
 	}
-	c.Header().Set("Content-Type", "application/json")
-	to := io.Writer(c)
-	if c.op.long && httpfield.AcceptsGzip(c.Request.Header["Accept-Encoding"]) {
-		c.Header().Set("Content-Encoding", "gzip")
-		packed, _ := gzip.NewWriterLevel(c, gzip.BestSpeed) // fails only for a level that there is not
-		defer packed.Close()
-		to = packed
+	var text bytes.Buffer
+	compress := c.op.long && httpfield.AcceptsGzip(c.Request.Header["Accept-Encoding"])
+	if compress {
+		packed, _ := gzip.NewWriterLevel(&text, gzip.BestSpeed) // fails only for a level that there is not
+		c.encode(packed, body)
+		_ = packed.Close() // a bytes.Buffer never fails
+	} else {
+		c.encode(&text, body)
 	}
-	c.WriteHeader(status)
-	if encoded, ok := body.(json.RawMessage); ok {
-		_, _ = to.Write(encoded) // as below
+	if !c.Hold(text.Len()) {
 		return nil
 	}
-	json.NewEncoder(to).Encode(body) // the client's connection is all that can fail
+	if compress {
+		c.Header().Set("Content-Encoding", "gzip")
+	}
+	c.WriteBody(status, "application/json", text.Bytes())
 	return nil
+}
+
+// encode writes a body, with the names of namespaces that the client knows in all its texts.
+func (c *call) encode(to io.Writer, body any) {
+	if encoded, ok := body.(json.RawMessage); ok {
+		_, _ = to.Write(encoded) // as below
+		return
+	}
+	encoded, _ := json.Marshal(body) // neither our types nor memory can fail
+	_, _ = io.WriteString(to, c.TextForClient(string(encoded)+"\n"))
 }

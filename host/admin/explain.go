@@ -8,7 +8,9 @@ import (
 
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/explain"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -83,23 +85,30 @@ func (c *call) explain() *problem.Problem {
 	if c.space.Space == nil {
 		return c.wrongType("explain", "it stores no data; explain the key in its left namespace")
 	}
+	if own, ok := c.space.Space.(cache.Space); ok && !c.Hold(int(own.Policy().Limits.MaxValueBytes)) { // it reads the whole value
+		return nil
+	}
 	e, err := c.space.Space.Explain(c.Request.Context(), c.Key)
 	if err != nil {
 		return problem.Of(c.Request.Context(), err)
 	}
 	out := explained(c.client.NameOf(c.space.Name), c.keyAsAsked(), e)
 	addValidity(&out, e.Validity, &c.client)
-	return c.answer(out)
+	return c.answer(c.addDetails(out, e))
 }
 
 // Explain returns the JSON form of e for the HTTP API, which adds the entry's value and origin.
 func Explain(namespace string, key any, e explain.Explanation, client access.Viewer, entry any) any {
 	out := explained(client.NameOf(namespace), key, e)
 	addValidity(&out, e.Validity, client)
+	details, ok := entry.(maintenance.Details[any])
+	if !ok {
+		details.Entry = entry
+	}
 	return struct {
 		Explanation
-		Entry any `json:"entry,omitempty"`
-	}{out, entry}
+		maintenance.Details[any]
+	}{out, details}
 }
 
 // keyAsAsked repeats the key in the form in which it was named.

@@ -16,6 +16,7 @@ import (
 
 // fleetService is a Service that offers the operations in this file.
 type fleetService interface {
+	diagnoser
 	FleetView(ctx context.Context, viewer fleet.Viewer) fleet.View
 	FleetHistory(ctx context.Context, viewer fleet.Viewer) fleet.Chart
 	Routes() []config.Route
@@ -29,49 +30,39 @@ func withFleet(run func(*call, fleetService) *problem.Problem) func(*call) *prob
 		if service, ok := c.service.(fleetService); ok {
 			return run(c, service)
 		}
-		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "this service does not offer the operation"}
+		return notOffered()
 	}
+}
+
+func notOffered() *problem.Problem {
+	return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "this service does not offer the operation"}
 }
 
 type fleetAnswer struct {
 	fleet.View
 	Tenant string `json:"tenant,omitempty"` // that the token belongs to
+	// Scopes are those of a tenant's token, so that the page offers only what the token may do.
+	Scopes []tenant.Scope `json:"scopes,omitempty"`
 }
 
 func (c *call) viewer() fleet.Viewer {
-	return fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"),
+	return fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"), SeesKeys: c.maySeeKeysOf,
 		NameOf: func(storage string) (string, bool) {
 			return c.client.NameOf(storage), c.client.SeesQualified(nsname.Parse(storage).String())
 		}}
 }
 
 func (c *call) showFleet(service fleetService) *problem.Problem {
-	return c.answer(fleetAnswer{service.FleetView(c.Request.Context(), c.viewer()), c.client.Token().Tenant})
+	answer := fleetAnswer{View: service.FleetView(c.Request.Context(), c.viewer())}
+	if token := c.client.Token(); token.Tenant != "" {
+		answer.Tenant = token.Tenant
+		answer.Scopes = token.Scopes
+	}
+	return c.answer(answer)
 }
 
 func (c *call) showHistory(service fleetService) *problem.Problem {
 	return c.answer(service.FleetHistory(c.Request.Context(), c.viewer()))
-}
-
-type routeList struct {
-	Routes []routeSummary `json:"routes"`
-}
-
-type routeSummary struct {
-	Host      string `json:"host,omitempty"`
-	Path      string `json:"path"`
-	Namespace string `json:"namespace"`
-	Key       string `json:"key,omitempty"`
-}
-
-func (c *call) listRoutes(service fleetService) *problem.Problem {
-	list := routeList{Routes: []routeSummary{}}
-	for _, r := range service.Routes() {
-		if c.client.SeesQualified(r.Namespace) {
-			list.Routes = append(list.Routes, routeSummary{r.Host, r.Path, r.Namespace, r.Key})
-		}
-	}
-	return c.answer(list)
 }
 
 type keyInvalidation struct {

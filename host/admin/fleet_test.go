@@ -14,11 +14,12 @@ import (
 
 func (f *fake) FleetView(context.Context, fleet.Viewer) fleet.View {
 	return fleet.View{Instances: []fleet.Instance{{Traffic: &fleet.Traffic{LoadLatency: new(fleet.Percentiles)}}},
-		Namespaces: []fleet.Namespace{{Description: fleet.Description{Deployment: new(fleet.Deployment)}, Instances: make([]fleet.Share, 1)}}}
+		Namespaces: []fleet.Namespace{{Description: fleet.Description{Deployment: new(fleet.Deployment)}, Instances: make([]fleet.Share, 1),
+			Origins: make([]fleet.Origin, 1)}}}
 }
 
 func (f *fake) FleetHistory(context.Context, fleet.Viewer) fleet.Chart {
-	return fleet.Chart{Minutes: []fleet.Point{{Reads: 1}}, Deployments: make([]fleet.Mark, 1)}
+	return fleet.Chart{Minutes: []fleet.Point{{Reads: 1}}, Deployments: make([]fleet.Mark, 1), Changes: make([]fleet.ChangeMark, 1)}
 }
 
 func (f *fake) Routes() []config.Route { return []config.Route{{Path: "/users", Namespace: "users"}} }

@@ -80,8 +80,8 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 			}
 		}
 	}
-	if asked != 24 {
-		t.Errorf("the document has %d operations, want all 24", asked)
+	if asked != 28 {
+		t.Errorf("the document has %d operations, want all 28", asked)
 	}
 	_, _, text = outcome(t, ask(h, "GET", "/admin/v1/none", ""))
 	var problems struct {

@@ -19,7 +19,7 @@ const (
 )
 
 // below is what may follow a namespace or a key.
-var below = []string{"explain", "loader", "logs", "deployments", "clear-local", "invalidate-all", "verify", "purge", "inherit", "invalidate", "rollback"}
+var below = []string{"explain", "loader", "logs", "invalidations", "deployments", "clear-local", "invalidate-all", "verify", "purge", "inherit", "invalidate", "rollback", "diagnosis"}
 
 // locate finds what a path names. Namespaces and keys are read as in the data plane, and a
 // path that could be read in two ways is refused as there.

@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"bytes"
+	"maps"
 	"net/http"
 
 	"github.com/cocache/cocache/host/problem"
@@ -32,6 +34,22 @@ func (c *call) scrape() *problem.Problem {
 	if !c.client.SeesAll() {
 		sees = c.client.SeesQualified
 	}
-	c.metrics.Handler(sees).ServeHTTP(c, c.Request)
+	// A slow client would otherwise keep the gathered metrics in memory that nothing counts.
+	scraped := &bufferedResponse{header: http.Header{}, status: http.StatusOK}
+	c.metrics.Handler(sees).ServeHTTP(scraped, c.Request)
+	if c.Hold(scraped.Len()) {
+		maps.Copy(c.Header(), scraped.header)
+		c.WriteBody(scraped.status, scraped.header.Get("Content-Type"), scraped.Bytes())
+	}
 	return nil
 }
+
+// bufferedResponse is an http.ResponseWriter that sends nothing.
+type bufferedResponse struct {
+	bytes.Buffer
+	header http.Header
+	status int
+}
+
+func (r *bufferedResponse) Header() http.Header    { return r.header }
+func (r *bufferedResponse) WriteHeader(status int) { r.status = status }

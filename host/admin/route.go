@@ -10,8 +10,10 @@ import (
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/serving/request"
+	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
 )
 
 // call is one request under way.
@@ -34,6 +36,14 @@ func (c *call) NamespaceForClient() string {
 	}
 	return c.client.NameOf(c.space.Name)
 }
+
+// TextForClient implements request.Handler.
+func (c *call) TextForClient(text string) string {
+	return access.Readable(c.service, c.client.Token(), text)
+}
+
+// Buffers implements request.Handler.
+func (c *call) Buffers() buffers.Share { return c.client.Buffers() }
 
 // Serve answers, or says why not.
 func (c *call) Serve() (refused *problem.Problem) {
@@ -69,12 +79,14 @@ func (c *call) Serve() (refused *problem.Problem) {
 	}
 	if op.scope != "" {
 		refused = c.admit(op.scope, op.whole)
+	} else {
+		defer c.Unclaim()()
 	}
 	if refused == nil && c.Namespace != "" && !op.closed {
 		c.space, refused = c.acquire(c.Namespace)
 	}
 	if refused == nil && c.Resource.NamesKey() {
-		refused = c.takeKey()
+		refused = c.takeKeys(1)
 	}
 	if refused != nil {
 		return refused
@@ -83,7 +95,11 @@ func (c *call) Serve() (refused *problem.Problem) {
 		c.Acquired = c.space.Name
 		if c.Request.Method != http.MethodGet {
 			c.TrackWrites()
+			c.Request = c.Request.WithContext(access.WithSender(c.Request.Context(), c.client.Token()))
 		}
+	}
+	if c.Request.Method == http.MethodGet && op.scope != "" { // a probe must not wait
+		return c.Repeat(func() *problem.Problem { return op.run(c) })
 	}
 	return op.run(c)
 }
@@ -94,6 +110,7 @@ func (c *call) showPage() *problem.Problem {
 		return refused
 	}
 	c.Operation = "" // not counted
+	defer c.Unclaim()()
 	c.page.ServeHTTP(c, c.Request)
 	return nil
 }
@@ -113,7 +130,7 @@ func (c *call) parseQuery() *problem.Problem {
 		return nil
 	}
 	for name, values := range query {
-		if !slices.Contains(c.op.params, name) || len(values) > 1 {
+		if !slices.Contains(c.op.params, name) || len(values) > 1 && !verify.NamesKeys(name) {
 			return problem.InvalidRequest("the query string has an unknown or repeated parameter")
 		}
 	}

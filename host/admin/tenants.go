@@ -54,7 +54,7 @@ func tenantRoutes() map[place]methods {
 		does: "Get a tenant's definition, the names of its tokens and secrets, and its rollout."})
 	add(aTenant, http.MethodPut, http.StatusOK, operation{name: "admin-put-tenant", params: []string{"dry-run", "drop-stores"}, run: (*call).putTenant,
 		takes: tenants.Definition{}, yaml: true, headers: []string{"If-Match", "If-None-Match"}, gives: tenants.Applied{}, also: map[int]any{http.StatusCreated: tenants.Applied{}},
-		does: "Create or replace a tenant. Removing a store requires its name in drop-stores."})
+		does: "Create or replace a tenant. Removing a store, or a cache with deployed code, requires its name in drop-stores."})
 	add(aTenant, http.MethodDelete, http.StatusNoContent, operation{name: "admin-delete-tenant", run: (*call).deleteTenant,
 		headers: []string{"If-Match"}, also: map[int]any{http.StatusAccepted: tenants.Deletion{}},
 		does: "Delete a tenant with all its data. After 202, the removal of the data continues."})
@@ -127,8 +127,11 @@ func (c *call) listTenants() *problem.Problem {
 	if err != nil || limit < 1 || limit > maxTenantPage {
 		return problem.InvalidRequest("limit must be a number from 1 to " + strconv.Itoa(maxTenantPage))
 	}
-	return c.answerUnless(c.tenants.List(c.Request.Context(), c.caller(), tenants.Query{After: c.query.Get("after"), Limit: limit,
-		Search: c.query.Get("search"), Usage: c.flag("usage")}))
+	query := tenants.Query{After: c.query.Get("after"), Limit: limit, Search: c.query.Get("search"), Usage: c.flag("usage")}
+	if service, ok := c.service.(memoryService); ok {
+		query.Stored = c.storage(service).OfTenant
+	}
+	return c.answerUnless(c.tenants.List(c.Request.Context(), c.caller(), query))
 }
 
 func (c *call) getTenant() *problem.Problem {

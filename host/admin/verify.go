@@ -34,7 +34,13 @@ func (c *call) verify() *problem.Problem {
 	if err != nil {
 		return problem.InvalidRequest(err.Error())
 	}
-	if refused := c.takeScan(); refused != nil {
+	var refused *problem.Problem
+	if keys := verify.NamedKeys(o); keys != nil {
+		refused = c.takeKeys(len(keys))
+	} else {
+		refused = c.takeScan()
+	}
+	if refused != nil {
 		return refused
 	}
 	report, err := c.space.Verifier.Verify(c.Request.Context(), o)
@@ -46,5 +52,5 @@ func (c *call) verify() *problem.Problem {
 	case err != nil:
 		return problem.Of(c.Request.Context(), err)
 	}
-	return c.answer(report)
+	return c.answer(verify.AnswerOf(report))
 }

@@ -23,6 +23,7 @@ func LoadDefinition(file, namespace, supplied string) (*Config, error) {
 	}
 	root.At.File.Name = file
 	r.Note(file)
+	plan.NormalizeBooleans(root, describedFields())
 
 	c, service := defaults(), document.Parse("command line", supplied, r.Faults)
 	secrets := map[string]string{}

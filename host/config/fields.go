@@ -116,7 +116,7 @@ func (l *Limits) fields() field.Section {
 			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Memory(&l.MaxLoaderMemory))},
 		{Name: "max-local-bytes", Doc: "memory of all namespaces' in-process caches, shared fairly between tenants; default: up to two thirds of the container's memory less max-loader-memory while loaders are open, or a quarter of the machine's",
 			Example: "1GiB", Value: field.Unless(&l.MaxLocalBytes, field.Memory(&l.MaxLocalBytes))},
-		{Name: "max-buffer-bytes", Doc: "memory for the responses that routes are storing or sending; beyond it, they are streamed from the origin; default: a sixteenth of the container's or machine's memory",
+		{Name: "max-buffer-bytes", Doc: "memory for large answers and for the responses that routes are storing; beyond it, they wait or are streamed from the origin; default: a sixteenth of the container's or machine's memory",
 			Example: "256MiB", Value: field.Unless(&l.MaxBufferBytes, field.Memory(&l.MaxBufferBytes))},
 		{Name: "max-scans-per-minute", Doc: "how often each tenant may start a scan of Redis, as invalidate-all and verify do, across all instances", Value: field.Count(&l.MaxScansPerMinute, 1)},
 	}

@@ -17,6 +17,9 @@ func (r *reader) loadIncluded(root *document.Node) []*document.Node {
 	}
 	others, whole := files.Include(r.Reader, list)
 	r.partial = !whole
+	for _, other := range others {
+		r.addFile(other)
+	}
 	return others
 }
 

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
@@ -15,7 +16,7 @@ type InvalidateOn struct{ Rules []InvalidationRule }
 
 // InvalidationRule maps each changed row of a table to a key, a tag or a key prefix.
 type InvalidationRule struct {
-	Database string // has Replication
+	Database string // has Replication, unless another region replicates it for a tenant
 	Table    string
 	// Key, Tag and Prefix are templates such as "org:{org_id}". Exactly one is set.
 	Key, Tag, Prefix string
@@ -50,7 +51,7 @@ func (rule *InvalidationRule) value(r *reader) field.Value {
 	}).Then(func(_ *field.Reader, n *document.Node) {
 		rule.At = document.Place(n.At, n.Path)
 		if at := n.Get("database"); at != nil && !r.Failed(at) {
-			if d, ok := r.database(at, rule.Database); ok && d.Replication.Slot == "" {
+			if d, ok := r.database(at, rule.Database); ok && d.Replication.Slot == "" && !r.copied {
 				hint := "add one, such as replication: { publication: cocache, slot: cocache }"
 				if r.tenant {
 					hint = "ask the operator to add one"
@@ -69,6 +70,22 @@ func (r *reader) checkTagRules(n *document.Node, ns *Namespace) {
 	for _, item := range n.Get("invalidate-on").Items {
 		if tag := item.Get("tag"); tag != nil {
 			r.FailKey(tag, "requires tags: true in the namespace, and a loader that returns the tag")
+		}
+	}
+}
+
+// checkUnsharedRules refuses the rules whose invalidations would have to come from another region,
+// if their namespace receives none. all has the documents of the namespaces.
+func (r *reader) checkUnsharedRules(all *document.Node, namespaces []Namespace) {
+	for _, ns := range namespaces {
+		if shared, _ := ns.Shared(); shared || ns.InvalidateOn == nil {
+			continue
+		}
+		for _, d := range r.databases {
+			if d.Replication.Slot == "" && slices.ContainsFunc(ns.InvalidateOn.Rules, func(rule InvalidationRule) bool { return rule.Database == d.Name }) {
+				r.Fail(all.Get(ns.Name, "invalidate-on"), "database %s has no replication section in this region, and cross-region: off "+
+					"excludes the invalidations of other regions; change that, or ask the operator to add the section", d.Name)
+			}
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 func (l *Listen) value() field.Value {
 	v := field.AtLeast([]string{"http", "resp", "proxy"}, field.Section{
 		{Name: "http", Doc: "listener for the HTTP API", Value: l.HTTP.value("127.0.0.1:8080", true,
-			field.Field{Name: "tenant-api", Doc: "also serve /admin/v1/ to tenants' own tokens, so that a tenant needs only this address", Value: field.Switch(&l.TenantAPI)})},
+			field.Field{Name: "tenant-api", Doc: "also serve /admin/v1/ and the admin page to tenants' own tokens, so that a tenant needs only this address", Value: field.Switch(&l.TenantAPI)})},
 		{Name: "resp", Doc: "listener for the Redis protocol (RESP)", Value: l.RESP.value("127.0.0.1:6380", false)},
 		{Name: "proxy", Doc: "listener for routes, which serve namespaces under their own URLs and without a token", Value: l.Proxy.value()},
 		{Name: "admin", Doc: "listener for health, metrics and the admin API (default: only health and metrics, on the http listener)", Value: l.Admin.value("127.0.0.1:9090", true)},

@@ -7,10 +7,12 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/runtime/units"
 )
 
@@ -52,7 +54,11 @@ func (r *reader) load(file string, read io.Reader, sections func(*document.Node,
 	}
 	c := defaults()
 	if root := document.Parse(file, files.Text(data), r.Faults); root != nil {
+		r.addFile(root)
 		sections(root.WithoutExtensions(), c)
+	}
+	for _, root := range r.roots {
+		plan.RefuseBooleanNames(r.Reader, root, describedFields())
 	}
 	c.Files, c.Warnings = r.Files(), r.Warnings.List()
 	if faults := new(Error); errors.As(r.Err(), &faults) {
@@ -61,6 +67,14 @@ func (r *reader) load(file string, read io.Reader, sections func(*document.Node,
 	}
 	c.digest = r.digest(c)
 	return c, nil
+}
+
+var describedFields = sync.OnceValue(Fields)
+
+// addFile must be called before a parsed file is read.
+func (r *reader) addFile(root *document.Node) {
+	plan.NormalizeBooleans(root, describedFields())
+	r.roots = append(r.roots, root)
 }
 
 // sound leaves out the namespaces that faults may concern: those of the defaults concern all,
@@ -77,7 +91,8 @@ func sound(all []Namespace, faults []Fault) []Namespace {
 // other.
 type reader struct {
 	*field.Reader
-	once bool // what was read cannot be read again
+	once  bool             // what was read cannot be read again
+	roots []*document.Node // of the configuration and its included files
 
 	// These are kept until the other sections, and other files, are read.
 	defaults, namespaces, tokens *document.Node
@@ -90,6 +105,7 @@ type reader struct {
 	code    files.Library     // of loaders
 
 	databases []Database
+	copied    bool // other regions have the same definition, and one of them may replicate its databases
 }
 
 func (r *reader) all(root *document.Node, c *Config) {

@@ -37,6 +37,9 @@ func (r *reader) readNamespaces(c *Config) *document.Node {
 		r.alignSharing(c.Namespaces)
 	}
 	r.checkSharedInputs(c.Namespaces)
+	if r.copied {
+		r.checkUnsharedRules(whole, c.Namespaces)
+	}
 	resolveLagLimits(c)
 	return whole
 }

@@ -6,10 +6,8 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/internal/plan"
 )
-
-// minOriginSecret is the length of the shortest secret that package capability forwards.
-const minOriginSecret = 6
 
 var secretPlaceholder = regexp.MustCompile(`\{\{secret:([^{}]*)\}\}`)
 
@@ -51,8 +49,8 @@ func (r *reader) checkOriginSecret(at *document.Node, name string, l *Loader) bo
 		r.Warn(at, "requests to the origin fail until the secret %s is stored, as a single line, with cocache-run secret put", name)
 	case !ok:
 		r.Fail(at, `unknown secret %s; add it to loader.secrets, such as { %[1]s: { value: "${API_KEY}" } }`, name)
-	case len(strings.TrimSpace(s.Value)) < minOriginSecret:
-		r.Warn(at, "requests to the origin fail, because the secret %s has fewer than %d bytes and could not be masked in responses; use a longer one", name, minOriginSecret)
+	case len(strings.TrimSpace(s.Value)) < plan.MinOriginSecret:
+		r.Warn(at, "requests to the origin fail, because the secret %s has fewer than %d bytes and could not be masked in responses; use a longer one", name, plan.MinOriginSecret)
 	}
 	return ok
 }

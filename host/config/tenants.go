@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -128,7 +129,8 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 }
 
 func (c *Config) tenantReader(errors *field.Reader, namespaces *document.Node) *reader {
-	return &reader{Reader: errors, namespaces: namespaces, tenant: true, code: files.Library{}, databases: c.Databases}
+	return &reader{Reader: errors, namespaces: namespaces, tenant: true, code: files.Library{}, databases: c.Databases,
+		copied: c.Region.Home != "" && len(c.Region.Peers) > 0}
 }
 
 // screenNamespaces returns the namespaces as the reader may see them.
@@ -144,17 +146,40 @@ func (c *Config) screenNamespaces(s plan.Screen, all, routes *document.Node, sec
 		screened.Entries = append(screened.Entries, document.Entry{Name: e.Name, Value: n})
 	}
 	if maximums := s.Maximums(); maximums != nil {
-		// Many defaults depend on other fields, so only a trial shows which of them are too large.
-		trial, effective := c.tenantReader(s.Reader.Fresh(), screened), &Config{Limits: c.Limits}
-		trial.defaults = s.Defaults()
-		trial.readNamespaces(effective)
-		for i, e := range screened.Entries {
-			if ns := named(effective.Namespaces, e.Name); ns != nil {
-				screened.Entries[i].Value = e.Value.Merge(plan.Exceeded(ns.Value().Fields, applicable(maximums, e.Value)))
-			}
-		}
+		// Many defaults depend on other fields, so only a trial shows which of them are too large. The
+		// second trial sees the defaults that follow from the first one's changes.
+		c.imposeMaximums(s, screened, maximums, (*Namespace).Value)
+		c.imposeMaximums(s, screened, maximums, (*Namespace).enforcedValue)
 	}
 	return screened
+}
+
+// imposeMaximums reads the namespaces in all, and sets each field whose value exceeds its maximum to that maximum.
+func (c *Config) imposeMaximums(s plan.Screen, all, maximums *document.Node, value func(*Namespace) field.Value) {
+	trial, effective := c.tenantReader(s.Reader.Fresh(), all), &Config{Limits: c.Limits}
+	trial.defaults = s.Defaults()
+	trial.readNamespaces(effective)
+	for i, e := range all.Entries {
+		if ns := named(effective.Namespaces, e.Name); ns != nil {
+			all.Entries[i].Value = plan.Impose(s, e.Value, plan.Exceeded(value(ns).Fields, applicable(maximums, e.Value)))
+		}
+	}
+}
+
+// enforcedValue is like Value, but a setting that lifts a limit shows what the runtime then allows.
+func (ns *Namespace) enforcedValue() field.Value {
+	enforced := *ns
+	loads := &enforced.Policy.Loads
+	if l := ns.Loader; l != nil && l.HTTP != nil && !l.HTTP.LimitsForwards {
+		loads.MaxConcurrent = math.MaxInt
+	}
+	if loads.CircuitBreaker.Failures == 0 {
+		loads.CircuitBreaker.Failures = math.MaxInt
+	}
+	if loads.SoftTimeout == policy.Off && ns.Policy.StaleIfError != policy.Off {
+		loads.SoftTimeout = loads.Timeout
+	}
+	return enforced.Value()
 }
 
 // applicable returns the maximums for a namespace. They apply to the same types as defaults do.
@@ -218,7 +243,9 @@ func finishTenantNamespace(s plan.Screen, n *document.Node, ns *Namespace) {
 	code.DatabaseConnections, code.OriginConnections = s.Limits.DatabaseConnections, s.Limits.OriginConnections
 	// A join's script and an http loader do not take their limits from the plan's defaults.
 	code.Limits.Timeout = time.Duration(s.Bound(int64(code.Limits.Timeout), "loader", "limits", "timeout"))
-	code.Limits.MaxMemory = s.Bound(code.Limits.MaxMemory, "loader", "limits", "max-memory")
+	if maximums := s.Maximums().Get("loader"); maximums != nil && ns.Join != nil {
+		s.Reader.Fresh().Section(plan.Exceeded(code.fields(), maximums.Only("limits")), code.fields())
+	}
 	if code.HTTP != nil {
 		code.OriginGranted = s.NamesOrigin(code.HTTP.Origin)
 	}

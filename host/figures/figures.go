@@ -15,6 +15,7 @@ import (
 // Figures are one namespace's in one process.
 type Figures struct {
 	Reads            map[string]map[string]uint64 `json:"reads"`                      // by source, then outcome
+	Misses           map[string]uint64            `json:"misses,omitempty"`           // of caches, by cause; partly estimated
 	DegradedReads    map[string]uint64            `json:"degradedReads"`              // by reason
 	ExpiredReads     map[string]uint64            `json:"expiredReads,omitempty"`     // by the setting that allowed them
 	Passes           map[string]uint64            `json:"passes,omitempty"`           // requests through a route that were not cached, by reason
@@ -24,8 +25,9 @@ type Figures struct {
 	Leases           map[string]uint64            `json:"leases"`
 	RemoteLeases     map[string]uint64            `json:"remoteLeases,omitempty"` // of caches
 	Fills            map[string]uint64            `json:"fills"`
-	Writes           map[string]map[string]uint64 `json:"writes"`            // by operation, then outcome
-	Retries          uint64                       `json:"retries,omitempty"` // those of Writes that no client made
+	Writes           map[string]map[string]uint64 `json:"writes"`                   // by operation, then outcome
+	Retries          uint64                       `json:"retries,omitempty"`        // those of Writes that no client made
+	RejectedWrites   uint64                       `json:"rejectedWrites,omitempty"` // those of the refused Writes that Redis answered with an error
 	Refreshes        map[string]uint64            `json:"refreshes"`
 	Resets           map[string]uint64            `json:"resets"` // by cause
 	Invalidations    Invalidations                `json:"invalidations"`
@@ -104,9 +106,10 @@ func Of(s cache.Stats) Figures {
 		Reads: nested(s.Reads), DegradedReads: s.Degraded, ExpiredReads: s.Expired,
 		Loads:  Loads{Outcomes: s.Loads, InFlight: s.LoadsInFlight, Queued: s.LoadsQueued, Suppressed: s.Suppressed, OpenCircuits: openCircuits},
 		Leases: s.Leases, Fills: s.Fills, Writes: nested(s.Writes), Retries: s.Retries, Refreshes: s.Refreshes, Resets: s.Resets,
-		Invalidations: Invalidations{Sent: s.Sent, Received: s.Received, Pending: s.Pending, Dropped: s.Dropped},
-		Waiters:       s.Waiters,
-		L2:            L2{Entries: s.L2Entries, Bytes: s.L2Bytes, Evictions: s.L2Evictions, Renewals: s.L2Renewals},
+		RejectedWrites: s.RejectedWrites,
+		Invalidations:  Invalidations{Sent: s.Sent, Received: s.Received, Pending: s.Pending, Dropped: s.Dropped},
+		Waiters:        s.Waiters,
+		L2:             L2{Entries: s.L2Entries, Bytes: s.L2Bytes, Evictions: s.L2Evictions, Renewals: s.L2Renewals},
 	}
 }
 

@@ -48,13 +48,14 @@ type (
 func (f Figures) with(g Figures, c counter, now gauge) Figures {
 	return Figures{
 		Reads: c.nested(f.Reads, g.Reads), DegradedReads: c.words(f.DegradedReads, g.DegradedReads),
+		Misses:       c.words(f.Misses, g.Misses),
 		ExpiredReads: c.words(f.ExpiredReads, g.ExpiredReads), Passes: c.words(f.Passes, g.Passes),
 		Responses: c.words(f.Responses, g.Responses), LimitedResponses: c.words(f.LimitedResponses, g.LimitedResponses),
 		Loads: Loads{Outcomes: c.words(f.Loads.Outcomes, g.Loads.Outcomes),
 			Suppressed: c.words(f.Loads.Suppressed, g.Loads.Suppressed), OpenCircuits: now.int(f.Loads.OpenCircuits, g.Loads.OpenCircuits),
 			InFlight: now.int(f.Loads.InFlight, g.Loads.InFlight), Queued: now.int(f.Loads.Queued, g.Loads.Queued)},
 		Leases: c.words(f.Leases, g.Leases), Fills: c.words(f.Fills, g.Fills), Writes: c.nested(f.Writes, g.Writes),
-		RemoteLeases: c.words(f.RemoteLeases, g.RemoteLeases), Retries: c(f.Retries, g.Retries),
+		RemoteLeases: c.words(f.RemoteLeases, g.RemoteLeases), Retries: c(f.Retries, g.Retries), RejectedWrites: c(f.RejectedWrites, g.RejectedWrites),
 		Refreshes: c.words(f.Refreshes, g.Refreshes), Resets: c.words(f.Resets, g.Resets),
 		Invalidations: Invalidations{Sent: c(f.Invalidations.Sent, g.Invalidations.Sent), Received: c(f.Invalidations.Received, g.Invalidations.Received),
 			Pending: now.int(f.Invalidations.Pending, g.Invalidations.Pending), Dropped: c(f.Invalidations.Dropped, g.Invalidations.Dropped)},

@@ -17,11 +17,11 @@ func (c *call) authenticate(tokens *tenant.Access) *problem.Problem {
 	return refused
 }
 
-// admit charges the request to the account of a tenant's token. Keys are counted later.
+// admit charges the request to the account of its token's owner. Keys are counted later.
 func (c *call) admit(op operation) *problem.Problem {
-	refused := c.client.Admit(c.namespaces, account.HTTP, c.Request)
+	refused := c.client.Admit(c.namespaces, account.HTTP, c.Request, op.kind)
 	if refused == nil && !c.Resource.NamesKey() && !op.batch {
-		refused = c.client.TakeAdminRequest(c.Request.Context(), account.Ordinary)
+		refused = c.client.TakeAdminRequest(c.Request.Context(), op.kind)
 	}
 	return refused
 }
@@ -52,7 +52,7 @@ func (c *call) stillMay() *problem.Problem {
 
 // take counts keys against the rate limits.
 func (c *call) take(keys int) *problem.Problem {
-	if err := c.client.TakeKeys(c.space.Quota, keys); err != nil {
+	if err := c.client.TakeKeys(c.space.Quota, c.kind, keys); err != nil {
 		return problem.Of(c.Request.Context(), err)
 	}
 	return nil

@@ -254,10 +254,14 @@ func TestQuota(t *testing.T) {
 				return ask(h, request(method, "/v1/namespaces/n"+path, body, "Content-Type: application/json", header))
 			}
 			send()
-			if err := n.Quota.Take(10 - c.takes); err != nil {
+			allowance := n.Quota
+			if strings.HasPrefix(c.line, "DELETE") || strings.HasSuffix(c.line, "/invalidate") {
+				allowance = n.Quota.ForInvalidations()
+			}
+			if err := allowance.Take(10 - c.takes); err != nil {
 				t.Fatalf("%s took more than %d: %v", c.line, c.takes, err)
 			}
-			if err := n.Quota.Take(1); err == nil {
+			if err := allowance.Take(1); err == nil {
 				t.Fatalf("%s took less than %d", c.line, c.takes)
 			}
 			f.calls, limited = nil, 0

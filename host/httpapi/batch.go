@@ -4,11 +4,13 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
+	"unsafe"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
@@ -26,6 +28,10 @@ func (c *call) batchGet() *problem.Problem {
 	if want, refused = c.awaitPosition(want); refused != nil {
 		return refused
 	}
+	return c.Repeat(func() *problem.Problem { return c.readBatch(keys, want) })
+}
+
+func (c *call) readBatch(keys []jsonform.Name, want cache.Want) *problem.Problem {
 	var found []cache.Item
 	if want != (cache.Want{}) {
 		found = c.readEach(bytesOf(keys), want)
@@ -35,8 +41,19 @@ func (c *call) batchGet() *problem.Problem {
 	if err := c.Request.Context().Err(); err != nil {
 		return problem.Of(c.Request.Context(), err)
 	}
-	c.answerRead(keys, found, want)
+	if c.Hold(sizeOf(found)) {
+		c.answerRead(keys, found, want)
+	}
 	return nil
+}
+
+// sizeOf returns the memory of a batch's results.
+func sizeOf(items []cache.Item) int {
+	size := len(items) * int(unsafe.Sizeof(cache.Item{}))
+	for i := range items {
+		size += len(items[i].Lookup.Value)
+	}
+	return size
 }
 
 // peeksPerBatch bounds the round trips of one batch that are under way at once.
@@ -56,12 +73,13 @@ func (c *call) readEach(keys []string, want cache.Want) []cache.Item {
 	for range min(peeksPerBatch, len(keys)) {
 		workers.Go(func() {
 			for i := range queue {
-				if most := c.limits.MaxBatchBytes; taken.Load() > most {
+				if most := c.limits.MaxBatchBytes; taken.Load() > most || buffers.HolderOf(ctx).Refused() {
 					items[i].Err = cache.TooMuch(most)
 					continue
 				}
 				items[i].Lookup, items[i].Err = c.space.Reader.Read(ctx, keys[i], want)
 				taken.Add(int64(len(items[i].Lookup.Value)))
+				buffers.Count(ctx, len(items[i].Lookup.Value))
 			}
 		})
 	}
@@ -75,6 +93,7 @@ func (c *call) answerRead(keys []jsonform.Name, found []cache.Item, want cache.W
 	out := c.startItems()
 	left, full := c.limits.MaxBatchBytes, false
 	for i, key := range keys {
+		c.client.TakeTurn(c.kind, 2) // an estimate: encoding an item counts as reading two keys
 		answer, value := c.readItem(key, found[i], want)
 		left -= int64(len(value.Bytes))
 		if full = full || left < 0; full {
@@ -139,7 +158,7 @@ func (c *call) failed(key jsonform.Name, p *problem.Problem) jsonform.Item {
 	if p.Cause != nil {
 		c.LogProblem(p)
 	}
-	return jsonform.Item{Key: key, Status: p.Status, Code: p.Code, Detail: p.Detail,
+	return jsonform.Item{Key: key, Status: p.Status, Code: p.Code, Detail: c.TextForClient(p.Detail),
 		LoaderCode: p.LoaderCode, OutcomeUnknown: p.OutcomeUnknown}
 }
 

@@ -64,7 +64,7 @@ func (c *call) listDeployments() *problem.Problem {
 	if err != nil {
 		return c.deploymentProblem(err)
 	}
-	c.writeJSON(answer)
+	c.writeReport(answer)
 	return nil
 }
 
@@ -191,7 +191,7 @@ func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *pr
 	c.setHeader("Content-Type", "application/json")
 	c.setHeader("Cache-Control", "no-store")
 	c.head(status)
-	_ = json.NewEncoder(c).Encode(d) // fails only if the client is gone
+	_, _ = c.Write(append(c.encodeReport(d), '\n')) // fails only if the client is gone
 	return nil
 }
 

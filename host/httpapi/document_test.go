@@ -78,6 +78,9 @@ func (w *words) document(t *testing.T) object {
 	w.Components["parameters"], w.Components["responses"] = w.Parameters, object{"Problem": w.Problem}
 	for name, p := range w.Parameters {
 		p["name"] = strings.TrimSuffix(name, "-b64")
+		if plain, ok := strings.CutPrefix(name, "query-"); ok { // the path has a parameter of that name too
+			p["name"] = plain
+		}
 		if p["in"] == "path" {
 			p["required"] = true
 		}
@@ -147,7 +150,12 @@ func (w *words) parameters(t *testing.T, path string, op operation, headers []st
 			names = append(names, name)
 		}
 	}
-	names = append(names, op.params...)
+	for _, name := range op.params {
+		if w.Parameters["query-"+name] != nil {
+			name = "query-" + name
+		}
+		names = append(names, name)
+	}
 	for c, name := range map[condition.Set]string{condition.IfMatch: "If-Match", condition.IfNoneMatch: "If-None-Match", condition.IfNewer: "Cocache-Version"} {
 		if _, judged := op.does[c]; judged {
 			names = append(names, name)

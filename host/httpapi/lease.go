@@ -63,6 +63,10 @@ func (c *call) getOrLease() *problem.Problem {
 		return problem.InvalidRequest("a lease request does not support Cache-Control: no-cache or only-if-cached; use max-age=0 to skip L2")
 	}
 	options := cache.LeaseOptions{MaxAge: want.MaxAge, MaxStale: want.MaxStale, NoWait: httpguts.HeaderValuesContainsToken(c.Request.Header["Prefer"], "wait=0")}
+	return c.Repeat(func() *problem.Problem { return c.answerLease(want, options) })
+}
+
+func (c *call) answerLease(want cache.Want, options cache.LeaseOptions) *problem.Problem {
 	grant, err := c.space.Leases.GetOrLease(c.Request.Context(), c.Key, options)
 	found := grant.Lookup
 	if err == nil {
@@ -78,7 +82,7 @@ func (c *call) getOrLease() *problem.Problem {
 		c.writeGrant(http.StatusAccepted, grantBody{Reason: "held"})
 	case grant.Bypass != cache.NotDegraded:
 		c.writeGrant(http.StatusAccepted, grantBody{Reason: grant.Bypass.String()})
-	default:
+	case c.HoldValue(c.Key, &found):
 		c.tell(found)
 		if refused := missing(found, want); refused != nil {
 			return refused

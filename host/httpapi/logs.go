@@ -9,7 +9,7 @@ func (c *call) readLogs() *problem.Problem {
 	}
 	page, refused := c.logs.Serve(c.Request.Context(), c.space.Name, c.query)
 	if refused == nil {
-		c.writeJSON(page)
+		c.writeReport(page)
 	}
 	return refused
 }

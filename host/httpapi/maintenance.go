@@ -5,15 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"time"
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/target"
-	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/maintenance"
+	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -24,9 +24,9 @@ import (
 var (
 	explainOperation = operation{name: "explain", reads: true, scopes: []tenant.Scope{tenant.Observe, tenant.Deploy},
 		does: rows{condition.None: {(*call).explain, (*call).explain, (*call).explain, (*call).explain, (*call).explain, nil}}}
-	invalidateAllOperation = operation{name: "invalidate-all", scopes: []tenant.Scope{tenant.Write, tenant.Deploy},
+	invalidateAllOperation = operation{name: "invalidate-all", kind: account.Invalidation, scopes: []tenant.Scope{tenant.Write, tenant.Deploy},
 		does: rows{condition.None: {(*call).invalidateEverything, (*call).invalidateEverything}}}
-	verifyOperation = operation{name: "verify", params: []string{"sample", "rate", "settle", "repair"},
+	verifyOperation = operation{name: "verify", params: verify.Parameters,
 		scopes: []tenant.Scope{tenant.Observe, tenant.Deploy}, does: rows{condition.None: {(*call).verify, (*call).verify}}}
 )
 
@@ -35,18 +35,25 @@ type entryDetails struct {
 	Value       map[jsonform.Form]any `json:"value,omitempty"`
 	ContentType string                `json:"contentType,omitempty"`
 	Status      int                   `json:"status,omitempty"` // of an HTTP response
-	LoadedAt    time.Time             `json:"loadedAt,omitzero"`
-	Deployment  *deploy.Attribution   `json:"deployment,omitempty"`
+	maintenance.Provenance
 }
 
 func (c *call) explain() *problem.Problem {
+	if !c.Hold(int(c.limits.MaxValueBytes)) { // it reads the whole value
+		return nil
+	}
 	e, err := c.space.Maintenance.Space.Explain(c.Request.Context(), c.Key)
 	if err != nil {
 		return problem.Of(c.Request.Context(), err)
 	}
-	var details any
+	var details maintenance.Details[any]
 	if c.space.Kind != directory.KindSets && e.L1.Unread == nil {
-		details = c.entryDetails()
+		details.Entry = c.entryDetails()
+	}
+	if !c.space.Type().Sole() {
+		key := maintenance.StoredKey(c.space.Maintenance.Space, c.Key)
+		showKeys := c.client.Token().May(tenant.Read) || c.client.Token().May(tenant.Admin)
+		details.Invalidations = tenantlog.InvalidationsOf(c.logs).Explain(c.Request.Context(), c.space.Name, key, e, showKeys)
 	}
 	c.writeJSON(c.explanation(c.space.Name, jsonform.NameOf(c.Key), e, &c.client, details))
 	return nil
@@ -58,12 +65,9 @@ func (c *call) entryDetails() any {
 	if err != nil {
 		return nil
 	}
-	d := entryDetails{LoadedAt: found.LoadedAt}
+	d := entryDetails{Provenance: maintenance.ProvenanceOf(c.Request.Context(), c.deployments, c.space.Name, found)}
 	if found.HasValue && c.client.Token().May(tenant.Read) {
 		d.Value, d.ContentType, d.Status = valueInJSON(c.space.CodecOf(), found.Value), found.ContentType, found.Status
-	}
-	if !found.LoadedAt.IsZero() && c.deployments != nil {
-		d.Deployment = c.deployments.LiveAt(c.Request.Context(), c.space.Name, found.LoadedAt)
 	}
 	return d
 }
@@ -97,7 +101,7 @@ func (c *call) invalidateEverything() *problem.Problem {
 	type derived interface { // both kinds of cache
 		InvalidateEverything(context.Context) (int, error)
 	}
-	n, err := c.space.Maintenance.Space.(derived).InvalidateEverything(c.Request.Context())
+	n, err := c.space.Maintenance.Space.(derived).InvalidateEverything(c.asSender())
 	if err != nil {
 		p := problem.Of(c.Request.Context(), err)
 		p.Detail += "; " + maintenance.AfterFailedInvalidation(err)
@@ -118,10 +122,10 @@ func (c *call) verify() *problem.Problem {
 		return &problem.Problem{Status: http.StatusConflict, Code: "wrong-type", Members: problem.Members{NamespaceType: string(c.space.Type())},
 			Detail: "only a cache with a loader has a source to compare with"}
 	}
-	if refused := c.takeScan(); refused != nil {
+	if refused := c.admitVerification(o); refused != nil {
 		return refused
 	}
-	ctx, cancel := c.untilStop(c.Request.Context())
+	ctx, cancel := c.untilStop(c.asSender())
 	defer cancel()
 	report, err := m.Verify(ctx, o)
 	switch {
@@ -137,8 +141,20 @@ func (c *call) verify() *problem.Problem {
 	} else if failure != nil {
 		report.Error = c.readFault(failure, false).Detail
 	}
-	c.writeJSON(report)
+	c.writeReport(verify.AnswerOf(report))
 	return nil
+}
+
+// admitVerification counts a sample as a scan, and named keys toward the rate limits.
+func (c *call) admitVerification(o verify.Options) *problem.Problem {
+	keys := verify.NamedKeys(o)
+	if keys == nil {
+		return c.takeScan()
+	}
+	if refused := c.noBody(); refused != nil {
+		return refused
+	}
+	return c.take(len(keys))
 }
 
 // verifyOptions checks the further scopes: a verification loads keys, and a repair invalidates them.

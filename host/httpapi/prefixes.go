@@ -6,12 +6,13 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 )
 
 var (
-	invalidatePrefixOperation   = operation{name: "invalidate-prefix", does: withPrefixes((*call).invalidatePrefix)}
-	invalidatePrefixesOperation = operation{name: "batch-invalidate-prefixes", batch: true, does: withPrefixes((*call).batchInvalidatePrefixes)}
+	invalidatePrefixOperation   = operation{name: "invalidate-prefix", kind: account.Invalidation, does: withPrefixes((*call).invalidatePrefix)}
+	invalidatePrefixesOperation = operation{name: "batch-invalidate-prefixes", kind: account.Invalidation, batch: true, does: withPrefixes((*call).batchInvalidatePrefixes)}
 )
 
 func withPrefixes(h handler) rows {

@@ -6,12 +6,13 @@ import (
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/region/mirror"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
-var regionLogOperation = operation{name: "region-log", reads: true, params: []string{"cursor", "wait"}, run: (*call).pullRegionLog,
+var regionLogOperation = operation{name: "region-log", kind: account.Invalidation, reads: true, params: []string{"cursor", "wait"}, run: (*call).pullRegionLog,
 	scopes: []tenant.Scope{tenant.Replicate}}
 
 func (c *call) pullRegionLog() *problem.Problem {
@@ -22,7 +23,7 @@ func (c *call) pullRegionLog() *problem.Problem {
 	return refused
 }
 
-var regionRecordsOperation = operation{name: "region-records", reads: true, params: mirror.Parameters, run: (*call).pullRegionRecords,
+var regionRecordsOperation = operation{name: "region-records", kind: account.Invalidation, reads: true, params: mirror.Parameters, run: (*call).pullRegionRecords,
 	scopes: []tenant.Scope{tenant.ReplicateTenants}}
 
 func (c *call) pullRegionRecords() *problem.Problem {
@@ -34,8 +35,7 @@ func (c *call) pullRegionRecords() *problem.Problem {
 		return refused
 	}
 	if code, isCode := result.([]byte); isCode {
-		c.start("application/octet-stream", "no-store")
-		_, _ = c.Write(code) // the peer may have gone
+		c.WriteBody(http.StatusOK, "application/octet-stream", code)
 	} else {
 		c.writeJSON(result)
 	}

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"encoding/json"
 	"net/http"
-	"strconv"
 
 	"github.com/cocache/cocache/host/problem"
 )
@@ -24,13 +23,15 @@ func (c *call) writeJSON(v any) {
 	c.write(text)
 }
 
-func (c *call) write(text []byte) {
-	c.Header().Set("Content-Length", strconv.Itoa(len(text)))
-	c.start("application/json", "no-store")
-	if c.Request.Method != http.MethodHead {
-		_, _ = c.Write(text) // the client may have gone
-	}
+// writeReport is writeJSON for an answer that may quote errors, and that holds no values.
+func (c *call) writeReport(v any) { c.write(c.encodeReport(v)) }
+
+func (c *call) encodeReport(v any) []byte {
+	text, _ := json.Marshal(v) // none of our types can fail
+	return []byte(c.TextForClient(string(text)))
 }
+
+func (c *call) write(text []byte) { c.WriteBody(http.StatusOK, "application/json", text) }
 
 // start sends the head of an answer that has a body.
 func (c *call) start(contentType, cacheControl string) {

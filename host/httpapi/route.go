@@ -12,8 +12,11 @@ import (
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/serving/request"
+	"github.com/cocache/cocache/host/internal/tenants/account"
+	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
 )
 
 // call is one request under way.
@@ -24,7 +27,8 @@ type call struct {
 	rejected *problem.Problem // for its path, host or site
 	query    url.Values
 	client   access.Request[*directory.Namespace]
-	scope    tenant.Scope         // that the operation needs
+	scope    tenant.Scope // that the operation needs
+	kind     account.Operation
 	space    *directory.Namespace // nil above the namespaces
 	held     tenant.Held          // for its body
 
@@ -38,6 +42,14 @@ func (c *call) NamespaceForClient() string {
 	}
 	return c.Namespace
 }
+
+// TextForClient implements request.Handler.
+func (c *call) TextForClient(text string) string {
+	return access.Readable(c.namespaces, c.client.Token(), text)
+}
+
+// Buffers implements request.Handler.
+func (c *call) Buffers() buffers.Share { return c.client.Buffers() }
 
 // Serve answers, or says why not. Nothing depends on the namespace, or on what it is,
 // before the token was found to see it.
@@ -75,6 +87,9 @@ func (c *call) Serve() *problem.Problem {
 	if c.region != nil && !op.reads {
 		c.TrackWrites()
 	}
+	if op.reads && !op.batch { // a batch repeats only what follows its body
+		return c.Repeat(func() *problem.Problem { return run(c) })
+	}
 	return run(c)
 }
 
@@ -101,7 +116,7 @@ func (c *call) parseQuery() *problem.Problem {
 		return problem.InvalidRequest("the query string is malformed; percent-encode % and ; in it")
 	}
 	for name, values := range query {
-		if len(values) > 1 && name != trialParameter {
+		if len(values) > 1 && name != trialParameter && !verify.NamesKeys(name) {
 			return problem.InvalidRequest("the query string repeats a parameter; send each parameter once")
 		}
 	}
@@ -133,6 +148,7 @@ func (c *call) route() (op operation, refused *problem.Problem) {
 		return op, c.region.AllowAnonymous()
 	}
 	c.scope = op.scope(c.client.Token())
+	c.kind = op.kind
 	if refused = c.client.Authorize(c.scope); refused == nil {
 		refused = c.admit(op)
 	} else if refused.Status == http.StatusForbidden && len(op.scopes) > 1 {

@@ -42,7 +42,7 @@ func (c *call) getSet() *problem.Problem {
 			return problem.InvalidRequest("limit must be a number from 1 to 10000")
 		}
 	}
-	page, err := c.sets().Page(c.Request.Context(), c.Key, c.query.Get("cursor"), int(limit))
+	page, err := c.sets().Page(c.ReadContext(), c.Key, c.query.Get("cursor"), int(limit))
 	if err != nil {
 		return problem.Of(c.Request.Context(), err)
 	}

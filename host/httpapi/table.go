@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -25,7 +26,8 @@ type operation struct {
 	params []string // what the query may hold
 	reads  bool     // changes nothing
 	batch  bool     // its body names keys, tags or prefixes
-	run    handler  // whatever the type is; or
+	kind   account.Operation
+	run    handler // whatever the type is; or
 	does   rows
 	scopes []tenant.Scope // any one suffices; without them it needs read or write
 }
@@ -81,16 +83,16 @@ func table() map[target.Resource]map[string]operation {
 				condition.IfMatch:     {no, no, (*call).putIfMatch, no, no, no},
 				condition.IfNoneMatch: {no, no, (*call).putIfMatch, no, no, no},
 			}},
-			http.MethodDelete: {name: "delete", does: rows{
+			http.MethodDelete: {name: "delete", kind: account.Invalidation, does: rows{
 				condition.None:    {drop, drop, (*call).delete, no, no, drop},
 				condition.IfNewer: {no, (*call).invalidateIfNewer, no, (*call).deleteIfNewer, no, no},
 				condition.IfMatch: {no, no, (*call).deleteIfMatch, no, no, no},
 			}},
 		},
-		target.Evict: {http.MethodPost: {name: "evict", does: rows{
+		target.Evict: {http.MethodPost: {name: "evict", kind: account.Invalidation, does: rows{
 			condition.None: {no, (*call).evict, no, no, no, no},
 		}}},
-		target.Purge: {http.MethodPost: {name: "purge", does: rows{
+		target.Purge: {http.MethodPost: {name: "purge", kind: account.Invalidation, does: rows{
 			condition.None: {no, no, no, (*call).purge, no, no},
 		}}},
 		target.Explain:                 {http.MethodGet: explainOperation},
@@ -109,13 +111,13 @@ func table() map[target.Resource]map[string]operation {
 		target.BatchPut: {http.MethodPost: {name: "batch-put", batch: true, does: rows{
 			condition.None: {(*call).batchPut, no, no, no, no, no},
 		}}},
-		target.BatchInvalidate: {http.MethodPost: {name: "batch-invalidate", batch: true, does: rows{
+		target.BatchInvalidate: {http.MethodPost: {name: "batch-invalidate", kind: account.Invalidation, batch: true, does: rows{
 			condition.None: {dropAll, dropAll, no, no, no, dropAll},
 		}}},
 		target.Set: {
 			http.MethodGet: getSet, http.MethodHead: getSet,
 			http.MethodPut:    {name: "set-put", params: ttl, does: sets((*call).putSet)},
-			http.MethodDelete: {name: "set-delete", does: sets((*call).deleteSet)},
+			http.MethodDelete: {name: "set-delete", kind: account.Invalidation, does: sets((*call).deleteSet)},
 		},
 		target.SetAdd:    {http.MethodPost: {name: "set-add", params: ttl, does: sets((*call).addMembers)}},
 		target.SetRemove: {http.MethodPost: {name: "set-remove", params: ttl, does: sets((*call).removeMembers)}},

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
@@ -21,8 +22,8 @@ import (
 const tagsHeader = "Cocache-Tags"
 
 var (
-	invalidateTagOperation  = operation{name: "invalidate-tag", does: withTags((*call).invalidateTag)}
-	invalidateTagsOperation = operation{name: "batch-invalidate-tags", batch: true, does: withTags((*call).batchInvalidateTags)}
+	invalidateTagOperation  = operation{name: "invalidate-tag", kind: account.Invalidation, does: withTags((*call).invalidateTag)}
+	invalidateTagsOperation = operation{name: "batch-invalidate-tags", kind: account.Invalidation, batch: true, does: withTags((*call).batchInvalidateTags)}
 )
 
 func withTags(h handler) rows {

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/codec"
@@ -170,7 +171,12 @@ func (c *call) purge() *problem.Problem {
 
 // writing is the context of a write: once it was asked for in full, it is
 // carried out though the client goes away. Redis's own time limit bounds it.
-func (c *call) writing() context.Context { return context.WithoutCancel(c.Request.Context()) }
+func (c *call) writing() context.Context { return context.WithoutCancel(c.asSender()) }
+
+// asSender returns the request's context, in which its token is the sender of invalidations.
+func (c *call) asSender() context.Context {
+	return access.WithSender(c.Request.Context(), c.client.Token())
+}
 
 // wrote answers a write.
 func (c *call) wrote(err error) *problem.Problem {

@@ -33,7 +33,10 @@ type conn struct {
 	duplex
 	crowd    *crowd
 	patience patience
-	idle     atomic.Int64 // since when, in Unix nanoseconds; 0: it is not
+	claims   atomic.Int32
+	freeAt   atomic.Int64 // from when it may lose its place while it has no claims, in Unix nanoseconds; 0: never
+	leaving  atomic.Bool  // so claims do not count
+	isTLS    bool
 	owned    atomic.Bool  // the server has set a deadline for writing
 	armed    atomic.Int64 // our own one, in Unix nanoseconds; 0: none
 	stalls   atomic.Int32 // deadlines that have passed since the client last took progress bytes
@@ -170,6 +173,7 @@ func (c *conn) Close() error {
 	if c.ended.Load() || c.duplex.CloseWrite() != nil {
 		return c.hangUp()
 	}
+	c.Leave()
 	_ = c.duplex.SetReadDeadline(time.Now().Add(c.patience.farewell)) // fails only for a closed connection
 	go func() {                                                       // Listener.Wait waits for it
 		_, _ = io.Copy(io.Discard, c.duplex) // to its end or the deadline

@@ -6,10 +6,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/host/internal/serving/place"
 )
 
 // crowd is the connections that are open. While somebody waits for a place, answers end
-// their connections, and so does a moment without a request: places go round.
+// their connections, and so does a moment without a claim: places go round.
 type crowd struct {
 	max     int // places; 0: any number
 	waiting atomic.Int32
@@ -37,12 +39,12 @@ func (w *crowd) enter(c *conn, full func()) {
 	w.waiting.Add(1)
 	defer w.waiting.Add(-1)
 	for !w.take(c) {
-		if w.makeRoom(c.patience.quiet) {
+		if w.makeRoom() {
 			continue
 		}
 		select {
 		case <-w.left:
-		case <-time.After(c.patience.quiet): // by then somebody may have been idle for long enough
+		case <-time.After(c.patience.quiet / leavingShare): // by then somebody may have been unclaimed for long enough
 		}
 	}
 }
@@ -72,31 +74,37 @@ func (w *crowd) tell() {
 	}
 }
 
-// makeRoom ends the longest idle connection, if there is one that has been so for a
-// while: a request may be on its way to the others.
-func (w *crowd) makeRoom(while time.Duration) bool {
-	c := w.longestIdle(time.Now().Add(-while))
+// makeRoom ends the connection whose time without a claim has passed first, if there is one.
+func (w *crowd) makeRoom() bool {
+	c := w.firstFree(time.Now())
 	if c == nil {
 		return false
 	}
 	w.giveBack(c)
-	if w.max > 0 && int(w.sockets.Load())-w.max > max(w.max/8, 8) {
-		c.ended.Store(true) // too many evicted connections still hold descriptors: close without lingering
+	// If too many evicted connections still hold descriptors, this one must not linger.
+	mustHangUp := w.max > 0 && int(w.sockets.Load())-w.max > max(w.max/8, 8)
+	if mustHangUp {
+		c.ended.Store(true)
 	}
-	_ = c.Close() // fails only for one that has ended itself
+	if c.Close() != nil && mustHangUp { // it lingers already
+		_ = c.duplex.SetReadDeadline(time.Unix(1, 0)) // fails only for a closed connection
+	}
 	return true
 }
 
-func (w *crowd) longestIdle(before time.Time) (longest *conn) {
+func (w *crowd) firstFree(now time.Time) (first *conn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	since := before.UnixNano()
+	earliest := now.UnixNano()
 	for c := range w.conns {
-		if idle := c.idle.Load(); idle > 0 && idle <= since {
-			longest, since = c, idle
+		if c.claims.Load() > 0 && !c.leaving.Load() {
+			continue
+		}
+		if at := c.freeAt.Load(); at > 0 && at <= earliest {
+			first, earliest = c, at
 		}
 	}
-	return longest
+	return first
 }
 
 // open lets in whoever waits.
@@ -107,13 +115,46 @@ func (w *crowd) open() {
 	w.tell()
 }
 
-// observe is told by the HTTP server which connections have a request. One whose first
-// request has not come is idle too.
+// observe is told by the HTTP server how a connection's state changes. A running handler claims it.
 func (w *crowd) observe(of net.Conn, state http.ConnState) {
-	switch c := ownConn(of); state {
-	case http.StateActive:
-		c.idle.Store(0)
-	case http.StateNew, http.StateIdle:
-		c.idle.Store(time.Now().UnixNano())
+	switch state {
+	case http.StateNew:
+		ownConn(of).AwaitClaim()
+	case http.StateHijacked:
+		ownConn(of).Claim()
 	}
 }
+
+// In a full listener, these parts of patience.quiet apply to a connection that is new, and to one
+// that is leaving. A flood of either must not keep the clients behind it waiting.
+const (
+	newShare     = 5
+	leavingShare = 20
+)
+
+var _ place.Place = (*conn)(nil)
+
+// AwaitClaim allows more time with TLS, whose handshake takes round trips.
+func (c *conn) AwaitClaim() {
+	if c.isTLS {
+		c.freeAfter(c.patience.quiet)
+	} else {
+		c.freeAfter(c.patience.quiet / newShare)
+	}
+}
+
+func (c *conn) Claim() { c.claims.Add(1) }
+
+func (c *conn) Unclaim() {
+	c.freeAfter(c.patience.quiet) // the next request may be on its way
+	c.claims.Add(-1)
+}
+
+func (c *conn) Leave() {
+	if !c.leaving.Load() {
+		c.freeAfter(c.patience.quiet / leavingShare)
+		c.leaving.Store(true)
+	}
+}
+
+func (c *conn) freeAfter(d time.Duration) { c.freeAt.Store(time.Now().Add(d).UnixNano()) }

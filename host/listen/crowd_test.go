@@ -78,7 +78,7 @@ func TestBusyCrowd(t *testing.T) {
 // A request that comes after its connection was given up is not served: nobody would
 // hear of it.
 func TestTooLate(t *testing.T) {
-	l := open(t, config.Listener{}, courteous)
+	l := open(t, config.Listener{}, func(p *patience) { courteous(p); p.quiet = time.Millisecond })
 	var served atomic.Int32
 	server := serve(t, l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		served.Add(1)
@@ -86,7 +86,7 @@ func TestTooLate(t *testing.T) {
 	}))
 	conn := dial(t, l)
 	ask(t, conn, "/", "hello")
-	for !l.crowd.makeRoom(0) { // until the server has seen that it is idle
+	for !l.crowd.makeRoom() { // until the server has seen that it is idle
 		time.Sleep(time.Millisecond)
 	}
 	fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")

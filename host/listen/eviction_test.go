@@ -20,3 +20,20 @@ func TestEvictedConnectionsReleaseDescriptors(t *testing.T) {
 		t.Errorf("%d sockets are open with a limit of %d connections", n, limit)
 	}
 }
+
+// A connection that only waits for its client's end gives its place up, although it was claimed.
+func TestLeavingConnectionGivesWay(t *testing.T) {
+	l := open(t, config.Listener{MaxConnections: 1}, func(p *patience) { p.farewell = time.Hour })
+	for range 3 {
+		client := dial(t, l)
+		t.Cleanup(func() { _ = client.Close() })
+		accepted, err := l.Accept() // without a place, the test times out
+		if err != nil {
+			t.Fatal(err)
+		}
+		ownConn(accepted).Claim()
+		if err := accepted.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/telemetry/logging"
 )
 
@@ -42,16 +43,9 @@ func (l *Listener) HTTP(h http.Handler) *http.Server {
 		IdleTimeout:       l.patience.idle,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ConnState:         l.crowd.observe,
-		ConnContext:       withConn,
+		ConnContext:       place.With,
 		ErrorLog:          log.New(complaints{logging.Bounded(l.log)}, "", 0),
 	}
-}
-
-type connKey struct{}
-
-// withConn lets the requests of a connection find it.
-func withConn(ctx context.Context, of net.Conn) context.Context {
-	return context.WithValue(ctx, connKey{}, ownConn(of))
 }
 
 // ownConn returns what Accept has made of a client's connection, without TLS.

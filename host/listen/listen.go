@@ -98,7 +98,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 		if l.refused.Due() {
 			l.log.Warn("cannot accept a connection; retrying", "error", err)
 		}
-		l.crowd.makeRoom(l.patience.quiet)
+		l.crowd.makeRoom()
 		time.Sleep(retryAccept)
 	}
 }
@@ -106,7 +106,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 // admit takes a connection in. The TLS handshake is made by its first Read or Write,
 // within their deadlines.
 func (l *Listener) admit(raw duplex) net.Conn {
-	c := &conn{duplex: raw, crowd: l.crowd, patience: l.patience}
+	c := &conn{duplex: raw, crowd: l.crowd, patience: l.patience, isTLS: l.identity != nil}
 	l.crowd.enter(c, func() {
 		if l.refused.Due() {
 			l.log.Warn("connection limit reached; new clients wait. Raise max-connections or the open file limit (ulimit -n)", "limit", l.crowd.max)

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/cocache/cocache/host/internal/serving/place"
 )
 
 // patient bounds the waits for a client while its request is served. The server's own
@@ -20,6 +22,9 @@ func (p *patient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if p.crowd.waiting.Load() > 0 {
 		w.Header().Set("Connection", "close")
 	}
+	own := place.Of(r.Context())
+	own.Claim()
+	defer own.Unclaim()
 	var openEnded *upload
 	if r.ContentLength != 0 {
 		u := &upload{ReadCloser: r.Body, control: http.NewResponseController(w), transfer: p.transfer}
@@ -33,15 +38,15 @@ func (p *patient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(r.Context()) // a copy: when its answer begins, the server looks how far its own was read
 		r.Body = u
 	}
-	switch c, isStandard := r.Context().Value(connKey{}).(*conn); {
+	switch c, isOwn := own.(*conn); {
 	case r.ProtoMajor == 2: // whose streams can stall while their connection goes on
-		if isStandard {
+		if isOwn {
 			c.beginStream()
 		}
 		s := newStream(w, p.transfer, openEnded)
 		defer s.end()
 		w = s
-	case isStandard:
+	case isOwn:
 		_ = c.SetWriteDeadline(time.Time{}) // the server's WriteTimeout is only for streams
 	}
 	if !r.ProtoAtLeast(1, 1) {
@@ -56,7 +61,7 @@ func resetIfAborted(r *http.Request) {
 	if aborted == nil {
 		return
 	}
-	if c, ok := r.Context().Value(connKey{}).(*conn); ok {
+	if c, ok := place.Of(r.Context()).(*conn); ok {
 		c.reset()
 	}
 	panic(aborted)

@@ -23,14 +23,19 @@ func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, li
 		if ns.Code() == nil {
 			continue
 		}
-		switch err := o.Check(ctx, ns, limits, nil, nil); {
+		check, prefix := o.Check, ""
+		if ns.Code().Uploaded {
+			check = o.CheckStored
+			prefix = fmt.Sprintf("the deployed code (version %d) cannot run with these settings: ", ns.Code().Version)
+		}
+		switch err := check(ctx, ns, limits, nil, nil); {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case errors.Is(err, loader.ErrHostResources), errors.As(err, new(*fair.BusyError)):
 			return err
 		case err != nil:
 			fault := ns.Code().At
-			fault.Message = loader.Clean(err.Error())
+			fault.Message = prefix + loader.Clean(err.Error())
 			faults.Faults = append(faults.Faults, fault)
 		}
 	}

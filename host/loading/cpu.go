@@ -26,8 +26,8 @@ func cpuSettingsOf(ns config.Namespace) cpuSettings {
 
 // account returns a new account. It does not change the share of a tenant that has one. That
 // happens when the loader starts to serve, so that a reload that fails changes nothing.
-func (c cpuSettings) account(s *sched.Scheduler, lowPriority bool) *sched.Account {
-	return s.Account(sched.AccountOptions{Tenant: c.tenant, Share: c.share, LowPriority: lowPriority, MaxWait: c.queueWait,
+func (c cpuSettings) account(s *sched.Scheduler, turns sched.Turns, lowPriority bool) *sched.Account {
+	return s.Account(sched.AccountOptions{Tenant: c.tenant, Share: c.share, Turns: turns, LowPriority: lowPriority, MaxWait: c.queueWait,
 		ErrBusy: fmt.Errorf("wait for the tenant's share of the CPU: %w",
 			&cache.OverloadedError{Limit: "loads.queue-wait", Value: policy.Text(c.queueWait), RetryAfter: c.queueWait})})
 }

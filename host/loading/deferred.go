@@ -1,6 +1,7 @@
 package loading
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -9,15 +10,16 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/drain"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// Defer returns a source that opens its loader at the first load, and then calls opened. Loads fail
-// while the loader cannot be opened. Defer returns current, which may be nil, if that is already
-// what ns asks for, and nil if ns has no code.
-func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Source, opened func(context.Context)) *Source {
+// Defer returns a source that opens its loader at the first load, and calls tried after each attempt.
+// While the loader cannot be opened, loads go to that of current if it is running, or else fail.
+// Defer returns current, which may be nil, if that is already what ns asks for, and nil if ns has no code.
+func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Source, tried func(context.Context)) *Source {
 	if ns.Code() == nil {
 		return nil
 	}
@@ -30,7 +32,7 @@ func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Sourc
 		}
 	}
 	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns), neighbours: &neighbours{}}
-	d := &deferredLoader{opened: opened, open: func(ctx context.Context) (*Source, error) {
+	d := &deferredLoader{tried: tried, fallback: current.holdAsFallback(ns), open: func(ctx context.Context) (*Source, error) {
 		inner, err := o.OpenDeployed(ctx, ns, limits, nil)
 		if err != nil {
 			return nil, err
@@ -46,21 +48,27 @@ func (o *Opener) Defer(ns config.Namespace, limits config.Deploy, current *Sourc
 	return s
 }
 
+// deferred returns nil unless the source is from Defer. s may be nil.
+func (s *Source) deferred() *deferredLoader {
+	if s == nil {
+		return nil
+	}
+	d, _ := s.loader.(*deferredLoader)
+	return d
+}
+
 // Deferred reports whether the source has yet to open its loader. s may be nil.
 func (s *Source) Deferred() bool {
-	if s == nil {
-		return false
-	}
-	d, ok := s.loader.(*deferredLoader)
-	return ok && d.current() == nil
+	d := s.deferred()
+	return d != nil && d.current() == nil
 }
 
 // Await opens the loader if that was deferred. The opening continues if ctx ends.
-func (s *Source) Await(ctx context.Context) (err error) {
-	if d, ok := s.loader.(*deferredLoader); ok {
-		_, err = d.await(ctx)
+func (s *Source) Await(ctx context.Context) error {
+	if d := s.deferred(); d != nil {
+		return d.use(ctx, func(*Source) error { return nil })
 	}
-	return err
+	return nil
 }
 
 // TakesBatches reports whether the loader is open and has LoadAll. s may be nil.
@@ -86,8 +94,8 @@ func (in sharedInputs) Namespace(name string) (*directory.Namespace, bool) {
 
 // deferredLoader implements loaders.Loader and loader.BatchLoader with a source that it opens on demand.
 type deferredLoader struct {
-	open   func(context.Context) (*Source, error)
-	opened func(context.Context)
+	open  func(context.Context) (*Source, error)
+	tried func(context.Context)
 
 	ctx     context.Context // canceled under mu, by Close
 	cancel  context.CancelFunc
@@ -99,6 +107,10 @@ type deferredLoader struct {
 	err     error         // of the last attempt
 	retryAt time.Time
 	backoff child.Backoff
+
+	// fallback is the held loader that this one replaces. It is nil once source is set.
+	fallback   *Source
+	fallbackAt time.Time // from when loads use it instead of waiting for the attempt
 }
 
 func (d *deferredLoader) current() *Source {
@@ -107,32 +119,47 @@ func (d *deferredLoader) current() *Source {
 	return d.source
 }
 
-// await returns the open source. Concurrent callers share one attempt to open it.
-func (d *deferredLoader) await(ctx context.Context) (*Source, error) {
-	if attempt := d.start(); attempt != nil {
+// await waits for an attempt to open the loader, unless the fallback is due. Concurrent callers share one.
+func (d *deferredLoader) await(ctx context.Context) {
+	d.mu.Lock()
+	d.startLocked()
+	attempt := d.attempt
+	var fallbackDue <-chan time.Time
+	if d.fallback != nil {
+		fallbackDue = time.After(time.Until(d.fallbackAt))
+	}
+	d.mu.Unlock()
+	if attempt != nil {
 		select {
 		case <-attempt:
+		case <-fallbackDue:
 		case <-ctx.Done():
-			return nil, context.Cause(ctx)
 		}
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.source == nil && d.err == nil {
-		return nil, errGone
-	}
-	return d.source, d.err
 }
 
-// start begins an attempt if one is due, and returns the running one.
-func (d *deferredLoader) start() <-chan struct{} {
+// use passes the open source to call, or else the fallback.
+func (d *deferredLoader) use(ctx context.Context, call func(*Source) error) error {
+	d.await(ctx)
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	source, err := d.source, d.err
+	if d.fallback != nil {
+		source = d.fallback.hold()
+		defer func() { _ = source.release() }() // the load does not depend on it
+	}
+	d.mu.Unlock()
+	if source == nil {
+		return cmp.Or(context.Cause(ctx), err, error(errGone))
+	}
+	return call(source)
+}
+
+// startLocked begins an attempt if one is due.
+func (d *deferredLoader) startLocked() {
 	if d.source == nil && d.attempt == nil && d.ctx.Err() == nil && !time.Now().Before(d.retryAt) {
 		d.attempt = make(chan struct{})
 		d.running.Go(d.try)
 	}
-	return d.attempt
 }
 
 func (d *deferredLoader) try() {
@@ -141,29 +168,41 @@ func (d *deferredLoader) try() {
 		err = &loader.Error{Kind: loader.Retry, Message: "the loader cannot be started: " + loader.Clean(err.Error())}
 	}
 	d.mu.Lock()
-	d.source, d.err, d.retryAt = source, err, time.Now().Add(d.backoff.Ended(0))
+	pause := d.backoff.Ended(0)
+	d.source, d.err = source, err
+	d.retryAt, d.fallbackAt = time.Now().Add(pause), time.Time{}
 	close(d.attempt)
 	d.attempt = nil
-	d.mu.Unlock()
+	var replaced *Source
 	if err == nil {
-		d.opened(d.ctx)
+		replaced, d.fallback = d.fallback, nil
+	}
+	d.mu.Unlock()
+	if d.ctx.Err() == nil {
+		d.tried(d.ctx)
+	}
+	_ = replaced.release()                      // nothing depends on it any more
+	if err != nil && wait.Sleep(d.ctx, pause) { // the instance must become current without waiting for a load
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.startLocked()
 	}
 }
 
-func (d *deferredLoader) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
-	source, err := d.await(ctx)
-	if err != nil {
-		return loader.Result{}, err
-	}
-	return source.loader.Load(ctx, req)
+func (d *deferredLoader) Load(ctx context.Context, req loader.Request) (result loader.Result, err error) {
+	err = d.use(ctx, func(s *Source) error {
+		result, err = s.loader.Load(ctx, req)
+		return err
+	})
+	return result, err
 }
 
-func (d *deferredLoader) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
-	source, err := d.await(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return batch{source}.LoadAll(ctx, reqs)
+func (d *deferredLoader) LoadAll(ctx context.Context, reqs []loader.Request) (outcomes []loader.Outcome, err error) {
+	err = d.use(ctx, func(s *Source) error {
+		outcomes, err = s.loadAll(ctx, reqs)
+		return err
+	})
+	return outcomes, err
 }
 
 func (d *deferredLoader) Figures() loaders.Figures {
@@ -179,5 +218,5 @@ func (d *deferredLoader) Close() error {
 	d.cancel()
 	d.mu.Unlock()
 	d.running.Wait()
-	return d.current().GiveWay(context.Background(), nil) // the outer source has waited for the calls
+	return errors.Join(d.dropFallback(), d.current().GiveWay(context.Background(), nil)) // the outer source has waited for the calls
 }

@@ -48,7 +48,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 	}
 	defer freeSlot()
 	defer o.reserveMemory(l.Engine).release() // for the compiler
-	cpu := cpuSettingsOf(ns).account(o.scheduler, how.check)
+	cpu := cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
 	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu})
 	cpu.Close()
 	o.reportUsage(ns, cpu)

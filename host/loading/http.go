@@ -4,8 +4,6 @@ import (
 	"net/netip"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders"
 )
@@ -24,15 +22,6 @@ func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 		StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, Timeout: l.Limits.Timeout, MaxValueBytes: p.Limits.MaxValueBytes,
 		LimitsForwards: l.HTTP.LimitsForwards, Headers: l.HTTP.HeadersToAdd()}
 	s.HTTP.Routes, _ = l.RouteRules().(httploader.Routes)
-}
-
-// bufferShare returns a namespace's access to the budget for responses. A namespace that belongs to
-// no tenant is the operator's own, although it is a tenant by itself for other resources.
-func (o *Opener) bufferShare(ns config.Namespace) buffers.Share {
-	if ns.Tenant == "" && nsname.Parse(ns.Name).Tenant == "" {
-		return buffers.Share{Budget: o.buffers}
-	}
-	return buffers.Share{Budget: o.buffers, Tenant: ns.TenantName()}
 }
 
 // HTTP returns the source's loader if it is the built-in http loader, and otherwise nil.

@@ -174,7 +174,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
 	if spec.HTTP != nil {
-		spec.HTTP.Buffers = o.bufferShare(ns)
+		spec.HTTP.Buffers = o.resources().Of(ns).Buffers
 	}
 	if how.check && js.Isolation(spec.Isolation) == js.Shared {
 		// A worker of its own can be measured, slowed down and killed without affecting other tenants.
@@ -187,7 +187,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 		s.neighbours = &neighbours{allowed: allowed}
 		spec.Namespaces = s.neighbours
 	}
-	s.cpu = cpuSettingsOf(ns).account(o.scheduler, how.check)
+	s.cpu = cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
 	spec.CPU = s.cpu
 	s.memory = o.reserveMemory(ns.Code().Engine)
 	var err error

@@ -75,7 +75,7 @@ func neighbourFault(ctx context.Context, namespace string, err error) error {
 		return &loader.Error{Kind: loader.Retry, Message: "read namespace " + namespace + ": " + loader.ErrHostResources.Error()}
 	case errors.As(err, &overloaded):
 		return &loader.Error{Kind: loader.Retry, After: overloaded.RetryAfter, Message: "read namespace " + namespace + ": " + overloaded.Error()}
-	case errors.As(err, new(*cache.LagError)):
+	case errors.As(err, new(*cache.LagError)), errors.As(err, new(*buffers.FullError)):
 		return &loader.Error{Kind: loader.Retry, Message: "read namespace " + namespace + ": " + err.Error()}
 	case errors.As(err, &unreadable): // what Redis said names addresses
 		return fmt.Errorf("read namespace %s: reading from Redis failed", namespace)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
@@ -32,6 +33,7 @@ type Source struct {
 	counted    *metrics.Account // set when it serves
 	next       *Source          // set before calls is drained; nil: there is none
 	memory     *reservation     // may be nil
+	holds      atomic.Int32     // see hold
 }
 
 // runs reports whether the source is what a namespace asks for. A program that no
@@ -52,6 +54,7 @@ func (s *Source) Serve(among directory.Directory, m *metrics.Metrics) {
 		s.neighbours.among.Store(&among)
 	}
 	if s.counted == nil {
+		s.deferred().beginTakeover()
 		s.cpu.SetShare(cpuSettingsOf(s.of).share)
 		s.counted = m.Watch(s.of.Name, func() figures.Figures {
 			l := figures.Loader(s.loader.Figures())
@@ -68,11 +71,26 @@ func (s *Source) GiveWay(ctx context.Context, next *Source) error {
 		return nil
 	}
 	s.next = next
-	defer s.cpu.Close()
-	defer s.memory.release()
 	if err := s.calls.Drain(ctx); err != nil {
+		s.memory.release()
+		s.cpu.Close()
 		return fmt.Errorf("close loader of %s: calls are still running: %w", s.of.Name, err)
 	}
+	return s.release()
+}
+
+// hold keeps the loader open beyond GiveWay, until release is called once more. It must be open.
+func (s *Source) hold() *Source {
+	s.holds.Add(1)
+	return s
+}
+
+func (s *Source) release() error {
+	if s == nil || s.holds.Add(-1) >= 0 {
+		return nil
+	}
+	defer s.cpu.Close()
+	defer s.memory.release()
 	err := s.loader.Close()
 	if s.counted != nil {
 		s.counted.Close()
@@ -109,6 +127,10 @@ func (b batch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Out
 		return nil, err
 	}
 	defer s.calls.Leave()
+	return s.loadAll(ctx, reqs)
+}
+
+func (s *Source) loadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
 	if l, ok := s.loader.(loader.BatchLoader); ok {
 		return l.LoadAll(tenantlog.WithKey(ctx, ""), reqs)
 	}

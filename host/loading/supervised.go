@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/service/memory"
+	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js"
@@ -19,6 +20,13 @@ func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 	o.scheduler = sched.NewForProcess()
 	o.buffers = buffers.New(memory.BufferBudget())
 	return o
+}
+
+// Resources returns what the loaders share with the host's requests. Its type is internal.
+func (o *Opener) Resources() any { return o.resources() }
+
+func (o *Opener) resources() owner.Resources {
+	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler}
 }
 
 // SetMemoryBudget sets the memory budget of a supervised opener in bytes. 0 selects the default.
@@ -48,7 +56,7 @@ func (r *reservation) release() {
 	}
 }
 
-// SetBufferBudget limits the responses that the http loaders of a supervised opener hold in memory.
+// SetBufferBudget limits the large answers that a supervised opener's instance holds in memory.
 // 0 selects the default.
 func (o *Opener) SetBufferBudget(limit int64) {
 	if o.buffers != nil {

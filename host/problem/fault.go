@@ -12,10 +12,12 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/storefull"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/join"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -59,6 +61,10 @@ func fault(ctx context.Context, err error) *Problem {
 	if full, ok := errors.AsType[*tenant.InflightError](err); ok {
 		return &Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", Detail: full.Error(), RetryAfter: time.Second,
 			Members: Members{Limit: "limits.max-inflight-bytes", Value: strconv.FormatInt(full.Max, 10)}}
+	}
+	if full, ok := errors.AsType[*buffers.FullError](err); ok {
+		return &Problem{Status: http.StatusServiceUnavailable, Code: "overloaded", Detail: full.Error(), RetryAfter: time.Second,
+			Members: Members{Limit: "limits.max-buffer-bytes", Value: strconv.FormatInt(full.Limit, 10)}}
 	}
 	if over, ok := errors.AsType[*quota.ExceededError](err); ok {
 		return &Problem{Status: http.StatusInsufficientStorage, Code: "storage-quota-exceeded", Detail: over.Error(),
@@ -181,10 +187,12 @@ func loaderFault(e *loader.Error) *Problem {
 }
 
 func writeFault(e *cache.WriteError) *Problem {
-	p := &Problem{Status: http.StatusServiceUnavailable, Code: "write-failed", Detail: "the write was not applied: Redis is unavailable or rejected it",
+	p := &Problem{Status: http.StatusServiceUnavailable, Code: "write-failed", Detail: "the write was not applied: Redis is unavailable",
 		Members: Members{OutcomeUnknown: &e.OutcomeUnknown}, Cause: e, Level: slog.LevelDebug}
 	if text, full := storefull.Explanation(e); full {
 		p.Detail = text
+	} else if refusal, ok := errors.AsType[*l1.Error](e); ok && refusal.Answered() {
+		p.Detail = "the write was not applied: " + l1.Trouble(refusal)
 	}
 	if e.OutcomeUnknown {
 		p.Detail = "the outcome is unknown: the write may have been applied, and other instances may not have been notified"

@@ -146,7 +146,8 @@ func (k *call) endBatch() (reply, error) {
 			continue
 		}
 		queued.follow()
-		queued.answer(queued.run())(s.conn.Out)
+		s.addHolder(&queued)
+		queued.execute()(s.conn.Out)
 	}
 	return func(*resp.Writer) {}, nil
 }

@@ -9,9 +9,11 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/pipeline"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -23,7 +25,9 @@ type call struct {
 	server *Server
 	limits directory.Limits
 
-	mayRead bool // the token has the read scope
+	view    *View
+	token   *tenant.Token // nil before AUTH
+	mayRead bool          // the token has the read scope
 
 	space *directory.Namespace // nil if the keys are of several
 	key   string               // of a command of one
@@ -33,7 +37,8 @@ type call struct {
 	ended func(Answer) // of its trace; nil: there is none
 	sight              // for that
 
-	held tenant.Held // while it goes on beside others
+	held   tenant.Held     // while it goes on beside others
+	holder *buffers.Holder // for its reply; nil if the command is about the connection
 
 	session *session // of a command about the connection; no other may touch it
 }
@@ -68,7 +73,7 @@ func (k *call) lasting() *call {
 func (k *call) answer(r reply, err error) pipeline.Answer {
 	result := "ok"
 	if err != nil {
-		text := textOf(k.ctx, err)
+		text := access.Readable(k.view.Namespaces, k.token, textOf(k.ctx, err))
 		result, r = resultOf(text), say(text)
 	}
 	k.end(result, err)
@@ -106,6 +111,13 @@ func (k *call) runAll() (reply, error) {
 	})
 	if err := k.failure(all); err != nil {
 		return nil, err
+	}
+	size := 0
+	for i := range all {
+		size += len(all[i].Lookup.Value)
+	}
+	if !k.holder.Hold(size, buffers.Essential) {
+		return nil, errNoRoom
 	}
 	return k.cmd.sums(all), nil
 }

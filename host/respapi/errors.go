@@ -133,7 +133,7 @@ func textOfProblem(p *problem.Problem) string {
 		return "LIMITED " + p.Code + " " + p.Detail
 	case "storage-quota-exceeded":
 		return "OOM " + p.Code + " " + p.Detail
-	case "l1-unavailable", "max-lag-exceeded", "issuer-unavailable":
+	case "l1-unavailable", "max-lag-exceeded", "issuer-unavailable", "tenants-unavailable":
 		return "UNAVAILABLE " + p.Detail
 	case "namespace-unavailable":
 		return "UNAVAILABLE " + harmless.Replace(p.Detail)

@@ -192,6 +192,7 @@ func TestQuota(t *testing.T) {
 	c.want("MGET n:a n:b n:c", `["value of a" "value of b" "value of c"]`)
 	c.want("GET n:k", `"v"`)
 	c.want("SET n:k v", "OK")
+	c.want("DEL n:a n:b n:c n:d n:e", "5") // invalidations have their own allowance
 	for _, command := range []string{"GET n:k", "DEL n:k", "MGET n:k n:l", "SET n:k v"} {
 		if got := c.ask(command); !strings.HasPrefix(got, "LIMITED rate-limited ") {
 			t.Errorf("%s: %s", command, got)

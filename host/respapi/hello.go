@@ -34,7 +34,7 @@ func (s *session) show(user, token string) error {
 		s.server.options.AuthFailed()
 		return wrongPass(refused)
 	}
-	if refused := trial.AdmitRESP(s.view.Namespaces, &s.connection); refused != nil {
+	if refused := s.admit(&trial, who.credential); refused != nil {
 		s.conn.Part() // like Redis at maxclients
 		return refused
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -19,10 +20,10 @@ const errNoPrefixes refusal = "ERR this namespace does not support invalidation 
 // namespace:tag or namespace:prefix.
 func invalidateCommands() []*command {
 	return []*command{
-		{name: "tag.invalidate", arity: -2, scope: tenant.Write, sums: total,
+		{name: "tag.invalidate", arity: -2, scope: tenant.Write, kind: account.Invalidation, sums: total,
 			many:  rowOfMany{directory.KindCache: (*call).invalidateTags, directory.KindVersionedCache: (*call).invalidateTags},
 			group: "tag", about: "Invalidates every entry that has one of the tags."},
-		{name: "prefix.invalidate", arity: -2, scope: tenant.Write, sums: total,
+		{name: "prefix.invalidate", arity: -2, scope: tenant.Write, kind: account.Invalidation, sums: total,
 			many:  rowOfMany{directory.KindCache: (*call).invalidatePrefixes, directory.KindVersionedCache: (*call).invalidatePrefixes},
 			group: "prefix", about: "Invalidates every key that starts with one of the prefixes."},
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/tenant"
 )
 
@@ -24,6 +25,8 @@ func stringCommands() []*command {
 	update := func(name string, arity int, h handler, about string) *command {
 		return &command{name: name, arity: arity, scope: tenant.Write, reveals: true, one: ofWritable(h), group: "string", about: about}
 	}
+	getDel := update("getdel", 2, (*call).getDel, "Deletes a value and returns it.")
+	getDel.kind = account.Invalidation
 	return []*command{
 		{name: "mset", arity: -3, scope: tenant.Write, pairs: true, sums: func([]outcome) reply { return writeOK },
 			many:  rowOfMany{directory.KindCache: (*call).putAllInCache, directory.KindStore: (*call).putAllInStore},
@@ -31,7 +34,7 @@ func stringCommands() []*command {
 		{name: "getrange", arity: 4, scope: tenant.Read, beside: true, one: ofValues((*call).getRange),
 			group: "string", about: "Returns part of a value, loading it on a miss."},
 		update("getset", 3, (*call).getSet, "Stores a value and returns the previous one."),
-		update("getdel", 2, (*call).getDel, "Deletes a value and returns it."),
+		getDel,
 		update("getex", -2, (*call).getEx, "Returns a value and changes its expiry."),
 		update("append", 3, (*call).appendValue, "Appends to a value."),
 		update("setrange", 4, (*call).setRange, "Overwrites part of a value."),
@@ -80,6 +83,6 @@ func keyspaceCommands() []*command {
 		{name: "scan", arity: -2, scope: tenant.Read, session: (*call).scanKeys, group: "generic", about: "Lists keys incrementally. Requires redis-compat."},
 		{name: "keys", arity: 2, scope: tenant.Read, session: (*call).listKeys, group: "generic", about: "Lists keys. Requires redis-compat."},
 		{name: "dbsize", arity: 1, scope: tenant.Read, session: (*call).countKeys, group: "server", about: "Counts keys. Requires redis-compat."},
-		{name: "flushdb", arity: -1, scope: tenant.Write, session: (*call).flush, group: "server", about: "Empties the token's only namespace. Requires redis-compat."},
+		{name: "flushdb", arity: -1, scope: tenant.Write, kind: account.Invalidation, session: (*call).flush, group: "server", about: "Empties the token's only namespace. Requires redis-compat."},
 	}
 }

@@ -6,10 +6,12 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/glob"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
 )
 
 const (
@@ -183,7 +185,7 @@ func (k *call) scanKeys() (reply, error) {
 		return scanReply(0, nil), nil
 	}
 	l := listings[index]
-	if err := k.session.take(l.space, 1); err != nil {
+	if err := k.session.take(k.cmd, l.space, 1); err != nil {
 		return nil, err
 	}
 	keys, next, err := l.space.Keyspace.Scan(k.ctx, cursor>>namespaceBits, request.count, l.match)
@@ -210,7 +212,7 @@ func scanReply(cursor uint64, names []string) reply {
 // takeScan admits a scan of the whole database. The limit on scans applies only to the tokens of
 // tenants, because applications with a token from the configuration predate it.
 func (k *call) takeScan(space *directory.Namespace) error {
-	if err := k.session.take(space, 1); err != nil || k.session.client.Token().Tenant == "" || space.Maintenance == nil {
+	if err := k.session.take(k.cmd, space, 1); err != nil || k.session.client.Token().Tenant == "" || space.Maintenance == nil {
 		return err
 	}
 	if refused := space.Maintenance.TakeScan(k.ctx, k.limits.MaxScansPerMinute); refused != nil {
@@ -254,6 +256,9 @@ func (k *call) listKeys() (reply, error) {
 				return problem.TooLarge("batch-too-large", "limits.max-batch-bytes", k.limits.MaxBatchBytes)
 			}
 		}
+		if !buffers.Count(k.ctx, buffers.SizeOf(names)) {
+			return errNoRoom
+		}
 		all = append(all, names...)
 		return nil
 	})
@@ -296,7 +301,7 @@ func (k *call) flush() (reply, error) {
 	if err := k.takeScan(space); err != nil {
 		return nil, err
 	}
-	if err := space.Keyspace.Clear(k.ctx); err != nil {
+	if err := space.Keyspace.Clear(access.WithSender(k.ctx, k.token)); err != nil {
 		return nil, k.fault(space, err)
 	}
 	return writeOK, nil

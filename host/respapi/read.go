@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/respapi/resp"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -16,8 +17,13 @@ func (k *call) read() (reply, error) {
 	if err != nil {
 		return nil, k.readFault(k.space, err)
 	}
-	k.sight = sight{found.Source, found.Kind}
-	return func(w *resp.Writer) { k.cmd.shows(w, found.Kind, found.Value) }, nil
+	kind := found.Kind
+	shared, ok := k.holder.HoldValue(k.key, found.Value, buffers.Essential)
+	if !ok {
+		return nil, errNoRoom
+	}
+	k.sight = sight{found.Source, kind}
+	return func(w *resp.Writer) { k.cmd.shows(w, kind, shared) }, nil
 }
 
 // content reduces an HTTP response to its body, which this protocol passes on as bytes.

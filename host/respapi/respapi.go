@@ -84,7 +84,7 @@ func New(o Options) *Server {
 	s := &Server{options: o, commands: commands(), began: time.Now()}
 	s.get = s.commands["get"]
 	s.Server = pipeline.New(pipeline.Options{
-		Open:           func(c *pipeline.Conn) pipeline.Session { return &session{server: s, conn: c} },
+		Open:           func(c *pipeline.Conn) pipeline.Session { return newSession(s, c) },
 		ArrivalTimeout: o.ArrivalTimeout, SendTimeout: o.SendTimeout, Logger: o.Logger,
 	})
 	return s

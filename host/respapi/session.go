@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/directory"
-	"github.com/cocache/cocache/host/internal/tenants/account"
+	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/pipeline"
 	"github.com/cocache/cocache/host/respapi/resp"
@@ -22,10 +22,11 @@ const mostAtOnce = 64
 
 // session is one client's.
 type session struct {
-	server     *Server
-	conn       *pipeline.Conn
-	who        identity
-	connection account.Connection // held from a tenant's AUTH until its token is no longer valid
+	server *Server
+	conn   *pipeline.Conn
+	who    identity
+	claim  claim
+	writer *buffers.Client
 
 	refused transaction
 	batch   *batch // between MULTI and EXEC
@@ -39,10 +40,19 @@ type session struct {
 
 	now call // the command that is being begun
 
-	lastHolder *buffers.Holder // of the last command that went on beside others; may be nil
+	lastHolder *buffers.Holder // of the last command that had one; may be nil
+	lastShare  buffers.Share   // of that command
+	grouped    uint            // counts the commands that beginGroup has charged
 
 	held tenant.Held // for one that is long
 	full error       // there is no room for it
+}
+
+func newSession(server *Server, c *pipeline.Conn) *session {
+	s := &session{server: server, conn: c, writer: buffers.ClientOf(c.Life())}
+	s.claim.place = place.Of(c.Life())
+	s.claim.place.AwaitClaim()
+	return s
 }
 
 // Renew asks what is served now, and what the client may do there.
@@ -74,11 +84,11 @@ var strangers = resp.Limits{Args: 10, ArgBytes: 16 << 10, Bytes: 32 << 10}
 // identify looks up the client's token.
 func (s *session) identify() {
 	if s.client.Authenticate(s.conn.Life(), s.view.Access, s.who.credential) != nil {
-		s.connection.Close()
+		s.claim.release()
 		s.conn.Limit(strangers, false)
 		return
 	}
-	if s.client.AdmitRESP(s.view.Namespaces, &s.connection) != nil { // a token that was refused for a while, such as a JWT during an outage
+	if s.admit(s.client, s.who.credential) != nil { // a token that was refused for a while, such as a JWT during an outage
 		s.conn.Part()
 	}
 	key := int64(s.limits.MaxKeyBytes) + maxNamespace
@@ -120,7 +130,7 @@ func (s *session) hold(words [][]byte, bytes int64) error {
 // End gives back what half a command has.
 func (s *session) End() {
 	s.held.Release()
-	s.connection.Close()
+	s.claim.release()
 	s.discardBatch()
 }
 
@@ -131,6 +141,11 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 	if before > 0 && (!cmd.beside || before+weight > mostAtOnce) {
 		return pipeline.Step{Later: true}
 	}
+	group, ok := s.beginGroup(cmd, before)
+	if !ok {
+		return pipeline.Step{Later: true}
+	}
+	defer func() { group.Release(groupBytes) }() // unless the command goes on
 	defer s.held.Release()
 	k := &s.now
 	s.initCall(k, cmd, words)
@@ -145,21 +160,20 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 	k.follow()
 	switch {
 	case !cmd.beside:
-		return pipeline.Step{Answer: k.answer(k.run())}
+		s.addHolder(k)
+		return pipeline.Step{Answer: k.execute()}
 	case before == 0 && s.atHand(k):
 		return pipeline.Step{}
 	}
 	k = k.lasting()
 	k.held, s.held = s.held, tenant.Held{}
-	holder := s.lastHolder.Next()
-	s.lastHolder, k.ctx = holder, buffers.WithHolder(k.ctx, holder)
+	s.addHolder(k)
+	room := group
+	group = buffers.Share{}
 	return pipeline.Step{Weight: weight, Run: func() pipeline.Answer {
+		defer room.Release(groupBytes)
 		defer k.held.Release()
-		answer := k.answer(k.run())
-		return func(w *resp.Writer) {
-			defer holder.End()
-			answer(w)
-		}
+		return k.execute()
 	}}
 }
 
@@ -167,8 +181,9 @@ func (s *session) Begin(words [][]byte, before int) pipeline.Step {
 func (s *session) initCall(k *call, cmd *command, words [][]byte) {
 	*k = call{}
 	k.server, k.cmd, k.args, k.ctx, k.limits = s.server, cmd, words[1:], s.conn.Life(), s.limits
-	token := s.client.Token()
-	k.mayRead = token != nil && token.May(tenant.Read)
+	k.view = s.view
+	k.token = s.client.Token()
+	k.mayRead = k.token != nil && k.token.May(tenant.Read)
 }
 
 // atHand answers a read of what this process has, without a moment's wait.
@@ -183,12 +198,20 @@ func (s *session) atHand(k *call) bool {
 		return false
 	}
 	found, ok := at.AtHand(k.ctx, k.key)
-	if ok = ok && found.ContentType != httpvalue.ContentType; ok { // read converts a response, which can fail
-		k.sight = sight{found.Source, found.Kind}
-		k.cmd.shows(s.conn.Out, found.Kind, found.Value)
-		k.end("ok", nil)
+	if !ok || found.ContentType == httpvalue.ContentType { // read converts a response, which can fail
+		return false
 	}
-	return ok
+	if len(found.Value) > buffers.Uncounted {
+		holder := buffers.NewHolder(s.client.Buffers(), s.writer, nil)
+		defer holder.End()
+		if found.Value, ok = holder.HoldValue(k.key, found.Value, buffers.Essential); !ok {
+			return false
+		}
+	}
+	k.sight = sight{found.Source, found.Kind}
+	k.cmd.shows(s.conn.Out, found.Kind, found.Value)
+	k.end("ok", nil)
+	return true
 }
 
 // command finds one by its name in any case.
@@ -253,16 +276,16 @@ func (s *session) findOne(k *call) (err error) {
 	if k.cmd.one[k.space.Kind] == nil {
 		return k.cmd.refusal(k.space.Kind)
 	}
-	return s.take(k.space, 1)
+	return s.take(k.cmd, k.space, 1)
 }
 
 // take takes keys from the namespace's quota. Who is refused waits for his turn, but for all
 // that he sent together no longer than for one refusal.
-func (s *session) take(space *directory.Namespace, keys int) error {
+func (s *session) take(cmd *command, space *directory.Namespace, keys int) error {
 	if s.batch != nil { // a queued command counts when it runs
 		return nil
 	}
-	return s.client.TakeKeys(space.Quota, keys)
+	return s.client.TakeKeys(space.Quota, cmd.kind, keys)
 }
 
 // split divides a key at its first colon. If the token has a default namespace, the whole key
@@ -328,7 +351,7 @@ func (s *session) findAll(k *call) error {
 		k.args = nil
 	}
 	for _, p := range k.parts {
-		if err := s.take(p.space, len(p.keys)); err != nil {
+		if err := s.take(k.cmd, p.space, len(p.keys)); err != nil {
 			return err
 		}
 	}

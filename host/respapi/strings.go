@@ -8,6 +8,7 @@ import (
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/store"
 )
@@ -33,7 +34,12 @@ func (k *call) updateValue(decide func(cache.Current) (cache.Change, error)) err
 	if k.hasLoader() {
 		return errHasLoader
 	}
-	return k.update(decide)
+	return k.update(func(c cache.Current) (cache.Change, error) {
+		if !k.holder.Hold(len(c.Value), buffers.Essential) { // the reply may have it
+			return cache.Change{}, errNoRoom
+		}
+		return decide(c)
+	})
 }
 
 func (k *call) hasLoader() bool { return k.space.Keyspace != nil && k.space.Keyspace.HasLoader() }
@@ -217,7 +223,7 @@ func (k *call) getRange() (reply, error) {
 	if from > to || start < 0 && start > end && end < 0 {
 		return text(""), nil
 	}
-	return text(found.Value[from : to+1]), nil
+	return text(strings.Clone(found.Value[from : to+1])), nil // a substring would keep the whole value
 }
 
 // valueAt is the value that MSET has for its i-th key.

@@ -2,6 +2,7 @@ package respapi
 
 import (
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -23,6 +24,7 @@ type command struct {
 	arity int // as Redis has it: words with the name; at least so many if it is negative
 	// scope is what a token needs; about the connection alone if there is none.
 	scope  tenant.Scope
+	kind   account.Operation
 	beside bool   // it may run beside others of its connection
 	group  string // of Redis's documentation
 	about  string
@@ -75,9 +77,9 @@ func commands() map[string]*command {
 			group: "string", about: "Stores a value with a TTL in milliseconds."},
 		{name: "setnx", arity: 3, scope: tenant.Write, one: row{create, no, create, no, no, create},
 			group: "string", about: "Stores a value only if the key does not exist."},
-		{name: "del", arity: -2, scope: tenant.Write, many: dropMany, sums: total,
+		{name: "del", arity: -2, scope: tenant.Write, kind: account.Invalidation, many: dropMany, sums: total,
 			group: "generic", about: "Invalidates keys in a cache, or deletes them from a store."},
-		{name: "unlink", arity: -2, scope: tenant.Write, many: dropMany, sums: total,
+		{name: "unlink", arity: -2, scope: tenant.Write, kind: account.Invalidation, many: dropMany, sums: total,
 			group: "generic", about: "Is DEL."},
 		{name: "exists", arity: -2, scope: tenant.Read, many: rowOfMany{exists, exists, exists, exists, exists, exists}, sums: total,
 			group: "generic", about: "Counts the keys that exist, without loading them."},

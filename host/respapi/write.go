@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/store"
@@ -13,7 +14,9 @@ import (
 
 // writing is the context of a write: once it was asked for it is carried out, though the
 // client goes away. Redis's own time limit bounds it.
-func (k *call) writing() context.Context { return context.WithoutCancel(k.ctx) }
+func (k *call) writing() context.Context {
+	return access.WithSender(context.WithoutCancel(k.ctx), k.token)
+}
 
 func writeOK(w *resp.Writer) { w.Simple("OK") }
 

@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"sync"
@@ -13,6 +14,8 @@ type Quota struct {
 	perSecond int
 	burst     int
 	limited   func() // counts
+
+	invalidations, routeWrites *Quota // nil in these themselves
 
 	mu   sync.Mutex
 	paid time.Time // guarded by mu; when the time will have earned all that was taken
@@ -32,7 +35,27 @@ const (
 // NewQuota allows perSecond keys, and burst at once. limited is called for each
 // request that is refused.
 func NewQuota(perSecond, burst int, limited func()) *Quota {
-	return &Quota{perSecond: perSecond, burst: burst, limited: limited}
+	one := func() *Quota { return &Quota{perSecond: perSecond, burst: burst, limited: limited} }
+	q := one()
+	q.invalidations = one()
+	q.routeWrites = one()
+	return q
+}
+
+// ForInvalidations returns a second allowance with the limits of q, which nothing taken from q uses up.
+func (q *Quota) ForInvalidations() *Quota {
+	if q == nil {
+		return nil
+	}
+	return cmp.Or(q.invalidations, q)
+}
+
+// ForRouteWrites returns a third allowance, for the writes of a route's anonymous visitors.
+func (q *Quota) ForRouteWrites() *Quota {
+	if q == nil {
+		return nil
+	}
+	return cmp.Or(q.routeWrites, q)
 }
 
 // Successor returns a quota with other limits that takes the place of q, or nil if perSecond is 0.
@@ -45,20 +68,23 @@ func (q *Quota) Successor(perSecond, burst int, limited func()) *Quota {
 		return q
 	}
 	next := NewQuota(perSecond, burst, limited)
-	if q == nil {
-		return next
-	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	now := time.Now()
-	left := float64(q.burst) - max(q.paid.Sub(now), 0).Seconds()*float64(q.perSecond)
-	if left < 0 && perSecond < q.perSecond { // a lower rate must not prolong the wait after a large request
-		left *= float64(perSecond) / float64(q.perSecond)
-	}
-	if left < float64(burst) {
-		next.paid = now.Add(next.earned(int(math.Ceil(min(float64(burst)-left, math.MaxInt64/2)))))
+	if q != nil {
+		next.inherit(q)
+		next.invalidations.inherit(q.ForInvalidations())
+		next.routeWrites.inherit(q.ForRouteWrites())
 	}
 	return next
+}
+
+// inherit leaves a new quota no more keys than its predecessor has.
+func (q *Quota) inherit(old *Quota) {
+	left := old.Remaining()
+	if left < 0 && q.perSecond < old.perSecond { // a lower rate must not prolong the wait after a large request
+		left *= float64(q.perSecond) / float64(old.perSecond)
+	}
+	if left < float64(q.burst) {
+		q.paid = time.Now().Add(q.earned(int(math.Ceil(min(float64(q.burst)-left, math.MaxInt64/2)))))
+	}
 }
 
 // LimitedError: a namespace was asked for more than its quota.

@@ -163,3 +163,16 @@ func TestASuccessorHasWhatWasLeft(t *testing.T) {
 		})
 	}
 }
+
+func TestASuccessorHasWhatWasLeftOfEachAllowance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := NewQuota(1, 10, func() {})
+		if err := errors.Join(q.Take(10), q.ForInvalidations().Take(7), q.ForRouteWrites().Take(1)); err != nil {
+			t.Fatal(err)
+		}
+		q = q.Successor(1, 100, func() {})
+		if left := [...]float64{q.Remaining(), q.ForInvalidations().Remaining(), q.ForRouteWrites().Remaining()}; left != [...]float64{0, 3, 9} {
+			t.Errorf("left: %v", left)
+		}
+	})
+}

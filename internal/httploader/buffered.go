@@ -1,7 +1,7 @@
 package httploader
 
 // This file builds values for readers that have only a key. They cannot stream, so they wait for
-// room in the budget. A value counts until the buffers.Holder of its context ends.
+// room in the budget. A value counts toward the buffers.Holder of its context, or else while it is built.
 
 import (
 	"context"
@@ -21,22 +21,22 @@ const idleTolerance = time.Second
 // Uncached returns the response to r, a PlainRequest, as a value for one reader, whether or not it could be stored.
 // It requests the response unless resp already is that. A gzip body is decoded.
 func (l *Loader) Uncached(ctx context.Context, r *Request, resp *Response) (value []byte, err error) {
-	ctx, end := buffers.EnsureHolder(ctx)
+	ctx, end := l.ensureHolder(ctx)
 	defer end()
-	b := &buffering{Loader: l}
+	b := &buffering{Loader: l, holder: buffers.HolderOf(ctx)}
 	value, err = b.fetch(ctx, r, resp)
 	if b.mayHaveTimedOut && ctx.Err() == nil { // the room stays, so this request does not wait for it again
 		value, err = b.fetch(ctx, r, nil)
 	}
 	if err != nil {
-		b.room.Release()
+		b.keep(nil)
 		return nil, err
 	}
 	if !b.isGzip {
-		b.keep(ctx, value)
+		b.keep(value)
 		return value, nil
 	}
-	defer b.room.Release()
+	defer b.keep(nil)
 	e, _ := EntryOf(string(value), httpvalue.ContentType)
 	if value, err = l.decode(ctx, e); err != nil {
 		return nil, l.unreadable(ctx, err)
@@ -45,40 +45,54 @@ func (l *Loader) Uncached(ctx context.Context, r *Request, resp *Response) (valu
 }
 
 // Decoded returns the value of e without gzip, or nil if e has no such coding or cannot be decoded.
-// It fails only if ctx ends.
+// It fails only if ctx ends, or if the value gets no room.
 func Decoded(ctx context.Context, l *Loader, e Entry) ([]byte, error) {
 	if !namesGzip(e.Get("Content-Encoding")) {
 		return nil, nil
 	}
-	if value, err := l.decode(ctx, e); err == nil {
-		return value, nil
+	ctx, end := l.ensureHolder(ctx)
+	defer end()
+	if value, err := l.decode(ctx, e); err == nil || isFull(err) {
+		return value, err
 	}
 	return nil, context.Cause(ctx)
+}
+
+func isFull(err error) bool { return errors.As(err, new(*buffers.FullError)) }
+
+// ensureHolder gives ctx a Holder until end is called, unless it has one.
+func (l *Loader) ensureHolder(ctx context.Context) (_ context.Context, end func()) {
+	if buffers.HolderOf(ctx) != nil {
+		return ctx, func() {}
+	}
+	h := buffers.NewHolder(l.config.Buffers, nil, nil)
+	return buffers.WithHolder(ctx, h), h.End
 }
 
 func namesGzip(coding string) bool { return strings.Contains(strings.ToLower(coding), "gzip") }
 
 // decode takes room for the largest value unless the result is small, because its size is unknown.
 func (l *Loader) decode(ctx context.Context, e Entry) ([]byte, error) {
-	b, header := &buffering{Loader: l}, e.Header()
+	b, header := &buffering{Loader: l, holder: buffers.HolderOf(ctx)}, e.Header()
 	var value []byte
 	err := httpvalue.ErrTooLarge
-	if len(e.Body) <= UncountedBytes {
-		value, err = httpvalue.Encode(e.Meta, header, []byte(e.Body), min(UncountedBytes, l.config.MaxValueBytes))
+	if len(e.Body) <= buffers.Uncounted {
+		value, err = httpvalue.Encode(e.Meta, header, []byte(e.Body), min(buffers.Uncounted, l.config.MaxValueBytes))
 	}
 	if errors.Is(err, httpvalue.ErrTooLarge) {
 		if err = b.grow(ctx, l.config.MaxValueBytes); err == nil {
 			value, err = httpvalue.Encode(e.Meta, header, []byte(e.Body), l.config.MaxValueBytes)
 		}
 	}
-	b.keep(ctx, value)
+	b.keep(value)
 	return value, err
 }
 
 // buffering is the state of one value that is being built.
 type buffering struct {
 	*Loader
-	room   buffers.Room
+	holder *buffers.Holder
+	room   int64         // that holder has for this value
 	waited time.Duration // for room, since the last response arrived
 	isGzip bool
 	// mayHaveTimedOut reports that the body broke off after the origin had been kept waiting.
@@ -87,17 +101,15 @@ type buffering struct {
 
 // grow waits for room for a value of that size.
 func (b *buffering) grow(ctx context.Context, size int64) error {
-	began := time.Now()
-	err := b.room.Grow(ctx, b.config.Buffers, size-UncountedBytes)
+	began, more := time.Now(), max(size-b.room, 0)
+	b.room += more
+	err := b.holder.Reserve(ctx, more)
 	b.waited += time.Since(began)
 	return err
 }
 
 // keep leaves the room for value to the Holder, and returns the rest.
-func (b *buffering) keep(ctx context.Context, value []byte) {
-	b.room.Shrink(max(int64(cap(value)-1-UncountedBytes), 0))
-	buffers.HolderOf(ctx).Defer(b.room.Release)
-}
+func (b *buffering) keep(value []byte) { b.holder.Return(b.room - int64(cap(value))) }
 
 // fetch reads a response into a value, and closes it. The timeout excludes the waits for room.
 func (b *buffering) fetch(reader context.Context, r *Request, resp *Response) (value []byte, err error) {
@@ -135,7 +147,7 @@ func (b *buffering) fetch(reader context.Context, r *Request, resp *Response) (v
 	switch {
 	case err == io.EOF:
 		return value, nil
-	case b.waited >= idleTolerance && ctx.Err() == nil && !b.mayHaveTimedOut:
+	case b.waited >= idleTolerance && !isFull(err) && ctx.Err() == nil && !b.mayHaveTimedOut:
 		b.mayHaveTimedOut = true
 		return nil, err
 	}
@@ -156,5 +168,8 @@ func appendRead(value []byte, body io.Reader) (_ []byte, err error) {
 }
 
 func (l *Loader) unreadable(ctx context.Context, err error) error {
+	if isFull(err) { // which is not the origin's failure
+		return err
+	}
 	return l.failure(ctx, fmt.Errorf("read the response of %s: %w", l.origin, err))
 }

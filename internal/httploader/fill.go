@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -47,7 +46,6 @@ type Fill struct {
 	forwarded     atomic.Bool             // and has left nothing out
 	began         time.Time               // when the read did
 	cancel        context.CancelCauseFunc // of the read; nil if there is none
-	batch         *buffers.Holder         // keeps the spool of a load that no single read waits for; may be nil
 
 	mu       sync.Mutex
 	response *Response // guarded by mu
@@ -97,15 +95,6 @@ func (f *Fill) endRead(why error) {
 	}
 }
 
-type batchKey struct{}
-
-// NewBatch returns the context for a read of several keys. The copies that its loads make count
-// toward the budget until finish, because the read keeps them until its last key has a result.
-func NewBatch(ctx context.Context) (_ context.Context, finish func()) {
-	batch := new(buffers.Holder)
-	return context.WithValue(ctx, batchKey{}, batch), batch.End
-}
-
 // InheritFill passes a reader's request on to the background load that it causes. See cache.Options.Caused.
 func InheritFill(background, reader context.Context) context.Context {
 	f, _ := reader.Value(fillKey{}).(*Fill)
@@ -131,8 +120,7 @@ func (l *Loader) fillOf(ctx context.Context, key string) (*Fill, error) {
 	if !ok {
 		return nil, &loader.Error{Kind: loader.BadKey, Message: l.KeySyntax()}
 	}
-	batch, _ := ctx.Value(batchKey{}).(*buffers.Holder)
-	return &Fill{key: key, request: r, method: http.MethodGet, batch: batch, answered: true, finished: true}, nil
+	return &Fill{key: key, request: r, method: http.MethodGet, answered: true, finished: true}, nil
 }
 
 // Finish returns the response that was meant for this client alone, or nil. The caller must close it.
@@ -245,6 +233,6 @@ func (f *Fill) releaseAfterRead(s *spool) {
 	}
 	f.mu.Unlock()
 	if done != nil {
-		f.batch.Defer(done.release)
+		done.release()
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -241,7 +242,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		return d.pass(resp, reason, 0)
 	}
 	tags := d.request.WithTags(plan.tags)
-	if size := int64(len(head)) + resp.ContentLength; http1.IsBuffered(resp.Body) && size <= min(d.config.MaxValueBytes, UncountedBytes) {
+	if size := int64(len(head)) + resp.ContentLength; http1.IsBuffered(resp.Body) && size <= min(d.config.MaxValueBytes, buffers.Uncounted) {
 		defer resp.Close() // nobody has to wait for this body, so it needs no spool
 		value := slices.Grow(head, int(resp.ContentLength))[:size]
 		if _, err := io.ReadFull(resp.Body, value[len(head):]); err != nil {

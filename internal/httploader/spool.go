@@ -12,8 +12,6 @@ import (
 )
 
 const (
-	// UncountedBytes of a response are like the other buffers of its connection, and count toward no budget.
-	UncountedBytes = 64 << 10
 	// StreamDelay is how long the leading client waits for the rest of a body before it gets what has arrived.
 	StreamDelay = 50 * time.Millisecond
 	// JoinDelay is the same for the other clients of a load.
@@ -82,7 +80,7 @@ func (s *spool) run() {
 
 // holdLocked sets the memory that the spool may use. It reports false if the budget has no room for more.
 func (s *spool) holdLocked(bytes int) bool {
-	counted := max(bytes-UncountedBytes, 0)
+	counted := max(bytes-buffers.Uncounted, 0)
 	if counted > s.counted && !s.share.Take(int64(counted-s.counted), buffers.Ordinary) {
 		return false
 	}

@@ -52,6 +52,16 @@ func (p Prefix) Matches(key string) bool {
 	return strings.HasPrefix(key, p.Text())
 }
 
+// PrefixesOf returns the prefixes that select a key, and whose stored form has the given length.
+func PrefixesOf(key string, length int) (prefixes []Prefix) {
+	for _, whole := range []string{ofKey + key, ofPath + pathOf(key)} {
+		if length > 0 && length <= len(whole) {
+			prefixes = append(prefixes, Prefix(whole[:length]))
+		}
+	}
+	return prefixes
+}
+
 // Covers reports whether p makes other unnecessary.
 func (p Prefix) Covers(other Prefix) bool {
 	return p == Everything || strings.HasPrefix(string(other), string(p))

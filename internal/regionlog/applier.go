@@ -41,6 +41,7 @@ type Target struct {
 type applier struct {
 	redis   *l1.Client
 	resolve func(name string) (Target, bool)
+	applied func(Target, invalidation.Batch) // may be nil
 
 	mu   sync.Mutex
 	open map[string]*openNamespace // guarded by mu; by storage name
@@ -52,12 +53,12 @@ type openNamespace struct {
 	used time.Time
 }
 
-func newApplier(redis *l1.Client, resolve func(string) (Target, bool)) *applier {
+func newApplier(o FollowerOptions) *applier {
 	withoutStores := func(name string) (Target, bool) {
-		t, ok := resolve(name)
+		t, ok := o.Resolve(name)
 		return t, ok && (t.Policy == nil || !t.Policy.Type.Sole())
 	}
-	return &applier{redis: redis, resolve: withoutStores, open: map[string]*openNamespace{}}
+	return &applier{redis: o.Redis, resolve: withoutStores, applied: o.Applied, open: map[string]*openNamespace{}}
 }
 
 // apply carries out a batch.
@@ -71,7 +72,13 @@ func (a *applier) apply(ctx context.Context, w work) error {
 		if err != nil {
 			return err
 		}
-		return t.apply(ctx, ns, &t.changes)
+		err = t.apply(ctx, ns, &t.changes)
+		if err == nil && a.applied != nil {
+			for _, batch := range t.changes.Batches(frame.MaxKeys) {
+				a.applied(t.Target, batch)
+			}
+		}
+		return err
 	})
 }
 
@@ -112,10 +119,12 @@ func (a *applier) closeIdle(ctx context.Context, idle time.Duration) {
 func (t Target) apply(ctx context.Context, ns *l1.Namespace, set *invalidation.Set) error {
 	to := t.invalidator(ns)
 	for _, batch := range set.Batches(frame.MaxKeys) {
-		for _, err := range to.Send(ctx, batch) {
-			// Only the floor of a key that holds nothing needs memory, so just that floor is lost.
-			lostFloor := batch.Kind() == invalidation.KindFloor && l1.Full(err)
-			if err != nil && !lostFloor {
+		for i, err := range to.Send(ctx, batch) {
+			// A floor that does not fit is lost, but the value below it must still go.
+			if batch.Kind() == invalidation.KindFloor && l1.Full(err) {
+				err = to.Keys.Invalidate(ctx, []string{batch[i].Name}, to.Remains)[0]
+			}
+			if err != nil {
 				return err
 			}
 		}

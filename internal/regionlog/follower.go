@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/notice"
@@ -34,7 +35,7 @@ const (
 	retryDelay = 2 * watchInterval
 )
 
-// FollowerOptions configure a Follower. Only Swept and Logger may be nil.
+// FollowerOptions configure a Follower. Only Swept, Applied and Logger may be nil.
 type FollowerOptions struct {
 	Redis *l1.Client // of this region, after SetShared
 	Peer  string     // the name of the other region
@@ -47,8 +48,10 @@ type FollowerOptions struct {
 	Watermark interface{ Advance(time.Time) }
 	// Swept is called on every instance after a sweep of all namespaces. It should reset the
 	// shared caches, which would otherwise notice the sweep only after the watermark has advanced.
-	Swept  func()
-	Logger *slog.Logger
+	Swept func()
+	// Applied is told of the invalidations that this instance has applied to a namespace. It must be quick.
+	Applied func(t Target, b invalidation.Batch)
+	Logger  *slog.Logger
 }
 
 // Status describes a Follower. The counts are those of this instance.
@@ -89,7 +92,7 @@ func NewFollower(o FollowerOptions) *Follower {
 		opts:    o,
 		cursors: cursorStore{o.Redis, "!region:cursor:" + o.Peer, rand.Text()},
 		wake:    make(chan struct{}, 1),
-		applier: newApplier(o.Redis, o.Resolve),
+		applier: newApplier(o),
 		moved:   make(chan struct{}),
 	}
 }

@@ -207,7 +207,7 @@ func TestLagGrowsDuringABacklog(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.follower.partition()
 		var keys []string
-		for i := range 100 { // more bytes than one batch holds
+		for i := range 200 { // more bytes than one batch holds
 			keys = append(keys, fmt.Sprintf("%04000d", i))
 		}
 		w.eu.open("other").InvalidateAll(ctx, keys)
@@ -215,8 +215,8 @@ func TestLagGrowsDuringABacklog(t *testing.T) {
 		w.follower.beforeNextBatch(func() { w.follower.cut.Store(true) })
 		w.follower.heal()
 		applied := w.follower.Status().Applied
-		if lag, _ := w.follower.watermark.Lag(); applied == 0 || applied >= 100 || lag < 10*time.Second {
-			w.Errorf("lag = %v after %d of 100 records", lag, applied)
+		if lag, _ := w.follower.watermark.Lag(); applied == 0 || applied >= 200 || lag < 10*time.Second {
+			w.Errorf("lag = %v after %d of 200 records", lag, applied)
 		}
 	})
 }

@@ -9,6 +9,8 @@
 //     follower sweeps all shared namespaces.
 //  4. Writers trim the log to its limits (trim.go). Where that concerns tenants, a summary takes the
 //     place of the trimmed records, so that one tenant cannot cause a gap for all (summary.go).
+//  5. A follower skips a flood of records that delays those of another tenant (lookahead.go).
+//  6. Deleting a tenant removes its keys from the log and from the summary (erase.go).
 //
 // The package does not know how a pull travels between regions.
 package regionlog
@@ -25,6 +27,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/l1"
@@ -38,14 +41,17 @@ const (
 	// MinMaxBytes is the lowest limit on a log's size.
 	MinMaxBytes = 1 << 20
 	// MaxBatchBytes exceeds the size of every Batch as JSON.
-	MaxBatchBytes = 1 << 20
+	MaxBatchBytes = 2 << 20
 
 	logKey    = "!region:log"
 	nonceSize = 8
 
 	// A batch ends after this many records or bytes, so that it does not hold up other commands.
 	batchRecords = 4096
-	batchBytes   = 192 << 10
+	batchBytes   = 512 << 10
+	// Each key or prefix, and each tag, counts as this many further bytes, for the time to apply it.
+	keyWeight = 16
+	tagWeight = 96
 
 	// A waiting pull looks for new records often at first, and less often as the log stays quiet.
 	minPollInterval = 5 * time.Millisecond
@@ -67,6 +73,8 @@ type Options struct {
 	MaxRecords int          // 0 means DefaultMaxRecords
 	MaxBytes   int64        // 0 means DefaultMaxBytes
 	Logger     *slog.Logger // may be nil
+	// Tenants says that the region has tenants. The log then has a summary even before one of them writes.
+	Tenants bool
 }
 
 // Log is one process's access to the log of its own region. It is safe for concurrent use.
@@ -76,6 +84,9 @@ type Log struct {
 	stream  *l1.Stream
 	trimmer *trimmer
 	bulk    chan struct{} // has a slot for each running append of several records
+	erasing chan struct{} // its one slot keeps erasures from conflicting over the summary
+
+	lookaheads lookaheads
 
 	appended, failed atomic.Uint64
 	active           atomic.Pointer[time.Time] // when a pull last got records
@@ -90,7 +101,9 @@ func New(redis *l1.Client, o Options) *Log {
 	limit := size{int64(cmp.Or(o.MaxRecords, DefaultMaxRecords)), cmp.Or(o.MaxBytes, DefaultMaxBytes)}
 	l := &Log{redis: redis, region: o.Region, stream: redis.Stream(logKey, int(limit.records)+spareRecords),
 		trimmer: newTrimmer(redis, limit, cmp.Or(o.Logger, slog.Default())),
-		bulk:    make(chan struct{}, maxBulkAppends), polling: make(chan struct{}, 1)}
+		bulk:    make(chan struct{}, maxBulkAppends), erasing: make(chan struct{}, 1), polling: make(chan struct{}, 1)}
+	l.trimmer.tenants = o.Tenants
+	l.lookaheads.idle = map[*lookahead]*time.Timer{}
 	l.active.Store(new(time.Now()))
 	return l
 }
@@ -132,7 +145,7 @@ type Batch struct {
 	Records [][]byte `json:"records,omitempty"`
 	// Ages has, for each record, how long it had at most been in the log. Release 0.3.0 sends none.
 	Ages []time.Duration `json:"ages_ns,omitempty"`
-	// Summarized is the number of records that each invalidate a namespace in place of its trimmed records.
+	// Summarized is the number of records that invalidate a namespace in place of its trimmed or skipped records.
 	Summarized int `json:"summarized,omitempty"`
 	// Waited is how long after the pull's arrival the log was read.
 	Waited time.Duration `json:"waited_ns,omitempty"`
@@ -155,9 +168,10 @@ func (l *Log) Read(ctx context.Context, cursor string, wait time.Duration) (Batc
 }
 
 func (l *Log) read(ctx context.Context, after cursor) (Batch, error) {
-	p, err := readPage(ctx, l.redis, after)
-	if err == nil && p.gap && after != (cursor{}) {
-		p, err = readSummarized(ctx, l.redis, after.id, p)
+	p, err := readLogOrSummary(ctx, l.redis, after)
+	p.limitWeight()
+	if err == nil && p.more {
+		p, err = l.skipFlood(ctx, after, p)
 	}
 	if err != nil {
 		return Batch{}, err
@@ -187,6 +201,38 @@ type page struct {
 	gap, more  bool
 	summarized int
 	now        int64 // Redis's time in ms
+}
+
+// limitWeight ends p with the record that fills a batch. The sweeps of a summary do not count.
+func (p *page) limitWeight() {
+	var total int64
+	for i := p.summarized; i < len(p.records)-1; i++ {
+		total += weightOf(p.records[i].record)
+		if total >= batchBytes {
+			p.next = p.records[i].cursor
+			p.records = p.records[:i+1]
+			p.more = true
+		}
+	}
+}
+
+// weightOf estimates in bytes what it costs to send a record and to apply it.
+func weightOf(record string) int64 {
+	_, c, _ := decode([]byte(record)) // an unreadable record has no keys
+	each := keyWeight
+	if c.Kind == invalidation.KindTag {
+		each = tagWeight
+	}
+	return sizeOf(record).bytes + int64(each*len(c.Keys))
+}
+
+// readLogOrSummary returns the page after a cursor, from the summary if the log no longer has it.
+func readLogOrSummary(ctx context.Context, redis *l1.Client, after cursor) (page, error) {
+	p, err := readPage(ctx, redis, after)
+	if err == nil && p.gap && after != (cursor{}) {
+		return readSummarized(ctx, redis, after.id, p)
+	}
+	return p, err
 }
 
 func readPage(ctx context.Context, redis *l1.Client, after cursor) (page, error) {

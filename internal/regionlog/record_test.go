@@ -116,3 +116,13 @@ func FuzzPosition(f *testing.F) {
 		}
 	})
 }
+
+// A lookahead can end a batch at any kept record. At the summary's head, only the log can continue.
+func TestSummaryRestoresTheCursorOfItsHead(t *testing.T) {
+	head := cursor{streamID{millis: 2}, "12345678"}
+	s := summaryAt(cursor{id: streamID{millis: 1}})
+	s.add(stored{head, encode("shop/rows", Change{Kind: invalidation.KindEverything})[0]}, 1)
+	if kept := parseSummary(withNonce(s.String())).kept; len(kept) != 1 || kept[0].cursor != head {
+		t.Errorf("kept = %+v", kept)
+	}
+}

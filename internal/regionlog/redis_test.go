@@ -113,6 +113,27 @@ func TestRegionsOnEveryKindOfServer(t *testing.T) {
 	}
 }
 
+func TestFloorIsNotSkippedWhileItsKeyHasAnOlderValue(t *testing.T) {
+	t.Parallel()
+	limited := redistest.Start(t).RewritingProxy(t, func(command []string) []string {
+		if len(command) > 1 && strings.HasPrefix(command[1], "-- drop-if-newer:") {
+			return redistest.WithRoom(command, 0)
+		}
+		return nil
+	})
+	eu, us := connect(t, "eu", dial(redistest.Start(t))), connect(t, "us", dial(&redistest.Server{Addr: limited}))
+	f := us.follow(eu.log)
+	catchUp(t, f, func(ctx context.Context) error { return eu.open("rows").Invalidate(ctx, "first") })
+	versioned := us.versioned("versioned")
+	check(t, versioned.PutIfNewer(ctx, "old", []byte("v"), 1, cache.PutOptions{}))
+
+	floor := regionlog.Change{Kind: invalidation.KindFloor, Keys: []string{"old"}, Version: 2}
+	catchUp(t, f, (&regionlog.Sharing{Log: eu.log, Name: "versioned"}).Prepare(floor).Send)
+	if found, err := versioned.Read(ctx, "old", cache.Want{MaxAge: policy.Off}); err != nil || found.Kind == cache.Value {
+		t.Errorf("a version below the floor is still there: %v", err)
+	}
+}
+
 func TestLogIsTrimmed(t *testing.T) {
 	t.Parallel()
 	s := redistest.Start(t)

@@ -35,7 +35,7 @@ return {string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000)), redi
 	// saveSummaryScript stores ARGV[2] if the key's revision is still ARGV[1], and then returns "saved".
 	saveSummaryScript = l1.NewRecordScript("region-summary-save", `
 if redis.call('GETRANGE', KEYS[1], 0, 7) ~= ARGV[1] then return {} end
-redis.call('DEL', KEYS[1]) -- a write command, so that a full Redis accepts SET
+redis.call('PERSIST', KEYS[1]) -- a write command, so that a full Redis accepts SET
 redis.call('SET', KEYS[1], ARGV[2])
 return {'saved'}`)
 )
@@ -52,6 +52,17 @@ type summary struct {
 type keptRecord struct {
 	stored
 	namespace string
+	cost      int64 // toward its owner's share
+}
+
+// summaryAt returns a summary that starts and ends at a record.
+func summaryAt(c cursor) summary {
+	return summary{from: c.id, head: c, sweeps: map[string]streamID{}}
+}
+
+// covers reports whether s stands for the record that follows a stream ID.
+func (s *summary) covers(after streamID) bool {
+	return after.compare(s.from) >= 0 && after.compare(s.head.id) < 0
 }
 
 // ownerOf returns the tenant of a namespace, or "" for one of the operator.
@@ -61,37 +72,42 @@ func ownerOf(namespace string) string {
 
 // summarize extends the summary to cut, and reports whether the records before cut may be removed.
 // They may not if another process has changed the summary meanwhile; that one trims the log instead.
-// A log gets its first summary only when records of tenants are trimmed.
-func summarize(ctx context.Context, redis *l1.Client, cut cursor, tenants bool, maxBytes int64) (covered bool, _ error) {
-	text, _, err := loadSummary(ctx, redis)
+// A log gets its first summary only if tenants is set. The summary keeps no record of the tenant
+// erased, unless that is empty.
+func (t *trimmer) summarize(ctx context.Context, cut cursor, tenants bool, erased string) (covered bool, _ error) {
+	text, _, err := loadSummary(ctx, t.redis)
 	if err != nil {
 		return false, err
 	}
 	s := parseSummary(text)
-	if text == "" && !tenants || s.head == cut {
+	if text == "" && !tenants || s.head == cut && erased == "" {
 		return true, nil
 	}
-	for p, err := range pagesAfter(ctx, redis, s.head) {
+	for p, err := range pagesAfter(ctx, t.redis, s.head) {
 		if err != nil {
 			return false, err
 		}
 		if p.gap {
-			s = summary{from: p.next.id, head: p.next, sweeps: map[string]streamID{}}
+			s = summaryAt(p.next)
 		}
 		for _, r := range p.records {
 			if r.id.compare(cut.id) <= 0 {
-				s.add(r)
+				s.add(r, sizeOf(r.record).bytes)
 			}
+		}
+		if erased != "" {
+			s.erase(erased)
 		}
 		if s.head.id.compare(cut.id) >= 0 {
 			break
 		}
-		if s.keptBytes() > 2*maxBytes { // a log that an earlier release wrote can be far beyond its limit
-			s.fit(maxBytes)
+		if s.keptBytes() > 2*t.summaryBytes { // a log that an earlier release wrote can be far beyond its limit
+			s.fit(t.summaryBytes)
 		}
 	}
-	s.fit(maxBytes)
-	reply, err := redis.Eval(ctx, saveSummaryScript, summaryKey, text[:min(len(text), nonceSize)], withNonce(s.String()))
+	s.fit(t.summaryBytes)
+	revision := text[:min(len(text), nonceSize)]
+	reply, err := t.redis.Eval(ctx, saveSummaryScript, summaryKey, revision, withNonce(s.String()))
 	if err != nil {
 		return false, fmt.Errorf("save the summary: %w", err)
 	}
@@ -99,7 +115,7 @@ func summarize(ctx context.Context, redis *l1.Client, cut cursor, tenants bool, 
 }
 
 // add appends the record that follows head.
-func (s *summary) add(r stored) {
+func (s *summary) add(r stored, cost int64) {
 	s.head = r.cursor
 	namespace, _, err := decode([]byte(r.record))
 	if err != nil { // whoever has not read it must sweep everything
@@ -107,12 +123,14 @@ func (s *summary) add(r stored) {
 		clear(s.sweeps)
 		return
 	}
-	s.kept = append(s.kept, keptRecord{r, namespace})
+	if namespace != fillerNamespace {
+		s.kept = append(s.kept, keptRecord{r, namespace, cost})
+	}
 }
 
 func (s *summary) keptBytes() (total int64) {
 	for _, r := range s.kept {
-		total += sizeOf(r.record).bytes
+		total += r.cost
 	}
 	return total
 }
@@ -122,7 +140,7 @@ func (s *summary) fit(maxBytes int64) {
 	sweepBytes := min(maxBytes/4, maxSweepBytes)
 	used := map[string]int64{}
 	for _, r := range s.kept {
-		used[ownerOf(r.namespace)] += sizeOf(r.record).bytes
+		used[ownerOf(r.namespace)] += r.cost
 	}
 	share, kept := fairShare(slices.Sorted(maps.Values(used)), maxBytes-sweepBytes), s.kept[:0]
 	for _, r := range s.kept {
@@ -131,8 +149,8 @@ func (s *summary) fit(maxBytes int64) {
 			kept = append(kept, r)
 			continue
 		}
-		used[owner] -= sizeOf(r.record).bytes
-		s.sweeps[r.namespace] = r.id
+		used[owner] -= r.cost
+		s.sweep(r)
 	}
 	s.kept = kept
 
@@ -143,6 +161,13 @@ func (s *summary) fit(maxBytes int64) {
 			s.from = slices.MaxFunc([]streamID{s.from, s.sweeps[namespace]}, streamID.compare)
 			delete(s.sweeps, namespace)
 		}
+	}
+}
+
+// sweep covers a record that is no longer kept by a sweep of its namespace.
+func (s *summary) sweep(r keptRecord) {
+	if r.id.compare(s.sweeps[r.namespace]) > 0 {
+		s.sweeps[r.namespace] = r.id
 	}
 }
 
@@ -166,9 +191,14 @@ func readSummarized(ctx context.Context, redis *l1.Client, after streamID, gap p
 		return page{}, err
 	}
 	s := parseSummary(text)
-	if after.compare(s.from) < 0 || after.compare(s.head.id) >= 0 {
+	if !s.covers(after) {
 		return gap, nil
 	}
+	return s.pageAfter(after, now), nil
+}
+
+// pageAfter returns the page after a stream ID that s covers. now is Redis's time in ms.
+func (s *summary) pageAfter(after streamID, now int64) page {
 	// All sweeps come first, because the page's cursor may pass records that they cover.
 	p := page{next: s.head, more: true, now: now}
 	for namespace, last := range s.sweeps {
@@ -189,7 +219,7 @@ func readSummarized(ctx context.Context, redis *l1.Client, after streamID, gap p
 			break
 		}
 	}
-	return p, nil
+	return p
 }
 
 // loadSummary returns the summary's stored form, which starts with a random revision, and Redis's time in ms.
@@ -240,7 +270,11 @@ func parseSummary(text string) summary {
 		if record == "" {
 			s.sweeps[swept] = id
 		} else {
-			s.kept = append(s.kept, keptRecord{stored{cursor{id: id}, record}, namespaceOf(record)})
+			r := stored{cursor{id: id}, record}
+			if id == s.head.id { // a cursor at the head must be found in the log
+				r.cursor = s.head
+			}
+			s.kept = append(s.kept, keptRecord{r, namespaceOf(record), sizeOf(record).bytes})
 		}
 	}
 	if !ok || len(rest) > 0 {

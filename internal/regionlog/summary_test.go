@@ -72,7 +72,7 @@ func TestOverrunSweepsOnlyTheTenantThatCausedIt(t *testing.T) {
 func TestSummaryIsReadInPages(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.eu.log = regionlog.New(w.eu.client, regionlog.Options{Region: "eu", MaxRecords: 100})
-		keys := longKeys(70, 4000)
+		keys := longKeys(200, 4000)
 		calm := w.us.filled("calm/rows", append(keys, "j")...)
 		w.follower.partition()
 		w.logKeys("calm/rows", keys...)

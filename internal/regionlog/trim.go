@@ -42,7 +42,7 @@ return first and {first[1], string.sub(first[2][2], 1, 8)} or {}`)
 	// segmentsScript returns the key's value, after replacing it with ARGV[1] if that is given.
 	segmentsScript = l1.NewRecordScript("region-segments", `
 if not ARGV[1] then return {redis.call('GET', KEYS[1]) or ''} end
-redis.call('DEL', KEYS[1]) -- a write command, so that a full Redis accepts SET
+redis.call('PERSIST', KEYS[1]) -- a write command, so that a full Redis accepts SET
 redis.call('SET', KEYS[1], ARGV[1])
 return {ARGV[1]}`)
 )
@@ -73,6 +73,7 @@ type trimmer struct {
 	log          *slog.Logger
 	limit, step  size // limit leaves room for the summary
 	summaryBytes int64
+	tenants      bool // see Options
 	failures     notice.Notice
 
 	mu       sync.Mutex
@@ -150,18 +151,27 @@ func (t *trimmer) trim(ctx context.Context) error {
 	}
 	if n := t.excess(segments); n > 0 {
 		cut := parseCursor(segments[n-1].end)
-		tenants := slices.ContainsFunc(segments[:n], func(s segment) bool { return s.tenants })
-		covered, err := summarize(ctx, t.redis, cut, tenants, t.summaryBytes)
-		if !covered && !l1.Full(err) { // only the embedded store can lack the room for a summary
+		tenants := t.tenants || slices.ContainsFunc(segments[:n], func(s segment) bool { return s.tenants })
+		if done, err := t.removeBefore(ctx, cut, tenants, ""); !done {
 			return err
-		}
-		// The record at cut stays, because the summary leads to it.
-		if _, err := t.redis.Eval(ctx, trimScript, logKey, cut.id.String()); err != nil {
-			return fmt.Errorf("remove records: %w", err)
 		}
 		segments = segments[n:]
 	}
 	return t.saveSegments(ctx, segments)
+}
+
+// removeBefore moves the records before cut to the summary. It takes the arguments of summarize, and
+// reports false without an error if another process has changed the summary meanwhile.
+func (t *trimmer) removeBefore(ctx context.Context, cut cursor, tenants bool, erased string) (done bool, _ error) {
+	covered, err := t.summarize(ctx, cut, tenants, erased)
+	if !covered && !l1.Full(err) { // only the embedded store can lack the room for a summary
+		return false, err
+	}
+	// The record at cut stays, because the summary leads to it.
+	if _, err := t.redis.Eval(ctx, trimScript, logKey, cut.id.String()); err != nil {
+		return false, fmt.Errorf("remove records: %w", err)
+	}
+	return true, nil
 }
 
 // measure extends segments to the log's end. It starts over if the log no longer has their end.

@@ -19,6 +19,8 @@ type AccountOptions struct {
 	ErrBusy error         // returned by Start after MaxWait
 	// Share applies until SetShare is called, unless the tenant has another account.
 	Share Share
+	// Turns are those of the loader's requests, which its computations in this process take too.
+	Turns Turns
 	// LowPriority makes the operating system prefer other work to the processes that the account watches.
 	LowPriority bool
 }

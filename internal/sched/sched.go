@@ -1,4 +1,4 @@
-// Package sched measures the CPU time of loaders and shares it between tenants.
+// Package sched measures the CPU time of loaders, and shares the CPUs between tenants.
 //
 // Each loader has an [Account], and each of its calls is a [Task]. A task is runnable unless it
 // waits for I/O or a timer. The instance is saturated while there are at least as many running
@@ -9,7 +9,8 @@
 //  1. On a saturated instance, a tenant waits while a tenant with less usage is running.
 //  2. At most one long computation runs per CPU. They take turns, least usage first.
 //  3. A tenant that has exceeded its cap waits.
-//  4. Nothing else waits. Hits and invalidations never reach this package.
+//  4. Beside another tenant, the requests and long computations of a heavy one start in turns (turns.go).
+//     Invalidations never wait.
 //
 // Any task can wait before it starts. A long computation can also wait later, if it calls
 // [Task.Yield] or runs in a [Process] of its own.
@@ -39,6 +40,7 @@ const (
 type Scheduler struct {
 	countCPUs func() int // nil if their number is fixed
 	counted   time.Time  // used only by followCapacity
+	turns     *turnQueue // may be nil
 
 	// mu guards the following fields, and the mutable state of all tenants, accounts, tasks and
 	// processes.

@@ -41,6 +41,7 @@ func (a *Account) Start(ctx context.Context, requests []loader.Request) (*Task, 
 	// Calls in this process could otherwise run back to back, while other tenants' requests wait in
 	// Go's run queue, where this scheduler cannot see them.
 	if cost >= costlyCall {
+		a.opts.Turns.Await(min(cost, TurnLength))
 		runtime.Gosched()
 	}
 	return t, nil
@@ -105,6 +106,7 @@ func (t *Task) Yield(ctx context.Context) error {
 		return nil
 	}
 	s := t.job.account.scheduler
+	t.job.account.opts.Turns.Await(TurnLength)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if t.since.IsZero() {

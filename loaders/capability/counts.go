@@ -1,9 +1,11 @@
 package capability
 
 import (
+	"context"
 	"errors"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -38,6 +40,21 @@ func (c *fetchCounts) add(err error) {
 	case loader.LimitHTTPBytes:
 		c.overBytes.Add(1)
 	}
+}
+
+// begin notes a request under the origin that the configuration allows, because the label that a
+// wildcard matches may be a key.
+func (f *Fetcher) begin(ctx context.Context, h *hop) *outbound.Request {
+	allowed, _ := f.origins.find(h.origin)
+	return outbound.Begin(ctx, h.method, allowed.String())
+}
+
+// transferError returns err, unless the origin has answered and a limit or a rule has refused the response.
+func transferError(status int, err error) error {
+	if err == nil || status != 0 && (isRedirect(status) || !errors.As(err, new(*NetworkError))) {
+		return nil
+	}
+	return err
 }
 
 // Counts tells them; those of nil are zero.

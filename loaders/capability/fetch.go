@@ -323,7 +323,9 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, mode Redirect, mask
 		return FetchResponse{}, nil, err
 	}
 	status, ended := 0, b.f.follow(ctx, h, header)
+	sent := b.f.begin(ctx, h)
 	defer func() {
+		sent.End(ctx, status, transferError(status, err))
 		err = mask.error(err)
 		ended(status, err)
 	}()

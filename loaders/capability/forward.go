@@ -46,7 +46,9 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 		delete(req.Header, traceHeader)
 		delete(req.Header, stateHeader)
 	}
-	ended := f.follow(ctx, &hop{origin: o, method: req.Method}, req.Header)
+	h := &hop{origin: o, method: req.Method}
+	ended := f.follow(ctx, h, req.Header)
+	sent := f.begin(ctx, h)
 	conns := f.pool.acquire()
 	defer conns.release() // a connection that is still streaming is closed later, when it is idle
 	resp, err := f.pool.roundTrip(ctx, conns, req)
@@ -59,6 +61,7 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 		if !isAbandoned(ctx) {
 			f.counts.add(err)
 		}
+		sent.End(ctx, 0, err)
 		ended(0, err)
 		return nil, err
 	}
@@ -70,6 +73,7 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 	default:
 		resp.Body = &countedBody{ReadCloser: resp.Body, ctx: ctx, counts: &f.counts}
 	}
+	sent.End(ctx, resp.StatusCode, nil)
 	ended(resp.StatusCode, nil)
 	return resp, nil
 }

@@ -25,7 +25,7 @@ if ARGV[3] == progress then progress = ARGV[4] end
 
 local value = expired and progress == '' and '' or owner .. ' ' .. ends .. ' ' .. progress
 if value ~= stored then
-  redis.call('DEL', KEYS[1]) -- a write command, so that a full Redis accepts SET
-  if value ~= '' then redis.call('SET', KEYS[1], value) end
+  redis.call('PERSIST', KEYS[1]) -- a write command, so that a full Redis accepts SET
+  if value == '' then redis.call('DEL', KEYS[1]) else redis.call('SET', KEYS[1], value) end
 end
 return {string.format('%.0f', now), expired and '' or owner, progress}

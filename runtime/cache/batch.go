@@ -5,8 +5,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/runtime/internal/limiter"
+	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -41,13 +45,16 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 		}
 		reads = append(slices.Grow(reads, len(keys)-i), read{Cache: c, key: key, index: i, batch: true, maxStale: policy.Off, fresh: inLoader})
 	}
-	if len(reads) > 0 {
-		slots := c.limiter.NewBatch()
+	if len(reads) > 0 && buffers.Count(ctx, len(reads)*readBytes) {
+		shared := &batchState{slots: c.limiter.NewBatch(), first: reads[0].index}
 		for i := range reads {
-			reads[i].slots = slots
+			reads[i].shared = shared
 		}
 		c.fetch(ctx, reads, items)
 		c.fetchDeferred(ctx, reads, items)
+	}
+	if buffers.HolderOf(ctx).Refused() { // the caller reads the batch again
+		return slices.Repeat([]Item{{Err: TooMuch(c.policy.Limits.MaxBatchBytes)}}, len(keys))
 	}
 	took, room := time.Since(began), budget(c.policy.Limits.MaxBatchBytes)
 	for i := range reads {
@@ -63,6 +70,29 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 		}
 	}
 	return items
+}
+
+// readBytes estimates the memory of a key that a batch reads from L1, unless its value is long.
+const readBytes = 1 << 10
+
+// batchState is what the keys of a GetAll share.
+type batchState struct {
+	slots  *limiter.Batch
+	first  int          // the index of a key that is never left out, so that every batch makes progress
+	loaded atomic.Int64 // bytes of values
+}
+
+// fitLoaded leaves a loaded value out of a batch that has no room for it. The batch would otherwise
+// keep every value until its last key has a result.
+func (l *load) fitLoaded() {
+	if l.shared == nil || l.flight == nil || l.Err != nil {
+		return
+	}
+	size, limit := len(l.Lookup.Value), l.policy.Limits.MaxBatchBytes
+	fits := l.shared.loaded.Add(int64(size)) <= limit || l.index == l.shared.first
+	if !fits || !buffers.Count(l.ctx, size) {
+		l.Item, l.value = Item{Err: TooMuch(limit)}, l1.Fill{}
+	}
 }
 
 // budget is the number of value bytes that a call may still return.

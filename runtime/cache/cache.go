@@ -24,6 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/channel"
@@ -115,6 +116,10 @@ type Options struct {
 	// Generation is stored with each entry, and entries of a lower one count as misses. Raise
 	// it with Instead to discard what an earlier loader computed. It must never decrease.
 	Generation uint64
+	// LoaderIsCurrent is asked before each call of Loader. It reports false once another loader is meant
+	// to take its place. The result is then kept out of L1, and out of L2 too if it has been invalidated
+	// since the last answer true. leased is false if Redis has granted the call no token. May be nil.
+	LoaderIsCurrent func(ctx context.Context, leased bool) bool
 	// Instead is the open namespace, of the same type and codec, whose place the new one
 	// takes under another policy or with another loader. It goes on with its copies, its
 	// stamps and its figures, hears what it hears, and uses its L1, Feed and Node. What is
@@ -196,6 +201,9 @@ type Cache struct {
 	reserve    func(bytes int64) error                          // may be nil
 	loadFailed func(ctx context.Context, key string, err error) // may be nil
 
+	loaderIsCurrent func(ctx context.Context, leased bool) bool // may be nil
+	currentAt       atomic.Uint64                               // a stamp.Time; see replaced.go
+
 	maxLeaseBytes int64
 
 	forwards          func(load context.Context) bool                // may be nil
@@ -219,6 +227,8 @@ type core struct {
 	l1    L1
 	tagL1 TagL1 // l1, if it supports tags
 	log   *slog.Logger
+
+	keyStats *keystats.Namespace // may be nil
 
 	tiers   *coherence.Namespace
 	stamps  *stamp.Table   // of tiers
@@ -275,6 +285,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
 	c.previewed = o.Previewed
+	c.loaderIsCurrent = o.LoaderIsCurrent
 	c.adoptsValues = o.AdoptsValues
 	c.forwards, c.unlimitedForwards, c.callerCountsReads = o.Forwards, o.UnlimitedForwards, o.CallerCountsReads
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
@@ -314,6 +325,7 @@ func (c *Cache) succeed(instead Space) error {
 		return err
 	}
 	c.core, c.epoch = old.core, old.latestEpoch.Load()
+	c.currentAt.Store(old.currentAt.Load()) // the old loader may answer for the new one while that starts
 	c.tiers.Reconfigure(c.rules)
 	lowersLimit := c.policy.Limits.MaxValueBytes < was.Limits.MaxValueBytes // a renewal does not check a value's size
 	if c.rules.Generation > old.rules.Generation || c.policy.Tags && !was.Tags || lowersLimit {
@@ -333,8 +345,9 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	}
 	c.core = &core{name: o.Name, l1: o.L1, log: o.Logger.With("namespace", o.Name)}
 	c.tagL1, _ = o.L1.(TagL1)
+	c.keyStats = keyStatsOf(o.Observer)
 	c.tiers = coherence.New(coherence.Options{Node: o.Node, L1: o.L1, TagL1: c.tagL1, Feed: o.Feed,
-		Registry: &cmp.Or(o.Group, new(Group)).registry, Log: c.log, OnRetry: c.counts.retry}, c.rules)
+		Registry: &cmp.Or(o.Group, new(Group)).registry, Log: c.log, OnRetry: c.counts.retry, KeyStats: c.keyStats}, c.rules)
 	c.tiers.Share(o.Region) // before Join, which may queue a sweep
 	c.stamps, c.l2, c.pending = c.tiers.Stamps, c.tiers.L2, &c.tiers.Pending
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))

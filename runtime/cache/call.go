@@ -80,7 +80,15 @@ func (l *load) coalesces() bool {
 // loaded is what a loader call produced for one key.
 type loaded struct {
 	loader.Outcome
-	inputs *witness.Inputs // of the whole call; nil unless the namespace has tags
+	call *loaderCall // nil if the loader was not called
+}
+
+// inputs returns those of the whole call, or nil unless the namespace has tags.
+func (o *loaded) inputs() *witness.Inputs {
+	if o.call == nil {
+		return nil
+	}
+	return o.call.inputs
 }
 
 // callLoader makes one loader call and sets the result of each load. A loader may ignore
@@ -118,8 +126,9 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 		}
 		for i, l := range loads {
 			l.overdue = overdue && err != errExited
-			l.setResult(outcomes[i].Result, outcomes[i].inputs, cmp.Or(err, outcomes[i].Err))
-			l.recordLoad(time.Since(began))
+			l.inheritReplaced(outcomes[i].call)
+			l.setResult(outcomes[i].Result, outcomes[i].inputs(), cmp.Or(err, outcomes[i].Err))
+			l.recordLoad(time.Since(began), cmp.Or(err, outcomes[i].Err))
 		}
 		c.recordOrigin(loads, err)
 	}()
@@ -158,7 +167,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	}
 	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
 		call := loaderCallOf(ctx)
-		call.load, call.ofBatch, outcomes[0].inputs = l, l.slots != nil, call.inputs
+		call.load, call.ofBatch, outcomes[0].call = l, l.shared != nil, call
 		if caller.IsEntryKey(l.key) {
 			outcomes[0].Result, err = l.loadForCaller(ctx, req)
 			return err
@@ -181,7 +190,7 @@ func (c *Cache) loadAll(ctx context.Context, keys []string, maxWait time.Duratio
 		return err
 	}
 	for i := range outcomes {
-		outcomes[i] = loaded{returned[i], loaderCallOf(ctx).inputs}
+		outcomes[i] = loaded{returned[i], loaderCallOf(ctx)}
 	}
 	return nil
 }

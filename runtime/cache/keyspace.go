@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/internal/wait"
@@ -100,7 +101,7 @@ func (k *Keyspace) verified(ctx context.Context, prefixes *invalidation.Record, 
 	c := k.cache
 	ask := l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes, MaxBatchBytes: max(c.policy.Limits.MaxBatchBytes, c.policy.Limits.MaxValueBytes)}
 	for len(keys) > 0 {
-		replies := k.l1.ReadAll(ctx, keys, ask)
+		replies := k.l1.ReadAll(buffers.WithHolder(ctx, nil), keys, ask) // the values are not part of an answer
 		for i := range replies {
 			witness.ApplyRecord(prefixes, keys[i], &replies[i])
 		}
@@ -146,6 +147,7 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 		return errs
 	})
 	outcomes := []Invalidation{outcome}
+	c.reportInvalidated(ctx, invalidation.KindPurge, keys, outcomes)
 	c.commitAll(ctx, OpInvalidate, logged, outcomes)
 	return existed && valid || outcome.Queued, outcomes[0].Err
 }

@@ -15,7 +15,8 @@ package cache
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
 // (expired values), prefixes.go (invalidated prefixes), protect.go (backoff and circuit breaker), turns.go (batches that
-// wait for slots), previous.go (revalidation by the loader), callers.go (entries for one caller) and lag.go (max-lag).
+// wait for slots), previous.go (revalidation by the loader), callers.go (entries for one caller), lag.go (max-lag)
+// and replaced.go (loaders that have a successor).
 // l2renewal.go repeats step 3 in the background, for L2 entries that are in use.
 
 import (
@@ -49,6 +50,7 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 	if c.loader != nil && local.RefreshDue(now) { // a config reload may have removed the loader
 		c.startRefresh(ctx, key, local.L1Until)
 	}
+	c.keyStats.Read(key)
 	found.fromCopy(&local, &marks, now)
 	return true
 }
@@ -61,6 +63,7 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 	parent, arrival, now := loaderCallOf(ctx), flight.Now(), stamp.Now()
 	for i := range reads {
 		reads[i].since, reads[i].syncErr = now, syncErr
+		c.keyStats.Read(reads[i].key)
 	}
 	c.joinFlights(ctx, parent, parent.start(), reads, items)
 	for i := range reads {
@@ -356,12 +359,12 @@ func (l *load) route(reading l1.Reading, err error) {
 // loadAndFill is step 4 for the keys of one loader call.
 func (c *Cache) loadAndFill(loads []*load) {
 	defer c.fill(loads) // also runs if the loader calls runtime.Goexit
-	slots, needsSlot := loads[0].slots, loads[0].needsSlot()
-	if needsSlot && slots != nil { // first, because the breaker may open during a batch's wait
+	batch, needsSlot := loads[0].shared, loads[0].needsSlot()
+	if needsSlot && batch != nil { // first, because the breaker may open during a batch's wait
 		if !c.awaitTurn(loads) {
 			return
 		}
-		defer slots.Release()
+		defer batch.slots.Release()
 	}
 	if loads = c.protectOrigin(at(stepLoad, loads)); len(loads) == 0 {
 		return
@@ -370,7 +373,7 @@ func (c *Cache) loadAndFill(loads []*load) {
 	if c.unlimitedForwards && loads[0].isForward() {
 		c.counts.forwards.Add(1)
 		defer c.counts.forwards.Add(-1)
-	} else if needsSlot && slots == nil {
+	} else if needsSlot && batch == nil {
 		if !c.acquireSlot(ctx, loads) {
 			return
 		}
@@ -385,6 +388,7 @@ func (c *Cache) loadAndFill(loads []*load) {
 	}
 	c.fill(abandoned)
 	if wanted := at(stepLoad, loads); len(wanted) > 0 {
+		c.checkLoader(ctx, wanted)
 		c.takeBookmark(ctx, wanted)
 		c.callLoader(ctx, wanted)
 	}
@@ -402,7 +406,7 @@ func (c *Cache) fill(loads []*load) {
 		case l.Err != nil, l.noStore, l.overdue:
 		case !l.leased:
 			l.storeDegraded()
-		case l.localOnly, l.overQuota():
+		case l.localOnly, l.basis.replacedLoader, l.overQuota():
 			l.refuseFill()
 		default:
 			l.step = stepFill
@@ -430,6 +434,8 @@ func (c *Cache) fill(loads []*load) {
 		if l.afterFill != nil {
 			l.afterFill()
 		}
+		l.sampleLoad()
+		l.fitLoaded()
 		l.finish(l.Lookup, l.Err)
 	}
 }

@@ -52,6 +52,7 @@ func (r *read) localEntry(local *l2.Copy, ttl time.Duration) *l2.Copy {
 // storeHit caches and returns an L1 hit.
 func (r *read) storeHit(hit *l1.Reading) Lookup {
 	found := lookupOf(hit)
+	r.keyStats.Found(r.key, hit.Left)
 	r.basis = r.basisOf(&hit.Entry)
 	r.store(&found, r.localEntry(new(l2.Copy), found.TTL))
 	return found
@@ -68,7 +69,7 @@ func (r *read) storeMiss(found Lookup) Lookup {
 // version is known to be outdated (I15).
 func (l *load) storeDegraded() {
 	belowFloor := l.value.Versions && l.value.Version != 0 && l.value.Version < l.floor
-	if l.outdated || belowFloor {
+	if l.outdated || belowFloor || l.basis.replacedLoader && l.invalidatedSinceCurrent() {
 		return
 	}
 	found, ttl := &l.Lookup, min(l.value.TTL, l.tiers.Local().DegradedMaxAge)

@@ -69,6 +69,9 @@ func (c *Cache) sendPrefixes(ctx context.Context, op Op, prefixes []invalidation
 		}
 		return errs
 	})
+	if outcome[0].Err == nil {
+		c.reportInvalidated(ctx, invalidation.KindPrefix, invalidation.Strings(prefixes), nil)
+	}
 	c.commitAll(ctx, op, logged, outcome)
 	return outcome[0]
 }

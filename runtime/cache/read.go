@@ -89,6 +89,9 @@ func (c *Cache) lookUp(ctx context.Context, key string, w Want, own loader.Loade
 // fetchOne translates a caller's options and sends its key down the load path.
 func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want, own loader.Loader, items []Item) {
 	if w.Held {
+		if !inLoader {
+			c.keyStats.Read(key)
+		}
 		items[0] = c.peek(ctx, key, w.MaxAge != 0)
 		return
 	}

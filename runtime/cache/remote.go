@@ -94,6 +94,7 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 	}
 	defer c.tasks.Done()
 	c.tiers.Subscribe(ctx)
+	c.keyStats.Read(key)
 
 	// There is no flight, because a flight would share its lease among its callers.
 	began := time.Now()

@@ -44,7 +44,7 @@ func (r *Remote) resume(key, text string) (l *load, generation uint64, err error
 		r.counts.Invalid.Add(1)
 		return nil, 0, &InvalidError{What: "ticket", Text: ticket.ErrInvalid.Error()}
 	}
-	l = &load{read: read{Cache: r.cache, key: key}, step: stepLoad, token: token}
+	l = &load{read: read{Cache: r.cache, key: key, callerLoader: clientLoader{}}, step: stepLoad, token: token}
 	l.grace.replaces = claims[claimsHeaderSize-1]&flagRevalidates != 0
 	rest := claims[claimsHeaderSize:]
 	if claims[claimsHeaderSize-1]&flagMarked != 0 && len(rest) >= invalidation.IDSize && l.tiers.Prefixes != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/flight"
@@ -17,12 +18,17 @@ type result struct {
 
 	basis        basis
 	epoch        uint64 // of the Cache that ran the flight
+	replaced     *Cache // that Cache, if its loader was no longer current
 	graceRefused bool   // L1 had an expired value that the leader did not accept
 	preview      any    // see Preview; nil for a result
 }
 
 func (r *read) result(item *Item) result {
-	return result{Item: *item, seq: r.seq, basis: r.basis, epoch: r.epoch}
+	res := result{Item: *item, seq: r.seq, basis: r.basis, epoch: r.epoch}
+	if r.ownLoaderReplaced {
+		res.replaced = r.Cache
+	}
+	return res
 }
 
 // group returns the read's singleflight group. Forced reloads have their own, so that
@@ -83,6 +89,8 @@ func (r *read) accepts(res result) bool {
 		return false // the leader could not load, but this caller can
 	case res.Err == nil && res.Lookup.Source != FromNone && res.epoch < r.epoch:
 		return false // I24
+	case res.replaced != nil && res.replaced != r.Cache:
+		return false // I40
 	case !res.basis.guard.Covers(r.since):
 		return false // a tag or dependency was invalidated before this caller arrived (I22)
 	case res.Err != nil && res.graceRefused && !r.fresh:
@@ -129,6 +137,8 @@ type loaderCall struct {
 	ofBatch bool            // the call loads for a GetAll
 	load    *load           // nil if the call is for several keys
 	inputs  *witness.Inputs // nil unless the namespace has tags
+
+	readReplaced atomic.Bool // it has read the result of a replaced loader
 }
 
 type loaderCallKey struct{}

@@ -8,7 +8,6 @@ import (
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/flight"
-	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/loader"
@@ -32,8 +31,8 @@ type read struct {
 	key   string
 	index int // of the key's item in the caller's results
 
-	slots    *limiter.Batch // shared by the keys of a GetAll, even those that leave it; otherwise nil
-	deferred bool           // the key has waited for its turn in that batch, and is loaded alone
+	shared   *batchState // by the keys of a GetAll, even those that leave it; otherwise nil
+	deferred bool        // the key has waited for its turn in that batch, and is loaded alone
 
 	callerLoader loader.Loader // overrides the namespace's loader; may be nil
 	maxStale     time.Duration // as in Want
@@ -42,7 +41,8 @@ type read struct {
 	latest       bool // rejects L1 reads sent before the caller arrived
 	fresh        bool // rejects expired values
 
-	tookPreview bool // the caller needs no result any more
+	tookPreview       bool // the caller needs no result any more
+	ownLoaderReplaced bool // the key is loaded by a loader that is no longer current
 
 	answered bool // the caller's item is set
 	fastSent bool // fast is valid
@@ -112,6 +112,8 @@ type load struct {
 	leaseDenied bool  // that limit has no room for the key
 
 	// Set by the loader call and the fill.
+	lastCurrent stamp.Time // with basis.replacedLoader, when the loader was last known to be current
+
 	bookmark  l1.Bookmark
 	value     l1.Fill
 	tags      []string

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"
@@ -83,6 +84,7 @@ type counts struct {
 	fills      stats.Fills
 	writes     [opWords]stats.Writes
 	retries    atomic.Uint64
+	rejected   atomic.Uint64 // writes that Redis answered with an error
 	refreshes  stats.Refreshes
 	waiters    atomic.Int64
 	forwards   atomic.Int64 // running loads that are exempt from the limiter
@@ -133,6 +135,9 @@ func (c *counts) write(op Op, done bool, err error) {
 		writes.Unknown.Add(1)
 	case err != nil && !saidNo(err) && !errors.Is(err, l1.ErrLate):
 		writes.NotSent.Add(1)
+	case saidNo(err):
+		c.rejected.Add(1)
+		writes.Refused.Add(1)
 	default:
 		writes.Refused.Add(1)
 	}
@@ -167,7 +172,8 @@ func (c *Cache) recordFill(reply l1.Filled, err error) {
 }
 
 // recordLoad counts and times the load of one key, and reports a failure to Options.Failed.
-func (l *load) recordLoad(took time.Duration) {
+// returned is the loader's own error.
+func (l *load) recordLoad(took time.Duration, returned error) {
 	outcome, err := l.outcome(), l.Err
 	if status := responseStatus(&l.Lookup); outcome == &l.counts.loads.Value && status >= 500 {
 		// Readers get this response as it is, so it causes no backoff.
@@ -179,7 +185,7 @@ func (l *load) recordLoad(took time.Duration) {
 	}
 	l.observer.Load(took)
 	if l.overdue {
-		l.reportFailure(l.timeoutError())
+		l.reportFailure(outbound.KeepNote(returned, l.timeoutError()))
 	} else if err != nil && outcome != &l.counts.loads.Canceled {
 		l.reportFailure(err)
 	}
@@ -227,6 +233,7 @@ type Stats struct {
 	Fills                      map[string]uint64    // outcome
 	Writes                     map[[2]string]uint64 // op, outcome
 	Retries                    uint64               // those of Writes that the cache sent by itself
+	RejectedWrites             uint64               // those of the refused Writes that Redis answered with an error, as when it is full
 	Refreshes                  map[string]uint64    // outcome
 	Resets                     map[string]uint64    // cause
 	Sent, Received             uint64               // invalidations
@@ -286,5 +293,6 @@ func (c *Cache) Stats() Stats {
 		}
 	}
 	s.Retries = n.retries.Load()
+	s.RejectedWrites = n.rejected.Load()
 	return s
 }

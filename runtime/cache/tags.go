@@ -137,6 +137,7 @@ func (c *Cache) InvalidateTags(ctx context.Context, tags []string) []Invalidatio
 		}
 		return errs
 	})
+	c.reportInvalidated(ctx, invalidation.KindTag, tags, outcomes)
 	c.commitAll(ctx, OpInvalidateTag, logged, outcomes)
 	return outcomes
 }

@@ -71,7 +71,7 @@ func (c *Cache) fetchAgain(ctx context.Context, r *read, items []Item) {
 		*item = Item{Err: context.Cause(ctx)}
 		if item.Err == nil {
 			again := read{Cache: c, key: r.key, index: r.index, batch: true, maxStale: r.maxStale, fresh: r.fresh,
-				slots: r.slots, deferred: true}
+				shared: r.shared, deferred: true}
 			c.fetch(ctx, []read{again}, items)
 		}
 	}
@@ -81,7 +81,7 @@ func (c *Cache) fetchAgain(ctx context.Context, r *read, items []Item) {
 // wait it repeats step 3 for the keys that had a token, which finishes those loaded meanwhile.
 func (c *Cache) awaitTurn(loads []*load) bool {
 	ctx, first := sharedContext(loads), loads[0]
-	if first.slots.TryAcquire() {
+	if first.shared.slots.TryAcquire() {
 		return true
 	}
 	var waiting []*load
@@ -93,7 +93,7 @@ func (c *Cache) awaitTurn(loads []*load) bool {
 	if first.flight != nil { // a revalidation keeps its token, or every reader would queue another
 		c.giveUpTokens(waiting)
 	}
-	if err := first.slots.Acquire(ctx); err != nil {
+	if err := first.shared.slots.Acquire(ctx); err != nil {
 		reject(loads, err)
 		return false
 	}

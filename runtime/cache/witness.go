@@ -25,6 +25,8 @@ type basis struct {
 	witnesses []entry.Witness
 	guard     *stamp.Guard // over witnesses; nil without any
 	untracked error        // why witnesses is incomplete
+
+	replacedLoader bool // the result comes from a loader that is no longer current, or from such a result
 }
 
 func (r *read) basisOf(e *entry.Entry) basis {
@@ -123,6 +125,9 @@ var errOtherGroup = errors.New("its loader read a namespace of another client")
 // recordInput makes the result of the read a dependency of the loader call that made it (I23).
 // Sets have no write ID and are not tracked.
 func (r *read) recordInput(call *loaderCall, item *Item) {
+	if call != nil && r.basis.replacedLoader { // also without tags (I40)
+		call.readReplaced.Store(true)
+	}
 	if call == nil || call.inputs == nil || item.Err == errDeferred || r.policy.Type == policy.SetStore || r.checkRead(call, r.key) != nil {
 		return
 	}

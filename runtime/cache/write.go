@@ -171,6 +171,7 @@ func (c *Cache) invalidateAll(ctx context.Context, keys []string, why reason) []
 		}
 		return errs
 	})
+	c.reportInvalidated(ctx, invalidation.KindKey, keys, outcomes)
 	c.commitAll(ctx, OpInvalidate, logged, outcomes)
 	return outcomes
 }

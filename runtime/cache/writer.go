@@ -139,6 +139,9 @@ func (c *Cache) change(ctx context.Context, key string, op Op, shared regionlog.
 	} else if err := c.written(op, err); err != nil {
 		return err
 	}
+	if done && (op == OpInvalidate || op == OpEvict || op == OpPurge || op == OpDelete) {
+		c.reportInvalidated(ctx, invalidation.KindKey, shared.Keys, nil)
+	}
 	if !done && shared.Kind != invalidation.KindFloor {
 		return nil
 	}

@@ -53,6 +53,9 @@ func openBackend(ctx context.Context, opts Options) (_ *backend, err error) {
 			b.close()
 			return nil, err
 		}
+		if b.embedded == nil {
+			_ = b.redis.Probe(ctx) // logs the name of a command that scripts may not use
+		}
 	}
 	b.regionLog = b.openRegionLog(ctx)
 	feedOpts := channel.Options{Timeout: b.opts.CommandTimeout, Logger: b.opts.Logger}

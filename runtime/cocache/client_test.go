@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/cocache"
+	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 )
@@ -132,6 +133,25 @@ func TestOpenDuringOutage(t *testing.T) {
 	wantMessage(t, errOf(store.Get(ctx, "k")), "not connected")
 	redis.Restart(t)
 	servicetest.Eventually(t, "the client connects", func() bool { return store.Put(ctx, "k", 1) == nil })
+}
+
+func TestOpenNamesWhatTheServerLacks(t *testing.T) {
+	opts := cocache.Options{URL: "redis://" + redistest.StartEmptyTagCluster(t, true), CommandTimeout: 20 * time.Second}
+	wantMessage(t, errOf(cocache.Open(ctx, opts)), "takes {} for a hash tag")
+
+	redis := redistest.Start(t)
+	opts.URL = "redis://" + redis.Addr
+	redis.Do(t, "ACL", "SETUSER", "default", "-time")
+	wantMessage(t, errOf(cocache.Open(ctx, opts)), "call TIME")
+
+	var log capture.Buffer
+	opts.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	redis.Do(t, "ACL", "SETUSER", "default", "+time", "-setrange")
+	client := must(cocache.Open(ctx, opts))
+	defer func() { _ = client.Close() }()
+	if !strings.Contains(log.String(), "call SETRANGE") {
+		t.Errorf("the log does not name SETRANGE:\n%s", &log)
+	}
 }
 
 // queueInvalidation returns a client whose invalidation of "k" Redis keeps rejecting.

@@ -15,9 +15,11 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -34,11 +36,13 @@ type Invalidator interface {
 	InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation
 }
 
-// Options of a join, all of them needed.
+// Options of a join. Only MaxBatchBytes is optional.
 type Options struct {
 	Left  Reader // whose keys are the join's
 	Right Reader
 	On    On
+	// MaxBatchBytes limits the values that one GetAll joins; 0 means no limit.
+	MaxBatchBytes int64
 }
 
 // Join is an open join. It has nothing to close.
@@ -46,10 +50,14 @@ type Join struct {
 	left  Reader
 	right Reader
 	on    On
+
+	maxBatchBytes int64
 }
 
 // New makes a join of two open namespaces.
-func New(o Options) *Join { return &Join{left: o.Left, right: o.Right, on: o.On} }
+func New(o Options) *Join {
+	return &Join{left: o.Left, right: o.Right, on: o.On, maxBatchBytes: cmp.Or(o.MaxBatchBytes, math.MaxInt64)}
+}
 
 // Error: the left value leads to no key that the right side can take. That is the
 // fault of neither the reader nor a loader.
@@ -95,6 +103,9 @@ func (j *Join) read(ctx context.Context, key string, w cache.Want) (cache.Lookup
 	if err != nil || left.Kind != cache.Value {
 		return unversioned(left), err
 	}
+	if !buffers.Count(ctx, len(left.Value)) { // the right side may take long
+		return cache.Lookup{}, cache.TooMuch(j.maxBatchBytes)
+	}
 	since := time.Now()
 	rightKey, ok, err := j.on(ctx, left.Value)
 	if err != nil {
@@ -104,6 +115,9 @@ func (j *Join) read(ctx context.Context, key string, w cache.Want) (cache.Lookup
 		return alone(left), nil
 	}
 	right, err := content(j.right.Read(ctx, rightKey, w))
+	if !buffers.Count(ctx, len(right.Value)) {
+		return cache.Lookup{}, cache.TooMuch(j.maxBatchBytes)
+	}
 	return joined(left, right, err, time.Since(since))
 }
 
@@ -118,10 +132,17 @@ func (j *Join) GetAll(ctx context.Context, keys []string) []cache.Item {
 	}
 	rightKeys := slices.Sorted(maps.Keys(wanted))
 	rights := j.right.GetAll(ctx, rightKeys)
-	took := time.Since(since)
+	took, room := time.Since(since), j.maxBatchBytes
 	for n, right := range rights {
 		right.Lookup, right.Err = content(right.Lookup, right.Err)
 		for _, i := range wanted[rightKeys[n]] {
+			// Each item gets a copy of the right value, which all of them may have in common.
+			size := len(items[i].Lookup.Value) + len(right.Lookup.Value)
+			room -= int64(size)
+			if room < 0 || !buffers.Count(ctx, size) {
+				items[i] = cache.Item{Err: cache.TooMuch(j.maxBatchBytes)}
+				continue
+			}
 			items[i].Lookup, items[i].Err = joined(items[i].Lookup, right.Lookup, right.Err, took)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -209,5 +210,16 @@ func TestInvalidateAllTouchesLeftOnly(t *testing.T) {
 	}
 	if len(left.asked) != 1 || left.asked[0] != "invalidate a b" || len(right.asked) != 0 {
 		t.Errorf("left was asked %q, right %q", left.asked, right.asked)
+	}
+}
+
+func TestGetAllLimitsItsCopiesOfOneRightValue(t *testing.T) {
+	left := &side{found: map[string]cache.Lookup{"a": value(`"o"`, cache.FromL2, 1, 1)}}
+	right := &side{found: map[string]cache.Lookup{"o": value(strings.Repeat("1", 97), cache.FromL2, 1, 1)}}
+	j := New(Options{Left: left, Right: right, On: on(""), MaxBatchBytes: 200})
+	for i, item := range j.GetAll(t.Context(), []string{"a", "a", "a", "a"}) {
+		if invalid, refused := errors.AsType[*cache.InvalidError](item.Err); refused != (i >= 2) || refused && invalid.What != "batch" {
+			t.Errorf("item %d: %v", i, item.Err)
+		}
 	}
 }

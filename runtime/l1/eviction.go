@@ -25,3 +25,8 @@ func (c *Client) MemoryLimits(ctx context.Context) (limits []MemoryLimit, err er
 	})
 	return limits, err
 }
+
+// Info returns the fields of each primary's reply to INFO, by name. Servers differ in which they report.
+func (c *Client) Info(ctx context.Context) ([]map[string]string, error) {
+	return c.redis.PrimariesInfo(ctx)
+}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -143,7 +144,7 @@ func (n *Namespace) ReadAll(ctx context.Context, keys []string, ask Ask) []Outco
 	left := cmp.Or(ask.MaxBatchBytes, math.MaxInt64)
 	var long, short transport.Batch[string]
 	sendLong := func(t transport.Batch[string]) {
-		if left < 0 {
+		if left < 0 || !buffers.Count(ctx, t.Bytes) {
 			for _, at := range t.Indexes {
 				outcomes[at].Err = ErrTooMuch
 			}

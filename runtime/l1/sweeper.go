@@ -43,7 +43,7 @@ const (
 var sweepLeaseScript = NewRecordScript("sweep-lease", `
 local holder = redis.pcall('GET', KEYS[1])
 if type(holder) == 'string' and holder ~= ARGV[1] then return {holder} end
-redis.call('DEL', KEYS[1]) -- after this write, a full Redis accepts the next
+redis.call('PEXPIRE', KEYS[1], ARGV[3]) -- after this write, a full Redis accepts the next
 redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
 return {ARGV[2]}`)
 

@@ -53,3 +53,11 @@ func TestRejectedWritesNameTheirCause(t *testing.T) {
 		})
 	}
 }
+
+func TestServerWithoutIdentityIsReported(t *testing.T) {
+	server, log := redistest.Start(t), &capture.Buffer{}
+	server.Do(t, "ACL", "SETUSER", "default", "-info")
+	c := Open(Options{Addresses: []string{server.Addr}, CommandTimeout: 20 * time.Second, Logger: slog.New(slog.NewTextHandler(log, nil))})
+	defer c.Close()
+	until(t, "the log has the warning", func() bool { return strings.Contains(log.String(), "neither master_replid nor run_id") })
+}

@@ -18,8 +18,8 @@ const sweepsKey = "!sweeps"
 var sweepsScript = NewRecordScript("sweeps", `
 if type(redis.pcall('SCARD', KEYS[1])) == 'table' then redis.call('DEL', KEYS[1]) end -- not a set
 if ARGV[1] == 'list' then return redis.call('SMEMBERS', KEYS[1]) end
-redis.call('SREM', KEYS[1], ARGV[2]) -- after this write, a full Redis accepts the next
-if ARGV[1] == 'add' then redis.call('SADD', KEYS[1], ARGV[2]) end
+redis.call('PERSIST', KEYS[1]) -- after this write, a full Redis accepts the next
+redis.call(ARGV[1] == 'add' and 'SADD' or 'SREM', KEYS[1], ARGV[2])
 return {}`)
 
 // sweepsCopies returns the keys of two more copies of the set, for a cluster. They are at opposite ends

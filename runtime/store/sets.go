@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/members"
 	"github.com/cocache/cocache/runtime/policy"
@@ -140,13 +141,16 @@ func (s *Sets) Members(ctx context.Context, key string) ([]string, error) {
 		var all []string
 		for cursor, more := uint64(0), true; more; more = cursor != 0 {
 			var list []string
-			if list, cursor, err = s.l1.Scan(ctx, key, cursor, scanned); err != nil {
-				return nil, unread(err)
+			if list, cursor, err = s.scanL1(ctx, key, cursor, scanned); err != nil {
+				return nil, err
 			}
 			all = append(all, list...)
 		}
 		set = members.Pack(all)
 	} else { // a caller that keeps the members would keep a whole segment of L2
+		if err := s.count(ctx, len(set)); err != nil {
+			return nil, err
+		}
 		set = members.Set(strings.Clone(string(set)))
 	}
 	return set.Slice(0, set.Len()), nil
@@ -165,8 +169,28 @@ func (s *Sets) Scan(ctx context.Context, key string, cursor uint64, count int) (
 			return set.Slice(0, set.Len()), 0, nil
 		}
 	}
-	list, next, err = s.l1.Scan(ctx, key, cursor, count)
-	return list, next, unread(err)
+	return s.scanL1(ctx, key, cursor, count)
+}
+
+// memberBytes is what a member is expected to take until Redis has sent it.
+const memberBytes = 1 << 10
+
+func (s *Sets) scanL1(ctx context.Context, key string, cursor uint64, count int) (list []string, next uint64, err error) {
+	if err := s.count(ctx, count*memberBytes); err != nil {
+		return nil, 0, err
+	}
+	if list, next, err = s.l1.Scan(ctx, key, cursor, count); err != nil {
+		return nil, 0, unread(err)
+	}
+	return list, next, s.count(ctx, buffers.SizeOf(list)-count*memberBytes)
+}
+
+// count adds members to the service's answer. It never fails for other callers.
+func (s *Sets) count(ctx context.Context, bytes int) error {
+	if !buffers.Count(ctx, bytes) {
+		return cache.TooMuch(s.Policy().Limits.MaxBatchBytes)
+	}
+	return nil
 }
 
 // Page is up to limit members from a cursor on; the empty cursor is the beginning. Who
@@ -202,7 +226,7 @@ func (s *Sets) Page(ctx context.Context, key, cursor string, limit int) (Page, e
 	if to < set.Len() {
 		page.Next = cursorMember + base64.RawURLEncoding.EncodeToString([]byte(set.At(to-1)))
 	}
-	return page, nil
+	return page, s.count(ctx, buffers.SizeOf(page.Members))
 }
 
 func lastMember(cursor string) (string, error) {
@@ -230,12 +254,12 @@ func (s *Sets) scan(ctx context.Context, key, place string, limit int) (Page, er
 			return Page{}, badCursor()
 		}
 	}
-	list, next, err := s.l1.Scan(ctx, key, cursor, limit)
+	list, next, err := s.scanL1(ctx, key, cursor, limit)
 	page := Page{Members: list}
 	if next != 0 {
 		page.Next = cursorScan + strconv.FormatUint(next, 10)
 	}
-	return page, unread(err)
+	return page, err
 }
 
 // Add adds members and sets the set's life anew: to ttl, or, if that is 0, to the

@@ -53,7 +53,7 @@ func TestInvariantsAreTested(t *testing.T) {
 	}
 }
 
-// runtimeTests are the names of the tests below runtime/, and of those that need a replicated Redis or PostgreSQL.
+// runtimeTests are the names of the tests of the engine and the service, and of those that need a replicated Redis or PostgreSQL.
 func runtimeTests(t *testing.T) map[string]bool {
 	names := map[string]bool{}
 	collect := func(name string, d fs.DirEntry, err error) error {
@@ -71,7 +71,7 @@ func runtimeTests(t *testing.T) map[string]bool {
 		}
 		return nil
 	}
-	for _, root := range []string{"../../runtime", "../../internal/invalidation", "../../internal/regionlog", "../../host/internal/tenants/quota", "../failover", "../../loaders/internal/postgres"} {
+	for _, root := range []string{"../../runtime", "../../internal/invalidation", "../../internal/regionlog", "../../host/internal", "../failover", "../../loaders/internal/postgres"} {
 		if err := filepath.WalkDir(root, collect); err != nil {
 			t.Fatal(err)
 		}

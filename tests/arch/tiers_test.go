@@ -7,7 +7,7 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/memshare internal/moduledir internal/pgconnect internal/rawsocket internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
+	"sdk/... internal/buffers internal/caller internal/cgroup internal/httpfield internal/invalidation internal/keytemplate internal/keytext internal/memshare internal/moduledir internal/outbound internal/pgconnect internal/rawsocket internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
 		"runtime/members runtime/notice runtime/stack runtime/stamp " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter runtime/internal/segments",
 
@@ -25,7 +25,7 @@ var tiers = []string{
 
 	// The cache.
 	"runtime/channel runtime/codec runtime/embedded runtime/flight runtime/l2 runtime/pending runtime/watch",
-	"runtime/internal/failover runtime/internal/keysize runtime/internal/readbatch runtime/internal/script",
+	"internal/keystats runtime/internal/failover runtime/internal/keysize runtime/internal/readbatch runtime/internal/script",
 	"runtime/internal/broadcast runtime/internal/orphan runtime/internal/origin runtime/internal/stats runtime/internal/ticket",
 	"runtime/l1",
 	"internal/invalidator",
@@ -45,8 +45,8 @@ var tiers = []string{
 	"loaders",
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
-	"host/drain host/internal/tenants/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
-	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/totals",
+	"host/drain host/internal/serving/place host/internal/tenants/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
+	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/origins host/internal/service/totals",
 	"host/admin/metrics host/respapi/pipeline host/internal/serving/httpserver host/internal/jwtauth host/internal/service/memory",
 
 	// The configuration.
@@ -55,19 +55,20 @@ var tiers = []string{
 	"host/config",
 
 	// The state that instances share.
-	"host/internal/records host/internal/service/backend host/internal/service/fdlimit host/config/effective host/listen",
+	"host/internal/records host/internal/service/backend host/internal/service/fdlimit host/config/effective host/listen host/internal/tenants/owner",
 	"host/internal/roster host/internal/replication/cdc host/internal/tenants/quota",
 	"host/internal/service/fleet host/internal/tenants/usage host/problem",
 	"host/internal/tenants/account host/internal/region/homeregion",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
-	"host/internal/tenants/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
-	"host/internal/tenants/capacity host/internal/deploy host/internal/deploy/trial host/internal/maintenance host/internal/region",
-	"host/internal/region/mirror",
+	"host/internal/service/diagnosis host/internal/tenants/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",
+	"host/internal/tenants/capacity host/internal/deploy host/internal/deploy/trial host/internal/region",
+	"host/internal/maintenance host/internal/region/mirror",
 
 	// Serving a namespace.
-	"host/directory host/internal/serving/request",
-	"host/internal/proxy/respond host/loading host/respapi",
-	"host/internal/proxy/httpcache host/httpapi",
+	"host/directory",
+	"host/internal/proxy/respond host/loading",
+	"host/internal/serving/request",
+	"host/internal/proxy/httpcache host/httpapi host/respapi",
 	"host/internal/proxy/gateway host/telemetry/tracing",
 
 	// Managing namespaces and tenants.

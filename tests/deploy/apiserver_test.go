@@ -1,11 +1,15 @@
 package deploy_test
 
 import (
-	"flag"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
+	"io"
+	"net/http"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/goccy/go-yaml"
@@ -16,11 +20,22 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-var withAPIServer = flag.Bool("apiserver", false, "install the chart in a real kube-apiserver")
+func TestKubernetes(t *testing.T) {
+	t.Parallel()
+	helmProgram(t)
+	c := startCluster(t)
+	t.Run("upgrade", func(t *testing.T) {
+		t.Parallel()
+		testUpgrades(t, c)
+	})
+	t.Run("manifests", func(t *testing.T) {
+		t.Parallel()
+		testManifests(t, c)
+		testNotesWarnOfRiskyValues(t, c)
+	})
+}
 
-func TestAPIServerAcceptsTheManifests(t *testing.T) {
-	prereq.OptIn(t, *withAPIServer, "-apiserver")
-	helm, cluster := helmProgram(t), startAPIServer(t)
+func testManifests(t *testing.T, cluster cluster) {
 	cluster.Run(t, "kubectl", "apply", "-f", "testdata/podmonitor-crd.yaml")
 	cluster.Run(t, "kubectl", "wait", "--for=condition=Established", "-f", "testdata/podmonitor-crd.yaml")
 
@@ -35,8 +50,8 @@ func TestAPIServerAcceptsTheManifests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			namespace := name + "-values"
 			accept(t, namespace, render(t, "-f", values))
-			cluster.Run(t, helm, "install", "cocache", chart, "-n", namespace, "-f", values)
-			cluster.Run(t, helm, "upgrade", "cocache", chart, "-n", namespace, "-f", values, "--set", "config.tenants.idle-timeout=1m,replicas=3")
+			cluster.Run(t, "helm", "install", "cocache", chart, "-n", namespace, "-f", values)
+			cluster.Run(t, "helm", "upgrade", "cocache", chart, "-n", namespace, "-f", values, "--set", "config.tenants.idle-timeout=1m,replicas=3")
 		})
 	}
 }
@@ -70,10 +85,40 @@ func firstPod(t *testing.T, manifests string) string {
 	return ""
 }
 
-// startAPIServer starts etcd and kube-apiserver on loopback, and returns a shell whose kubectl and helm use them.
-func startAPIServer(t *testing.T) servicetest.Shell {
+// cluster is a control plane without nodes, and a shell whose kubectl and helm use it.
+type cluster struct {
+	servicetest.Shell
+	url    string
+	client *http.Client
+}
+
+// request sends a request such as "GET /readyz", with an optional merge patch. It tolerates a pod that was just replaced.
+func (c cluster) request(t testing.TB, request, patch string) string {
+	t.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	r, err := http.NewRequestWithContext(t.Context(), method, c.url+path, strings.NewReader(patch))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Header = http.Header{"Authorization": {"Bearer tester"}, "Content-Type": {"application/merge-patch+json"}}
+	response, err := c.client.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = response.Body.Close() }()
+	body, err := io.ReadAll(response.Body)
+	replaced := patch != "" && (response.StatusCode == http.StatusNotFound || strings.Contains(strings.ToLower(string(body)), "uid"))
+	if err != nil || response.StatusCode != http.StatusOK && !replaced {
+		t.Fatalf("%s: %s, %v\n%s", request, response.Status, err, body)
+	}
+	return string(body)
+}
+
+// startCluster starts etcd, kube-apiserver and kube-controller-manager on loopback.
+func startCluster(t *testing.T) cluster {
 	etcd := prereq.Program(t, "etcd", "install etcd from conda-forge")
 	apiserver := prereq.Program(t, "kube-apiserver", "install kubernetes-server from conda-forge")
+	controllers := prereq.Program(t, "kube-controller-manager", "install kubernetes-server from conda-forge")
 	prereq.Program(t, "kubectl", "install kubernetes-client from conda-forge")
 	dir, files := t.TempDir(), tlsSecret(t)
 	cert, key := servicetest.WriteFile(t, dir, "tls.crt", files["tls.crt"]), servicetest.WriteFile(t, dir, "tls.key", files["tls.key"])
@@ -86,7 +131,7 @@ func startAPIServer(t *testing.T) servicetest.Shell {
 		"--endpoint-reconciler-type", "none", "--tls-cert-file", cert, "--tls-private-key-file", key, "--service-cluster-ip-range", "10.96.0.0/24",
 		"--token-auth-file", servicetest.WriteFile(t, dir, "tokens.csv", "tester,tester,1,system:masters\n"), "--authorization-mode", "RBAC",
 		"--service-account-issuer", "test", "--service-account-key-file", cert, "--service-account-signing-key-file", key,
-		"--disable-admission-plugins", "ServiceAccount") // no controller creates the default account
+		"--disable-admission-plugins", "ServiceAccount") // a pod's account need not exist
 
 	config := servicetest.WriteFile(t, dir, "kubeconfig", fmt.Sprintf(`apiVersion: v1
 kind: Config
@@ -98,7 +143,18 @@ current-context: test
 	servicetest.Eventually(t, "the API server is ready", func() bool {
 		return exec.Command("kubectl", "--kubeconfig", config, "get", "--raw", "/readyz").Run() == nil
 	})
-	return servicetest.Shell{Env: []string{"KUBECONFIG=" + config, "KUBECACHEDIR=" + filepath.Join(dir, "cache"), "HELM_KUBEAPISERVER=", "HELM_KUBECONTEXT="}}
+	background(t, controllers, "--kubeconfig", config, "--secure-port", "0", "--leader-elect=false", "--kube-api-qps", "200",
+		"--controllers", "statefulset,garbagecollector,disruption")
+
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(files["tls.crt"]))
+	return cluster{
+		Shell: servicetest.Shell{Env: []string{
+			"KUBECONFIG=" + config, "KUBECACHEDIR=" + filepath.Join(dir, "cache"), "HELM_KUBEAPISERVER=", "HELM_KUBECONTEXT=", "HELM_DRIVER=",
+		}},
+		url:    "https://127.0.0.1:" + port,
+		client: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}},
+	}
 }
 
 // background runs a server until the test ends.
@@ -112,7 +168,8 @@ func background(t *testing.T, name string, args ...string) {
 	t.Cleanup(func() {
 		_ = cmd.Wait() // it was killed
 		if t.Failed() {
-			t.Logf("log of %s:\n%s", name, log.String())
+			text := log.String()
+			t.Logf("end of the log of %s:\n%s", name, text[max(0, len(text)-2000):])
 		}
 	})
 }

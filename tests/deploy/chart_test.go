@@ -64,7 +64,7 @@ func TestChartRendersValidConfigurations(t *testing.T) {
 		},
 		"smallest": {"kind: Service\n": 3, "kind: PodDisruptionBudget": 0, "kind: PersistentVolumeClaim": 0, "tenant-api: false": 1, "topologyKey:": 0},
 		"fullest":  {"kind: PodMonitor": 1, "scheme: https": 1, "scheme: HTTPS": 2, "cert-file:": 4, "client-ca-file:": 1, "terminationGracePeriodSeconds: 90": 1},
-		"guide":    {"type: LoadBalancer": 2, "cert-file:": 2, "{tenant}.localhost": 0, "max-bytes: 64MiB": 1},
+		"guide":    {"type: LoadBalancer": 2, "externalTrafficPolicy: Local": 2, "cert-file:": 2, "{tenant}.localhost": 0, "max-bytes: 64MiB": 1},
 	}
 	for name, values := range valueFiles(t) {
 		t.Run(name, func(t *testing.T) {
@@ -100,6 +100,15 @@ func TestChartRefusesBadValues(t *testing.T) {
 		"resources.limits.cpu=2cores":                         "cpu",
 		"persistence.size=2GB":                                "size",
 		"redis.address=valkey":                                "address",
+		"podLabels.app\\.kubernetes\\.io/name=other":          "podLabels cannot set",
+		"serviceAccount.annotations.role=cache":               "serviceAccount.create",
+		"sidecars[0].name=proxy":                              "image",
+		"podMonitor.job=other":                                "job",
+		"configText=shutdown: {}":                             "section shutdown",
+		"configText=routes: [],config.routes[0].path=/":       "section routes",
+		"configText=routes: [":                                "configText must be YAML",
+		"configText=---\nroutes: []":                          "configText must be YAML",
+		"configText=  routes: []":                             "configText must be YAML",
 		"podMonitor.enabled=true,listeners.admin.tlsSecret=a": "podMonitor.tlsConfig.serverName",
 	} {
 		out, err := exec.Command(helmProgram(t), "template", "cocache", chart, "--set", values).CombinedOutput()

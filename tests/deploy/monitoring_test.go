@@ -94,7 +94,10 @@ func dashboardQueries(t *testing.T) (queries []query) {
 		}
 		Panels []struct {
 			Title, Type string
-			Targets     []struct{ Expr, LegendFormat string }
+			Targets     []struct {
+				Expr, LegendFormat string
+				Instant            bool
+			}
 		}
 	}](t, servicetest.ReadFile(t, examples+"dashboard.json"))
 	values := []string{"$__rate_interval", "1m"}
@@ -114,6 +117,9 @@ func dashboardQueries(t *testing.T) (queries []query) {
 			t.Errorf("the panel %q has no query", panel.Title)
 		}
 		for _, target := range panel.Targets {
+			if panel.Type == "stat" && !target.Instant {
+				t.Errorf("the panel %q would keep the last value of an instance that is gone", panel.Title)
+			}
 			q := query{expr: strings.NewReplacer(values...).Replace(target.Expr)}
 			for _, label := range legendLabel.FindAllStringSubmatch(target.LegendFormat, -1) {
 				q.labels = append(q.labels, label[1])

@@ -65,7 +65,12 @@ func (p prometheus) query(t *testing.T, expr string) []sample {
 func startMonitored(t *testing.T, link *servicetest.Link) (traffic func()) {
 	binary, pg := servicetest.Build(t), pgtest.Start(t, "wal_level=logical")
 	pg.Exec(t, "create table users (id serial primary key); create publication p for table users")
-	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Cache-Control", "no-store") }))
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		if r.URL.Path == "/failing" {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	}))
 	t.Cleanup(origin.Close)
 	toHome := servicetest.NewLink(t, 0)
 	region := func(config, peer string) *servicetest.Process {
@@ -97,5 +102,6 @@ func startMonitored(t *testing.T, link *servicetest.Link) (traffic func()) {
 			servicetest.Do(t, home.Proxy, "GET /", "")
 			servicetest.Do(t, home.Proxy, "GET /limited", "")
 		}
+		servicetest.Do(t, home.Proxy, "GET /failing", "")
 	}
 }

@@ -17,6 +17,7 @@ func FuzzAdmin(f *testing.F) {
 		{"GET", "namespaces/join"},
 		{"GET", "namespaces/cache/loader"},
 		{"GET", "namespaces/cache/logs?limit=10&cursor=5"},
+		{"GET", "namespaces/cache/invalidations"},
 		{"GET", "namespaces/cache/deployments"},
 		{"GET", "namespaces/cache/keys/a%2Fb/explain"},
 		{"GET", "namespaces/sets/keys-b64/AP8Q/explain"},

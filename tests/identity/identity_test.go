@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/servicetest"
 	"github.com/golang-jwt/jwt/v5"
@@ -43,6 +44,7 @@ func TestIdentity(t *testing.T) {
 		"a person logs in":                 personLogsIn,
 		"open connections lose rights":     connectionsLoseRights,
 		"an unreachable issuer is its own": unreachableIssuer,
+		"the tenants are not known":        unknownTenants,
 		"keys outlive a reload":            keysOutliveReload,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -265,4 +267,26 @@ func unreachableIssuer(t *testing.T, s *service) {
 	}
 	s.want(t, operatorToken, "GET /admin/v1/status", "", http.StatusOK, `"ready"`)
 	s.want(t, s.jobToken(t, "acme/products", mainBranch, nil), "GET /v1/namespaces/products/keys/7", "", http.StatusOK, "")
+}
+
+// unknownTenants starts a second instance, which has neither Redis nor a disk copy.
+func unknownTenants(t *testing.T, s *service) {
+	config := strings.NewReplacer("mode: embedded", "addresses: "+decoy.Refusing(t), "dir: state", "dir: empty").
+		Replace(servicetest.ReadFile(t, "testdata/config.yaml"))
+	s.Service = s.shell.Launch(t, s.binary, servicetest.WriteFile(t, s.shell.Dir, "second.yaml", config)).Service
+	servicetest.Eventually(t, "it serves", func() bool {
+		r, _ := servicetest.Try(s.HTTP, "GET /v1/namespaces", "") // the status is then 0
+		return r.Status == http.StatusUnauthorized
+	})
+	for _, token := range []string{s.jobToken(t, "teams/shop", mainBranch, nil), "a-token-of-a-tenant"} {
+		s.want(t, token, "GET /v1/namespaces", "", http.StatusServiceUnavailable, "tenants-unavailable")
+		s.want(t, token, "GET /admin/v1/tenants/shop", "", http.StatusServiceUnavailable, "tenants-unavailable")
+		for _, command := range [][]string{{"AUTH", token}, {"HELLO", "3", "AUTH", "default", token}} {
+			if reply := s.dial(t)(command...); !strings.HasPrefix(reply, "-UNAVAILABLE") {
+				t.Errorf("%s replied %q", command[0], reply)
+			}
+		}
+	}
+	s.want(t, s.jobToken(t, "acme/products", mainBranch, nil), "GET /v1/namespaces", "", http.StatusOK, "products")
+	s.want(t, s.jobToken(t, "fork/products", mainBranch, nil), "GET /v1/namespaces", "", http.StatusUnauthorized, "match no rule")
 }

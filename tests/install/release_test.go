@@ -117,6 +117,7 @@ func testPackages(t *testing.T, dir string, platforms ...string) {
 		root := dir + "/dist/images/" + image + ":" + version + "-" + runtime.GOARCH
 		wantContents(t, root, map[string]string{
 			"usr/local/bin/cocache-run":                  servicetest.ReadFile(t, binary),
+			"usr/share/doc/cocache/LICENSE":              "Apache License",
 			"usr/share/doc/cocache/THIRD_PARTY_LICENSES": "wazero authors",
 		})
 	})
@@ -142,6 +143,8 @@ func testChecksums(t *testing.T, dir string, platforms []string) {
 
 func testChart(t *testing.T, chart string) {
 	shell := servicetest.Shell{Dir: t.TempDir()}
+	shell.Run(t, "tar", "-xzf", chart)
+	wantContents(t, shell.Dir, map[string]string{"cocache/LICENSE": "Apache License"})
 	got := shell.Run(t, "helm", "show", "chart", chart) + shell.Run(t, "helm", "template", "cocache", chart)
 	for _, want := range []string{"\nversion: " + version + "\n", "\nappVersion: " + version + "\n", `image: "` + image + ":" + version + `"`} {
 		if !strings.Contains(got, want) {
@@ -152,7 +155,8 @@ func testChart(t *testing.T, chart string) {
 
 func testArchive(t *testing.T, binary string) {
 	wantContents(t, filepath.Dir(binary), map[string]string{
-		"THIRD_PARTY_LICENSES":         "wazero authors",
+		"LICENSE":                      "Apache License",
+		"THIRD_PARTY_LICENSES":         "the V8 project authors", // in a subdirectory of goja
 		"cocache.service":              "\nExecStart=cocache-run ",
 		"config.yaml":                  "\nnamespaces:",
 		"completions/cocache-run.bash": servicetest.Shell{}.Run(t, binary, "completion", "bash"),
@@ -179,10 +183,12 @@ func testDebianPackage(t *testing.T, deb string) {
 		"DEBIAN/conffiles":                                     "/etc/cocache/config.yaml\n",
 		"usr/lib/systemd/system/cocache.service":               "\nExecStart=cocache-run /etc/cocache/config.yaml\n",
 		"usr/share/doc/cocache/THIRD_PARTY_LICENSES":           "wazero authors",
+		"usr/share/doc/cocache/copyright":                      "Apache License",
 		"usr/share/bash-completion/completions/cocache-run":    shell.Run(t, binary, "completion", "bash"),
 		"usr/share/zsh/vendor-completions/_cocache-run":        shell.Run(t, binary, "completion", "zsh"),
 		"usr/share/fish/vendor_completions.d/cocache-run.fish": shell.Run(t, binary, "completion", "fish"),
 	})
+	testRemoval(t, shell.Dir+"/DEBIAN/prerm")
 	shell.Env = []string{
 		"REDIS_ADDRESS=" + redistest.Start(t).Addr,
 		"APP_TOKEN_SHA256=" + strings.Repeat("a", 64), "MONITORING_TOKEN_SHA256=" + strings.Repeat("b", 64),
@@ -190,6 +196,21 @@ func testDebianPackage(t *testing.T, deb string) {
 	shell.Run(t, binary, "validate", "etc/cocache/config.yaml")
 	testProxy(t, binary)
 	testReadThrough(t, binary)
+}
+
+// testRemoval runs the package's script with a PATH that has only a stand-in for systemctl.
+func testRemoval(t *testing.T, prerm string) {
+	bin := t.TempDir()
+	shell := servicetest.Shell{Env: []string{"PATH=" + bin, "DPKG_ROOT="}}
+	shell.Run(t, prerm, "remove") // without systemd
+	if err := os.Chmod(servicetest.WriteFile(t, bin, "systemctl", "#!/bin/sh\necho \"$@\"\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for action, want := range map[string]string{"remove": "stop cocache.service\n", "upgrade": ""} {
+		if got := shell.Run(t, prerm, action); got != want {
+			t.Errorf("prerm %s runs systemctl %q, want %q", action, got, want)
+		}
+	}
 }
 
 const greetingsConfig = `version: 1

@@ -26,13 +26,14 @@ func exhaustedTenant(t *testing.T) client {
 	}
 	c := s.addTenant(t, "shop", definition)
 	c.must(t, "POST cache/batch/invalidate", `{"keys": [`+strings.Repeat(`"k", `, 999)+`"k"]}`)
+	c.must(t, "POST cache/batch/get", `{"keys": [`+strings.Repeat(`"k", `, 999)+`"k"]}`)
 	return c
 }
 
 func TestOnlyTheTenantLearnsWhichLimitRefusedAVisitor(t *testing.T) {
 	s := start(t, setup{plan: `limits: { keys-per-second: 1 }, allow: { hosts: ["{tenant}.example.com"] }`})
 	c := s.addTenant(t, "shop", "namespaces: { site: {} }\nroutes: [{ host: shop.example.com, path: /, namespace: site }]\n")
-	c.must(t, "POST site/batch/invalidate", `{"keys": [`+strings.Repeat(`"k", `, 999)+`"k"]}`)
+	c.must(t, "POST site/batch/get", `{"keys": [`+strings.Repeat(`"k", `, 999)+`"k"]}`)
 	r := servicetest.Do(t, s.Proxy, "GET /", "", "Host: shop.example.com")
 	if r.Status != 429 || r.Header.Get("Retry-After") == "" || strings.Contains(r.Body, "tenant") || strings.Contains(r.Body, "per-second") {
 		t.Errorf("the visitor got %d %v %s", r.Status, r.Header, r.Body)

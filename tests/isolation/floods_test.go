@@ -5,12 +5,18 @@ package isolation
 // This file has the parts that the scenarios' definitions and floods are made of.
 
 import (
+	"bufio"
 	"context"
 	"encoding/base64"
 	"fmt"
+	"io"
 	"math/rand/v2"
+	"net"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/servicetest"
 )
 
 const (
@@ -27,6 +33,26 @@ const (
 
 // onlyTurns raises the limits that would refuse a flood of definitions before it fills a queue.
 var onlyTurns = setup{connections: 1000, plan: "limits: { changes-per-minute: 100000, admin-requests-per-second: 10000 }"}
+
+var manyConnections = setup{connections: 1000}
+
+// echoing has a loader whose value is the key.
+var echoing = oneNamespace(script("export default k => k", ""))
+
+// pipelinedHits sends 1,000 reads at once on a new Redis connection.
+func pipelinedHits(_ context.Context, c client, _ int) string {
+	const commands = 1000
+	conn, reply := c.command("GET n:k")
+	if conn == nil {
+		return reply
+	}
+	defer func() { _ = conn.Close() }()
+	_, _ = io.WriteString(conn, strings.Repeat(encode("GET n:k"), commands)) // the read reports a failure
+	if _, err := io.CopyN(io.Discard, conn, int64(commands*len("$3\r\n\"k\"\r\n"))); err != nil {
+		return err.Error()
+	}
+	return ok
+}
 
 // sixteen returns as many namespaces as an empty plan allows, named n0 to n15.
 func sixteen(fields string) string {
@@ -89,6 +115,9 @@ var longKey = "#" + strings.Repeat("k", 3980)
 // longKeys is the body of a batch of 100 different long keys.
 var longKeys = `{"keys": [` + numbered(100, `"%d-`+longKey+`"`, ", ") + "]}"
 
+// mediumKeyBatch is the body of a batch of 1,000 different keys of 300 bytes.
+var mediumKeyBatch = `{"keys": [` + numbered(1000, `"%d-#`+strings.Repeat("k", 292)+`"`, ", ") + "]}"
+
 // largeValue has 100 kB, and compression saves little of that.
 var largeValue = func() string {
 	data := make([]byte, 75_000)
@@ -97,3 +126,19 @@ var largeValue = func() string {
 }()
 
 const smallQuota = "defaults: { storage: { max-bytes: 1MiB } }"
+
+// lingeringConnection sends AUTH, and keeps the connection until ctx ends even if that is refused.
+func lingeringConnection(ctx context.Context, c client, _ int) string {
+	conn, err := net.Dial("tcp", c.RESP)
+	if err != nil {
+		return outcome(servicetest.Response{}, err)
+	}
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	_, _ = io.WriteString(conn, encode("AUTH "+c.Token)) // the read reports a failure
+	reply, _ := bufio.NewReader(conn).ReadString('\n')
+	if strings.HasPrefix(reply, "+OK") {
+		return held
+	}
+	time.AfterFunc(2*time.Second, func() { _ = conn.Close() }) // the service has closed it by then
+	return strings.TrimPrefix(strings.Join(strings.Fields(reply + " - -")[:2], " "), "-LIMITED ")
+}

@@ -29,7 +29,11 @@ const (
 	// roundInterval keeps the quiet tenant below its limit on changes.
 	roundInterval = 600 * time.Millisecond
 	hitDuration   = 2 * time.Second
-	floodTimeout  = 3 * time.Minute
+	// aloneAfter is when the noisy tenant needs no turns any more, once the quiet one has stopped.
+	aloneAfter = 1200 * time.Millisecond
+	// minRate is the attempts per second below which a second has too few to compare.
+	minRate      = 10
+	floodTimeout = 3 * time.Minute
 )
 
 // scenario is one way to exceed the limit of a resource.
@@ -71,49 +75,55 @@ func TestEveryResourceHasAScenario(t *testing.T) {
 
 func TestNoisyTenant(t *testing.T) {
 	var rows []string
+	var controlRow string
+	var controlP99 time.Duration
+	if measuring() {
+		t.Run("Control", func(t *testing.T) {
+			controlRow, controlP99 = control(t)
+			t.Log(controlRow)
+		})
+	}
 	for _, s := range scenarios {
 		t.Run(s.name(), func(t *testing.T) {
 			if !measuring() {
 				t.Parallel()
-				s.run(t)
+				s.run(t, 0)
 				return
 			}
-			rows = append(rows, s.run(t))
+			rows = append(rows, s.run(t, controlP99))
 			t.Log(rows[len(rows)-1])
 		})
 	}
-	if measuring() {
-		t.Run("Control", func(t *testing.T) {
-			rows = append(rows, control(t))
-			t.Log(rows[len(rows)-1])
-		})
-	}
+	var readerRows []string
+	t.Run("Stalled readers", func(t *testing.T) { readerRows = testStalledReaders(t) })
 	if *results != "" && !t.Failed() {
-		page := fmt.Sprintf(reportHeading, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOARCH, *rounds, hitDuration)
-		if err := os.WriteFile(*results, []byte(page+strings.Join(rows, "\n")+"\n"), 0o644); err != nil {
+		page := fmt.Sprintf(reportHeading, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOARCH, *rounds, hitDuration) +
+			strings.Join(append(rows, controlRow), "\n") + "\n" + readersHeading + strings.Join(readerRows, "\n") + "\n"
+		if err := os.WriteFile(*results, []byte(page), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
 // run returns a row of the report.
-func (s scenario) run(t *testing.T) string {
+func (s scenario) run(t *testing.T, controlP99 time.Duration) string {
 	if s.prepare != nil {
 		s.prepare(t, &s)
 	}
 	instance := start(t, s.setup)
 	q := newQuiet(t, instance, s.quiet, s.quietRound)
 	noisy := instance.addTenant(t, "noisy", s.noisy)
-	var idle, beside []time.Duration
+	var idle, beside latencies
 	for range *rounds {
-		idle = append(idle, q.p99OfHits(hitDuration))
+		q.measureHits(&idle)
 	}
 
 	var peak func() int
 	if s.maxChildren > 0 {
 		peak = instance.watchChildren(t)
 	}
-	enough, stop := startNoise(t, s, noisy)
+	flood := startNoise(t, s, noisy)
+	enough := flood.enough
 	limited := s.atLimit == nil
 	for deadline := time.Now().Add(floodTimeout); enough != nil || !limited; q.round() {
 		select {
@@ -123,14 +133,17 @@ func (s scenario) run(t *testing.T) string {
 		}
 		limited = limited || s.atLimit(t, instance, noisy)
 		if time.Now().After(deadline) {
-			t.Fatalf("the flood has made its attempts: %v, and has reached the limit: %v; it got %v", enough == nil, limited, stop())
+			t.Fatalf("the flood has made its attempts: %v, and has reached the limit: %v; it got %v", enough == nil, limited, flood.stop())
 		}
 	}
+	var rateAlone, rateBeside float64
 	for range *rounds {
-		beside = append(beside, q.p99OfHits(hitDuration))
+		time.Sleep(aloneAfter)
+		rateAlone += flood.rate(func() { time.Sleep(hitDuration / 2) })
+		rateBeside += flood.rate(func() { q.measureHits(&beside) })
 		q.round()
 	}
-	outcomes := stop()
+	outcomes := flood.stop()
 	q.checkData()
 	if failures := instance.redis.Do(t, "INFO", "errorstats"); strings.Contains(failures, "errorstat_OOM") {
 		t.Errorf("Redis was full: %s", failures)
@@ -156,17 +169,28 @@ func (s scenario) run(t *testing.T) string {
 	if !measuring() {
 		return ""
 	}
-	ratio := float64(median(beside)) / float64(median(idle))
-	return fmt.Sprintf("| %s | %s | %s | %.2f ms | %.2f ms | %.1f x%s | %.2f s%s |", s.name(), s.what, strings.Join(counts, ", "),
-		median(idle).Seconds()*1000, median(beside).Seconds()*1000, ratio, missed(ratio > 3), q.slowestChange.Seconds(), missed(q.slowestChange >= 2*time.Second))
+	kept := "no rate"
+	if rateAlone >= minRate*float64(*rounds) {
+		kept = fmt.Sprintf("%.2f x%s", rateBeside/rateAlone, missed(rateBeside < rateAlone/2))
+	}
+	p99 := median(beside.p99s)
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s%s | %.2f s%s |", s.name(), s.what, strings.Join(counts, ", "), kept,
+		medianCell(idle, beside), milliseconds(p99), missed(p99 > 2*controlP99), q.slowestChange.Seconds(), missed(q.slowestChange >= 2*time.Second))
 }
 
-// control returns the row for a machine whose cores are busy with other programs.
-func control(t *testing.T) string {
+func medianCell(idle, beside latencies) string {
+	ratio := float64(median(beside.medians)) / float64(median(idle.medians))
+	return fmt.Sprintf("%s, %.1f x%s", milliseconds(median(beside.medians)), ratio, missed(ratio > 2))
+}
+
+func milliseconds(d time.Duration) string { return fmt.Sprintf("%.2f ms", d.Seconds()*1000) }
+
+// control returns the row and the p99 for a machine whose cores are busy with other programs.
+func control(t *testing.T) (row string, p99 time.Duration) {
 	q := newQuiet(t, start(t, setup{}), "", nil)
-	var idle, beside []time.Duration
+	var idle, beside latencies
 	for range *rounds {
-		idle = append(idle, q.p99OfHits(hitDuration))
+		q.measureHits(&idle)
 	}
 	for range runtime.NumCPU() {
 		busy := exec.CommandContext(t.Context(), "sh", "-c", "while :; do :; done")
@@ -176,10 +200,10 @@ func control(t *testing.T) string {
 		t.Cleanup(func() { _ = busy.Wait() }) // the context has killed it
 	}
 	for range *rounds {
-		beside = append(beside, q.p99OfHits(hitDuration))
+		q.measureHits(&beside)
 	}
-	return fmt.Sprintf("| Control | There is no noisy tenant. A shell loop keeps each core busy. | | %.2f ms | %.2f ms | %.1f x | |",
-		median(idle).Seconds()*1000, median(beside).Seconds()*1000, float64(median(beside))/float64(median(idle)))
+	p99 = median(beside.p99s)
+	return fmt.Sprintf("| Control | There is no noisy tenant. A shell loop keeps each core busy. | | | %s | %s | |", medianCell(idle, beside), milliseconds(p99)), p99
 }
 
 func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
@@ -200,10 +224,27 @@ Every listener has ` + "`max-connections: 100`" + `, except in the rows of parse
 
 In every row, the quiet tenant got no error and lost no data. It writes to a store, loads and invalidates keys, uses the Redis protocol, and changes its code.
 
-Its hits are sent a millisecond apart on one connection. Each p99 is the median of %d rounds of %s, first on the idle service and then during the flood.
-The target is 3 x. The last column has its slowest change of the definition, which compiles a script. The target is 2 s.
-The last row shows what the kernel adds to the p99 whenever no core is free, whichever program uses them.
+Its hits are sent a millisecond apart on one connection. Each figure is the median of %d rounds of %s.
+The last row shows what the kernel adds whenever no core is free, whichever program uses them.
 
-| Resource | The noisy tenant sends | It gets | Idle p99 | p99 | Ratio | Change |
+| Column | Meaning | Target |
+|---|---|---|
+| Keeps | The noisy tenant's rate during those hits, relative to its rate while the quiet tenant sends nothing. "No rate" means fewer than 10 attempts per second. | 0.5 x |
+| Median | The quiet tenant's, and its ratio to that on the idle service | 2 x |
+| p99 | The quiet tenant's | 2 x the last row |
+| Change | Its slowest change of the definition, which compiles a script. With a database or a peer region, also its slowest invalidation. | 2 s |
+
+| Resource | The noisy tenant sends | It gets | Keeps | Median | p99 | Change |
 |---|---|---|---|---|---|---|
+`
+
+const readersHeading = `
+## Clients that stop reading
+
+In each row, 1,500 clients of one tenant request large answers and never read them. Large values and sets have 7 MiB, and the others 60 kB.
+The instance has ` + "`GOMEMLIMIT=512MiB`" + `, and therefore a budget of 64 MiB. Another tenant keeps reading a value of 7 MiB from Redis for 13 s.
+The targets are 700 MiB for the service's process and 2 s for that read.
+
+| The clients request | Most counted | Peak resident memory | Slowest read |
+|---|---|---|---|
 `

@@ -76,7 +76,8 @@ func hold(ctx context.Context, address, text string) string {
 	return outcome(servicetest.Response{Status: response.StatusCode, Body: string(body)}, err)
 }
 
-// makeNoise prints an empty line when it has made enough attempts, and their outcomes when its input ends.
+// makeNoise prints an empty line when it has made enough attempts, their number for each line of its
+// input, and their outcomes when that ends.
 func makeNoise(text string) error {
 	var o order
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
@@ -108,13 +109,40 @@ func makeNoise(text string) error {
 			}
 		}()
 	}
-	_, _ = io.Copy(io.Discard, os.Stdin)
+	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
+		fmt.Println(ended.Load())
+	}
 	mu.Lock()
 	return json.NewEncoder(os.Stdout).Encode(outcomes)
 }
 
-// startNoise starts a scenario's flood. enough is closed when that has made its attempts.
-func startNoise(t *testing.T, s scenario, c client) (enough <-chan struct{}, stop func() map[string]int) {
+// noise is a running flood.
+type noise struct {
+	t      *testing.T
+	enough chan struct{} // closed when it has made its attempts
+	input  io.WriteCloser
+	lines  chan string // of its output, but for the empty one
+}
+
+// rate returns the attempts per second during a function.
+func (n *noise) rate(during func()) float64 {
+	count := func() float64 {
+		_, _ = fmt.Fprintln(n.input) // without an answer, the test fails
+		return servicetest.Decode[float64](n.t, <-n.lines)
+	}
+	before, began := count(), time.Now()
+	during()
+	return (count() - before) / time.Since(began).Seconds()
+}
+
+// stop returns the outcomes.
+func (n *noise) stop() map[string]int {
+	_ = n.input.Close()
+	return servicetest.Decode[map[string]int](n.t, <-n.lines)
+}
+
+// startNoise starts a scenario's flood.
+func startNoise(t *testing.T, s scenario, c client) *noise {
 	text, err := json.Marshal(order{slices.IndexFunc(scenarios, func(other scenario) bool { return other.name() == s.name() }), s.flood.attempts, c})
 	if err != nil {
 		t.Fatal(err)
@@ -129,18 +157,17 @@ func startNoise(t *testing.T, s scenario, c client) (enough <-chan struct{}, sto
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	reached, report := make(chan struct{}), make(chan string, 1)
+	n := &noise{t: t, enough: make(chan struct{}), input: input, lines: make(chan string, 1)}
 	go func() {
-		lines := bufio.NewScanner(output)
-		for lines.Scan() && lines.Text() == "" {
-			close(reached)
+		defer close(n.lines)
+		for lines := bufio.NewScanner(output); lines.Scan(); {
+			if lines.Text() == "" {
+				close(n.enough)
+			} else {
+				n.lines <- lines.Text()
+			}
 		}
-		text := lines.Text()
 		_ = cmd.Wait() // without a report, the test fails
-		report <- text
 	}()
-	return reached, func() map[string]int {
-		_ = input.Close()
-		return servicetest.Decode[map[string]int](t, <-report)
-	}
+	return n
 }

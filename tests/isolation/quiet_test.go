@@ -93,12 +93,15 @@ func (q *quiet) checkData() {
 // hitInterval is the pause between two measured hits.
 const hitInterval = time.Millisecond
 
-// p99OfHits reads a cached key on one connection for a while.
-func (q *quiet) p99OfHits(duration time.Duration) time.Duration {
+// latencies are those of the rounds of a measurement.
+type latencies struct{ medians, p99s []time.Duration }
+
+// measureHits reads a cached key on one connection for one round.
+func (q *quiet) measureHits(into *latencies) {
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
 	var took []time.Duration
-	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(hitInterval) {
+	for end := time.Now().Add(hitDuration); time.Now().Before(end); time.Sleep(hitInterval) {
 		began := time.Now()
 		response, err := servicetest.TryOn(transport, q.HTTP, servicetest.InNamespace("GET pushed/keys/hit"), "", "Authorization: Bearer "+q.Token)
 		took = append(took, time.Since(began))
@@ -107,5 +110,6 @@ func (q *quiet) p99OfHits(duration time.Duration) time.Duration {
 		}
 	}
 	slices.Sort(took)
-	return took[len(took)*99/100]
+	into.medians = append(into.medians, took[len(took)/2])
+	into.p99s = append(into.p99s, took[len(took)*99/100])
 }

@@ -4,14 +4,13 @@ package isolation
 
 import (
 	"context"
-	"strings"
 	"time"
 )
 
 const dryRun = "PUT /admin/v1/tenants/noisy?dry-run"
 
 var scenarios = []scenario{
-	{resource: "Keys", variant: "without a limit", what: "Hits on 16 connections, without a pause", noisy: oneNamespace(script("export default k => k", "")),
+	{resource: "Keys", variant: "without a limit", what: "Hits on 16 connections, without a pause", noisy: echoing,
 		flood: flood{clients: 16, attempts: 5000, attempt: send("GET n/keys/k", "")}, outcomes: []string{ok}},
 	{resource: "Keys", variant: "with a limit", prepare: withKeyLimit, noisy: sixteen(""),
 		flood: flood{clients: 16, attempts: 1000, attempt: inTurn("GET @/keys/k", "")}, outcomes: []string{"rate-limited", "key-not-found"}},
@@ -23,18 +22,8 @@ var scenarios = []scenario{
 		flood: flood{clients: 4, attempts: 100, attempt: inTurn("POST /admin/v1/namespaces/@/invalidate-all", "")}, outcomes: []string{"rate-limited", ok}},
 	{resource: "Connections", variant: "HTTP", what: "Uploads that stall", noisy: sixteen(""),
 		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: stalledUpload(100)}, outcomes: []string{beyondShare, held}},
-	{resource: "Connections", variant: "Redis protocol", what: "Connections that stay idle", noisy: oneCache,
-		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: func(ctx context.Context, c client, _ int) string {
-			conn, reply := c.command("PING")
-			if reply == "+PONG" {
-				context.AfterFunc(ctx, func() { _ = conn.Close() })
-				return held
-			}
-			if conn != nil {
-				_ = conn.Close()
-			}
-			return strings.TrimPrefix(strings.Join(strings.Fields(reply + " -")[:2], " "), "-LIMITED ")
-		}}, outcomes: []string{"overloaded", held}},
+	{resource: "Connections", variant: "Redis protocol", what: "Connections that stay idle, and are not closed after a refusal", noisy: oneCache,
+		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: lingeringConnection}, outcomes: []string{"overloaded", held}},
 	{resource: "Connections", variant: "proxy", what: "Event streams of visitors", prepare: withRoutes,
 		flood: flood{clients: 4, pause: 4 * time.Millisecond, attempts: 10 * share, attempt: streams}, outcomes: []string{"overloaded", held}},
 	{resource: "Request bodies", what: "Stalled uploads of 8 MiB to 16 namespaces", noisy: sixteen(""),
@@ -47,6 +36,17 @@ var scenarios = []scenario{
 		flood: flood{clients: 10 * turns, attempts: 3, admitted: "invalid-definition",
 			attempt: send(dryRun, oneNamespace(script("for (;;) {} // #\nexport default k => k", "timeout: 500ms")))},
 		outcomes: []string{checksBusy, "invalid-definition", parsersBusy}},
+	{resource: "CPU for requests", variant: "hits", what: "Hits on 256 connections", setup: manyConnections, noisy: echoing,
+		flood: flood{clients: 256, attempts: 5000, attempt: send("GET n/keys/k", "")}, outcomes: []string{ok}},
+	{resource: "CPU for requests", variant: "batches", what: "Batches of 100 hits on 32 connections", noisy: echoing,
+		flood: flood{clients: 32, attempts: 500, attempt: send("POST n/batch/get", `{"keys": [`+numbered(100, `"%d"`, ", ")+"]}")}, outcomes: []string{ok}},
+	{resource: "CPU for requests", variant: "misses", what: "Reads of missing keys from Redis on 256 connections", setup: manyConnections, noisy: oneCache,
+		flood: flood{clients: 256, attempts: 5000, attempt: send("GET n/keys/#", "")}, outcomes: []string{"key-not-found"}},
+	{resource: "CPU for requests", variant: "pipelines", what: "Pipelines of 1,000 hits on 16 Redis connections", noisy: echoing,
+		flood: flood{clients: 16, attempts: 100, attempt: pipelinedHits}, outcomes: []string{ok}},
+	{resource: "CPU for requests", variant: "large values", what: "Reads of 5 MB from Redis on 32 connections", setup: setup{maxMemory: "64mb"},
+		noisy: oneNamespace("local: { max-bytes: 1MiB }, " + script("export default () => 'v'.repeat(5e6)", "")),
+		flood: flood{clients: 32, attempts: 50, attempt: send("GET n/keys/k", "")}, outcomes: []string{ok}},
 	{resource: "CPU of loaders", what: "20 endless loads at once", noisy: oneNamespace(script("export default () => { for (;;) {} }", "timeout: 500ms")),
 		flood:    flood{clients: 20, pause: 10 * time.Millisecond, attempts: 40, attempt: send("GET n/keys/#", "")},
 		outcomes: []string{"load-timeout", "overloaded"}},
@@ -76,9 +76,11 @@ var scenarios = []scenario{
 		flood: flood{clients: 4, attempts: 5000, attempt: send("DELETE n/keys/"+longKey, "", "Cocache-Version: 1")}, outcomes: []string{ok}},
 	{resource: "Leases", what: "Slow loads of 2,500 keys of 4,000 bytes at once, under a quota of 1 MiB", setup: setup{plan: smallQuota, maxMemory: "10mb"},
 		prepare: withSlowOrigin, flood: flood{clients: 25, attempts: 25, attempt: send("POST n/batch/get", longKeys)}, outcomes: []string{ok}},
-	{resource: "Region log", what: "Invalidations of keys of 4,000 bytes, under `region.log-max-bytes: 1MiB`", noisy: oneCache,
+	{resource: "Region log", variant: "size", what: "Invalidations of keys of 4,000 bytes, under `region.log-max-bytes: 1MiB`", noisy: oneCache,
 		setup: setup{sections: "region: { name: eu, log-max-bytes: 1MiB }", maxMemory: "8mb"}, atLimit: regionLogIsFull,
 		flood: flood{clients: 1, attempts: 27, attempt: send("POST n/batch/invalidate", longKeys)}, outcomes: []string{ok}},
+	{resource: "Region log", variant: "throughput", what: "400,000 invalidations of keys of 300 bytes, with a peer region 75 ms away", noisy: oneCache,
+		prepare: withPeer, flood: flood{clients: 1, attempts: 400, attempt: send("POST n/batch/invalidate", mediumKeyBatch)}, outcomes: []string{ok}},
 	{resource: "Logs", what: "Loads that each log 50 kB", setup: setup{maxMemory: "8mb"}, atLimit: logIsFull,
 		noisy: oneNamespace(script("export default () => { for (let i = 0; i < 50; i++) console.log('x'.repeat(1000)); throw new Error('no value') }", "")),
 		flood: flood{clients: 4, attempts: 55, attempt: send("GET n/keys/#", "")}, outcomes: []string{"loader-failed"}},

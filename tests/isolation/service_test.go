@@ -24,18 +24,19 @@ import (
 )
 
 const (
-	operatorToken = "the operator's token"
+	operatorToken = "the-token-of-the-operator"
+	regionToken   = "the-token-of-the-regions"
 	// maxConnections is small, so that a test can open ten times a tenant's share.
 	maxConnections = 100
 
 	configTemplate = `version: 1
 listen:
-  http: { address: "${HTTP}", max-connections: %[1]d }
+  http: { address: "${HTTP}", h2c: true, max-connections: %[1]d }
   resp: { address: "${RESP}", max-connections: %[1]d }
   admin: { address: "${ADMIN}", max-connections: %[1]d }
   proxy: { address: "${PROXY}", max-connections: %[1]d }
 redis: { addresses: [%[2]q], command-timeout: 20s, heartbeat: %[7]s }
-auth: { tokens: { operator: { sha256: [%[3]x], scopes: [admin] } } }
+auth: { tokens: { operator: { sha256: [%[3]x], scopes: [admin] }, regions: { sha256: [%[8]x], scopes: [replicate, replicate-tenants] } } }
 deploy: { key: 0123456789abcdef0123456789abcdef, dir: %[4]q }
 tenants: { plans: { basic: { %[5]s } } }
 %[6]s
@@ -57,13 +58,21 @@ type setup struct {
 	heartbeat string // redis.heartbeat
 	// connections replaces maxConnections, unless it is 0.
 	connections int
+	env         []string
+	// launched is called before the instance is ready. It may be nil.
+	launched func(*servicetest.Process)
 }
 
 func start(t *testing.T, s setup) *service {
 	servicetest.DependOnSources(t)
 	redis := redistest.Start(t, "--maxmemory", cmp.Or(s.maxMemory, "32mb"), "--maxmemory-policy", "noeviction")
-	config := fmt.Sprintf(configTemplate, cmp.Or(s.connections, maxConnections), redis.Addr, sha256.Sum256([]byte(operatorToken)), t.TempDir(), s.plan, s.sections, cmp.Or(s.heartbeat, "5s"))
-	p := servicetest.Shell{}.Start(t, binary, servicetest.WriteFile(t, t.TempDir(), "config.yaml", config))
+	config := fmt.Sprintf(configTemplate, cmp.Or(s.connections, maxConnections), redis.Addr, sha256.Sum256([]byte(operatorToken)), t.TempDir(), s.plan, s.sections, cmp.Or(s.heartbeat, "5s"),
+		sha256.Sum256([]byte(regionToken)))
+	p := servicetest.Shell{Env: s.env}.Launch(t, binary, servicetest.WriteFile(t, t.TempDir(), "config.yaml", config))
+	if s.launched != nil {
+		s.launched(p)
+	}
+	p.AwaitReady(t)
 	return &service{p, redis, client{Service: p.Service, Token: operatorToken}}
 }
 

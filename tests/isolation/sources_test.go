@@ -36,7 +36,7 @@ func withRoutes(t *testing.T, s *scenario) {
 	}))
 	t.Cleanup(func() { origin.CloseClientConnections(); origin.Close() })
 	site := fmt.Sprintf("  site: { loader: { http: { origin: %q } } }\nroutes: [{ host: %%s.example.com, path: /, namespace: site }]\n", origin.URL)
-	s.setup.plan = fmt.Sprintf(`allow: { http: [%q], hosts: ["{tenant}.example.com"] }, %s`, origin.URL, s.setup.plan)
+	s.setup.plan = fmt.Sprintf(`allow: { http: [%q], hosts: ["{tenant}.example.com"], purge: true }, %s`, origin.URL, s.setup.plan)
 	s.noisy, s.quiet = "namespaces:\n"+fmt.Sprintf(site, "noisy"), fmt.Sprintf(site, "quiet")
 	s.quietRound = func(q *quiet) {
 		if got := outcome(servicetest.Try(q.Proxy, fmt.Sprint("GET /page/", q.rounds), "", "Host: quiet.example.com")); got != ok {
@@ -119,6 +119,38 @@ func withChanges(t *testing.T, s *scenario) {
 			return servicetest.Decode[struct{ Round int }](q.t, read()).Round == q.rounds
 		})
 		if q.rounds > 1 { // the first one waits for the slot
+			q.slowestChange = max(q.slowestChange, time.Since(began))
+		}
+	}
+}
+
+// withPeer adds the region us, which follows the instance over a link of 75 ms each way. The time until
+// the quiet tenant's invalidation has arrived there counts as a change.
+func withPeer(t *testing.T, s *scenario) {
+	const region = "region: { name: %s, home: eu, peers: { %s: { url: 'http://%s', token: %q } } }"
+	toHome, toPeer := servicetest.NewLink(t, 150*time.Millisecond), servicetest.NewLink(t, 150*time.Millisecond)
+	s.setup.maxMemory = "256mb"
+	peerSetup := s.setup
+	peerSetup.launched = func(p *servicetest.Process) { toPeer.SetTargets(p.HTTP) }
+	peerSetup.sections = fmt.Sprintf(region, "us", "eu", toHome.Addr, regionToken)
+	s.setup.sections = fmt.Sprintf(region, "eu", "us", toPeer.Addr, regionToken)
+	var peer *service
+	s.setup.launched = func(home *servicetest.Process) {
+		toHome.SetTargets(home.HTTP)
+		peer = start(t, peerSetup)
+	}
+	s.quietRound = func(q *quiet) {
+		abroad := client{Service: peer.Service, Token: q.Token}
+		servicetest.Eventually(t, "the peer has the quiet tenant", func() bool { return outcome(abroad.do("GET pages/keys/far", "")) == ok })
+		began := time.Now()
+		response, err := q.do("DELETE pages/keys/far", "")
+		if err != nil || response.Status != http.StatusNoContent {
+			t.Fatalf("the quiet tenant's invalidation: %d, %v", response.Status, err)
+		}
+		servicetest.Eventually(t, "the peer has the invalidation", func() bool {
+			return outcome(abroad.do("GET pages/keys/far", "", "Cocache-Position: "+response.Header.Get("Cocache-Position"))) == ok
+		})
+		if q.rounds > 1 { // the first one waits for the peer's start
 			q.slowestChange = max(q.slowestChange, time.Since(began))
 		}
 	}

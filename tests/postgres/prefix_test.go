@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/servicetest"
@@ -50,6 +51,10 @@ func testPrefixRule(t *testing.T, binary string) {
 	await("a:1", http.StatusNotFound)
 	await("a:2", http.StatusNotFound)
 	await("ab:1", http.StatusOK)
+	servicetest.Eventually(t, "the log names the rule", func() bool {
+		log := servicetest.Do(t, other.Admin, "GET /admin/v1/namespaces/shop%2Ffiles/invalidations", "", operator).Body
+		return strings.Contains(log, `"text":"a:","sender":"invalidate-on rule for public.folders"`)
+	})
 
 	f.pg.Exec(t, "insert into folders values ('')")
 	await("ab:1", http.StatusNotFound)

@@ -247,7 +247,7 @@ func TestInstanceThatMissedADropDoesNotBringItsCodeBack(t *testing.T) {
 	b.must("POST shop%2Fbilling/deployments", deployedCode, "Content-Type: text/javascript")
 	b.awaitDiskCopy()
 	b.stop()
-	a.wantStatus(a.tenant("PUT", "shop", "{}"), http.StatusOK)
+	a.wantStatus(a.tenant("PUT", "shop?drop-stores=billing", "{}"), http.StatusOK)
 	servicetest.Eventually(t, "the name is free", func() bool { return a.tenant("PUT", "shop", withBilling).Status == http.StatusOK })
 
 	b.Process = b.shell().Start(t, f.binary, "config.yaml")

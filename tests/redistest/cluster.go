@@ -322,7 +322,7 @@ func (m Migration) Finish(t testing.TB) {
 	m.cluster.Await(t) // who takes the next slot before he has heard of this one may lose it, with its keys
 }
 
-// Abort closes a migration that has moved no keys.
+// Abort closes a migration. Keys that it has moved stay on the target, where no client can reach them.
 func (m Migration) Abort(t testing.TB) {
 	t.Helper()
 	m.from.must(t, "CLUSTER", "SETSLOT", m.slot, "STABLE")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -14,7 +15,7 @@ import (
 // it accepts connections and closes them.
 //
 // reject, if not nil, sees each command with its arguments and returns an error reply for it, or
-// "" to let it through. Arguments that contain line breaks are not split correctly.
+// "" to let it through.
 func (s *Server) Proxy(t testing.TB, reject func(command []string) string) string {
 	t.Helper()
 	return s.RewritingProxy(t, func(command []string) []string {
@@ -71,11 +72,7 @@ func (s *Server) forward(client net.Conn, rewrite func([]string) []string) {
 		if err != nil {
 			return
 		}
-		var command []string
-		for i, lines := 2, strings.Split(raw, "\r\n"); i < len(lines); i += 2 {
-			command = append(command, lines[i])
-		}
-		if replacement := rewrite(command); replacement != nil {
+		if replacement := rewrite(arguments(raw)); replacement != nil {
 			raw = fmt.Sprintf("*%d\r\n", len(replacement))
 			for _, arg := range replacement {
 				raw += fmt.Sprintf("$%d\r\n%s\r\n", len(arg), arg)
@@ -85,4 +82,15 @@ func (s *Server) forward(client net.Conn, rewrite func([]string) []string) {
 			return
 		}
 	}
+}
+
+// arguments splits a well-formed command.
+func arguments(raw string) (command []string) {
+	for _, rest, _ := strings.Cut(raw, "\r\n"); rest != ""; {
+		head, data, _ := strings.Cut(rest, "\r\n")
+		size, _ := strconv.Atoi(head[1:])
+		command = append(command, data[:size])
+		rest = data[size+len("\r\n"):]
+	}
+	return command
 }

@@ -283,6 +283,13 @@ func testInvalidatingDeployment(t *testing.T, binary string) {
 	p.us.want(p.team, "slow", "third true")
 	p.eu.change(p.team, "rollback", "users", "--invalidate")
 	p.us.want(p.team, "a", "second true")
+
+	p.eu.run(clientToken, "invalidate", "shop/users", "a", "--admin", p.eu.processes[0].Admin)
+	servicetest.Eventually(t, "the follower's log names the deployment and the other region", func() bool {
+		history := p.us.run(clientToken, "explain", "shop/users", "a")
+		return strings.Contains(history, "everything invalidated by deployment 3") &&
+			strings.Contains(history, `key "a" invalidated by region eu`)
+	})
 }
 
 func testRestoredHome(t *testing.T, binary string) {
@@ -329,7 +336,7 @@ func testPromotion(t *testing.T, binary string) {
 func testRulesRolledBack(t *testing.T, binary string) {
 	p := startPair(t, binary, 1)
 	apply := func(passHost bool) {
-		p.eu.run(clientToken, "tenant", "apply", "shop", "--wait", "0", servicetest.WriteFile(p, p.TempDir(), "shop.yaml", fmt.Sprintf(`
+		p.eu.run(clientToken, "tenant", "apply", "shop", "--wait", "0", "--drop-stores", "users", servicetest.WriteFile(p, p.TempDir(), "shop.yaml", fmt.Sprintf(`
 namespaces: { pages: { loader: { http: { origin: %q, default-ttl: 1h } } } }
 routes: [{ host: shop.example.com, path: /, namespace: pages, pass-host: %t }]
 `, p.origin, passHost)))

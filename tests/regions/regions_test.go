@@ -33,7 +33,7 @@ func TestRegions(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, string){
 		"faults": testFaults, "example": testExample,
 		"follower": testFollower, "invalidating deployment": testInvalidatingDeployment, "restored home": testRestoredHome, "promotion": testPromotion,
-		"rules rolled back": testRulesRolledBack,
+		"rules rolled back": testRulesRolledBack, "one slot": testOneSlot, "new follower": testNewFollower, "wait for names": testWaitForNames,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

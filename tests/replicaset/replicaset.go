@@ -180,9 +180,11 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64, started time.
 			return hook != nil && hook(peer, command, args...)
 		case s.hideInfo:
 			peer.WriteError("NOPERM this user has no permissions to run the 'info' command")
+		case len(args) > 0 && args[0] != "replication": // as Dragonfly answers for a section that it lacks
+			peer.WriteBulk("")
 		default:
 			fields := map[string]any{"role": "master", "master_replid": id, "master_replid2": parent, "master_repl_offset": offset, "second_repl_offset": nextOffset}
-			if !slices.Equal(args, []string{"replication"}) {
+			if len(args) == 0 {
 				maps.Copy(fields, map[string]any{"run_id": id, "uptime_in_seconds": time.Now().Unix() - started.Unix(), "aof_enabled": 0, "rdb_last_load_keys_loaded": loaded})
 			}
 			peer.WriteBulk(formatInfo(fields, hidden))

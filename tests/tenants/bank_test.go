@@ -2,6 +2,7 @@ package tenants
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -76,8 +77,12 @@ func (h *house) belongings() string {
 	}
 	line := h.open(h.t, "admin")
 	defer line.Close()
-	return strings.Join(append(all, line.ask("bank", "GET /admin/v1/namespaces")), "\n")
+	figures := missCounts.ReplaceAllString(line.ask("bank", "GET /admin/v1/namespaces"), "")
+	return strings.Join(append(all, figures), "\n")
 }
+
+// missCounts follow the loads by some seconds, so they change without a request.
+var missCounts = regexp.MustCompile(`"misses":\{[^}]*}`)
 
 // aboutBank is true of the bank's keys and channels in Redis.
 func aboutBank(name string) bool {

@@ -25,6 +25,8 @@ var logRequests = []attack{
 var adminLogRequests = []attack{
 	{"another tenant's logs", "shop", "GET /admin/v1/namespaces/{bank}/logs", unseen},
 	{"another tenant's deployments", "shop", "GET /admin/v1/namespaces/{bank}/deployments", unseen},
+	{"another tenant's invalidations", "shop", "GET /admin/v1/namespaces/{bank}/invalidations", unseen},
+	{"invalidations with the read scope", "shop.reader", "GET /admin/v1/namespaces/shop/invalidations", forbidden},
 	{"logs without a token", "", "GET /admin/v1/namespaces/{bank}/logs", nobody},
 	{"logs with the read scope", "shop.reader", "GET /admin/v1/namespaces/shop/logs", forbidden},
 	{"deployments with the read scope", "shop.reader", "GET /admin/v1/namespaces/shop/deployments", forbidden},

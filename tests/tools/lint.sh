@@ -57,7 +57,7 @@ check lint_format
 check go vet ./...
 check go vet -C tests/bench ./...
 if need "shellcheck: install the package shellcheck" command -v shellcheck; then
-  check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/licenses .ci/sdks examples/postgres/run
+  check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/licenses .ci/preremove .ci/sdks examples/postgres/run
 fi
 if need "git history: use a full clone, or run git fetch --unshallow" git cat-file -e "$baseline"; then
   if need "golangci-lint: install the version in tests/tools/environment.yaml" command -v golangci-lint; then

@@ -10,6 +10,12 @@ imagePullSecrets: []
 
 replicas: 2
 
+# With OrderedReady, an upgrade stops a pod only while all others are ready. Parallel starts pods
+# without waiting for each other, but an upgrade can then stop the only ready one.
+podManagementPolicy: OrderedReady
+# How long a new pod must be ready before the next one stops. Load balancers must add it in that time.
+minReadySeconds: 10
+
 # An existing Secret, whose keys become environment variables. It needs DEPLOY_KEY,
 # OPERATOR_TOKEN_SHA256 and MONITORING_TOKEN_SHA256, and REDIS_PASSWORD if Redis has one.
 # "config" can refer to further keys as ${NAME}.
@@ -22,8 +28,12 @@ redis:
 # Merged into the chart's config.yaml. Maps are merged, lists are replaced, and null removes a key.
 # The listeners' addresses, deploy.dir and shutdown belong to the chart.
 config: {}
+# Whole sections of the configuration, as text. Each replaces the chart's section of that name.
+# Helm rewrites unquoted words and numbers in "config", such as y, no and 1.10, but not in this text.
+configText: ""
 
 # Each listener has a Service. tlsSecret names a Secret of the type kubernetes.io/tls.
+# A LoadBalancer or NodePort needs service.externalTrafficPolicy: Local to keep the clients' addresses.
 listeners:
   http: # the HTTP API and the tenant API
     tlsSecret: ""
@@ -71,10 +81,22 @@ podMonitor:
   enabled: false
   tokenSecret: cocache-monitoring # an existing Secret with the monitoring token in the key "token"
   interval: 15s
+  job: "" # default: cocache-NAMESPACE/RELEASE, or cocache if both have that name
   labels: {} # those that your Prometheus selects
   tlsConfig: {} # used if the admin listener has TLS
 
+# The pods' identity, for a service mesh or a cloud's IAM.
+serviceAccount:
+  create: false
+  name: "" # default: the StatefulSet's name with create, and otherwise the namespace's default account
+  annotations: {} # of the account that the chart creates
+  automountToken: false # cocache does not call the Kubernetes API, but a sidecar may
+
+# Further containers, such as an IAM proxy. From Kubernetes 1.29, they start before cocache and stop after it.
+sidecars: []
+
 logLevel: info
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

@@ -17,13 +17,15 @@ type undeployed struct{ deploy.Runtime }
 
 func (undeployed) Running() deploy.Release { return deploy.Release{} }
 
+func (undeployed) StartError() error { return nil }
+
 func (undeployed) Eval(context.Context, *l1.RecordScript, string, ...string) ([]string, error) {
 	return nil, nil
 }
 
 // deployments returns the collector of a service with one deployable namespace.
 func deployments(t *testing.T) *deploy.Manager {
-	m := deploy.NewManager(undeployed{}, roster.New(undeployed{}, ""), slog.New(slog.DiscardHandler))
+	m := deploy.NewManager(undeployed{}, roster.New(undeployed{}, ""), nil, slog.New(slog.DiscardHandler))
 	t.Cleanup(m.Close)
 	m.SetMaxSeries(1)
 	cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Hour}, Deploy: config.Deploy{Dir: t.TempDir()}}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -276,6 +277,7 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	delete(told, "cocache_namespace") // the label
 	m, f := metrics.New(""), one(t)
 	f.Storage, f.RemoteLeases = &figures.Storage{Measured: true}, map[string]uint64{"granted": 1}
+	f.Misses = map[string]uint64{"new": 1}
 	f.Passes = map[string]uint64{"private": 1}
 	f.Responses, f.LimitedResponses = map[string]uint64{"4xx": 1}, map[string]uint64{"rate-limit.per-second": 1}
 	f.Loader.Reruns = map[string]uint64{"interrupted": 1}
@@ -288,6 +290,8 @@ func TestReadmeNamesEveryMetric(t *testing.T) {
 	m.Register(deployments(t))
 	m.Register(tenantManager(t))
 	m.Register(memory.BudgetMetrics(memshare.New(1), buffers.New(1).Usage))
+	m.Register(memory.WatchBuffers(buffers.New(1), slog.Default()))
+	registerIncidentMetrics(m)
 	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
 	m.Register(region.Metrics(func() (regionlog.LogStats, []region.PeerStatus) {
 		return regionlog.LogStats{}, []region.PeerStatus{{Name: "us"}}

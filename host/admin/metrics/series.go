@@ -26,6 +26,7 @@ var (
 var (
 	readsDesc      = desc("cocache_reads_total", "Reads by source and outcome.", "source", "outcome")
 	readTimeDesc   = desc("cocache_read_duration_seconds", "Read duration by source, excluding L2 hits.", "source")
+	missesDesc     = desc("cocache_misses_total", "Loads of keys that Redis had no usable entry for, by cause. Partly estimated from a sample of the keys.", "cause")
 	degradedDesc   = desc("cocache_degraded_reads_total", "Reads that bypassed L1 (Redis), by reason.", "reason")
 	expiredDesc    = desc("cocache_expired_reads_total", "Reads answered with an expired value, by the setting that allowed it.", "reason")
 	passesDesc     = desc("cocache_passes_total", "Requests through a route whose responses came from the origin and were not cached, by reason.", "reason")
@@ -126,6 +127,7 @@ func (s sender) tiers(f figures.Figures) {
 	for op, outcomes := range f.Writes {
 		s.counters(writesDesc, outcomes, op)
 	}
+	s.counters(missesDesc, f.Misses)
 	s.counters(degradedDesc, f.DegradedReads)
 	s.counters(expiredDesc, f.ExpiredReads)
 	s.counters(passesDesc, f.Passes)

@@ -83,7 +83,7 @@ func (v *view) renew(next Snapshot, err error) {
 func (l Live) draw(v view) error {
 	width, height := l.Size()
 	lines := strings.Split(strings.TrimSuffix(Text(v.last, v.rows), "\n"), "\n")
-	lines[1] = v.note
+	lines[1+len(v.last.Notes)] = v.note
 	lines = append(lines[:min(len(lines), max(height-1, 0))], fmt.Sprintf("sorted by %c; l loads, r reads, e errors, n name, q quit", v.by))
 	for i, line := range lines {
 		lines[i] = cut(line, width) + erase

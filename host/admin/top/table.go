@@ -24,6 +24,8 @@ type Snapshot struct {
 	At         time.Time
 	Status     admin.Status
 	Namespaces []admin.NamespaceState
+	// Notes are lines to show above the table.
+	Notes []string
 }
 
 // Row is what a namespace did between two snapshots. Rates are per second.
@@ -41,6 +43,8 @@ type Row struct {
 	Waiting  int           `json:"waiting"`         // readers
 	Copies   int           `json:"copies"`
 	Loader   string        `json:"loader,omitempty"` // its health; empty without one
+	// StoredBytes is the quota's estimate of what the namespace keeps in Redis, or nil if there is none.
+	StoredBytes *int64 `json:"storedBytes,omitempty"`
 }
 
 // Order is by which column the table is sorted.
@@ -116,6 +120,9 @@ func rowOf(ns admin.NamespaceState, before figures.Figures, seconds float64) Row
 		row.LoadTime = time.Duration(f.Times.Loads.Nanoseconds / n)
 	}
 	row.Waiting, row.Copies = f.Waiters, f.L2.Entries
+	if storage := ns.Figures.Storage; storage != nil && storage.Measured {
+		row.StoredBytes = &storage.UsedBytes
+	}
 	return row
 }
 
@@ -126,7 +133,27 @@ func Text(s Snapshot, rows []Row) string {
 	for _, r := range rows {
 		lines = append(lines, r.cells())
 	}
-	return fmt.Sprintf("cocache %s  %s\n\n%s", s.Status.Version, state(s.Status), align(lines))
+	if slices.ContainsFunc(rows, func(r Row) bool { return r.StoredBytes != nil }) {
+		lines[0] = append(lines[0], "STORED")
+		for i, r := range rows {
+			lines[i+1] = append(lines[i+1], Size(r.StoredBytes))
+		}
+	}
+	head := append([]string{"cocache " + s.Status.Version + "  " + state(s.Status)}, s.Notes...)
+	return strings.Join(head, "\n") + "\n\n" + align(lines)
+}
+
+// Size formats a number of bytes with at most one decimal, and nil as a dash.
+func Size(bytes *int64) string {
+	if bytes == nil {
+		return "-"
+	}
+	n, units := float64(*bytes), []string{"B", "KiB", "MiB", "GiB", "TiB"}
+	for n >= 1024 && len(units) > 1 {
+		n /= 1024
+		units = units[1:]
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") + units[0]
 }
 
 func (r Row) cells() []string {

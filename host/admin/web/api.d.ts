@@ -2,16 +2,21 @@
 
 declare namespace Api {
   type Counter = "reads" | "memoryHits" | "redisHits" | "staleReads" | "failedReads" | "degradedReads" | "loads" | "failedLoads"
-    | "writes" | "failedWrites" | "limited" | "passes" | "pendingInvalidations" | "openCircuits"
+    | "writes" | "failedWrites" | "limited" | "evictions" | "passes" | "pendingInvalidations" | "openCircuits"
   interface Percentiles { p50: number, p90: number, p99: number }
   interface Traffic extends Partial<Record<Counter, number>> {
     readsPerSecond: number, loadsPerSecond: number, writesPerSecond: number
     responses?: Record<string, number>
-    redisLatency?: Percentiles, loadLatency?: Percentiles
+    redisLatency?: Percentiles, loadLatency?: Percentiles, meanLoadSeconds?: number
+  }
+  interface Origin {
+    origin: string, requests: number, statuses?: Record<string, number>, latency?: Percentiles
+    failures?: number, timeouts?: number, canceled?: number
   }
   interface Instance {
     id: string, host: string, version: string, started?: string, configDigest: string, self?: boolean, olderRelease?: boolean
     status?: string, reason?: string, reloadFailed?: boolean, traffic?: Traffic, memoryBytes?: number
+    memoryBudget?: MemoryUse
   }
   interface Deployment {
     version: number, time?: string, token?: string, rollbackTo?: number, error?: string
@@ -20,27 +25,47 @@ declare namespace Api {
   interface Namespace {
     name: string, type: string, engine?: string, traffic: Traffic, deployment?: Deployment
     lastError?: { at: string, message: string }, lastErrorInstance?: string
+    origins?: Origin[]
     instances?: { instance: string, traffic: Traffic, memoryBytes: number }[]
   }
   interface Fleet {
-    instance: string, tenant?: string, localOnly?: boolean, unreported?: number, truncated?: boolean
+    instance: string, tenant?: string, scopes?: string[], localOnly?: boolean, reportsRefused?: boolean, unreported?: number, truncated?: boolean
     instances?: Instance[], total: Traffic, namespaces: Namespace[]
   }
   interface Mark { namespace: string, version: number, time: string }
+  interface Change { namespace: string, kind: string, name?: string, time: string }
   interface History {
-    start: string, minutes: { reads?: number, hits?: number, failures?: number }[], deployments: Mark[]
+    start: string, minutes: { reads?: number, hits?: number, failures?: number, loads?: number, loadSeconds?: number }[]
+    deployments: Mark[], changes?: Change[]
     incomplete?: boolean, truncated?: boolean
   }
+
+  interface Finding { code: string, summary: string, evidence: string[], advice: string }
+  interface FrequentKey { text: string, perSecond: number }
+  type FrequentKeys = Partial<Record<"read" | "missed" | "invalidated", FrequentKey[]>>
+  interface Diagnosis {
+    headline: string, findings: Finding[], keys?: FrequentKeys, tags?: FrequentKeys, notes?: string[]
+    misses?: Record<"new" | "expired" | "invalidated" | "evicted", number> & { estimated: boolean }
+  }
+  interface Ranking { findings: Finding[], namespaces: { namespace: string, finding: Finding }[], tenants: { tenant: string, summary: string }[] }
 
   interface Fault { file?: string, line?: number, column?: number, path?: string, message: string }
   interface Follower { state: string, up: boolean, lagSeconds: number, lagUnknown?: boolean, error?: string }
   interface RegionFollower extends Omit<Follower, "up"> { name: string, problemCount: number, problems?: { kind: string, name: string, message: string }[] }
   interface Status {
     status: string, reason?: string, version: string
-    redis?: { warnings?: string[] }
+    redis?: { embedded?: boolean, warnings?: string[] }
     configuration: { digest?: string, lastReload?: { at: string, ok: boolean, errors?: Fault[] } }
     replication?: { databases: (Follower & { database: string, lagBytes: number })[], inactiveRules?: { namespace: string, table: string, reason: string }[] }
     region?: { name: string, home?: string, peers?: (Follower & { name: string })[], followers?: RegionFollower[] }
+  }
+
+  interface MemoryUse { usedBytes: number, maxBytes: number }
+  interface RedisMemory extends MemoryUse { maxUnknown?: boolean, policy?: string, primaries: number, evictions?: { keys: number, seconds: number } }
+  interface Memory {
+    redis?: RedisMemory, local?: MemoryUse & { evictionsPerSecond: number, instances: number, missing?: number }
+    tenants?: { name: string, storedBytes: number, quotaBytes?: number }[]
+    namespaces: Record<string, number>, measuredAt?: string, measuring?: boolean
   }
 
   interface Storage { maxBytes: number, usedBytes: number, measured: boolean }
@@ -62,16 +87,20 @@ declare namespace Api {
     time: string, kind: string, level: string, message: string, instance: string, version: number
     stack?: string, key?: string, requestId?: string, trial?: boolean
   }
+  interface Invalidation { time: string, first?: string, kind: string, text?: string, sender: string, count: number }
+  interface InvalidationLog { entries: Invalidation[], since?: string, dropped?: number, keysHidden?: boolean }
   interface Witness { namespace?: string, tag?: unknown, key?: unknown, state: string }
   interface Explanation {
     next: string, why: string, notCached?: NotCached, pendingInvalidation: boolean, l2?: object, flight?: object, l1: object
     tags?: Witness[], dependencies?: Witness[], backoff?: number, circuitOpen?: number
+    entry?: { loadedAt?: string, deployment?: { version: number, live: number } }, invalidations?: InvalidationLog
   }
 
   interface Route { host?: string, path?: string, namespace: string, key?: string }
+  interface RouteList { routes: Route[], omittedTenants?: number }
   interface Usage { reads: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, storageBytes?: number }
   interface UsageReport extends Usage { since?: string, storageMeasured?: string, namespaces: Record<string, Usage> }
-  interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage }
+  interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage, storedBytes?: number }
   interface TenantPage { tenants: TenantSummary[], total: number, next?: string }
   interface Tenant {
     plan?: string, version?: number, updated?: string, updatedBy?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[]

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -123,13 +124,16 @@ func (f *realFleet) overview(t *testing.T) {
 	p.shows("#deployments", "shop version 1 · by operator")
 	p.shows("#traffic", "Load latency, p99")
 	p.shows("#charts", "Reads per second 0 to 10.0 k", "shop version 1")
+	p.shows("#memory", "no limit · noeviction", "Evicted from Redis none recently", "on 2 instances")
+	p.shows("#largest-tenants", "team-07", "256 MiB")
 	p.counts("#instances .badge.good", 2)
 	p.shows("#instances", value[string](p, `document.querySelector(".connection strong").textContent`)+" connected")
 	p.isReadable()
 
 	p.activate("Routes")
 	p.do(chromedp.Reload())
-	p.shows("#routes", "shop.example.org /products shop")
+	p.shows("#routes", "shop.example.org /products shop", "site26.example.com /pages team-26/shop")
+	p.counts("#omitted", 0)
 	p.isReadable()
 	if kept := value[string](p, `JSON.stringify([localStorage, document.cookie, location.href, document.body.innerHTML])`); strings.Contains(kept, "operator") {
 		t.Error("the token is outside the tab's storage:", kept)
@@ -141,9 +145,9 @@ func (f *realFleet) overview(t *testing.T) {
 
 func (f *realFleet) limitedTokens(t *testing.T) {
 	for token, hidden := range map[string][]string{"limited": {"shop", "team-", "carts"}, f.tenantToken: {"broken", "plain", "example.org", "team-03/", "team-07", `"writes"`}} {
-		for _, path := range []string{"fleet?namespace=shop", "fleet/history", "fleet/history?namespace=shop", "routes"} {
+		for _, path := range []string{"fleet?namespace=shop", "fleet/history", "fleet/history?namespace=shop", "routes", "memory"} {
 			body := servicetest.Do(t, f.a.Admin, "GET /admin/v1/"+path, "", "Authorization: Bearer "+token).Body
-			for _, text := range append(hidden, "configDigest", `"reads"`) {
+			for _, text := range append(hidden, "configDigest", `"reads"`, "usedBytes", "storedBytes") {
 				if strings.Contains(body, text) {
 					t.Errorf("%s reveals %s: %s", path, text, body)
 				}
@@ -185,11 +189,14 @@ func (f *realFleet) namespace(t *testing.T) {
 		p.shows("#lookup", "Key "+key+" Next read", "Redis no entry")
 	}
 	p.enter("#lookup input", "a/../é")
-	p.shows("#lookup", "Next read Redis")
+	p.shows("#lookup", "Next read Redis", "Loaded", "Deployment version 1, still live", "The log has no invalidation of this key.")
 	p.isReadable()
 	p.activate("Invalidate key")
 	p.activate("Invalidate")
-	p.shows("#lookup", "Next read loader")
+	p.shows("#lookup", "Next read loader", "key a/../é token operator")
+	send(t, f.b.HTTP, "DELETE /v1/namespaces/shop/keys/"+url.PathEscape(markup), "")
+	p.shows("#invalidations", "key a/../é token operator", "key "+markup)
+	p.isReadable()
 
 	send(t, f.b.HTTP, "POST /v1/namespaces/shop/deployments", "export const load = () => 2", "Content-Type: text/javascript")
 	p.activate("Roll back")
@@ -267,10 +274,12 @@ func (f *realFleet) outage(t *testing.T) {
 	f.report(t, "!deploy-reports:shop", "old") // all that release 0.2.0 writes about itself
 	p := f.signIn(t, "operator", "#/instances")
 	p.shows("#instances", "other/old Older release")
+	p.shows("main", "An instance of release 0.2.0")
 	p.shows("#warnings", "The totals lack the traffic of 1 instance")
 	p.isReadable()
 	f.redis.Kill(t)
 	p.shows("#warnings", "Redis is unreachable")
 	p.counts("#instances tbody tr", 1)
+	p.counts("main .note", 0)
 	p.shows("#instances", "connected Degraded")
 }

@@ -32,16 +32,19 @@ type stub struct {
 	chart  fleet.Chart
 	loader admin.LoaderState
 	site   admin.NamespaceState
+	memory json.RawMessage
 	away   bool // connections end without a response
 }
 
 func newStub(t *testing.T) *stub {
 	s := &stub{status: admin.Status{Readiness: admin.Readiness{Status: admin.Ready}}, view: fleet.View{Instance: "host/a", Namespaces: []fleet.Namespace{}}}
 	s.chart = fleet.Chart{Start: time.Now().Add(-time.Hour), Minutes: make([]fleet.Point, 60), Deployments: []fleet.Mark{}}
+	s.memory = json.RawMessage(`{"namespaces": {}}`)
 	mux := http.NewServeMux()
 	mux.Handle("/", web.Handler())
 	for path, body := range map[string]any{"status": &s.status, "fleet": &s.view, "fleet/history": &s.chart,
-		"namespaces/site": &s.site, "namespaces/site/loader": &s.loader} {
+		"routes":          json.RawMessage(`{"routes": [{"path": "/a", "namespace": "shop/a"}], "omittedTenants": 99500}`),
+		"namespaces/site": &s.site, "namespaces/site/loader": &s.loader, "memory": &s.memory} {
 		mux.HandleFunc("GET /admin/v1/"+path, func(w http.ResponseWriter, _ *http.Request) {
 			s.change(func() {
 				if s.away {
@@ -67,6 +70,7 @@ func TestStates(t *testing.T) {
 	browser := browser(t)
 	for name, test := range map[string]func(*testing.T, context.Context){
 		"figures": showFigures, "charts": showCharts, "problems": showProblems, "lost connection": loseConnection, "many namespaces": listManyNamespaces,
+		"errors that apply": quoteErrors, "omitted routes": omitRoutes,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, browser) })
 	}
@@ -156,6 +160,26 @@ func showProblems(t *testing.T, browser context.Context) {
 	p.shows("#followers", "asia Not following unknown 0 "+markup, "us Up 500 ms 3")
 	p.shows("#differences", "us differs shop "+markup, "2 further differences")
 	p.shows("#databases", "main Up 0 s 0 B streaming", "billing Down 42.0 s 3.00 MiB failed")
+	p.isReadable()
+}
+
+func quoteErrors(t *testing.T, browser context.Context) {
+	s := newStub(t)
+	s.view.Namespaces = []fleet.Namespace{{Description: fleet.Description{Name: "site",
+		LastError: &figures.Failure{At: time.Now().Add(-7 * time.Minute), Message: "no route to the origin"}}}}
+	p := open(t, browser, s.URL)
+	p.shows("#problems", "Earlier", "no route to the origin")
+	s.change(func() { s.view.Namespaces[0].Traffic.Counts = totals.Counts{Limited: 3, FailedWrites: 1} })
+	p.shows("#problems", "3 requests over a limit")
+	p.counts("#problems code, #problems time", 0)
+	s.change(func() { s.view.Namespaces[0].Traffic.FailedLoads = 1 })
+	p.shows("#problems", "1 failed load", "no route to the origin")
+}
+
+func omitRoutes(t *testing.T, browser context.Context) {
+	p := open(t, browser, newStub(t).URL+"/#/routes")
+	p.shows("#routes", "/a shop/a")
+	p.shows("#omitted", "the routes of 99,500 more tenants")
 	p.isReadable()
 }
 

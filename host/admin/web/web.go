@@ -1,4 +1,4 @@
-// Package web is the operator's page of the admin plane: plain HTML, CSS and modules that
+// Package web is the admin page, for operators and tenants: plain HTML, CSS and modules that
 // the browser runs as they are written, embedded in the binary.
 //
 // The files hold no figures and need no token. The page asks /admin/v1/ beside itself,

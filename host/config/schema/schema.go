@@ -45,7 +45,7 @@ func (w writer) value(v field.Value, from field.Section) object {
 		if len(v.Words) == 0 {
 			return w.mapping(v, from)
 		}
-		return object{"anyOf": []any{w.mapping(v, from), object{"enum": v.Words}, ref("reference")}}
+		return object{"anyOf": []any{w.mapping(v, from), object{"enum": words(v)}, ref("reference")}}
 	}
 	return w.single(v)
 }
@@ -73,13 +73,15 @@ func (w writer) single(v field.Value) object {
 	return object{"anyOf": []any{kind, object{"enum": words(v)}}}
 }
 
-// words are numbers, too, where they are digits.
+// words are numbers, too, where they are digits, and off may be false.
 func words(v field.Value) []any {
 	var all []any
 	for _, word := range v.Words {
 		all = append(all, word)
 		if n, err := strconv.Atoi(word); err == nil {
 			all = append(all, n)
+		} else if word == "off" {
+			all = append(all, false)
 		}
 	}
 	return all

@@ -88,9 +88,9 @@ operations:
         headers: &position { Cocache-Position: { $ref: "#/components/headers/Cocache-Position" } }
         content: { application/json: { schema: { type: object, required: [invalidated], properties: { invalidated: { type: integer } } } } }
   verify:
-    summary: Compare a sample of the entries with what the loader returns now
+    summary: Compare named keys or a sample of the entries with what the loader returns now
     description: |
-      Scans Redis, so it counts toward `limits.max-scans-per-minute`. Requires the read scope, and the observe or deploy scope. `repair` also
+      A sample scans Redis, so it counts toward `limits.max-scans-per-minute`. Requires the read scope, and the observe or deploy scope. `repair` also
       requires the write scope.
     responses:
       "200": { description: The sampled keys by outcome, headers: *position, content: { application/json: { schema: { $ref: "#/components/schemas/Verification" } } } }
@@ -381,6 +381,8 @@ parameters:
   limit: { in: query, description: Page size, schema: { type: integer, minimum: 1, maximum: 10000, default: 1000 } }
   cursor: { in: query, description: The cursor returned with the previous page, schema: { type: string } }
   invalidate: { in: query, description: Discard the values that earlier versions loaded, schema: { type: boolean, default: false } }
+  query-key: { in: query, description: "Keys to check instead of a sample, at most 100 with key-b64", schema: { type: array, maxItems: 100, items: { type: string } } }
+  query-key-b64: { in: query, description: Such keys in base64url without padding, schema: { type: array, maxItems: 100, items: { type: string } } }
   sample: { in: query, description: Maximum number of keys to check, schema: { type: integer, minimum: 1, maximum: 100000, default: 1000 } }
   rate: { in: query, description: "Maximum loads per second; the namespace's rate-limit also caps it", schema: { type: integer, minimum: 1, maximum: 10000, default: 100 } }
   settle: { in: query, description: How long an invalidation may take before a difference counts as stale; at most 10m, schema: { type: string, default: 2s } }
@@ -418,7 +420,7 @@ problem:
     - 429 rate-limited
     - 500 value-corrupt, internal
     - 502 loader-failed, loader-limit, join-failed
-    - 503 overloaded, loader-retry, l1-unavailable, namespace-unavailable, max-lag-exceeded, position-timeout, deployments-unavailable, issuer-unavailable, write-failed, starting, draining
+    - 503 overloaded, loader-retry, l1-unavailable, namespace-unavailable, tenants-unavailable, max-lag-exceeded, position-timeout, deployments-unavailable, issuer-unavailable, write-failed, starting, draining
     - 504 load-timeout, not-cached
     - 507 storage-quota-exceeded
   headers:
@@ -469,6 +471,28 @@ components:
                 version: { type: integer, description: 0 is the loader in the configuration }
                 time: { type: string, format: date-time, description: When that version was deployed }
                 live: { type: integer, description: The version that is live now }
+        invalidations:
+          type: object
+          description: The logged invalidations of the key, its tags and its prefixes. Absent for a store, and if Redis cannot be read
+          required: [entries]
+          properties:
+            entries:
+              type: array
+              maxItems: 5
+              description: Newest first
+              items:
+                type: object
+                required: [time, kind, count]
+                properties:
+                  time: { type: string, format: date-time, description: Of the last repeat }
+                  first: { type: string, format: date-time, description: Of the oldest repeat that the log knows }
+                  kind: { type: string, description: "key, tag, prefix or everything" }
+                  text: { type: string, description: "The key, tag or prefix, masked and shortened" }
+                  sender: { type: string }
+                  count: { type: integer }
+            since: { type: string, format: date-time, description: "Where the log starts, if older entries were overwritten" }
+            dropped: { type: integer, description: Invalidations of the namespace that took effect without being logged }
+            keysHidden: { type: boolean, description: "The entries have no text, because the token has neither the read nor the admin scope" }
     Verification:
       type: object
       required: [sampled, fresh, stale, skipped, volatile, failed, staleKeys]
@@ -481,6 +505,10 @@ components:
         failed: { type: integer }
         error: { type: string, description: The first failure }
         repaired: { type: integer, description: Stale keys that were invalidated; absent if there were none }
+        keys:
+          type: array
+          description: The outcome of each named key. not-cached and changed count as skipped
+          items: { type: object, required: [outcome], properties: { key: { type: string }, keyB64: { type: string }, outcome: { enum: [fresh, stale, volatile, failed, not-cached, changed] } } }
         staleKeys: { type: array, maxItems: 100, items: { type: object, properties: { key: { type: string }, keyB64: { type: string } } } }
     Names: { type: array, items: { $ref: "#/components/schemas/Name" } }
     Bytes:

@@ -4,10 +4,13 @@
 //  1. [Request.Authenticate] finds the client's token: in the configuration, among the tenants'
 //     tokens, or by verifying a JWT.
 //  2. [Request.Authorize] checks the scope that the operation needs.
-//  3. [Request.Admit] finds the tenant's account, and counts the request as one of its connections.
+//  3. [Request.Admit] finds the owner's account, and counts the request as one of its connections.
 //  4. [Request.Acquire] finds the namespace, and keeps it open until [Request.Release].
-//  5. [Request.TakeKeys] applies the rate limits for keys, or [Request.TakeAdminRequest] the one for
-//     requests that name none.
+//  5. [Request.TakeKeys] applies the rate limits for keys and waits for a turn on the CPUs, or
+//     [Request.TakeAdminRequest] applies the limit for requests that name none.
+//
+// An instance that does not know its tenants yet never says that a tenant's token, namespace or host
+// does not exist. It answers with [CheckKnown], so that the client retries.
 //
 // Two rules keep tenants apart:
 //
@@ -58,12 +61,16 @@ type Request[N any] struct {
 	tokens     *tenant.Access     // in which token was found
 	credential Credential         // by which it was found
 	waited     time.Duration      // for rate limits
+	hadTurn    bool               // on the CPUs
+	uncharged  int                // keys since the last turn
 	account    *account.Account   // nil unless the request is a tenant's
+	owner      *account.Account   // account, or else the operator's; may be nil
 	connection account.Connection // zero if the connection outlasts the request
 
 	// Most requests use one namespace, which then needs no allocation.
 	first  hold[N]
 	others map[string]hold[N]
+	latest Handle // of the namespace that Acquire returned last; may be nil
 }
 
 // hold is an acquired namespace.
@@ -80,17 +87,27 @@ func (r *Request[N]) Authenticate(ctx context.Context, tokens *tenant.Access, c 
 	if tokens.Open() || c.digest != (tenant.Digest{}) {
 		r.token = tokens.Identify(c.digest)
 	}
+	uncertain := r.token == undecided
+	if uncertain {
+		r.token = nil
+	}
 	if r.token == nil && c.jwt != "" {
 		token, err := tokens.Verify(ctx, c.jwt)
+		if uncertain && errors.Is(err, jwtauth.ErrNoTenant) {
+			return tenantsUnknown()
+		}
 		if err != nil {
 			return refusal(err)
 		}
 		r.token = token
 	}
-	if r.token == nil {
-		return problem.Unauthorized()
+	switch {
+	case r.token != nil:
+		return nil
+	case uncertain && c.jwt == "": // an issued token is never a JWT
+		return tenantsUnknown()
 	}
-	return nil
+	return problem.Unauthorized()
 }
 
 // refusal explains why a JWT was not accepted.
@@ -156,15 +173,20 @@ func (r *Request[N]) Acquire(ctx context.Context, from Directory[N], name string
 		return none, problem.NoNamespace()
 	}
 	if r.first.name == name {
+		r.latest = r.first.handle
 		return r.first.namespace, nil
 	}
 	h, found := r.others[name]
 	if found {
+		r.latest = h.handle
 		return h.namespace, nil
 	}
 	if acquirer, ok := from.(Acquirer[N]); ok {
 		var refused *problem.Problem
 		if h.namespace, h.handle, refused = acquirer.Acquire(ctx, r.resolve(name)); refused != nil {
+			if refused.Status == http.StatusNotFound && !r.ofTenant() && r.resolve(name).Tenant != "" && r.tokens.Identify(tenant.Digest{}) == undecided {
+				refused = tenantsUnknown()
+			}
 			return none, refused
 		}
 	} else if h.namespace, found = from.Namespace(r.resolve(name).String()); !found {
@@ -174,6 +196,7 @@ func (r *Request[N]) Acquire(ctx context.Context, from Directory[N], name string
 		h.release()
 		return none, problem.NoNamespace()
 	}
+	r.latest = h.handle
 	switch h.name = name; {
 	case r.first.name == "":
 		r.first = h
@@ -199,7 +222,9 @@ func (r *Request[N]) stillOwns(ctx context.Context, name string) bool {
 func (r *Request[N]) Release() {
 	r.first.release()
 	r.connection.Close()
-	r.account = nil
+	r.account, r.owner = nil, nil
+	r.latest = nil
+	r.uncharged, r.hadTurn = 0, false
 	r.token, r.tokens, r.credential, r.waited, r.first = nil, nil, Credential{}, 0, hold[N]{}
 	if len(r.others) == 0 {
 		return

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 )
@@ -109,7 +110,7 @@ func TestRefusalsDelayARequestOnlyBriefly(t *testing.T) {
 		limit, r, began := tenant.NewQuota(1, 1, func() {}), access.Request[int]{}, time.Now()
 		refused := 0
 		for range 1000 {
-			if r.TakeKeys(limit, 1) != nil {
+			if r.TakeKeys(limit, account.Ordinary, 1) != nil {
 				refused++
 			}
 		}

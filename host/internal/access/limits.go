@@ -1,8 +1,9 @@
 package access
 
-// This file charges a request to its tenant's account.
+// This file charges a request to its owner.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -10,63 +11,116 @@ import (
 
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/tenants/account"
+	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/sched"
 )
 
-// Accounts is implemented by a Directory that has tenants.
+// Accounts is implemented by a Directory that shares an instance between owners.
 type Accounts interface {
-	// Account returns nil if there is no such tenant.
-	Account(tenant string) *account.Account
+	Accounts() *account.Book
 }
 
-func accountOf[N any](from Directory[N], tenant string) *account.Account {
-	if tenant == "" {
-		return nil
-	}
+// Owned is implemented by a Handle whose namespace has shares of the instance.
+type Owned interface {
+	Shares() *owner.Shares
+}
+
+// findAccount sets the accounts for a tenant, or for the operator if its name is empty.
+func (r *Request[N]) findAccount(from Directory[N], tenant string) {
+	var book *account.Book
 	if accounts, ok := from.(Accounts); ok {
-		return accounts.Account(tenant)
+		book = accounts.Accounts()
 	}
-	return nil
+	r.account = book.Of(tenant)
+	r.owner = cmp.Or(r.account, book.Operator())
 }
 
-// Admit counts an authenticated HTTP request as a connection of its token's tenant, until Release.
-func (r *Request[N]) Admit(from Directory[N], l account.Listener, request *http.Request) (refused *problem.Problem) {
-	r.account = accountOf(from, r.token.Tenant)
-	r.connection, refused = r.account.Connect(l, request)
+// Admit counts an authenticated HTTP request as a connection of its token's owner, until Release.
+func (r *Request[N]) Admit(from Directory[N], l account.Listener, request *http.Request, kind account.Operation) (refused *problem.Problem) {
+	r.findAccount(from, r.token.Tenant)
+	r.connection, refused = r.owner.Connect(l, request, kind)
 	return refused
 }
 
-// AdmitVisitor is Admit for a request without a token. It is charged to the tenant that owns the namespace.
-func (r *Request[N]) AdmitVisitor(from Directory[N], namespace string, request *http.Request) (refused *problem.Problem) {
-	r.account = accountOf(from, nsname.Parse(namespace).Tenant)
-	r.connection, refused = r.account.Connect(account.Proxy, request)
+// AdmitVisitor is Admit for a request without a token. It is charged to the owner of the namespace.
+func (r *Request[N]) AdmitVisitor(from Directory[N], namespace string, request *http.Request, kind account.Operation) (refused *problem.Problem) {
+	r.findAccount(from, nsname.Parse(namespace).Tenant)
+	r.connection, refused = r.owner.Connect(account.Proxy, request, kind)
 	return refused
 }
 
 // AdmitRESP is Admit for the commands of a Redis connection, which outlasts them. It moves the
-// connection to the account of the token's tenant, unless it is there already.
+// connection to the account of the token's owner, unless it is there already.
 func (r *Request[N]) AdmitRESP(from Directory[N], connection *account.Connection) (refused *problem.Problem) {
-	r.account = accountOf(from, r.token.Tenant)
-	if connection.Account() != r.account {
+	r.findAccount(from, r.token.Tenant)
+	if connection.Account() != r.owner {
 		connection.Close()
-		*connection, refused = r.account.Connect(account.RESP, nil)
+		*connection, refused = r.owner.Connect(account.RESP, nil, account.Ordinary)
 	}
 	return refused
 }
 
-// Account returns the account that the request is charged to, or nil.
+// Account returns the account of the tenant that the request is charged to, or nil.
 func (r *Request[N]) Account() *account.Account { return r.account }
 
-// TakeKeys counts keys against a namespace's rate limit, and then against the tenant's. In this
-// order, a namespace that is over its limit takes nothing from the tenant's others.
-func (r *Request[N]) TakeKeys(limit *tenant.Quota, keys int) error {
-	err := limit.Take(keys)
-	if err == nil {
-		err = r.account.TakeKeys(keys)
+// shares returns those of the namespace that was acquired last, or nil.
+func (r *Request[N]) shares() *owner.Shares {
+	if owned, ok := r.latest.(Owned); ok {
+		return owned.Shares()
 	}
-	r.delayRefusal(err)
-	return err
+	return nil
+}
+
+// Buffers returns the share that an answer counts toward: that of the namespace which was acquired
+// last, or else that of the token's owner.
+func (r *Request[N]) Buffers() buffers.Share {
+	if shares := r.shares(); shares != nil {
+		return shares.Buffers
+	}
+	return r.owner.Buffers()
+}
+
+// TakeKeys counts keys against a namespace's rate limit, and then against the tenant's. In this
+// order, a namespace that is over its limit takes nothing from the tenant's others. It then waits
+// for the request's turn on the CPUs.
+func (r *Request[N]) TakeKeys(limit *tenant.Quota, kind account.Operation, keys int) error {
+	err := kind.Allowance(limit).Take(keys)
+	if err == nil {
+		err = r.account.TakeKeys(kind, keys)
+	}
+	if err != nil {
+		r.delayRefusal(err)
+		return err
+	}
+	r.TakeTurn(kind, keys)
+	return nil
+}
+
+// keysPerTurn bounds how long a batch or a pipeline keeps a CPU from other tenants' requests.
+const keysPerTurn = 100
+
+// TakeTurn precedes the work on some keys of the namespace that was acquired last. A request waits
+// for a turn before its first key, and again after every keysPerTurn. Invalidations never wait.
+func (r *Request[N]) TakeTurn(kind account.Operation, keys int) {
+	r.uncharged += keys
+	if r.hadTurn && r.uncharged < keysPerTurn {
+		return
+	}
+	cost := time.Duration(r.uncharged) * sched.KeyCost
+	if !r.hadTurn {
+		cost += sched.RequestCost
+	}
+	r.uncharged, r.hadTurn = 0, true
+	switch shares := r.shares(); {
+	case shares == nil:
+	case kind == account.Invalidation:
+		shares.Turns.Charge(cost)
+	default:
+		shares.Turns.Await(cost)
+	}
 }
 
 // TakeAdminRequest counts a request that names no key.

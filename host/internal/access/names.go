@@ -1,6 +1,9 @@
 package access
 
-import "github.com/cocache/cocache/host/internal/nsname"
+import (
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/tenant"
+)
 
 // Viewer is what a response needs to know about its client. *Request implements it.
 type Viewer interface {
@@ -48,4 +51,21 @@ func (r *Request[N]) SeesQualified(name string) bool {
 		return n.Tenant == r.token.Tenant && n.ID == "" && r.Sees(n.Local)
 	}
 	return r.Sees(name)
+}
+
+// TenantIDs is implemented by a Directory that has the namespaces of tenants.
+type TenantIDs interface {
+	// TenantID returns the ID of the tenant that has a name now, or "".
+	TenantID(name string) string
+}
+
+// Readable is NameOf for a text, such as an error. Code inside the service knows only storage names,
+// so every message passes through here on its way to a client. from is the client's Directory, and
+// token may be nil.
+func Readable(from any, token *tenant.Token, text string) string {
+	ids, ok := from.(TenantIDs)
+	if !ok || token == nil {
+		return text
+	}
+	return nsname.Readable(text, token.Tenant, ids.TenantID)
 }

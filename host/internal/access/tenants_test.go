@@ -83,3 +83,28 @@ func TestANameThatChangesOwnerDuringTheLookupIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func (tenantTokens) Known() bool { return true }
+
+// arrivingTenants become known right after a lookup has missed their token.
+type arrivingTenants struct {
+	tenantTokens
+	known bool
+}
+
+func (a *arrivingTenants) Known() bool { return a.known }
+
+func (a *arrivingTenants) Token(tenant.Digest) *tenant.Token {
+	a.known = true
+	return nil
+}
+
+func TestUnknownTenantsRefuseNoToken(t *testing.T) {
+	all := tokens.With(access.Sources{Tenants: new(arrivingTenants)})
+	for _, want := range []string{"tenants-unavailable", "unauthorized"} {
+		var r access.Request[int]
+		if got := code(r.Authenticate(t.Context(), all, access.NewCredential("new"))); got != want || r.Token() != nil {
+			t.Errorf("got %s and %+v, want %s", got, r.Token(), want)
+		}
+	}
+}

@@ -34,6 +34,17 @@ func (f *Follower) behind(s state) bool {
 	return running.Err != nil || running.Version != live.Version || running.SHA256 != live.SHA256 || running.Generation < s.record.Generation
 }
 
+// Confirm reports whether the follower knows every deployment that was acknowledged before the call.
+func (f *Follower) Confirm(ctx context.Context) bool {
+	return !f.settings.Load().shared || f.freshness.Confirm(ctx, f.refresh)
+}
+
+// Behind reports whether the follower knows of a deployment that the namespace does not run.
+func (f *Follower) Behind() bool {
+	s, _ := f.snapshot()
+	return f.behind(s)
+}
+
 // advance saves the known record with its code, and starts to run that code. The activation gets a
 // goroutine, because a tenant decides how long its code takes to compile, and could keep all workers busy.
 func (f *Follower) advance(ctx context.Context) {

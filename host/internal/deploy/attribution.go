@@ -2,7 +2,10 @@ package deploy
 
 import (
 	"context"
+	"fmt"
 	"time"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 // Attribution names the deployment that was live at some time. Entries do not record the code that
@@ -36,4 +39,14 @@ func (r record) liveAt(t time.Time) *Attribution {
 		return nil
 	}
 	return &Attribution{Live: r.live().Version}
+}
+
+// logInvalidation records that a deployment has invalidated all values of earlier code.
+func (m *Manager) logInvalidation(ctx context.Context, namespace string, d Deployment) {
+	sender := fmt.Sprint("deployment ", d.Version)
+	if d.Token != "" {
+		sender += " by token " + d.Token
+	}
+	ctx = invalidation.WithSender(ctx, invalidation.SenderName(sender))
+	m.invalidations.Record(ctx, namespace, invalidation.KindPrefix, string(invalidation.Everything))
 }

@@ -29,6 +29,8 @@ type Copy struct {
 	Source  Source       `json:"source"`
 	History []Deployment `json:"history"`
 	Dispute Dispute      `json:"-"`
+	// Late is set if the other region may have acknowledged the history before this one stores it.
+	Late bool `json:"-"`
 }
 
 // Dispute is what a follower has to report about its history.
@@ -52,12 +54,13 @@ func (r record) asCopy() Copy {
 }
 
 // following returns the successor of r that has the content of c. Its generation rises if that of the
-// source has, or if the code is replaced by another than the source's next one.
+// source has, or if the code is replaced late or by another than the source's next one.
 func (r record) following(c Copy) record {
 	old := r.asCopy()
 	next := record{Revision: max(r.Revision+1, c.Source.Revision), Generation: r.Generation, History: c.History, Source: c.Source, Dispute: c.Dispute}
 	diverged := len(r.History) > 0 && r.live().SHA256 != c.Live().SHA256 && !slices.ContainsFunc(c.History, r.live().Is)
-	if diverged || c.Source.Generation != old.Source.Generation {
+	late := c.Late && r.live().SHA256 != c.Live().SHA256
+	if diverged || late || c.Source.Generation != old.Source.Generation {
 		next.Generation = max(r.Generation+1, c.Source.Generation)
 	}
 	return next
@@ -94,6 +97,11 @@ func (m *Manager) SetRegion(region config.Region) { m.region.Store(&region) }
 // Watch has changed called with each namespace whose record may have changed in Redis, and with "" if
 // any may have. It must not block. A manager has one watcher.
 func (m *Manager) Watch(changed func(namespace string)) { m.watcher.Store(&changed) }
+
+// BeforeAcknowledging has awaitCopies called after a deployment that keeps the values of the code before it.
+func (m *Manager) BeforeAcknowledging(awaitCopies func(ctx context.Context, namespace string, d Deployment)) {
+	m.awaitCopies.Store(&awaitCopies)
+}
 
 func (m *Manager) notifyWatcher(namespace string) {
 	if changed := m.watcher.Load(); changed != nil && namespace != noNamespace {
@@ -201,6 +209,9 @@ func (h *History) updateCopy(ctx context.Context, decide func(Copy) (Copy, bool)
 	}
 	if swapped, err := h.store.swapRecord(ctx, h.stored, h.disk.signer.encode(next)); !swapped {
 		return false, err
+	}
+	if next.Generation > h.record.Generation && next.live().Invalidate {
+		h.m.logInvalidation(ctx, namespace, next.live())
 	}
 	h.saveCopy(ctx, next)
 	return true, nil

@@ -107,7 +107,7 @@ func (f fleet) prepare(changes ...func(*config.Config)) *instance {
 	for _, change := range changes {
 		change(i.cfg)
 	}
-	i.Manager = NewManager(i, roster.New(i, ""), discard)
+	i.Manager = NewManager(i, roster.New(i, ""), nil, discard)
 	i.own = i.NewFollower(i.cfg, i.cfg.Namespaces[0], i)
 	f.Cleanup(i.Close)
 	return i
@@ -156,6 +156,8 @@ func (i *instance) Activate(_ context.Context, r Release) error {
 	i.release = r
 	return nil
 }
+
+func (*instance) StartError() error { return nil }
 
 func (i *instance) Running() Release {
 	i.mu.Lock()

@@ -43,6 +43,7 @@ type Follower struct {
 	noted   *uint64 // the revision in Redis of which the manager's watcher was told last
 
 	settings     atomic.Pointer[settings]
+	freshness    *records.Freshness // of the known record
 	watch        watch
 	uploadSlot   chan struct{}
 	attempts     rateLimiter
@@ -61,6 +62,7 @@ type settings struct {
 	heartbeat     time.Duration
 	historyBytes  int64
 	disk          disk
+	shared        bool // other instances can use the same Redis
 	hasConfigured bool // the configuration has an initial loader
 }
 
@@ -75,7 +77,7 @@ type state struct {
 // needs no Stop.
 func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime Runtime) *Follower {
 	f := &Follower{m: m, runtime: runtime, name: ns.Name, tenant: nsname.Parse(ns.Name).Tenant, log: m.log.With("namespace", ns.Name),
-		store: store{m.redis, ns.Name}, uploadSlot: make(chan struct{}, 1), changed: make(chan struct{})}
+		store: store{m.redis, ns.Name}, uploadSlot: make(chan struct{}, 1), changed: make(chan struct{}), freshness: records.NewFreshness()}
 	f.Configure(cfg, ns)
 	if m.holdError(f.name) != nil {
 		return f
@@ -93,7 +95,7 @@ func (m *Manager) NewFollower(cfg *config.Config, ns config.Namespace, runtime R
 // Configure applies reloaded settings, and makes the follower check what its Runtime runs.
 func (f *Follower) Configure(cfg *config.Config, ns config.Namespace) {
 	f.settings.Store(&settings{Deploy: cfg.Deploy, heartbeat: cfg.Redis.Heartbeat, historyBytes: historyBytes(cfg, ns),
-		disk: newDisk(f.name, cfg.Deploy), hasConfigured: ns.Loader.Engine != ""})
+		disk: newDisk(f.name, cfg.Deploy), shared: !cfg.Redis.Embedded(), hasConfigured: ns.Loader.Engine != ""})
 	f.wake(routine)
 }
 
@@ -142,6 +144,9 @@ func (f *Follower) Stop() {
 	f.schedule(0)
 	f.m.enqueue(f.name, routine)
 }
+
+// Report renews this instance's report, because the result of Runtime.StartError may have changed.
+func (f *Follower) Report() { f.wake(urgent) }
 
 // wake queues a sync, unless the follower has not been started or has been stopped.
 func (f *Follower) wake(p priority) {
@@ -227,6 +232,7 @@ func (f *Follower) read(ctx context.Context) (stored storedRecord, err error) {
 		return stored, unanswered
 	}
 	f.update(func(s *state) { s.record, s.readAt, s.recordErr = merge(r, s.record), max(s.readAt, began), err })
+	f.freshness.Note(f.m.pauses.start.Add(began))
 	return stored, err
 }
 
@@ -274,7 +280,7 @@ func (f *Follower) instance() Instance {
 	s, _ := f.snapshot()
 	running := f.runtime.Running()
 	i := Instance{ID: f.m.id, Host: f.m.host, Version: running.Version, SHA256: running.SHA256, Seen: seenNow()}
-	err := cmp.Or(s.recordErr, running.Err)
+	err := cmp.Or(s.recordErr, running.Err, f.runtime.StartError())
 	if s.failed() {
 		err = s.activation.err
 	}

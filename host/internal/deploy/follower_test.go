@@ -37,7 +37,7 @@ func TestCloseWaitsBrieflyForTheWithdrawal(t *testing.T) {
 	for _, delay := range []time.Duration{withdrawTimeout - time.Millisecond, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			redis := &slowWithdrawals{delay: delay}
-			m := NewManager(redis, roster.New(redis, ""), discard)
+			m := NewManager(redis, roster.New(redis, ""), nil, discard)
 			cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Minute}, Deploy: config.Deploy{Key: fleetKey, Dir: t.TempDir()}}
 			m.NewFollower(cfg, config.Namespace{Name: namespace, Loader: &config.Loader{Deployable: true}}, &instance{}).Start()
 			synctest.Wait()
@@ -70,7 +70,7 @@ func (r *countedReads) Eval(ctx context.Context, s *l1.RecordScript, key string,
 func TestChangesOfOneNamespaceDoNotSyncAnother(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		redis := &countedReads{Redis: newFleet(t).redis, key: store{namespace: "bystander"}.recordKey()}
-		m := NewManager(redis, roster.New(redis, ""), discard)
+		m := NewManager(redis, roster.New(redis, ""), nil, discard)
 		defer m.Close()
 		cfg := &config.Config{Redis: config.Redis{Heartbeat: time.Hour}, Deploy: config.Deploy{Key: fleetKey, Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 100}}
 		follow := func(name string) {

@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -51,6 +52,8 @@ type Runtime interface {
 	Activate(ctx context.Context, r Release) error
 	// Running returns the namespace's current release.
 	Running() Release
+	// StartError returns why the loader of that release cannot be opened with the namespace's settings.
+	StartError() error
 }
 
 // Manager is what an instance's followers share: it syncs them when their records change, and
@@ -79,6 +82,8 @@ type Manager struct {
 	watcher    atomic.Pointer[func(namespace string)] // see Watch
 	copyNotice notice.Notice
 
+	awaitCopies atomic.Pointer[func(context.Context, string, Deployment)] // see BeforeAcknowledging
+
 	held      sync.Map // the reason by namespace; see Hold
 	maxSeries atomic.Int64
 	pauses    pauseDetector
@@ -92,13 +97,15 @@ type Manager struct {
 	pollDue         chan struct{}
 	restoreDue      chan struct{} // Redis may have lost records
 	tasks           sync.WaitGroup
+
+	invalidations *tenantlog.Invalidations // may be nil
 }
 
 // NewManager returns a manager that sends no commands until a follower is used.
-func NewManager(redis records.Redis, instances *roster.Roster, log *slog.Logger) *Manager {
+func NewManager(redis records.Redis, instances *roster.Roster, invalidations *tenantlog.Invalidations, log *slog.Logger) *Manager {
 	self := instances.Self()
 	m := &Manager{redis: redis, queue: newQueue(), roster: instances, log: log, id: self.ID, host: self.Host,
-		followers: map[string]*Follower{}, counters: newCounters(),
+		followers: map[string]*Follower{}, counters: newCounters(), invalidations: invalidations,
 		pollDue: make(chan struct{}, 1), restoreDue: make(chan struct{}, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.withdrawing, m.stopWithdrawing = context.WithCancel(context.Background())

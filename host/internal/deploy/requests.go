@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/internal/wait"
@@ -165,8 +167,27 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	if err != nil {
 		return Deployment{}, err
 	}
-	f.awaitActivation(ctx)
+	if release.Invalidate {
+		f.m.logInvalidation(ctx, f.name, r.live())
+	}
+	f.awaitSpread(ctx, r)
 	return r.live(), nil
+}
+
+// awaitSpread waits until an invalidation would come after the deployment that has made r (I40).
+func (f *Follower) awaitSpread(ctx context.Context, r record) {
+	settings := f.settings.Load()
+	// Otherwise there are no values of earlier code, or its generation makes them misses.
+	replaces := (r.live().Version > 1 || settings.hasConfigured) && !r.live().Invalidate
+	var spread sync.WaitGroup
+	spread.Go(func() { f.awaitActivation(ctx) })
+	if awaitCopies := f.m.awaitCopies.Load(); replaces && awaitCopies != nil {
+		(*awaitCopies)(ctx, f.name, r.live())
+	}
+	if replaces && (settings.shared || f.m.region.Load().Home != "") {
+		wait.Sleep(ctx, records.MaxLag)
+	}
+	spread.Wait()
 }
 
 // awaitActivation waits until this instance runs the record that it has just written, or has failed to.

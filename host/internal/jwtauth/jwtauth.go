@@ -42,6 +42,9 @@ const (
 // Algorithms are those that a provider may use. There is no HMAC, whose key could also sign.
 var Algorithms = []string{oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA}
 
+// ErrNoTenant ends the error for a valid JWT whose tenant is not found.
+var ErrNoTenant = errors.New("does not exist")
+
 // Provider is the configuration of one identity provider.
 type Provider struct {
 	Name       string
@@ -135,7 +138,7 @@ func (v *Verifier) Verify(ctx context.Context, jwt string) (*tenant.Token, error
 		}
 		token := g.current(v.tenants)
 		if token == nil {
-			return nil, fmt.Errorf("the JWT belongs to the tenant %s, which does not exist", g.token.Tenant)
+			return nil, fmt.Errorf("the JWT belongs to the tenant %s, which %w", g.token.Tenant, ErrNoTenant)
 		}
 		v.verified.Set(tenant.DigestOf(jwt), g)
 		return token, nil

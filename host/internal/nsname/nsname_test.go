@@ -34,3 +34,21 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestReadable(t *testing.T) {
+	ids := map[string]string{"shop": "k3", "workshop": "x7"}
+	for _, c := range []struct{ text, forOperator, forShop string }{
+		{"open loader of shop~k3~users: failed", "open loader of shop/users: failed", "open loader of users: failed"},
+		{"shop~k3~a reads workshop~x7~b", "shop/a reads workshop/b", "a reads workshop/b"},
+		{`"line\nshop~k3~a"`, `"line\nshop/a"`, `"line\na"`},
+		{"a~b~~shop~k3~a~", "a~b~~shop/a~", "a~b~~a~"},
+		{"shop~earlier~a, user~notification~7", "shop~earlier~a, user~notification~7", "shop~earlier~a, user~notification~7"},
+		{"~ nobody~~ shop~k3", "~ nobody~~ shop~k3", "~ nobody~~ shop~k3"},
+	} {
+		for reader, want := range map[string]string{"": c.forOperator, "shop": c.forShop} {
+			if got := Readable(c.text, reader, func(tenant string) string { return ids[tenant] }); got != want {
+				t.Errorf("%q reads %q as %q, want %q", reader, c.text, got, want)
+			}
+		}
+	}
+}

@@ -9,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/config/document"
-	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/textfile"
 )
 
@@ -102,24 +101,6 @@ func (p *jsonParser) object(n *document.Node, depth int) {
 		}
 		seen[name] = true
 		n.Entries = append(n.Entries, document.Entry{Name: name, Value: value})
-	}
-}
-
-// NormalizeBooleans writes the booleans of a document in lower case, so that JSON returns them as
-// booleans. v describes the document. A text such as the setting TRUE stays as it is.
-func NormalizeBooleans(n *document.Node, v field.Value) {
-	if v.Kind.Name == field.Boolean.Name && field.Boolean.Pattern.MatchString(n.Text) {
-		n.Text = strings.ToLower(n.Text)
-	}
-	for _, item := range n.Items {
-		NormalizeBooleans(item, v)
-	}
-	for _, e := range n.Entries {
-		if v.Shape == field.Named {
-			NormalizeBooleans(e.Value, field.Value{Fields: v.Fields})
-		} else if f := v.Fields.Find(e.Name); f != nil {
-			NormalizeBooleans(e.Value, f.Value)
-		}
 	}
 }
 

@@ -218,3 +218,24 @@ func Exceeded(effective field.Section, maximums *document.Node) *document.Node {
 	}
 	return out
 }
+
+// Impose returns n with the maximums that Exceeded has found. They fill in the fields that n leaves out, and
+// replace those that n turns off, which a strict screen also reports. Limit has lowered all other values.
+func Impose(s Screen, n, exceeded *document.Node) *document.Node {
+	switch {
+	case exceeded == nil:
+	case n.Kind == document.Mapping:
+		out := n.Only()
+		for _, e := range n.Entries {
+			e.Value = Impose(s, e.Value, exceeded.Get(e.Name))
+			out.Entries = append(out.Entries, e)
+		}
+		return out.Merge(exceeded)
+	case (n.Text == "off" || n.Text == "0") && n.Text != exceeded.Text && exceeded.Kind == document.Scalar:
+		if s.Strict {
+			s.Reader.Fail(n, "cannot be turned off under plan %s, whose maximum is %s", s.Name, exceeded.Text)
+		}
+		return exceeded
+	}
+	return n
+}

@@ -53,6 +53,9 @@ type Limits struct {
 
 const defaultIdleTimeout = 10 * time.Minute
 
+// MinOriginSecret is the length of the shortest secret that an http loader sends.
+const MinOriginSecret = 6
+
 // New returns an empty plan.
 func New(name string) *Plan {
 	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Rules: 128, Tokens: 32, Secrets: 32,

@@ -45,6 +45,9 @@ var (
 	RouteRules    = Kind{"{namespace}!route-rules", Namespace}
 	RouteAudience = Kind{"{namespace}!route-audience", Namespace}
 
+	// Earlier releases delete this key with its namespace, because it starts with that name.
+	InvalidationLog = Kind{"{namespace}!invalidations", Namespace}
+
 	Usage = Kind{"{tenant}!usage", Tenant}
 
 	DeployChanged    = Kind{"!deploy-changed", Service}
@@ -63,8 +66,10 @@ var (
 	Instances        = Kind{"!instances", Service}
 	Activity         = Kind{"!activity:v1:{instance}", Service}
 	History          = Kind{"!history:v1:{minute}", Service}
+	KeySamples       = Kind{"!key-samples:v1", Service}
 	RegionPeers      = Kind{"!region:peers", Service}
 	RegionCopies     = Kind{"!region:copies:{peer}", Service}
+	RegionCopier     = Kind{"!region:copier:{peer}", Service}
 
 	// Package internal/regionlog builds these keys.
 	RegionLog      = Kind{"!region:log", Service}
@@ -74,8 +79,8 @@ var (
 
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
-		RouteRules, RouteAudience, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
-		Checkpoint, KnownNames, LastPurge, Instances, Activity, History, RegionPeers, RegionCopies, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
+		Checkpoint, KnownNames, LastPurge, Instances, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

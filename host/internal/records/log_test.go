@@ -7,9 +7,11 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/tests/redistest"
 )
 
 // reader is one user of a log, with the lines that it has read since it last had to start again.
@@ -100,4 +102,22 @@ func TestReplacedLogIsReadFromTheBeginning(t *testing.T) {
 		}
 		follower.want("new")
 	})
+}
+
+func TestRefusedReplacementLeavesTheLog(t *testing.T) {
+	server := redistest.Start(t)
+	redis := l1.Open(l1.Options{Addresses: []string{server.Addr}, CommandTimeout: time.Minute, Logger: slog.New(slog.DiscardHandler)})
+	defer redis.Close()
+	open := func() *reader { return &reader{Log: InRedis(redis, TenantLog.Key()), t: t} }
+	writer := open()
+	writer.want()
+	mustAppend(t, writer.Log, Write{Texts: []string{"old"}})
+	draft := writer.Draft()
+	mustAppend(t, draft, Write{Texts: []string{"new"}})
+
+	server.Do(t, "ACL", "SETUSER", "default", "-set")
+	if err := writer.Replace(t.Context(), draft); err == nil {
+		t.Error("the log was replaced without SET")
+	}
+	open().want("old")
 }

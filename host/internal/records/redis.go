@@ -29,7 +29,18 @@ func Setter(name string, ttl time.Duration) func(ctx context.Context, redis Redi
 	if ttl > 0 {
 		expiry = ", 'PX', '" + decimal(ttl.Milliseconds()) + "'"
 	}
-	script := l1.NewRecordScript(name, `redis.call('SET', KEYS[1], ARGV[1]`+expiry+`) return {}`)
+	return setter(name, `redis.call('SET', KEYS[1], ARGV[1]`+expiry+`) return {}`)
+}
+
+// UrgentSetter is like Setter, but writes even if Redis is out of memory, so the value must have a
+// limited size. Redis checks maxmemory only at a script's first write, which PEXPIRE always passes.
+func UrgentSetter(name string, ttl time.Duration) func(ctx context.Context, redis Redis, key, value string) error {
+	ms := "'" + decimal(ttl.Milliseconds()) + "'"
+	return setter(name, `redis.call('PEXPIRE', KEYS[1], `+ms+`) redis.call('SET', KEYS[1], ARGV[1], 'PX', `+ms+`) return {}`)
+}
+
+func setter(name, source string) func(ctx context.Context, redis Redis, key, value string) error {
+	script := l1.NewRecordScript(name, source)
 	return func(ctx context.Context, redis Redis, key, value string) error {
 		_, err := redis.Eval(ctx, script, key, value)
 		return err

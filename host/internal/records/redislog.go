@@ -29,22 +29,23 @@ var (
 	persistScript = l1.NewRecordScript("log-keep", `redis.call('PERSIST', KEYS[1]) return {}`)
 	expireScript  = l1.NewRecordScript("log-expire", `redis.call('PEXPIRE', KEYS[1], ARGV[1]) return {}`)
 
-	// Redis checks maxmemory only at a script's first write, which PERSIST always passes.
+	// Redis checks maxmemory only at a script's first write, which the expiry always passes.
 	writeScript = l1.NewRecordScript("log-write", endsAt+`
-if ARGV[4] == 'true' then redis.call('PERSIST', KEYS[1]) end
+local function expire() if ARGV[5] == '' then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], ARGV[5]) end end
+if ARGV[4] == 'true' then expire() end
 redis.call('SETRANGE', KEYS[1], ARGV[1], ARGV[3])
 for i = 6, #ARGV, 2 do redis.call('SETRANGE', KEYS[1], ARGV[i], string.rep(' ', tonumber(ARGV[i + 1]))) end
-if ARGV[5] == '' then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], ARGV[5]) end
+expire()
 return {'written'}`)
 
 	replaceScript = l1.NewRecordScript("log-replace", endsAt+`
-redis.call('DEL', KEYS[1])
+redis.call('PERSIST', KEYS[1])
 redis.call('SET', KEYS[1], ARGV[3])
 return {'replaced'}`)
 
 	pointScript = l1.NewRecordScript("log-activate", `
 if (redis.call('GET', KEYS[1]) or ARGV[3]) ~= ARGV[1] then return {} end
-redis.call('DEL', KEYS[1])
+redis.call('PERSIST', KEYS[1])
 redis.call('SET', KEYS[1], ARGV[2])
 return {}`)
 )

@@ -20,8 +20,8 @@ import (
 
 const (
 	logPath = "/v1/region/log"
-	// maxResponseBytes leaves room for later releases to send larger batches.
-	maxResponseBytes = 4 * regionlog.MaxBatchBytes
+	// maxResponseBytes leaves room for larger batches. Every release since 0.3.0 has this limit.
+	maxResponseBytes = 2 * regionlog.MaxBatchBytes
 	connectTimeout   = 5 * time.Second
 	// maxIdleConnections covers the parallel downloads of deployed code.
 	maxIdleConnections = 32

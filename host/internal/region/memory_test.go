@@ -78,6 +78,61 @@ func TestTenantCannotOverrunTheLogForOthers(t *testing.T) {
 	us.api(200, "GET rows/keys/kept", "", quietUS, position)
 }
 
+func TestFloodFromTheFileSweepsNoTenant(t *testing.T) {
+	t.Parallel()
+	euSite, usSite := twoSites(t)
+	const file = "\nnamespaces: { file: {} }"
+	eu := euSite.start(t, euSite.config(withTenants(t)+file, patient+", log-max-bytes: 1MiB", usSite))
+	us := usSite.start(t, usSite.config(withTenants(t)+file, patient, euSite))
+	us.awaitReady()
+	quiet := createTenant(t, us, "quiet", `{"rows": {"cross-region": "deletes"}}`)
+	us.api(204, "PUT rows/keys/kept", "1", quiet)
+
+	euSite.cut.Store(true)
+	var position string
+	for i := range 400 {
+		position = after(t, eu.api(204, "DELETE file/keys/"+longKey(i), ""))
+	}
+	euSite.cut.Store(false)
+	us.api(200, "GET rows/keys/kept", "", quiet, position)
+}
+
+func TestDeletedTenantLeavesNoKeyInRedis(t *testing.T) {
+	t.Parallel()
+	const rows = `{"rows": {"cross-region": "deletes"}}`
+	redis := redistest.Start(t)
+	redis.Do(t, "CONFIG", "SET", "rdbcompression", "no")
+	euSite := newSite(t, "eu", redis.Addr)
+	usSite := newSite(t, "us", redistest.Start(t).Addr)
+	eu := euSite.start(t, euSite.config(withTenants(t), patient, usSite))
+	us := usSite.start(t, usSite.config(withTenants(t), patient, euSite))
+	us.awaitReady()
+	goneEU, quietEU := createTenant(t, eu, "gone", rows), createTenant(t, eu, "quiet", rows)
+	goneUS, quietUS := createTenant(t, us, "gone", rows), createTenant(t, us, "quiet", rows)
+	us.api(204, "PUT rows/keys/personal-data", "1", goneUS)
+	us.api(204, "PUT rows/keys/kept", "1", quietUS)
+	// A dump also has the trimmed entries that share a node with a remaining one.
+	inDump := func() bool {
+		const script = `for _, key in ipairs(redis.call('KEYS', '*')) do
+			if string.find(redis.call('DUMP', key), 'personal-data', 1, true) then return 1 end
+		end return 0`
+		return number(redis.Do(t, "EVAL", script, "0"), `(\d+)`) == 1
+	}
+
+	euSite.cut.Store(true)
+	eu.api(204, "DELETE rows/keys/personal-data", "", goneEU)
+	position := after(t, eu.api(204, "DELETE rows/keys/other", "", quietEU))
+	if !inDump() {
+		t.Fatal("the key was not logged")
+	}
+	eu.admin(0, "DELETE tenants/gone", "")
+	servicetest.Eventually(t, "the key has left Redis", func() bool { return !inDump() })
+
+	euSite.cut.Store(false)
+	us.api(404, "GET rows/keys/personal-data", "", goneUS, position)
+	us.api(200, "GET rows/keys/kept", "", quietUS, position)
+}
+
 func TestTombstonesStayWithinTwiceTheQuota(t *testing.T) {
 	t.Parallel()
 	const (

@@ -54,3 +54,6 @@ func (r *Region) Pulls(peer string) (bool, error) {
 	status := p.follower.Status()
 	return status.Leading, status.Err
 }
+
+// OnReconnect subscribes the function that copies a peer's records after an interruption. Call it before Apply.
+func (r *Region) OnReconnect(catchUp func(ctx context.Context, peer string)) { r.catchUp = catchUp }

@@ -23,8 +23,10 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
@@ -37,6 +39,9 @@ const (
 	// maxStartWait is how long a starting instance waits for its followers, so that a first sweep
 	// normally precedes the first read.
 	maxStartWait = 2 * time.Second
+	// maxSilence is the time without an answer from which a peer may have acknowledged a change of a
+	// loader without this region.
+	maxSilence = 3 * time.Second
 )
 
 // Region is safe for concurrent use. A nil *Region is a service without a region section, and its
@@ -46,6 +51,8 @@ type Region struct {
 	log   *regionlog.Log
 	opts  Options
 	swept func() // set by OnSweep
+
+	catchUp func(ctx context.Context, peer string) // set by OnReconnect; may be nil
 
 	settings   atomic.Pointer[settings] // written under changing
 	watermarks sync.Map                 // *cache.Watermark by peer
@@ -63,6 +70,8 @@ type Options struct {
 	Log     *slog.Logger
 	// UntilStop derives a context that also ends when the service is asked to stop.
 	UntilStop func(context.Context) (context.Context, context.CancelFunc)
+
+	Invalidations *tenantlog.Invalidations // may be nil
 }
 
 // settings are what one configuration says. They are immutable.
@@ -93,6 +102,10 @@ type peer struct {
 	follower *regionlog.Follower
 	since    time.Time
 	stop     func()
+
+	// These belong to the follower's goroutine.
+	pulledAt      time.Time // when the last successful pull was sent
+	reconnectedAt time.Time // when a pull last succeeded after maxSilence; zero once the records have been asked for
 }
 
 // New returns nil if cfg has no region section. Caches can append at once, and Apply starts the followers.
@@ -105,7 +118,8 @@ func New(cfg *config.Config, o Options) *Region {
 		length = cmp.Or(length, embeddedLogLength)
 	}
 	r := &Region{name: cfg.Region.Name, opts: o, stopRetiring: func() {},
-		log: regionlog.New(o.Redis, regionlog.Options{Region: cfg.Region.Name, MaxRecords: length, MaxBytes: cfg.Region.LogMaxBytes, Logger: o.Log})}
+		log: regionlog.New(o.Redis, regionlog.Options{Region: cfg.Region.Name, MaxRecords: length,
+			MaxBytes: cfg.Region.LogMaxBytes, Logger: o.Log, Tenants: cfg.Tenants.Enabled()})}
 	r.settings.Store(&settings{Region: cfg.Region, caches: catalog.SharedPolicies(cfg.Namespaces)})
 	o.Redis.SetShared(r.isShared)
 	r.log.ClearAfterLosses()
@@ -134,6 +148,14 @@ func (r *Region) Configure(o *cache.Options, ns config.Namespace) {
 	for _, l := range cmp.Or(ns.LagLimits, new(config.LagLimits)).Peers {
 		o.LagLimits = append(o.LagLimits, cache.LagLimit{Source: "region " + l.Peer, Watermark: r.watermark(l.Peer), Max: l.Max, Fail: l.Fail})
 	}
+}
+
+// EraseTenant removes a deleted tenant's keys from the log.
+func (r *Region) EraseTenant(ctx context.Context, tenant string) error {
+	if r == nil {
+		return nil
+	}
+	return r.log.EraseTenant(ctx, tenant)
 }
 
 // watermark returns the time before which a peer's writes have been applied. Caches ask for it
@@ -183,23 +205,42 @@ func (r *Region) newPeer(name string) *peer {
 	p := &peer{since: time.Now()}
 	o := r.followerOptions(name)
 	o.Pull = func(ctx context.Context, cursor string, wait time.Duration) (regionlog.Batch, error) {
-		return r.pull(ctx, p.client.Load(), cursor, wait)
+		return r.pull(ctx, p, cursor, wait)
 	}
 	p.follower = regionlog.NewFollower(o)
 	return p
 }
 
 // pull returns a peer's next batch once this instance can resolve its names.
-func (r *Region) pull(ctx context.Context, from *client, cursor string, wait time.Duration) (regionlog.Batch, error) {
-	batch, err := from.pull(ctx, cursor, wait)
-	if err == nil && (batch.Gap || len(batch.Records) > 0) {
-		err = r.syncTenants(ctx)
+func (r *Region) pull(ctx context.Context, from *peer, cursor string, wait time.Duration) (regionlog.Batch, error) {
+	c, sent := from.client.Load(), time.Now()
+	batch, err := c.pull(ctx, cursor, wait)
+	if err != nil {
+		return batch, err
 	}
-	return batch, err
+	if time.Since(from.pulledAt) > maxSilence {
+		from.reconnectedAt = time.Now()
+	}
+	from.pulledAt = sent
+	if !batch.Gap && len(batch.Records) == 0 {
+		return batch, nil
+	}
+	if r.catchUp != nil && time.Since(from.reconnectedAt) < maxSilence { // later, the regular copies have caught up
+		r.catchUp(ctx, c.peer.Name)
+		from.pulledAt, from.reconnectedAt = time.Now(), time.Time{}
+	}
+	return batch, r.syncTenants(ctx)
 }
 
 func (r *Region) followerOptions(peer string) regionlog.FollowerOptions {
-	return regionlog.FollowerOptions{Redis: r.opts.Redis, Peer: peer, Resolve: r.resolve, Watermark: r.watermark(peer), Swept: r.swept, Logger: r.opts.Log}
+	ctx := invalidation.WithSender(context.Background(), invalidation.SenderName("region "+peer))
+	applied := func(t regionlog.Target, b invalidation.Batch) {
+		if t.Policy != nil { // otherwise the namespace may not exist here, and nothing would delete its log
+			r.opts.Invalidations.Record(ctx, t.Storage, b.Kind(), b.Names()...)
+		}
+	}
+	return regionlog.FollowerOptions{Redis: r.opts.Redis, Peer: peer, Applied: applied,
+		Resolve: r.resolve, Watermark: r.watermark(peer), Swept: r.swept, Logger: r.opts.Log}
 }
 
 func (p *peer) close() {

@@ -69,7 +69,9 @@ func TestTenantCreatedDuringAPull(t *testing.T) {
 		t.Cleanup(us.Close)
 		r := &Region{opts: Options{Tenants: tenants}}
 		r.settings.Store(new(settings))
-		if _, err := r.pull(t.Context(), newClient("eu", config.Peer{Name: "us", URL: us.URL}), "", 0); err != nil {
+		from := new(peer)
+		from.client.Store(newClient("eu", config.Peer{Name: "us", URL: us.URL}))
+		if _, err := r.pull(t.Context(), from, "", 0); err != nil {
 			t.Fatal(err)
 		}
 		if _, ok := r.resolve("shop/users"); !ok {

@@ -24,8 +24,12 @@ type Catalog interface {
 	Release(name string)
 	// Replicated returns the names of the tenants that have invalidate-on rules.
 	Replicated() []string
+	// ID returns the ID of the tenant that has a name now, or "".
+	ID(name string) string
 	// Added returns when a namespace was added to its tenant, or the zero time.
 	Added(name nsname.Name) time.Time
+	// Confirm reports whether the subscribers have been told of every acknowledged change of a loader.
+	Confirm(ctx context.Context) bool
 	Subscribe(changed func(catalog.Change))
 }
 
@@ -63,17 +67,6 @@ func (all definitions) withInputs(names ...string) (definitions, bool) {
 		}
 	}
 	return found, true
-}
-
-// CheckTenant opens the loaders of a definition and closes them again. If one cannot run, the
-// error is a *loading.Error.
-func (r *Registry) CheckTenant(ctx context.Context, name string, t *catalog.Tenant) error {
-	all, cfg := definitionsOf(t, name), r.View().Config
-	namespaces := make([]config.Namespace, len(t.Namespaces))
-	for i, ns := range t.Namespaces {
-		namespaces[i] = all[ns.Name]
-	}
-	return r.opts.Loaders.CheckAll(ctx, namespaces, cfg.Deploy)
 }
 
 // tenantDefinitions implements deploy.Definitions.

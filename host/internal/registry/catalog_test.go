@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"context"
 	"strings"
 	"sync"
 	"testing"
@@ -27,6 +28,9 @@ type fakeCatalog struct {
 	// afterLookup is called once, between a lookup and its return.
 	afterLookup func()
 	subscriber  func(catalog.Change)
+	// missed is called by the next Confirm, which fails if unreachable is set.
+	missed      func()
+	unreachable bool
 }
 
 func newCatalog() *fakeCatalog {
@@ -58,7 +62,21 @@ func (c *fakeCatalog) Release(name string) {
 
 func (*fakeCatalog) Added(nsname.Name) time.Time { return time.Time{} }
 
+// Confirm delivers the changes that the instance has missed.
+func (c *fakeCatalog) Confirm(context.Context) bool {
+	c.mu.Lock()
+	missed, unreachable := c.missed, c.unreachable
+	c.missed = nil
+	c.mu.Unlock()
+	if missed != nil {
+		missed()
+	}
+	return !unreachable
+}
+
 func (c *fakeCatalog) Replicated() []string { return nil }
+
+func (c *fakeCatalog) ID(string) string { return "" }
 
 func (c *fakeCatalog) Subscribe(changed func(catalog.Change)) { c.subscriber = changed }
 

@@ -277,7 +277,7 @@ func (c *change) buildVersion(ctx context.Context, u *update) error {
 	e, ns := u.entry, u.definition.effective()
 	e.setQuotas(ns)
 	u.version = &Version{entry: e, generation: c.view.Generation, definition: u.definition, config: ns, source: u.source,
-		inputs: inputs{}, storage: e.storage, requests: drain.NewGroup(), idle: make(chan struct{}),
+		inputs: inputs{}, storage: e.storage, shares: c.registry.opts.Resources.Of(ns), requests: drain.NewGroup(), idle: make(chan struct{}),
 		api: directory.Namespace{Name: e.name, Codec: e.codec, CacheControl: ns.CacheControl, Quota: e.rate, Inflight: e.inflight, CountResponse: e.countResponse}}
 	if u.base != nil {
 		u.version.predecessorIdle = u.base.idle
@@ -303,6 +303,9 @@ func (c *change) abort() error {
 			errs = append(errs, u.version.Space.Close(context.Background()))
 		}
 		errs = append(errs, u.source.GiveWay(context.Background(), running))
+	}
+	for _, e := range c.added {
+		e.keyStats.Close()
 	}
 	return errors.Join(errs...)
 }
@@ -433,6 +436,8 @@ func (e *entry) Close(ctx context.Context) (err error) {
 	last.storage.Flush(ctx)
 	e.meter.Close() // while the metrics still have the counts of the loaders
 	e.account.Close()
+	e.keyStats.Close()
+	e.origins.Close()
 	close(e.closed)
 	r.background.Go(func() {
 		defer r.removed.delete(e)

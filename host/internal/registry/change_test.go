@@ -74,7 +74,7 @@ func TestDeploymentAllocatesTheSameAmongManyNamespaces(t *testing.T) {
 		}
 		staged(t, namespaces, func(f fixture) {
 			bytes = math.MaxUint64
-			for version := range uint64(10) { // the least of several, because pools are sometimes emptied
+			for version := range uint64(100) { // the least of many, because the race detector makes pools drop items at random
 				var before, after runtime.MemStats
 				synctest.Wait()
 				runtime.ReadMemStats(&before)

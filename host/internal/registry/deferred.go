@@ -1,8 +1,10 @@
 package registry
 
 // A tenant's loader is opened at its first load, so that writes, invalidations and hits in Redis
-// do not start it. Only then is it known whether the loader takes batches. A cache learns that when
-// it is built, so such a loader gets one more version.
+// do not start it. One that replaces a running loader is opened at once.
+//
+// Whether a loader takes batches is known only when it is open. A cache learns that when it is
+// built, so such a loader gets one more version.
 
 import (
 	"context"
@@ -10,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // deferLoader is step 2 for a tenant's namespace. It runs no code and cannot fail.
@@ -23,7 +26,18 @@ func (u *update) deferLoader(opener *loading.Opener) {
 	if u.base != nil {
 		running = u.base.source
 	}
-	u.source = opener.Defer(d.effective(), d.settings, running, u.entry.enableBatches)
+	u.source = opener.Defer(d.effective(), d.settings, running, u.entry.loaderTried)
+}
+
+// loaderTried follows each attempt to open a deferred loader.
+func (e *entry) loaderTried(ctx context.Context) {
+	if _, err := e.active().source.StartState(); err != nil && e.startNotice.Due() {
+		e.log.Warn("cannot start the namespace's loader; retrying", "error", loader.Clean(err.Error()))
+	}
+	if f := e.follower.Load(); f != nil {
+		f.Report()
+	}
+	e.enableBatches(ctx)
 }
 
 // batchOpener is the Reader of a version whose loader was not yet open. It opens the loader before

@@ -46,7 +46,8 @@ func (d definition) effective() config.Namespace {
 	if d.release.Code != nil {
 		ns.Loader = ns.Loader.WithCode(d.release.Engine, d.release.Code)
 	}
-	ns.Loader.Version, ns.Loader.Generation = d.release.Version, d.release.Generation
+	ns.Loader.Version = d.release.Version
+	ns.Loader.Generation += d.release.Generation // a tenant's definition can raise it too
 	return ns
 }
 

@@ -23,6 +23,15 @@ func (t deployTarget) Running() deploy.Release {
 	return deploy.Release{} // the entry is being opened
 }
 
+func (t deployTarget) StartError() error {
+	v := t.entry.latest()
+	if v == nil {
+		return nil
+	}
+	_, err := v.source.StartState()
+	return err
+}
+
 func (t deployTarget) Check(ctx context.Context, release deploy.Release, keys []string) error {
 	v, ok := t.entry.acquire() // keeps its inputs open
 	if !ok {

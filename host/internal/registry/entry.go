@@ -3,9 +3,11 @@ package registry
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
+	"weak"
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
@@ -13,9 +15,12 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/host/internal/service/origins"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/cache"
 	wire "github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -36,6 +41,8 @@ type entry struct {
 	node      wire.NodeID   // identifies its writes to other instances
 	l1        *l1.Namespace // nil for a join
 	counters  figures.Recorder
+	keyStats  *keystats.Namespace // nil unless it is a cache
+	origins   origins.Meter
 	responses responses
 	passes    httpcache.Passes
 	inflight  *tenant.Inflight
@@ -67,6 +74,7 @@ type entry struct {
 	activeAfter atomic.Int64 // the time.Duration from openedAt to the last such call that found it so
 	evicted     atomic.Bool  // the evictor has asked the tenant's goroutine to close it
 
+	startNotice      notice.Notice
 	failureNotice    notice.Notice
 	unloggedFailures atomic.Uint64
 	verifying        atomic.Bool
@@ -78,9 +86,14 @@ var entrySerials atomic.Uint64
 func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
 	e := &entry{registry: r, serial: entrySerials.Add(1), name: ns.Name, id: nsname.Parse(ns.Name), openedAt: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
 		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
+	e.passes.Origins = &e.origins
 	e.inflight = r.opts.Accounts.Of(e.id.Tenant).Inflight(e.counters.InflightLimited)
 	if ns.Join == nil {
 		e.node = wire.NewNodeID()
+		if !e.kind.Sole() {
+			e.keyStats = r.opts.KeyStats.Open(ns.Name)
+			e.passes.KeyStats = e.keyStats
+		}
 		if r.onDemand {
 			e.l1 = r.opts.Redis.TransientNamespace(ns.Name, e.node)
 		} else {
@@ -134,11 +147,15 @@ func (e *entry) catchUp(ctx context.Context) {
 
 // setQuotas applies the limits of ns. What has been used stays counted.
 func (e *entry) setQuotas(ns config.Namespace) {
-	if !e.registry.onDemand && ns.RateLimit != e.rateLimit {
-		e.rate = nil // only the operator can change the file, so a new limit starts with its whole burst
+	if limit := ns.RateLimit; limit != e.rateLimit {
+		counters := weak.Make(&e.counters) // the account must not keep a closed namespace in memory
+		e.rateLimit = limit
+		e.rate = e.registry.opts.Accounts.Of(e.id.Tenant).RateLimit(e.id.Local, limit.PerSecond, limit.Burst, func() {
+			if c := counters.Value(); c != nil {
+				c.Limited()
+			}
+		})
 	}
-	e.rateLimit = ns.RateLimit
-	e.rate = e.rate.Successor(ns.RateLimit.PerSecond, ns.RateLimit.Burst, e.counters.Limited)
 	if ns.Storage.MaxBytes == 0 {
 		e.storage = nil
 		return
@@ -158,6 +175,7 @@ func (e *entry) figures() figures.Figures {
 		ofCache.RemoteLeases = v.api.Leases.Stats()
 	}
 	ofCache.Passes = e.passes.Snapshot()
+	ofCache.Misses = e.keyStats.Misses()
 	all := own.Plus(ofCache)
 	all.Storage = v.storage.Figures()
 	return all
@@ -167,6 +185,9 @@ func (e *entry) figures() figures.Figures {
 func (e *entry) loadFailed(err error) {
 	if failure, ok := errors.AsType[*loader.Error](err); ok && failure.Kind == loader.BadKey {
 		return // the client's mistake, and the message may quote the key
+	}
+	if note := outbound.Note(err); note != "" {
+		err = fmt.Errorf("%w%s", err, note)
 	}
 	e.counters.Failed(err)
 	if !e.failureNotice.Due() {

@@ -36,11 +36,14 @@ import (
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/replication/cdc"
 	"github.com/cocache/cocache/host/internal/service/memory"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants/account"
+	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/telemetry/tracing"
+	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
@@ -51,13 +54,15 @@ type Options struct {
 	Redis       *l1.Client
 	Feed        cache.Feed
 	Loaders     *loading.Opener
+	Resources   owner.Resources
 	Deployments *deploy.Manager
 	Watermarks  *cdc.Watermarks
-	Region      *region.Region   // may be nil
-	LocalBudget *memshare.Budget // of all L2s; may be nil
-	Catalog     Catalog          // nil without tenants
-	Accounts    *account.Book    // may be nil
-	Usage       *usage.Ledger    // may be nil
+	Region      *region.Region    // may be nil
+	LocalBudget *memshare.Budget  // of all L2s; may be nil
+	Catalog     Catalog           // nil without tenants
+	Accounts    *account.Book     // may be nil
+	Usage       *usage.Ledger     // may be nil
+	KeyStats    *keystats.Sampler // may be nil
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger
@@ -65,6 +70,8 @@ type Options struct {
 	Memory func() memory.Usage
 	// TenantOpened is told of each version of a tenant's namespace before it serves. It may be nil.
 	TenantOpened func(config.Namespace)
+
+	Invalidations *tenantlog.Invalidations // may be nil
 }
 
 // Registry holds the open namespaces. It is safe for concurrent use.
@@ -72,7 +79,8 @@ type Registry struct {
 	opts     Options
 	deadline context.Context // when it ends, closing stops waiting for requests, loads and Redis
 	group    cache.Group
-	onDemand bool // it belongs to a tenant, and so defers loaders and subscriptions
+	onDemand bool        // it belongs to a tenant, and so defers loaders and subscriptions
+	owner    *openTenant // that tenant
 	tenants  openTenants
 
 	// changeLock is a mutex whose wait can be canceled. It orders changes, and no request takes it.

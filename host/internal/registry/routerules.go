@@ -170,6 +170,7 @@ func (r *Registry) InvalidateChangedRules(ctx context.Context, tenant string, be
 
 // invalidateForRules invalidates the namespace in all regions.
 func (v *Version) invalidateForRules(ctx context.Context) error {
+	ctx = invalidation.WithSender(ctx, invalidation.SenderName("a change of the routes' rules"))
 	outcome := v.Space.(*cache.Cache).InvalidateNamespace(invalidation.Unattended(ctx))
 	if outcome.Queued {
 		return errInvalidationQueued

@@ -51,6 +51,7 @@ type openTenant struct {
 	defined     definitions
 	offline     map[string]error // the namespaces whose definitions are no longer valid
 	id          string
+	grants      string // see catalog.Tenant
 	idleTimeout time.Duration
 	err         error // why there is no definition
 	failedAt    time.Time
@@ -59,6 +60,7 @@ type openTenant struct {
 // openEntries are a tenant's open namespaces by local name, as of one revision.
 type openEntries struct {
 	revision uint64
+	grants   string
 	byName   map[string]*entry
 	inputs   []string // those that another one reads
 }
@@ -69,6 +71,7 @@ func (r *Registry) newOpenTenant(name string) *openTenant {
 		tasks: make(chan func(context.Context)), changed: make(chan struct{}, 1), evicted: make(chan struct{}, 1), done: make(chan struct{})}
 	t.registry.changes, t.registry.removed.deleted = r.changes, make(chan struct{}, 1)
 	t.registry.onDemand, t.registry.opts.Catalog = true, nil
+	t.registry.owner = t
 	// An entry in Redis may depend on a namespace that is no longer an input, and so is not kept open.
 	t.registry.group.RequireOpenInputs()
 	t.revision.Store(1)
@@ -204,7 +207,15 @@ func (t *openTenant) readDefinition() {
 		}
 	}
 	t.defined, t.offline, t.id, t.err = definitionsOf(definition, t.name), definition.Offline, definition.ID, nil
+	t.grants = definition.Grants
 	t.idleTimeout = cmp.Or(definition.IdleTimeout, defaultIdleTimeout)
+	var limited []string
+	for _, ns := range definition.Namespaces {
+		if ns.RateLimit.PerSecond != 0 {
+			limited = append(limited, ns.Name)
+		}
+	}
+	t.service.opts.Accounts.Of(t.name).AssignRateLimits(limited)
 }
 
 // canReplace reports whether a namespace and all of its inputs are open, and still have the same
@@ -257,8 +268,11 @@ func (t *openTenant) keepOpen(ctx context.Context, names []string) error {
 	if err := t.registry.Apply(ctx, cfg); err != nil {
 		return err
 	}
-	open := &openEntries{revision: t.applied, byName: map[string]*entry{}}
+	open := &openEntries{revision: t.applied, grants: t.grants, byName: map[string]*entry{}}
 	for e := range t.registry.all() {
+		if open.grants != t.published.Load().grants {
+			_ = e.active().source.EnforceGrants() // the loader gets no more calls, even if closing it fails
+		}
 		open.byName[e.id.Local] = e
 		open.inputs = append(open.inputs, e.active().definition.inputNames()...)
 	}

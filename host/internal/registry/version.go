@@ -13,14 +13,19 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/host/internal/service/origins"
+	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/join"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/store"
 )
@@ -40,6 +45,7 @@ type Version struct {
 	inputs     inputs
 	storage    *quota.Quota // nil without storage.max-bytes
 	routeRules rules        // see rulesOf
+	shares     owner.Shares
 	api        directory.Namespace
 
 	requests *drain.Group
@@ -58,6 +64,9 @@ func (v *Version) Release() {
 	v.requests.Leave()
 }
 
+// Shares implements access.Owned.
+func (v *Version) Shares() *owner.Shares { return &v.shares }
+
 // Config returns the namespace's settings, with the deployed code if there is any.
 func (v *Version) Config() config.Namespace { return v.config }
 
@@ -66,6 +75,25 @@ func (v *Version) RateLimit() *tenant.Quota { return v.api.Quota }
 
 // Counters returns the namespace's latencies and its last failure.
 func (v *Version) Counters() *figures.Recorder { return &v.entry.counters }
+
+// KeyStats returns what is known of a cache's keys and misses, or nil.
+func (v *Version) KeyStats() *keystats.Summary { return v.entry.keyStats.Summary() }
+
+// StartError returns why the last attempt to start the loader has failed, or "".
+func (v *Version) StartError() string {
+	_, err := v.source.StartState()
+	_, recovered := v.entry.counters.LastFailure() // a process plug-in keeps trying
+	if err == nil && v.source != nil && !recovered {
+		err = v.source.Late
+	}
+	if err == nil {
+		return ""
+	}
+	return loader.Clean(err.Error())
+}
+
+// Origins returns the namespace's recent requests to origins.
+func (v *Version) Origins() *origins.Meter { return &v.entry.origins }
 
 // Verifiable reports whether the namespace is a cache with a loader.
 func (v *Version) Verifiable() bool {
@@ -86,6 +114,7 @@ func (v *Version) Verify(ctx context.Context, o verify.Options) (verify.Report, 
 	}
 	report, err := verify.Run(ctx, source, v.entry.l1, o)
 	if err == nil && o.Repair {
+		ctx = invalidation.WithSender(ctx, invalidation.SenderName("verify --repair by "+invalidation.SenderOf(ctx)))
 		report.Repair(ctx, v.api.Invalidator, v.Space.Policy().Limits.MaxBatchKeys)
 	}
 	return report, err
@@ -107,13 +136,14 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	deferred := v.source.Deferred() // in this order, because the loader may be opening
 	v.batches = v.source.TakesBatches()
 	o := cache.Options{Name: e.name, Policy: v.config.Policy, Node: e.node, Feed: r.opts.Feed, Group: &r.group, Lazy: lazy,
-		Loader: r.opts.Tracer.Loader(e.name, v.source.Loader()), LagLimits: r.lagLimits(v.config),
-		Logger: r.opts.Log, Observer: &e.counters, Failed: e.loadFailed, LoadFailed: v.source.LogFailure, Caused: r.opts.Tracer.Caused}
+		Loader: r.opts.Tracer.Loader(e.name, e.origins.Loader(v.source.Loader())), LagLimits: r.lagLimits(v.config),
+		Logger: r.opts.Log, Observer: e.observer(), Failed: e.loadFailed, LoadFailed: v.source.LogFailure, Caused: r.opts.Tracer.Caused}
 	o.LocalShare = memshare.Share{Budget: r.opts.LocalBudget, Tenant: v.config.TenantName()}
 	o.AdoptsValues = true // an engine's instance is free for the next call when it returns, so it cannot keep its result
 	r.opts.Region.Configure(&o, v.config)
 	if v.config.Loader != nil {
 		o.Generation = v.config.Loader.Generation
+		o.LoaderIsCurrent = v.loaderIsCurrent
 	}
 	if predecessor != nil {
 		o.Instead = predecessor.Space
@@ -208,10 +238,11 @@ func (v *Version) buildJoin() error {
 		rightKey = join.Loaded(v.source.Loader())
 	}
 	v.api.Offer = directory.OfJoin(join.New(join.Options{Left: v.inputs[sides.Left].Reader, Right: v.inputs[sides.Right].Reader,
+		MaxBatchBytes: v.config.Policy.Limits.MaxBatchBytes,
 		On: func(ctx context.Context, left string) (string, bool, error) {
 			began := time.Now()
 			key, ok, err := rightKey(ctx, left)
-			e.counters.Load(time.Since(began))
+			e.observer().Load(time.Since(began))
 			if err != nil {
 				e.loadFailed(err)
 				v.source.LogFailure(ctx, "", err)

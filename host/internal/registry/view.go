@@ -45,8 +45,16 @@ func (v *View) Acquire(ctx context.Context, name nsname.Name) (*directory.Namesp
 	return &version.api, version, nil
 }
 
-// Account implements access.Accounts.
-func (v *View) Account(tenant string) *account.Account { return v.registry.opts.Accounts.Of(tenant) }
+// Accounts implements access.Accounts.
+func (v *View) Accounts() *account.Book { return v.registry.opts.Accounts }
+
+// TenantID implements access.TenantIDs.
+func (v *View) TenantID(name string) string {
+	if v.registry.opts.Catalog == nil {
+		return ""
+	}
+	return v.registry.opts.Catalog.ID(name)
+}
 
 // AcquireVersion returns a namespace for work that serves no values, and so waits for no deployment.
 // It opens a closed namespace, but does not extend the life of an open one. The caller must release it.

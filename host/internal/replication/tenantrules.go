@@ -60,7 +60,7 @@ func (c *Consumers) CheckDefinition(ctx context.Context, tenant, id string, own 
 
 func (c *Consumers) checkRules(ctx context.Context, own *config.Config, d config.Database, p *plan.Plan) (warnings []config.Fault) {
 	source, positions := sourceOf(own, d)
-	if len(source.Rules) == 0 {
+	if len(source.Rules) == 0 || source.Slot == "" { // without a slot, another region applies them
 		return nil
 	}
 	for i := range source.Rules {

@@ -14,6 +14,7 @@ import (
 // ReportScript replaces one instance's line, drops expired lines and returns all reports. A line is
 // "v1 EXPIRY ID JSON", in a plain string because the documented ACL has no hash commands. The
 // arguments are the ID, the TTL in milliseconds, and the JSON or "" to withdraw. An empty ID only reads.
+// With a fourth argument, it writes even if Redis is out of memory; see records.UrgentSetter.
 // A write returns one element if it has replaced an unexpired line.
 var ReportScript = l1.NewRecordScript("deploy-report", `
 local time = redis.call('TIME')
@@ -31,6 +32,7 @@ for expiry, id, report in string.gmatch(redis.call('GET', KEYS[1]) or '', 'v1 (%
 end
 if ARGV[1] == '' then return reports end
 if ARGV[3] ~= '' then add(string.format('%.0f', now + ARGV[2]), ARGV[1], ARGV[3]) end
+if ARGV[4] then redis.call('PEXPIRE', KEYS[1], string.format('%.0f', last - now + 1)) end
 redis.call('SET', KEYS[1], table.concat(lines, '\n'), 'PX', string.format('%.0f', last - now + 1))
 return replaced`)
 
@@ -38,6 +40,8 @@ return replaced`)
 type Reports[T any] struct {
 	Redis records.Redis
 	Key   string
+	// Urgent publishes even if Redis is out of memory.
+	Urgent bool
 }
 
 // Publish replaces the report of an instance, whose ID must be alphanumeric.
@@ -52,7 +56,11 @@ func (r Reports[T]) Renew(ctx context.Context, id string, report T, ttl time.Dur
 	if err != nil {
 		return false, fmt.Errorf("encode report: %w", err)
 	}
-	replaced, err := r.Redis.Eval(ctx, ReportScript, r.Key, id, strconv.FormatInt(ttl.Milliseconds(), 10), string(text))
+	args := []string{id, strconv.FormatInt(ttl.Milliseconds(), 10), string(text)}
+	if r.Urgent {
+		args = append(args, "urgent")
+	}
+	replaced, err := r.Redis.Eval(ctx, ReportScript, r.Key, args...)
 	return len(replaced) > 0, err
 }
 

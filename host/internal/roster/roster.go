@@ -52,7 +52,7 @@ type Roster struct {
 // New gives this instance a random ID. The version is that of the program.
 func New(redis records.Redis, version string) *Roster {
 	host, _ := os.Hostname() // only a label
-	return &Roster{reports: Reports[Instance]{redis, records.Instances.Key()}, changed: make(chan struct{}, 1),
+	return &Roster{reports: Reports[Instance]{Redis: redis, Key: records.Instances.Key(), Urgent: true}, changed: make(chan struct{}, 1),
 		identity: Instance{ID: strings.ToLower(rand.Text()[:10]), Host: host, Version: version, Started: time.Now()}}
 }
 

@@ -52,15 +52,12 @@ func (s *Store) Serve(ctx context.Context, namespace string, query url.Values) (
 
 // read returns the newest entries after cursor, at most limit of them.
 func (s *Store) read(ctx context.Context, namespace string, cursor uint64, limit int) (Page, error) {
-	reply, err := s.redis.Eval(ctx, readScript, records.LoaderLog.Key(namespace), strconv.Itoa(ringBytes), strconv.FormatUint(cursor, 10))
+	text, err := loaderLog.Read(ctx, s.redis, records.LoaderLog.Key(namespace), strconv.FormatUint(cursor, 10))
 	if err != nil {
 		return Page{}, err
 	}
-	if len(reply) != 3 {
-		return Page{}, fmt.Errorf("read logs: the reply has %d parts", len(reply))
-	}
-	page := Page{Entries: []Entry{}, Cursor: reply[0], Truncated: reply[2] == "1"}
-	for line := range strings.Lines(reply[1]) {
+	page := Page{Entries: []Entry{}, Cursor: text.Cursor, Truncated: text.Overwritten}
+	for line := range strings.Lines(text.Lines) {
 		// The remainder of a partly overwritten line is not a JSON object with a kind: its quotes are escaped.
 		var e Entry
 		if json.Unmarshal([]byte(line), &e) == nil && e.Kind != "" {

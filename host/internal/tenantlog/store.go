@@ -1,18 +1,17 @@
 // Package tenantlog keeps each namespace's recent loader output and failures where its tenant can
-// read them: in a ring buffer in Redis that all instances append to.
+// read them: in a ring buffer in Redis that all instances append to. A second ring has the namespace's
+// recent [Invalidations].
 //
-// Loads never wait for it. Entries are buffered in memory and written in the background, and the
+// Loads and invalidations never wait for it. Entries are buffered in memory and written in the background, and the
 // oldest are dropped when a buffer or the ring is full.
 package tenantlog
 
 import (
 	"context"
-	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -33,13 +32,7 @@ const (
 )
 
 var (
-	//go:embed append.lua
-	appendSource string
-	appendScript = l1.NewRecordScript("logs-append", appendSource)
-	//go:embed read.lua
-	readSource string
-	readScript = l1.NewRecordScript("logs-read", readSource)
-
+	loaderLog = records.NewRing("logs", ringBytes, Retention)
 	deleteLog = records.Deleter("logs-delete")
 )
 
@@ -69,6 +62,8 @@ type Store struct {
 	redis    records.Redis
 	instance string
 
+	invalidations Invalidations
+
 	flushing sync.Mutex // held while entries that have left buffers are being written
 
 	mu      sync.Mutex
@@ -93,7 +88,8 @@ func (b *buffer) add(lines ...string) {
 
 // NewStore returns a store whose entries name the given instance. Call Run to write them.
 func NewStore(redis records.Redis, instance string) *Store {
-	return &Store{redis: redis, instance: instance, buffers: map[string]*buffer{}}
+	return &Store{redis: redis, instance: instance, buffers: map[string]*buffer{},
+		invalidations: Invalidations{redis: redis, batches: map[string]*batch{}}}
 }
 
 func (s *Store) encode(e Entry) string {
@@ -129,9 +125,12 @@ func (s *Store) Run(ctx context.Context) {
 	}
 }
 
-// Delete removes a namespace's log from Redis.
+// Delete removes a namespace's logs from Redis.
 func (s *Store) Delete(ctx context.Context, namespace string) error {
 	_, err := deleteLog(ctx, s.redis, records.LoaderLog.Key(namespace))
+	if err == nil {
+		_, err = deleteLog(ctx, s.redis, records.InvalidationLog.Key(namespace))
+	}
 	return err
 }
 
@@ -140,6 +139,7 @@ func (s *Store) Delete(ctx context.Context, namespace string) error {
 func (s *Store) Discard(match func(namespace string) bool) {
 	s.flushing.Lock()
 	defer s.flushing.Unlock()
+	s.invalidations.discard(match)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.buffers, func(namespace string, _ *buffer) bool { return match(namespace) })
@@ -158,11 +158,12 @@ func (s *Store) flush(ctx context.Context) {
 			text = s.encode(Entry{Kind: "dropped", Level: "warn",
 				Message: fmt.Sprintf("%d entries were dropped because this instance's %d KiB log buffer was full", b.dropped, bufferBytes>>10)}) + text
 		}
-		_, err := s.redis.Eval(ctx, appendScript, records.LoaderLog.Key(namespace), strconv.Itoa(ringBytes), strconv.FormatInt(Retention.Milliseconds(), 10), text)
+		err := loaderLog.Append(ctx, s.redis, records.LoaderLog.Key(namespace), text)
 		if failed, ok := errors.AsType[*l1.Error](err); ok && !failed.OutcomeUnknown { // a retry could repeat entries
 			s.requeue(namespace, b)
 		}
 	}
+	s.invalidations.flush(ctx)
 }
 
 // requeue puts b back in front of the entries that were added since it was taken.

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/loaders/redact"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -55,12 +56,14 @@ func (w *Writer) Failure(ctx context.Context, key string, err error) {
 	if w == nil {
 		return
 	}
+	note := outbound.Note(err)
 	err = w.secrets.Error(err)
 	p := problem.OfRead(context.WithoutCancel(ctx), err, true)
 	e := Entry{Kind: "failure", Level: "error", Code: p.Code, Message: p.Detail, Key: key}
 	if failure, ok := errors.AsType[*loader.Error](err); ok {
 		e.Message, e.Stack = failure.Error(), failure.Stack
 	}
+	e.Message += note
 	w.add(ctx, e)
 }
 

@@ -91,6 +91,8 @@ type Query struct {
 	Limit  int
 	Search string // a part of a name, or a whole host of a route
 	Usage  bool   // adds Summary.Usage, which costs one Redis command per tenant
+	// Stored returns the bytes of a tenant in Redis, or nil if they are unknown. It may be nil.
+	Stored func(name, id string) *int64
 }
 
 // Page is a part of the list of tenants, in the order of their names.
@@ -113,6 +115,8 @@ type Summary struct {
 	Overlaps   []string        `json:"overlaps,omitempty"` // as in Tenant
 	Hosts      []string        `json:"hosts,omitempty"`    // of its routes
 	Usage      *Counters       `json:"usage,omitempty"`    // nil unless it was asked for and Redis answers
+	// StoredBytes is nil until a scan has measured the tenant.
+	StoredBytes *int64 `json:"storedBytes,omitempty"`
 }
 
 // Counters are the part of a tenant's usage that needs no scan of Redis.

@@ -12,10 +12,12 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -76,6 +78,9 @@ func unavailable(err error) *problem.Problem {
 		return nil
 	}
 	p := refusal(http.StatusServiceUnavailable, "tenants-unavailable", "the tenants' records are unavailable; nothing was changed")
+	if failed, ok := errors.AsType[*l1.Error](err); ok && failed.Answered() {
+		p.Detail = l1.Trouble(failed) + "; nothing was changed"
+	}
 	p.RetryAfter, p.Cause, p.Level = time.Second, err, slog.LevelWarn
 	return p
 }
@@ -123,6 +128,7 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 	if refused != nil {
 		return r, refused
 	}
+	request := ctx
 	// A client that disconnects must not leave the outcome of a write unknown.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), changeTimeout)
 	defer cancel()
@@ -130,12 +136,14 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 	if c.removal {
 		commit = m.catalog.CommitRemoval
 	}
+	var before catalog.Record
 	written := false
 	refused = explain(commit(ctx, func(t catalog.Turn) ([]catalog.Record, error) {
 		if refused := c.caller.Reauthorize(); refused != nil {
 			return nil, refused
 		}
-		r = m.latest(c.tenant).Next()
+		before = m.latest(c.tenant)
+		r = before.Next()
 		refused := checkRegion(cfg.Region, c, r)
 		if refused != nil {
 			return nil, refused
@@ -152,6 +160,7 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 			return nil, nil
 		}
 		link(cfg.Region, c, &r)
+		r.NoteRemovals(before)
 		return append(displaced(t, r, own), r), nil
 	}))
 	attrs := []any{"tenant", c.tenant, "plan", r.Plan, "version", r.Version}
@@ -162,7 +171,19 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 		m.audit(c.caller, c.action, refused == nil, attrs...)
 		refused = cmp.Or(refused, m.finish(ctx))
 	}
+	if written && refused == nil && len(r.ReplacedLoaders(before)) > 0 {
+		m.awaitSpread(request, cfg, r.Name)
+	}
 	return r, refused
+}
+
+// awaitSpread waits until an invalidation would come after a change that has replaced a loader (I40).
+func (m *Manager) awaitSpread(ctx context.Context, cfg *config.Config, tenant string) {
+	m.opts.Mirror.AwaitTenant(ctx, tenant)
+	if m.catalog.InRedis() || cfg.Region.Home != "" {
+		wait.Sleep(ctx, records.MaxLag)
+	}
+	m.opts.Removals.AwaitLoaders(ctx, tenant)
 }
 
 // latest returns the zero record for a tenant that does not exist.

@@ -127,6 +127,9 @@ func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, 
 	case value == "" || !utf8.ValidString(value) || strings.Contains(value, "\x00"):
 		return problem.InvalidRequest("a secret must be UTF-8 text that is not empty and has no NUL byte")
 	}
+	if refused := m.trySecret(ctx, name, secret, value); refused != nil {
+		return refused
+	}
 	_, refused := m.apply(ctx, change{action: "put-secret", tenant: name, subject: secret, caller: c, edit: editExisting(func(r *catalog.Record) *problem.Problem {
 		p, refused := m.planOf(*r)
 		if _, exists := r.Secrets[secret]; refused == nil && !exists && len(r.Secrets) >= p.Limits.Secrets {

@@ -59,6 +59,9 @@ func (m *Manager) inspect(ctx context.Context, c Caller, task func(catalog.Turn)
 	if _, wrongKey := m.catalog.Unreadable(); wrongKey {
 		return explain(catalog.ErrWrongKey)
 	}
+	if refused := access.CheckKnown(m.catalog); refused != nil && m.catalog.Count() == 0 { // an empty list or export would be believed
+		return refused
+	}
 	return explain(m.catalog.View(ctx, task))
 }
 
@@ -79,7 +82,7 @@ func (m *Manager) addProgress(ctx context.Context, t *Tenant) {
 func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *problem.Problem) {
 	var e *catalog.Entry
 	if refused := m.inspect(ctx, c, func(t catalog.Turn) { e = cmp.Or(m.catalog.Find(name), t.Deleting(name)) }); refused != nil || e == nil {
-		return Tenant{}, cmp.Or(refused, access.NoTenant())
+		return Tenant{}, cmp.Or(refused, access.CheckKnown(m.catalog), access.NoTenant())
 	}
 	r := e.Record()
 	t := describe(r)
@@ -129,7 +132,7 @@ func (m *Manager) Usage(ctx context.Context, c Caller, name string) (UsageHistor
 		all = append(all, archived...)
 	}
 	if len(all) == 0 {
-		return UsageHistory{}, access.NoTenant()
+		return UsageHistory{}, cmp.Or(access.CheckKnown(m.catalog), access.NoTenant())
 	}
 	return UsageHistory{Statement: all[0], Earlier: all[1:]}, nil
 }
@@ -177,9 +180,13 @@ func (m *Manager) List(ctx context.Context, c Caller, q Query) (Page, *problem.P
 				counters = &Counters{Reads: u.Reads, Writes: u.Writes, Loads: u.Loads, CPUSeconds: u.CPUSeconds, EgressBytes: u.EgressBytes}
 			}
 		}
+		var stored *int64
+		if q.Stored != nil {
+			stored = q.Stored(r.Name, r.ID)
+		}
 		page.Tenants = append(page.Tenants, Summary{Name: r.Name, Plan: r.Plan, Version: r.Version, Namespaces: append([]string{}, r.NamespaceNames()...),
 			Created: catalog.TimeOf(r.Created), Updated: catalog.TimeOf(r.Updated), Deleting: r.Deleted, Errors: faults, Overlaps: m.overlaps(ctx, c, r),
-			Hosts: r.Hosts, Usage: counters})
+			Hosts: r.Hosts, Usage: counters, StoredBytes: stored})
 	}
 	return page, refused
 }

@@ -1,6 +1,7 @@
 package tenants
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
@@ -131,6 +133,7 @@ type instance struct {
 	localPurges atomic.Int64
 	closing     sync.Map    // a channel that AwaitClosed waits for, by tenant
 	readOnly    atomic.Bool // no files can be deleted
+	unstarted   atomic.Pointer[map[string]error]
 	undeletable atomic.Pointer[purge.Selection]
 	// beforeWrite runs once, before the next command that has more than the arguments of a read or a report.
 	beforeWrite atomic.Pointer[func()]
@@ -205,8 +208,16 @@ func (r *slowRotation) Rotate(config.Deploy, func(context.Context) ([]string, er
 	r.began = time.Now()
 }
 
+func (*slowRotation) ReadCopy(context.Context, config.Deploy, string) (deploy.Copy, error) {
+	return deploy.Copy{}, nil
+}
+
 func (r *slowRotation) Rotating(settings config.Deploy) bool {
 	return settings.PreviousKey != "" && time.Since(r.began) < time.Millisecond
+}
+
+func (i *instance) UnstartedLoaders() map[string]error {
+	return *cmp.Or(i.unstarted.Load(), new(map[string]error))
 }
 
 func (*instance) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }

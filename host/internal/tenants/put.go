@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
@@ -30,6 +32,8 @@ const (
 	MaxBodyBytes = plan.MaxDefinitionBytes
 	// maxParsers limits the bodies that are parsed at once, since aliases can take much memory.
 	maxParsers = 4
+	// retryWindow exceeds the time after which a change is acknowledged, whoever has it.
+	retryWindow = 5 * time.Second
 )
 
 var configFields = sync.OnceValue(config.Fields)
@@ -40,7 +44,7 @@ type PutRequest struct {
 	Body []byte // a Definition as JSON or YAML
 	Conditions
 	DryRun bool
-	// DropStores confirms that the data of these stores may be deleted.
+	// DropStores confirms that the data of these stores, and the deployed code of these caches, may be deleted.
 	DropStores []string
 }
 
@@ -73,8 +77,12 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	}); refused != nil {
 		return Applied{}, refused
 	}
+	if err := m.opts.Mirror.CheckRules(ctx, cfg, next.own.Namespaces); err != nil {
+		return Applied{}, invalid("the definition", []problem.Fault{{Path: "namespaces", Message: err.Error()}})
+	}
 	if !bytes.Equal(next.Definition, before.Definition) || next.Plan != before.Plan {
-		if refused = m.compile(ctx, req.Name, cmp.Or(before.ID, id), next); refused != nil {
+		proposed := &catalog.Tenant{ID: cmp.Or(before.ID, id), Namespaces: next.own.Namespaces}
+		if refused = m.tryLoaders(ctx, req.Name, "the definition", proposed); refused != nil {
 			return Applied{}, refused
 		}
 	}
@@ -102,7 +110,10 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		if refused != nil {
 			return false, refused
 		}
-		if result.Dropped, refused = checkReplacement(*r, next.Record, req.DropStores); refused != nil {
+		if result.Dropped, refused = checkReplacement(*r, next.Record); refused != nil {
+			return false, refused
+		}
+		if refused := m.confirmRemovals(ctx, *r, result.Dropped, req.DropStores); refused != nil {
 			return false, refused
 		}
 		result.Changed = r.Plan != next.Plan || !bytes.Equal(r.Definition, next.Definition)
@@ -115,6 +126,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	}})
 	if refused != nil {
 		return Applied{}, refused
+	}
+	if !result.Changed && r.Version > 1 && !req.DryRun && time.Since(catalog.TimeOf(r.Updated)) < retryWindow {
+		m.awaitSpread(ctx, cfg, req.Name) // the request that made the change may have ended without an answer
 	}
 	if routed != nil && result.Changed && !req.DryRun {
 		m.opts.Registry.InvalidateChangedRules(context.WithoutCancel(ctx), req.Name, routed, next.own.Namespaces)
@@ -132,6 +146,9 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	if req.DryRun { // it describes nothing that exists
 		result.ID, result.ETag, result.Purging = before.ID, "", nil
 	} else {
+		if len(r.ReplacedLoaders(before)) == 0 { // otherwise, the change has waited
+			m.opts.Removals.AwaitLoaders(ctx, req.Name)
+		}
 		m.addProgress(ctx, &result.Tenant)
 	}
 	return result, nil
@@ -245,15 +262,11 @@ func (p *proposal) derive() {
 	p.Hosts = slices.Compact(p.Hosts)
 }
 
-// compile refuses a definition whose code cannot run.
-func (m *Manager) compile(ctx context.Context, name, id string, p proposal) *problem.Problem {
-	withCode := slices.DeleteFunc(slices.Clone(p.own.Namespaces), func(ns config.Namespace) bool { return ns.Code() == nil || ns.Code().Engine == "" })
-	if len(withCode) == 0 {
-		return nil
-	}
-	err := m.opts.Registry.CheckTenant(ctx, name, &catalog.Tenant{ID: id, Namespaces: withCode})
+// tryLoaders refuses a change after which a loader cannot run.
+func (m *Manager) tryLoaders(ctx context.Context, name, what string, proposed *catalog.Tenant) *problem.Problem {
+	err := m.opts.Registry.CheckTenant(ctx, name, proposed)
 	if failed, ok := errors.AsType[*config.Error](err); ok {
-		return invalid("the definition", catalog.FaultsOf(failed.Faults))
+		return invalid(what, catalog.FaultsOf(failed.Faults))
 	}
 	return explainWait(ctx, err)
 }
@@ -287,7 +300,7 @@ func (m *Manager) checkNames(t catalog.Turn, c Caller, r, next catalog.Record) *
 }
 
 // checkReplacement returns the namespaces that next drops, or why it cannot replace r.
-func checkReplacement(r, next catalog.Record, confirmed []string) (dropped []string, _ *problem.Problem) {
+func checkReplacement(r, next catalog.Record) (dropped []string, _ *problem.Problem) {
 	for _, name := range next.NamespaceNames() {
 		if was, exists := r.Namespaces[name]; exists && was != next.Namespaces[name] {
 			return nil, refusal(http.StatusConflict, "type-changed", "namespace %s is a %s and cannot become a %s; remove it first, or use a new name", name, was, next.Namespaces[name])
@@ -296,24 +309,44 @@ func checkReplacement(r, next catalog.Record, confirmed []string) (dropped []str
 			return nil, refusal(http.StatusConflict, "namespace-deleting", "the data of the removed namespace %s is still being deleted; try again in a minute, because the deletion may wait for limits.max-scans-per-minute; if the tenant lists an instance as undeleted, the operator must repair that first", name)
 		}
 	}
-	var stores []string
-	for _, name := range r.NamespaceNames() {
-		if _, kept := next.Namespaces[name]; kept {
-			continue
-		}
-		dropped = append(dropped, name)
+	return slices.DeleteFunc(r.NamespaceNames(), func(name string) bool { return next.Namespaces[name] != "" }), nil
+}
+
+// confirmRemovals refuses to remove the stores, and the caches with deployed code, that the request does not name.
+func (m *Manager) confirmRemovals(ctx context.Context, r catalog.Record, dropped, confirmed []string) *problem.Problem {
+	var stores, deployed []string
+	for _, name := range dropped {
 		if r.Namespaces[name].IsStore() {
 			stores = append(stores, name)
+			continue
+		}
+		storage := nsname.Name{Tenant: r.Name, ID: r.ID, Local: name}.Storage()
+		history, err := m.opts.Deployments.ReadCopy(ctx, m.catalog.Config().Deploy, storage)
+		if err != nil {
+			return unavailable(err)
+		}
+		if len(history.History) > 0 {
+			deployed = append(deployed, name)
 		}
 	}
-	return dropped, confirmStores(stores, confirmed)
+	if len(deployed) == 0 {
+		return confirmStores(stores, confirmed)
+	}
+	all := slices.Concat(deployed, stores)
+	if confirmStores(all, confirmed) == nil {
+		return nil
+	}
+	what := "removing " + strings.Join(deployed, ", ") + " deletes the code that was deployed there"
+	if len(stores) > 0 {
+		what += ", and removing a store deletes its data"
+	}
+	return refusal(http.StatusConflict, "confirmation-required", "%s; confirm that with drop-stores=%s", what, strings.Join(all, ","))
 }
 
 // confirmStores refuses to remove stores that the request does not name.
 func confirmStores(stores, confirmed []string) *problem.Problem {
-	unconfirmed := slices.DeleteFunc(slices.Clone(stores), func(name string) bool { return slices.Contains(confirmed, name) })
-	if len(unconfirmed) > 0 {
-		return refusal(http.StatusConflict, "confirmation-required", "removing a store deletes its data; confirm that with drop-stores=%s", strings.Join(unconfirmed, ","))
+	if slices.ContainsFunc(stores, func(name string) bool { return !slices.Contains(confirmed, name) }) {
+		return refusal(http.StatusConflict, "confirmation-required", "removing a store deletes its data; confirm that with drop-stores=%s", strings.Join(stores, ","))
 	}
 	return nil
 }

@@ -121,7 +121,7 @@ func (m *Manager) Adopt(ctx context.Context, c Caller, req AdoptRequest) (result
 		case r.ID != before.ID || r.Link.Home != before.Link.Home:
 			return false, refusal(http.StatusConflict, "conflict", "the tenant was changed meanwhile; send the request again")
 		case own && home.ID != "":
-			refused = m.replace(t.Entry(r.ID).Record(), home, req, r, &result)
+			refused = m.replace(ctx, t.Entry(r.ID).Record(), home, req, r, &result)
 		case own:
 			if conflicts := t.Conflicts(cfg, catalog.Claims(cfg, *r)); len(conflicts) > 0 {
 				return false, refusal(http.StatusConflict, "name-taken", "%s", conflicts[0])
@@ -142,7 +142,7 @@ func (m *Manager) Adopt(ctx context.Context, c Caller, req AdoptRequest) (result
 }
 
 // replace makes next the successor of a follower's own tenant that has the content of the home region's.
-func (m *Manager) replace(own, home catalog.Record, req AdoptRequest, next *catalog.Record, result *Adoption) *problem.Problem {
+func (m *Manager) replace(ctx context.Context, own, home catalog.Record, req AdoptRequest, next *catalog.Record, result *Adoption) *problem.Problem {
 	keptFor := ""
 	if req.Tokens == "keep" {
 		keptFor = m.catalog.Config().Region.Name
@@ -152,13 +152,9 @@ func (m *Manager) replace(own, home catalog.Record, req AdoptRequest, next *cata
 		return explain(err)
 	}
 	*next, result.Outcome = adopted, "replaced"
-	var stores []string
 	for _, name := range own.NamespaceNames() {
 		if slices.Contains(adopted.Purge, name) {
 			result.Dropped = append(result.Dropped, name)
-			if own.Namespaces[name].IsStore() {
-				stores = append(stores, name)
-			}
 		}
 	}
 	for _, t := range own.Tokens {
@@ -182,5 +178,5 @@ func (m *Manager) replace(own, home catalog.Record, req AdoptRequest, next *cata
 		return refusal(http.StatusConflict, "confirmation-required", "only this region has the tokens %s; "+
 			"set tokens to keep to make them valid in all regions, or to revoke", strings.Join(result.Tokens, ", "))
 	}
-	return confirmStores(stores, req.DropStores)
+	return m.confirmRemovals(ctx, own, result.Dropped, req.DropStores)
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
@@ -17,6 +18,7 @@ import (
 type Deployments interface {
 	Rotate(settings config.Deploy, list func(context.Context) (namespaces []string, err error))
 	Rotating(settings config.Deploy) bool
+	ReadCopy(ctx context.Context, settings config.Deploy, namespace string) (deploy.Copy, error)
 }
 
 // Check refuses a configuration whose keys cannot read the existing records, or whose plans give a

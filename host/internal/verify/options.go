@@ -22,9 +22,11 @@ type Options struct {
 	Rate   int           // maximum loads per second
 	Settle time.Duration // how long an invalidation may take to arrive
 	Repair bool          // invalidate the stale keys
+
+	named *[]string // nil for a sample; a pointer, so that Options stay comparable
 }
 
-// ParseOptions reads the query parameters sample, rate, settle and repair, and fills in their defaults.
+// ParseOptions reads the Parameters, and fills in their defaults.
 func ParseOptions(query url.Values) (o Options, err error) {
 	if o.Sample, err = count(query, "sample", 1000, maxSample); err != nil {
 		return o, err
@@ -40,7 +42,8 @@ func ParseOptions(query url.Values) (o Options, err error) {
 	if o.Repair = query.Get("repair") == "true"; query.Has("repair") && !o.Repair && query.Get("repair") != "false" {
 		return o, errors.New("repair must be true or false")
 	}
-	return o, nil
+	o.named, err = parseKeys(query)
+	return o, err
 }
 
 func count(query url.Values, name string, byDefault, limit int) (int, error) {

@@ -64,6 +64,7 @@ type Report struct {
 	// Repaired counts the stale keys that were invalidated.
 	Repaired int `json:"repaired,omitempty"`
 
+	named        []Result
 	allStale     []string
 	firstFailure error
 }
@@ -88,6 +89,7 @@ type outcome int
 
 const (
 	skipped outcome = iota
+	notCached
 	fresh
 	suspect
 	stale
@@ -109,11 +111,18 @@ type verifier struct {
 	pace  *time.Ticker
 }
 
-// Run checks a sample. It fails if the keys cannot be listed or ctx ends.
-func Run(ctx context.Context, c Cache, in L1, o Options) (Report, error) {
-	keys, err := sample(ctx, in, o.Sample)
-	if err != nil {
-		return Report{}, fmt.Errorf("list keys: %w", &cache.ReadError{Err: err})
+// Run checks the named keys or a sample. It fails if the keys cannot be listed or ctx ends.
+func Run(ctx context.Context, c Cache, in L1, o Options) (_ Report, err error) {
+	keys := slices.Clone(NamedKeys(o))
+	if urls, ok := c.(interface{ NormalKey(string) string }); ok {
+		for i, key := range keys {
+			keys[i] = urls.NormalKey(key)
+		}
+	}
+	if keys == nil {
+		if keys, err = sample(ctx, in, o.Sample); err != nil {
+			return Report{}, fmt.Errorf("list keys: %w", &cache.ReadError{Err: err})
+		}
 	}
 	v := verifier{c, in, time.NewTicker(time.Second / time.Duration(o.Rate))}
 	defer v.pace.Stop()
@@ -129,7 +138,9 @@ func Run(ctx context.Context, c Cache, in L1, o Options) (Report, error) {
 	if ctx.Err() != nil {
 		return Report{}, context.Cause(ctx)
 	}
-	return summarize(probes), nil
+	report := summarize(probes)
+	report.named = resultsOf(NamedKeys(o), probes)
+	return report, nil
 }
 
 var errEnough = errors.New("enough keys were scanned")
@@ -185,7 +196,7 @@ func (v verifier) compare(ctx context.Context, p *probe) (outcome, error) {
 	var live bool
 	var err error
 	if p.write, p.cached, live, err = v.readEntry(ctx, p.key); err != nil || !live {
-		return skipped, err
+		return notCached, err
 	}
 	if p.loaded, err = v.load(ctx, p.key); err != nil || p.loaded == p.cached {
 		return fresh, err

@@ -9,7 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/respapi/resp"
+	"github.com/cocache/cocache/internal/buffers"
 )
 
 // linger is the time of a client to read the last answer: a connection that is closed
@@ -59,8 +61,13 @@ type arrival struct {
 
 func newConn(s *Server, client net.Conn) *Conn {
 	c := &Conn{ID: s.nextID(), server: s, net: client, arrived: make(chan arrival, 1)}
-	c.life, c.leave = context.WithCancel(s.life)
-	c.Out = resp.NewWriter(&sender{net: client, timeout: s.options.SendTimeout})
+	ctx, out := place.With(s.life, client), &sender{net: client, timeout: s.options.SendTimeout}
+	out.client.Conn = struct {
+		net.Conn
+		place.Place
+	}{client, place.Of(ctx)}
+	c.life, c.leave = context.WithCancel(buffers.WithClient(ctx, &out.client))
+	c.Out = resp.NewWriter(out)
 	c.session = s.options.Open(c)
 	c.in.Hold = c.session.Hold
 	return c
@@ -71,6 +78,7 @@ type sender struct {
 	net      net.Conn
 	timeout  time.Duration
 	deadline time.Time
+	client   buffers.Client
 }
 
 // Write allows up to a thousandth more than the timeout, so that most writes of a busy
@@ -80,7 +88,7 @@ func (s *sender) Write(b []byte) (int, error) {
 		s.deadline = time.Now().Add(s.timeout + s.timeout/1000)
 		_ = s.net.SetWriteDeadline(s.deadline) // if it fails, so does the write
 	}
-	return s.net.Write(b)
+	return s.client.Write(s.net, b)
 }
 
 // Life ends when nobody waits for answers any more.
@@ -243,6 +251,10 @@ func (c *Conn) lose() {
 func (c *Conn) end() {
 	defer c.session.End()
 	c.rest()
+	for len(c.tasks) > 0 { // if the session has parted with the client
+		<-c.tasks[0].done
+		c.finish()
+	}
 	c.leave()
 	defer func() {
 		c.net.Close()
@@ -254,6 +266,7 @@ func (c *Conn) end() {
 	if c.Out.Flush() != nil || !ok || half.CloseWrite() != nil {
 		return
 	}
+	place.Of(c.life).Leave()
 	c.net.SetReadDeadline(time.Now().Add(linger))
 	if c.reading {
 		c.reading = false

@@ -9,10 +9,6 @@ import (
 	"github.com/cocache/cocache/internal/sched"
 )
 
-// turnLength is how long a call computes before it yields. Go would preempt it only after 10 ms,
-// which every reader would have to wait. Yielding more often would slow down short calls.
-const turnLength = time.Millisecond
-
 // sharedAccount schedules the long calls of loaders that have no account, such as those that a Go
 // program opens itself. They would otherwise occupy every thread, and delay all network reads.
 var sharedAccount = sched.New(runtime.GOMAXPROCS(0)).Account(sched.AccountOptions{MaxWait: math.MaxInt64})
@@ -79,7 +75,7 @@ func (c *Call) stopWaiting() {
 // giveWay ends a turn that was long enough, and waits for the next one.
 func (c *Call) giveWay() {
 	t := &c.turn
-	if t.unblock(); time.Since(t.began) < turnLength {
+	if t.unblock(); time.Since(t.began) < sched.TurnLength {
 		return
 	}
 	t.charge()

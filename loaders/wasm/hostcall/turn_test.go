@@ -34,7 +34,7 @@ func checkTurns(t *testing.T, hasAccount bool) {
 		}
 		// compute uses up a turn. The result reports whether the call got another.
 		compute := func(c *Call) (next chan bool) {
-			time.Sleep(turnLength)
+			time.Sleep(sched.TurnLength)
 			next = make(chan bool, 1)
 			go func() {
 				defer func() { next <- recover() == nil }()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/invalidator"
+	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
@@ -40,7 +41,7 @@ type TagL1 interface {
 	invalidator.Tags
 }
 
-// Options configure a Namespace. Only TagL1 may be nil.
+// Options configure a Namespace. Only TagL1 and KeyStats may be nil.
 type Options struct {
 	Node     entry.NodeID // the sender of L1's frames
 	L1       L1
@@ -48,6 +49,7 @@ type Options struct {
 	Feed     Feed
 	Registry *witness.Registry
 	Log      *slog.Logger
+	KeyStats *keystats.Namespace
 	// OnRetry receives the outcome of each retried invalidation that was sent.
 	OnRetry func(kind invalidation.Kind, err error)
 }

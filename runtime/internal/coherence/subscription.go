@@ -90,6 +90,7 @@ func (h handler) Changed(f frame.Frame) {
 		h.n.invalidateLocal(f.Keys)
 	}
 	if f.Sender != h.n.Node && len(f.Keys) > 0 { // last, so that a counted frame has taken effect
+		h.n.KeyStats.Changed(f.Keys)
 		h.n.Counts.Received.Add(1)
 	}
 }

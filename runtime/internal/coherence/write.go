@@ -8,6 +8,7 @@ import (
 // took their stamp after the first and read L1 before the write (I3). It comes last, so
 // later readers see everything that was recorded about the write (I7, I13, I14).
 func (n *Namespace) Write(keys []string, send func() []error) []error {
+	n.KeyStats.Changed(keys)
 	n.invalidateLocal(keys)
 	errs := send()
 	for i, key := range keys {

@@ -15,6 +15,17 @@ type round struct {
 	disconnected bool             // a connection was lost since the previous round
 }
 
+// orElse replaces each server that does not identify itself with its reply in an earlier round.
+func (r round) orElse(earlier round) round {
+	for _, old := range earlier.servers {
+		i := slices.IndexFunc(r.servers, func(s server) bool { return s.address == old.address })
+		if i >= 0 && r.servers[i].available && r.servers[i].id == "" && old.id != "" {
+			r.servers[i], r.sent = old, earlier.sent
+		}
+	}
+	return r
+}
+
 // loss says which acknowledged writes Redis may lack.
 type loss struct {
 	since     time.Time // earlier ones are safe; zero if that is unknown

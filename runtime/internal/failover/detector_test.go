@@ -137,6 +137,8 @@ func TestParseServer(t *testing.T) {
 		"loaded nothing":       {[]string{"offset:51", "offset:-1", "loaded:7", "loaded:0"}, startedEmpty},
 		"no uptime":            {[]string{"offset:51", "offset:-1", "loaded:7", "loaded:0", "uptime", ""}, server{available: true, id: "b", offset: 90, runID: "r"}},
 		"loaded an AOF":        {[]string{"offset:51", "offset:-1", "loaded:7", "loaded:0", "enabled:0", "enabled:1"}, restarted},
+		"no fork offset":       {[]string{"second_repl_offset", "", "loaded:7", "loaded:0"}, server{available: true, id: "b", offset: 90}},
+		"no parent":            {[]string{"master_replid2", ""}, server{available: true, id: "b", offset: 90, forkOffset: 50}},
 		"no keys":              {[]string{"db0:keys=7", ""}, emptied(promoted)},
 		"keys are not listed":  {[]string{"db0:keys=7", "", "# Keyspace", ""}, promoted},
 		"loading":              {[]string{"loading:0", "loading:1"}, server{}},
@@ -153,6 +155,19 @@ func TestParseServer(t *testing.T) {
 	}
 	if got := parseServer(transport.Info{Err: errors.New("connection refused")}); got.available {
 		t.Error("an unreachable server is available")
+	}
+}
+
+func TestReplicationSectionCountsIfTheFullReplyHasNoIdentity(t *testing.T) {
+	known := server{available: true, id: "b", offset: 90}
+	for name, test := range map[string]struct{ full, want server }{
+		"refused":     {server{available: true}, known},
+		"unreachable": {server{}, server{}},
+		"replaced":    {server{available: true, id: "c"}, server{available: true, id: "c"}},
+	} {
+		if got := (round{servers: []server{test.full}}).orElse(round{servers: []server{known}}); got.servers[0] != test.want {
+			t.Errorf("%s: %+v, want %+v", name, got.servers[0], test.want)
+		}
 	}
 }
 

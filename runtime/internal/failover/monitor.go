@@ -52,6 +52,7 @@ type Monitor struct {
 	detector    detector
 	conn        *transport.Conn // of the last check
 	disconnects uint64          // of conn, at that time
+	warned      bool            // of a server that does not identify itself
 }
 
 // Run checks the primaries until ctx ends.
@@ -85,7 +86,11 @@ func (m *Monitor) check(ctx context.Context) {
 	disconnects, sameConn := conn.Disconnects(), conn == m.conn
 	r := m.query(ctx, conn, "replication")
 	if slices.ContainsFunc(r.servers, m.detector.needsDetails) {
-		r = m.query(ctx, conn, "default")
+		r = m.query(ctx, conn, "").orElse(r)
+	}
+	if !m.warned && slices.ContainsFunc(r.servers, func(s server) bool { return s.available && s.id == "" }) {
+		m.warned = true
+		m.Logger.Warn("Redis reports neither master_replid nor run_id in INFO; run invalidate-all after it restarts from old data")
 	}
 	r.disconnected = !sameConn || disconnects != m.disconnects
 	m.conn, m.disconnects = conn, disconnects

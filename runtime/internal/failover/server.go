@@ -64,13 +64,17 @@ func parseServer(reply transport.Info) server {
 		}
 		return s
 	}
-	s.id, s.offset, s.runID = id, offset, runID
+	s.id, s.offset = id, offset
 	// second_repl_offset is the first byte that the two histories do not share, or -1.
 	if next, err := strconv.ParseInt(fields["second_repl_offset"], 10, 64); err == nil && next > 0 {
 		s.parent, s.forkOffset = fields["master_replid2"], next-1
 	}
 	_, listsKeys := fields["# Keyspace"]
 	s.empty = listsKeys && !hasKeys
+	if fields["second_repl_offset"] == "" || fields["master_replid2"] == "" {
+		return s // It may have been promoted, so neither its process nor its start vouches for its data.
+	}
+	s.runID = runID
 	if seconds, err := strconv.ParseUint(fields["uptime_in_seconds"], 10, 32); err == nil {
 		s.uptime = time.Duration(seconds) * time.Second
 		// Redis 7 tells what it loaded, except from an AOF.

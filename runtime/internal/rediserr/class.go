@@ -139,7 +139,12 @@ func Describe(err error) string {
 	if errors.As(err, new(EvictionError)) {
 		return "the Redis maxmemory-policy can evict store data"
 	}
-	for _, known := range []error{ErrNoPrimary, ErrSlotsDown, ErrNotCluster, ErrClusterNode, ErrScanInterrupted, ErrSlotsMoving} {
+	if refused, ok := errors.AsType[CommandError](err); ok {
+		return "cocache needs the command " + refused.Command + " in scripts, but " + Describe(refused.Err)
+	}
+	for _, known := range []error{
+		ErrNoPrimary, ErrSlotsDown, ErrNotCluster, ErrClusterNode, ErrHashing, ErrStrayKey, ErrScanInterrupted, ErrSlotsMoving,
+	} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}

@@ -21,7 +21,13 @@ var (
 		"for a single server, list only the primary and use mode: standalone")
 	ErrClusterNode = errors.New("the Redis server is a cluster node, but the connection is not in cluster mode: " +
 		"use mode: cluster or auto, and allow CLUSTER SLOTS and CLUSTER SHARDS in the ACL")
+	// ErrHashing rejects a cluster in which scans would miss keys, so that invalidated values come back.
+	ErrHashing = errors.New("the Redis cluster does not hash keys as Redis does, because it takes {} for a hash tag: " +
+		"in Redis Enterprise or Redis Cloud, turn off the OSS Cluster API or use the Redis hashing policy; " +
+		"in Azure Managed Redis, use the Enterprise or non-clustered policy")
 
+	ErrStrayKey = errors.New("a Redis Cluster node holds a key of another node's slot: " +
+		"repair the cluster with redis-cli --cluster fix, or check its hashing policy")
 	ErrScanInterrupted = errors.New("the connection to Redis was replaced during the scan; repeat the request")
 	ErrSlotsMoving     = errors.New("some Redis Cluster slots kept moving during the scan; repeat the request when the migration has ended")
 
@@ -38,6 +44,15 @@ type EvictionError struct{ Err error }
 
 func (e EvictionError) Error() string { return e.Err.Error() }
 func (e EvictionError) Unwrap() error { return e.Err }
+
+// CommandError is a server's refusal to run a command in a script.
+type CommandError struct {
+	Command string
+	Err     error
+}
+
+func (e CommandError) Error() string { return "call " + e.Command + ": " + e.Err.Error() }
+func (e CommandError) Unwrap() error { return e.Err }
 
 // PartialError is a failure that leaves some primaries of a cluster usable.
 type PartialError struct{ Err error }

@@ -26,6 +26,9 @@ type Placement struct {
 	Unknown bool
 }
 
+// Includes reports whether the node at address owns or imports the slot.
+func (p Placement) Includes(address string) bool { return p.Owner == address || p.Target == address }
+
 // Layout is the placement of every slot.
 type Layout [SlotCount]Placement
 

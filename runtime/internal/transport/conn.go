@@ -100,6 +100,9 @@ func (c *Client) prepare(ctx context.Context, conn *Conn) error {
 	if err := c.checkSingleServer(ctx, conn); err != nil {
 		return err
 	}
+	if err := c.checkHashing(ctx, conn); err != nil {
+		return err
+	}
 	if err := c.findPrimary(ctx, conn); err != nil {
 		return err
 	}

@@ -64,6 +64,30 @@ func (c *Client) MemoryLimits(ctx context.Context, visit func(policy string, max
 	return nil
 }
 
+// PrimariesInfo returns the fields of the default INFO sections of each primary.
+func (c *Client) PrimariesInfo(ctx context.Context) (servers []map[string]string, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
+	defer cancel()
+	nodes, err := c.primaries(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range nodes {
+		info, err := node.Do(ctx, node.B().Info().Build()).ToString()
+		if err != nil {
+			return nil, err
+		}
+		fields := map[string]string{}
+		for line := range strings.Lines(info) {
+			if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
+				fields[name] = value
+			}
+		}
+		servers = append(servers, fields)
+	}
+	return servers, nil
+}
+
 // recheckEviction schedules one check for a burst of dials. rueidis redials on its own, and the
 // server may have restarted with other settings.
 func (c *Client) recheckEviction() {

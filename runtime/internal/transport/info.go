@@ -24,6 +24,7 @@ type Info struct {
 
 // Info sends INFO to every primary concurrently. In a cluster it also returns the slot map, and
 // nothing at all if no node provides one. Failures do not count toward the server's circuit breaker.
+// The section "" asks for the default ones, which not every server knows by the name "default".
 func (c *Client) Info(ctx context.Context, conn *Conn, section string) (topology.SlotMap, []Info) {
 	if !conn.Cluster {
 		var reply Info
@@ -58,6 +59,9 @@ func (c *Client) Info(ctx context.Context, conn *Conn, section string) (topology
 func (c *Client) info(ctx context.Context, node rueidis.Client, section string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
 	defer cancel()
+	if section == "" {
+		return node.Do(ctx, node.B().Info().Build()).ToString()
+	}
 	return node.Do(ctx, node.B().Info().Section(section).Build()).ToString()
 }
 

@@ -20,9 +20,9 @@ const (
 		`local info = r.err:find('MISCONF') and redis.pcall('INFO', 'replication') ` +
 		`if type(info) ~= 'string' then return r end ` +
 		`if not info:find('role:master') then return redis.error_reply('READONLY the server is a replica') end ` +
+		`end if not redis.pcall('GETRANGE', KEYS[1], 0, 0) then ` + // as in Kvrocks, where every miss would fail
+		`return redis.error_reply('ERR GETRANGE must return an empty string for a missing key') ` +
 		`end return {t[1], t[2]}`
-	// writeScript returns the time. It also fails on a full server.
-	writeScript = `local t = redis.call('TIME') redis.call('SET', KEYS[1], '', 'PX', 1000) return {t[1], t[2]}`
 	// refreshScript makes rueidis reload its slot map, which it does not do after a timeout.
 	refreshScript = `return redis.error_reply('TRYAGAIN the masters may have changed')`
 )
@@ -63,7 +63,7 @@ func (c *Client) probeCluster(ctx context.Context, conn *Conn) (someUsable bool,
 			c.monitorSlots(p.err)
 			err = fmt.Errorf("run a script on %s: %w: %w", primary, rediserr.ErrSlotsDown, p.err)
 		default:
-			err = fmt.Errorf("run a script on %s: %w", primary, p.err)
+			err = fmt.Errorf("run a script on %s: %w", primary, c.nameRefusal(ctx, conn, p.key, p.err))
 		}
 	}
 	return someUsable, err
@@ -92,7 +92,7 @@ func (c *Client) probe(ctx context.Context, conn *Conn, script string) error {
 	defer cancel()
 	now, err := serverclock.Parse(conn.Do(ctx, conn.B().Eval().Script(script).Numkeys(1).Key(conn.ProbeKey).Build()))
 	if err != nil {
-		return fmt.Errorf("run a script: %w", err)
+		return fmt.Errorf("run a script: %w", c.nameRefusal(ctx, conn, conn.ProbeKey, err))
 	}
 	conn.Clock.Observe(conn.ProbeKey, now)
 	return nil

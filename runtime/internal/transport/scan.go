@@ -30,6 +30,14 @@ type fullScan struct {
 	prefix string
 	visit  func(keys []string) error // gets whole key names
 	nodes  map[string]rueidis.Client
+
+	strays, earlierStrays map[stray]bool // of this round, and of the one before
+}
+
+// stray is a slot with keys on a node that neither owns nor imports it.
+type stray struct {
+	address string
+	slot    int
 }
 
 // scanAll calls visit with pages of the keys that start with prefix. A key can come more than once.
@@ -81,11 +89,15 @@ func (s *fullScan) scanCluster(ctx context.Context) error {
 	delay := wait.Backoff{Delay: 20 * time.Millisecond, Max: time.Second} // for the nodes to agree
 	before, err := s.layout(ctx)
 	for round := 1; before != nil; round++ {
+		s.earlierStrays, s.strays = s.strays, map[stray]bool{}
 		if err = cmp.Or(s.scanSlots(ctx, before, pending), err); err != nil {
 			break
 		}
 		var after *topology.Layout
 		if after, err = s.layout(ctx); err != nil {
+			break
+		}
+		if err = s.checkStrays(before, after); err != nil {
 			break
 		}
 		pending = slices.DeleteFunc(pending, func(slot int) bool { return !before[slot].Unknown && before[slot] == after[slot] })
@@ -102,6 +114,27 @@ func (s *fullScan) scanCluster(ctx context.Context) error {
 		before, err = s.layout(ctx)
 	}
 	return err
+}
+
+// checkStrays fails if a node has had the same stray in two rounds. A single round proves nothing:
+// the slot may have come and gone, or the node may have become a replica. The node's slots are
+// then marked in before, so that it is scanned again if it still has them.
+func (s *fullScan) checkStrays(before, after *topology.Layout) error {
+	suspects := map[string]bool{}
+	for found := range s.strays {
+		switch p := after[found.slot]; {
+		case p.Includes(found.address):
+		case s.earlierStrays[found] && !p.Unknown:
+			s.client.opts.Logger.Error(rediserr.ErrStrayKey.Error(), "node", found.address, "slot", found.slot)
+			return s.client.wrap("scan", rediserr.ErrStrayKey)
+		default:
+			suspects[found.address] = true
+		}
+	}
+	for slot, p := range before {
+		before[slot].Unknown = p.Unknown || suspects[p.Owner] || suspects[p.Target]
+	}
+	return nil
 }
 
 // scanSlots scans the nodes that hold slots. Migration targets come after all owners: a key that
@@ -125,19 +158,25 @@ func (s *fullScan) scanSlots(ctx context.Context, layout *topology.Layout, slots
 	}
 	for _, nodes := range []map[string]map[int]bool{owners, targets} {
 		for _, address := range slices.Sorted(maps.Keys(nodes)) {
-			err = cmp.Or(err, s.scanSlotsOn(ctx, address, nodes[address]))
+			err = cmp.Or(err, s.scanSlotsOn(ctx, layout, address, nodes[address]))
 		}
 	}
 	return err
 }
 
-func (s *fullScan) scanSlotsOn(ctx context.Context, address string, slots map[int]bool) error {
+func (s *fullScan) scanSlotsOn(ctx context.Context, layout *topology.Layout, address string, slots map[int]bool) error {
 	node, err := s.node(address)
 	if err != nil {
 		return s.nodeError(err)
 	}
 	return s.client.scanNode(ctx, node, s.prefix, func(keys []string) error {
-		return s.visit(slices.DeleteFunc(keys, func(key string) bool { return !slots[topology.Slot(key)] }))
+		return s.visit(slices.DeleteFunc(keys, func(key string) bool {
+			slot := topology.Slot(key)
+			if !layout[slot].Includes(address) {
+				s.strays[stray{address, slot}] = true
+			}
+			return !slots[slot]
+		}))
 	})
 }
 

@@ -135,6 +135,41 @@ func TestScanFailsIfASlotNeverSettles(t *testing.T) {
 	}
 }
 
+func TestScanFailsIfAKeyLiesOnAnotherNode(t *testing.T) {
+	t.Parallel()
+	s := newMigrationStage(t, 0)
+	m := s.OpenMigration(t, s.slot, s.first)
+	m.MoveKeys(t)
+	m.Abort(t)
+	err := s.client.scanAll(t.Context(), "k", func([]string) error { return nil })
+	if !errors.Is(err, rediserr.ErrStrayKey) {
+		t.Errorf("scan: %v, want %v", err, rediserr.ErrStrayKey)
+	}
+}
+
+// The first primary has the key while it is scanned, but neither layout of that round says so.
+func TestScanAcceptsAKeyThatVisitsAnotherNode(t *testing.T) {
+	t.Parallel()
+	s := newMigrationStage(t, 0)
+	s.first.Do(t, "EVAL", "for i = 1, ARGV[1] do redis.call('SET', KEYS[1] .. i, '') end", "1", s.markers[0], strconv.Itoa(5*scanCount))
+	pages, found := 0, false
+	err := s.client.scanAll(t.Context(), "k", func(keys []string) error {
+		found = found || slices.Contains(keys, s.key)
+		if pages++; pages == 1 {
+			// Of so many keys, the remaining pages cannot miss all.
+			s.second.Do(t, "EVAL", "for i = 1, 100 do redis.call('SET', KEYS[1] .. i, '') end", "1", s.key)
+			s.Move(t, s.slot, s.first)
+		}
+		if slices.Contains(keys, s.markers[1]) && s.Owner(t, s.slot) == s.first {
+			s.Move(t, s.slot, s.second)
+		}
+		return nil
+	})
+	if err != nil || !found {
+		t.Errorf("scan: %v; found the key: %t", err, found)
+	}
+}
+
 // fill gives a server the keys prefix+"0" and so on.
 func fill(t *testing.T, server *redistest.Server, prefix string, keys int) {
 	t.Helper()

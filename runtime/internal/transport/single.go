@@ -53,10 +53,15 @@ func (c *Client) checkSingleServer(ctx context.Context, conn *Conn) error {
 // rememberRedirect adds the slot of a MOVED reply to those that checkSingleServer asks for. A node
 // may have lost so few slots that the sample misses them.
 func (c *Client) rememberRedirect(err error) {
-	var slot int
-	if _, err := fmt.Sscanf(err.Error(), "MOVED %d", &slot); err == nil && 0 <= slot && slot < topology.SlotCount {
+	if slot, moved := redirectedSlot(err); moved {
 		c.movedSlot.Store(&slot)
 	}
+}
+
+// redirectedSlot returns the slot in a MOVED reply.
+func redirectedSlot(reply error) (slot int, moved bool) {
+	_, err := fmt.Sscanf(fmt.Sprint(reply), "MOVED %d", &slot)
+	return slot, err == nil && 0 <= slot && slot < topology.SlotCount
 }
 
 // classify is rediserr.Classify for a command that was sent on conn. Only a cluster client can

@@ -67,6 +67,7 @@ tests:
   - name: a rollout, a slow poll and regions with their own configurations are no problem
     interval: 1m
     input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
       - { series: 'cocache_config_info{job="cocache-eu",instance="a",digest="old"}', values: 1x10 stale }
       - { series: 'cocache_config_info{job="cocache-eu",instance="b",digest="new"}', values: 1x30 }
       - { series: 'cocache_config_info{job="cocache-us",instance="c",digest="us"}', values: 1x30 }
@@ -74,6 +75,25 @@ tests:
       - { series: 'cocache_tenant_sync_age_seconds', values: 1x4 8 1x25 }
     promql_expr_test:
       - { expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: [] }
+
+  - name: a fleet disappears beside another
+    interval: 1m
+    input_series:
+      - { series: 'up{job="cocache",instance="a"}', values: 1x10 stale }
+      - { series: 'up{job="cocache-staging/cocache",instance="old"}', values: 1x10 stale }
+      - { series: 'up{job="cocache-staging/cocache",instance="new"}', values: _x12 1x180 }
+      - { series: 'up{job="node"}', values: 1x10 stale }
+    promql_expr_test:
+      - { expr: &missing 'count by (job) (ALERTS{alertname="CocacheFleetMissing",alertstate="firing"})', eval_time: 12m, exp_samples: [] }
+      - { expr: *missing, eval_time: 14m, exp_samples: &production [{ labels: '{job="cocache"}', value: 1 }] }
+      - { expr: *missing, eval_time: 3h, exp_samples: *production }
+
+  - name: no fleet was ever found
+    interval: 1m
+    input_series:
+      - { series: 'up{job="node"}', values: 1x5 }
+    promql_expr_test:
+      - { expr: *missing, eval_time: 5m, exp_samples: [{ labels: '{}', value: 1 }] }
 
   - name: the job of each region is watched, and no other
     interval: 1m
@@ -86,6 +106,7 @@ tests:
   - name: all instances report the same storage, which is not added up
     interval: 1m
     input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
       - { series: 'cocache_storage_bytes{instance="a",cocache_namespace="half"}', values: 50x20 }
       - { series: 'cocache_storage_bytes{instance="b",cocache_namespace="half"}', values: 50x20 }
       - { series: 'cocache_storage_bytes{instance="a",cocache_namespace="shop/full"}', values: 95x20 }
@@ -102,6 +123,7 @@ tests:
   - name: region alerts name only the peer with a lasting problem
     interval: 1m
     input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
       - { series: 'cocache_region_up{instance="a",peer="eu"}', values: 1x4 0x10 }
       - { series: 'cocache_region_up{instance="a",peer="us"}', values: 1x8 0 0 1x4 }
       - { series: 'cocache_region_lag_seconds{instance="a",peer="eu"}', values: 0x4 60x10 }
@@ -122,6 +144,7 @@ tests:
   - name: the route alert names only the namespace with lasting server errors
     interval: 1m
     input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
       - { series: 'cocache_route_responses_total{instance="a",cocache_namespace="fifth",class="2xx"}', values: 0+80x20 }
       - { series: 'cocache_route_responses_total{instance="b",cocache_namespace="fifth",class="5xx"}', values: 0+20x20 }
       - { series: 'cocache_route_responses_total{cocache_namespace="few",class="2xx"}', values: 0+99x20 }
@@ -135,6 +158,71 @@ tests:
       - expr: count by (alertname, cocache_namespace) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples: [{ labels: '{alertname="CocacheRouteFailing",cocache_namespace="fifth"}', value: 1 }]
+
+  - name: a loader that cannot start fails the reads, also in a namespace without series of its own
+    interval: 1m
+    input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
+      - { series: 'cocache_reads_total{cocache_namespace="broken",outcome="error"}', values: 0+100x20 }
+      - { series: 'cocache_loads_total{cocache_namespace="broken",outcome="retry"}', values: 0+10x20 }
+      - { series: 'cocache_failed_reads_ratio{cocache_namespace="broken"}', values: 1x20 }
+      - { series: 'cocache_reads_total{instance="a",cocache_namespace="few",outcome="value"}', values: 0+99x20 }
+      - { series: 'cocache_reads_total{instance="b",cocache_namespace="few",outcome="error"}', values: 0+1x20 }
+      - { series: 'cocache_failed_reads_ratio{instance="b",cocache_namespace="few"}', values: 1x20 }
+      - { series: 'cocache_reads_total{cocache_namespace="_other",outcome="value"}', values: 0+999x20 }
+      - { series: 'cocache_reads_total{cocache_namespace="_other",outcome="error"}', values: 0+1x20 }
+      - { series: 'cocache_failed_reads_ratio{cocache_namespace="shop/small"}', values: 1x20 }
+      - { series: 'cocache_failed_reads_ratio{cocache_namespace="shop/brief"}', values: _x13 1x2 }
+    promql_expr_test:
+      - expr: count by (alertname, cocache_namespace) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="CocacheReadsFailing",cocache_namespace="broken"}', value: 1 }
+          - { labels: '{alertname="CocacheLoaderFailing",cocache_namespace="broken"}', value: 1 }
+          - { labels: '{alertname="CocacheReadsFailing",cocache_namespace="shop/small"}', value: 1 }
+
+  - name: memory
+    interval: 1m
+    input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
+      - { series: 'cocache_redis_memory_used_bytes{job="full"}', values: 95x20 }
+      - { series: 'cocache_redis_memory_max_bytes{job="full"}', values: 100x20 }
+      - { series: 'cocache_storage_bytes{job="full",instance="a",cocache_namespace="shop/a"}', values: 1024x20 }
+      - { series: 'cocache_storage_bytes{job="full",instance="b",cocache_namespace="shop/a"}', values: 1024x20 }
+      - { series: 'cocache_storage_bytes{job="full",instance="a",cocache_namespace="shop/b"}', values: 2048x20 }
+      - { series: 'cocache_storage_bytes{job="full",instance="a",cocache_namespace="bank/a"}', values: 2048x20 }
+      - { series: 'cocache_storage_bytes{job="unlimited",cocache_namespace="elsewhere/a"}', values: 9999x20 }
+      - { series: 'cocache_redis_memory_used_bytes{job="unlimited"}', values: 95x20 }
+      - { series: 'cocache_redis_memory_max_bytes{job="unlimited"}', values: 0x20 }
+      - { series: 'cocache_redis_evicted_keys_total{job="unlimited"}', values: 7x20 }
+      - { series: 'cocache_redis_memory_used_bytes{job="evicting"}', values: 99x20 }
+      - { series: 'cocache_redis_memory_max_bytes{job="evicting"}', values: 100x20 }
+      - { series: 'cocache_redis_evicted_keys_total{job="evicting"}', values: 0+60x20 }
+      - { series: 'cocache_reads_total{job="small"}', values: 0+100x20 }
+      - { series: 'cocache_l2_evictions_total{job="small"}', values: 0+80x20 }
+      - { series: 'cocache_l2_budget_used_bytes{job="small"}', values: 99x20 }
+      - { series: 'cocache_l2_budget_bytes{job="small"}', values: 100x20 }
+      - { series: 'cocache_reads_total{job="usual"}', values: 0+100x20 }
+      - { series: 'cocache_l2_evictions_total{job="usual"}', values: 0+10x20 }
+      - { series: 'cocache_l2_budget_used_bytes{job="usual"}', values: 99x20 }
+      - { series: 'cocache_l2_budget_bytes{job="usual"}', values: 100x20 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="CocacheRedisAlmostFull",job="full"}', value: 1 }
+          - { labels: '{alertname="CocacheRedisEvicting",job="evicting"}', value: 1 }
+          - { labels: '{alertname="CocacheMemoryEvicting",job="small"}', value: 1 }
+    alert_rule_test:
+      - alertname: CocacheRedisAlmostFull
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { job: full, severity: warning }
+            exp_annotations:
+              summary: Redis uses 95% of its maxmemory
+              description: >-
+                Raise maxmemory, or lower TTLs and storage quotas. cocache-run status ranks all tenants by stored bytes.
+                The largest in the metrics: shop 3kiB, bank 2kiB
 
   - name: gone with a queue
     interval: 15s

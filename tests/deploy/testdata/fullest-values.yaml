@@ -49,3 +49,13 @@ priorityClassName: system-cluster-critical
 extraEnv: [{ name: OLD_DEPLOY_KEY, value: the-earlier-key-of-all-instances }]
 extraVolumes: [{ name: ca, secret: { secretName: ca } }]
 extraVolumeMounts: [{ name: ca, mountPath: /etc/ca, readOnly: true }]
+minReadySeconds: 30
+podLabels: { sidecar.istio.io/inject: "true" }
+serviceAccount: { create: true, annotations: { example.com/role: cache }, automountToken: true }
+sidecars:
+  - name: iam-proxy
+    image: registry.example.com/iam-proxy:1
+    startupProbe: { httpGet: { path: /, port: 9801 } }
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+configText: |
+  defaults: { storage: off }

@@ -14,6 +14,38 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
+{{- define "cocache.podLabels" -}}
+{{- $selector := include "cocache.selector" . | fromYaml }}
+{{- range $name, $_ := .Values.podLabels }}
+{{- if hasKey $selector $name }}
+{{- fail (printf "podLabels cannot set %s, by which the chart selects its pods" $name) }}
+{{- end }}
+{{- end }}
+{{- merge $selector (.Values.podLabels | default dict) | toYaml }}
+{{- end }}
+
+{{/* Empty for the namespace's default account. */}}
+{{- define "cocache.serviceAccount" -}}
+{{- with .Values.serviceAccount }}
+{{- .name | default (.create | default false | ternary (include "cocache.name" $) "") }}
+{{- end }}
+{{- end }}
+
+{{/* Fails before anything is changed if the installed StatefulSet has another policy, which is immutable. */}}
+{{- define "cocache.podManagementPolicy" -}}
+{{- $name := include "cocache.name" . }}
+{{- $policy := .Values.podManagementPolicy | default "OrderedReady" }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "podManagementPolicy" $policy }}
+{{- if ne $installed $policy }}
+{{- fail (join "\n" (list
+  (printf "the StatefulSet %s has podManagementPolicy %s, and Kubernetes cannot change that to %s in place." $name $installed $policy)
+  "Nothing was changed. Run this command, which keeps the pods and their volumes, and then repeat the upgrade:"
+  (printf "  kubectl -n %s delete statefulset %s --cascade=orphan" .Release.Namespace $name)
+  (printf "To keep the policy, set podManagementPolicy=%s. With Parallel, an upgrade can stop the only ready pod." $installed))) }}
+{{- end }}
+{{- $policy }}
+{{- end }}
+
 {{/* The values of the enabled listeners, by name. */}}
 {{- define "cocache.listeners" -}}
 {{- range $name, $listener := .Values.listeners }}
@@ -46,7 +78,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end }}
 
-{{/* The service's configuration: config.yaml, then the value "config", then what the chart owns. */}}
+{{/* The service's configuration: config.yaml, then the value "config", then what the chart owns, then "configText". */}}
 {{- define "cocache.config" -}}
 {{- include "cocache.checkConfig" (.Values.config | default dict) }}
 {{- $config := mergeOverwrite (.Files.Get "config.yaml" | fromYaml) (deepCopy (.Values.config | default dict)) }}
@@ -62,5 +94,18 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- with .Values.shutdown }}
 {{- $_ := set $config "shutdown" (dict "delay" (printf "%ds" (int .delaySeconds)) "timeout" (printf "%ds" (int .timeoutSeconds))) }}
 {{- end }}
-{{- toYaml $config }}
+{{- $text := .Values.configText | default "" }}
+{{- $sections := fromYaml $text }}
+{{- range $name, $_ := $sections }}
+{{- if or (has $name (list "listen" "deploy" "shutdown")) (hasKey ($.Values.config | default dict) $name) }}
+{{- fail (printf "configText cannot have the section %s, because the chart or the value config sets it" $name) }}
+{{- end }}
+{{- $_ := unset $config $name }}
+{{- end }}
+{{- $file := printf "%s\n%s" (toYaml $config) $text }}
+{{- $parsed := fromYaml $file }}
+{{- if or $sections.Error (ne (len $parsed) (add (len $config) (len $sections) | int)) }}
+{{- fail (printf "configText must be YAML with a section at the start of each unindented line, and no ---: %s" ($sections.Error | default $parsed.Error | default "found a second document")) }}
+{{- end }}
+{{- ternary (toYaml $config) $file (empty $text) }}
 {{- end }}

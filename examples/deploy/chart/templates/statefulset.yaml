@@ -1,5 +1,6 @@
 {{- $config := include "cocache.config" . }}
 {{- $listeners := include "cocache.listeners" . | fromYaml }}
+{{- $nativeSidecars := semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.listeners.admin.tlsSecret) -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -9,20 +10,23 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "cocache.name" . }}-pods
-  podManagementPolicy: Parallel # instances start independently; an update still replaces one at a time
-  minReadySeconds: 10 # load balancers add a new pod before the next one stops
+  podManagementPolicy: {{ include "cocache.podManagementPolicy" . }}
+  minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 10 }}
   selector:
     matchLabels: {{- include "cocache.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "cocache.selector" . | nindent 8 }}
+      labels: {{- include "cocache.podLabels" . | nindent 8 }}
       annotations:
         checksum/config: {{ sha256sum $config | quote }} # a changed configuration replaces the pods
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      automountServiceAccountToken: false
+      {{- with include "cocache.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      automountServiceAccountToken: {{ (.Values.serviceAccount).automountToken | default false }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ add .Values.shutdown.delaySeconds .Values.shutdown.timeoutSeconds 10 }}
       securityContext:
@@ -47,6 +51,12 @@ spec:
             matchLabels: {{- include "cocache.selector" $ | nindent 14 }}
         {{- end }}
         {{- end }}
+      {{- if and .Values.sidecars $nativeSidecars }}
+      initContainers:
+        {{- range .Values.sidecars }}
+        - {{ merge (dict "restartPolicy" "Always") . | toJson }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: cocache
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -89,6 +99,11 @@ spec:
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- if not $nativeSidecars }}
+        {{- range .Values.sidecars }}
+        - {{ omit . "restartPolicy" | toJson }}
+        {{- end }}
+        {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ include "cocache.name" . }} } }
         - { name: tmp, emptyDir: {} }

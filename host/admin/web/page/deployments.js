@@ -35,8 +35,11 @@ function rollBack(namespace, version) {
   })
 }
 
-/** @param {string} namespace */
-export const historyCard = (namespace) => card({ id: "deployments", title: "Deployments" },
+/**
+ * @param {string} namespace
+ * @param {boolean} mayRollBack
+ */
+export const historyCard = (namespace, mayRollBack) => card({ id: "deployments", title: "Deployments" },
   loaded(get(`${namespacePath(namespace)}/deployments`), (/** @type {Api.Rollout} */ { version, deployments, instances, configuredLoader }) => {
     const isUpload = deployments[0]?.sha256 !== undefined
     const behind = instances.filter((instance) => !instance.current)
@@ -49,8 +52,8 @@ export const historyCard = (namespace) => card({ id: "deployments", title: "Depl
         { title: "By", class: "secondary", cell: (d) => d.token ?? UNKNOWN },
         { title: "Code", class: "secondary", cell: (d) => (d.sha256 ? [h("code", {}, d.sha256.slice(0, 12)), muted(` ${d.engine}, ${bytes(d.bytes)}`)] : "configured loader") },
         { title: "State", class: "number", cell: (d) => (d.version === version ? badge("good", "Live")
-          : button("Roll back…", () => rollBack(namespace, d.version), { "aria-label": `Roll back to version ${d.version}` })) },
+          : mayRollBack && button("Roll back…", () => rollBack(namespace, d.version), { "aria-label": `Roll back to version ${d.version}` })) },
       ], deployments),
-      isUpload && configuredLoader && h("footer", { class: "pager" }, button("Use the configured loader…", () => rollBack(namespace, 0))),
+      mayRollBack && isUpload && configuredLoader && h("footer", { class: "pager" }, button("Use the configured loader…", () => rollBack(namespace, 0))),
     ]
   }))

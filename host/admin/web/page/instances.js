@@ -2,6 +2,7 @@
 
 import { h } from "./dom.js"
 import { UNKNOWN, bytes, duration, plural, secondsSince } from "./format.js"
+import { budgetColumns } from "./memory.js"
 import { columns } from "./traffic.js"
 import { badge, card, heading, muted, note, table } from "./widgets.js"
 
@@ -57,10 +58,12 @@ export function instancesView({ status, fleet: { instances } }) {
     { title: "Uptime", class: "number tertiary", cell: (i) => duration(secondsSince(i.started)) },
     columns.reads, columns.hitRatio, columns.errors, columns.loadP99,
     { title: "In memory", hint: "Cached keys and values", class: "number tertiary", cell: (i) => (i.traffic ? bytes(i.memoryBytes ?? 0) : muted(UNKNOWN)) },
+    ...budgetColumns,
   ]
   return [
     heading("Instances", `${plural(instances.length, "instance")} · last minute`),
     h("div", { id: "instances", class: "card" }, table("Instances", all, instances)),
-    note("An instance of release 0.2.0 is listed only if it serves a deployable namespace, and one of 0.1.0 is not listed. Totals do not include their traffic."),
+    instances.some((instance) => instance.olderRelease) &&
+      note("An instance of release 0.2.0 is listed only if it serves a deployable namespace, and one of 0.1.0 is not listed. Totals do not include their traffic."),
   ]
 }

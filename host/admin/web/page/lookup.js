@@ -3,7 +3,8 @@
 import { changed, get, namespacePath } from "./api.js"
 import { confirmAndPost } from "./dialogs.js"
 import { h } from "./dom.js"
-import { duration, flatten } from "./format.js"
+import { duration, flatten, secondsSince, timestamp } from "./format.js"
+import { keyHistory } from "./invalidations.js"
 import { button, card, facts, loaded } from "./widgets.js"
 
 /** @type {Record<string, string>} */
@@ -40,6 +41,12 @@ function entry(fields) {
   }).filter(Boolean).join(", ")
 }
 
+/** @param {Api.Explanation["entry"]} entry */
+const provenance = ({ loadedAt, deployment: d } = {}) => ({
+  "Loaded": loadedAt && `${timestamp(loadedAt)}, ${duration(secondsSince(loadedAt))} ago`,
+  "Deployment": d && `${d.version ? `version ${d.version}` : "the configured loader"}, ${d.version === d.live ? "still live" : `but version ${d.live} is live now`}`,
+})
+
 /**
  * @param {string} key
  * @param {Api.Explanation} e
@@ -51,6 +58,7 @@ function explanation(key, e) {
     "Invalidation": e.pendingInvalidation ? "pending" : undefined,
     "Memory": entry(e.l2) ?? "no entry", "Redis": entry(e.l1), "In progress": entry(e.flight),
     "Backoff": e.backoff && `${e.backoff} s`, "Circuit open": e.circuitOpen && `${e.circuitOpen} s`,
+    ...provenance(e.entry),
     "Tags": listed(e.tags), "Depends on": listed(e.dependencies),
   }
   return facts(flatten(Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))))
@@ -69,9 +77,9 @@ const invalidate = (namespace, key) => confirmAndPost({
 
 /**
  * @param {string} namespace
- * @param {boolean} isCache
+ * @param {boolean} mayInvalidate
  */
-export function lookupCard(namespace, isCache) {
+export function lookupCard(namespace, mayInvalidate) {
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault()
     shown = { namespace, key: String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("key")) }
@@ -82,5 +90,6 @@ export function lookupCard(namespace, isCache) {
     h("form", { class: "tools", onsubmit },
       h("input", { name: "key", "aria-label": "Key", placeholder: "Key", autocomplete: "off", spellcheck: "false" }), h("button", {}, "Look up")),
     shown.namespace === namespace && loaded(get(`${keyPath(namespace, key)}/explain`), (/** @type {Api.Explanation} */ e) =>
-      [explanation(key, e), isCache && h("footer", { class: "pager" }, button("Invalidate key…", () => invalidate(namespace, key), { class: "danger" }))]))
+      [explanation(key, e), ...(e.invalidations ? keyHistory(e.invalidations) : []),
+        mayInvalidate && h("footer", { class: "pager" }, button("Invalidate key…", () => invalidate(namespace, key), { class: "danger" }))]))
 }

@@ -2,7 +2,7 @@
 // response, and update applies the differences to the document.
 
 import { currentAddress } from "./address.js"
-import { changes, get, hasToken, refresh, setToken, track } from "./api.js"
+import { changes, get, hasToken, may, refresh, setToken, track } from "./api.js"
 import { notices, signInForm } from "./dialogs.js"
 import { h, update } from "./dom.js"
 import { plural, timestamp } from "./format.js"
@@ -18,14 +18,14 @@ import { badge, button, note } from "./widgets.js"
 const REFRESH_MS = 2000
 
 /** @typedef {(context: Context, name: string) => import("./dom.js").Content[]} View */
-/** @type {{path: string, title: string, list: View, item?: View}[]} */
+/** @type {{path: string, title: string, list: View, item?: View, forTenant?: (fleet: Api.Fleet, status?: Api.Status) => unknown}[]} */
 const SECTIONS = [
   { path: "", title: "Overview", list: overviewView },
   { path: "namespaces", title: "Namespaces", list: namespacesView, item: namespaceView },
-  { path: "instances", title: "Instances", list: instancesView },
-  { path: "tenants", title: "Tenants", list: tenantsView, item: tenantView },
+  { path: "instances", title: "Instances", list: instancesView, forTenant: () => false },
+  { path: "tenants", title: "Tenants", list: tenantsView, item: tenantView, forTenant: (fleet) => may(fleet, "manage") },
   { path: "routes", title: "Routes", list: routesView },
-  { path: "regions", title: "Regions", list: regionsView },
+  { path: "regions", title: "Regions", list: regionsView, forTenant: (_, status) => status?.region ?? status?.replication },
 ]
 
 const root = h("div")
@@ -43,24 +43,27 @@ let arrival = "load"
 const warnings = (fleet, error) => [
   error && `This instance does not answer (${error.message}). Retrying.${fleet ? ` The figures are from ${timestamp(lastAnswer)}.` : ""}`,
   fleet?.localOnly && "Redis is unreachable, so the page shows only the instance that you are connected to.",
+  fleet?.reportsRefused && "Redis does not store the instances' reports, so the page may lack other instances and their traffic.",
   fleet?.unreported && `The totals lack the traffic of ${plural(fleet.unreported, "instance")} without a current report.`,
   fleet?.truncated && "An instance has more than 500 active namespaces and reports only the busiest, so the figures of the others are incomplete.",
 ].map((text) => (text ? h("p", { class: "banner" }, text) : undefined))
 
 function page() {
   const { section: path, name, query } = currentAddress()
-  const section = SECTIONS.find((s) => s.path === path) ?? SECTIONS[0]
   /** @type {import("./api.js").Resource<Api.Status>} */
   const { data: status, error: statusError } = get("status")
   /** @type {import("./api.js").Resource<Api.Fleet>} */
   const { data: latest, error = statusError } = get(path === "namespaces" && name ? `fleet?namespace=${encodeURIComponent(name)}` : "fleet")
   const fleet = (lastFleet = latest ?? (status && lastFleet)) // a new token has no status yet
+  const sections = SECTIONS.filter(({ forTenant }) => !fleet?.tenant || !forTenant || forTenant(fleet, status))
+  const section = sections.find((s) => s.path === path) ?? sections[0]
   const brand = h("a", { href: "#/", class: "brand" }, h("img", { src: "icon.svg", alt: "" }), "cocache")
   document.title = `${name || section.title} · cocache · ${location.host}`
   if (error?.refused) return [h("header", { class: "top" }, brand), h("main", {}, signInForm(error))]
 
   const view = (name && section.item) || section.list
-  const tabs = SECTIONS.map((s) => h("a", { href: `#/${s.path}`, "aria-current": s === section && "page" }, s.title))
+  const tabs = sections.map((s) =>
+    h("a", { href: `#/${s.path}`, "aria-current": s === section && "page" }, s.path === "tenants" && fleet?.tenant ? "Tenant" : s.title))
   return [
     h("header", { class: "top" }, brand, h("nav", { "aria-label": "Sections" }, tabs), h("div", { class: "connection" },
       fleet && h("span", { class: "muted" }, "Connected to ", h("strong", {}, fleet.instance)),

@@ -1,13 +1,16 @@
 // One namespace: its problems, deployments and log, then its traffic and settings.
 
-import { get, namespacePath } from "./api.js"
+import { get, may, namespacePath } from "./api.js"
 import { chartsCard } from "./charts.js"
 import { historyCard } from "./deployments.js"
+import { diagnosisCard, keysCard } from "./diagnosis.js"
 import { confirmAndPost } from "./dialogs.js"
 import { h } from "./dom.js"
 import { bytes, count, flatten, percent, plural, secondsSince } from "./format.js"
+import { invalidationsCard } from "./invalidations.js"
 import { logEntries, logsCard } from "./logs.js"
 import { lookupCard } from "./lookup.js"
+import { originsCard } from "./origins.js"
 import { findingList, namespaceFindings } from "./problems.js"
 import { columns, routeResponses, trafficTiles } from "./traffic.js"
 import { badge, button, card, facts, heading, loaded, muted, namespaceLink, note, table, tenantLink } from "./widgets.js"
@@ -35,14 +38,17 @@ export function namespaceView({ fleet }, name) {
   const sibling = (/** @type {string} */ other) => namespaceLink(tenant ? `${tenant}/${other.split(/[/~]/).at(-1)}` : other)
   return [
     heading(name, [[state.type, state.codec, state.loader?.engine && `${state.loader.engine} loader`].filter(Boolean).join(" · "), ...(tenant ? [" · tenant ", tenantLink(tenant)] : [])],
-      [!isJoin && clearButton(name, fleet.instance), isCache && invalidateButton(name)]),
+      may(fleet, "admin") && [!isJoin && clearButton(name, fleet.instance), isCache && invalidateButton(name)]),
     findings.length > 0 && h("section", { id: "problems", class: "card", "aria-label": "Problems" }, findingList(findings)),
+    !isJoin && diagnosisCard(name),
     isJoin && h("p", { id: "join", class: "card note" }, "This namespace joins ", sibling(left), " and ", sibling(right), ". It stores no data, and its reads count in those two."),
     (!isJoin || routeResponses(totals.traffic) > 0) && trafficTiles(totals.traffic),
     chartsCard(totals.traffic, [totals], name),
+    originsCard(totals),
     h("div", { id: "details", class: "columns" },
-      h("div", { class: "stack" }, String(loader?.deployable) === "true" && historyCard(name), notCachedCard(state), state.loader && logsCard(name), !isJoin && sharesCard(totals, fleet.instance)),
-      h("div", { class: "stack" }, !isJoin && lookupCard(name, isCache), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name, state.loader.engine),
+      h("div", { class: "stack" }, String(loader?.deployable) === "true" && historyCard(name, may(fleet, "deploy")), notCachedCard(state), state.loader && logsCard(name),
+        isCache && invalidationsCard(name), !isJoin && sharesCard(totals, fleet.instance)),
+      h("div", { class: "stack" }, !isJoin && lookupCard(name, isCache && may(fleet, "admin")), isCache && keysCard(name), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name, state.loader.engine),
         h("details", { id: "settings", class: "card" }, h("summary", {}, "Effective configuration"), facts(flatten(state.policy))))),
   ]
 }

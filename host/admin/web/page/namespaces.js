@@ -1,8 +1,10 @@
 // The table of namespaces, with their totals over all instances.
 
 import { setQuery } from "./address.js"
+import { may } from "./api.js"
 import { h, valueOf } from "./dom.js"
 import { plural } from "./format.js"
+import { storedColumns } from "./memory.js"
 import { namespaceFindings } from "./problems.js"
 import { routeResponses, columns as traffic } from "./traffic.js"
 import { card, heading, muted, namespaceLink, note, pager, table } from "./widgets.js"
@@ -10,11 +12,12 @@ import { card, heading, muted, namespaceLink, note, pager, table } from "./widge
 const PAGE_SIZE = 50
 const MAX_IN_OVERVIEW = 6
 
-/** @type {import("./widgets.js").Column<Api.Namespace>[]} */
-const columns = [
+/** @returns {import("./widgets.js").Column<Api.Namespace>[]} */
+const columns = () => [
   { id: "name", title: "Namespace", value: (n) => n.name, cell: (n) => namespaceLink(n.name) },
   { id: "type", title: "Type", class: "tertiary", value: (n) => n.type, cell: (n) => muted(n.type, n.engine && ` · ${n.engine}`) },
   ...Object.values(traffic),
+  ...storedColumns(),
 ]
 
 /** The positions at the last sort, by name, and the parameters that it was for. */
@@ -31,7 +34,7 @@ function sorted(namespaces, sort) {
     const position = (/** @type {Api.Namespace} */ { name }) => last.positions.get(name) ?? namespaces.length
     return namespaces.toSorted((a, b) => position(a) - position(b))
   }
-  const value = columns.find(({ id }) => id === sort.replace(/^-/, ""))?.value ?? (() => 0)
+  const value = columns().find(({ id }) => id === sort.replace(/^-/, ""))?.value ?? (() => 0)
   const sign = sort.startsWith("-") ? -1 : 1
   const rows = namespaces.toSorted((a, b) => (value(a) === value(b) ? 0 : value(a) < value(b) ? -sign : sign))
   last = { key, positions: new Map(rows.map(({ name }, i) => [name, i])) }
@@ -42,7 +45,7 @@ function sorted(namespaces, sort) {
 export function busiestCard({ namespaces }) {
   const active = namespaces.filter(({ traffic }) => traffic.reads || traffic.writes || routeResponses(traffic))
   return active.length > 0 && card({ id: "namespaces", title: "Busiest namespaces", aside: h("a", { href: "#/namespaces" }, `All ${namespaces.length}`) },
-    table("Busiest namespaces", columns, sorted(active, "-reads").slice(0, MAX_IN_OVERVIEW)))
+    table("Busiest namespaces", columns(), sorted(active, "-reads").slice(0, MAX_IN_OVERVIEW)))
 }
 
 /** @param {Context} context */
@@ -57,7 +60,7 @@ export function namespacesView({ fleet, query }) {
   const turn = (/** @type {number} */ to) => to >= 1 && to <= pages && (() => setQuery({ page: String(to) }))
   const order = {
     by: sort.replace(/^-/, ""), descending: sort.startsWith("-"),
-    change(/** @type {(typeof columns)[number]} */ { id, class: kind }) {
+    change(/** @type {ReturnType<typeof columns>[number]} */ { id, class: kind }) {
       const descending = id === order.by ? !order.descending : kind?.includes("number")
       setQuery({ sort: `${descending ? "-" : ""}${id}`, page: "" })
     },
@@ -70,8 +73,9 @@ export function namespacesView({ fleet, query }) {
           oninput: (event) => setQuery({ name: valueOf(event), page: "" }) }),
         h("label", {}, h("input", { type: "checkbox", checked: query.has("errors"), onchange: () => setQuery({ errors: query.has("errors") ? "" : "1", page: "" }) }),
           "Only with problems")),
-      rows.length > 0 ? table("Namespaces", columns, rows, order) : note(fleet.namespaces.length > 0 ? "No namespace matches." : "No namespace is open."),
+      rows.length > 0 ? table("Namespaces", columns(), rows, order) : note(fleet.namespaces.length > 0 ? "No namespace matches." : "No namespace is open."),
       pager(`${plural(found.length, "namespace")}${pages > 1 ? `, page ${page} of ${pages}` : ""}`, turn(page - 1), turn(page + 1))),
-    note("A tenant's namespace is listed while it is in use. The idle ones are on the tenant's page."),
+    note(fleet.tenant ? "A namespace is listed while it is in use." : "A tenant's namespace is listed while it is in use.",
+      may(fleet, "manage") && " The idle ones are on the tenant's page."),
   ]
 }

@@ -3,6 +3,7 @@
 import { h } from "./dom.js"
 import { faultText, plural, timestamp } from "./format.js"
 import { instanceName, readinessOf } from "./instances.js"
+import { memoryFindings } from "./memory.js"
 import { copyProblem, followerProblem } from "./regions.js"
 import { failures, serverErrors } from "./traffic.js"
 import { ago, badge, card, muted, namespaceLink, note } from "./widgets.js"
@@ -33,12 +34,14 @@ export function namespaceFindings({ name, traffic, lastError, lastErrorInstance,
     pendingInvalidations > 0 && plural(pendingInvalidations, "pending invalidation"),
   ].filter(Boolean).join("; ")
   const failing = symptoms.some(([, , isError]) => isError) || openCircuits + pendingInvalidations > 0
+  // The last error is that of a load, and up to an hour old. It says nothing about limits, writes or Redis.
+  const cause = !summary || traffic.failedLoads || openCircuits > 0 ? lastError : undefined
   /** @type {Finding[]} */
   const findings = []
   if (summary || lastError) {
     findings.push({
       tone: failing ? "error" : summary ? "warning" : "neutral", subject: namespaceLink(name), summary: summary || "A load failed recently",
-      details: [lastError?.message], origin: lastError && ["Last error ", ago(lastError.at), ` on ${lastErrorInstance}`],
+      details: [cause?.message], origin: cause && ["Last error ", ago(cause.at), ` on ${lastErrorInstance}`],
     })
   }
   if (deployment?.error) findings.push({ tone: "error", subject: namespaceLink(name), summary: "The live deployment does not run everywhere", details: [deployment.error] })
@@ -54,7 +57,7 @@ function serviceFindings({ status, fleet }) {
   const findings = []
   const link = (/** @type {string} */ section, /** @type {string} */ text) => h("a", { href: `#/${section}` }, text)
   const reload = status.configuration.lastReload
-  if (reload && !reload.ok) {
+  if (reload && !reload.ok && !fleet.tenant) {
     findings.push({ tone: "error", subject: fleet.instance, details: reload.errors?.map(faultText),
       summary: `The reload at ${timestamp(reload.at)} failed; the previous configuration is still active` })
   }
@@ -66,6 +69,7 @@ function serviceFindings({ status, fleet }) {
     if (instance.reloadFailed && !instance.self) findings.push({ tone: "error", subject: subject(), summary: "The last reload failed; this instance's own page shows why" })
   }
   for (const warning of status.redis?.warnings ?? []) findings.push({ tone: "warning", subject: "Redis", summary: "Its memory settings are unsafe", details: [warning] })
+  findings.push(...memoryFindings())
   const digests = new Set(fleet.instances?.map((instance) => instance.configDigest).filter(Boolean))
   if (digests.size > 1) findings.push({ tone: "warning", subject: link("instances", "Instances"), summary: `${digests.size} different configurations are running` })
   const followers = [

@@ -2,8 +2,9 @@
 
 import { get } from "./api.js"
 import { h } from "./dom.js"
+import { plural } from "./format.js"
 import { columns } from "./traffic.js"
-import { heading, loaded, muted, namespaceLink, note, table, tenantLink } from "./widgets.js"
+import { heading, loaded, muted, namespaceLink, note, table } from "./widgets.js"
 
 /**
  * @param {Api.Route[]} routes
@@ -22,10 +23,15 @@ export function routesTable(routes, fleet, prefix = "") {
 }
 
 /** @param {Context} context */
-export const routesView = ({ fleet }) => [
-  heading("Routes", "With the traffic of their namespaces · last minute"),
-  h("div", { id: "routes", class: "card" }, loaded(get("routes"), (/** @type {{routes: Api.Route[]}} */ { routes }) =>
-    (routes.length > 0 ? routesTable(routes, fleet) : note("The configuration has no routes to namespaces that this token can see.")))),
-  fleet.tenant ? note("Your own routes are on ", tenantLink(fleet.tenant, "your tenant's page"), ".")
-    : note("A tenant's routes are on its page. To find the owner of a host, search the ", h("a", { href: "#/tenants" }, "tenants"), " for it."),
-]
+export function routesView({ fleet }) {
+  /** @type {import("./api.js").Resource<Api.RouteList>} */
+  const resource = get("routes", { live: Boolean(fleet.tenant) }) // an operator's list takes a pass over all tenants
+  const omitted = resource.data?.omittedTenants ?? 0
+  return [
+    heading("Routes", "With the traffic of their namespaces · last minute"),
+    omitted > 0 && h("p", { id: "omitted", class: "card note" }, `The list leaves out the routes of ${plural(omitted, "more tenant")}. `,
+      "To find the owner of a host, search the ", h("a", { href: "#/tenants" }, "tenants"), " for it."),
+    h("div", { id: "routes", class: "card" }, loaded(resource, ({ routes }) =>
+      (routes.length > 0 ? routesTable(routes, fleet) : note("No route leads to a namespace that this token can see.")))),
+  ]
+}

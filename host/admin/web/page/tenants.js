@@ -5,6 +5,7 @@ import { get } from "./api.js"
 import { changeToken } from "./dialogs.js"
 import { h, valueOf } from "./dom.js"
 import { UNKNOWN, bytes, count, duration, faultText, latency, plural, timestamp } from "./format.js"
+import { largestTenantsCard } from "./memory.js"
 import { findingList } from "./problems.js"
 import { routesTable } from "./routes.js"
 import { columns } from "./traffic.js"
@@ -66,9 +67,11 @@ export function tenantsView(context) {
         { title: "Hosts", class: "tertiary", cell: ({ hosts = [] }) => [hosts[0] ?? muted(UNKNOWN), hosts.length > 1 && muted(` and ${hosts.length - 1} more`)] },
         { title: "Namespaces", class: "number secondary", cell: (t) => count(t.namespaces.length) },
         ...usageColumns,
+        { title: "Stored", class: "number", hint: "Bytes in Redis", cell: (t) => bytes(t.storedBytes) },
       ], tenants)))),
       !resource.error && pager(total === undefined ? "" : plural(total, "tenant"),
         after !== "" && (() => setQuery({ after: previousOf.get(after) ?? "" })), next !== undefined && (() => setQuery({ after: next })))),
+    largestTenantsCard(Infinity),
   ]
 }
 

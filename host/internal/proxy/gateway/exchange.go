@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/internal/serving/request"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
@@ -42,6 +43,12 @@ type exchange struct {
 
 // NamespaceForClient implements request.Handler. Clients know only URLs.
 func (*exchange) NamespaceForClient() string { return "" }
+
+// TextForClient implements request.Handler. The errors that anonymous clients see name no namespace.
+func (*exchange) TextForClient(text string) string { return text }
+
+// Buffers implements request.Handler.
+func (x *exchange) Buffers() buffers.Share { return x.client.Buffers() }
 
 // setHeader sets a response header whose name is in canonical form.
 func (x *exchange) setHeader(name, value string) { x.SetHeader(x.headerValues[:], name, value) }
@@ -132,7 +139,7 @@ func (x *exchange) BrokeOff() { x.brokeOff = true }
 
 func (x *exchange) Write(p []byte) (int, error) {
 	x.WriteHeader(http.StatusOK)
-	n, err := x.Unwrap().Write(p)
+	n, err := x.Frame.Write(p)
 	x.bodyBytes += int64(n)
 	return n, err
 }

@@ -20,6 +20,8 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi"
 	"github.com/cocache/cocache/host/httpapi/browser"
+	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/internal/serving/request"
@@ -34,6 +36,9 @@ type Options struct {
 	Router     routes.Router
 	Namespaces directory.Directory
 	Region     *region.Region // may be nil
+	Tenants    access.Tenants // may be nil
+	// Plans say which hosts a tenant may have, while the tenants are not known.
+	Plans map[string]*plan.Plan
 	// Starting refuses every request, because no namespace is open yet.
 	Starting bool
 	// Loopback restricts routes without a host to local names and Hosts, against DNS rebinding.

@@ -5,8 +5,10 @@ package gateway
 import (
 	"fmt"
 	"net/http"
+	"path"
 	"strings"
 
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/urlnorm"
@@ -22,6 +24,9 @@ func (x *exchange) findRoute() *problem.Problem {
 		return problem.InvalidRequest("the request target must be a path with an optional query")
 	}
 	x.path = urlnorm.ResolveDots(sent)
+	if refused := access.CheckKnown(x.Tenants); refused != nil && x.mayBelongToUnknownTenant() {
+		return refused
+	}
 	route, known := x.match(x.path)
 	if strings.Contains(x.Request.URL.Path, ".") && routes.HasDoubtfulDots(sent) {
 		if route == nil || !x.Router.ExposesAllLike(routes.NormalizeHost(x.Request.Host), route) {
@@ -41,6 +46,23 @@ func (x *exchange) findRoute() *problem.Problem {
 			Detail: fmt.Sprintf("invalid key: the route's key for this path exceeds the limit of %d bytes", routes.MaxKeyBytes)}
 	}
 	return nil
+}
+
+// mayBelongToUnknownTenant reports whether no route names the host. Routes without a host keep the hosts that no plan grants.
+func (x *exchange) mayBelongToUnknownTenant() bool {
+	host := routes.NormalizeHost(x.Request.Host)
+	if _, named := x.Router.Match(host, x.path, false); named {
+		return false
+	}
+	for _, p := range x.Plans {
+		for _, pattern := range p.Hosts() {
+			if granted, _ := path.Match(strings.ToLower(strings.ReplaceAll(pattern, "{tenant}", "*")), host); granted {
+				return true
+			}
+		}
+	}
+	_, served := x.match(x.path)
+	return !served
 }
 
 func refuseDots() *problem.Problem {

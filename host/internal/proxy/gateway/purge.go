@@ -23,9 +23,14 @@ const (
 	purgeSyntax = "; PURGE accepts an exact URL, or a prefix that ends in .* or *"
 )
 
-func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
+// mayPurge reports whether the route's purge list has the client.
+func (x *exchange) mayPurge() bool {
 	client, isProxy := x.nearestClient() // a proxy within an allowed network would admit everybody
-	if isProxy || !slices.ContainsFunc(x.route.HTTP.Purge, func(network netip.Prefix) bool { return network.Contains(client) }) {
+	return !isProxy && slices.ContainsFunc(x.route.HTTP.Purge, func(network netip.Prefix) bool { return network.Contains(client) })
+}
+
+func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
+	if !x.mayPurge() {
 		return &problem.Problem{Status: http.StatusForbidden, Code: "purge-forbidden",
 			Detail: "the route's purge list does not have this client's address; behind a load balancer, listen.proxy.trusted-proxies must list that"}
 	}
@@ -40,7 +45,7 @@ func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
 	if err != nil { // MediaWiki leaves * and $ in its URLs unescaped, and ignores the response
 		target, isPrefix = x.originTarget(), false
 	}
-	ctx, status := invalidation.Unattended(x.Request.Context()), http.StatusOK // plug-ins do not repeat a request
+	ctx, status := invalidation.Unattended(x.asSender()), http.StatusOK // plug-ins do not repeat a request
 	for _, outcome := range proxy.Purge(ctx, x.route.Rules, x.purgedHosts(), target, isPrefix) {
 		if outcome.Err != nil {
 			return problem.Of(ctx, outcome.Err)

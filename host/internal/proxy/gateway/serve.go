@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 // Serve answers the request, or returns why it does not.
@@ -49,11 +52,11 @@ func dropUpgradeOffers(h http.Header) {
 // acquire opens the route's namespace and applies its tenant's limits. The route is the permission, so
 // the client is authenticated as in a service without tokens.
 func (x *exchange) acquire() (refused *problem.Problem) {
-	ctx := x.Request.Context()
+	ctx, kind := x.Request.Context(), x.kind()
 	if refused = x.client.Authenticate(ctx, nil, access.Credential{}); refused != nil {
 		return refused
 	}
-	if refused = x.client.AdmitVisitor(x.Namespaces, x.route.Namespace, x.Request); refused != nil {
+	if refused = x.client.AdmitVisitor(x.Namespaces, x.route.Namespace, x.Request, kind); refused != nil {
 		x.limit = refused.Limit
 		return refused
 	}
@@ -61,11 +64,22 @@ func (x *exchange) acquire() (refused *problem.Problem) {
 		return refused
 	}
 	x.Acquired = x.namespace.Name
-	if err := x.client.TakeKeys(x.namespace.Quota, 1); err != nil {
+	if err := x.client.TakeKeys(x.namespace.Quota, kind, 1); err != nil {
 		x.limit = cmp.Or(account.SettingOf(err), totals.NamespaceRateLimit)
 		return problem.Of(ctx, err)
 	}
 	return nil
+}
+
+// kind returns which allowance the request uses.
+func (x *exchange) kind() account.Operation {
+	switch method := x.Request.Method; {
+	case httpcache.IsSafe(method):
+		return account.Ordinary
+	case method == methodPurge && x.mayPurge():
+		return account.Invalidation
+	}
+	return account.RouteWrite
 }
 
 // serveNamespace answers from the acquired namespace.
@@ -77,6 +91,9 @@ func (x *exchange) serveNamespace() *problem.Problem {
 		if x.Request.Method == methodPurge && len(x.route.HTTP.Purge) > 0 {
 			return x.servePurge(proxy)
 		}
+		if !httpcache.IsSafe(x.Request.Method) {
+			x.Request = x.Request.WithContext(x.asSender())
+		}
 		x.hidesHost = !x.route.HTTP.PassHost
 		return proxy.Serve(x, x.Request, x.originTarget(), x.route.Rules, x.want)
 	}
@@ -87,10 +104,18 @@ func (x *exchange) serveNamespace() *problem.Problem {
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: "this route is read-only; use GET or HEAD", Allow: "GET, HEAD"}
 	}
 	key := x.route.KeyOf(x.routedTarget())
-	if x.namespace.Sets != nil {
-		return x.serveSet(key)
-	}
-	return x.serveValue(key)
+	return x.Repeat(func() *problem.Problem {
+		if x.namespace.Sets != nil {
+			return x.serveSet(key)
+		}
+		return x.serveValue(key)
+	})
+}
+
+// asSender returns the request's context, in which the method and the route are the sender of invalidations.
+func (x *exchange) asSender() context.Context {
+	sender := fmt.Sprintf("%.16s through route %s%s", x.Request.Method, x.route.Host, x.route.Path)
+	return invalidation.WithSender(x.Request.Context(), invalidation.SenderName(sender))
 }
 
 // InvalidatedTags implements httpcache.Client. A write to /products/2/ may change what /products/{id} serves.

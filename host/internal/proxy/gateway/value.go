@@ -59,7 +59,7 @@ func (r decodedReader) Read(ctx context.Context, key string, want cache.Want) (c
 
 // serveSet answers with a set's members as a sorted JSON array. An absent set has none.
 func (x *exchange) serveSet(key string) *problem.Problem {
-	members, err := x.namespace.Sets.Members(x.Request.Context(), key)
+	members, err := x.namespace.Sets.Members(x.ReadContext(), key)
 	if err != nil {
 		return problem.Of(x.Request.Context(), err)
 	}
@@ -67,10 +67,10 @@ func (x *exchange) serveSet(key string) *problem.Problem {
 	for i, member := range slices.Sorted(slices.Values(members)) {
 		names[i] = jsonform.NameOf(member)
 	}
-	x.setHeader("Content-Type", "application/json")
-	x.setHeader("Cache-Control", "no-store")
-	if err := json.NewEncoder(x).Encode(names); err != nil {
+	text, err := json.Marshal(names)
+	if err != nil {
 		return problem.Of(x.Request.Context(), err)
 	}
+	x.WriteBody(http.StatusOK, "application/json", append(text, '\n'))
 	return nil
 }

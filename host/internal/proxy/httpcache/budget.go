@@ -7,72 +7,39 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
-// claim returns how much a reader depends on the entry that was found.
+// claim returns how much a client depends on the entry that was found.
 func (m *match) claim(want cache.Want) buffers.Claim {
 	switch {
 	case m.isOwnLoad():
-		return buffers.Transferred // from the copy that the load made
-	case m.client == nil, want.Held, m.found.Source == cache.FromStale: // the origin cannot stream it, must not be asked, or may be down
+		return buffers.Forced // in place of the copy that the load made
+	case want.Held, m.found.Source == cache.FromStale: // the origin must not be asked, or may be down
 		return buffers.Essential
 	}
 	return buffers.Ordinary
 }
 
-// hold counts a large entry until m.release. It reports false if there is no room. awaited is the
-// room that the reader has waited for, if any, and the entry takes its place.
-func (p *Proxy) hold(m *match, claim buffers.Claim, awaited *buffers.Room) bool {
-	defer awaited.Release()
-	size := int64(len(m.content()))
-	if size <= httploader.UncountedBytes || m.client != nil && m.client.r.Method == http.MethodHead {
+// hold counts a large entry until the request ends. It reports false if there is no room.
+func (x *exchange) hold(m *match, claim buffers.Claim) bool {
+	if len(respond.Content(&m.found)) <= buffers.Uncounted || x.r.Method == http.MethodHead {
 		return true
 	}
-	if size <= awaited.Size() {
-		claim = buffers.Transferred
-	}
-	m.held = p.sending.Hold(m.key, m.content(), claim)
-	if m.held == nil {
+	if !respond.Hold(x.w.Holder(), m.key, &m.found, claim) {
 		return false
 	}
-	if !m.isBodyOmitted() { // which only this instance's memory has, so all readers share it already
-		m.found.Value = m.held.Data
-		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
-	}
+	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 	return true
 }
 
-// content returns the form of the entry that has its body.
-func (m *match) content() string {
-	if m.isBodyOmitted() {
-		return m.found.Derived.Gzip
-	}
-	return m.found.Value
-}
-
-func (m *match) isBodyOmitted() bool { return m.found.Derived != nil && m.found.Derived.BodyOmitted }
-
-// release ends Proxy.hold.
-func (m *match) release() {
-	if m.held != nil {
-		m.held.Release()
-	}
-}
-
-// drop forgets an entry that got no room, so that its memory can be freed. It returns the entry's size.
-func (m *match) drop() int64 {
-	size := len(m.content())
-	*m = match{client: m.client}
-	return int64(size)
-}
-
-// serveWithoutRoom answers a request whose entry of that size got no room. The origin answers if it
+// serveWithoutRoom answers a request whose entry got no room. The origin answers if it
 // may and can. Otherwise the request waits for room, and looks the entry up again.
-func (x *exchange) serveWithoutRoom(ctx context.Context, want cache.Want, size int64) *problem.Problem {
+func (x *exchange) serveWithoutRoom(ctx context.Context, want cache.Want) *problem.Problem {
 	if !want.Held && !x.originFailed {
 		out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: x.request.PassedHeader()}
 		resp, err := x.send(ctx, out)
@@ -84,12 +51,10 @@ func (x *exchange) serveWithoutRoom(ctx context.Context, want cache.Want, size i
 		}
 		x.originFailed = true
 	}
-	ctx, end := buffers.EnsureHolder(ctx)
-	defer end()
-	if err := x.awaited.Grow(ctx, x.sending.Share, size); err != nil {
+	if err := x.w.Holder().Wait(ctx); err != nil {
 		return problemOf(ctx, err)
 	}
-	defer x.awaited.Release()
+	x.awaitedRoom = true
 	want.Anew = false
 	return x.serveCached(ctx, want)
 }

@@ -191,7 +191,7 @@ func TestCopyCountsUntilRedisHasIt(t *testing.T) {
 				a.l1.beforeFill = func() { <-written }
 				load(w, a)
 				w.expectRequests(2)
-				if used, _ := w.config.Buffers.Budget.Usage(); used < int64(len(largeBody)-httploader.UncountedBytes) {
+				if used, _ := w.config.Buffers.Budget.Usage(); used < int64(len(largeBody)-buffers.Uncounted) {
 					w.Errorf("%d bytes count during the write", used)
 				}
 				close(written)

@@ -52,6 +52,7 @@ func (x *exchange) countCookies(reason httploader.Reason) {
 	if reason == httploader.ReasonCredentials {
 		names = httploader.CredentialCookies(&x.request)
 	}
+	x.passes.KeyStats.Passed(x.request.Key(), reason.String(), names)
 	route := x.w.RouteName()
 	if toLog := x.cookies.count(route, names); toLog != "" {
 		x.log.Warn("cookies cause most of the route's passes to the origin, because they count as credentials; "+cookieRemedy,

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -42,7 +43,7 @@ func (x *exchange) forward(ctx context.Context, reason httploader.Reason) error 
 			// It closes the body to interrupt that read, which ReverseProxy's wrapper would ignore.
 			out.Body = x.r.Body
 		}
-		if isSafe(out.Method) {
+		if IsSafe(out.Method) {
 			return x.send(out.Context(), out)
 		}
 		return x.write(out)
@@ -51,9 +52,10 @@ func (x *exchange) forward(ctx context.Context, reason httploader.Reason) error 
 
 // send makes a request outside a load, and logs a failure as the cache would.
 func (x *exchange) send(ctx context.Context, out *http.Request) (*httploader.Response, error) {
+	ctx, call := outbound.Track(ctx, x.passes.Origins)
 	resp, err := httploader.SendFor(ctx, &x.request, out, x.target)
 	if _, ofOrigin := errors.AsType[*loader.Error](err); ofOrigin && x.r.Context().Err() == nil {
-		x.failed(x.w.LoadContext(), x.request.Key(), err)
+		x.failed(x.w.LoadContext(), x.request.Key(), call.Annotate(err))
 	} else if err == nil && resp.StatusCode >= http.StatusInternalServerError {
 		x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the response has status %d", resp.StatusCode))
 	} else if err == nil {

@@ -243,7 +243,7 @@ func TestSharedBodyContinuesWhenTheBudgetHasRoomAgain(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.config.MaxValueBytes = 4 << 20
 		w.config.Buffers = buffers.Share{Budget: buffers.New(100 << 20)}
-		w.config.Buffers.Take(100<<20, buffers.Transferred)
+		w.config.Buffers.Take(100<<20, buffers.Forced)
 		a, resume := w.instance(), make(chan struct{})
 		fast, slow, body := w.shareLargeBody(a, 1, func() *client {
 			a.stalled = resume

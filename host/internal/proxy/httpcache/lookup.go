@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/proxy/respond"
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
@@ -35,7 +34,6 @@ type match struct {
 	// private is the origin's response to this very request, which no entry holds. It takes
 	// precedence over the other fields and over an error, and must be closed.
 	private *httploader.Response
-	held    *buffers.Value // keeps found.Value within the budget; may be nil
 }
 
 // passReason returns why the entry that was found last does not answer the request.

@@ -9,12 +9,19 @@ import (
 
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
 // Passes counts the requests whose responses were not cached. All versions of a namespace share it.
 type Passes struct {
+	// KeyStats is told of each read that passes. It may be nil.
+	KeyStats *keystats.Namespace
+	// Origins records the requests that are sent outside a load. It may be nil.
+	Origins outbound.Recorder
+
 	byReason [httploader.ReasonCount]atomic.Uint64
 }
 

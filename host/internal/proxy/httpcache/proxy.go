@@ -20,6 +20,7 @@ import (
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/notice"
 	"github.com/cocache/cocache/runtime/policy"
@@ -35,7 +36,6 @@ type Proxy struct {
 	warnings  notice.Notice
 	passes    *Passes
 	cookies   cookieCounts
-	sending   buffers.Values                                   // the large entries that clients are reading
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 
 	servesWebDAV atomic.Bool // see noteWebDAV
@@ -46,7 +46,7 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 	caused, failed, loadFailed := o.Caused, o.Failed, o.LoadFailed
 	explained := func(err error) error { // by default, the cache's timeout and the loader's end together
 		if timeout, ok := errors.AsType[*cache.LoadTimeoutError](err); ok && timeout.Timeout == l.Config().Timeout {
-			return httploader.TimeoutError(l)
+			return outbound.KeepNote(err, httploader.TimeoutError(l))
 		}
 		return err
 	}
@@ -81,7 +81,6 @@ func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cac
 			o.Failed(err)
 			o.LoadFailed(ctx, key, err)
 		}}
-	p.sending.Share = l.Config().Buffers
 	ns.Reader, ns.Invalidator, ns.Prefixes, ns.Cache = p, p, p, p
 }
 
@@ -98,6 +97,8 @@ type Client interface {
 	FromTrustedProxy() bool
 	// LoadContext returns the context for a read that may load. A hit does not call it.
 	LoadContext() context.Context
+	// Holder returns what counts the response toward the budget for buffers. A small response does not call it.
+	Holder() *buffers.Holder
 	// RouteName returns the host and path of the request's route, for messages.
 	RouteName() string
 	// OtherPaths returns the paths for which an origin may take the request's, if their rules may differ.
@@ -129,7 +130,7 @@ type exchange struct {
 	detached bool // see Client.Detached
 
 	// See serveWithoutRoom.
-	awaited      buffers.Room
+	awaitedRoom  bool
 	originFailed bool
 }
 
@@ -256,8 +257,8 @@ func wanted(want cache.Want, h http.Header, o *httploader.Route) cache.Want {
 func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
 	m := match{client: x}
 	err := x.find(ctx, &x.request, want, &m)
-	if m.verdict != httploader.Usable || m.private != nil || m.receiver.isStreaming() {
-		x.awaited.Release() // the entry has gone meanwhile
+	if x.awaitedRoom && (m.verdict != httploader.Usable || m.private != nil || m.receiver.isStreaming()) {
+		x.w.Holder().Drop() // the entry has gone meanwhile
 	}
 	switch {
 	case m.receiver.isStreaming():
@@ -275,8 +276,7 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	case want.Held:
 		x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
 		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
-	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, buffers.Ordinary, &x.awaited):
-		defer m.release()
+	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, buffers.Ordinary):
 		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error { return x.validate(ctx, &m) })
 	}
 	return x.pass(ctx, m.passReason(&x.request))
@@ -284,10 +284,10 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 
 // serveUsable answers a request from the entry that suits it.
 func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *problem.Problem {
-	if !x.hold(m, m.claim(want), &x.awaited) {
-		return x.serveWithoutRoom(ctx, want, m.drop())
+	if !x.hold(m, m.claim(want)) {
+		*m = match{} // frees the entry's memory
+		return x.serveWithoutRoom(ctx, want)
 	}
-	defer m.release()
 	if x.originFailed { // a request that has reached the origin is no hit
 		return x.countPass(ctx, httploader.ReasonBufferLimit, nil, func() error {
 			x.serveEntry(m, "cocache; fwd=bypass; detail="+httploader.ReasonBufferLimit.String())

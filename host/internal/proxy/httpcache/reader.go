@@ -2,8 +2,6 @@ package httpcache
 
 // This file serves readers that have only a key: the key API, Redis clients, joins, other loaders
 // and verify. They get the response to a plain GET, and never a marker or another client's variant.
-// They cannot stream, so they wait for room in the budget. A value counts until the buffers.Holder
-// of the reader's context ends. Without one, it counts until the read returns.
 
 import (
 	"context"
@@ -28,10 +26,8 @@ func (p *Proxy) Peek(ctx context.Context, key string) (cache.Lookup, error) {
 	return p.Read(ctx, key, cache.Want{Held: true})
 }
 
-// GetAll implements directory.Reader. Keys whose entries do not suit a plain GET, or get no room, are read one by one.
+// GetAll implements directory.Reader. Keys whose entries do not suit a plain GET are read one by one.
 func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
-	ctx, end := buffers.EnsureHolder(ctx)
-	defer end()
 	items, states := p.readTogether(ctx, keys)
 	room := p.policy.Limits.MaxBatchBytes
 	for i, key := range keys {
@@ -46,6 +42,9 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 			item.Lookup, item.Err = p.finish(ctx, found, err)
 		default:
 			item.Lookup, item.Err = p.Get(ctx, key)
+			if !buffers.Count(ctx, len(item.Lookup.Value)) {
+				room = -1
+			}
 		}
 		room -= int64(len(item.Lookup.Value))
 		if room < 0 {
@@ -64,7 +63,7 @@ const (
 	itemOutdated                  // it must be requested from the origin
 )
 
-// readTogether returns the results that answer a plain GET and have room. It leaves the other items empty.
+// readTogether returns the results that answer a plain GET. It leaves the other items empty.
 func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.Item, states []itemState) {
 	items, states = make([]cache.Item, len(keys)), make([]itemState, len(keys))
 	var together batch
@@ -74,10 +73,8 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 			together.add(i, p.NormalKey(key))
 		}
 	}
-	batchCtx, finish := httploader.NewBatch(ctx)
-	defer finish()
 	began := time.Now()
-	for n, item := range p.cache.GetAll(batchCtx, together.names) {
+	for n, item := range p.cache.GetAll(ctx, together.names) {
 		i := together.indexes[n]
 		m := match{key: together.names[n], found: item.Lookup}
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
@@ -89,7 +86,7 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 		case !ok || r.Judge(m.entry) != httploader.Usable:
 		case p.joinedTooLate(&r, &m.found, began):
 			states[i] = itemOutdated
-		case p.holdForReader(ctx, &m, new(buffers.Room)):
+		default:
 			states[i] = itemFound
 		}
 		if states[i] == itemFound {
@@ -99,19 +96,8 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 	return items, states
 }
 
-// holdForReader is hold until the reader's answer has been written.
-func (p *Proxy) holdForReader(ctx context.Context, m *match, awaited *buffers.Room) bool {
-	ok := p.hold(m, m.claim(cache.Want{}), awaited)
-	if m.held != nil {
-		buffers.HolderOf(ctx).Defer(m.held.Release)
-	}
-	return ok
-}
-
 // Read implements directory.Reader.
 func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
-	ctx, end := buffers.EnsureHolder(ctx)
-	defer end()
 	found, err := p.readPlain(ctx, key, want)
 	return p.finish(ctx, found, err)
 }
@@ -142,7 +128,7 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 		return cache.Lookup{}, &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
 	}
 	var m match
-	switch err := p.findWithRoom(ctx, &r, want, &m); {
+	switch err := p.find(ctx, &r, want, &m); {
 	case m.private != nil, m.outdated:
 	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value && !m.readOnly:
 		return m.found, err
@@ -159,22 +145,6 @@ func (p *Proxy) readOrigin(ctx context.Context, r *httploader.Request, resp *htt
 		return cache.Lookup{}, err
 	}
 	return cache.Lookup{Kind: cache.Value, Source: cache.FromLoader, Value: stringOf(value), ContentType: httpvalue.ContentType}, nil
-}
-
-// findWithRoom is find, and holds a usable entry. If that gets no room, it waits for room and looks again.
-func (p *Proxy) findWithRoom(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
-	var awaited buffers.Room
-	defer awaited.Release()
-	for {
-		err := p.find(ctx, r, want, m)
-		if err != nil || m.private != nil || m.verdict != httploader.Usable || p.holdForReader(ctx, m, &awaited) {
-			return err
-		}
-		if err := awaited.Grow(ctx, p.sending.Share, m.drop()); err != nil {
-			return err
-		}
-		want.Anew = false
-	}
 }
 
 // Policy implements verify.Cache.

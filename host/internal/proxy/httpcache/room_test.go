@@ -25,27 +25,34 @@ type keyRead struct {
 	end, leave func()
 }
 
-func startKeyRead(read func(context.Context) cache.Item) *keyRead {
-	holder := new(buffers.Holder)
+// startKeyRead repeats a read until its answer has room, as the listeners do.
+func (w *world) startKeyRead(read func(context.Context) cache.Item) *keyRead {
+	holder := buffers.NewHolder(w.config.Buffers, nil, nil)
 	ctx, leave := context.WithCancel(buffers.WithHolder(context.Background(), holder))
 	r := &keyRead{done: make(chan struct{}), end: holder.End, leave: leave}
 	go func() {
 		defer close(r.done)
-		r.item = read(ctx)
+		for r.item.Err == nil {
+			if item := read(ctx); holder.Hold(len(item.Lookup.Value), buffers.Essential) {
+				r.item = item
+				return
+			}
+			r.item.Err = holder.Wait(ctx)
+		}
 	}()
 	synctest.Wait()
 	return r
 }
 
 func (i *instance) startGet(key string) *keyRead {
-	return startKeyRead(func(ctx context.Context) (item cache.Item) {
+	return i.w.startKeyRead(func(ctx context.Context) (item cache.Item) {
 		item.Lookup, item.Err = i.Get(ctx, key)
 		return item
 	})
 }
 
 func (i *instance) startGetAll(key string) *keyRead {
-	return startKeyRead(func(ctx context.Context) cache.Item { return i.GetAll(ctx, []string{key})[0] })
+	return i.w.startKeyRead(func(ctx context.Context) cache.Item { return i.GetAll(ctx, []string{key})[0] })
 }
 
 func isClosed(done chan struct{}) bool {
@@ -68,14 +75,21 @@ func (w *world) expectValue(r *keyRead, body string) {
 	r.end()
 }
 
-// exhaustBuffers takes the whole budget, and the one excess that it allows, until release is called.
+// exhaustBuffers takes the whole budget, and the excess for both sizes of answers, until release is called.
 func (w *world) exhaustBuffers() (release func()) {
-	holder, room := new(buffers.Holder), new(buffers.Room)
-	if err := room.Grow(buffers.WithHolder(w.Context(), holder), w.config.Buffers, 1<<30); err != nil {
-		w.Fatal(err)
+	var holders []*buffers.Holder
+	for _, size := range []int{1300 << 10, 1 << 30, 1 << 20} {
+		holder := buffers.NewHolder(w.config.Buffers, nil, nil)
+		if !holder.Hold(size, buffers.Essential) {
+			w.Fatal("the budget is in use")
+		}
+		holders = append(holders, holder)
 	}
-	holder.Defer(room.Release)
-	return holder.End
+	return func() {
+		for _, holder := range holders {
+			holder.End()
+		}
+	}
 }
 
 func TestKeyReadsStayWithinTheBudget(t *testing.T) {
@@ -99,6 +113,7 @@ func TestKeyReadsStayWithinTheBudget(t *testing.T) {
 			t.Run(name+" "+way, func(t *testing.T) {
 				bubble(t, func(w *world) {
 					w.limitBuffers()
+					w.config.Timeout = buffers.MaxWait / 20
 					a := w.instance()
 					w.originIs(func(*http.Request) *http.Response {
 						resp := response(200, c.body, c.headers...)
@@ -149,12 +164,34 @@ func TestBatchCountsItsValuesWhileItWaitsForOtherKeys(t *testing.T) {
 			}
 			return response(200, largeBody, cacheable)
 		})
-		batch := startKeyRead(func(ctx context.Context) cache.Item { return a.GetAll(ctx, []string{"/fast", "/slow"})[1] })
+		batch := w.startKeyRead(func(ctx context.Context) cache.Item { return a.GetAll(ctx, []string{"/fast", "/slow"})[1] })
 		if used, _ := w.config.Buffers.Budget.Usage(); used == 0 {
 			w.Error("the first value does not count")
 		}
 		close(slow)
 		w.expectValue(batch, largeBody)
+	})
+}
+
+func TestBatchDropsLoadedValuesBeyondItsLimit(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.limitBuffers()
+		w.config.Buffers.Budget.SetLimit(1 << 30)
+		w.policy.Limits.MaxBatchBytes = 2 * int64(len(largeBody))
+		a, slow := w.instance(), make(chan struct{})
+		w.originIs(func(r *http.Request) *http.Response {
+			if r.RequestURI == "/slow" {
+				<-slow
+			}
+			return response(200, largeBody, cacheable)
+		})
+		keys := []string{"/slow", "/1", "/2", "/3", "/4", "/5", "/6"}
+		batch := w.startKeyRead(func(ctx context.Context) cache.Item { return a.GetAll(ctx, keys)[0] })
+		if used, _ := w.config.Buffers.Budget.Usage(); used > w.policy.Limits.MaxBatchBytes {
+			w.Errorf("the batch keeps %d bytes", used)
+		}
+		close(slow)
+		w.expectValue(batch, largeBody) // the first key is never left out
 	})
 }
 
@@ -176,10 +213,28 @@ func TestKeyReadWaitsForRoom(t *testing.T) {
 			w.Errorf("the reader that left got %v", gone.item.Err)
 		}
 
-		time.Sleep(time.Minute)
+		time.Sleep(buffers.MaxWait / 2)
 		_ = source.CloseWithError(io.ErrUnexpectedEOF) // the origin has given up on its reader
 		release()
 		w.expectValue(patient, largeBody)
+	})
+}
+
+func TestWaitForRoomHasADeadline(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.limitBuffers()
+		a := w.instance()
+		w.originSends(200, largeBody, cacheable)
+		a.get("/page", largeBody)
+		defer w.exhaustBuffers()()
+		w.originSends(200, largeBody, "Cache-Control: no-store")
+		read := a.startGet("/other")
+		defer read.end()
+		w.expect(a.start("GET /page", "Cache-Control: only-if-cached"), http.StatusServiceUnavailable, "")
+		<-read.done
+		if !errors.As(read.item.Err, new(*buffers.FullError)) || w.failures.Load() > 0 {
+			w.Errorf("the read by key got %v, and the origin has %d failures", read.item.Err, w.failures.Load())
+		}
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
@@ -219,6 +220,7 @@ func (i *instance) reloaded(origin string) *instance {
 type client struct {
 	*httptest.ResponseRecorder
 	ctx     context.Context
+	holder  *buffers.Holder
 	trusted bool
 	done    chan struct{}
 	leave   func()
@@ -268,6 +270,7 @@ func (*client) BrokeOff()                      {}
 func (*client) Detached()                      {}
 func (*client) NotCached(httploader.Reason)    {}
 func (c *client) FromTrustedProxy() bool       { return c.trusted }
+func (c *client) Holder() *buffers.Holder      { return c.holder }
 func (c *client) LoadContext() context.Context { return c.ctx }
 
 // start sends a request such as "GET /a", and returns when it has finished or is waiting.
@@ -282,9 +285,11 @@ func (i *instance) start(request string, headers ...string) *client {
 	}
 	route := httploader.NewRoute(i.options, fixedTags(i.options.Tags))
 	c.invalidates = i.options.Invalidates
+	c.holder = buffers.NewHolder(i.w.config.Buffers, nil, nil)
 	want := i.want
 	go func() {
 		defer close(c.done)
+		defer c.holder.End()
 		defer leave()
 		defer func() {
 			if p := recover(); p == http.ErrAbortHandler {

@@ -22,7 +22,8 @@ import (
 // errStreamEnded is why a request's context ends if the listener, and not the client, has ended its stream.
 var errStreamEnded = errors.New("the listener has ended the stream")
 
-func isSafe(method string) bool {
+// IsSafe reports whether a request with this method changes nothing at the origin.
+func IsSafe(method string) bool {
 	switch method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace, "QUERY", "PROPFIND":
 		return true

@@ -38,7 +38,7 @@ func (w *world) must(refused *problem.Problem) {
 func (s *site) api() *tenants.Manager { return s.running.Load().tenants }
 
 func (s *site) tryPut(name, definition string) *problem.Problem {
-	_, refused := s.api().Put(s.w.Context(), operator, tenants.PutRequest{Name: name, Body: []byte(definition), DropStores: []string{"carts"}})
+	_, refused := s.api().Put(s.w.Context(), operator, tenants.PutRequest{Name: name, Body: []byte(definition), DropStores: []string{"carts", "users"}})
 	return refused
 }
 
@@ -131,6 +131,8 @@ func (e *engine) Activate(_ context.Context, r deploy.Release) error {
 	e.release.Store(&r)
 	return nil
 }
+
+func (*engine) StartError() error { return nil }
 
 func (e *engine) Running() deploy.Release { return *e.release.Load() }
 

@@ -63,7 +63,7 @@ func (d *deployments) store(ctx context.Context, from origin, buckets []bucket) 
 				continue
 			}
 			all = append(all, &task{name: ns.name, outcome: &outcomes[at], run: func() error {
-				if err := d.copy(ctx, from, ns, text); err != nil {
+				if err := d.copy(ctx, from, b, ns, text); err != nil {
 					return fmt.Errorf("copy the deployments of %s from region %s: %w", ns.name, from.peer, err)
 				}
 				return nil
@@ -75,7 +75,7 @@ func (d *deployments) store(ctx context.Context, from origin, buckets []bucket) 
 }
 
 // copy stores the code of a peer's history, and then the history, if this region is to take it.
-func (d *deployments) copy(ctx context.Context, from origin, ns namespace, text string) (err error) {
+func (d *deployments) copy(ctx context.Context, from origin, b bucket, ns namespace, text string) (err error) {
 	cfg, storage := from.cfg, ns.name.Storage()
 	var remote deploy.Copy
 	if text != "" {
@@ -100,8 +100,10 @@ func (d *deployments) copy(ctx context.Context, from origin, ns namespace, text 
 		if current, _ := d.byStorage(storage); current != ns { // a purge may have begun
 			return local, false
 		}
+		remote.Late = b.isLate(remote.Live().Bytes)
 		return choose(local, remote, cfg.Region, ns.decided)
 	})
+	d.touch()
 	d.recordChanged(storage)
 	return err
 }

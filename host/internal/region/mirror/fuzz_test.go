@@ -27,7 +27,9 @@ type fixedPeer []byte
 
 func (p fixedPeer) Records(context.Context, string, url.Values, int) ([]byte, error) { return p, nil }
 
-func (fixedPeer) Pulls(string) (bool, error) { return true, nil }
+func (fixedPeer) Pulls(string) (bool, error) { return false, nil }
+
+func (fixedPeer) OnReconnect(func(context.Context, string)) {}
 
 func FuzzBatch(f *testing.F) {
 	f.Add([]byte(`{"format":1,"region":"eu","home":"eu","buckets":[{"number":255,"digest":"7","records":{"id":"text"}}]}`))

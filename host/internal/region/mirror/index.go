@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
@@ -46,6 +47,7 @@ type index struct {
 	buckets [catalog.Buckets]map[string]item // guarded by mu; by ID
 	sums    digests                          // guarded by mu; of the items' digests
 	edits   digests                          // guarded by mu; counts the changes that may affect a copy
+	setAt   time.Time                        // guarded by mu; when a record changed last
 	changed chan struct{}                    // guarded by mu; closed at the next edit, and nil if nobody waits
 }
 
@@ -80,7 +82,21 @@ func (x *index) set(bucket int, id string, next item) {
 		x.buckets[bucket][id] = next
 	}
 	x.sums[bucket] += next.digest - old.digest
+	x.setAt = time.Now()
 	x.editLocked(bucket)
+}
+
+// touch notes that a record has changed, whose item is set later.
+func (x *index) touch() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.setAt = time.Now()
+}
+
+func (x *index) changedAt() time.Time {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.setAt
 }
 
 // edit notes a change that no item shows.

@@ -4,18 +4,20 @@
 // digests, and the peer answers with the buckets that differ (stream.go, serve.go). No cursor is stored,
 // so neither side has anything to lose, and an idle pull needs no Redis command.
 //
-// The package keeps five rules:
+// The package keeps six rules:
 //
 //  1. A follower pulls from the home region, and the home region from every follower. It thereby gets
 //     back what it has lost, and learns of the revocations that an earlier home region has not sent.
 //  2. Tenants and deployments are pulled separately, so that no download delays a revocation.
-//  3. The instance that pulls a peer's invalidations also pulls its records. Several at once are harmless.
+//  3. One instance pulls from each peer, as long as it succeeds (lease.go). Several at once are harmless.
 //  4. Only signed records are accepted. Packages catalog and deploy decide how they are stored.
 //  5. A failed record delays only its bucket, and a slow download only its tenant (copier.go).
+//  6. A region that copies a new loader late discards the values of the old one (order.go).
 package mirror
 
 import (
 	"context"
+	"crypto/rand"
 	"log/slog"
 	"net/url"
 	"sync"
@@ -33,7 +35,10 @@ import (
 type Peers interface {
 	// Records has a peer call Serve, and returns the result.
 	Records(ctx context.Context, peer string, query url.Values, maxBytes int) ([]byte, error)
+	// Pulls reports whether this instance pulls a peer's log, and its last failure to do so.
 	Pulls(peer string) (bool, error)
+	// OnReconnect has catchUp called before invalidations are applied that a peer may have logged long ago.
+	OnReconnect(catchUp func(ctx context.Context, peer string))
 }
 
 // Rollouts knows which of this region's instances serve a tenant; *purge.Queue implements it.
@@ -64,9 +69,11 @@ type Options struct {
 // exported methods work unless they say otherwise.
 type Mirror struct {
 	opts        Options
+	id          string                        // names this instance in leases
 	cfg         atomic.Pointer[config.Config] // written under changing
 	tenants     *tenants
 	deployments *deployments
+	catchUps    chan chan struct{}       // see catchUp
 	own         atomic.Pointer[Follower] // the latest report on this region as a follower that this instance has seen
 
 	changing sync.Mutex
@@ -78,9 +85,11 @@ func New(cfg *config.Config, o Options) *Mirror {
 	if cfg.Region.Name == "" {
 		return nil
 	}
-	m := &Mirror{opts: o, stop: func() {}}
+	m := &Mirror{opts: o, id: rand.Text(), catchUps: make(chan chan struct{}), stop: func() {}}
 	m.cfg.Store(cfg)
 	m.tenants, m.deployments = newTenants(o), newDeployments(o)
+	o.Deployments.BeforeAcknowledging(m.awaitDeployment)
+	o.Peers.OnReconnect(m.catchUp)
 	return m
 }
 
@@ -104,14 +113,18 @@ func (m *Mirror) Apply(cfg *config.Config) {
 		return
 	}
 	tasks.Go(func() { m.deployments.maintain(ctx, cfg) })
-	if !homeregion.Follows(cfg.Region) {
+	if homeregion.Follows(cfg.Region) {
+		tasks.Go(func() { m.serveCatchUps(ctx, cfg) })
+	} else {
 		tasks.Go(func() { m.tenants.claim(ctx, cfg.Region.Name) })
 	}
 	for _, peer := range sources(cfg.Region) {
-		r := m.newReporter(cfg, peer)
+		r := &reporter{m: m, cfg: cfg, peer: peer, streams: m.newStreams(cfg, peer, pullWait)}
+		r.lease = &lease{redis: m.opts.Redis, key: records.RegionCopier.Key(peer), holder: m.id, works: r.copies}
+		tasks.Go(func() { r.lease.run(ctx) })
 		tasks.Go(func() { r.run(ctx) })
 		for _, s := range r.streams {
-			tasks.Go(func() { s.run(ctx) })
+			tasks.Go(func() { s.run(ctx, &r.lease.pulls) })
 		}
 	}
 }

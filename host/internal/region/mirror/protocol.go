@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
@@ -56,6 +57,8 @@ type message struct {
 	Status *Follower     `json:"status,omitempty"`
 	State  *state        `json:"state,omitempty"`
 	Usage  *usage.Report `json:"usage,omitempty"`
+	// Slots accompanies the view status, and names the databases that the sender replicates. Release 0.4.0 omits it.
+	Slots []string `json:"slots,omitzero"`
 	// Failure accompanies State, if the sender cannot copy from its home region.
 	Failure string `json:"failure,omitempty"`
 }
@@ -66,6 +69,9 @@ type bucket struct {
 	Digest uint64 `json:"digest,string"` // from before the records were read
 	// Records are signed. Those of tenants are named by their ID in the sending region, the others by their key.
 	Records map[string]string `json:"records"`
+
+	// since is set by the receiver. The changes that are new to it were made after that time.
+	since time.Time
 }
 
 // state is how far a region is with one tenant or namespace.

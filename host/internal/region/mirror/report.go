@@ -69,10 +69,11 @@ type reporter struct {
 	cfg     *config.Config
 	peer    string
 	streams []*stream
+	lease   *lease
 
 	// These belong to the goroutine of run.
-	complete time.Time                 // the follower had all of the home region's changes before this time
-	verdicts map[*catalog.Entry]string // why this region cannot serve a definition, or ""
+	complete time.Time // the follower had all of the home region's changes before this time
+	verdicts map[*catalog.Entry]verdict
 	failures notice.Notice
 	readAt   time.Time // when this instance, which does not pull, reads the report again
 
@@ -80,25 +81,16 @@ type reporter struct {
 	overlapsAt  digests // the edits of the tenants' index when they were found
 }
 
-func (m *Mirror) newReporter(cfg *config.Config, peer string) *reporter {
-	r := &reporter{m: m, cfg: cfg, peer: peer}
-	add := func(view string, c collection, owners *stream) *stream {
-		s := &stream{cfg: cfg, peers: m.opts.Peers, peer: peer, view: view, collection: c, owners: owners, visits: map[int]visit{}}
-		r.streams = append(r.streams, s)
-		return s
-	}
-	var owners *stream
-	if m.opts.Catalog.Enabled() {
-		owners = add(viewTenants, m.tenants, nil)
-	}
-	add(viewDeployments, m.deployments, owners)
-	return r
+// verdict is what this region finds in one revision of a definition.
+type verdict struct {
+	fault  string   // why it cannot serve it, or ""
+	remote []string // the databases that another region must replicate for it
 }
 
 func (r *reporter) run(ctx context.Context) {
 	led := false
 	for pause := retryDelay; wait.Sleep(ctx, pause); {
-		pulls, _ := r.m.opts.Peers.Pulls(r.peer)
+		pulls := r.lease.pulls.Load()
 		if pulls && !led { // continue where the previous instance has stopped
 			r.noteLag(r.m.follower(ctx, r.cfg.Region, r.peer), time.Now())
 		}
@@ -112,7 +104,7 @@ func (r *reporter) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		r.m.own.Store(&f)
+		r.publish(ctx, f)
 		if f.Error != "" && r.failures.Due() {
 			r.m.opts.Log.Warn("cannot copy tenants and deployments", "peer", r.peer, "error", f.Error)
 		}
@@ -124,6 +116,18 @@ func (r *reporter) run(ctx context.Context) {
 	}
 }
 
+// copies reports whether this instance can copy all kinds of records, as far as it has tried.
+func (r *reporter) copies() bool {
+	for _, s := range r.streams {
+		p := s.progress()
+		lacksTenants := len(p.plans) > 0 && !r.m.opts.Catalog.Enabled()
+		if p.err != nil || lacksTenants || s.collection.ready() != nil {
+			return false
+		}
+	}
+	return true
+}
+
 // readOwn lets the readiness of every instance show whether its region follows.
 func (r *reporter) readOwn(ctx context.Context) {
 	if !homeregion.Follows(r.cfg.Region) || time.Now().Before(r.readAt) {
@@ -131,11 +135,19 @@ func (r *reporter) readOwn(ctx context.Context) {
 	}
 	f := r.m.follower(ctx, r.cfg.Region, r.peer)
 	if ctx.Err() == nil {
-		r.m.own.Store(&f)
+		r.publish(ctx, f)
 	}
 	if f.State == Following {
 		r.readAt = time.Now().Add(standbyReadInterval)
 	}
+}
+
+// publish makes a report known to this instance. The first stream is that of the tenants, which need not wait for deployments.
+func (r *reporter) publish(ctx context.Context, f Follower) {
+	if !f.LagUnknown || !r.streams[0].progress().complete.IsZero() {
+		r.m.opts.Catalog.NoteCopied(ctx)
+	}
+	r.m.own.Store(&f)
 }
 
 func (r *reporter) noteLag(f Follower, at time.Time) {
@@ -244,23 +256,39 @@ func (r *reporter) overlaps(ctx context.Context) []Problem {
 // once, and leaves what exceeds judgeTime to the next report.
 func (r *reporter) unservable(ctx context.Context) (all []Problem) {
 	c, deadline := r.m.opts.Catalog, time.Now().Add(judgeTime)
-	verdicts := make(map[*catalog.Entry]string, len(r.verdicts))
+	verdicts := make(map[*catalog.Entry]verdict, len(r.verdicts))
 	for _, i := range r.m.tenants.all(func(i item) bool { return i.name != "" && i.home != "" }) {
 		e := c.Find(i.name)
-		verdict, known := r.verdicts[e]
+		v, known := r.verdicts[e]
 		if e == nil || !known && (time.Now().After(deadline) || ctx.Err() != nil) {
 			continue
 		}
 		if !known {
-			if faults := c.Faults(e); len(faults) > 0 {
-				verdict = faults[0].String()
-			}
+			v = r.judge(e)
 		}
-		verdicts[e] = verdict
-		if verdict != "" {
-			all = append(all, Problem{Kind: Unservable, Name: i.name, Message: verdict})
-		}
+		verdicts[e] = v
 	}
 	r.verdicts = verdicts
+	checkSlots := r.m.slotCheck(ctx, r.cfg)
+	for e, v := range verdicts {
+		if err := checkSlots(v.remote); err != nil {
+			v.fault = err.Error()
+		}
+		if v.fault != "" {
+			all = append(all, Problem{Kind: Unservable, Name: e.Name, Message: v.fault})
+		}
+	}
 	return all
+}
+
+func (r *reporter) judge(e *catalog.Entry) (v verdict) {
+	c := r.m.opts.Catalog
+	if faults := c.Faults(e); len(faults) > 0 {
+		v.fault = faults[0].String()
+	} else if e.Record().Replicated {
+		if t, err := c.Peek(r.cfg, e.Name); err == nil { // otherwise it has changed, and is judged again
+			v.remote = remoteDatabases(r.cfg, t.Namespaces)
+		}
+	}
+	return v
 }

@@ -30,6 +30,8 @@ type Rollout struct {
 	// change and cannot serve it), overlaps (another owner has one of its names there), unreachable, or not-following.
 	State string `json:"state"`
 	Error string `json:"error,omitempty"`
+
+	mayCopySoon bool // it follows, and is not known to have stored the change
 }
 
 // RegionUsage is a tenant's usage in one region. It has either Usage or Error, or neither if that
@@ -121,6 +123,8 @@ func (m *Mirror) rollout(ctx context.Context, view, name string, operator bool, 
 				r.Error = theirs.Overlap
 			}
 		}
+		stored := a.State != nil && a.State.Digest == own.Digest
+		r.mayCopySoon = !stored && (r.State == "behind" || r.State == "unreachable")
 		all = append(all, r)
 	}
 	return all, nil

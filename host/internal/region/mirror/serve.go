@@ -68,6 +68,7 @@ func (m *Mirror) serve(ctx context.Context, cfg *config.Config, query url.Values
 	case viewArtifact:
 		return m.artifact(ctx, cfg, name, query.Get("sha256"))
 	case viewStatus:
+		reply.Slots = slotsOf(cfg)
 		if homeregion.Follows(cfg.Region) {
 			reply.Status = new(m.follower(ctx, cfg.Region, cfg.Region.Home))
 		}

@@ -29,7 +29,7 @@ func TestSimulation(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			inWorld(t, "eu", func(w *world) {
-				s := &simulation{world: w, dice: rand.New(rand.NewPCG(seed, 0)), home: "eu", snapshots: map[*site][]string{}}
+				s := &simulation{world: w, dice: rand.New(rand.NewPCG(seed, 0)), home: "eu", snapshots: map[*site][]string{}, lagging: map[*site]loaders{}}
 				for range steps {
 					s.step()
 				}
@@ -46,6 +46,8 @@ type simulation struct {
 	snapshots map[*site][]string
 	tokens    []*token
 	count     int
+	// lagging has what a region had when another acknowledged a later loader.
+	lagging map[*site]loaders
 }
 
 // token is one that a region has issued.
@@ -69,9 +71,12 @@ func (s *simulation) unique(prefix string) string {
 
 func (s *simulation) step() {
 	at := pick(s.dice, s.sites...)
-	if s.dice.IntN(3) == 0 {
+	switch n := s.dice.IntN(30); {
+	case n == 0:
+		s.replaceLoaderWithout(at)
+	case n < 11:
 		s.fault(at)
-	} else {
+	default:
 		for range 3 { // most changes go to a region that takes itself for the home region
 			if at.home != at.name {
 				at = pick(s.dice, s.sites...)
@@ -83,6 +88,63 @@ func (s *simulation) step() {
 	}
 	s.wait(pick[time.Duration](s.dice, 1, 10, 30, 60, 300, 1500) * time.Millisecond)
 	s.checkRemovals()
+	s.checkLateLoaders()
+}
+
+// replaceLoaderWithout changes a secret twice, the second time while a region is cut off. Single steps rarely add up to that.
+func (s *simulation) replaceLoaderWithout(follower *site) {
+	home := s.sites[slices.IndexFunc(s.sites, func(at *site) bool { return at.name == s.home })]
+	if home == follower || home.running.Load() == nil || s.isPromoting() {
+		return
+	}
+	s.Logf("%s: miss a new secret of shop: %v", follower.name, home.tryPut("shop", oneCache))
+	for _, isolated := range []bool{false, true} {
+		follower.isolated.Store(isolated)
+		before := home.loaders()
+		_ = home.tryPutSecret("shop", s.unique("a-secret-")) // after a refusal, nothing is acknowledged
+		s.acknowledge(home, before)
+		s.checkLateLoaders()
+	}
+	follower.isolated.Store(false)
+}
+
+// acknowledge notes the regions that lack the loaders which one has just acknowledged, if it has replaced any.
+func (s *simulation) acknowledge(home *site, before loaders) {
+	now := home.loaders()
+	for _, at := range s.sites {
+		if _, known := s.lagging[at]; known || at == home || at.running.Load() == nil || s.isPromoting() {
+			continue
+		}
+		own := at.loaders()
+		if own.secret == now.secret || before.secret == now.secret || before.secret == "" {
+			own.secret = ""
+		}
+		if own.code == now.code || before.code == now.code || before.code == "" {
+			own.code = ""
+		}
+		if own.secret+own.code != "" {
+			s.lagging[at] = own
+		}
+	}
+}
+
+// checkLateLoaders fails if a region keeps the values of a loader whose successor it has got after the
+// acknowledgement. An invalidation may have come in between (I40).
+func (s *simulation) checkLateLoaders() {
+	for at, was := range s.lagging {
+		if at.running.Load() == nil {
+			continue
+		}
+		now := at.loaders()
+		newSecret := was.secret != "" && now.secret != was.secret && now.tenantID == was.tenantID
+		newCode := was.code != "" && now.code != was.code
+		if newSecret && now.secretGeneration <= was.secretGeneration || newCode && now.codeGeneration <= was.codeGeneration {
+			s.Fatalf("%s has gone from %+v to %+v, and keeps the old values", at.name, was, now)
+		}
+		if newSecret || newCode || now.tenantID != was.tenantID {
+			delete(s.lagging, at)
+		}
+	}
 }
 
 // change ignores refusals, such as those of a follower.
@@ -114,8 +176,10 @@ func (s *simulation) change(at *site, name string) {
 	case n < 14:
 		s.Logf("%s: delete the secret of %s: %v", at.name, name, at.api().DeleteSecret(s.Context(), operator, name, "api-key"))
 	case n < 16:
+		defer s.acknowledge(at, at.loaders())
 		s.Logf("%s: put a secret of %s: %v", at.name, name, at.tryPutSecret(name, s.unique("a-secret-")))
 	default:
+		defer s.acknowledge(at, at.loaders())
 		namespace, code := pick(s.dice, "prices", name+"/users"), pick(s.dice, s.unique("code "), s.unique("code "), "")
 		s.Logf("%s: deploy %q to %s: %v", at.name, code, namespace, at.tryDeploy(namespace, code, n == 19))
 	}
@@ -135,7 +199,11 @@ func (s *simulation) noteRemoval(at *site, removed ...catalog.Token) {
 
 func (s *simulation) fault(at *site) {
 	log := func(what string) { s.Logf("%s: %s", at.name, what) }
-	switch n := s.dice.IntN(24); {
+	n := s.dice.IntN(24)
+	if n >= 12 && n < 17 { // a loss of data or a promotion can undo a change
+		clear(s.lagging)
+	}
+	switch {
 	case n < 3:
 		log("partition")
 		at.isolated.Store(true)
@@ -249,6 +317,15 @@ func (s *simulation) finish() {
 	}
 }
 
+// noteKept takes the operator's decision to keep tokens as issuing them again, unless that region knew of their removal.
+func (s *simulation) noteKept(at *site, names []string) {
+	for _, t := range s.tokens {
+		if slices.Contains(names, t.Name) && !slices.Contains(t.removedIn, at) {
+			t.removedIn = nil
+		}
+	}
+}
+
 // decide settles the problems of each follower, and reports whether there was any.
 func (s *simulation) decide(home *site) (found bool) {
 	for _, at := range s.sites {
@@ -264,7 +341,11 @@ func (s *simulation) decide(home *site) (found bool) {
 			if name := nsname.Parse(p.Name); name.Tenant != "" || p.Name == "prices" {
 				s.Logf("%s reports %+v: %v", at.name, p, home.tryDeploy(p.Name, s.unique("code "), false))
 			} else {
-				result, refused := at.tryAdopt(p.Name, pick(s.dice, "keep", "revoke"), "carts")
+				choice := pick(s.dice, "keep", "revoke")
+				result, refused := at.tryAdopt(p.Name, choice, "carts")
+				if choice == "keep" {
+					s.noteKept(at, result.Tokens)
+				}
 				s.Logf("%s reports %+v: %+v %v", at.name, p, result, refused)
 			}
 			s.settle()

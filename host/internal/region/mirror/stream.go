@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
@@ -78,12 +79,14 @@ type stream struct {
 	peers      Peers
 	peer, view string
 	collection collection
+	wait       time.Duration // how long the peer may wait for a change
 	// owners is the stream of the tenants that this stream's records belong to, or nil.
 	owners *stream
 
 	// These belong to the goroutine of run.
 	visits map[int]visit
-	home   string // as the peer has named it last
+	home   string                     // as the peer has named it last
+	stored [catalog.Buckets]time.Time // the peer's changes of each bucket before this time have been stored
 
 	mu     sync.Mutex
 	latest progress // guarded by mu
@@ -95,9 +98,25 @@ func (s *stream) progress() progress {
 	return s.latest
 }
 
-func (s *stream) run(ctx context.Context) {
+// newStreams returns the streams from a peer, each after the one that it depends on.
+func (m *Mirror) newStreams(cfg *config.Config, peer string, wait time.Duration) (all []*stream) {
+	add := func(view string, c collection, owners *stream) *stream {
+		s := &stream{cfg: cfg, peers: m.opts.Peers, peer: peer, view: view, collection: c, wait: wait, owners: owners, visits: map[int]visit{}}
+		all = append(all, s)
+		return s
+	}
+	var owners *stream
+	if m.opts.Catalog.Enabled() {
+		owners = add(viewTenants, m.tenants, nil)
+	}
+	add(viewDeployments, m.deployments, owners)
+	return all
+}
+
+// run pulls while it is this instance's turn.
+func (s *stream) run(ctx context.Context, turn *atomic.Bool) {
 	for pause := time.Duration(0); wait.Sleep(ctx, pause); {
-		if pulls, _ := s.peers.Pulls(s.peer); !pulls || s.collection.ready() != nil {
+		if !turn.Load() || s.collection.ready() != nil {
 			pause = standbyInterval
 			continue
 		}
@@ -137,9 +156,15 @@ func (s *stream) pull(ctx context.Context, p *progress) error {
 	}
 	mismatch := batch.checkSettings(s.cfg)
 	from := origin{cfg: s.cfg, peer: s.peer, authoritative: homeregion.Follows(s.cfg.Region) && mismatch == nil}
+	for i, b := range batch.Buckets {
+		batch.Buckets[i].since = s.stored[b.Number]
+	}
 	for i, result := range s.collection.store(ctx, from, batch.Buckets) {
 		b := batch.Buckets[i]
 		s.visits[b.Number] = visit{outcome: result, digest: b.Digest, edits: local.edits[b.Number], retryAt: time.Now().Add(bucketRetryDelay)}
+	}
+	if mismatch == nil {
+		s.noteStored(batch, sent)
 	}
 	p.err, p.plans, p.differing = mismatch, batch.Plans, map[string]string{}
 	for _, number := range slices.Sorted(maps.Keys(s.visits)) {
@@ -152,10 +177,20 @@ func (s *stream) pull(ctx context.Context, p *progress) error {
 	return nil
 }
 
+// noteStored advances the times of the buckets that a pull has left with nothing to copy.
+func (s *stream) noteStored(batch message, sent time.Time) {
+	for number := range s.stored {
+		omitted := batch.More && !slices.ContainsFunc(batch.Buckets, func(b bucket) bool { return b.Number == number })
+		if v := s.visits[number]; !omitted && v.err == nil && !v.pending {
+			s.stored[number] = sent
+		}
+	}
+}
+
 func (s *stream) request(ctx context.Context, known digests) (message, error) {
 	ctx, cancel := context.WithTimeout(ctx, pullTimeout)
 	defer cancel()
-	batch, err := ask(ctx, s.peers, s.peer, url.Values{"view": {s.view}, "digests": {known.String()}, "wait": {pullWait.String()}})
+	batch, err := ask(ctx, s.peers, s.peer, url.Values{"view": {s.view}, "digests": {known.String()}, "wait": {s.wait.String()}})
 	if slices.ContainsFunc(batch.Buckets, func(b bucket) bool { return b.Number < 0 || b.Number >= catalog.Buckets }) {
 		return message{}, fmt.Errorf("region %s sent an invalid bucket", s.peer)
 	}

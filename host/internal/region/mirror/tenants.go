@@ -46,7 +46,10 @@ func (t *tenants) changed(c catalog.Change) {
 		i.name = r.Name
 	}
 	if unsent := describeUnsent(r.Unsent); unsent != "" {
-		i.kind, i.note = Unsent, unsent+"; see them with tenant get in this region, and dismiss them with tenant adopt"
+		i.kind, i.note = Unsent, unsent+"; repeat them in the home region, then run tenant adopt in the follower to dismiss this"
+		if c.Old.ID != "" && unsent != describeUnsent(c.Old.Unsent) {
+			t.opts.Log.Warn("changes of a tenant were undone", "tenant", r.Name, "detail", i.note)
+		}
 	}
 	if i.name == "" && i.key == "" {
 		i = item{}
@@ -66,7 +69,7 @@ func describeUnsent(u catalog.Unsent) string {
 	if len(changes) == 0 {
 		return ""
 	}
-	return "the home region never got these changes: " + strings.Join(changes, ", ")
+	return "the home region has lost or never got these changes: " + strings.Join(changes, ", ")
 }
 
 func (t *tenants) ready() error {
@@ -112,6 +115,9 @@ func (t *tenants) store(ctx context.Context, from origin, buckets []bucket) []ou
 					x.Local = append(x.Local, turn.Entry(local.id).Record())
 				}
 				writes, differing, err := turn.Reconcile(x)
+				if buckets[i].isLate(0) {
+					discardReplaced(turn, writes)
+				}
 				all, outcomes[i] = append(all, writes...), outcome{err: cmp.Or(outcomes[i].err, err), differing: differing}
 			}
 			return all, nil
@@ -134,6 +140,14 @@ func (t *tenants) store(ctx context.Context, from origin, buckets []bucket) []ou
 		}
 	}
 	return outcomes
+}
+
+func discardReplaced(turn catalog.Turn, writes []catalog.Record) {
+	for i := range writes {
+		if earlier := turn.Entry(writes[i].ID); earlier != nil {
+			writes[i].DiscardReplaced(earlier.Record())
+		}
+	}
 }
 
 // decode returns the authentic records of a bucket, also with an error about the others.

@@ -69,7 +69,9 @@ type site struct {
 
 	// The next reload or start applies these.
 	dir, home, keys, plans string
+	sections               string // further ones of its configuration
 
+	catchUp  func(ctx context.Context, peer string) // of the latest instance
 	isolated atomic.Bool
 	full     atomic.Bool // Redis refuses the writes of the tenants' log that are not urgent
 	commands atomic.Int64
@@ -145,7 +147,7 @@ deploy: { %s, dir: %q, max-per-minute: 1000 }
 region: { %s, peers: { %s } }
 tenants: { plans: %s }
 namespaces: { prices: { loader: { deployable: true } } }
-`, s.keys, s.dir, settings, strings.Join(peers, ", "), s.plans)), nil)
+`, s.keys, s.dir, settings, strings.Join(peers, ", "), s.plans)+s.sections), nil)
 	if err != nil {
 		s.w.Fatal(err)
 	}
@@ -170,7 +172,7 @@ func (s *site) start() {
 	i := &instance{catalog: catalog.New(catalog.Options{Enabled: true, Redis: s, Log: discard})}
 	i.serving, i.shutdown = context.WithCancel(context.Background())
 	instances := roster.New(s, "")
-	i.deployments = deploy.NewManager(s, instances, discard)
+	i.deployments = deploy.NewManager(s, instances, nil, discard)
 	purger := purge.New(cfg, purge.Options{Redis: s.redis, LogRedis: s.redis, Logs: tenantlog.NewStore(s.redis, s.name), Deployments: i.deployments})
 	i.removals = purge.NewQueue(purge.QueueOptions{Catalog: i.catalog, Registry: i, Storage: purger, Usage: s, Redis: s, Self: instances.Self(), Log: discard})
 	i.mirror = mirror.New(cfg, mirror.Options{Peers: s, Redis: s, Catalog: i.catalog, Deployments: i.deployments, Rollouts: i.removals,
@@ -250,7 +252,9 @@ func (s *site) Eval(ctx context.Context, script *l1.RecordScript, key string, ar
 	return s.redis.Eval(ctx, script, key, args...)
 }
 
-func (*site) Pulls(string) (bool, error) { return true, nil }
+func (*site) Pulls(string) (bool, error) { return false, nil }
+
+func (s *site) OnReconnect(catchUp func(context.Context, string)) { s.catchUp = catchUp }
 
 // Records loses the response if a partition has begun meanwhile.
 func (s *site) Records(ctx context.Context, name string, query url.Values, _ int) ([]byte, error) {
@@ -315,6 +319,8 @@ func (i *instance) untilStop(ctx context.Context) (context.Context, context.Canc
 func (*instance) CheckTenant(context.Context, string, *catalog.Tenant) error { return nil }
 
 func (*instance) InvalidateChangedRules(_ context.Context, _ string, _, _ []config.Namespace) {}
+
+func (*instance) UnstartedLoaders() map[string]error { return nil }
 
 func (*instance) AwaitClosed(ctx context.Context, _ string) error { return ctx.Err() }
 

@@ -32,7 +32,8 @@ func (r *Rule) invalidationOf(values [][]byte) invalidation.Invalidation {
 // invalidations are those of one namespace.
 type invalidations struct {
 	invalidation.Set
-	reason string // why the set has everything; empty if a row's prefix is the reason
+	reason string  // why the set has everything; empty if a row's prefix is the reason
+	rules  []*Rule // that have added to the set
 }
 
 // changes are invalidations by namespace.
@@ -59,6 +60,7 @@ func (c changes) add(namespace string, in invalidation.Invalidation) {
 
 // addRow adds the invalidations of a rule for the values of its template's columns.
 func (c changes) addRow(rule *Rule, values [][]byte) {
+	c.of(rule.Namespace).addRules(rule)
 	if rule.Keys == AnyKeys || rule.Kind == invalidation.KindTag {
 		c.add(rule.Namespace, rule.invalidationOf(values))
 		return
@@ -86,6 +88,7 @@ func (c changes) merge(other changes) {
 		if c.sweeps(namespace) {
 			continue
 		}
+		c.of(namespace).addRules(set.rules...)
 		for _, in := range set.All() {
 			c.add(namespace, in)
 		}
@@ -126,7 +129,7 @@ func (c *Consumer) invalidateIn(ctx context.Context, to Cache, namespace string,
 		return c.invalidateNamespace(ctx, to, namespace, cmp.Or(set.reason, invalidPrefix))
 	}
 	for _, batch := range set.Batches(batchSize) {
-		outcomes, counter := c.send(ctx, to, batch)
+		outcomes, counter := c.send(invalidation.WithSender(ctx, set.sender(batch.Kind())), to, batch)
 		applied := len(batch)
 		for _, outcome := range outcomes {
 			// No entry can have an invalid key or tag, such as one that is too long. An invalid
@@ -166,6 +169,7 @@ func (c *Consumer) send(ctx context.Context, to Cache, b invalidation.Batch) ([]
 
 // invalidateNamespace takes effect at once, and leaves the entries to the fleet's background scan.
 func (c *Consumer) invalidateNamespace(ctx context.Context, to Cache, namespace, reason string) error {
+	ctx = invalidation.WithSender(ctx, invalidation.SenderName("replication: "+reason))
 	if err := failureOf(to.InvalidateNamespace(ctx)); err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// maxMarks limits the deployments in a Chart.
+// maxMarks limits the deployments, and the changes, in a Chart.
 const maxMarks = 100
 
 // Chart is the last hour as one client may see it.
@@ -15,7 +15,9 @@ type Chart struct {
 	Start       time.Time `json:"start"`       // of the first minute
 	Minutes     []Point   `json:"minutes"`     // oldest first
 	Deployments []Mark    `json:"deployments"` // newest first
-	// Incomplete means that Redis did not answer, so the traffic of other instances may be missing.
+	// Changes are those of definitions, secrets and plans, newest first.
+	Changes []ChangeMark `json:"changes,omitempty"`
+	// Incomplete means that Redis did not answer or refuses writes, so the traffic of other instances may be missing.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Truncated means that a minute had more active namespaces than it keeps, which may affect this chart.
 	Truncated bool `json:"truncated,omitempty"`
@@ -59,6 +61,7 @@ func (h *Hour) Chart(viewer Viewer) Chart {
 	}
 	newest := slices.SortedFunc(maps.Keys(marks), func(a, b Mark) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Namespace, b.Namespace)) })
 	c.Deployments = append([]Mark{}, newest[:min(len(newest), maxMarks)]...)
+	c.Changes = h.changeMarks(viewer, c.Start)
 	return c
 }
 

@@ -57,14 +57,17 @@ type activity struct {
 	totals.Counts
 	RedisTimes histogram `json:"redisTimes,omitzero"`
 	LoadTimes  histogram `json:"loadTimes,omitzero"`
+	// LoadMicroseconds is the duration of all loads together.
+	LoadMicroseconds uint64 `json:"loadMicroseconds,omitempty"`
 }
 
 func activityOf(f figures.Figures) activity {
-	return activity{totals.Of(f), histogramOf(f.Times.Reads["l1"]), histogramOf(f.Times.Loads)}
+	return activity{totals.Of(f), histogramOf(f.Times.Reads["l1"]), histogramOf(f.Times.Loads), f.Times.Loads.Nanoseconds / 1000}
 }
 
 func (a activity) plus(b activity) activity {
 	a.Counts = a.Plus(b.Counts)
+	a.LoadMicroseconds += b.LoadMicroseconds
 	for i := range a.LoadTimes {
 		a.RedisTimes[i] += b.RedisTimes[i]
 		a.LoadTimes[i] += b.LoadTimes[i]
@@ -76,6 +79,7 @@ func (a activity) plus(b activity) activity {
 // an event that is being recorded, so a decrease counts as no growth.
 func (a activity) since(earlier activity) activity {
 	a.Counts = a.Since(earlier.Counts)
+	a.LoadMicroseconds -= min(a.LoadMicroseconds, earlier.LoadMicroseconds)
 	for i := range a.LoadTimes {
 		a.RedisTimes[i] -= min(a.RedisTimes[i], earlier.RedisTimes[i])
 		a.LoadTimes[i] -= min(a.LoadTimes[i], earlier.LoadTimes[i])

@@ -25,6 +25,8 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/service/origins"
+	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/wait"
 )
 
@@ -41,7 +43,7 @@ const (
 )
 
 var (
-	writeReport = records.Setter("activity-write", reportTTL)
+	writeReport = records.UrgentSetter("activity-write", reportTTL)
 	readReport  = records.Getter("activity-read")
 )
 
@@ -50,6 +52,8 @@ type Health struct {
 	Status       string `json:"status,omitempty"` // as in /readyz
 	Reason       string `json:"reason,omitempty"`
 	ReloadFailed bool   `json:"reloadFailed,omitempty"`
+	// MemoryBudget is nil for an instance from before 0.5.0, which reports no evictions either.
+	MemoryBudget *MemoryBudget `json:"memoryBudget,omitempty"`
 }
 
 // Deployment is the live deployment of a namespace, as one instance knows it.
@@ -68,17 +72,23 @@ type Description struct {
 	Engine     string           `json:"engine,omitempty"`
 	LastError  *figures.Failure `json:"lastError,omitempty"`
 	Deployment *Deployment      `json:"deployment,omitempty"`
+	StartError string           `json:"startError,omitempty"` // why the loader cannot start
 }
 
 // Sample is the current state of an open namespace, whose Name is its storage name.
 type Sample struct {
 	Description
 	// Serial is unique, and changes when the counters restart from zero.
-	Serial  uint64
-	Figures figures.Figures
+	Serial   uint64
+	Figures  figures.Figures
+	KeyStats *keystats.Summary // may be nil
 	// ReadFigures is set instead of Figures if they have probably not changed. Reading them costs CPU
 	// time, so it is called only once in a while.
 	ReadFigures func() figures.Figures
+
+	// These are the results of origins.Meter.Recent.
+	Origins     []origins.Row
+	SlowestLoad float32
 }
 
 // reading is what a report needs of a namespace's figures.
@@ -96,7 +106,7 @@ func (last reading) next(s *Sample, now time.Time) reading {
 		s.Figures = s.ReadFigures()
 	}
 	f := s.Figures
-	return reading{usage{activityOf(f), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits}, now}
+	return reading{usage{activityOf(f), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits, s.SlowestLoad}, now}
 }
 
 // Source describes this instance, and finds the others.
@@ -128,21 +138,26 @@ type usage struct {
 	MemoryBytes          int64 `json:"memoryBytes,omitempty"`
 	PendingInvalidations int   `json:"pendingInvalidations,omitempty"`
 	OpenCircuits         int   `json:"openCircuits,omitempty"`
+
+	SlowestLoad float32 `json:"slowestLoad,omitempty"` // in seconds; see loadBound
 }
 
 func (u usage) plus(v usage) usage {
-	return usage{u.activity.plus(v.activity), u.MemoryBytes + v.MemoryBytes, u.PendingInvalidations + v.PendingInvalidations, u.OpenCircuits + v.OpenCircuits}
+	return usage{u.activity.plus(v.activity), u.MemoryBytes + v.MemoryBytes, u.PendingInvalidations + v.PendingInvalidations, u.OpenCircuits + v.OpenCircuits,
+		max(u.loadBound(), v.loadBound())}
 }
 
 type namespaceReport struct {
 	Description
 	usage
+	KeyStats *keystats.Summary `json:"keyStats,omitempty"`
+	Origins  []origins.Row     `json:"origins,omitempty"`
 }
 
 // priority is 2 for a namespace with a problem, 1 for another that belongs in a report, and otherwise 0.
 func (n *namespaceReport) priority(now time.Time) int {
 	switch {
-	case n.LastError != nil, n.Deployment != nil && n.Deployment.Error != "", n.Errors()+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
+	case n.LastError != nil, n.StartError != "", n.Deployment != nil && n.Deployment.Error != "", n.Errors()+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
 		return 2
 	case n.activity != activity{}, n.Deployment != nil && now.Sub(n.Deployment.Time) < eventRetention:
 		return 1
@@ -152,6 +167,10 @@ func (n *namespaceReport) priority(now time.Time) int {
 
 // Monitor publishes this instance's report, and reads those of the others. It is safe for concurrent use.
 type Monitor struct {
+	// KeyStats is advanced with each report. It may be nil, and must be set before Run.
+	KeyStats      *keystats.Sampler
+	samplesCursor string // belongs to Run
+
 	redis  records.Redis
 	id     string
 	source Source
@@ -162,6 +181,7 @@ type Monitor struct {
 
 	reading singleflight.Group
 	latest  atomic.Pointer[Snapshot]
+	refused atomic.Bool // Redis did not store the latest report
 
 	history history
 }
@@ -188,6 +208,7 @@ func (m *Monitor) Run(ctx context.Context) {
 }
 
 func (m *Monitor) publish(ctx context.Context) {
+	m.advanceKeyStats(ctx)
 	r, now := m.measure(true), time.Now()
 	if m.redis == nil {
 		return
@@ -201,7 +222,7 @@ func (m *Monitor) publish(ctx context.Context) {
 		r.Namespaces, r.Omitted = r.Namespaces[:maxReported], len(r.Namespaces)-maxReported
 	}
 	if text, err := json.Marshal(r); err == nil { // only a time outside the years 0 to 9999 fails
-		_ = writeReport(ctx, m.redis, records.Activity.Key(m.id), string(text)) // repeated at the next tick
+		m.refused.Store(writeReport(ctx, m.redis, records.Activity.Key(m.id), string(text)) != nil) // repeated at the next tick
 	}
 	m.history.send(ctx)
 }
@@ -225,7 +246,7 @@ func (m *Monitor) measure(endPeriod bool) *report {
 			totals[s.Serial] = read.activity
 		}
 		ids = append(ids, s.Serial)
-		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage})
+		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage, s.KeyStats, s.Origins})
 	}
 
 	m.mu.Lock()
@@ -252,6 +273,7 @@ type Snapshot struct {
 	members   []Member
 	reports   []*report // by index in members; nil if the instance has none
 	localOnly bool
+	refused   bool
 }
 
 // Snapshot returns this instance's current state and the latest reports of the others. Each Redis
@@ -269,6 +291,7 @@ func (m *Monitor) Snapshot(ctx context.Context) *Snapshot {
 func (m *Monitor) read(ctx context.Context) *Snapshot {
 	members, err := m.source.Members(ctx)
 	s := &Snapshot{members: members, reports: make([]*report, len(members)), localOnly: err != nil}
+	s.refused = err == nil && m.refused.Load()
 	var others []int
 	for i, member := range members {
 		if member.Self {

@@ -15,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/service/origins"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -56,6 +57,8 @@ type testNamespace struct {
 	hits   uint64
 	live   *Deployment
 
+	origins origins.Meter
+
 	invalidations map[string]uint64 // by outcome
 	retries       uint64
 }
@@ -90,6 +93,7 @@ func (i *testInstance) Samples() iter.Seq[Sample] {
 			s := Sample{Description: Description{Name: n.name, Deployment: n.live}, Serial: n.serial, Figures: n.Figures()}
 			s.Figures.Reads = map[string]map[string]uint64{"l2": {"value": n.hits}}
 			s.Figures.Writes, s.Figures.Retries = map[string]map[string]uint64{"invalidate": n.invalidations}, n.retries
+			s.Origins, s.SlowestLoad = n.origins.Recent()
 			if s.LastError, _ = n.LastFailure(); !yield(s) {
 				return
 			}

@@ -51,14 +51,17 @@ type Point struct {
 	Reads    uint64 `json:"reads,omitempty"`
 	Hits     uint64 `json:"hits,omitempty"`
 	Failures uint64 `json:"failures,omitempty"` // of reads, writes and requests through routes
+	// Loads took LoadSeconds together. Older releases report neither.
+	Loads       uint32  `json:"loads,omitempty"`
+	LoadSeconds float32 `json:"loadSeconds,omitempty"`
 }
 
 func pointOf(a activity) Point {
-	return Point{a.Reads, a.MemoryHits + a.RedisHits, a.Errors() + a.FailedWrites}
+	return Point{a.Reads, a.MemoryHits + a.RedisHits, a.Errors() + a.FailedWrites, uint32(a.timedLoads()), float32(a.LoadMicroseconds) / 1e6}
 }
 
 func (p Point) plus(q Point) Point {
-	return Point{p.Reads + q.Reads, p.Hits + q.Hits, p.Failures + q.Failures}
+	return Point{p.Reads + q.Reads, p.Hits + q.Hits, p.Failures + q.Failures, p.Loads + q.Loads, p.LoadSeconds + q.LoadSeconds}
 }
 
 // minute is what one instance, or the fleet, has seen in a minute.
@@ -67,6 +70,7 @@ type minute struct {
 	Total      Point                      `json:"total"`                // includes the omitted namespaces
 	Namespaces map[string]namespaceMinute `json:"namespaces,omitempty"` // by storage name
 	Truncated  bool                       `json:"truncated,omitempty"`
+	Changes    []ChangeMark               `json:"changes,omitempty"` // with storage names
 }
 
 type namespaceMinute struct {
@@ -125,6 +129,9 @@ func sumOf(text string, own *minute) *minute {
 		for name, part := range m.Namespaces {
 			sum.add(name, part)
 		}
+		for _, c := range m.Changes {
+			sum.addChange(c)
+		}
 	}
 	include(own)
 	for line := range strings.Lines(text) {
@@ -146,6 +153,8 @@ type history struct {
 	number  int64             // guarded by mu; of current
 	current minute            // guarded by mu
 	unsent  map[int64]*minute // guarded by mu; immutable values; without Redis, all of the last hour
+	changes []ChangeMark      // guarded by mu; see latestChanges
+	refused atomic.Bool       // Redis did not store the latest minute, and so probably not those of other instances
 
 	reading singleflight.Group
 	latest  atomic.Pointer[Hour]
@@ -174,7 +183,7 @@ func (h *history) advance(now time.Time) {
 	if minuteOf(now) <= h.number {
 		return
 	}
-	if ended := h.current; len(ended.Namespaces) > 0 {
+	if ended := h.current; len(ended.Namespaces)+len(ended.Changes) > 0 {
 		ended.Instance = h.id
 		ended.trim()
 		h.unsent[h.number] = &ended
@@ -194,7 +203,9 @@ func (h *history) send(ctx context.Context) {
 	for number, m := range h.unsentMinutes() {
 		line, _ := json.Marshal(m) // only a time outside the years 0 to 9999 fails, and readers skip an empty line
 		brief, _ := json.Marshal(minute{Instance: m.Instance, Total: m.Total, Truncated: true})
-		if _, err := h.redis.Eval(ctx, appendMinute, minuteKey(number), string(line), string(brief)); err != nil {
+		_, err := h.redis.Eval(ctx, appendMinute, minuteKey(number), string(line), string(brief))
+		h.refused.Store(err != nil)
+		if err != nil {
 			return
 		}
 		h.mu.Lock()
@@ -208,6 +219,7 @@ type Hour struct {
 	taken      time.Time
 	first      int64 // the number of minutes[0]
 	minutes    [historyMinutes]cachedMinute
+	changes    []ChangeMark // with storage names; see latestChanges
 	incomplete bool
 }
 
@@ -258,6 +270,7 @@ func (h *history) read(ctx context.Context, last *Hour) *Hour {
 			hour.minutes[i].minute = sumOf("", own[hour.first+int64(i)])
 		}
 	}
-	hour.taken, hour.incomplete = time.Now(), err != nil
+	hour.changes = h.latestChanges()
+	hour.taken, hour.incomplete = time.Now(), err != nil || h.refused.Load()
 	return hour
 }

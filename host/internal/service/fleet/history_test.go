@@ -43,7 +43,7 @@ func TestHistoryOutlastsItsInstancesForAnHour(t *testing.T) {
 		later := f.start("later")
 		f.pass(historyDelay)
 
-		want := Chart{Start: start.Add(-57 * time.Minute), Minutes: append(make([]Point, 57), Point{3, 3, 0}, Point{10, 10, 4}, Point{}), Deployments: marks}
+		want := Chart{Start: start.Add(-57 * time.Minute), Minutes: append(make([]Point, 57), Point{Reads: 3, Hits: 3}, Point{Reads: 10, Hits: 10, Failures: 4}, Point{}), Deployments: marks}
 		if got := later.chart(operator); !reflect.DeepEqual(got, want) {
 			t.Errorf("chart = %+v, want %+v", got, want)
 		}

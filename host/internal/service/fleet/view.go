@@ -16,12 +16,16 @@ type Traffic struct {
 	WritesPerSecond float64      `json:"writesPerSecond"`
 	RedisLatency    *Percentiles `json:"redisLatency,omitempty"` // of the reads that Redis answered
 	LoadLatency     *Percentiles `json:"loadLatency,omitempty"`
+	MeanLoadSeconds float64      `json:"meanLoadSeconds,omitempty"`
+
+	EvictionsPerSecond float64 `json:"evictionsPerSecond,omitempty"` // from memory
 
 	// These describe the present.
 	PendingInvalidations int `json:"pendingInvalidations,omitempty"`
 	OpenCircuits         int `json:"openCircuits,omitempty"`
 
-	sum usage
+	sum        usage
+	timedLoads uint64
 }
 
 // add includes the usage of one instance, which has its own period.
@@ -31,7 +35,11 @@ func (t *Traffic) add(u usage, seconds float64) {
 	t.ReadsPerSecond += float64(u.Reads) / seconds
 	t.LoadsPerSecond += float64(u.Loads) / seconds
 	t.WritesPerSecond += float64(u.Writes) / seconds
+	t.EvictionsPerSecond += float64(u.Evictions) / seconds
 	t.RedisLatency, t.LoadLatency = t.sum.RedisTimes.percentiles(figures.ReadBounds), t.sum.LoadTimes.percentiles(figures.LoadBounds)
+	t.LoadLatency = t.LoadLatency.atMost(t.sum.SlowestLoad)
+	t.timedLoads += u.timedLoads()
+	t.MeanLoadSeconds = float64(t.sum.LoadMicroseconds) / 1e6 / float64(max(t.timedLoads, 1))
 }
 
 // View is the fleet as one client may see it.
@@ -40,6 +48,8 @@ type View struct {
 	Instance string `json:"instance"`
 	// LocalOnly means that Redis did not answer, so the other instances are unknown.
 	LocalOnly bool `json:"localOnly,omitempty"`
+	// ReportsRefused means that Redis does not store reports, so instances may be missing without a trace.
+	ReportsRefused bool `json:"reportsRefused,omitempty"`
 	// Unreported counts the instances whose traffic is unknown.
 	Unreported int `json:"unreported,omitempty"`
 	// Truncated means that an instance has more active namespaces than it reports.
@@ -63,6 +73,8 @@ type Namespace struct {
 	Description
 	LastErrorInstance string  `json:"lastErrorInstance,omitempty"`
 	Traffic           Traffic `json:"traffic"`
+	// Origins are those that got requests, sorted by name.
+	Origins []Origin `json:"origins,omitempty"`
 	// Instances is set only for Viewer.Detail. It omits other instances on which the namespace is idle.
 	Instances []Share `json:"instances,omitempty"`
 }
@@ -80,6 +92,8 @@ type Viewer struct {
 	SeesAll bool
 	// NameOf returns the client's name for a storage name, or false to hide the namespace.
 	NameOf func(storage string) (name string, visible bool)
+	// SeesKeys reports whether the client may see the keys of a namespace, given its name for it.
+	SeesKeys func(name string) bool
 	// Detail is the client's name of a namespace that a View breaks down by instance, and that a Chart
 	// shows alone.
 	Detail string
@@ -87,7 +101,7 @@ type Viewer struct {
 
 // View adds up the reports for a client.
 func (s *Snapshot) View(viewer Viewer) View {
-	v := View{LocalOnly: s.localOnly, Namespaces: []Namespace{}}
+	v := View{LocalOnly: s.localOnly, ReportsRefused: s.refused, Namespaces: []Namespace{}}
 	byName := map[string]*Namespace{}
 	for i, member := range s.members {
 		r, instance := s.reports[i], member.Host+"/"+member.ID
@@ -136,11 +150,15 @@ func instanceOf(member Member, r *report) Instance {
 
 func (n *Namespace) add(part namespaceReport, seconds float64, instance string, detail bool) {
 	n.Traffic.add(part.usage, seconds)
+	n.addOrigins(part.Origins)
 	if n.Engine == "" {
 		n.Engine = part.Engine
 	}
 	if e := part.LastError; e != nil && (n.LastError == nil || e.At.After(n.LastError.At)) {
 		n.LastError, n.LastErrorInstance = e, instance
+	}
+	if n.StartError == "" && part.StartError != "" {
+		n.StartError = instance + ": " + part.StartError
 	}
 	if part.Deployment != nil {
 		n.addDeployment(*part.Deployment, instance)

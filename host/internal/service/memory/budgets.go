@@ -37,8 +37,14 @@ func knownContainerLimit() int64 {
 // is in memory twice while it is written to Redis.
 func BufferBudget() int64 { return min(available()/16, goLimit()/8) }
 
-// BufferBudgetFor is BufferBudget, but leaves room to store one value of that size.
-func BufferBudgetFor(maxValueBytes int64) int64 { return max(BufferBudget(), maxValueBytes/2*3) }
+// BufferBudgetFor is BufferBudget, but leaves room to store one value of that size. With tenants, an
+// owner gets only half of the budget.
+func BufferBudgetFor(maxValueBytes int64, hasTenants bool) int64 {
+	if hasTenants {
+		maxValueBytes *= 2
+	}
+	return max(BufferBudget(), maxValueBytes/2*3)
+}
 
 // Usage is the memory that the Go runtime could not free at its last garbage collection.
 type Usage struct {

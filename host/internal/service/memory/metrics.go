@@ -6,7 +6,7 @@ import (
 	"github.com/cocache/cocache/internal/memshare"
 )
 
-// BudgetMetrics returns the gauges of the L2 budget and of the proxy's buffers.
+// BudgetMetrics returns the gauges of the L2 budget and of the budget for large answers.
 func BudgetMetrics(b *memshare.Budget, bufferUsage func() (used, limit int64)) prometheus.Collector {
 	return prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(limitDesc, prometheus.GaugeValue, float64(b.Limit()))
@@ -21,6 +21,6 @@ var (
 	limitDesc = prometheus.NewDesc("cocache_l2_budget_bytes", "Memory that the L2 of all namespaces may use: limits.max-local-bytes or its default.", nil, nil)
 	usedDesc  = prometheus.NewDesc("cocache_l2_budget_used_bytes", "Used part of the L2 budget, including the overhead of entries and the gaps in their segments.", nil, nil)
 
-	bufferLimitDesc = prometheus.NewDesc("cocache_buffer_budget_bytes", "Memory that routes may hold for responses: limits.max-buffer-bytes or its default.", nil, nil)
+	bufferLimitDesc = prometheus.NewDesc("cocache_buffer_budget_bytes", "Memory that large answers may take: limits.max-buffer-bytes or its default.", nil, nil)
 	bufferUsedDesc  = prometheus.NewDesc("cocache_buffer_budget_used_bytes", "Used part of the budget for responses.", nil, nil)
 )

@@ -19,7 +19,8 @@ import (
 func (o *Operator) Health(ctx context.Context) fleet.Health {
 	status := o.Status(ctx)
 	last := status.Configuration.LastReload
-	return fleet.Health{Status: status.Status, Reason: status.Reason, ReloadFailed: last != nil && !last.OK}
+	return fleet.Health{Status: status.Status, Reason: status.Reason, ReloadFailed: last != nil && !last.OK,
+		MemoryBudget: &fleet.MemoryBudget{UsedBytes: o.LocalBudget.Used(), MaxBytes: o.LocalBudget.Limit()}}
 }
 
 // Samples implements fleet.Source.
@@ -33,6 +34,9 @@ func (o *Operator) Samples() iter.Seq[fleet.Sample] {
 			} else {
 				s.Figures = o.Figures(name)
 			}
+			s.KeyStats = v.KeyStats()
+			s.StartError = v.StartError()
+			s.Origins, s.SlowestLoad = v.Origins().Recent()
 			s.LastError, _ = v.Counters().LastFailure()
 			if code := ns.Code(); code != nil {
 				s.Engine = string(code.Engine)
@@ -94,6 +98,12 @@ func (o *Operator) Rollback(ctx context.Context, req deploy.Request, version uin
 
 // Routes returns the routes of the configuration.
 func (s service) Routes() []config.Route { return s.view.Config.Routes }
+
+// TenantsWithRoutes returns their names in order.
+func (s service) TenantsWithRoutes() []string { return s.Catalog.WithRoutes() }
+
+// TenantRoutes returns the routes of a tenant, with storage names.
+func (s service) TenantRoutes(name string) []config.Route { return s.Catalog.RoutesOf(name) }
 
 // InvalidateKey invalidates a key of a cache as the data API does, which includes the variants of a URL.
 func (s service) InvalidateKey(ctx context.Context, storageName, key string) (cache.Invalidation, *problem.Problem) {

@@ -26,7 +26,9 @@ var (
 	_ access.Accounts                   = service{}
 )
 
-func (s service) Account(tenant string) *account.Account { return s.view.Account(tenant) }
+func (s service) Accounts() *account.Book { return s.view.Accounts() }
+
+func (s service) TenantID(name string) string { return s.view.TenantID(name) }
 
 // Names omits the closed namespaces of tenants, which have no statistics.
 func (s service) Names() []string {

@@ -21,11 +21,14 @@ import (
 	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
 	"github.com/cocache/cocache/host/internal/service/reload"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/internal/tenants/capacity"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/memshare"
 )
 
 // Parts are what an Operator reports on. All are required, except Region and Mirror.
@@ -33,6 +36,7 @@ type Parts struct {
 	Lifecycle   *lifecycle.Lifecycle
 	Backend     *backend.Backend
 	Capacity    *capacity.Monitor
+	LocalBudget *memshare.Budget
 	Registry    *registry.Registry
 	Reloader    *reload.Reloader
 	Replication *replication.Consumers
@@ -44,7 +48,10 @@ type Parts struct {
 	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
 	Roster      *roster.Roster
+	KeyStats    *keystats.Sampler
 	Figures     func(namespace string) figures.Figures
+
+	Invalidations *tenantlog.Invalidations
 }
 
 // Operator is safe for concurrent use.
@@ -59,6 +66,9 @@ type Operator struct {
 func New(p Parts, shared records.Redis) *Operator {
 	o := &Operator{Parts: p}
 	o.Fleet = fleet.New(shared, p.Roster.Self().ID, o)
+	o.Fleet.KeyStats = p.KeyStats
+	p.Catalog.Subscribe(o.noteTenantChange)
+	p.Reloader.Watch = o.watchReload
 	return o
 }
 

@@ -34,9 +34,11 @@ import (
 	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/host/internal/tenants"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/notify"
+	"github.com/cocache/cocache/internal/buffers"
 )
 
 // Listeners have certificates, which every reload reads again.
@@ -54,6 +56,7 @@ type Options struct {
 	Listeners   Listeners
 	Loaders     *loading.Opener
 	Local       *memory.Local
+	Buffers     *buffers.Budget // may be nil
 	Deployments *deploy.Manager
 	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
@@ -68,6 +71,10 @@ type Options struct {
 
 // Reloader is safe for concurrent use.
 type Reloader struct {
+	// Watch is called before a reload applies next, and its result after that has succeeded. It may be
+	// nil. Set it before Start.
+	Watch func(active, next *config.Config) (applied func())
+
 	opts Options
 
 	resizing sync.Mutex // held by ResizeBudgets
@@ -208,17 +215,26 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 		return done, err
 	}
 	done.Changed = changed
-	for _, w := range r.opts.Catalog.Warnings(ctx, cfg) {
+	warnings := r.opts.Catalog.Warnings(ctx, cfg)
+	if dryRun {
+		warnings = append(warnings, r.opts.Tenants.TryPlans(ctx, cfg)...)
+	}
+	for _, w := range warnings {
 		cfg.Warnings, done.Warnings = append(cfg.Warnings, w), append(done.Warnings, w.Path+": "+w.Message)
 	}
 	if dryRun {
 		return done, r.opts.Registry.DryRun(ctx, cfg)
+	}
+	applied := func() {}
+	if r.Watch != nil {
+		applied = r.Watch(r.opts.Registry.View().Config, cfg)
 	}
 	previous := r.opts.Backend.UseCredentials(cfg.Redis) // new namespaces need Redis, which may reject the old login by now
 	if err := r.apply(ctx, cfg); err != nil {
 		r.opts.Backend.UseCredentials(previous)
 		return admin.Reloaded{}, err
 	}
+	applied()
 	return done, nil
 }
 
@@ -226,10 +242,12 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 func (r *Reloader) ResizeBudgets() {
 	r.resizing.Lock()
 	defer r.resizing.Unlock()
-	budgets := MemorySettings(r.opts.Registry.View().Config, r.opts.Backend)
+	cfg := r.opts.Registry.View().Config
+	budgets := MemorySettings(cfg, r.opts.Backend)
 	r.opts.Loaders.SetMemoryBudget(budgets.LoaderBytes)
 	r.opts.Local.Resize(budgets)
 	r.opts.Loaders.SetBufferBudget(budgets.BufferBytes)
+	buffers.SetHasTenants(r.opts.Buffers, owner.HasTenants(cfg))
 }
 
 // MemorySettings returns the sizes of the memory budgets that a configuration asks for.
@@ -238,7 +256,7 @@ func MemorySettings(cfg *config.Config, b *backend.Backend) memory.Settings {
 	return memory.Settings{
 		MaxLocalBytes: limits.MaxLocalBytes,
 		LoaderBytes:   limits.MaxLoaderMemory,
-		BufferBytes:   cmp.Or(limits.MaxBufferBytes, memory.BufferBudgetFor(limits.MaxValueBytes)),
+		BufferBytes:   cmp.Or(limits.MaxBufferBytes, memory.BufferBudgetFor(limits.MaxValueBytes, owner.HasTenants(cfg))),
 		EmbeddedBytes: b.EmbeddedBytes(),
 		HasTenants:    cfg.Tenants.Enabled(),
 	}

@@ -19,6 +19,8 @@ type Counts struct {
 	FailedWrites  uint64 `json:"failedWrites,omitempty"` // includes failed retries until Since limits it
 	// Limited counts what a rate limit, a full queue or a quota has rejected.
 	Limited uint64 `json:"limited,omitempty"`
+	// Evictions counts the entries that were evicted from memory.
+	Evictions uint64 `json:"evictions,omitempty"`
 
 	Passes    uint64    `json:"passes,omitempty"` // requests through a route that were not cached
 	Responses Responses `json:"responses,omitzero"`
@@ -46,8 +48,9 @@ func Of(f figures.Figures) Counts {
 		FailedReads:   f.Reads["none"]["error"],
 		DegradedReads: sum(f.DegradedReads) - f.DegradedReads["fill-refused"],
 		Loads:         sum(loads) - loads["rejected"],
-		FailedLoads:   loads["error"] + loads["timeout"] + loads["limit"],
+		FailedLoads:   loads["error"] + loads["timeout"] + loads["limit"] + loads["retry"],
 		Limited:       f.RateLimited + f.InflightLimited + loads["rejected"],
+		Evictions:     f.L2.Evictions,
 		Passes:        sum(f.Passes),
 		Responses:     Responses{f.Responses["1xx"], f.Responses["2xx"], f.Responses["3xx"], f.Responses["4xx"], f.Responses["5xx"]},
 	}
@@ -59,6 +62,7 @@ func Of(f figures.Figures) Counts {
 		c.Writes += sum(outcomes)
 		c.FailedWrites += outcomes["not-sent"] + outcomes["unknown"]
 	}
+	c.FailedWrites += f.RejectedWrites
 	c.Writes -= min(c.Writes, f.Retries) // a retry is counted just before its outcome
 	if f.Storage != nil {
 		c.Limited += f.Storage.Refused
@@ -76,6 +80,13 @@ func sum(counts map[string]uint64) (total uint64) {
 // Errors returns the failed reads, or the 5xx responses of routes if those are more. They are not
 // added, because a read that fails on a route is both.
 func (c Counts) Errors() uint64 { return max(c.FailedReads, c.Responses.ServerErrors) }
+
+// FailedShare returns Errors as a share of the reads, or of the responses of routes if those are more.
+func (c Counts) FailedShare() float64 {
+	r := c.Responses
+	responses := r.Informational + r.Successful + r.Redirections + r.ClientErrors + r.ServerErrors
+	return float64(c.Errors()) / float64(max(c.Reads, responses, 1))
+}
 
 // Plus returns the sum of both.
 func (c Counts) Plus(other Counts) Counts {
@@ -99,8 +110,8 @@ func (c Counts) Since(earlier Counts) Counts {
 	return c
 }
 
-func (c *Counts) fields() [17]*uint64 {
+func (c *Counts) fields() [18]*uint64 {
 	return [...]*uint64{&c.Reads, &c.MemoryHits, &c.RedisHits, &c.StaleReads, &c.FailedReads, &c.DegradedReads,
-		&c.Loads, &c.FailedLoads, &c.Writes, &c.FailedWrites, &c.Limited, &c.Passes,
+		&c.Loads, &c.FailedLoads, &c.Writes, &c.FailedWrites, &c.Limited, &c.Evictions, &c.Passes,
 		&c.Responses.Informational, &c.Responses.Successful, &c.Responses.Redirections, &c.Responses.ClientErrors, &c.Responses.ServerErrors}
 }

@@ -37,3 +37,10 @@ func TestDefinitions(t *testing.T) {
 		t.Errorf("a decrease counts as %+v", got)
 	}
 }
+
+func TestRetriesAreFailedLoads(t *testing.T) {
+	outcomes := map[string]uint64{"value": 1, "canceled": 2, "retry": 4, "error": 8}
+	if c := Of(figures.Figures{Loads: figures.Loads{Outcomes: outcomes}}); c.FailedLoads != 12 {
+		t.Errorf("%d of %d loads failed, want 12", c.FailedLoads, c.Loads)
+	}
+}

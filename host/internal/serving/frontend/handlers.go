@@ -70,14 +70,14 @@ type protocols struct {
 	resp        respapi.View
 }
 
-// ServeHTTP serves the data API, the probes, the metrics, and the tenants' part of the admin API.
+// ServeHTTP serves the data API, the probes, the metrics, and the tenants' part of the admin API with its page.
 func (h *Handlers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	forTenantAPI := strings.HasPrefix(r.URL.Path, "/admin/v1/")
+	forTenantAPI := strings.HasPrefix(r.URL.Path, "/admin/v1/") || isPagePath(r.URL.Path)
 	if forTenantAPI || strings.HasPrefix(r.URL.Path, "/v1/") { // probes must answer at once
 		h.Lifecycle.AwaitStart()
 	}
 	p := h.active()
-	if forTenantAPI && p.tenantAPI != nil {
+	if p.tenantAPI != nil && (forTenantAPI || loadsCode(r)) {
 		p.tenantAPI.ServeHTTP(w, r)
 		return
 	}

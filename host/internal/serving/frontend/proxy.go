@@ -32,6 +32,7 @@ func (h *Handlers) newGateway(view *registry.View) http.Handler {
 	}
 	return gateway.New(gateway.Options{
 		Router: routes.Router{Configured: configured, Tenants: h.Catalog}, Namespaces: view, Starting: view.Generation == 0,
+		Tenants: h.Catalog, Plans: view.Config.Tenants.Plans,
 		Loopback: isLoopback(listener.Listener), Hosts: listener.Hosts, TrustedProxies: listener.TrustedProxies, TrustUnixSocket: listener.TrustUnixSocket,
 		Region: h.Region, AccessLog: listener.AccessLog, Log: h.Log, Observe: h.Metrics.Request, Trace: h.traceRequest(),
 	})

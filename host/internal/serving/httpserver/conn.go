@@ -3,6 +3,7 @@ package httpserver
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/tls"
 	"io"
 	"net"
@@ -20,6 +21,7 @@ const bufferSize = 4 << 10
 type conn struct {
 	server     *Server
 	socket     net.Conn
+	values     context.Context // from ConnContext
 	remoteAddr string
 	tlsState   *tls.ConnectionState // nil without TLS
 	source     recorder
@@ -34,7 +36,10 @@ type conn struct {
 }
 
 func newConn(s *Server, socket net.Conn) *conn {
-	c := &conn{server: s, socket: socket, head: new(requestHead)}
+	c := &conn{server: s, socket: socket, head: new(requestHead), values: context.Background()}
+	if derive := s.standard.ConnContext; derive != nil {
+		c.values = derive(c.values, socket)
+	}
 	if addr := socket.RemoteAddr(); addr != nil {
 		c.remoteAddr = addr.String()
 	}

@@ -57,6 +57,9 @@ func (c *requestContext) Value(key any) any {
 	if key == http.LocalAddrContextKey {
 		return c.conn.socket.LocalAddr()
 	}
+	if value := c.conn.values.Value(key); value != nil {
+		return value
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inner == nil {

@@ -55,8 +55,8 @@ type Server struct {
 }
 
 // New returns a server that takes ownership of standard and hands connections to it. It uses
-// the Handler, ReadHeaderTimeout, IdleTimeout, MaxHeaderBytes, ConnState and ErrorLog of
-// standard, and no other setting.
+// the Handler, ReadHeaderTimeout, IdleTimeout, MaxHeaderBytes, ConnState, ErrorLog and the
+// values of ConnContext of standard, and no other setting.
 func New(standard *http.Server) *Server {
 	s := &Server{standard: standard, handler: standard.Handler, connState: standard.ConnState, handoffs: newHandoffListener(),
 		running: drain.NewGroup(), conns: map[*conn]struct{}{}, hijacked: map[net.Conn]struct{}{}}

@@ -39,6 +39,7 @@ var anonymousCodes = map[string]string{
 	"max-lag-exceeded":      unavailable,
 	"namespace-unavailable": unavailable,
 	"overloaded":            unavailable,
+	"tenants-unavailable":   unavailable,
 	"write-failed":          unavailable,
 
 	"rate-limited":  "too many requests",

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"runtime/debug"
+	"slices"
 
 	"github.com/cocache/cocache/host/problem"
 )
@@ -45,6 +46,12 @@ func (f *Frame) refuse(h Handler, p *problem.Problem) {
 	}
 	if f.Request.ProtoMajor >= 2 { // a request can end without its connection
 		shown.Close = shown.Close && f.listener.Draining != nil && f.listener.Draining()
+	}
+	shown.Detail = h.TextForClient(shown.Detail)
+	shown.Trials = []byte(h.TextForClient(string(shown.Trials)))
+	shown.Errors = slices.Clone(shown.Errors)
+	for i, fault := range shown.Errors {
+		shown.Errors[i].Message = h.TextForClient(fault.Message)
 	}
 	shown.Write(h, f.Request, problem.Request{ID: f.ID(), Namespace: h.NamespaceForClient()})
 }

@@ -7,6 +7,7 @@
 //   - A refusal or a panic is logged and answered under the request's ID.
 //   - A response that fails after it has begun cuts the connection, so it cannot pass for a complete one.
 //   - The response to a write has the write's position in its region.
+//   - A large response counts toward the budget for buffers while it is written (answer.go).
 //   - An anonymous client sees only the errors that anonymous.go lists.
 //
 // Hits pass through here, so the frame allocates nothing for them.
@@ -14,10 +15,12 @@ package request
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/regionlog"
@@ -50,13 +53,15 @@ type Frame struct {
 	Acquired string
 
 	listener *Listener
+	handler  Handler
 	w        http.ResponseWriter
 	began    time.Duration      // since start
 	id       string             // empty until it is needed
 	receipt  *regionlog.Receipt // nil unless the request may write in a region
-	holder   *buffers.Holder    // nil until ReadContext
+	held     *answer            // nil until Holder
 	status   int16              // 0 until the response begins
 	counted  bool
+	attempt  attempt
 	backed   uint8 // how much of its backing array SetHeader has used
 	lookup   lookup
 }
@@ -69,6 +74,10 @@ type Handler interface {
 	Serve() *problem.Problem
 	// NamespaceForClient returns Frame.Acquired as the client names it, or "" to leave it out of errors.
 	NamespaceForClient() string
+	// TextForClient returns a text with the names by which the client knows the namespaces in it.
+	TextForClient(text string) string
+	// Buffers returns the share that the response counts toward.
+	Buffers() buffers.Share
 }
 
 // start makes a request's duration cost two readings of the monotonic clock, and none of the wall clock.
@@ -78,10 +87,13 @@ var start = time.Now()
 // to cut the connection.
 func (f *Frame) Run(l *Listener, w http.ResponseWriter, r *http.Request, h Handler) {
 	f.listener, f.w, f.began = l, w, time.Since(start)
+	f.handler = h
 	span := f.startTrace(r)
 	var refused *problem.Problem
 	defer func() {
-		f.holder.End()
+		if f.held != nil {
+			f.held.End()
+		}
 		if f.status == 0 { // aborted before the response began
 			f.status = problem.StatusGone
 		}
@@ -109,6 +121,14 @@ func (f *Frame) ReleaseRequest() {
 	}
 }
 
+// Unclaim is for a large response that needs no token, and so is charged to no account. Until restore
+// is called, a full listener may close its connection.
+func (f *Frame) Unclaim() (restore func()) {
+	own := place.Of(f.Request.Context())
+	own.Unclaim()
+	return own.Claim
+}
+
 // Elapsed returns the time since the request arrived.
 func (f *Frame) Elapsed() time.Duration { return time.Since(start) - f.began }
 
@@ -121,14 +141,8 @@ func (f *Frame) Count() {
 	f.counted = true
 }
 
-// ReadContext is LoadContext for reads whose values the response contains. A value of the http
-// loader then counts toward limits.max-buffer-bytes until the request ends.
-func (f *Frame) ReadContext() context.Context {
-	if f.holder == nil {
-		f.holder = new(buffers.Holder)
-	}
-	return buffers.WithHolder(f.LoadContext(), f.holder)
-}
+// errNoRoom ends an attempt of Repeat. No client gets it.
+var errNoRoom = errors.New("the value has no room in the budget for buffers")
 
 // Reader is the part of a namespace that Lookup needs.
 type Reader interface {
@@ -137,9 +151,13 @@ type Reader interface {
 
 // Lookup reads one key into found, and records the result. It tries memory first, because only
 // a read that may load needs a request ID. compressed is the result of respond.CompressedSource.
+// Only Repeat's function may call it, and must return if it fails.
 func (f *Frame) Lookup(from Reader, compressed *cache.Keyspace, key string, want cache.Want, found *cache.Lookup) (err error) {
 	type localReader interface {
 		AtHand(ctx context.Context, key string) (cache.Lookup, bool)
+	}
+	if f.attempt == laterAttempt {
+		want.Anew = false // the first attempt has already reloaded the key
 	}
 	hit := false
 	switch local, ok := from.(localReader); {
@@ -151,6 +169,9 @@ func (f *Frame) Lookup(from Reader, compressed *cache.Keyspace, key string, want
 	}
 	if !hit {
 		*found, err = from.Read(f.ReadContext(), key, want)
+	}
+	if err == nil && !f.HoldValue(key, found) {
+		return errNoRoom
 	}
 	f.RecordLookup(found, err)
 	return err

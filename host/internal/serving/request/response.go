@@ -39,6 +39,9 @@ func (f *Frame) WriteHeader(status int) {
 // Write implements http.ResponseWriter.
 func (f *Frame) Write(p []byte) (int, error) {
 	f.WriteHeader(http.StatusOK)
+	if f.held != nil {
+		return f.held.client.Write(f.w, p)
+	}
 	return f.w.Write(p)
 }
 

@@ -9,8 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/buffers"
 )
 
 // adminBurstSeconds is how many seconds' worth of admin requests may arrive at once, as when a
@@ -25,6 +27,9 @@ type Account struct {
 	limits   atomic.Pointer[limits] // written under mu
 	inflight *tenant.Inflight
 	holdings [listeners]holding
+	buffers  buffers.Share
+
+	rateLimits rateLimits // of the namespaces
 
 	mu            sync.Mutex
 	attempts      int       // guarded by mu; changes that were attempted since attemptsSince
@@ -41,6 +46,7 @@ type limits struct {
 func newAccount(b *Book, name string, terms Terms) *Account {
 	// The name may be part of a large request.
 	a := &Account{book: b, name: strings.Clone(name), inflight: tenant.NewInflight(func() {})}
+	a.buffers = buffers.Share{Budget: b.opts.Buffers, Tenant: nsname.Prefix(name, terms.ID)}
 	a.adopt(terms)
 	return a
 }
@@ -88,27 +94,45 @@ func take(from *tenant.Quota, n int, setting string, perSecond int) error {
 	return nil
 }
 
+// Operation is a kind of request.
+type Operation int
+
+const (
+	// Ordinary is every request that is none of the following.
+	Ordinary Operation = iota
+	// Change asks to change the tenant's record. It counts also if it is refused or a dry run.
+	Change
+	// Removal revokes or deletes something other than keys. Removals have a rate limit of their own, so
+	// that no other request can keep a tenant from revoking a leaked token.
+	Removal
+	// Invalidation invalidates or deletes keys for a client that is allowed to. It has its own allowance
+	// under each rate limit and a reserve of connections, so that readers cannot keep a cache outdated.
+	Invalidation
+	// RouteWrite is a visitor's write through a route. It invalidates too, so it has another allowance,
+	// which anybody can use up.
+	RouteWrite
+)
+
+// Allowance returns the part of a rate limit that requests of this kind take from.
+func (kind Operation) Allowance(limit *tenant.Quota) *tenant.Quota {
+	switch kind {
+	case Invalidation:
+		return limit.ForInvalidations()
+	case RouteWrite:
+		return limit.ForRouteWrites()
+	default:
+		return limit
+	}
+}
+
 // TakeKeys counts keys of any namespace. Its error wraps a *tenant.LimitedError.
-func (a *Account) TakeKeys(keys int) error {
+func (a *Account) TakeKeys(kind Operation, keys int) error {
 	if a == nil {
 		return nil
 	}
 	l := a.limits.Load()
-	return take(l.keys, keys, "keys-per-second", l.Limits.KeysPerSecond)
+	return take(kind.Allowance(l.keys), keys, "keys-per-second", l.Limits.KeysPerSecond)
 }
-
-// Operation is a kind of request that names no key.
-type Operation int
-
-const (
-	// Ordinary reads or changes something other than a tenant's record.
-	Ordinary Operation = iota
-	// Change asks to change the tenant's record. It counts also if it is refused or a dry run.
-	Change
-	// Removal revokes or deletes something. Removals have a rate limit of their own, so that no
-	// other request can keep a tenant from revoking a leaked token.
-	Removal
-)
 
 // TakeAdminRequest counts a request that names no key, and adds it to the usage report unless it is
 // refused. Its error is a *problem.Problem, or wraps a *tenant.LimitedError.
@@ -117,7 +141,7 @@ func (a *Account) TakeAdminRequest(kind Operation) error {
 		return nil
 	}
 	l := a.limits.Load()
-	rate := l.admin
+	rate := kind.Allowance(l.admin)
 	if kind == Removal {
 		rate = l.removals
 	}
@@ -165,6 +189,14 @@ func (a *Account) Inflight(limited func()) *tenant.Inflight {
 		return tenant.NewInflight(limited)
 	}
 	return a.inflight.Share(limited)
+}
+
+// Buffers returns the share for answers that belong to no namespace.
+func (a *Account) Buffers() buffers.Share {
+	if a == nil {
+		return buffers.Share{}
+	}
+	return a.buffers
 }
 
 // HoldBody adds a part of a body that belongs to no namespace to held.

@@ -50,7 +50,7 @@ func admitted(n int, attempt func() error) (count int) {
 // connect opens up to n connections, each from the client address that from returns.
 func connect(a *account.Account, l account.Listener, n, proto int, from func(int) int) (open []account.Connection) {
 	for i := range n {
-		if c, refused := a.Connect(l, &http.Request{ProtoMajor: proto, RemoteAddr: fmt.Sprint("client:", from(i))}); refused == nil {
+		if c, refused := a.Connect(l, &http.Request{ProtoMajor: proto, RemoteAddr: fmt.Sprint("client:", from(i))}, account.Ordinary); refused == nil {
 			open = append(open, c)
 		}
 	}
@@ -100,9 +100,9 @@ func TestAChangeOfThePlanRefillsNothing(t *testing.T) {
 			terms := s.terms["a"]
 			terms.Limits.KeysPerSecond = 10 - i%2
 			s.terms["a"] = terms
-			keys += admitted(20, func() error { return s.Of("a").TakeKeys(1) })
+			keys += admitted(20, func() error { return s.Of("a").TakeKeys(account.Ordinary, 1) })
 		}
-		err := s.Of("a").TakeKeys(1)
+		err := s.Of("a").TakeKeys(account.Ordinary, 1)
 		if keys != 10 || !errors.As(err, new(*tenant.LimitedError)) || !strings.Contains(err.Error(), "limits.keys-per-second = 9") {
 			t.Errorf("%d keys were admitted, and then: %v", keys, err)
 		}

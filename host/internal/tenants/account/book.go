@@ -6,16 +6,19 @@
 //  1. Every request for a tenant finds the account, before it does any work.
 //  2. An account belongs to the tenant's ID. No change of the definition or the plan resets it, and
 //     a new tenant of the same name inherits nothing.
-//  3. A nil *Account limits and counts nothing. The operator and the namespaces of the file have none.
+//  3. A nil *Account limits and counts nothing. The operator and the namespaces of the file have
+//     one only for their shares of the listeners and the buffers.
 //
 // docs/reference/shared-resources.md lists every resource and its limit.
 package account
 
 import (
+	"math"
 	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/internal/buffers"
 )
 
 // Terms are what the configuration grants to one tenant.
@@ -33,12 +36,15 @@ type Ledger interface {
 	AddAdminRequest(tenant, id string)
 }
 
-// Options are what the accounts depend on. All are required.
+// Options are what the accounts depend on. Terms and Ledger are required.
 type Options struct {
 	// Terms is called for every request, so it must answer from memory.
 	Terms          func(tenant string) Terms
 	Ledger         Ledger
 	MaxConnections Capacities
+	Buffers        *buffers.Budget
+	// HasTenants limits the operator to a share of the connections.
+	HasTenants bool
 }
 
 // Book has the accounts of one instance. It is safe for concurrent use.
@@ -46,15 +52,26 @@ type Book struct {
 	opts     Options
 	accounts sync.Map // *Account by the tenant's ID
 	pools    [listeners]pool
+	operator Account
 }
 
 // NewBook returns a book without accounts.
 func NewBook(o Options) *Book {
 	b := &Book{opts: o}
+	b.operator = Account{book: b, buffers: buffers.Share{Budget: o.Buffers}}
+	b.operator.limits.Store(&limits{Terms: Terms{Limits: plan.Limits{Connections: math.MaxInt32}}})
 	for l := range b.pools {
 		b.pools[l].capacity = int64(o.MaxConnections[l])
 	}
 	return b
+}
+
+// Operator returns the account of the file's tokens and routes, or nil if b is nil. Only Connect and Buffers apply to it.
+func (b *Book) Operator() *Account {
+	if b == nil {
+		return nil
+	}
+	return &b.operator
 }
 
 // Of returns the account of the tenant that has a name now, under its current plan. It returns nil

@@ -24,13 +24,26 @@ const (
 	listeners
 )
 
+// reserve returns how many connections beyond its limits an account may have for a kind of request.
+// Anybody can send a write through a route, so those leave some for invalidations.
+func (kind Operation) reserve() int64 {
+	switch kind {
+	case Invalidation:
+		return 8
+	case RouteWrite:
+		return 4
+	default:
+		return 0
+	}
+}
+
 // Capacities has the max-connections of each Listener, or 0 for one without a limit.
 type Capacities [listeners]int
 
 // pool is the connections of one listener.
 type pool struct {
 	capacity int64        // 0 if there is no limit
-	held     atomic.Int64 // by all tenants
+	held     atomic.Int64 // by all accounts
 }
 
 // holding is one tenant's use of a listener.
@@ -51,32 +64,39 @@ type Connection struct {
 
 // Connect admits a running request r, or with nil a Redis connection. The caller must close the result.
 //
-// An idle HTTP connection belongs to nobody, because a full listener closes it.
-func (a *Account) Connect(l Listener, r *http.Request) (Connection, *problem.Problem) {
-	if a == nil {
+// Every other connection belongs to nobody, and a full listener closes it.
+func (a *Account) Connect(l Listener, r *http.Request, kind Operation) (Connection, *problem.Problem) {
+	if a == nil || a == &a.book.operator && (l == Admin || !a.book.opts.HasTenants) {
 		return Connection{}, nil
 	}
+	extra := kind.reserve()
 	c, h, p := Connection{account: a, listener: l}, &a.holdings[l], &a.book.pools[l]
 	if r != nil && r.ProtoMajor > 1 {
 		c.shared = r
 	}
 	open, overShare := h.open.Add(1), false
 	if c.shared == nil || h.addStreams(r.RemoteAddr, 1) == 1 {
-		// A tenant gets another connection only while it has fewer than are free. One tenant thus
-		// holds at most half of them, and whoever comes next finds some.
+		// Each account may use up to half of the connections that the others leave.
 		own, all := h.connections.Add(1), p.held.Add(1)
-		overShare = p.capacity > 0 && own > p.capacity-all+1
+		overShare = p.capacity > 0 && own-2*extra > p.capacity-all+1
 	}
 	limit := a.limits.Load().Limits.Connections
 	switch {
-	case open > int64(limit):
+	case open-extra > int64(limit):
 		c.Close()
 		return Connection{}, overloaded("limits.connections", limit, "the tenant has reached limits.connections = %d on this listener")
 	case overShare:
 		c.Close()
-		return Connection{}, overloaded("max-connections", int(p.capacity), "the tenant has its share of the listener's max-connections = %d")
+		return Connection{}, overloaded("max-connections", int(p.capacity), a.owner()+" has its share of the listener's max-connections = %d")
 	}
 	return c, nil
+}
+
+func (a *Account) owner() string {
+	if a == &a.book.operator {
+		return "the configuration file"
+	}
+	return "the tenant"
 }
 
 // overloaded also ends an HTTP/1 connection, which would otherwise keep its place while it is idle.

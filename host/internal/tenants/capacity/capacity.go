@@ -3,6 +3,8 @@
 //
 // Both sides change while a service runs, so the comparison is repeated. It refuses nothing: package
 // backend refuses a server that can evict any key.
+//
+// It also reports how full Redis is (memory.go), and who fills it (storage.go). Both are read on request.
 package capacity
 
 import (
@@ -25,6 +27,8 @@ const (
 // Redis is the part of *l1.Client that a Monitor uses.
 type Redis interface {
 	MemoryLimits(ctx context.Context) ([]l1.MemoryLimit, error)
+	Info(ctx context.Context) ([]map[string]string, error)
+	MeasureStorage(ctx context.Context, namespaces []string, pause func() error) (map[string]int64, error)
 }
 
 // Options are what a Monitor compares.
@@ -40,6 +44,9 @@ type Monitor struct {
 	opts   Options
 	census *census
 
+	memory memoryReadings
+	scans  storageScans
+
 	mu      sync.Mutex
 	servers []l1.MemoryLimit // guarded by mu; as they were last read
 	logged  map[logKey]bool  // guarded by mu; the risks of the last check
@@ -52,10 +59,16 @@ type logKey struct {
 }
 
 // New returns a monitor. It parses no definition while Redis has noeviction and no maxmemory.
-func New(o Options) *Monitor { return &Monitor{opts: o, census: newCensus(o.Catalog)} }
+func New(o Options) *Monitor {
+	return &Monitor{opts: o, census: newCensus(o.Catalog), scans: storageScans{wanted: make(chan struct{}, 1)}}
+}
 
-// Run logs new risks until ctx ends.
+// Run logs new risks, and runs the scans that Storage asks for, until ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
+	var scanner sync.WaitGroup
+	defer scanner.Wait()
+	scanner.Go(func() { m.runScans(ctx) })
+	m.Memory(ctx) // later readings count the evictions since this one
 	for {
 		select {
 		case <-ctx.Done():

@@ -70,4 +70,5 @@ func (r *Record) DismissUnsent() {
 		}
 	}
 	r.Unsent = Unsent{}
+	r.Link.Removed = []int64{r.Link.latest()} // or an older copy would report the losses again
 }

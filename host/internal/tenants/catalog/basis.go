@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"weak"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/effective"
@@ -14,23 +15,42 @@ import (
 
 // basis has digests of the parts of a configuration under which definitions are read. They cover no secret.
 type basis struct {
-	all    string
-	byPlan map[string]string
-	plans  map[string]string // of the plans alone, which regions can have in common
+	of        weak.Pointer[config.Config]
+	all       string
+	byPlan    map[string]string
+	plans     map[string]string // of the plans alone, which regions can have in common
+	databases string
 }
 
-func basisOf(cfg *config.Config) basis {
+// basisFor remembers its last result, because tenants ask for that of a reload before it is active.
+func (c *Catalog) basisFor(cfg *config.Config) *basis {
+	b := c.next.Load()
+	if b == nil || b.of.Value() != cfg {
+		b = basisOf(cfg)
+		c.next.Store(b)
+	}
+	return b
+}
+
+func basisOf(cfg *config.Config) *basis {
 	small := *cfg
 	small.Namespaces = nil // describing them is expensive
 	sections := effective.Of(&small)
 	common := []effective.Value{fieldOf(sections, "databases"), fieldOf(sections, "limits")}
+	if cfg.Region.Home != "" && len(cfg.Region.Peers) > 0 && slices.ContainsFunc(cfg.Databases, func(d config.Database) bool { return d.Replication.Slot == "" }) {
+		common = append(common, effective.Value{Name: "another region may replicate a database"})
+	}
 	plans := fieldOf(fieldOf(sections, "tenants"), "plans")
-	b := basis{all: digestOf(plans, common), byPlan: map[string]string{}, plans: map[string]string{}}
+	b := &basis{of: weak.Make(cfg), all: digestOf(plans, common), byPlan: map[string]string{}, plans: map[string]string{}}
+	b.databases = digestOf(fieldOf(sections, "databases"), nil)
 	for _, p := range plans.Fields {
 		b.byPlan[p.Name], b.plans[p.Name] = digestOf(p, common), digestOf(p, nil)
 	}
 	return b
 }
+
+// grants returns a digest of what a plan's loaders may use.
+func (b *basis) grants(plan string) string { return b.plans[plan] + b.databases }
 
 func fieldOf(v effective.Value, name string) effective.Value {
 	if i := slices.IndexFunc(v.Fields, func(f effective.Value) bool { return f.Name == name }); i >= 0 {

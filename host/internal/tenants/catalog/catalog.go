@@ -19,13 +19,16 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -57,10 +60,14 @@ type Catalog struct {
 	opts   Options
 	store  *store
 	active atomic.Pointer[definitions] // nil until the records have been loaded
+	next   atomic.Pointer[basis]       // see basisFor
 
 	// Guarded by the store's turn.
 	subscribers      []func(Change)
 	positionWatchers []func()
+
+	hadDiskCopy atomic.Bool // with records, at the start
+	copied      atomic.Bool // the region has had the tenants of a home region
 
 	loading    atomic.Bool
 	synced     atomic.Int64 // Unix nanoseconds of the last successful poll
@@ -125,11 +132,15 @@ func (c *Catalog) Apply(ctx context.Context, cfg *config.Config) {
 			c.opts.Log.Error("cannot read the disk copy of the tenants", "error", err)
 		}
 		if c.Config() == nil && c.store.redis != nil {
+			c.hadDiskCopy.Store(len(c.store.entries) > 0)
 			c.loading.Store(c.store.redis.pull(ctx) != nil) // repeated by the first poll
+		}
+		if c.Config() == nil || !homeregion.Follows(c.Config().Region) { // a later reload may interrupt the first copy
+			c.copied.Store(slices.ContainsFunc(slices.Collect(maps.Values(c.store.entries)), func(e *Entry) bool { return e.copied }))
 		}
 		return nil
 	})
-	c.active.Store(&definitions{cfg: cfg, basis: basisOf(cfg)})
+	c.active.Store(&definitions{cfg: cfg, basis: c.basisFor(cfg)})
 	_ = c.View(c.ctx, func(Turn) { c.advanced() }) // fails only after Close
 	c.started.Do(func() {
 		c.synced.Store(time.Now().UnixNano())
@@ -229,4 +240,10 @@ func (c *Catalog) Sync(ctx context.Context) error {
 		return errors.New("this instance cannot read the records; check deploy.key")
 	}
 	return err
+}
+
+// Confirm reports whether this instance knows every change of a loader that was acknowledged before the
+// call. It reads Redis only if the polls have fallen behind.
+func (c *Catalog) Confirm(ctx context.Context) bool {
+	return !c.InRedis() || c.store.freshness.Confirm(ctx, c.Sync)
 }

@@ -30,13 +30,20 @@ func (c *Catalog) Warnings(ctx context.Context, cfg *config.Config) []config.Fau
 	if !c.serving() {
 		return nil
 	}
-	active, next := c.active.Load(), basisOf(cfg)
+	conflicts, _ := c.store.conflicts(ctx, cfg) // if ctx has ended, so has the reload
+	return append(c.unserved(ctx, cfg, c.Affected(ctx, cfg)), conflictFaults(conflicts)...)
+}
+
+// Affected returns the tenants whose definitions cfg may read differently than the active configuration.
+func (c *Catalog) Affected(ctx context.Context, cfg *config.Config) []*Entry {
+	if !c.serving() {
+		return nil
+	}
+	active, next := c.active.Load(), c.basisFor(cfg)
 	entries, _ := c.store.snapshot(ctx) // if ctx has ended, so has the reload
-	affected := slices.DeleteFunc(entries, func(e *Entry) bool {
+	return slices.DeleteFunc(entries, func(e *Entry) bool {
 		return cfg.Tenants.Plans[e.Plan] != nil && next.byPlan[e.Plan] == active.basis.byPlan[e.Plan]
 	})
-	conflicts, _ := c.store.conflicts(ctx, cfg) // fails like the snapshot
-	return append(c.unserved(ctx, cfg, affected), conflictFaults(conflicts)...)
 }
 
 // unserved names those of the tenants, and of their namespaces, that cfg does not serve as they are defined.

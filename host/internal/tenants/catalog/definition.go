@@ -27,6 +27,8 @@ type Tenant struct {
 	ID          string
 	Namespaces  []config.Namespace // with local names
 	IdleTimeout time.Duration      // after which an unused namespace is closed
+	// Grants changes when the tenant gets another plan, or the operator changes its plan or a database.
+	Grants string
 	// Offline says why each of its other namespaces cannot be served. The text may be shown to its clients.
 	Offline map[string]error
 }
@@ -35,7 +37,7 @@ type Tenant struct {
 // so no tenant keeps an earlier configuration in memory.
 type definitions struct {
 	cfg    *config.Config
-	basis  basis
+	basis  *basis
 	parsed sync.Map // *definition by *Entry
 	faults sync.Map // func() (faults, warnings) by *Entry; apart from parsed, so that asking keeps no idle tenant in memory
 }
@@ -44,7 +46,8 @@ type definitions struct {
 type definition struct {
 	tenant *Tenant // nil if err is set
 	err    error
-	routes *routes.Set // empty if err is set
+	routes *routes.Set   // empty if err is set
+	specs  []routes.Spec // of routes
 	shared map[string]*SharedCache
 	used   atomic.Bool // since the last releaseIdle
 }
@@ -53,7 +56,7 @@ type definition struct {
 func (c *Catalog) definitionOf(all *definitions, e *Entry) *definition {
 	found, ok := all.parsed.Load(e)
 	if !ok {
-		found, _ = all.parsed.LoadOrStore(e, c.parse(all.cfg, e))
+		found, _ = all.parsed.LoadOrStore(e, c.parse(all.cfg, e.Record()))
 	}
 	d := found.(*definition)
 	if !d.used.Load() { // concurrent hits must not contend
@@ -93,15 +96,20 @@ func (all *definitions) releaseIdle() {
 	}
 }
 
-func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
+func (c *Catalog) parse(cfg *config.Config, r Record) *definition {
 	d := &definition{routes: new(routes.Set)}
-	r := e.Record()
 	own, offline, faults := c.readServable(cfg, r)
 	if len(faults) > 0 {
-		d.err = fmt.Errorf("the definition of tenant %s is no longer valid: %s", e.Name, faults[0])
+		d.err = fmt.Errorf("the definition of tenant %s is no longer valid: %s", r.Name, faults[0])
 		return d
 	}
-	d.tenant = &Tenant{ID: e.ID, Namespaces: own.Namespaces, IdleTimeout: cfg.Tenants.IdleTimeout, Offline: map[string]error{}}
+	d.tenant = &Tenant{ID: r.ID, Namespaces: own.Namespaces, IdleTimeout: cfg.Tenants.IdleTimeout, Offline: map[string]error{},
+		Grants: c.basisFor(cfg).grants(r.Plan)}
+	for _, ns := range own.Namespaces {
+		if ns.Loader != nil {
+			ns.Loader.Generation = uint64(r.Generations[ns.Name])
+		}
+	}
 	if cfg.Region.Name != "" {
 		d.shared = SharedPolicies(own.Namespaces)
 	}
@@ -116,10 +124,11 @@ func (c *Catalog) parse(cfg *config.Config, e *Entry) *definition {
 		}
 	}
 	for i, route := range own.Routes {
-		own.Routes[i].Namespace = nsname.Name{Tenant: e.Name, ID: e.ID, Local: route.Namespace}.Storage()
+		own.Routes[i].Namespace = nsname.Name{Tenant: r.Name, ID: r.ID, Local: route.Namespace}.Storage()
 	}
 	if set, err := routes.Compile(own.Routes); err == nil { // read has checked them
 		d.routes = set
+		d.specs = own.Routes
 	}
 	return d
 }
@@ -162,7 +171,12 @@ func (c *Catalog) Peek(cfg *config.Config, name string) (*Tenant, error) {
 	if e == nil {
 		return nil, ErrNoTenant
 	}
-	d := c.parse(cfg, e)
+	return c.Preview(cfg, e.Record())
+}
+
+// Preview is like Peek for a revision that need not be stored.
+func (c *Catalog) Preview(cfg *config.Config, r Record) (*Tenant, error) {
+	d := c.parse(cfg, r)
 	return d.tenant, d.err
 }
 

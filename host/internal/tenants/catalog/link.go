@@ -33,9 +33,11 @@ type Link struct {
 	Forked int64 `json:"forked,omitempty"`
 	// Former is the ID that the tenant had until it was changed in a region without a home region.
 	Former string `json:"former,omitempty"`
+	// Removed tells a revocation from a loss (see loss.go). Release 0.4.0 ignores it, and drops it when it writes the record.
+	Removed []int64 `json:"removed,omitempty"`
 }
 
-// Unsent describes the changes that a region has given up because its new home region never got them.
+// Unsent describes the changes that a region has given up because its home region never got them, or has lost them.
 type Unsent struct {
 	Changes    []string        `json:"changes"`
 	Definition json.RawMessage `json:"def,omitempty"` // if it was one of them

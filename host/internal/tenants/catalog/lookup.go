@@ -3,15 +3,33 @@ package catalog
 // This file has the lookups of requests, which take no lock.
 
 import (
+	"context"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/tenant"
 )
 
 // serving is false until the records have been loaded, and with the wrong key, because the disk copy
 // alone may lack a revocation.
 func (c *Catalog) serving() bool { return c.active.Load() != nil && !c.store.wrongKey.Load() }
+
+// Known implements access.Tenants. An instance knows its tenants once it has read them from Redis or from
+// its disk copy. In a follower, the region must also have copied them from a home region.
+func (c *Catalog) Known() bool {
+	if !c.opts.Enabled {
+		return true
+	}
+	return c.serving() && (!c.loading.Load() || c.hadDiskCopy.Load()) && (c.copied.Load() || !homeregion.Follows(c.Config().Region))
+}
+
+// NoteCopied records that this region has had all tenants of its home region.
+func (c *Catalog) NoteCopied(ctx context.Context) {
+	if !c.copied.Load() && c.Sync(ctx) == nil { // another instance may have written them
+		c.copied.Store(true)
+	}
+}
 
 // Find returns nil for a tenant that does not exist or is not served.
 func (c *Catalog) Find(name string) *Entry {

@@ -33,6 +33,7 @@ func merge(later, earlier Record) (_ Record, changed bool) {
 	if !r.Deleted && !void {
 		changed = r.dropRemoved(earlier) || changed
 		if sameHome {
+			changed = r.noteLosses(earlier, later) || changed
 			changed = r.addUnseen(earlier) || changed
 		}
 		changed = r.Link.see(earlier.Link.Seen) || changed
@@ -59,6 +60,7 @@ func (r *Record) takeDefinition(from Record) {
 
 // dropRemoved removes the tokens and secrets that another copy has seen and no longer has.
 func (r *Record) dropRemoved(other Record) (changed bool) {
+	r.noteLosses(*r, other)
 	before, kept := len(r.Tokens)+len(r.Secrets), digestsOf(other)
 	r.Tokens = slices.DeleteFunc(slices.Clone(r.Tokens), func(t Token) bool {
 		return other.hasSeen(t.Region, t.Issued) && !slices.Contains(kept, t.digest())
@@ -68,7 +70,11 @@ func (r *Record) dropRemoved(other Record) (changed bool) {
 		_, exists := other.Secrets[name]
 		return !exists && other.hasSeen(secret.Region, secret.Updated)
 	})
-	return len(r.Tokens)+len(r.Secrets) < before
+	changed = len(r.Tokens)+len(r.Secrets) < before
+	if len(r.Link.Seen) > 0 && (changed || other.Link.latest() > r.Link.latest()) {
+		r.Link.Removed = joinRemovals(r.removals(), other.removals())
+	}
+	return changed
 }
 
 // addUnseen adds the tokens and secrets of another copy that r has never seen, and the later values of its secrets.

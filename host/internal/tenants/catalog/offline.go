@@ -21,7 +21,7 @@ func StoredTenants(ctx context.Context, cfg *config.Config, redis records.Redis)
 			if c.store.current(e) == nil {
 				continue
 			}
-			if d := c.parse(cfg, e); d.err == nil && !yield(e.Name, d.tenant) {
+			if d := c.parse(cfg, e.Record()); d.err == nil && !yield(e.Name, d.tenant) {
 				return
 			}
 		}

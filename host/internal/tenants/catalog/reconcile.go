@@ -141,7 +141,7 @@ func (r *Record) giveWay(home Record) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Secrets)) {
-		if updated := r.Secrets[name].Updated; updated > forked && updated != home.Secrets[name].Updated {
+		if updated := r.Secrets[name].Updated; updated > home.Secrets[name].Updated || updated > forked && updated != home.Secrets[name].Updated {
 			lost = append(lost, "secret "+name)
 		}
 	}

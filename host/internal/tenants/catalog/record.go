@@ -60,6 +60,9 @@ type Record struct {
 	Adopted int64  `json:"adopted,omitempty"`
 	Decided bool   `json:"decided,omitempty"`
 	Unsent  Unsent `json:"unsent,omitzero"`
+	// Generations has the revision in which this region last discarded the values of each cache (see
+	// DiscardReplaced). Release 0.4.0 ignores it, and drops it when it writes the record.
+	Generations map[string]int64 `json:"generations,omitempty"`
 }
 
 // Kind is what cannot change while a namespace has data: its type and, in a store, its codec.

@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
 )
@@ -77,6 +78,7 @@ func (r *replica) sync(ctx context.Context) error {
 
 func (r *replica) pull(ctx context.Context) error {
 	foreign, damaged := r.foreign, 0
+	began := time.Now()
 	var cause error
 	if r.foreignNames == nil {
 		r.foreignNames = map[string]bool{}
@@ -98,6 +100,9 @@ func (r *replica) pull(ctx context.Context) error {
 	}
 	if r == r.authority() {
 		r.noteUnreadable()
+	}
+	if r == r.redis && err == nil {
+		r.freshness.Note(began)
 	}
 	r.rereading = r.rereading && err != nil
 	return err

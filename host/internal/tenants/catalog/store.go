@@ -52,6 +52,7 @@ type store struct {
 	storedBytes int64
 	keyProven   bool // the authoritative replica has had a record that this instance can read
 
+	freshness  *records.Freshness
 	installs   atomic.Int64 // revisions since the last poll
 	wrongKey   atomic.Bool  // see noteUnreadable
 	count      atomic.Int64 // of tenants
@@ -62,7 +63,7 @@ type store struct {
 
 func newStore(client records.Redis, log *slog.Logger, installed func(*Entry, Change), advanced func()) *store {
 	s := &store{client: client, log: log, installed: installed, advanced: advanced, turn: make(chan struct{}, 1),
-		entries: map[string]*Entry{}, purges: map[string]*Entry{}}
+		entries: map[string]*Entry{}, purges: map[string]*Entry{}, freshness: records.NewFreshness()}
 	s.position.Store(new(records.Position))
 	return s
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/problem"
 )
 
@@ -34,6 +35,10 @@ func (c *Catalog) open(cfg *config.Config, r Record) (stored, []problem.Fault) {
 	secrets, err := c.Secrets(r)
 	if err != nil {
 		return stored{}, []problem.Fault{{Message: err.Error()}}
+	}
+	if r.Link.Home == "" && homeregion.Follows(cfg.Region) { // no other region applies the rules of a follower's own tenant
+		cfg = new(*cfg)
+		cfg.Region.Home = ""
 	}
 	syntax := new(document.Faults)
 	root := plan.Parse(r.Definition, syntax)

@@ -29,6 +29,8 @@ func (f *fakeRuntime) Activate(_ context.Context, r deploy.Release) error {
 	return nil
 }
 
+func (*fakeRuntime) StartError() error { return nil }
+
 func (f *fakeRuntime) Running() deploy.Release {
 	r, _ := f.release.Load().(deploy.Release)
 	return r
@@ -37,7 +39,7 @@ func (f *fakeRuntime) Running() deploy.Release {
 // leaveDeployment leaves in Redis and on disk what a removed namespace with deployed code would.
 func leaveDeployment(t *testing.T, redis *l1.Client, cfg *config.Config, name string) {
 	t.Helper()
-	m := deploy.NewManager(redis, roster.New(redis, ""), discard)
+	m := deploy.NewManager(redis, roster.New(redis, ""), nil, discard)
 	defer m.Close()
 	m.NewFollower(cfg, config.Namespace{Name: name, Loader: &config.Loader{Deployable: true, Engine: config.JS}}, &fakeRuntime{}).Start()
 	if _, err := m.Deploy(t.Context(), deploy.Request{Namespace: name}, config.JS, []byte("code")); err != nil {
@@ -58,7 +60,7 @@ func TestPurgeCountsItsDirectoryDespiteAConcurrentPoll(t *testing.T) {
 			Deploy: config.Deploy{Key: "the fleet's key", Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 10},
 		}
 		leaveDeployment(t, redis, cfg, "users")
-		deployments := deploy.NewManager(redis, roster.New(redis, ""), discard)
+		deployments := deploy.NewManager(redis, roster.New(redis, ""), nil, discard)
 		defer deployments.Close()
 		names := NewNames(New(cfg, Options{Redis: redis, LogRedis: redis, Logs: tenantlog.NewStore(redis, "a"), Deployments: deployments}), discard)
 		if err := names.Apply(t.Context(), cfg, func() error { return nil }); err != nil {

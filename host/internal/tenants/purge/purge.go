@@ -172,18 +172,16 @@ func (p *Purger) PurgeRedis(ctx context.Context, selections ...Selection) (r Rep
 
 var deleteKey = records.Deleter("purge-delete")
 
-// deleteServiceKeys deletes the keys that start with "!" and that the scan of Redis has left.
-func (p *Purger) deleteServiceKeys(ctx context.Context, s Selection, deleted func(key string)) error {
+// deleteServiceKeys deletes what the scan of Redis has left: the keys that start with "!", and the
+// logs of the embedded store.
+func (p *Purger) deleteServiceKeys(ctx context.Context, s Selection, deleted func(key string)) (err error) {
 	if s.exact {
-		err := deleteByName(ctx, p.Redis, s.prefix, deleted)
-		if err == nil && p.embedded() {
-			err = deleteByName(ctx, p.LogRedis, s.prefix, deleted)
-		}
-		return err
+		err = deleteByName(ctx, p.Redis, s.prefix, deleted)
+	} else {
+		err = maintenance.ForgetScans(ctx, p.Redis, s.prefix)
 	}
-	err := maintenance.ForgetScans(ctx, p.Redis, s.prefix)
 	if err == nil && p.embedded() {
-		err = p.LogRedis.DeleteKeys(ctx, "!", s.owns, deleted)
+		err = p.LogRedis.DeleteKeys(ctx, "", s.owns, deleted)
 	}
 	return err
 }

@@ -6,6 +6,7 @@ package purge
 //  2. Every instance closes them, archives a deleted tenant's usage, and then deletes its files (local.go).
 //     It reports its progress (reports.go).
 //  3. When all have closed them, the first instance of the list deletes their keys from Redis.
+//     That includes a deleted tenant's keys in the region log.
 //     For dropped namespaces, it may postpone that to save scans (schedule.go).
 //  4. When the files of all are gone too, it removes them from the record.
 //
@@ -41,6 +42,7 @@ const (
 // Registry runs the tenants' namespaces; *registry.Registry implements it.
 type Registry interface {
 	AwaitClosed(ctx context.Context, tenant string) error
+	UnstartedLoaders() map[string]error
 }
 
 // Storage holds the data of namespaces; *Purger implements it.
@@ -57,12 +59,18 @@ type Usage interface {
 	Delete(ctx context.Context, tenant, id string) error
 }
 
+// RegionLog has the keys that tenants have invalidated; *region.Region implements it.
+type RegionLog interface {
+	EraseTenant(ctx context.Context, tenant string) error
+}
+
 // QueueOptions are the parts of a service that removals depend on.
 type QueueOptions struct {
 	Catalog  *catalog.Catalog
 	Registry Registry // it must have subscribed to the catalog
 	Storage  Storage
 	Usage    Usage
+	Region   RegionLog     // may be nil
 	Redis    records.Redis // for the reports, if the catalog is in Redis
 	Self     roster.Instance
 	Log      *slog.Logger
@@ -220,6 +228,9 @@ func (q *Queue) purge(ctx context.Context, e *catalog.Entry, reached stage) erro
 		}
 	}
 	report, err := q.opts.Storage.PurgeRedis(ctx, selectionsOf(r)...)
+	if err == nil && r.Deleted && q.opts.Region != nil {
+		err = q.opts.Region.EraseTenant(ctx, r.Name)
+	}
 	if err != nil {
 		return err
 	}

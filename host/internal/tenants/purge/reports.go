@@ -51,6 +51,9 @@ type Progress struct {
 	// Questions are the IDs of the tenants about which it awaits the verdicts of instances with another basis.
 	Questions []string           `json:"questions,omitempty"`
 	Verdicts  map[string]Verdict `json:"verdicts,omitempty"` // by tenant ID
+	// Unstarted names the tenants whose latest loaders it does not run. Each has the reason, or "" while
+	// the loaders are being opened. Release 0.4.0 does not have this field.
+	Unstarted map[string]string `json:"unstarted,omitempty"`
 }
 
 // stageOf returns the stage of a tenant's removal, whose record ends at a position.
@@ -95,6 +98,7 @@ func (q *Queue) ownReport() Progress {
 		q.settled = q.seen
 	}
 	p := Progress{ID: q.opts.Self.ID, Host: q.opts.Self.Host, Applied: q.opts.Catalog.Position(), Seen: q.seen, Settled: q.settled}
+	p.Unstarted = q.unstarted() // after the position, so that it reflects every change before that
 	p.Basis, p.Questions = q.basis(), slices.Sorted(maps.Keys(q.questions))
 	if q.verdictsBasis == p.Basis {
 		p.Verdicts = q.verdicts
@@ -115,8 +119,14 @@ func (q *Queue) reportStore() roster.Reports[Progress] {
 
 func (q *Queue) publishReports() {
 	wait.Repeat(q.ctx, reportInterval, q.reportDue, func() {
-		_ = q.reportStore().Publish(q.ctx, q.opts.Self.ID, q.ownReport(), reportTTL) // repeated at the next tick
-		wait.Sleep(q.ctx, reportPause)
+		own := q.ownReport()
+		_ = q.reportStore().Publish(q.ctx, q.opts.Self.ID, own, reportTTL) // repeated at the next tick
+		pause := reportPause
+		if slices.Contains(slices.Collect(maps.Values(own.Unstarted)), "") { // a rollout waits for the outcome
+			pause = checkInterval
+			wait.Notify(q.reportDue)
+		}
+		wait.Sleep(q.ctx, pause)
 	})
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx), withdrawTimeout)
 	defer cancel()

@@ -24,6 +24,10 @@ const (
 	maxVerdictWait = reportInterval + time.Second
 	// maxRefusalBytes keeps the reports small, since a fault can quote the definition.
 	maxRefusalBytes = 512
+	// maxReasons limits the errors of loaders that one report quotes.
+	maxReasons = 100
+	// maxStartWait is how long a request waits for the loaders that it has changed.
+	maxStartWait = 30 * time.Second
 )
 
 // Verdict says whether an instance can serve one revision of a tenant's record.
@@ -55,10 +59,41 @@ func (q *Queue) judge(e *catalog.Entry) Verdict {
 		return v
 	}
 	if faults := q.opts.Catalog.Faults(e); len(faults) > 0 {
-		text := faults[0].String()
-		v.Refusal = strings.ToValidUTF8(text[:min(len(text), maxRefusalBytes)], "")
+		v.Refusal = shorten(faults[0].String())
 	}
 	return v
+}
+
+func shorten(refusal string) string {
+	return strings.ToValidUTF8(refusal[:min(len(refusal), maxRefusalBytes)], "")
+}
+
+// unstarted returns Progress.Unstarted.
+func (q *Queue) unstarted() map[string]string {
+	all := map[string]string{}
+	for tenant, err := range q.opts.Registry.UnstartedLoaders() {
+		switch {
+		case err == nil:
+			all[tenant] = ""
+		case len(all) < maxReasons:
+			all[tenant] = shorten(err.Error())
+		default:
+			all[tenant] = "a loader cannot be started; see the instance's log"
+		}
+	}
+	return all
+}
+
+// AwaitLoaders waits until this instance runs a tenant's latest loaders, or has failed to start one.
+func (q *Queue) AwaitLoaders(ctx context.Context, tenant string) {
+	ctx, cancel := context.WithTimeout(ctx, maxStartWait)
+	defer cancel()
+	for pause := time.Millisecond; ; pause = min(2*pause, checkInterval) {
+		err, unstarted := q.opts.Registry.UnstartedLoaders()[tenant]
+		if !unstarted || err != nil || !wait.Sleep(ctx, pause) {
+			return
+		}
+	}
 }
 
 // Rollout returns the state of each instance for the tenant with an ID, which must exist. It includes
@@ -82,7 +117,9 @@ func (q *Queue) Rollout(ctx context.Context, id string) ([]Rollout, error) {
 			}
 			state := Rollout{Progress: p}
 			if p.Applied.Covers(end) && v.Revision >= r.Revision {
-				state.Current, state.Refusal = v.Refusal == "", v.Refusal
+				failure, unstarted := p.Unstarted[r.Name]
+				state.Current = v.Refusal == "" && !unstarted
+				state.Refusal = cmp.Or(v.Refusal, failure)
 			}
 			all, undecided = append(all, state), undecided || p.Applied.Covers(end) && v.Revision < r.Revision
 		}

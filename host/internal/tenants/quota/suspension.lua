@@ -9,7 +9,7 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local first, last = string.match(redis.call('GET', KEYS[1]) or '', '^1 (%d+) (%d+)$')
 if ARGV[1] then
   first, last = tonumber(first or now), now
-  redis.call('DEL', KEYS[1]) -- a write command, so that a full Redis accepts SET
+  redis.call('PEXPIRE', KEYS[1], ARGV[1]) -- a write command, so that a full Redis accepts SET
   redis.call('SET', KEYS[1], string.format('1 %.0f %.0f', first, last), 'PX', ARGV[1])
 end
 if not first then return {} end

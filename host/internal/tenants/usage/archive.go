@@ -31,10 +31,10 @@ const (
 )
 
 var (
-	// replaceArchive begins with a deletion, after which a full Redis lets a script write.
+	// replaceArchive begins with the expiry, after which a full Redis lets a script write.
 	replaceArchive = l1.NewRecordScript("usage-archive", `
 if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return {} end
-redis.call('DEL', KEYS[1])
+redis.call('PEXPIRE', KEYS[1], ARGV[3])
 redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3])
 return {'done'}`)
 	// deleteRecord spares a record in its first millisecond, because its successor would get the same time.

@@ -1,4 +1,4 @@
--- Appends lines to a namespace's log, a ring buffer in one string.
+-- Appends lines to a ring buffer in one string.
 --
 -- KEYS[1]  "1" (the version), the offsets first and last as 16 digits each, then the ring. Offsets
 --          count all bytes ever written. They start at the server's time in microseconds, so that
@@ -14,7 +14,7 @@ else
   local time = redis.call('TIME')
   first = time[1] * 1000000 + time[2]
   last = first
-  redis.call('SET', KEYS[1], '')
+  redis.call('SET', KEYS[1], '', 'PX', ARGV[2])
 end
 
 local at = (last - first) % capacity

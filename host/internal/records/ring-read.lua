@@ -1,4 +1,4 @@
--- Reads a namespace's log from an offset on; see append.lua for the format.
+-- Reads a ring buffer from an offset on; see ring-append.lua for the format.
 --
 -- KEYS[1]  the log
 -- ARGV[1]  capacity of the ring in bytes

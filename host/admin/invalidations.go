@@ -1,0 +1,48 @@
+package admin
+
+import (
+	"context"
+
+	"github.com/cocache/cocache/host/internal/maintenance"
+	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/explain"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+func (c *call) listInvalidations() *problem.Problem {
+	page, err := tenantlog.InvalidationsOf(c.logs).Read(c.Request.Context(), c.space.Name)
+	if err != nil {
+		return problem.Of(c.Request.Context(), &cache.ReadError{Err: err})
+	}
+	if !c.maySeeKeys(c.space.Name) {
+		page.WithoutKeys()
+	}
+	return c.answer(page)
+}
+
+// detailedExplanation is the admin API's answer to explain.
+type detailedExplanation struct {
+	Explanation
+	maintenance.Details[*maintenance.Provenance]
+}
+
+// provenanceService is implemented by a Service that knows where entries came from.
+type provenanceService interface {
+	Provenance(ctx context.Context, storageName, key string) *maintenance.Provenance
+}
+
+// addDetails adds the load time, the deployment and the invalidations of the request's key.
+func (c *call) addDetails(out Explanation, e explain.Explanation) detailedExplanation {
+	ctx, name := c.Request.Context(), c.space.Name
+	detailed := detailedExplanation{Explanation: out}
+	if service, ok := c.service.(provenanceService); ok && c.space.Type != policy.SetStore && e.L1.Unread == nil {
+		detailed.Entry = service.Provenance(ctx, name, c.Key)
+	}
+	if !c.space.Type.Sole() {
+		key := maintenance.StoredKey(c.space.Space, c.Key)
+		detailed.Invalidations = tenantlog.InvalidationsOf(c.logs).Explain(ctx, name, key, e, c.maySeeKeys(name))
+	}
+	return detailed
+}

@@ -1,0 +1,61 @@
+package admin
+
+import (
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// maxTenantRoutes ends the list after the tenant that reaches it. It also limits the tenants, because
+// the definition of each has to be parsed.
+const maxTenantRoutes = 500
+
+// tenantRouter is a Service whose tenants have routes.
+type tenantRouter interface {
+	TenantsWithRoutes() []string
+	TenantRoutes(tenant string) []config.Route
+}
+
+type routeList struct {
+	Routes []routeSummary `json:"routes"`
+	// OmittedTenants counts the tenants whose routes are beyond maxTenantRoutes.
+	OmittedTenants int `json:"omittedTenants,omitempty"`
+}
+
+type routeSummary struct {
+	Host      string `json:"host,omitempty"`
+	Path      string `json:"path"`
+	Namespace string `json:"namespace"`
+	Key       string `json:"key,omitempty"`
+}
+
+func (c *call) listRoutes(service fleetService) *problem.Problem {
+	list := routeList{Routes: c.appendRoutes([]routeSummary{}, service.Routes())}
+	router, ok := c.service.(tenantRouter)
+	switch own := c.client.Token().Tenant; {
+	case !ok:
+	case own != "":
+		list.Routes = c.appendRoutes(list.Routes, router.TenantRoutes(own))
+	case c.client.SeesAll():
+		limit := len(list.Routes) + maxTenantRoutes
+		tenants := router.TenantsWithRoutes()
+		for i, name := range tenants {
+			if len(list.Routes) >= limit || i >= maxTenantRoutes {
+				list.OmittedTenants = len(tenants) - i
+				break
+			}
+			list.Routes = c.appendRoutes(list.Routes, router.TenantRoutes(name))
+		}
+	}
+	return c.answer(list)
+}
+
+// appendRoutes appends the routes to namespaces that the token sees.
+func (c *call) appendRoutes(list []routeSummary, routes []config.Route) []routeSummary {
+	for _, r := range routes {
+		if c.client.SeesQualified(nsname.Parse(r.Namespace).String()) {
+			list = append(list, routeSummary{r.Host, r.Path, c.client.NameOf(r.Namespace), r.Key})
+		}
+	}
+	return list
+}

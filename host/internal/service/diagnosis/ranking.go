@@ -1,0 +1,84 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+)
+
+// maxRanked limits the namespaces and the tenants of a Ranking.
+const maxRanked = 20
+
+// Ranking lists what needs attention, the most important first.
+type Ranking struct {
+	// Findings concern the whole service.
+	Findings   []Finding         `json:"findings"`
+	Namespaces []RankedNamespace `json:"namespaces"`
+	// Tenants is empty for a tenant's own token.
+	Tenants []RankedTenant `json:"tenants"`
+	Notes   []string       `json:"notes,omitempty"`
+}
+
+// RankedNamespace is a namespace with its first finding.
+type RankedNamespace struct {
+	Namespace      string  `json:"namespace"`
+	ReadsPerSecond float64 `json:"readsPerSecond"`
+	Finding        Finding `json:"finding"`
+}
+
+// RankedTenant is a tenant that fills Redis, or whose namespaces have findings.
+type RankedTenant struct {
+	Tenant  string `json:"tenant"`
+	Summary string `json:"summary"`
+}
+
+// Rank examines namespaces. Among findings of one kind, the one that affects more reads comes first.
+func (s *Service) Rank(namespaces []*Namespace) Ranking {
+	r := Ranking{Findings: []Finding{}, Namespaces: []RankedNamespace{}, Tenants: []RankedTenant{}, Notes: s.notes()}
+	if full := s.Redis.finding(); full != nil {
+		r.Findings = append(r.Findings, *full)
+	}
+	for _, ns := range namespaces {
+		if findings := examine(ns, s).findings(); len(findings) > 0 {
+			r.Namespaces = append(r.Namespaces, RankedNamespace{ns.Name, ns.Traffic.ReadsPerSecond, findings[0]})
+		}
+	}
+	slices.SortStableFunc(r.Namespaces, func(a, b RankedNamespace) int {
+		return cmp.Or(cmp.Compare(b.Finding.rank, a.Finding.rank), cmp.Compare(b.affected(), a.affected()))
+	})
+	r.Tenants = append(r.Tenants, s.rankTenants(r.Namespaces)...)
+	if more := len(r.Namespaces) - maxRanked; more > 0 {
+		r.Namespaces = r.Namespaces[:maxRanked]
+		r.Notes = append(r.Notes, fmt.Sprintf("The list leaves out %s with less important findings.", plural(more, "namespace")))
+	}
+	return r
+}
+
+func (n RankedNamespace) affected() float64 { return n.Finding.share * n.ReadsPerSecond }
+
+// rankTenants orders tenants by their worst namespace, after one that fills Redis.
+func (s *Service) rankTenants(namespaces []RankedNamespace) (ranked []RankedTenant) {
+	filler, fills := s.Redis.filler()
+	if fills {
+		ranked = append(ranked, RankedTenant{filler.Name, s.Redis.describe(filler)})
+	}
+	worst, counts := map[string]int{}, map[string]int{}
+	for i, ns := range namespaces {
+		tenant := nsname.Parse(ns.Namespace).Tenant
+		if tenant == "" || fills && tenant == filler.Name {
+			continue
+		}
+		if counts[tenant] == 0 {
+			worst[tenant] = i
+		}
+		counts[tenant]++
+	}
+	for _, tenant := range slices.SortedFunc(maps.Keys(worst), func(a, b string) int { return cmp.Compare(worst[a], worst[b]) }) {
+		summary := fmt.Sprintf("Findings in %s, the most important in %s.", plural(counts[tenant], "namespace"), namespaces[worst[tenant]].Namespace)
+		ranked = append(ranked, RankedTenant{tenant, summary})
+	}
+	return ranked[:min(len(ranked), maxRanked)]
+}

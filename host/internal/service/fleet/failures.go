@@ -1,0 +1,41 @@
+package fleet
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+)
+
+// maxFailingSeries limits the namespaces in FailureMetrics.
+const maxFailingSeries = 20
+
+var failedShareDesc = prometheus.NewDesc("cocache_failed_reads_ratio",
+	"Share of a namespace's reads or route responses that failed on this instance in the last minute, for the 20 highest shares.",
+	[]string{"cocache_namespace"}, nil)
+
+// FailureMetrics names the failing namespaces of this instance. The other metrics add up all but the
+// busiest namespaces, and that sum hides a small one that fails completely.
+func (m *Monitor) FailureMetrics() prometheus.Collector { return failureCollector{m} }
+
+type failureCollector struct{ monitor *Monitor }
+
+func (failureCollector) Describe(out chan<- *prometheus.Desc) { out <- failedShareDesc }
+
+func (c failureCollector) Collect(out chan<- prometheus.Metric) {
+	shares := map[string]float64{}
+	for _, n := range c.monitor.measure(false).Namespaces {
+		if n.Errors() > 0 {
+			shares[nsname.Parse(n.Name).String()] = n.FailedShare()
+		}
+	}
+	names := slices.SortedFunc(maps.Keys(shares), func(a, b string) int {
+		return cmp.Or(cmp.Compare(shares[b], shares[a]), cmp.Compare(a, b))
+	})
+	for _, name := range names[:min(len(names), maxFailingSeries)] {
+		out <- prometheus.MustNewConstMetric(failedShareDesc, prometheus.GaugeValue, shares[name], name)
+	}
+}

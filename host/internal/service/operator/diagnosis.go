@@ -1,0 +1,87 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/service/diagnosis"
+	"github.com/cocache/cocache/host/internal/service/fleet"
+)
+
+// Diagnose examines the namespace viewer.Detail, whose storage name is given.
+func (o *Operator) Diagnose(ctx context.Context, viewer fleet.Viewer, storage string) diagnosis.Report {
+	viewer = o.withoutDeletedTenants(viewer)
+	service, namespaces := o.gather(ctx, viewer)
+	ns := &diagnosis.Namespace{}
+	ns.Name = viewer.Detail
+	if len(namespaces) > 0 {
+		ns = namespaces[0]
+	}
+	ns.History = o.Fleet.Hour(ctx).Chart(viewer)
+	if ns.KeyStats.Misses.Invalidated > 0 {
+		log, _ := o.Invalidations.Read(ctx, storage) // without it, the findings name no sender
+		ns.Invalidations = log.Entries
+	}
+	return service.Of(ns)
+}
+
+// Rank examines all namespaces that a client sees.
+func (o *Operator) Rank(ctx context.Context, viewer fleet.Viewer) diagnosis.Ranking {
+	viewer = o.withoutDeletedTenants(viewer)
+	service, namespaces := o.gather(ctx, viewer)
+	hour := o.Fleet.Hour(ctx)
+	for _, ns := range namespaces {
+		if ns.NeedsHistory() {
+			viewer.Detail = ns.Name
+			ns.History = hour.Chart(viewer)
+		}
+	}
+	return service.Rank(namespaces)
+}
+
+// gather returns what the client may know of the service, and of its namespaces or of viewer.Detail.
+func (o *Operator) gather(ctx context.Context, viewer fleet.Viewer) (*diagnosis.Service, []*diagnosis.Namespace) {
+	snapshot := o.Fleet.Snapshot(ctx)
+	service := &diagnosis.Service{View: snapshot.View(viewer)}
+	if viewer.SeesAll {
+		service.Redis = o.redisForDiagnosis(ctx)
+	}
+	keyStats := snapshot.KeyStats(viewer)
+	var namespaces []*diagnosis.Namespace
+	for _, ns := range service.Namespaces {
+		if viewer.Detail == "" || ns.Name == viewer.Detail {
+			namespaces = append(namespaces, &diagnosis.Namespace{Namespace: ns, KeyStats: keyStats[ns.Name], ShowKeys: viewer.SeesKeys(ns.Name)})
+		}
+	}
+	return service, namespaces
+}
+
+// redisForDiagnosis has Redis scanned for its largest owners only if it is full.
+func (o *Operator) redisForDiagnosis(ctx context.Context) *diagnosis.Redis {
+	memory, known := o.RedisMemory(ctx)
+	if !known {
+		return nil
+	}
+	redis := &diagnosis.Redis{UsedBytes: memory.UsedBytes, MaxBytes: memory.MaxBytes, Policy: memory.Policy, Primaries: memory.Primaries}
+	if memory.Evictions != nil {
+		redis.EvictionsPerSecond = memory.Evictions.PerSecond
+	}
+	if !redis.IsFull() {
+		return redis
+	}
+	stored := o.Storage(ctx, 0)
+	for _, tenant := range stored.Tenants {
+		redis.Largest = append(redis.Largest, diagnosis.Owner{Name: tenant.Name, IsTenant: true, Bytes: tenant.Bytes})
+	}
+	for storage, bytes := range stored.Namespaces {
+		if bytes > 0 && nsname.Parse(storage).Tenant == "" {
+			redis.Largest = append(redis.Largest, diagnosis.Owner{Name: storage, Bytes: bytes})
+		}
+	}
+	slices.SortFunc(redis.Largest, func(a, b diagnosis.Owner) int {
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name))
+	})
+	return redis
+}

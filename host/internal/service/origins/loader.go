@@ -1,0 +1,56 @@
+package origins
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cocache/cocache/internal/outbound"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// Loader returns l with its requests counted in m, and its timeouts annotated. l may be nil.
+func (m *Meter) Loader(l loader.Loader) loader.Loader {
+	if l == nil {
+		return nil
+	}
+	if batch, ok := l.(loader.BatchLoader); ok {
+		return meteredBatch{metered{m, l}, batch}
+	}
+	return metered{m, l}
+}
+
+type metered struct {
+	meter  *Meter
+	loader loader.Loader
+}
+
+func (l metered) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
+	ctx, call := outbound.Track(ctx, l.meter)
+	result, err := l.loader.Load(ctx, req)
+	return result, annotateTimeout(ctx, call, err)
+}
+
+type meteredBatch struct {
+	metered
+	batch loader.BatchLoader
+}
+
+func (l meteredBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
+	ctx, call := outbound.Track(ctx, l.meter)
+	outcomes, err := l.batch.LoadAll(ctx, reqs)
+	for i := range outcomes {
+		outcomes[i].Err = annotateTimeout(ctx, call, outcomes[i].Err)
+	}
+	return outcomes, annotateTimeout(ctx, call, err)
+}
+
+func annotateTimeout(ctx context.Context, call *outbound.Call, err error) error {
+	if err == nil {
+		return nil
+	}
+	failure, ofLoader := errors.AsType[*loader.Error](err)
+	if ofLoader && failure.Kind == loader.TimedOut || outbound.IsDue(ctx) {
+		return call.Annotate(err)
+	}
+	return err
+}

@@ -1,0 +1,62 @@
+package tenants
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/host/internal/region/homeregion"
+	"github.com/cocache/cocache/host/problem"
+)
+
+// trySecret refuses a value with which a loader that works now would fail.
+func (m *Manager) trySecret(ctx context.Context, tenant, name, value string) *problem.Problem {
+	cfg := m.catalog.Config()
+	if refused := homeregion.Refuse(cfg.Region); refused != nil { // before any work
+		return refused
+	}
+	if err := m.catalog.Refresh(ctx); err != nil {
+		return explain(err)
+	}
+	next := m.latest(tenant).Next()
+	m.catalog.SetSecret(&next, name, value)
+	served, servedErr := m.catalog.Peek(cfg, tenant)
+	proposed, err := m.catalog.Preview(cfg, next)
+	if servedErr != nil || err != nil { // a value never makes a definition invalid, so there is nothing to break
+		return nil
+	}
+	if fault := unsendable(served.Namespaces, name, value); fault != "" {
+		return invalid("the secret", []problem.Fault{{Message: fault}})
+	}
+	return m.tryLoaders(ctx, tenant, "the secret", proposed)
+}
+
+// unsendable says why loaders that can send a secret now could not send its new value, or returns "".
+func unsendable(namespaces []config.Namespace, name, value string) string {
+	hasControl := func(text string) bool {
+		return strings.ContainsFunc(text, func(r rune) bool { return r <= unicode.MaxASCII && unicode.IsControl(r) && r != '\t' })
+	}
+	isShort := func(text string) bool { return len(strings.TrimSpace(text)) < plan.MinOriginSecret }
+	// Every script gets every secret. One that some code reads is probably not meant for headers.
+	exposed := slices.ContainsFunc(namespaces, func(ns config.Namespace) bool { return ns.Loader != nil && ns.Loader.Secrets[name].Expose })
+	for _, ns := range namespaces {
+		if ns.Loader == nil {
+			continue
+		}
+		old, sends := ns.Loader.Secrets[name]
+		isHTTP := ns.Loader.Engine == config.HTTP
+		switch {
+		case !sends:
+		case (isHTTP || !exposed) && hasControl(value) && !hasControl(old.Value):
+			return "it has a line break or another control character, so loaders could no longer send it; " +
+				"store a single line, or delete the secret first"
+		case isHTTP && isShort(value) && !isShort(old.Value):
+			return fmt.Sprintf("it has fewer than %d bytes, so namespace %s could no longer send it", plan.MinOriginSecret, ns.Name)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package listen
+
+func (*conn) Acknowledged() int64 { return 0 }
+func (*conn) LimitBuffering()     {}

@@ -1,0 +1,179 @@
+package keystats
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+)
+
+// Summary describes about the last minute of a namespace. Its numbers are events per second. It is
+// immutable, and instances of different releases exchange it as JSON.
+type Summary struct {
+	Misses Misses `json:"misses,omitzero"`
+	// Estimated reports that the causes of some misses were estimated from a sample.
+	Estimated bool `json:"estimated,omitempty"`
+	// Unstored counts the misses whose results were not stored in Redis.
+	Unstored float64 `json:"unstored,omitempty"`
+	// Details is nil unless the namespace is among the busiest of an instance.
+	Details *Details `json:"details,omitempty"`
+}
+
+// Details name keys, tags, query parameters and cookies.
+type Details struct {
+	Keys     Ranking  `json:"keys,omitzero"`
+	Tags     Ranking  `json:"tags,omitzero"`
+	Expiries Expiries `json:"expiries,omitzero"`
+	// MissesByTag has the tags whose invalidation caused misses.
+	MissesByTag List `json:"missesByTag,omitempty"`
+	// Parameters has the query parameters that are for tracking, or whose values do not recur.
+	Parameters        List       `json:"parameters,omitempty"`
+	WithoutParameters Simulation `json:"withoutParameters,omitzero"`
+	// Passes has the reasons for which routes did not cache reads.
+	Passes List `json:"passes,omitempty"`
+	// Cookies has the names of the cookies that caused passes.
+	Cookies          List       `json:"cookies,omitempty"`
+	WithoutAnalytics Simulation `json:"withoutAnalytics,omitzero"`
+}
+
+// Misses are by cause.
+type Misses struct {
+	New         float64 `json:"new"`
+	Expired     float64 `json:"expired"`
+	Invalidated float64 `json:"invalidated"`
+	Evicted     float64 `json:"evicted"`
+}
+
+// Sum returns all misses.
+func (m Misses) Sum() float64 { return m.New + m.Expired + m.Invalidated + m.Evicted }
+
+// Ranking has the keys or the tags that matter. Reads of tags are not counted.
+type Ranking struct {
+	Read        List `json:"read,omitempty"`
+	Missed      List `json:"missed,omitempty"`
+	Invalidated List `json:"invalidated,omitempty"` // includes writes
+}
+
+// List has the most frequent first.
+type List []Item
+
+// Item is a key, a tag or a name, shortened and with its credentials masked.
+type Item struct {
+	Text      string  `json:"text"`
+	PerSecond float64 `json:"perSecond"`
+}
+
+// Simulation counts the misses that another setting would affect, and those of them that would be hits.
+type Simulation struct {
+	Requests float64 `json:"requests"`
+	Hits     float64 `json:"hits"`
+	// Compared counts the bodies that were compared with the one that the hit would have served.
+	Compared  float64 `json:"compared,omitempty"`
+	Differing float64 `json:"differing,omitempty"`
+}
+
+// firstAgeBound ends the first bucket of Expiries.Ages. Each further bound is twice the one before.
+const firstAgeBound = 100 * time.Millisecond
+
+// Expiries describes the misses of expired keys.
+type Expiries struct {
+	Ages       [22]float64 `json:"ages"`       // by the time since the key was loaded
+	TTLSeconds float64     `json:"ttlSeconds"` // the sum of their TTLs
+}
+
+func (e *Expiries) count() (n float64) {
+	for _, inBucket := range e.Ages {
+		n += inBucket
+	}
+	return n
+}
+
+func ageOf(bucket int) time.Duration { return firstAgeBound << bucket * 7 / 10 }
+
+// Typical returns the mean TTL of the keys and their median age at the miss, or zeros without any.
+func (e *Expiries) Typical() (ttl, age time.Duration) {
+	count, below := e.count(), 0.0
+	for bucket, n := range e.Ages {
+		below += n
+		if n > 0 && below >= count/2 {
+			ttl = time.Duration(e.TTLSeconds / count * float64(time.Second))
+			return ttl, max(ageOf(bucket), ttl)
+		}
+	}
+	return 0, 0
+}
+
+// AvoidedWith returns the share of these misses that a longer TTL would avoid. A key is loaded once per
+// TTL and the wait for its next read, and that wait stays the same.
+func (e *Expiries) AvoidedWith(longer time.Duration) (share float64) {
+	ttl, _ := e.Typical()
+	for bucket, n := range e.Ages {
+		if age := max(ageOf(bucket), ttl); n > 0 {
+			share += n / e.count() * (1 - age.Seconds()/(age+longer-ttl).Seconds())
+		}
+	}
+	return share
+}
+
+// Plus returns the summary of two instances.
+func (s Summary) Plus(t Summary) Summary {
+	s.Misses = Misses{
+		New:         s.Misses.New + t.Misses.New,
+		Expired:     s.Misses.Expired + t.Misses.Expired,
+		Invalidated: s.Misses.Invalidated + t.Misses.Invalidated,
+		Evicted:     s.Misses.Evicted + t.Misses.Evicted,
+	}
+	s.Estimated = s.Estimated || t.Estimated
+	s.Unstored += t.Unstored
+	if s.Details != nil && t.Details != nil {
+		s.Details = new(s.Details.plus(t.Details))
+	} else {
+		s.Details = cmp.Or(s.Details, t.Details)
+	}
+	return s
+}
+
+func (s Details) plus(t *Details) Details {
+	s.Keys = s.Keys.plus(t.Keys)
+	s.Tags = s.Tags.plus(t.Tags)
+	for i := range s.Expiries.Ages {
+		s.Expiries.Ages[i] += t.Expiries.Ages[i]
+	}
+	s.Expiries.TTLSeconds += t.Expiries.TTLSeconds
+	s.MissesByTag = s.MissesByTag.merged(t.MissesByTag, sum)
+	s.Parameters = s.Parameters.merged(t.Parameters, sum)
+	s.WithoutParameters = s.WithoutParameters.plus(t.WithoutParameters)
+	s.Passes = s.Passes.merged(t.Passes, sum)
+	s.Cookies = s.Cookies.merged(t.Cookies, sum)
+	s.WithoutAnalytics = s.WithoutAnalytics.plus(t.WithoutAnalytics)
+	return s
+}
+
+func (s Simulation) plus(t Simulation) Simulation {
+	return Simulation{s.Requests + t.Requests, s.Hits + t.Hits, s.Compared + t.Compared, s.Differing + t.Differing}
+}
+
+func (r Ranking) plus(other Ranking) Ranking {
+	return Ranking{
+		Read:        r.Read.merged(other.Read, sum),
+		Missed:      r.Missed.merged(other.Missed, sum),
+		Invalidated: r.Invalidated.merged(other.Invalidated, math.Max), // every instance hears of every one
+	}
+}
+
+func sum(a, b float64) float64 { return a + b }
+
+func (l List) merged(other List, combine func(a, b float64) float64) (all List) {
+	for _, item := range slices.Concat(l, other) {
+		if i := slices.IndexFunc(all, func(known Item) bool { return known.Text == item.Text }); i >= 0 {
+			all[i].PerSecond = rounded(combine(all[i].PerSecond, item.PerSecond))
+		} else {
+			all = append(all, item)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Item) int { return cmp.Compare(b.PerSecond, a.PerSecond) })
+	return all[:min(len(all), MaxListed)]
+}
+
+// rounded keeps reports short.
+func rounded(rate float64) float64 { return math.Round(rate*1000) / 1000 }

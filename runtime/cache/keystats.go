@@ -1,0 +1,49 @@
+package cache
+
+// This file tells the service's samples of keys about loads (package internal/keystats).
+
+import (
+	"strings"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/keystats"
+)
+
+// keyStatsOf returns nil unless the Observer follows keys.
+func keyStatsOf(o Observer) *keystats.Namespace {
+	if follower, ok := o.(interface{ KeyStats() *keystats.Namespace }); ok {
+		return follower.KeyStats()
+	}
+	return nil
+}
+
+// sampleLoad reports a load that has ended. A failed one is not reported, nor is one that bypassed L1.
+func (l *load) sampleLoad() {
+	if l.keyStats == nil || l.Err != nil || l.degraded != NotDegraded {
+		return
+	}
+	_, isRemote := l.callerLoader.(clientLoader)
+	load := keystats.Load{Key: l.key, Tags: l.tags, Missed: l.mode == modeGet, Announced: isRemote || l.mode == modeReload}
+	if l.Lookup.StoredL1 {
+		load.TTL = l.Lookup.TTL
+	}
+	if strings.Contains(l.key, "?") {
+		load.Body = bodyOf(&l.Lookup)
+	}
+	switch {
+	case l.grace.found, l.grace.replaces:
+		load.Cause = keystats.CauseExpired
+	case l.reclaims > 0:
+		load.Cause = keystats.CauseInvalidated
+	}
+	l.keyStats.Loaded(load)
+}
+
+// bodyOf leaves out the head of an HTTP response, whose date differs between equal responses.
+func bodyOf(found *Lookup) string {
+	if found.ContentType != httpvalue.ContentType {
+		return found.Value
+	}
+	r, _ := httpvalue.Parse(found.Value)
+	return r.Body
+}
