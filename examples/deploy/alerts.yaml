@@ -130,6 +130,17 @@ groups:
           summary: "{{ $value | humanizePercentage }} of reads fail in {{ $labels.cocache_namespace }}"
           description: The admin page shows the namespace's last error, and its loader's log.
 
+      # A request that a limit refuses never becomes a read, so the rule above does not see it.
+      - alert: CocacheRequestsRefused
+        expr: |
+          sum by (job, cocache_namespace) (rate(cocache_rate_limited_total[5m]) + rate(cocache_inflight_limited_total[5m]))
+            > 0.05 * sum by (job, cocache_namespace) (rate(cocache_reads_total[5m]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The limits of {{ $labels.cocache_namespace }} refuse {{ $value | humanize }} requests a second"
+          description: Find the client, or raise rate-limit.per-second or limits.max-inflight-bytes. Each refusal names its limit.
+
       - alert: CocacheLoaderFailing
         expr: |
           sum by (job, cocache_namespace) (rate(cocache_loads_total{outcome=~"error|limit|timeout|retry"}[5m]))

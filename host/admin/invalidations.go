@@ -6,6 +6,7 @@ import (
 	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/explain"
 	"github.com/cocache/cocache/runtime/policy"
@@ -41,7 +42,7 @@ func (c *call) addDetails(out Explanation, e explain.Explanation) detailedExplan
 		detailed.Entry = service.Provenance(ctx, name, c.Key)
 	}
 	if !c.space.Type.Sole() {
-		key := maintenance.StoredKey(c.space.Space, c.Key)
+		key := httpvalue.StoredKey(c.space.Space, c.Key)
 		detailed.Invalidations = tenantlog.InvalidationsOf(c.logs).Explain(ctx, name, key, e, c.maySeeKeys(name))
 	}
 	return detailed

@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -51,7 +52,7 @@ func (c *call) explain() *problem.Problem {
 		details.Entry = c.entryDetails()
 	}
 	if !c.space.Type().Sole() {
-		key := maintenance.StoredKey(c.space.Maintenance.Space, c.Key)
+		key := httpvalue.StoredKey(c.space.Maintenance.Space, c.Key)
 		showKeys := c.client.Token().May(tenant.Read) || c.client.Token().May(tenant.Admin)
 		details.Invalidations = tenantlog.InvalidationsOf(c.logs).Explain(c.Request.Context(), c.space.Name, key, e, showKeys)
 	}

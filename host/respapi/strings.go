@@ -5,10 +5,10 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/store"
 )
@@ -18,7 +18,7 @@ func (k *call) update(decide func(cache.Current) (cache.Change, error)) error {
 	if k.space.Keyspace == nil {
 		return errWrongType
 	}
-	err := k.space.Keyspace.Update(k.writing(), request.StoredKey(k.space.Reader, k.key), decide)
+	err := k.space.Keyspace.Update(k.writing(), httpvalue.StoredKey(k.space.Reader, k.key), decide)
 	if _, refused := err.(refusal); err == nil || refused {
 		return err
 	}

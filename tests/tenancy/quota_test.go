@@ -71,7 +71,11 @@ func (f *fleet) bytesInRedis(t *testing.T, namespace string) (total int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, key := range keys { // one of the two commands fails with WRONGTYPE
+		for _, key := range keys {
+			if strings.HasSuffix(key, "!invalidations") { // logs have their own bounds
+				continue
+			}
+			// One of the two commands fails with WRONGTYPE.
 			total += len(key) + len(client.Get(t.Context(), key).Val()) + len(strings.Join(client.SMembers(t.Context(), key).Val(), ""))
 		}
 		_ = client.Close()

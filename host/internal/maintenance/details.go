@@ -29,11 +29,3 @@ func ProvenanceOf(ctx context.Context, deployments *deploy.Manager, namespace st
 	}
 	return p
 }
-
-// StoredKey returns the key under which a cache.Space stores a client's key.
-func StoredKey(space any, key string) string {
-	if urls, ok := space.(interface{ NormalKey(string) string }); ok {
-		return urls.NormalKey(key)
-	}
-	return key
-}

@@ -48,7 +48,7 @@ type Entry struct {
 
 // Entry reads a key from Redis without side effects. It returns the zero Entry if there is none.
 func (n *Namespace) Entry(ctx context.Context, key string) (found Entry, err error) {
-	held, err := n.L1.Inspect(ctx, StoredKey(n.Space, key), n.Space.Policy().Limits.MaxValueBytes)
+	held, err := n.L1.Inspect(ctx, httpvalue.StoredKey(n.Space, key), n.Space.Policy().Limits.MaxValueBytes)
 	if err != nil || held.Kind != l1.Hit && held.Kind != l1.Miss {
 		return found, err
 	}

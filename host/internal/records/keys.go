@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 // Owner says whose removal deletes a key.
@@ -46,7 +47,7 @@ var (
 	RouteAudience = Kind{"{namespace}!route-audience", Namespace}
 
 	// Earlier releases delete this key with its namespace, because it starts with that name.
-	InvalidationLog = Kind{"{namespace}!invalidations", Namespace}
+	InvalidationLog = Kind{"{namespace}" + invalidation.LogSuffix, Namespace}
 
 	Usage = Kind{"{tenant}!usage", Tenant}
 

@@ -160,3 +160,15 @@ func TestLinesOfOtherVersionsAreSkipped(t *testing.T) {
 		}
 	}
 }
+
+func TestLogIsNotPartOfTheStoredBytes(t *testing.T) {
+	s := newStore(t, l1.Options{})
+	s.invalidations.Record(t.Context(), "ns", invalidation.KindKey, "k")
+	if page := flushedInvalidations(t, s); len(page.Entries) != 1 {
+		t.Fatalf("the log is %+v", page)
+	}
+	stored, err := s.redis.(*l1.Client).MeasureStorage(t.Context(), []string{"ns"}, func() error { return nil })
+	if err != nil || stored["ns"] != 0 {
+		t.Errorf("a namespace without entries stores %v (error %v)", stored, err)
+	}
+}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
@@ -114,10 +115,8 @@ type verifier struct {
 // Run checks the named keys or a sample. It fails if the keys cannot be listed or ctx ends.
 func Run(ctx context.Context, c Cache, in L1, o Options) (_ Report, err error) {
 	keys := slices.Clone(NamedKeys(o))
-	if urls, ok := c.(interface{ NormalKey(string) string }); ok {
-		for i, key := range keys {
-			keys[i] = urls.NormalKey(key)
-		}
+	for i, key := range keys {
+		keys[i] = httpvalue.StoredKey(c, key)
 	}
 	if keys == nil {
 		if keys, err = sample(ctx, in, o.Sample); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/redis/rueidis"
@@ -67,7 +68,8 @@ func distinct(list []string) []string { return slices.Compact(slices.Sorted(slic
 
 // ByNamespace scans the keys that start with prefix and totals those that continue with one of the
 // namespaces and ":" or "!". For each page of keys, it passes those after a ":" to visit, measures
-// all, and calls pause. It stops if that fails.
+// all, and calls pause. It stops if that fails. The log of invalidations is left out, because no quota
+// admits its writes, and deleting keys would otherwise take space.
 func ByNamespace(ctx context.Context, client *transport.Client, prefix string, namespaces []string,
 	visit func(namespace string, keys []string), pause func() error) (map[string]int64, error) {
 	totals := make(map[string]int64, len(namespaces))
@@ -79,7 +81,7 @@ func ByNamespace(ctx context.Context, client *transport.Client, prefix string, n
 		entries := map[string][]string{}
 		for _, key := range keys {
 			owner := key[:max(strings.IndexAny(key, ":!"), 0)]
-			if _, wanted := totals[owner]; wanted {
+			if _, wanted := totals[owner]; wanted && key[len(owner):] != invalidation.LogSuffix {
 				names, owners = append(names, prefix+key), append(owners, owner)
 				if name, ok := strings.CutPrefix(key[len(owner):], ":"); ok {
 					entries[owner] = append(entries[owner], name)

@@ -13,6 +13,9 @@ tests:
       - { series: 'cocache_loads_total{outcome="value"}', values: 0+100x41 }
       - { series: 'cocache_loads_total{outcome="error"}', values: 0+1x20 40+20x20 }
       - { series: 'cocache_loads_total{outcome="rejected"}', values: 0x20 1+1x20 }
+      - { series: 'cocache_reads_total{outcome="value"}', values: 0+100x41 }
+      - { series: 'cocache_rate_limited_total', values: 0+1x20 40+20x20 }
+      - { series: 'cocache_inflight_limited_total', values: 0x41 }
       - { series: 'cocache_config_last_reload_successful', values: 1x20 0x20 }
       - { series: 'cocache_replication_up', values: 1x20 0x20 }
       - { series: 'cocache_replication_lag_seconds', values: 0x20 60+60x20 }
@@ -47,6 +50,7 @@ tests:
           - { labels: '{alertname="CocacheInvalidationsDropped"}', value: 1 }
           - { labels: '{alertname="CocacheLoaderFailing"}', value: 1 }
           - { labels: '{alertname="CocacheLoadsRejected"}', value: 1 }
+          - { labels: '{alertname="CocacheRequestsRefused"}', value: 1 }
           - { labels: '{alertname="CocacheReloadFailed"}', value: 1 }
           - { labels: '{alertname="CocacheReplicationDown"}', value: 1 }
           - { labels: '{alertname="CocacheReplicationLagging"}', value: 1 }

@@ -67,10 +67,10 @@ func TestFindingsAndTheirOrder(t *testing.T) {
 				ns.Traffic.FailedReads, ns.Traffic.FailedLoads = 50, 50
 				ns.LastError = &figures.Failure{Message: "status 500"}
 			}},
-		"a route's responses set cookies": {want: []string{"not-cached"},
+		"two reasons for not caching": {want: []string{"not-cached", "not-cached"},
 			change: func(ns *Namespace) {
 				ns.Traffic.Passes = 1000
-				ns.KeyStats.Details.Passes = keystats.List{{Text: "set-cookie", PerSecond: 16}}
+				ns.KeyStats.Details.Passes = keystats.List{{Text: "set-cookie", PerSecond: 9}, {Text: "private", PerSecond: 6}, {Text: "no-store", PerSecond: 1}}
 			}},
 	} {
 		t.Run(name, func(t *testing.T) {

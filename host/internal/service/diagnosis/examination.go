@@ -73,7 +73,8 @@ func (e *examination) findings() []Finding {
 	add(e.loaderCannotStart(), e.failures(), e.redisUnavailable(), e.limited())
 	add(e.origins()...)
 	if e.Traffic.Reads >= minReads && isCache(e.Type) {
-		add(e.newKeys(), e.unstored(), e.expired(), e.invalidated(), e.evicted(), e.passes())
+		add(e.newKeys(), e.unstored(), e.expired(), e.invalidated(), e.evicted())
+		add(e.passes()...)
 	}
 	slices.SortStableFunc(findings, byImportance)
 	return findings

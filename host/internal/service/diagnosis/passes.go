@@ -33,28 +33,32 @@ func (e *examination) passShare() float64 {
 	return min(share, ratio(t.Passes, t.Reads))
 }
 
-func (e *examination) passes() *Finding {
-	if len(e.details.Passes) == 0 {
-		return nil
+func (e *examination) passes() (findings []*Finding) {
+	for _, pass := range e.details.Passes {
+		findings = append(findings, e.passFinding(pass))
 	}
-	most := e.details.Passes[0]
-	share := e.passShare() * most.PerSecond / max(e.passRate(), 0.001)
+	return findings
+}
+
+// passFinding returns nil unless the reads that are not cached for one reason matter.
+func (e *examination) passFinding(pass keystats.Item) *Finding {
+	share := e.passShare() * pass.PerSecond / max(e.passRate(), 0.001)
 	if !e.matters(share) {
 		return nil
 	}
 	f := &Finding{
 		Code:    "not-cached",
-		Summary: fmt.Sprintf("%s of reads are not cached, for the reason %s.", percent(share), most.Text),
+		Summary: fmt.Sprintf("%s of reads are not cached, for the reason %s.", percent(share), pass.Text),
 		rank:    rankMisses,
 		share:   share,
 	}
 	for reason := range httploader.Reasons() {
-		if reason.String() == most.Text {
+		if reason.String() == pass.Text {
 			meaning, remedy := reason.Advice()
 			f.Evidence, f.Advice = []string{meaning}, remedy
 		}
 	}
-	if cookies := e.details.Cookies; most.Text == httploader.ReasonCredentials.String() && len(cookies) > 0 && cookies[0].PerSecond >= most.PerSecond/4 {
+	if cookies := e.details.Cookies; pass.Text == httploader.ReasonCredentials.String() && len(cookies) > 0 && cookies[0].PerSecond >= pass.PerSecond/4 {
 		e.blameCookies(f)
 	}
 	return f
