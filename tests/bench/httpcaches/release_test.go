@@ -8,10 +8,10 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
@@ -22,7 +22,7 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-var routeResults = flag.String("route-results", "", "compare routes with those of the last release, and write the table to this file")
+var routeResults = flag.String("route-results", "", "compare routes and keys with those of the last release, and write the table to this file")
 
 // Scripts for wrk.
 const (
@@ -57,7 +57,7 @@ type routeBench struct {
 	table  harness.Table
 }
 
-// TestRoutes compares hits and misses through a route with release 0.4.0, in alternating rounds.
+// TestRoutes compares hits and misses through a route, and hits of the key API, with release 0.4.0.
 func TestRoutes(t *testing.T) {
 	prereq.OptIn(t, *routeResults != "", "-route-results FILE")
 	if *binary == "" {
@@ -81,48 +81,38 @@ func TestRoutes(t *testing.T) {
 		{"Misses that are stored", "/max-age=600/%d-", distinctURLs},
 		{"Misses with `no-store`", "/no-store/%d-", distinctURLs},
 	} {
-		b.compare(w.name+", relative to release 0.4.0", 0.95, b.rate(current, w.path, w.script), b.rate(old, w.path, w.script))
+		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.97, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
+	}
+	for _, w := range []struct{ name, script string }{
+		{"Hits of the key API in memory", ""},
+		{"Hits of the key API in Redis", `wrk.headers["Cache-Control"] = "max-age=0"`},
+	} {
+		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.97, byKey(current, w.script), byKey(old, w.script))
 	}
 	const visitor = browserHeaders + `wrk.headers["Cookie"] = "_ga=GA1.1.123456789.1700000000; currency=EUR"` + "\n"
-	b.compare("Hits that use every rule, relative to those on a route without rules", 0.9,
-		b.rate(b.start(*binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor),
-		b.rate(b.start(*binary, sharingRoute), "/s-maxage=600/item?page=2&utm_source=news&cat=a", visitor))
-	b.compare("Requests with 4,000 headers and 14,000 options in `Connection`, relative to those without the options", 0.5,
-		b.rate(current, "/no-store/item", manyHeaders+manyOptions), b.rate(current, "/no-store/item", manyHeaders))
+	b.table.Compare(t, "Hits that use every rule, relative to those on a route without rules", 0.9,
+		throughRoute(b.start(*binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor),
+		throughRoute(b.start(*binary, sharingRoute), "/s-maxage=600/item?page=2&utm_source=news&cat=a", visitor))
+	b.table.Compare(t, "Requests with 4,000 headers and 14,000 options in `Connection`, relative to those without the options", 0.5,
+		throughRoute(b.start(*binary, plainRoute), "/no-store/item", manyHeaders+manyOptions),
+		throughRoute(b.start(*binary, plainRoute), "/no-store/item", manyHeaders))
 
-	page := fmt.Sprintf("# Routes\n\n`go test -C tests/bench ./httpcaches -v -run TestRoutes -route-results ROUTES.md` with %s on %d %s CPUs, "+
-		"which the instance shares with wrk, Redis and the origin.\nwrk requests responses of 1 KiB over %d connections, from both sides in turn. "+
-		"A result is the median ratio of their rates in %d rounds of one second, with its range.\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, routeConnections, routeRounds, &b.table)
+	page := fmt.Sprintf("# Routes and keys\n\n`go test -C tests/bench ./httpcaches -v -run TestRoutes -route-results ROUTES.md` with %s on %d %s CPUs, "+
+		"which the instance shares with wrk, Redis and the origin.\nResponses have 1 KiB. %s\n\n%s",
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, harness.CompareMethod, &b.table)
 	t.Log("\n" + page)
 	harness.Check(t, os.WriteFile(*routeResults, []byte(page), 0o644))
 }
-
-const routeConnections, routeRounds = 32, 15
 
 func (b *routeBench) start(binary, route string) *harness.Server {
 	return harness.StartAllListeners(b.T, binary, redistest.Start(b.T).Addr,
 		fmt.Sprintf("routes: [%s]\nnamespaces: { site: { loader: { http: { origin: %q, default-ttl: 10m } } } }\n", route, b.origin))
 }
 
-// rate returns a function that measures one round. A %d in the path becomes the round's number.
-func (b *routeBench) rate(s *harness.Server, path, script string) func(round int) float64 {
-	return func(round int) float64 {
-		load := harness.Wrk{Connections: routeConnections, Seconds: 1, Script: script}
-		result := load.Run(b.T, "http://"+s.Proxy+strings.Replace(path, "%d", fmt.Sprint(round), 1))
-		if result.Errors > 0 {
-			b.Fatalf("%d requests for %s failed", result.Errors, path)
-		}
-		return result.Rate
-	}
+func throughRoute(s *harness.Server, path, script string) harness.Side {
+	return harness.Side{PID: s.PID, URL: "http://" + s.Proxy + path, Script: script}
 }
 
-func (b *routeBench) compare(name string, target float64, ours, peer func(round int) float64) {
-	ratios := make([]float64, routeRounds)
-	for n := range ratios {
-		ratios[n] = ours(n) / peer(n)
-	}
-	slices.Sort(ratios)
-	median := ratios[routeRounds/2]
-	b.table.Target(name, fmt.Sprintf("%.2f × (%.2f to %.2f)", median, ratios[0], ratios[routeRounds-1]), fmt.Sprintf("≥ %v ×", target), median >= target)
+func byKey(s *harness.Server, script string) harness.Side {
+	return harness.Side{PID: s.PID, URL: s.URL(harness.KeyPath("site", url.PathEscape("/max-age=600/item"))), Script: script}
 }

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -38,11 +39,31 @@ type WrkResult struct {
 // Run requests the URL repeatedly.
 func (w Wrk) Run(t *testing.T, url string) WrkResult {
 	t.Helper()
+	return w.Start(t, url)()
+}
+
+// Start is Run in the background. The function that it returns waits for the result.
+func (w Wrk) Start(t *testing.T, url string) func() WrkResult {
+	t.Helper()
 	args := []string{"-t1", "-c" + strconv.Itoa(w.Connections), "-d" + strconv.Itoa(w.Seconds), "-s", WriteFile(t, "wrk.lua", w.Script+summaryScript)}
 	if w.Token != "" {
 		args = append(args, "-H", "Authorization: Bearer "+w.Token)
 	}
-	out := output(t, prereq.Program(t, "wrk", "install the package wrk"), append(args, url)...)
+	var out strings.Builder
+	cmd := exec.CommandContext(t.Context(), prereq.Program(t, "wrk", "install the package wrk"), append(args, url)...)
+	cmd.Stdout, cmd.Stderr = &out, &out
+	Check(t, cmd.Start())
+	return func() WrkResult {
+		t.Helper()
+		if err := cmd.Wait(); err != nil {
+			t.Fatalf("wrk: %v\n%s", err, &out)
+		}
+		return parseWrk(t, out.String())
+	}
+}
+
+func parseWrk(t *testing.T, out string) WrkResult {
+	t.Helper()
 	_, summary, _ := strings.Cut(out, "summary ")
 	var responses, failed, socketErrors, received, microseconds, p99 int64
 	if _, err := fmt.Sscan(summary, &responses, &failed, &socketErrors, &received, &microseconds, &p99); err != nil {
