@@ -3,17 +3,12 @@
 package newcomer
 
 import (
-	"context"
-	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
-	"syscall"
+	"sync"
 	"testing"
-	"time"
 
 	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/pgtest"
@@ -29,12 +24,9 @@ const (
 
 var (
 	// testedMarker starts the part of a page that TestWalkthroughs runs, and names the programs that it needs.
-	// A page that needs "postgres" gets a running server, with its superuser's URL in DATABASE_URL.
-	// A page can also need one of the libraries.
+	// It can also name one of the libraries, or one of the servers of prepare.
 	testedMarker = regexp.MustCompile(`<!-- tested commands; needs:([^>]*)-->`)
 
-	codeBlock   = regexp.MustCompile("(?ms)^```([a-z]*)\n(.*?)^```$")
-	fileComment = regexp.MustCompile(`^(?://|#|--) ([\w./-]+)\n`)
 	examplePort = regexp.MustCompile(`\b(?:300[0-9]|80[089]\d|63[789]\d)\b`)
 	exampleHost = regexp.MustCompile(`\b(?:api|login)\.example\.com\b`)
 )
@@ -43,6 +35,8 @@ func TestWalkthroughs(t *testing.T) {
 	prereq.Program(t, "curl", "install the package curl")
 	bin := t.TempDir()
 	servicetest.Shell{Dir: root, Env: []string{"GOBIN=" + bin}}.Run(t, "bash", "-c", readmeCommand(t, readme(t), "go install "))
+
+	example := &exampleProject{dir: t.TempDir(), bin: bin}
 
 	t.Run("README", func(t *testing.T) {
 		t.Parallel()
@@ -59,23 +53,60 @@ func TestWalkthroughs(t *testing.T) {
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".md"), func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			var env []string
-			for program := range strings.FieldsSeq(page[marker[2]:marker[3]]) {
-				if program == "postgres" {
-					env = append(env, "DATABASE_URL="+pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=10GB").URL)
-					continue
-				}
-				if provide := libraries[program]; provide != nil {
-					provide(t, dir)
-					continue
-				}
-				prereq.Program(t, program, "install the program "+program)
-			}
+			dir, free := t.TempDir(), freePorts(t)
+			setup, env := prepare(t, dir, example, strings.Fields(page[marker[2]:marker[3]]))
 			tested, _, _ := strings.Cut(page[marker[1]:], untestedMarker)
-			follow(t, freePorts(t)(tested), dir, bin, env...)
+			follow(t, free(setup+tested), dir, bin, env...)
 		})
 	}
+}
+
+// prepare provides what a page needs. It returns the blocks that precede those of the page, and the
+// variables of its shell.
+func prepare(t *testing.T, dir string, example *exampleProject, needs []string) (setup string, env []string) {
+	for _, need := range needs {
+		switch need {
+		case "api":
+			example.buildAPI(t)
+			setup += "example-api -listen 127.0.0.1:3000 # in its own terminal\n"
+		case "project":
+			example.copyProject(t, dir)
+		case "redis":
+			prereq.Program(t, "redis-server", "install the package redis-server")
+			setup += "redis-server --bind 127.0.0.1 --port 6379 --save '' # in its own terminal\n"
+		case "postgres":
+			env = append(env, "DATABASE_URL="+pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=10GB").URL)
+		default:
+			if provide := libraries[need]; provide != nil {
+				provide(t, dir)
+			} else {
+				prereq.Program(t, need, "install the program "+need)
+			}
+		}
+	}
+	return "```sh\n" + setup + "```\n", env
+}
+
+// exampleProject builds what the quick start leaves its reader with, once for all pages.
+type exampleProject struct {
+	dir, bin     string
+	api, project sync.Once
+}
+
+func (e *exampleProject) buildAPI(t *testing.T) {
+	e.api.Do(func() {
+		servicetest.Shell{Dir: root}.Run(t, "go", "build", "-buildvcs=false", "-o", e.bin+"/example-api", "./examples/api")
+	})
+}
+
+func (e *exampleProject) copyProject(t *testing.T, to string) {
+	prereq.Rust(t)
+	shell := servicetest.Shell{Dir: e.dir, Env: []string{"CARGO_NET_OFFLINE=true"}}
+	e.project.Do(func() {
+		shell.Run(t, e.bin+"/cocache-run", "loader", "new", "users", "--template", "rust")
+		shell.Run(t, "sh", "users/build.sh")
+	})
+	shell.Run(t, "cp", "-Rp", "users/.", to) // with the files' times, so that cargo reuses the dependencies
 }
 
 // freePorts returns a function that consistently replaces example ports with free ones. It also
@@ -90,68 +121,5 @@ func freePorts(t *testing.T) func(text string) string {
 		}
 		text = examplePort.ReplaceAllStringFunc(text, func(port string) string { return ports[port] })
 		return exampleHost.ReplaceAllLiteralString(text, unreached)
-	}
-}
-
-// follow runs a page's sh blocks in one shell. A text block is the expected output
-// of the preceding sh block. Any other block is a file, named in its first line.
-func follow(t *testing.T, page, dir, bin string, env ...string) {
-	const separator = "END-OF-BLOCK"
-	var script strings.Builder
-	var expected []string
-	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
-		switch language, body := block[1], block[2]; language {
-		case "sh":
-			fmt.Fprintf(&script, "%secho %s\n", body, separator)
-			expected = append(expected, "")
-		case "text":
-			expected[len(expected)-1] = body
-		default:
-			name := fileComment.FindStringSubmatch(body)
-			if name == nil && (language == "go" || language == "rust") {
-				continue // an excerpt of a program that followReadme or tests/install checks
-			}
-			if name == nil {
-				t.Fatalf("this block does not start with a file name:\n%s", body)
-			}
-			servicetest.WriteFile(t, dir, name[1], body)
-		}
-	}
-	if strings.Join(expected, "") == "" {
-		t.Fatal("the page shows no output to check")
-	}
-	outputs := strings.Split(runScript(t, script.String()+"wait\n", dir, bin, env), separator)
-	for i, want := range expected {
-		wantOutput(t, outputs[i], want)
-	}
-}
-
-// runScript returns a script's output and kills what it left running.
-func runScript(t *testing.T, script, dir, bin string, env []string) string {
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // ends a hang; a page may compile Rust beside other tests
-	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+bin+":"+filepath.Join(dir, pagePrograms)+":"+os.Getenv("PATH"))
-	cmd.Env = append(append(cmd.Env, "CARGO_NET_OFFLINE=true"), env...)
-	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, 5*time.Second
-	output, err := cmd.CombinedOutput()
-	if err != nil {
-		if cmd.Process != nil {
-			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // the group may already be empty
-		}
-		t.Fatalf("%v\n%s", err, output)
-	}
-	return string(output)
-}
-
-// wantOutput checks that the lines of want appear in order. An ellipsis matches any text.
-func wantOutput(t *testing.T, output, want string) {
-	t.Helper()
-	rest := output
-	for part := range strings.FieldsFuncSeq(want, func(r rune) bool { return r == '\n' || r == '…' }) {
-		var found bool
-		if _, rest, found = strings.Cut(rest, part); !found {
-			t.Fatalf("the page shows %q, but the output is:\n%s", part, output)
-		}
 	}
 }
