@@ -41,7 +41,7 @@ func Root(t *testing.T) string {
 	}
 }
 
-var escaper = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "[", `\[`, "\n", " ")
+var escaper = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "[", `\[`, "$", `\$`, "\n", " ")
 
 // Text escapes plain text for a paragraph or a table cell.
 func Text(plain string) string { return escaper.Replace(plain) }

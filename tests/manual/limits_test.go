@@ -1,0 +1,207 @@
+package manual_test
+
+import (
+	"errors"
+	"fmt"
+	"go/constant"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/goccy/go-yaml"
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/units"
+	"github.com/cocache/cocache/tests/manual"
+)
+
+const limitsIntroduction = `
+A limit that names a setting is configurable, and [Configuration fields](fields.md) describes the setting.
+In a setting's path, ~*~ stands for a name of your choice. A limit without a setting is fixed at its maximum.
+A tenant's plan can set a lower maximum for the settings of a namespace.
+`
+
+// limitTable is a file in the directory limits, and a section of the page.
+type limitTable struct {
+	Title  string
+	Limits []limit
+}
+
+// limit is a row. Its default comes from Field, and its maximum from Constant or Value.
+type limit struct {
+	Name   string // what is limited, as Markdown
+	Scope  string // what the number applies to, such as a request or a tenant
+	Beyond string // what happens beyond the limit, as Markdown
+
+	Field    string // the path of a setting
+	Constant string // DIRECTORY.NAME of a package-level constant
+	Unit     string // "bytes" for a size; a duration is recognized by its type
+
+	// A number without a constant is written as Value, and Text quotes it from the file Source.
+	Value, Source, Text string
+}
+
+func TestPageOfLimits(t *testing.T) {
+	code := newConstants(t)
+	body := backticks(limitsIntroduction)
+	for _, file := range limitFiles(t) {
+		body += limitSection(t, code, file)
+	}
+	if !t.Failed() {
+		manual.Check(t, "limits.md", "Limits", body)
+	}
+}
+
+func TestLimitTables(t *testing.T) {
+	code := newConstants(t)
+	for _, file := range limitFiles(t) {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) { limitSection(t, code, file) })
+	}
+}
+
+func TestEveryConfigurableLimitHasARow(t *testing.T) {
+	listed := map[string]bool{}
+	for _, file := range limitFiles(t) {
+		for _, l := range readLimits(t, file).Limits {
+			listed[l.Field] = true
+		}
+	}
+	for _, s := range settings("", config.Fields().Fields) {
+		isLimit := strings.Contains(s.path, "limits.") || strings.Contains(s.Name, "max-")
+		if isLimit && s.Words == nil || strings.HasPrefix(s.Name, "max-") {
+			if !listed[s.path] {
+				t.Errorf("no file in tests/manual/limits has a row with field: %s", s.path)
+			}
+		}
+	}
+}
+
+func limitFiles(t *testing.T) []string {
+	files, err := filepath.Glob("limits/*.yaml")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found no tables of limits: %v", err)
+	}
+	return files
+}
+
+func readLimits(t *testing.T, file string) limitTable {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var table limitTable
+	if err := yaml.UnmarshalWithOptions(text, &table, yaml.Strict()); err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+	if table.Title == "" || len(table.Limits) == 0 {
+		t.Fatalf("%s needs a title and limits", file)
+	}
+	return table
+}
+
+func limitSection(t *testing.T, code *constants, file string) string {
+	table := readLimits(t, file)
+	var rows [][]string
+	for _, l := range table.Limits {
+		row, err := l.row(code)
+		if err != nil {
+			t.Errorf("%s: %q: %v", file, l.Name, err)
+		}
+		rows = append(rows, row)
+	}
+	header := []string{"Limit", "Default", "Maximum", "Scope", "Beyond the limit"}
+	return "\n## " + table.Title + "\n" + manual.Table(header, rows)
+}
+
+func (l limit) row(code *constants) ([]string, error) {
+	if err := l.checkKeys(); err != nil {
+		return nil, err
+	}
+	maximum, err := l.maximum(code)
+	if err != nil {
+		return nil, err
+	}
+	if l.Field == "" {
+		return []string{l.Name, "", maximum, l.Scope, l.Beyond}, nil
+	}
+	all := settings("", config.Fields().Fields)
+	i := slices.IndexFunc(all, func(s setting) bool { return s.path == l.Field })
+	if i < 0 {
+		return nil, fmt.Errorf("the configuration has no field %s; write * for a name or an item of a list", l.Field)
+	}
+	return []string{l.Name + " (" + manual.Code(l.Field) + ")", all[i].defaultValue(), maximum, l.Scope, l.Beyond}, nil
+}
+
+func (l limit) checkKeys() error {
+	switch {
+	case l.Name == "" || l.Scope == "" || l.Beyond == "":
+		return errors.New("name, scope and beyond are required")
+	case strings.ContainsAny(l.Name+l.Scope+l.Beyond, "|\n"):
+		return errors.New("a table cell cannot contain | or a line break")
+	case l.Field == "" && l.Constant == "" && l.Value == "":
+		return errors.New("field, constant or value is required")
+	case l.Constant != "" && l.Value != "":
+		return errors.New("constant and value exclude each other")
+	case (l.Value == "") != (l.Source == "") || (l.Value == "") != (l.Text == ""):
+		return errors.New("value, source and text must be given together")
+	case l.Unit != "" && l.Unit != "bytes":
+		return errors.New("the only unit is bytes; put any other into the name")
+	}
+	return nil
+}
+
+func (l limit) maximum(code *constants) (string, error) {
+	if l.Value != "" {
+		return l.quotedValue(code.root)
+	}
+	if l.Constant == "" {
+		return "", nil
+	}
+	c, err := code.find(l.Constant)
+	if err != nil {
+		return "", err
+	}
+	n, whole := constant.Int64Val(constant.ToInt(c.Val()))
+	switch {
+	case !whole:
+		return c.Val().String(), nil
+	case c.Type().String() == "time.Duration":
+		return policy.Text(time.Duration(n)), nil
+	}
+	return l.format(n), nil
+}
+
+var digits = regexp.MustCompile(`[0-9]+(\.[0-9]+)?`)
+
+// quotedValue checks that the source still has the text, and that the text has the value's number.
+func (l limit) quotedValue(root string) (string, error) {
+	source, err := os.ReadFile(filepath.Join(root, l.Source))
+	if err != nil {
+		return "", err
+	}
+	if !strings.Contains(string(source), l.Text) {
+		return "", fmt.Errorf("%s does not contain %q", l.Source, l.Text)
+	}
+	if !slices.Contains(digits.FindAllString(strings.ReplaceAll(l.Text, "_", ""), -1), digits.FindString(l.Value)) {
+		return "", fmt.Errorf("%q lacks the value %s; write 64 << 10 as 64KiB, and 5 * time.Second as 5s", l.Text, l.Value)
+	}
+	if n, err := strconv.ParseInt(l.Value, 10, 64); err == nil {
+		return l.format(n), nil
+	}
+	return l.Value, nil
+}
+
+func (l limit) format(n int64) string {
+	if l.Unit == "bytes" && n%1024 == 0 {
+		return units.SizeText(n)
+	}
+	return strings.TrimSpace(message.NewPrinter(language.English).Sprint(n) + " " + l.Unit)
+}
