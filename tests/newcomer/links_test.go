@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/tests/manual"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
@@ -81,9 +82,26 @@ func pages(t *testing.T) (all []string) {
 
 func TestIndexListsEveryPage(t *testing.T) {
 	index := prose(t, root+"/docs/README.md")
+	internals := prose(t, root+"/docs/internals/README.md")
 	for _, page := range pages(t) {
-		if !strings.Contains(index, "("+page+")") {
-			t.Errorf("docs/README.md does not link to %s", page)
+		fromInternals, _ := filepath.Rel("internals", page) // both are relative
+		if !strings.Contains(index, "("+page+")") && !strings.Contains(internals, "("+fromInternals+")") {
+			t.Errorf("no index links to %s", page)
+		}
+	}
+}
+
+// The manual would otherwise grow with every feature. Generated pages do not count.
+func TestManualStaysShort(t *testing.T) {
+	words := map[string]int{}
+	for _, page := range pages(t) {
+		if text := servicetest.ReadFile(t, root+"/docs/"+page); !strings.Contains(text, manual.Notice) {
+			words[filepath.Dir(page)] += len(strings.Fields(text))
+		}
+	}
+	for part, limit := range map[string]int{"guides": 25_000, "reference": 47_000} {
+		if words[part] == 0 || words[part] > limit {
+			t.Errorf("docs/%s has %d words; the limit is %d", part, words[part], limit)
 		}
 	}
 }

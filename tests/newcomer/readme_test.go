@@ -14,12 +14,11 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
 const (
-	maxReadmeLines   = 150
+	maxReadmeLines   = 80
 	firstScreenLines = 30
 )
 
@@ -31,7 +30,7 @@ func TestReadmeStartsWithItsCommands(t *testing.T) {
 		t.Errorf("the README has %d lines; the limit is %d", len(lines), maxReadmeLines)
 	}
 	screen := strings.Join(lines[:firstScreenLines], "\n")
-	wantOutput(t, screen, "examples/quickstart/config.yaml\ncurl \ncocache-run proxy \n./tests/run")
+	wantOutput(t, screen, "examples/quickstart/config.yaml\n./tests/run\ncocache-run config.yaml\nrefresh-window\nwasm:")
 }
 
 // readmeCommand returns the first command that contains a text. It is a line or a code span.
@@ -46,7 +45,6 @@ func readmeCommand(t *testing.T, page, text string) string {
 
 // followReadme runs the README's commands as they are written, except for their ports.
 func followReadme(t *testing.T, bin string) {
-	prereq.Rust(t)
 	free := freePorts(t)
 	page := free(readme(t))
 
@@ -54,20 +52,17 @@ func followReadme(t *testing.T, bin string) {
 	startInTerminal(t, quickstart, free("127.0.0.1:8080"), free("PORT=8080"))
 
 	// The remaining blocks run in a second terminal, outside the checkout.
-	dir := t.TempDir()
-	validate := "```sh\n" + readmeCommand(t, page, "cocache-run validate ") + "\n```\n"
-	follow(t, strings.Replace(page, quickstart, "", 1)+validate, dir, bin)
+	follow(t, page, t.TempDir(), bin)
 
-	source := servicetest.ReadFile(t, dir+"/profiles/loader.rs")
-	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
-		if block[1] == "rust" && !strings.Contains(source, block[2]) {
-			t.Errorf("the Rust template does not contain the README's excerpt:\n%s", block[2])
-		}
+	_, excerpt, _ := strings.Cut(readme(t), "# config.yaml\n")
+	excerpt, _, _ = strings.Cut(excerpt, "```")
+	if excerpt == "" || !strings.Contains(servicetest.ReadFile(t, root+"/examples/quickstart/config.yaml"), excerpt) {
+		t.Errorf("the example's configuration does not contain the README's excerpt:\n%s", excerpt)
 	}
 
 	requests := startAPI(t, free("127.0.0.1:3000"))
 	proxy := free("127.0.0.1:8000")
-	startInTerminal(t, readmeCommand(t, page, "cocache-run proxy "), proxy)
+	startInTerminal(t, "PATH="+bin+":$PATH "+readmeCommand(t, page, "cocache-run proxy "), proxy)
 	for range 2 {
 		if r := servicetest.Do(t, proxy, "GET /products", ""); r.Body != "kettle" {
 			t.Errorf("the proxy answered %+v", r)

@@ -70,7 +70,7 @@ func stepsOf(t *testing.T, page string) (steps []step) {
 		case name != nil:
 			script := fmt.Sprintf("mkdir -p %s\ncat > %s <<'END-OF-FILE'\n%sEND-OF-FILE\n", filepath.Dir(name[1]), name[1], body)
 			steps = append(steps, step{script: script})
-		case language != "go" && language != "rust":
+		case language != "go" && language != "rust" && language != "console":
 			t.Fatalf("this block does not start with a file name:\n%s", body)
 		}
 	}
