@@ -17,11 +17,12 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-// TestQueryExample runs the SQL and the loader in docs/guides/developers/postgres.md.
+// TestQueryExample runs the SQL and the TypeScript loader in docs/guides/sql.md.
 func TestQueryExample(t *testing.T) {
-	page := servicetest.ReadFile(t, "../docs/guides/developers/postgres.md")
-	block := func(language string) string {
-		return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(page)[1]
+	page := servicetest.ReadFile(t, "../docs/guides/sql.md")
+	block := func(language string) string { // the last one in that language
+		blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1)
+		return blocks[len(blocks)-1][1]
 	}
 	pg := pgtest.Start(t, "log_statement=all")
 	pg.Exec(t, `create table users (id bigint primary key, org_id int, name text);
@@ -50,7 +51,8 @@ func TestQueryExample(t *testing.T) {
 
 	s := &service{t: t, log: &capture.Buffer{}}
 	s.start(func() (*config.Config, error) {
-		text := strings.NewReplacer("127.0.0.1:8081", "127.0.0.1:0", "users.ts", script).Replace(block("yaml"))
+		text := strings.Replace(block("yaml"), "wasm: { file: loader.wasm } # or ", "", 1)
+		text = strings.NewReplacer("127.0.0.1:8080", "127.0.0.1:0", "users.ts", script).Replace(text)
 		text = strings.Replace(text, "    url:", "    limits: { timeout: 20s }\n    url:", 1)
 		text += "redis: { mode: embedded, command-timeout: 20s }\n" + generousTimeouts
 		return config.Load("test.yaml", strings.NewReader(text), func(string) (string, bool) { return url, true })

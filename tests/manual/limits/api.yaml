@@ -1,0 +1,92 @@
+title: HTTP API and Redis protocol
+limits:
+  - name: Keys, tags, prefixes or members in a batch, or in a command such as `MGET`
+    field: limits.max-batch-keys
+    scope: request
+    beyond: 413 `batch-too-large`
+  - name: Size of a batch, a transaction or the reply to `KEYS`
+    field: limits.max-batch-bytes
+    scope: request
+    beyond: 413 `batch-too-large`. In the response to a batch read, the items that do not fit have the status 413.
+  - name: Size of the running requests' bodies on an instance
+    field: limits.max-inflight-bytes
+    scope: tenant, or namespace of the configuration
+    beyond: 503 `overloaded`, and the connection is closed.
+  - name: Scans of Redis per minute
+    field: limits.max-scans-per-minute
+    scope: tenant, or namespace of the configuration
+    beyond: 429 `rate-limited`, with the rest of the minute in `Retry-After`
+  - name: Members of a set
+    field: namespaces.*.max-set-members
+    scope: key
+    beyond: 413 `set-too-large`
+  - name: Members that a page of a set is asked for (`limit`)
+    constant: host/httpapi.maxPage
+    scope: request
+    beyond: 400 `invalid-request`
+  - name: Size of the request line and headers, approximately
+    constant: host/listen.maxHeaderBytes
+    unit: bytes
+    scope: request
+    beyond: 431, and the connection or stream ends.
+  - name: Time to send the request line and headers
+    value: 10s
+    source: host/listen/listen.go
+    text: "header: 10 * time.Second"
+    scope: request
+    beyond: The connection is closed.
+  - name: Time for each 256 KiB of a request's body or a response
+    value: 1m
+    source: host/listen/listen.go
+    text: "transfer: time.Minute"
+    scope: request
+    beyond: A body gets 408 `request-timeout`. A response is cut off within another 30 s. The time of a load does not count.
+  - name: Concurrent HTTP/2 streams
+    constant: host/listen.maxStreams
+    scope: connection
+    beyond: Further streams are refused.
+  - name: Idle time of an HTTP connection
+    value: 11m
+    source: host/listen/listen.go
+    text: "idle: 11 * time.Minute"
+    scope: connection
+    beyond: The connection is closed.
+  - name: Idle time while other clients wait for `max-connections`
+    value: 1s
+    source: host/listen/listen.go
+    text: "quiet: time.Second"
+    scope: connection
+    beyond: The connection is closed. Without TLS, a new connection has only 200 ms for its first request or its `AUTH`.
+  - name: Idle time of a Redis client before `AUTH` or inside `MULTI`
+    value: 1m
+    source: host/respapi/respapi.go
+    text: "o.ArrivalTimeout = time.Minute"
+    scope: connection
+    beyond: The connection is closed.
+  - name: Time for which a Redis client may leave replies unread
+    value: 30s
+    source: host/respapi/respapi.go
+    text: "o.SendTimeout = 30 * time.Second"
+    scope: connection
+    beyond: The connection is closed.
+  - name: Keys that a Redis client reads concurrently
+    constant: host/respapi.mostAtOnce
+    scope: connection
+    beyond: Further commands wait.
+  - name: Commands in a transaction
+    constant: host/respapi.maxBatchCommands
+    scope: transaction
+    beyond: "`ERR batch-too-large`"
+  - name: Time for which an update such as `INCR` retries after conflicts
+    constant: runtime/cache.updateTimeout
+    scope: command
+    beyond: "`LIMITED overloaded`, and nothing has changed."
+  - name: Size of a pattern
+    constant: host/respapi/glob.MaxBytes
+    unit: bytes
+    scope: command
+    beyond: "`ERR`"
+  - name: Namespaces that a pattern covers
+    constant: host/respapi.maxListed
+    scope: command
+    beyond: "`ERR`. Start the pattern with a namespace."
