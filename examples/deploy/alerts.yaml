@@ -12,8 +12,7 @@ groups:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           description: Check that the process is running and that the scrape token has the observe scope.
 
-      # A target that service discovery drops has no up series. This fires for a day after a job has
-      # lost its last target, and for as long as no job has any.
+      # A target that service discovery drops has no up series.
       - alert: CocacheFleetMissing
         expr: |
           (group by (job) (last_over_time(up{job=~"cocache(-.+)?"}[1d])) unless on (job) up)
@@ -22,7 +21,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Prometheus finds no instance of {{ or $labels.job "cocache" }}'
-          description: Check that the instances exist, and that the scrape job selects them. If you removed or renamed the job, silence this alert for a day.
+          description: This fires for a day after a job has lost its last target, and for as long as no job has any. Check that the instances exist, and that the scrape job selects them. If you removed or renamed the job, silence this alert for a day.
 
       - alert: CocacheNotReady
         expr: cocache_ready == 0
@@ -64,7 +63,7 @@ groups:
           summary: "Redis is full, and evicts {{ $value | humanize }} keys per second"
           description: *largest-tenants
 
-      # Some evictions are normal. This needs one for every second read.
+      # Some evictions are normal.
       - alert: CocacheMemoryEvicting
         expr: |
           sum by (job, instance) (rate(cocache_l2_evictions_total[5m])) / sum by (job, instance) (rate(cocache_reads_total[5m])) > 0.5
@@ -73,7 +72,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The memory tier of {{ $labels.instance }} is too small for the values in use"
-          description: More reads go to Redis. Give the instance more memory, or raise limits.max-local-bytes.
+          description: Its memory budget is used up, and it evicts an entry for every second read. More reads go to Redis. Give the instance more memory, or raise limits.max-local-bytes.
 
       # A refused fill is normal: an invalidation has overtaken the load.
       - alert: CocacheReadsDegraded
@@ -100,8 +99,7 @@ groups:
           summary: "{{ $labels.instance }} cannot deliver invalidations for {{ $labels.cocache_namespace }}"
           description: Other instances may serve old values. Fix Redis before you restart this instance, because the retry queue is in memory.
 
-      # An instance cannot be scraped after it has lost its queue in a crash or a shutdown. So this also
-      # fires if the last scrape had pending invalidations, and the instance is now gone or was restarted.
+      # An instance cannot be scraped after it has lost its queue in a crash or a shutdown.
       - alert: CocacheInvalidationsDropped
         expr: |
           increase(cocache_invalidations_dropped_total[10m]) > 0
@@ -114,7 +112,10 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} may have lost invalidations for {{ $labels.cocache_namespace }}"
-          description: Other instances may serve old values. Unless the log shows a shutdown without "invalidations dropped", run cocache-run invalidate-all on the namespace once Redis is available.
+          description: >-
+            Other instances may serve old values. This also fires for 10 minutes if the instance had pending invalidations at its last scrape,
+            and then disappeared or restarted. It may have delivered them since, and a queue that formed after that scrape goes unnoticed.
+            Unless the log shows a shutdown without "invalidations dropped", run cocache-run invalidate-all on the namespace once Redis is available.
 
       # Failed reads of any cause. The second condition finds the namespaces that are summed as _other.
       - alert: CocacheReadsFailing
@@ -128,7 +129,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of reads fail in {{ $labels.cocache_namespace }}"
-          description: The admin page shows the namespace's last error, and its loader's log.
+          description: Over 5% of the reads fail, for any reason. For a namespace in _other, that has held in each of five minutes on some instance. The admin page shows the namespace's last error, and its loader's log.
 
       # A request that a limit refuses never becomes a read, so the rule above does not see it.
       - alert: CocacheRequestsRefused
@@ -139,7 +140,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The limits of {{ $labels.cocache_namespace }} refuse {{ $value | humanize }} requests a second"
-          description: Find the client, or raise rate-limit.per-second or limits.max-inflight-bytes. Each refusal names its limit.
+          description: They refuse more than one request for every 20 reads. Find the client, or raise rate-limit.per-second or limits.max-inflight-bytes. Each refusal names its limit.
 
       - alert: CocacheLoaderFailing
         expr: |
@@ -159,7 +160,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "More than 5% of the responses of {{ $labels.cocache_namespace }} have a 5xx status"
-          description: Check the origin. The admin page shows the namespace's failures, and any limits that rejected requests.
+          description: The responses come from the origin or from cocache, and include requests that pass through without a load. Check the origin. The admin page shows the namespace's failures, and any limits that rejected requests.
 
       - alert: CocacheServingExpired
         expr: sum by (job, cocache_namespace) (rate(cocache_expired_reads_total{reason="stale-if-error"}[5m])) > 0
@@ -224,7 +225,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.cocache_namespace }} uses {{ $value | humanizePercentage }} of its storage quota"
-          description: Raise storage.max-bytes, shorten the TTL, or delete keys.
+          description: Raise storage.max-bytes, shorten the TTL, or delete keys. This rule covers only namespaces that have their own series.
 
       - alert: CocacheQuotaFull
         expr: sum by (job, cocache_namespace) (rate(cocache_storage_refused_total[5m])) > 0

@@ -42,35 +42,54 @@ func tenantRoutes() map[place]methods {
 		}
 	}
 	add(allTenants, http.MethodGet, http.StatusOK, operation{name: "admin-tenants", params: []string{"after", "limit", "search", "usage"}, run: (*call).listTenants, gives: tenants.Page{}, long: true,
-		does: "List the tenants in the order of their names, one page at a time. search is a part of a name, or a host of a route. usage adds each tenant's counters."})
+		does: "List one page of `tenants` in the order of their names, with their `total`, and `next` if there is " +
+			"another page. Each has its `hosts`, and any `errors` and `overlaps`. The page starts `after` a name, and " +
+			"`limit` is its size: 100 by default, and at most 1,000. `search` is a part of a name, or a route's " +
+			"whole host. `usage` adds the usage counters, without storage."})
 	add(allTenants+":export", http.MethodGet, http.StatusOK, operation{name: "admin-export-tenants", run: (*call).exportTenants, gives: text(""),
 		does: "Back up all tenants. The records are signed, and their secrets encrypted, with deploy.key."})
 	add(allTenants+":import", http.MethodPost, http.StatusOK, operation{name: "admin-import-tenants", params: []string{"dry-run", "tenants"}, run: (*call).importTenants, takes: text(""), gives: tenants.Imported{},
-		does: "Create the tenants of a backup whose names are free, or only those in the comma-separated list tenants."})
+		does: "Create the tenants of a backup whose names are free, or only those in the comma-separated list " +
+			"`tenants`. `dry-run` only checks. The response counts the `imported` and `skipped` tenants. `created` " +
+			"lists the new ones, `revived` those that were deleted since the backup, and `conflicts` those with a " +
+			"name that is taken. `reasons` explains each conflict."})
 	add(allTenants+":discard-unreadable", http.MethodPost, http.StatusOK, operation{name: "admin-discard-unreadable-tenants", params: []string{"force"},
 		run: (*call).discardUnreadableTenants, gives: tenants.Discarded{},
-		does: "Remove the tenant records that this instance cannot read. If it can read none, this requires force."})
+		does: "Remove the tenant records that this instance cannot read, and count them in `discarded`. If it can read " +
+			"none, this requires `force`."})
 	add(aTenant, http.MethodGet, http.StatusOK, operation{name: "admin-tenant", run: (*call).getTenant, gives: tenants.Tenant{},
-		does: "Get a tenant's definition, the names of its tokens and secrets, and its rollout."})
+		does: "Get a tenant's definition as it was written, the names of its tokens and secrets, and its `rollout`, " +
+			"with an `ETag`. The response can be edited and sent back."})
 	add(aTenant, http.MethodPut, http.StatusOK, operation{name: "admin-put-tenant", params: []string{"dry-run", "drop-stores"}, run: (*call).putTenant,
 		takes: tenants.Definition{}, yaml: true, headers: []string{"If-Match", "If-None-Match"}, gives: tenants.Applied{}, also: map[int]any{http.StatusCreated: tenants.Applied{}},
-		does: "Create or replace a tenant. Removing a store, or a cache with deployed code, requires its name in drop-stores."})
+		does: "Create or replace a tenant. The response has `changed` and `warnings`. An existing tenant may omit " +
+			"`plan`. Removing a store, or a cache with deployed code, requires its name in the comma-separated list " +
+			"`drop-stores`. `dry-run` only checks. `If-Match` fails if the definition has changed, and " +
+			"`If-None-Match: *` if the tenant exists."})
 	add(aTenant, http.MethodDelete, http.StatusNoContent, operation{name: "admin-delete-tenant", run: (*call).deleteTenant,
 		headers: []string{"If-Match"}, also: map[int]any{http.StatusAccepted: tenants.Deletion{}},
-		does: "Delete a tenant with all its data. After 202, the removal of the data continues."})
+		does: "Delete a tenant with all its data. The status is 204 when all data is gone. After 10 s, or if an " +
+			"instance cannot delete its files, it is 202. The removal then continues, and the tenant shows `deleting` " +
+			"until the end."})
 	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", params: []string{"regions"}, run: (*call).tenantUsage, gives: tenants.UsageHistory{},
-		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also gets the final usage of deleted tenants of that name. regions adds the other regions and the total."})
+		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also gets the " +
+			"final usage of deleted tenants of that name. `regions` adds the usage in each region, and their `total`."})
 	add(aTenant+"/regions", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-regions", run: (*call).tenantRegions, gives: tenants.Regions{},
 		does: "Ask each other region whether it has the tenant's latest change, which may be its deletion. Only the home region answers."})
 	add(aTenant+"/adopt", http.MethodPost, http.StatusOK, operation{name: "admin-adopt-tenant", whole: true, params: []string{"tokens", "drop-stores", "dry-run"},
 		run: (*call).adoptTenant, gives: tenants.Adoption{},
-		does: "Put a follower's own tenant under the home region, or dismiss a tenant's unsent changes. Only the operator may do that."})
+		does: "Put a follower's own tenant under the home region, or dismiss a tenant's unsent changes. Only the " +
+			"operator may do that. `tokens=keep` or `tokens=revoke` decides on the tokens that only this region has. " +
+			"`drop-stores` and `dry-run` work as for PUT. The `outcome` is `replaced`, `sent`, `dismissed` or " +
+			"`unchanged`."})
 	add(aTenant+"/tokens", http.MethodPost, http.StatusCreated, operation{name: "admin-issue-token", run: (*call).issueToken, takes: tenants.TokenRequest{}, yaml: true, gives: tenants.IssuedToken{},
-		does: "Issue a token of the tenant. It is returned only once."})
+		does: "Issue a token of the tenant. The body has `name`, `scopes`, and optionally `namespaces`, " +
+			"`default-namespace` and `expires`. The `token` is returned only once."})
 	add(aTenant+"/tokens/{name}", http.MethodDelete, http.StatusNoContent, operation{name: "admin-revoke-token", run: (*call).revokeToken,
 		does: "Revoke a token on all instances."})
 	add(aTenant+"/secrets/{name}", http.MethodPut, http.StatusNoContent, operation{name: "admin-put-secret", run: (*call).putSecret, takes: tenants.SecretRequest{}, yaml: true,
-		does: "Store a secret for the tenant's loaders. With another content type, the body itself is the value."})
+		does: "Store a secret for the tenant's loaders. The body is `{\"value\": \"…\"}`. With another content type, such " +
+			"as `text/plain`, the body itself is the value, without one final line break."})
 	add(aTenant+"/secrets/{name}", http.MethodDelete, http.StatusNoContent, operation{name: "admin-delete-secret", run: (*call).deleteSecret,
 		does: "Delete a secret."})
 	return all

@@ -104,7 +104,7 @@ func (w *words) operation(t *testing.T, r target.Resource, path, method string, 
 		}
 	}
 	o := object{"operationId": id, "summary": said.Summary, "responses": answers(method, said.Responses)}
-	if text := strings.TrimSpace(said.Description + typesOf(op)); text != "" {
+	if text := strings.TrimSpace(strings.TrimSpace(said.Description) + scopesOf(r, op) + typesOf(op)); text != "" {
 		o["description"] = text
 	}
 	if parameters := w.parameters(t, path, op, said.Headers); len(parameters) > 0 {
@@ -173,6 +173,21 @@ func (w *words) parameters(t *testing.T, path string, op operation, headers []st
 		all = append(all, object{"$ref": "#/components/parameters/" + name})
 	}
 	return all
+}
+
+// scopesOf names the scopes of which a token needs one.
+func scopesOf(r target.Resource, op operation) string {
+	if r == target.OpenAPI {
+		return ""
+	}
+	var names []string
+	for _, scope := range op.scopes {
+		names = append(names, string(scope))
+	}
+	if names == nil {
+		names = []string{string(op.scope(nil))}
+	}
+	return "\n\nScope: `" + strings.Join(names, "` or `") + "`."
 }
 
 // typesOf names the types that have the operation, unless all do.

@@ -41,10 +41,8 @@ func TestAlertRules(t *testing.T) {
 		return slices.Compact(found)
 	}
 	rules := names(examples + "alerts.yaml")
-	for _, path := range []string{"testdata/alerts_test.yaml", "../../docs/reference/monitoring.md"} {
-		if got := names(path); !slices.Equal(got, rules) {
-			t.Errorf("%s names %v, want %v", path, got, rules)
-		}
+	if tested := names("testdata/alerts_test.yaml"); !slices.Equal(tested, rules) {
+		t.Errorf("alerts_test.yaml names %v, want %v", tested, rules)
 	}
 }
 

@@ -50,14 +50,18 @@ func New(version string) *Metrics {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: seconds(buckets)}, []string{label})
 	}
 	m := &Metrics{
-		registry:  prometheus.NewRegistry(),
-		shared:    prometheus.NewRegistry(),
-		spaces:    &spaces{most: usuallyNamed, standings: map[string]*standing{}},
-		requests:  counter("cocache_http_requests_total", "HTTP requests by operation and status.", "operation", "status"),
-		took:      timer("cocache_http_request_duration_seconds", "HTTP request duration by operation.", figures.ReadBounds, "operation"),
-		commands:  counter("cocache_resp_commands_total", "Commands received on the RESP listener, by command and outcome.", "command", "outcome"),
-		refused:   counter("cocache_auth_failures_total", "Requests rejected because the token was missing, invalid or lacked permission.", "listener"),
-		scripts:   timer("cocache_redis_script_duration_seconds", "Round-trip time of Redis scripts.", scriptBounds, "script"),
+		registry: prometheus.NewRegistry(),
+		shared:   prometheus.NewRegistry(),
+		spaces:   &spaces{most: usuallyNamed, standings: map[string]*standing{}},
+		requests: counter("cocache_http_requests_total",
+			"HTTP requests by operation and status. Requests to the proxy listener are route, and unknown ones are "+
+				"other.", "operation", "status"),
+		took: timer("cocache_http_request_duration_seconds", "HTTP request duration by operation.", figures.ReadBounds, "operation"),
+		commands: counter("cocache_resp_commands_total",
+			"Commands received on the RESP listener, by command and outcome. Unknown commands are other.", "command", "outcome"),
+		refused: counter("cocache_auth_failures_total", "Requests rejected because the token was missing, invalid or lacked permission.", "listener"),
+		scripts: timer("cocache_redis_script_duration_seconds",
+			"Round-trip time of Redis scripts. glance is the plain read that needs no lease.", scriptBounds, "script"),
 		faults:    counter("cocache_redis_errors_total", "Failed Redis commands by cause.", "kind"),
 		failovers: counter("cocache_redis_failovers_total", "Times that Redis may have lost writes, by what was done: repeat or sweep.", "action"),
 	}

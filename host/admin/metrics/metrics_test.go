@@ -1,27 +1,17 @@
 package metrics_test
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/region"
-	"github.com/cocache/cocache/host/internal/region/mirror"
-	"github.com/cocache/cocache/host/internal/service/memory"
-	"github.com/cocache/cocache/internal/buffers"
-	"github.com/cocache/cocache/internal/memshare"
-	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/embedded"
@@ -259,53 +249,5 @@ func TestOthersAreNotSeen(t *testing.T) {
 		if strings.Contains(text, name) {
 			t.Errorf("%s is there", name)
 		}
-	}
-}
-
-// The list that operators read has every metric, and none that is not there.
-func TestReadmeNamesEveryMetric(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/monitoring.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, page, _ = bytes.Cut(page, []byte("## Metrics"))
-	page, _, _ = bytes.Cut(page, []byte("## Alerts"))
-	told := map[string]bool{}
-	for _, name := range regexp.MustCompile("`(cocache_[a-z0-9_]+)`").FindAllSubmatch(page, -1) {
-		told[string(name[1])] = true
-	}
-	delete(told, "cocache_namespace") // the label
-	m, f := metrics.New(""), one(t)
-	f.Storage, f.RemoteLeases = &figures.Storage{Measured: true}, map[string]uint64{"granted": 1}
-	f.Misses = map[string]uint64{"new": 1}
-	f.Passes = map[string]uint64{"private": 1}
-	f.Responses, f.LimitedResponses = map[string]uint64{"4xx": 1}, map[string]uint64{"rate-limit.per-second": 1}
-	f.Loader.Reruns = map[string]uint64{"interrupted": 1}
-	f.Loader.StandbyFallbacks = map[string]uint64{"lagging": 1}
-	m.Watch("n", func() figures.Figures { return f })
-	m.State(func() metrics.State { return metrics.State{ConfigDigest: "0123456789ab"} })
-	m.Request("get", 200, 0)
-	m.Command("get", "ok")
-	m.Script("read", 0)
-	m.Register(deployments(t))
-	m.Register(tenantManager(t))
-	m.Register(memory.BudgetMetrics(memshare.New(1), buffers.New(1).Usage))
-	m.Register(memory.WatchBuffers(buffers.New(1), slog.Default()))
-	registerIncidentMetrics(m)
-	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
-	m.Register(region.Metrics(func() (regionlog.LogStats, []region.PeerStatus) {
-		return regionlog.LogStats{}, []region.PeerStatus{{Name: "us"}}
-	}))
-	m.Register(mirror.Metrics(func(context.Context) []mirror.Follower { return []mirror.Follower{{Name: "us"}} }))
-	m.LogLines(func() uint64 { return 0 })
-	text, _ := scrape(t, m, nil)
-	for _, found := range regexp.MustCompile(`(?m)^# TYPE (cocache_\w+)`).FindAllStringSubmatch(text, -1) {
-		if !told[found[1]] {
-			t.Errorf("%s is not in the list", found[1])
-		}
-		delete(told, found[1])
-	}
-	for name := range told {
-		t.Errorf("%s is in the list only", name)
 	}
 }

@@ -35,7 +35,8 @@ var (
 	replicationLagBytes = prometheus.NewDesc("cocache_replication_lag_bytes",
 		"Amount of WAL whose invalidations are not confirmed.", []string{"database"}, nil)
 	replicationInvalidations = prometheus.NewDesc("cocache_replication_invalidations_total",
-		"Keys, tags, prefixes and whole namespaces that this instance invalidated for the database's changes.", []string{"database", "kind"}, nil)
+		"Invalidations that this instance made for the database's changes, by kind: key, tag, prefix or "+
+			"namespace.", []string{"database", "kind"}, nil)
 )
 
 func (replicationCollector) Describe(out chan<- *prometheus.Desc) {

@@ -18,59 +18,108 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 var (
 	limitedDesc         = desc("cocache_rate_limited_total", "Requests rejected by the namespace's rate limit.")
 	inflightLimitedDesc = desc("cocache_inflight_limited_total", "Requests rejected because the namespace reached limits.max-inflight-bytes.")
-	responsesDesc       = desc("cocache_route_responses_total", "Responses of the namespace's routes, by status class.", "class")
-	routeLimitedDesc    = desc("cocache_route_limited_total", "Requests through a route that a limit on rates or connections rejected, by limit name.", "limit")
+	responsesDesc       = desc("cocache_route_responses_total",
+		"Responses of the namespace's routes by status class, from 1xx (upgrades) to 5xx, including cocache's own "+
+			"errors. A body that the origin breaks off counts as 5xx. All classes appear with the first response.", "class")
+	routeLimitedDesc = desc("cocache_route_limited_total",
+		"Requests through a route that were rejected, by limit: rate-limit.per-second, a tenant's "+
+			"limits.keys-per-second or limits.connections, or its share of max-connections. A limit appears once it "+
+			"has been exceeded.", "limit")
 )
 
 // The series of a namespace that keeps something: which a join does not.
 var (
-	readsDesc      = desc("cocache_reads_total", "Reads by source and outcome.", "source", "outcome")
-	readTimeDesc   = desc("cocache_read_duration_seconds", "Read duration by source, excluding L2 hits.", "source")
-	missesDesc     = desc("cocache_misses_total", "Loads of keys that Redis had no usable entry for, by cause. Partly estimated from a sample of the keys.", "cause")
-	degradedDesc   = desc("cocache_degraded_reads_total", "Reads that bypassed L1 (Redis), by reason.", "reason")
-	expiredDesc    = desc("cocache_expired_reads_total", "Reads answered with an expired value, by the setting that allowed it.", "reason")
-	passesDesc     = desc("cocache_passes_total", "Requests through a route whose responses came from the origin and were not cached, by reason.", "reason")
-	suppressedDesc = desc("cocache_loads_suppressed_total", "Loads that were not started because of earlier failures, by reason.", "reason")
-	circuitDesc    = desc("cocache_circuit_open", "1 while the namespace's circuit breaker is open on this instance.")
-	loadsDesc      = desc("cocache_loads_total", "Loader calls by outcome.", "outcome")
-	loadTimeDesc   = desc("cocache_load_duration_seconds", "Duration of loader calls.")
-	leasesDesc     = desc("cocache_leases_total", "Leases, and waits for other instances' leases, by outcome.", "outcome")
-	leaseTimeDesc  = desc("cocache_lease_wait_seconds", "Time spent waiting for another instance's load.")
-	remoteDesc     = desc("cocache_remote_leases_total", "Remote lease operations by outcome.", "outcome")
-	fillsDesc      = desc("cocache_fills_total", "Attempts to store a loaded value in L1 (Redis), by outcome.", "outcome")
-	writesDesc     = desc("cocache_writes_total", "Writes by operation and outcome.", "op", "outcome")
-	refreshesDesc  = desc("cocache_refreshes_total", "Background refreshes by outcome.", "outcome")
-	resetsDesc     = desc("cocache_resets_total", "Number of times L2 was cleared, by cause.", "cause")
-	droppedDesc    = desc("cocache_invalidations_dropped_total", "Invalidations that were never delivered; other instances may serve the old value.")
-	pendingDesc    = desc("cocache_invalidations_pending", "Invalidations waiting to be retried.")
-	messagesDesc   = desc("cocache_invalidations_total", "Invalidation messages sent and received.", "direction")
-	inFlightDesc   = desc("cocache_loads_in_flight", "Loader calls in progress.")
-	queueDesc      = desc("cocache_load_queue_length", "Loads waiting for a concurrency slot.")
-	waitersDesc    = desc("cocache_load_waiters", "Reads waiting for a result.")
-	entriesDesc    = desc("cocache_l2_entries", "Entries in L2 (the in-process cache).")
-	bytesDesc      = desc("cocache_l2_bytes", "Bytes of keys and values in L2.")
-	renewedDesc    = desc("cocache_l2_renewals_total", "Entries that stayed in L2 beyond local.max-age, because they were in use and unchanged in Redis.")
-	evictedDesc    = desc("cocache_l2_evictions_total", "Entries evicted from L2 to stay within its limits.")
+	readsDesc = desc("cocache_reads_total",
+		"Reads by outcome and source: l2 (memory), l1 (Redis), loader, stale or none.", "source", "outcome")
+	readTimeDesc = desc("cocache_read_duration_seconds",
+		"Read duration by source. Hits in memory are not timed. On a route to an http loader, each lookup is "+
+			"timed, even if it finds that the URL is not cacheable.", "source")
+	missesDesc = desc("cocache_misses_total",
+		"Loads of keys that Redis had no usable entry for, by cause: new, expired, invalidated or evicted. Partly "+
+			"estimated from a sample of the keys.", "cause")
+	degradedDesc = desc("cocache_degraded_reads_total", "Reads that bypassed L1 (Redis), by reason.", "reason")
+	expiredDesc  = desc("cocache_expired_reads_total",
+		"Reads answered with an expired value, by reason: stale-while-revalidate, stale-if-error or soft-timeout. "+
+			"They also count as reads with the source stale.", "reason")
+	passesDesc = desc("cocache_passes_total",
+		"Requests through a route whose responses came from the origin and were not cached, by reason. A reason "+
+			"appears once it has occurred.", "reason")
+	suppressedDesc = desc("cocache_loads_suppressed_total",
+		"Loads that were not started because of earlier failures, by reason: backoff or circuit-open.", "reason")
+	circuitDesc = desc("cocache_circuit_open", "1 while the namespace's circuit breaker is open on this instance.")
+	loadsDesc   = desc("cocache_loads_total",
+		"Loads by outcome: value, absent, retry, error, limit, timeout, rejected or canceled. An HTTP response "+
+			"with a 5xx status is an error.", "outcome")
+	loadTimeDesc = desc("cocache_load_duration_seconds", "Duration of loader calls.")
+	leasesDesc   = desc("cocache_leases_total",
+		"Leases, and waits for other instances' leases, by outcome: granted, waited, taken-over, timed-out, "+
+			"released or reclaimed. A reclaimed lease replaces an unreadable entry.", "outcome")
+	leaseTimeDesc = desc("cocache_lease_wait_seconds", "Time spent waiting for another instance's load.")
+	remoteDesc    = desc("cocache_remote_leases_total",
+		"Remote lease operations by outcome: granted, bypassed, filled, refused, released or invalid-ticket.", "outcome")
+	fillsDesc = desc("cocache_fills_total",
+		"Attempts to store a loaded value in L1 (Redis), by outcome: stored, refused or failed.", "outcome")
+	writesDesc = desc("cocache_writes_total",
+		"Writes by op, such as invalidate-tag or invalidate-prefix, and by outcome: applied, refused, not-sent or "+
+			"unknown. Each retry of an invalidation counts.", "op", "outcome")
+	refreshesDesc = desc("cocache_refreshes_total",
+		"Background refreshes by outcome: loaded, failed, followed (another instance refreshed the entry) or gone "+
+			"(the entry expired or was invalidated).", "outcome")
+	resetsDesc = desc("cocache_resets_total",
+		"Times that the namespace's memory was cleared because an invalidation may have been missed, by cause: "+
+			"subscribed (a new subscription), heartbeat (its connection was lost or did not answer), frame (a message "+
+			"asked for it or was unreadable), audit (a sequence number showed a lost message) or manual. The last is "+
+			"an operator's request, an invalidation of the whole namespace as after a failover, or a possibly lost "+
+			"message of a tenant's namespace with broadcast: sharded.", "cause")
+	droppedDesc = desc("cocache_invalidations_dropped_total",
+		"Queued invalidations that were lost at shutdown; other instances may serve the old value.")
+	pendingDesc = desc("cocache_invalidations_pending",
+		"Invalidations that are queued until Redis accepts them.")
+	messagesDesc = desc("cocache_invalidations_total",
+		"Invalidation messages between instances, by direction: sent or received.", "direction")
+	inFlightDesc = desc("cocache_loads_in_flight", "Loader calls in progress.")
+	queueDesc    = desc("cocache_load_queue_length", "Loads waiting for a concurrency slot.")
+	waitersDesc  = desc("cocache_load_waiters",
+		"Reads waiting for a load.")
+	entriesDesc = desc("cocache_l2_entries", "Entries in L2 (the in-process cache).")
+	bytesDesc   = desc("cocache_l2_bytes", "Bytes of keys and values in L2.")
+	renewedDesc = desc("cocache_l2_renewals_total", "Entries that stayed in L2 beyond local.max-age, because they were in use and unchanged in Redis.")
+	evictedDesc = desc("cocache_l2_evictions_total", "Entries evicted from L2 to stay within its limits.")
 )
 
 // The series of a loader.
 var (
 	limitHitsDesc = desc("cocache_loader_limit_hits_total", "Loads and loader HTTP requests that exceeded a limit, by limit name.", "limit")
-	instancesDesc = desc("cocache_loader_instances", "Loader instances, idle or busy.")
-	memoryDesc    = desc("cocache_loader_memory_bytes", "Memory used by the loader's instances.")
-	restartsDesc  = desc("cocache_loader_restarts_total", "Loader instances that crashed or were terminated early.")
+	instancesDesc = desc("cocache_loader_instances",
+		"The loader's JS workers, Wasm instances or plug-in processes, idle or busy. A shared JS worker counts "+
+			"for each of its namespaces.")
+	memoryDesc = desc("cocache_loader_memory_bytes",
+		"Memory used by the loader's instances. For a process, this is its resident memory. The namespaces of a "+
+			"shared JS worker are charged equal parts.")
+	restartsDesc = desc("cocache_loader_restarts_total",
+		"Loader instances that crashed or were terminated early. The failure of a shared JS worker counts for no "+
+			"namespace.")
 	standbyDesc   = desc("cocache_standby_queries_total", "SQL queries that a database's standby answered.")
 	fallbacksDesc = desc("cocache_standby_fallbacks_total", "SQL queries that went to the primary instead of the standby.", "reason")
-	rerunsDesc    = desc("cocache_loader_reruns_total", "JS calls that were run again, by the limit that ended the earlier attempt.", "cause")
-	fetchesDesc   = desc("cocache_loader_fetches_total", "HTTP requests made by the loader, by outcome.", "outcome")
-	secondsDesc   = desc("cocache_loader_seconds_total", "Wall-clock time spent in loader calls.")
-	cpuDesc       = desc("cocache_loader_cpu_seconds_total", "CPU time of the loader's code.")
-	egressDesc    = desc("cocache_loader_egress_bytes_total", "Bytes that the loader's HTTP requests sent to and received from origins.", "direction")
+	rerunsDesc    = desc("cocache_loader_reruns_total",
+		"Calls of scripts and modules that were run again, by cause: moved (the call had to leave a shared "+
+			"worker), interrupted (another call stopped the worker), or the name of a limit that concurrent calls or "+
+			"the state of earlier ones exceeded.", "cause")
+	fetchesDesc = desc("cocache_loader_fetches_total",
+		"HTTP requests to origins, by outcome: ok, error or denied. For the http loader, a 5xx or a body that "+
+			"breaks off is an error. Any response to a loader's own code is ok.", "outcome")
+	secondsDesc = desc("cocache_loader_seconds_total", "Wall-clock time spent in loader calls.")
+	cpuDesc     = desc("cocache_loader_cpu_seconds_total",
+		"CPU time of the loader's code, which excludes waiting.")
+	egressDesc = desc("cocache_loader_egress_bytes_total",
+		"Traffic of the loader's HTTP requests, including headers and TLS, by direction: sent or received.", "direction")
 )
 
 // The series of a namespace with a storage quota.
 var (
-	storedDesc    = desc("cocache_storage_bytes", "Estimated bytes that the namespace stores in Redis. All instances report the same total.")
+	storedDesc = desc("cocache_storage_bytes",
+		"Estimated bytes that a namespace with a quota stores in Redis. It appears after the first scan of Redis. "+
+			"All instances report the same total, so aggregate it with max.")
 	quotaDesc     = desc("cocache_storage_max_bytes", "The namespace's storage.max-bytes.")
 	overQuotaDesc = desc("cocache_storage_refused_total", "Writes and fills that were not stored because of storage.max-bytes.")
 )

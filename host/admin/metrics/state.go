@@ -30,7 +30,10 @@ type stateCollector struct {
 	seesAll bool // it includes the series that reveal what other tenants do
 }
 
-var pendingSweeps = stateDesc("cocache_redis_pending_sweeps", "Namespaces of the fleet whose invalidated or removed data waits for a scan of Redis.")
+var pendingSweeps = stateDesc("cocache_redis_pending_sweeps",
+	"Namespaces of the fleet whose invalidated prefixes or removed data wait for a scan of Redis. The "+
+		"prefixes are already in effect. An instance rereads the number every second while it is above 0, and "+
+		"otherwise once a minute. Aggregate it with max.")
 
 var stateSeries = []struct {
 	desc *prometheus.Desc

@@ -44,13 +44,13 @@ operations:
     summary: Get recent loader output and failures from all instances
     description: |
       Returns the newest entries after `cursor`, at most `limit` of them, oldest first. To follow the log, repeat the request with the cursor of
-      each response. Requires the deploy or observe scope.
+      each response.
     responses:
       "200": { description: The entries, content: { application/json: { schema: { $ref: "#/components/schemas/Logs" } } } }
   region-log:
     summary: Read this region's log of invalidations
     description: |
-      Other regions call this operation. It returns the records after `cursor`, and waits for up to `wait` if there are none. Requires the replicate scope.
+      Other regions call this operation. It returns the records after `cursor`, and waits for up to `wait` if there are none. Leave the operation `region-log` out of latency alerts.
     responses:
       "200":
         description: The next records
@@ -67,7 +67,7 @@ operations:
                 records: { type: [array, "null"], description: Opaque to clients, items: { type: string, contentEncoding: base64 } }
   region-records:
     summary: Read this region's tenants and deployments
-    description: Other regions call this operation if there is a home region. Its messages are opaque to clients. Requires the replicate-tenants scope.
+    description: Other regions call this operation if there is a home region. Its messages are opaque to clients. It waits on purpose, so leave the operation `region-records` out of latency alerts.
     responses:
       "200":
         description: Signed records, a state, or deployed code
@@ -76,41 +76,47 @@ operations:
           application/octet-stream: {}
   explain:
     summary: Show what each tier holds of a key, when it was loaded, and what the next read would do
-    description: Never loads the key. Requires the observe or deploy scope. The value is included only if the token also has the read scope.
+    description: |
+      Never loads the key. `entry` has `loadedAt` and `deployment`, and `value` if the token also has the read scope. `invalidations` has the five newest
+      logged invalidations that concern the key. If a prefix made the entry obsolete, `l1` has `"obsolete": "prefix"` and the `prefix`.
     responses:
       "200": { description: The explanation, content: { application/json: { schema: { $ref: "#/components/schemas/Explanation" } } } }
   invalidate-all:
     summary: Invalidate every entry, in Redis and on all instances
-    description: Scans Redis, so it counts toward `limits.max-scans-per-minute`. Requires the write or deploy scope.
+    description: |
+      Scans Redis, so it counts toward `limits.max-scans-per-minute`. If it fails, the error's `detail` says whether the namespace is invalidated.
+      It is if only the scan that counts the keys has failed.
     responses:
       "200":
-        description: How many entries were invalidated
+        description: 'How many entries were invalidated, as in `{"invalidated": 12}`'
         headers: &position { Cocache-Position: { $ref: "#/components/headers/Cocache-Position" } }
         content: { application/json: { schema: { type: object, required: [invalidated], properties: { invalidated: { type: integer } } } } }
   verify:
     summary: Compare named keys or a sample of the entries with what the loader returns now
     description: |
-      A sample scans Redis, so it counts toward `limits.max-scans-per-minute`. Requires the read scope, and the observe or deploy scope. `repair` also
-      requires the write scope.
+      The namespace needs a loader. A sample scans Redis, so it counts toward `limits.max-scans-per-minute`. Named keys count toward the rate limits
+      instead, and `keys` in the response has the `outcome` of each. Besides the scope below, it requires the read scope, and `repair` the write scope.
     responses:
-      "200": { description: The sampled keys by outcome, headers: *position, content: { application/json: { schema: { $ref: "#/components/schemas/Verification" } } } }
+      "200": { description: "The number of keys by outcome, and up to 100 stale keys", headers: *position, content: { application/json: { schema: { $ref: "#/components/schemas/Verification" } } } }
 
   deploy:
     summary: Deploy a loader to all instances
     description: |
       The body is one script without imports, or a Wasm module. It is compiled and started, and the keys in `try` are loaded, before it goes
-      live. A failure returns 422 `invalid-artifact` and changes nothing. Requires the deploy scope and `loader.deployable`.
+      live. A failure returns 422 `invalid-artifact` and changes nothing. `trials` has the results of `try`, also in a 422. Requires `loader.deployable`.
     body: { text/javascript: {}, application/wasm: {} }
     responses: &deployed
       "200": { description: A dry run passed; its version is 0, content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
-      "201": { description: The new live version, content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
+      "201": { description: "The new live version, once this instance has switched or failed to", content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
   rollback:
     summary: Deploy the code of an earlier version again
-    description: Creates a new version. Without `version`, it restores the latest code that differs from the live one, but returns 409 `version-unavailable` if a rollback has replaced that code. Cached values remain unless `invalidate` is true. Requires the deploy scope.
+    description: Creates a new version. Without `version`, it restores the latest code that differs from the live one, but returns 409 `version-unavailable` if a rollback has replaced that code. Cached values remain unless `invalidate` is true.
     responses: *deployed
   list-deployments:
     summary: Get the deployment history and the version on each instance
-    description: A rollout is complete when every instance is `current`. Requires the deploy or observe scope.
+    description: |
+      Returns the live `version`, the `deployments` (newest first) and the `instances`. A rollout is complete when every instance is `current`.
+      `configuredLoader` is true if the configuration has code, which is version 0.
     responses:
       "200": { description: The history and the instances, content: { application/json: { schema: { $ref: "#/components/schemas/Deployments" } } } }
 
@@ -188,7 +194,7 @@ operations:
   lease:
     summary: Read a value, or take the lease to load it
     description: |
-      Requires the read and write scopes, and never calls the namespace's loader. While another load holds the lease, the request waits for up to `lease-wait`.
+      Requires the read scope besides the one below, and never calls the namespace's loader. While another load holds the lease, the request waits for up to `lease-wait`.
       Read the source only after the response arrives. `Cache-Control` supports `max-age` and `max-stale`. `no-cache` is rejected, unless it comes with `Pragma: no-cache` as from `fetch`; then it means `max-age=0`.
     headers: [Cache-Control, Prefer, Cocache-Position]
     responses:
@@ -321,7 +327,7 @@ operations:
     responses:
       "304": { description: "If-None-Match is *" }
       "200":
-        description: The members and the cursor of the next page
+        description: 'One page, as in `{"members": […], "cursor": "…"}`'
         content:
           application/json:
             schema:
@@ -332,6 +338,7 @@ operations:
                 cursor: { type: [string, "null"], description: null after the last page }
   set-put:
     summary: Replace a set
+    description: 'The body is `{"members": […]}`, with up to `max-set-members` members.'
     body: &members { application/json: { schema: { type: object, additionalProperties: false, required: [members], properties: { members: { $ref: "#/components/schemas/Names" } } } } }
     responses: *done
   set-delete:
@@ -339,13 +346,15 @@ operations:
     responses: *done
   set-add:
     summary: Add members
+    description: &some-members 'The body is `{"members": […]}`, with up to `limits.max-batch-keys` members.'
     body: *members
     responses: &changed
       "200":
-        description: The number of members added or removed
+        description: 'The number of members added or removed, as in `{"changed": 1}`'
         content: { application/json: { schema: { type: object, required: [changed], properties: { changed: { type: integer, minimum: 0 } } } } }
   set-remove:
     summary: Remove members
+    description: *some-members
     body: *members
     responses: *changed
   member-get:
@@ -382,7 +391,7 @@ parameters:
   cursor: { in: query, description: The cursor returned with the previous page, schema: { type: string } }
   invalidate: { in: query, description: Discard the values that earlier versions loaded, schema: { type: boolean, default: false } }
   query-key: { in: query, description: "Keys to check instead of a sample, at most 100 with key-b64", schema: { type: array, maxItems: 100, items: { type: string } } }
-  query-key-b64: { in: query, description: Such keys in base64url without padding, schema: { type: array, maxItems: 100, items: { type: string } } }
+  query-key-b64: { in: query, description: Keys to check in base64url without padding, schema: { type: array, maxItems: 100, items: { type: string } } }
   sample: { in: query, description: Maximum number of keys to check, schema: { type: integer, minimum: 1, maximum: 100000, default: 1000 } }
   rate: { in: query, description: "Maximum loads per second; the namespace's rate-limit also caps it", schema: { type: integer, minimum: 1, maximum: 10000, default: 100 } }
   settle: { in: query, description: How long an invalidation may take before a difference counts as stale; at most 10m, schema: { type: string, default: 2s } }

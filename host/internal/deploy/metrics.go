@@ -19,7 +19,8 @@ const (
 
 var (
 	versionDesc = prometheus.NewDesc("cocache_deployment_version",
-		"Deployed version that this instance runs; 0 before the first deployment.", []string{"cocache_namespace"}, nil)
+		"Deployed version that this instance runs; 0 before the first deployment. Only the first "+
+			"metrics.max-namespaces deployable namespaces have it.", []string{"cocache_namespace"}, nil)
 	behindDesc = prometheus.NewDesc("cocache_deployments_behind",
 		"Namespaces whose live version this instance does not run or cannot determine.", nil, nil)
 )
@@ -32,7 +33,8 @@ type counters struct {
 func newCounters() counters {
 	c := counters{
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cocache_deployments_total",
-			Help: "Deployment and rollback requests by outcome."}, []string{"outcome"}),
+			Help: "Deployment and rollback requests by outcome: deployed, rolled_back, checked, rejected, rate_limited or " +
+				"failed."}, []string{"outcome"}),
 		restores: prometheus.NewCounter(prometheus.CounterOpts{Name: "cocache_deployment_restores_total",
 			Help: "Deployment records that this instance wrote back after Redis lost them."}),
 	}

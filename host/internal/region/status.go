@@ -89,7 +89,7 @@ var (
 	failuresDesc = prometheus.NewDesc("cocache_region_append_failures_total", "Attempts to append a record that failed.", nil, nil)
 
 	upDesc       = peerDesc("up", "1 if some instance applies the peer's invalidations.")
-	followerDesc = peerDesc("follower", "1 if this instance pulls the peer's log.")
+	followerDesc = peerDesc("follower", "1 if this instance pulls the peer's log. It does not concern a home region.")
 	lagDesc      = peerDesc("lag_seconds", "Upper bound on the age of the peer's writes that are not applied yet; +Inf if it is unknown.")
 	recordsDesc  = peerDesc("records_total", "Records of the peer's log that this instance has applied.")
 	sweepsDesc   = peerDesc("sweeps_total", "Times that this instance invalidated all shared namespaces because of a gap in the peer's log.")

@@ -8,8 +8,9 @@ import (
 
 var (
 	tenantsDesc    = prometheus.NewDesc("cocache_tenants", "Tenants that were created through the API.", nil, nil)
-	unreadableDesc = prometheus.NewDesc("cocache_tenant_records_unreadable", "Tenant records with an unknown deploy.key or format.", nil, nil)
-	syncAgeDesc    = prometheus.NewDesc("cocache_tenant_sync_age_seconds", "Time since this instance last read the changes of tenants.", nil, nil)
+	unreadableDesc = prometheus.NewDesc("cocache_tenant_records_unreadable",
+		"Tenant records that this instance ignores because of an unknown deploy.key or format.", nil, nil)
+	syncAgeDesc = prometheus.NewDesc("cocache_tenant_sync_age_seconds", "Time since this instance last read the changes of tenants.", nil, nil)
 )
 
 func newChangeCounter() *prometheus.CounterVec {

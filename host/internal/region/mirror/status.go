@@ -126,11 +126,14 @@ func (m *Mirror) Followers(ctx context.Context) (all []Follower) {
 }
 
 var (
-	upDesc  = prometheus.NewDesc("cocache_follower_up", "1 if the region copies the tenants and deployments of the home region.", []string{"follower"}, nil)
+	upDesc = prometheus.NewDesc("cocache_follower_up",
+		"1 if the follower copies the tenants and deployments of the home region. The home region reports all "+
+			"followers, and a follower itself.", []string{"follower"}, nil)
 	lagDesc = prometheus.NewDesc("cocache_follower_lag_seconds",
 		"Upper bound on the age of the home region's changes that the region has not copied; +Inf if it is unknown.", []string{"follower"}, nil)
 	problemsDesc = prometheus.NewDesc("cocache_follower_problems",
-		"Differences between the region and the home region that need the operator.", []string{"follower", "kind"}, nil)
+		"Differences between the follower and the home region that need the operator, by kind: plan, unservable, "+
+			"overlap, differs or unsent.", []string{"follower", "kind"}, nil)
 )
 
 // Metrics collects the state of the followers that a function such as Mirror.Followers returns.

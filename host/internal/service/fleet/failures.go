@@ -14,7 +14,8 @@ import (
 const maxFailingSeries = 20
 
 var failedShareDesc = prometheus.NewDesc("cocache_failed_reads_ratio",
-	"Share of a namespace's reads or route responses that failed on this instance in the last minute, for the 20 highest shares.",
+	"Share of a namespace's reads or route responses that failed on this instance in the last minute. It "+
+		"names the 20 namespaces with the highest shares above 0, including those in _other.",
 	[]string{"cocache_namespace"}, nil)
 
 // FailureMetrics names the failing namespaces of this instance. The other metrics add up all but the

@@ -22,5 +22,6 @@ var (
 	usedDesc  = prometheus.NewDesc("cocache_l2_budget_used_bytes", "Used part of the L2 budget, including the overhead of entries and the gaps in their segments.", nil, nil)
 
 	bufferLimitDesc = prometheus.NewDesc("cocache_buffer_budget_bytes", "Memory that large answers may take: limits.max-buffer-bytes or its default.", nil, nil)
-	bufferUsedDesc  = prometheus.NewDesc("cocache_buffer_budget_used_bytes", "Used part of the budget for responses.", nil, nil)
+	bufferUsedDesc  = prometheus.NewDesc("cocache_buffer_budget_used_bytes",
+		"Used part of the memory for large answers, including the excess over the budget.", nil, nil)
 )

@@ -14,7 +14,8 @@ import (
 // WatchBuffers counts the answers that lack room in b, and warns of those that fail. It must precede the first use of b.
 func WatchBuffers(b *buffers.Budget, log *slog.Logger) prometheus.Collector {
 	shortages := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cocache_buffer_shortages_total",
-		Help: "Large answers that waited for room in limits.max-buffer-bytes, that timed out, or whose stalled client was cut off."},
+		Help: "Large answers without room in limits.max-buffer-bytes, by outcome: waited, timed-out, or cut-off for a " +
+			"stalled client."},
 		[]string{"outcome"})
 	for _, s := range []buffers.Shortage{buffers.Waited, buffers.TimedOut, buffers.CutOff} {
 		shortages.WithLabelValues(string(s))

@@ -7,10 +7,16 @@ import (
 )
 
 var (
-	usedDesc = prometheus.NewDesc("cocache_redis_memory_used_bytes", "Memory that Redis uses. In a cluster, that of the fullest primary.", nil, nil)
-	maxDesc  = prometheus.NewDesc("cocache_redis_memory_max_bytes", "The maxmemory of the same server, or 0 if it has no limit.", nil, nil)
+	usedDesc = prometheus.NewDesc("cocache_redis_memory_used_bytes",
+		"Memory that Redis uses. In a cluster, that of the fullest primary. It is absent while unknown. Aggregate "+
+			"it with max.", nil, nil)
+	maxDesc = prometheus.NewDesc("cocache_redis_memory_max_bytes",
+		"The maxmemory of the fullest primary of Redis, or 0 if it has no limit. It is absent while unknown. "+
+			"Aggregate it with max.", nil, nil)
 
-	evictedDesc = prometheus.NewDesc("cocache_redis_evicted_keys_total", "Keys that all primaries of Redis have evicted since this instance started.", nil, nil)
+	evictedDesc = prometheus.NewDesc("cocache_redis_evicted_keys_total",
+		"Keys that all primaries of Redis have evicted since this instance started. It is absent while unknown. "+
+			"Aggregate it with max.", nil, nil)
 )
 
 // Metrics reads Redis's memory at each scrape. It omits what is unknown.
