@@ -83,7 +83,7 @@ func TestLiveHLSStream(t *testing.T) {
 			}
 			http.ServeFile(w, r, file)
 		})
-		s.proxyOrRoutes("Live video")
+		s.proxyOrRoutes("live-video.yaml")
 		s.start(ffmpeg, "-re", "-f", "lavfi", "-i", fmt.Sprint("testsrc=size=64x48:rate=5:duration=", segments), "-c:v", "mpeg2video", "-g", "5",
 			"-f", "hls", "-hls_time", "1", "-hls_list_size", "0", "-hls_flags", "temp_file", "show.m3u8")
 		servicetest.Eventually(s, "the stream has begun", func() bool {

@@ -31,7 +31,7 @@ func TestNextJS(t *testing.T) {
 		install(s, built.dir)
 		host, port, _ := strings.Cut(s.origin, ":")
 		s.start(prereq.Node(s), next, "start", "--hostname", host, "--port", port)
-		s.proxyOrRoutes("Next.js", "--pass-host", "--ignore-cookie", "_ga*")
+		s.proxyOrRoutes("nextjs.yaml", "--pass-host", "--ignore-cookie", "_ga*")
 		heading := func(page string) string { return s.find(`^(\d+ \S+)`, page) + " " + s.find(`<h1>(.*?)</h1>`, page) }
 		editor, first, second := s.browser(), s.visitor("de", "_ga=1"), s.visitor("fr", "_ga=2; _ga_X=2")
 

@@ -15,7 +15,7 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-// TestWordPressWithRules uses the route of the guide, with a visitor and a signed-in user in Chromium.
+// TestWordPressWithRules uses the route of examples/proxy, with a visitor and a signed-in user in Chromium.
 func TestWordPressWithRules(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, routed)
@@ -24,7 +24,7 @@ func TestWordPressWithRules(t *testing.T) {
 	plugins := filepath.Join(code, "wp-content", "mu-plugins")
 	s.check(os.MkdirAll(plugins, 0o700))
 	servicetest.WriteFile(t, plugins, "purge.php", servicetest.ReadFile(t, testdata(t, "wp-purge.php")))
-	s.proxyOrRoutes("WordPress")
+	s.proxyOrRoutes("wordpress.yaml")
 
 	evaluate := s.chromium(s.url + "/hello-world/?utm_source=mail")
 	// Without credentials: "omit", a request has the browser's cookies.

@@ -44,7 +44,7 @@ const (
 	direct  mode = "direct"
 	proxied mode = "proxy"
 	withTTL mode = "ttl"
-	routed  mode = "routes" // with those of the guide
+	routed  mode = "routes" // with those of examples/proxy
 )
 
 // site is one installation of an application, with its own data.
@@ -220,17 +220,17 @@ func (s *site) proxy(flags ...string) {
 	})
 }
 
-// proxyOrRoutes is proxy, except that the mode routed has the configuration of a section of the guide.
-func (s *site) proxyOrRoutes(section string, flags ...string) {
+// proxyOrRoutes is proxy, except that the mode routed has the routes and namespaces of a file in examples/proxy.
+func (s *site) proxyOrRoutes(example string, flags ...string) {
 	if s.mode != routed {
 		s.proxy(flags...)
 		return
 	}
-	_, config, _ := strings.Cut(servicetest.ReadFile(s, "../../docs/guides/operators/unchanged-api.md"), "## "+section)
-	config = strings.Replace(strings.Split(config, "```")[1], "127.0.0.1:3000", s.origin, 1)
+	_, config, _ := strings.Cut(servicetest.ReadFile(s, "../../examples/proxy/"+example), "\nroutes:")
+	config = strings.Replace(config, "127.0.0.1:3000", s.origin, 1)
 	s.startProxy(func(admin string) []string {
 		return []string{servicetest.WriteFile(s, s.dir, "config.yaml", fmt.Sprintf("version: 1\nredis: { mode: embedded, command-timeout: 20s }\n"+
-			"listen: { proxy: { address: %q, access-log: true }, admin: { address: %q } }%s", s.address, admin, strings.TrimPrefix(config, "yaml")))}
+			"listen: { proxy: { address: %q, access-log: true }, admin: { address: %q } }\nroutes:%s", s.address, admin, config))}
 	})
 }
 

@@ -64,13 +64,13 @@ func testSuiteWithSharing(t *testing.T, binary string) {
 	}
 }
 
-// testSuite requires the manual to explain every required test that fails.
+// testSuite requires README.md to explain every required test that fails.
 func testSuite(t *testing.T, binary string) {
 	all, run := startSuite(t, binary)
-	manual := servicetest.ReadFile(t, "../../docs/reference/http-caching.md")
+	readme := servicetest.ReadFile(t, "README.md")
 	unexplained := func() []string {
 		_, failed := all.count("required")
-		return slices.DeleteFunc(failed, func(id string) bool { return strings.Contains(manual, "`"+id+"`") })
+		return slices.DeleteFunc(failed, func(id string) bool { return strings.Contains(readme, "`"+id+"`") })
 	}
 
 	run()
@@ -84,7 +84,7 @@ func testSuite(t *testing.T, binary string) {
 		run(ids...)
 	}
 	for _, id := range unexplained() {
-		t.Errorf("%s fails, and docs/reference/http-caching.md gives no reason: %s", id, all[id].Failure)
+		t.Errorf("%s fails, and README.md gives no reason: %s", id, all[id].Failure)
 	}
 	for kind, want := range map[string]struct{ total, passed int }{"required": {157, 140}, "optimal": {86, 60}} {
 		total, failed := all.count(kind)

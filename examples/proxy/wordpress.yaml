@@ -1,0 +1,18 @@
+# WordPress states no lifetime for visitors' pages, so default-ttl is enough.
+version: 1
+listen:
+  proxy: { address: "127.0.0.1:8000" }
+routes:
+  - path: /
+    namespace: blog
+    pass-host: true
+    query: { ignore: ["utm_*", fbclid, gclid] }
+    # Session cookies bypass the cache, and all others are ignored. Add the session and cart cookies of your plug-ins.
+    cookies: { bypass: ["wordpress_logged_in_*", "wp-postpass_*", "comment_author_*"], ignore: ["*"] }
+    # The address from which WordPress connects, so that a plug-in for Varnish can refresh a post when it is saved.
+    # If nginx is in front on the same machine, have it send X-Forwarded-For. Otherwise every visitor has this address.
+    purge: [127.0.0.1/32]
+namespaces:
+  blog:
+    loader:
+      http: { origin: "http://127.0.0.1:3000", default-ttl: 1h }

@@ -1,0 +1,62 @@
+title: Routes and HTTP caching
+limits:
+  - name: Items in each list of a route's rules
+    constant: host/config.maxRuleItems
+    scope: route
+    beyond: The configuration is refused.
+  - name: Key that a route's `key` makes of a path
+    constant: host/internal/routes.MaxKeyBytes
+    unit: bytes
+    scope: request
+    beyond: 400 `invalid-key`
+  - name: URL that is cached
+    field: limits.max-key-bytes
+    scope: request
+    beyond: The request goes to the origin, with the reason `url-too-long`.
+  - name: Response that is cached, including its headers
+    field: limits.max-value-bytes
+    scope: entry
+    beyond: The response is served but not cached, with the reason `too-large`.
+  - name: Headers of a response that is cached
+    constant: internal/httpvalue.MaxFieldBytes
+    unit: bytes
+    scope: entry
+    beyond: The response is served but not cached, with the reason `headers-too-large`.
+  - name: Headers of any response from an origin
+    constant: loaders/capability.maxHeaderBytes
+    unit: bytes
+    scope: request
+    beyond: The client gets 502, and the namespace's log names the limit.
+  - name: Names in a response's `Vary`
+    constant: internal/httploader.maxVaryNames
+    scope: entry
+    beyond: The response is served but not cached, with the reason `vary`.
+  - name: "Further variants of a URL, or with `credentials: key` of a URL and one set of credentials"
+    constant: internal/httploader.MaxVariants
+    scope: key
+    beyond: The response is not cached, with the reason `too-many-variants`. That can happen earlier, and becomes more likely near the limit.
+  - name: Divisor of `limits.max-value-bytes` for the size up to which clients join a stream of unknown length
+    value: 8
+    source: internal/httploader/spool.go
+    text: "len(s.value.data) < s.limit/8"
+    scope: key
+    beyond: Once that much has arrived, further clients wait for the entry.
+  - name: Lead of the fastest client of a shared stream that is not stored, in multiples of `limits.max-value-bytes`
+    value: 2
+    source: internal/httploader/follower.go
+    text: "s.held/2 < s.limit"
+    scope: key
+    beyond: The fastest client waits for the slowest. It waits earlier if the memory for responses is short.
+  - name: Time for which a client may hold up a shared stream, beyond the time for which the fastest client has
+    constant: internal/httploader.MaxHoldUp
+    scope: request
+    beyond: Its response is aborted, and the log says `cut off a slow client`. A sole client is never cut off.
+  - name: Request body that is sent again if an HTTP/2 origin recycles its connection
+    constant: loaders/capability.maxKeptBody
+    unit: bytes
+    scope: request
+    beyond: The request uses HTTP/1.1, except for gRPC and for a body of unknown length from an HTTP/2 client.
+  - name: Cookies that the log and `explain` name as the cause of uncached reads
+    constant: host/internal/proxy/httpcache.maxNamedCookies
+    scope: route
+    beyond: Only the most frequent are named.
