@@ -95,7 +95,7 @@ func (d apiDocument) sections(include func(path string) bool) string {
 }
 
 func (d apiDocument) describe(op apiOperation) string {
-	text := strings.TrimSpace(strings.TrimSuffix(op.Summary, ".")+". "+op.Description) + "\n\n"
+	text := strings.TrimSpace(strings.TrimSuffix(op.Summary, ".")+".\n\n"+op.Description) + "\n\n"
 	names := map[string][]string{"body": slices.Sorted(maps.Keys(op.RequestBody.Content))}
 	for _, security := range op.Security {
 		names["scope"] = append(names["scope"], security.Token...)

@@ -65,7 +65,8 @@ func TestPageMetrics(t *testing.T) {
 				labels = append(labels, manual.Code(label[1]))
 			}
 		}
-		rows[section] = append(rows[section], []string{manual.Code(name), kind, strings.Join(labels, ", "), manual.Text(help)})
+		row := []string{manual.Code(name), kind, strings.Join(labels, ", "), manual.Text(help)}
+		rows[section] = append(rows[section], row)
 	}
 	page := pageIntro
 	for _, section := range []string{namespaceIntro, healthIntro, serviceIntro} {
