@@ -1,5 +1,5 @@
 // Package bounds measures for how long one instance serves a copy that another has
-// invalidated, when something goes wrong on the way, beside what docs/reference/concepts.md allows.
+// invalidated, when something goes wrong on the way, beside what docs/reference/consistency.md allows.
 //
 // That the bounds hold is package conformance's to show, in virtual time. This is real
 // time and a real Redis, so figures are printed and not judged.

@@ -3,7 +3,7 @@
 // and write.
 //
 // Every key holds a number that only grows. So each answer tells how old it is: once a
-// number was acknowledged, a smaller one is stale. What docs/reference/concepts.md allows of that is the
+// number was acknowledged, a smaller one is stale. What docs/reference/consistency.md allows of that is the
 // measure, and no two clients may have taken the same step of a store's number. Nobody may see
 // a word of the cluster's own.
 //

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// bound is how old an answer may be, by docs/reference/concepts.md's table, with a heartbeat of 1 s: three of
+// bound is how old an answer may be, by docs/reference/consistency.md's table, with a heartbeat of 1 s: three of
 // them until it is noticed that nothing comes, and a reconnect.
 const bound = 5 * time.Second
 

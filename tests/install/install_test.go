@@ -59,9 +59,9 @@ func TestFromGit(t *testing.T) {
 	})
 }
 
-// documentedProgram returns the first Go code block of docs/guides/developers/go.md.
+// documentedProgram returns the first Go code block of docs/guides/go.md.
 func documentedProgram(t *testing.T) string {
-	_, rest, _ := strings.Cut(servicetest.ReadFile(t, "../../docs/guides/developers/go.md"), "```go\n")
+	_, rest, _ := strings.Cut(servicetest.ReadFile(t, "../../docs/guides/go.md"), "```go\n")
 	program, _, _ := strings.Cut(rest, "```")
 	_, body, _ := strings.Cut(program, "func main() {")
 	setup, _, found := strings.Cut(body, ".Get(")
