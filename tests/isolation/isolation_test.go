@@ -62,7 +62,7 @@ var resourceRow = regexp.MustCompile(`(?m)^\| \*\*(.+?)\*\*`)
 
 func TestEveryResourceHasAScenario(t *testing.T) {
 	var listed, tested []string
-	for _, row := range resourceRow.FindAllStringSubmatch(servicetest.ReadFile(t, "../../docs/reference/shared-resources.md"), -1) {
+	for _, row := range resourceRow.FindAllStringSubmatch(servicetest.ReadFile(t, "../../docs/reference/resources.md"), -1) {
 		listed = append(listed, row[1])
 	}
 	for _, s := range scenarios {

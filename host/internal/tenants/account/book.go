@@ -9,7 +9,7 @@
 //  3. A nil *Account limits and counts nothing. The operator and the namespaces of the file have
 //     one only for their shares of the listeners and the buffers.
 //
-// docs/reference/shared-resources.md lists every resource and its limit.
+// docs/reference/resources.md lists every resource and its limit.
 package account
 
 import (
