@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	chart = examples + "chart"
-	guide = "../../docs/guides/operators/production.md"
+	chart  = examples + "chart"
+	guide  = "../../docs/guides/production.md"
+	readme = examples + "README.md"
 )
 
 func helmProgram(t *testing.T) string {
@@ -34,10 +35,12 @@ func render(t *testing.T, flags ...string) string {
 	return servicetest.Shell{}.Run(t, helmProgram(t), append([]string{"template", "cocache", chart}, flags...)...)
 }
 
-// guideFile returns the YAML block of the production guide that has the name in its first line.
+// guideFile returns the YAML block that has the name in its first line. The block is in the production
+// guide, or in the README that continues it.
 func guideFile(t *testing.T, name string) string {
 	t.Helper()
-	block := regexp.MustCompile("(?s)```yaml\n# " + name + "\n(.*?)```").FindStringSubmatch(servicetest.ReadFile(t, guide))
+	pages := servicetest.ReadFile(t, guide) + servicetest.ReadFile(t, readme)
+	block := regexp.MustCompile("(?s)```yaml\n# " + name + "\n(.*?)```").FindStringSubmatch(pages)
 	if block == nil {
 		t.Fatalf("the guide has no %s", name)
 	}

@@ -49,7 +49,7 @@ func TestRelease(t *testing.T) {
 	testPackages(t, clone.Dir, platform)
 }
 
-// TestSnapshot runs the command of the install guide.
+// TestSnapshot runs the command that docs/contributing.md gives for building the packages.
 func TestSnapshot(t *testing.T) {
 	prereq.OptIn(t, *allPlatforms, "-all-platforms")
 	clone := cloneTag(t)

@@ -26,7 +26,7 @@ func TestPublishedFilesNameTheVersion(t *testing.T) {
 		"CHANGELOG.md":                     "## " + version,
 		"docs/upgrading.md":                "## Upgrading to " + version,
 		"README.md":                        "This is version " + version,
-		"docs/guides/operators/install.md": "cocache_" + version + "_",
+		"docs/guides/install.md":           "cocache_" + version + "_",
 		".goreleaser.yaml":                 "version_template: " + version + "\n",
 		"examples/deploy/chart/Chart.yaml": "version: " + version + "\nappVersion: \"" + version + "\"\n",
 	} {

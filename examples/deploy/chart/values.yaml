@@ -1,4 +1,4 @@
-# docs/guides/operators/production.md explains how to use this chart.
+# docs/guides/production.md explains how to use this chart.
 
 # The chart of a release names that release's image. With the chart of a checkout, build
 # examples/deploy/Dockerfile, and push it to your registry.

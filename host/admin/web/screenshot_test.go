@@ -26,7 +26,7 @@ import (
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
-var updateScreenshot = flag.Bool("update-screenshot", false, "write docs/guides/operators/admin-page.png")
+var updateScreenshot = flag.Bool("update-screenshot", false, "write docs/guides/admin-page.png")
 
 // TestScreenshot captures the overview of a real region with three instances, after a minute of
 // generated traffic. The region has tenants, a route, a peer, and an origin that sometimes fails.
@@ -42,7 +42,7 @@ func TestScreenshot(t *testing.T) {
 	p.counts("#instances tbody tr", len(instances))
 	p.shows("#charts", "Last hour")
 	p.size(1440, value[int64](p, `Math.ceil(document.querySelector("main").getBoundingClientRect().bottom) - 16`))
-	if err := os.WriteFile("../../../docs/guides/operators/admin-page.png", small(t, p.picture()), 0o644); err != nil {
+	if err := os.WriteFile("../../../docs/guides/admin-page.png", small(t, p.picture()), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-# The service in docs/guides/operators/admin-page.png. TestScreenshot sets the variables and adds a region.
+# The service in docs/guides/admin-page.png. TestScreenshot sets the variables and adds a region.
 version: 1
 listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" }, proxy: { address: "${PROXY}" } }
 redis: { addresses: ["${REDIS}"], command-timeout: 5s }
