@@ -1,26 +1,22 @@
 package main
 
 import (
-	"flag"
 	"fmt"
-	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/cocache/cocache/tests/manual"
 )
 
-var updateReference = flag.Bool("update", false, "TestCommandReference: rewrite docs/reference/commands.md")
-
-const referenceIntroduction = `# Commands
-
-<!-- Generated from the command definitions: go test ./cmd/cocache-run -run TestCommandReference -update -->
-
+const referenceIntroduction = `
 This page lists the commands of ~cocache-run~. ~cocache-run COMMAND --help~ prints the same text.
 
-Commands with ~--address~ use the HTTP listener and the token in ~COCACHE_TOKEN~. Commands with ~--admin~ use the admin listener and the token in
-~COCACHE_ADMIN_TOKEN~. A token is never an argument, because other users of the machine can see arguments.
-Put ~--~ before a key or a value that starts with a dash.
+Commands with ~--address~ use the HTTP listener and the token in ~COCACHE_TOKEN~. Commands with ~--admin~ use the
+admin listener and the token in ~COCACHE_ADMIN_TOKEN~. A token is never an argument, because other users of the
+machine can see arguments. Put ~--~ before a key or a value that starts with a dash.
 
 | Exit code | Meaning |
 |---|---|
@@ -32,46 +28,88 @@ Put ~--~ before a key or a value that starts with a dash.
 | 128 + n | The signal n ended the command. |
 `
 
-func TestCommandReference(t *testing.T) {
-	const path = "../../docs/reference/commands.md"
-	parser, err := kong.New(new(commands))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var index, sections strings.Builder
+// sharedFlags are the structs that several commands embed. The page describes each of them once.
+// A set comes before any set that it contains.
+var sharedFlags = []struct {
+	title string
+	flags any
+}{
+	{"HTTP listener flags", new(tenantAPI)},
+	{"admin listener flags", new(plane)},
+	{"flags for either listener", new(eitherAPI)},
+	{"flags for an optional admin listener", new(tenantOrAdminAPI)},
+	{"loader flags", new(grants)},
+	{"loader access flags", new(supplied)},
+}
+
+var flagColumns = []string{"Argument or flag", "Meaning"}
+
+func TestPageOfCommands(t *testing.T) {
 	byPath := map[string]*kong.Node{}
-	for _, command := range parser.Model.Leaves(true) {
+	for _, command := range kong.Must(new(commands)).Model.Leaves(true) {
 		byPath[command.Path()] = command
 	}
+	var index, sections string
 	for _, group := range helpGroups {
-		fmt.Fprintf(&index, "\n| %s | Purpose |\n|---|---|\n", group.title)
+		var rows [][]string
 		for _, c := range group.commands {
 			if byPath[c.path] == nil {
 				t.Fatalf("helpGroups has %q, which is not a command", c.path)
 			}
-			fmt.Fprintf(&index, "| [`%s`](#%s) | %s |\n", c.path, strings.ReplaceAll(c.path, " ", "-"), markdownText(c.summary))
-			sections.WriteString(commandSection(byPath[c.path]))
+			rows = append(rows, []string{sectionLink(manual.Code(c.path), c.path), manual.Text(c.summary)})
+			sections += commandSection(byPath[c.path])
 		}
+		index += manual.Table([]string{group.title, "Purpose"}, rows)
 	}
-	want := strings.ReplaceAll(referenceIntroduction, "~", "`") + index.String() + sections.String()
-	if *updateReference {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
+	body := strings.ReplaceAll(referenceIntroduction, "~", "`") + index + sharedFlagsSection() + sections
+	manual.Check(t, "commands.md", "Commands", body)
+}
+
+func sharedFlagsSection() string {
+	text := "\n## Shared flags\n"
+	for _, set := range sharedFlags {
+		text += "\n### " + strings.ToUpper(set.title[:1]) + set.title[1:] + "\n"
+		text += manual.Table(flagColumns, embeddedRows(set.flags))
 	}
-	if got, err := os.ReadFile(path); err != nil || string(got) != want {
-		t.Errorf("%s is out of date (%v); run: go test ./cmd/cocache-run -run TestCommandReference -update", path, err)
-	}
+	return text
 }
 
 func commandSection(command *kong.Node) string {
-	text := fmt.Sprintf("\n## %s\n\n%s\n\n```console\n$ cocache-run %s\n```\n\n| Argument or flag | Meaning |\n|---|---|\n",
-		command.Path(), markdownText(strings.TrimSpace(command.Help+" "+command.Detail)), command.Summary())
-	row := func(syntax, help string) {
-		text += fmt.Sprintf("| `%s` | %s |\n", strings.ReplaceAll(syntax, "|", `\|`), markdownText(help))
+	description := manual.Text(strings.TrimSpace(command.Help + " " + command.Detail))
+	text := fmt.Sprintf("\n## %s\n\n%s\n\n```console\n$ cocache-run %s\n```\n",
+		command.Path(), description, command.Summary())
+	rows, links := withoutSharedFlags(argumentRows(command))
+	if len(rows) > 0 {
+		text += manual.Table(flagColumns, rows)
 	}
+	if len(links) > 0 {
+		text += "\nIt takes the " + strings.Join(links, " and the ") + ".\n"
+	}
+	return text + "\nExamples:\n\n```console\n$ " + strings.Join(helpOf(command).examples, "\n$ ") + "\n```\n"
+}
+
+// withoutSharedFlags replaces each complete set of shared flags by a link.
+func withoutSharedFlags(rows [][]string) (own [][]string, links []string) {
+	for _, set := range sharedFlags {
+		shared := embeddedRows(set.flags)
+		rest := slices.DeleteFunc(slices.Clone(rows), func(row []string) bool {
+			return slices.ContainsFunc(shared, func(other []string) bool { return slices.Equal(row, other) })
+		})
+		if len(rest)+len(shared) == len(rows) {
+			rows = rest
+			links = append(links, sectionLink(set.title, set.title))
+		}
+	}
+	return rows, links
+}
+
+func embeddedRows(flags any) [][]string {
+	return argumentRows(kong.Must(flags, kong.NoDefaultHelp()).Model.Node)
+}
+
+func argumentRows(command *kong.Node) (rows [][]string) {
 	for _, argument := range command.Positional {
-		row(argument.Summary(), argument.Help)
+		rows = append(rows, []string{manual.Code(argument.Summary()), manual.Text(argument.Help)})
 	}
 	for _, f := range command.Flags {
 		if f.Hidden {
@@ -84,9 +122,11 @@ func commandSection(command *kong.Node) string {
 		for _, variable := range f.Envs {
 			help += " Environment variable: " + variable + "."
 		}
-		row(f.String(), help)
+		rows = append(rows, []string{manual.Code(f.String()), manual.Text(help)})
 	}
-	return text + "\nExamples:\n\n```console\n$ " + strings.Join(helpOf(command).examples, "\n$ ") + "\n```\n"
+	return rows
 }
 
-var markdownText = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "[", `\[`, "\n", " ").Replace
+func sectionLink(text, heading string) string {
+	return "[" + text + "](#" + strings.ToLower(strings.ReplaceAll(heading, " ", "-")) + ")"
+}

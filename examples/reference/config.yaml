@@ -11,7 +11,7 @@ include: []
 
 watch: false                                 # reload when this file or any file it refers to changes
 
-listen:                                      # network listeners (default: HTTP on loopback)
+listen:                                      # network listeners (default: only http, on 127.0.0.1:8080)
   http:                                      # listener for the HTTP API
     address: "127.0.0.1:8080"                # host:port or unix:/path
     # mode: "0660"                           # file mode of a Unix socket (default: determined by the umask)
@@ -54,7 +54,7 @@ listen:                                      # network listeners (default: HTTP 
     # access-log: false                      # log a line for every request
     ## networks (CIDR) of load balancers whose Forwarded and X-Forwarded-* headers are kept
     # trusted-proxies: [10.0.0.0/8]
-    # trust-unix-socket: true                # keep those headers if the address is a Unix socket
+    # trust-unix-socket: true                # keep the Forwarded and X-Forwarded-* headers of clients on a Unix socket
   ## listener for health, metrics and the admin API (default: only health and metrics, on the http listener)
   # admin:
     # address: "127.0.0.1:9090"              # host:port or unix:/path
@@ -99,7 +99,7 @@ redis:
   eviction-policy: refuse
   ## auto | repeat | sweep: when Redis may have lost writes: repeat the recent invalidations, sweep all caches, or auto, which sweeps only if more may be lost
   after-failover: auto
-  ## size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is
+  ## size limit in mode embedded; cache entries are evicted, store data never is (default: 128MiB)
   # embedded-max-bytes: 128MiB
 
 # databases:                                 # PostgreSQL databases by name, for loaders' queries and invalidate-on
@@ -156,7 +156,8 @@ auth:
       # sha256: ["sha256:2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"]
       ## read | write | observe | admin | deploy | manage | replicate | replicate-tenants: permissions of the token; admin includes observe and manage, but not read, write, deploy or replicate
       # scopes: [read]
-      # namespaces: ["*"]                    # namespaces that the token may access; "*" means all
+      ## namespaces that the token may access; "*" means all; required for read, write and deploy
+      # namespaces: ["*"]
       ## namespace of the keys that a Redis client sends without a namespace prefix
       # default-namespace: users
       # expires: "2030-01-01T00:00:00Z"      # time after which the token is rejected (default: never)
@@ -246,7 +247,7 @@ metrics:                                     # Prometheus metrics
   #   drop-set-cookie: true                  # remove Set-Cookie from the route's responses, so that they can be cached
   ## networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)
   #   purge: 10.0.0.0/8
-  ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them
+  ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)
   #   credentials: key
   ## share responses with public or s-maxage between requests with and without credentials; safe only if the origin never marks a protected response that way
   #   share-public: true
@@ -292,7 +293,7 @@ metrics:                                     # Prometheus metrics
         # hosts: ["{tenant}.example.com"]    # host names of routes; the first label may be *
         # purge: true                        # let routes accept PURGE, which trusts client addresses instead of a token
 
-## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control
+## defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit, cache-control and cpu
 # defaults:
   # ttl: 10m                                 # or any other field of users below, except type and the loader's code
 
@@ -345,7 +346,7 @@ namespaces:                                  # namespaces by name; required unle
         ## headers to add to every request, in place of the client's; a value may contain {{secret:name}}
         # headers:
           # : users
-        ## lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers; or forever or off
+        ## lifetime of responses that state none; list unusual headers that identify a user in the route's credential-headers (default: the namespace's own ttl, or else off); or forever or off
         # default-ttl: off
         ## how long requests go straight to the origin after a response that cannot be shared
         # pass-ttl: 10s
@@ -383,7 +384,8 @@ namespaces:                                  # namespaces by name; required unle
       limits:                                # resource limits of the loader
         ## timeout per call, at most loads.timeout (default: 2s, or loads.timeout if shorter)
         # timeout: 2s
-        max-memory: 64MiB                    # maximum memory per instance; does not apply to trusted scripts
+        ## maximum memory per Wasm instance, JS worker or process plug-in; does not apply to trusted scripts
+        max-memory: 64MiB
         ## maximum concurrent calls; default: 256, or fewer if they need more than 8 times max-memory
         # max-instances: 8
         max-output-bytes: 8MiB               # maximum size of a call's result
@@ -414,7 +416,8 @@ namespaces:                                  # namespaces by name; required unle
     ## json | string | msgpack | raw: encoding of values, in Redis and in the APIs
     codec: json
     compress:                                # compression of values in Redis; used only where it saves at least 12.5%
-      kind: off                              # off | zstd: algorithm; enable it only after every instance supports it
+      ## off | zstd: compression algorithm; enable it only after every instance supports it
+      kind: off
       min-bytes: 1KiB                        # minimum size of a value to compress
     ## random variation of ttl; a TTL set by the loader is only shortened; or off
     ttl-jitter: 10%

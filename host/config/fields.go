@@ -52,7 +52,7 @@ func (c *Config) value(r *reader) field.Value {
 		{Name: "version", Required: true, Doc: "version of the configuration format", Value: version()},
 		{Name: "include", Doc: "paths or glob patterns of files with more namespaces, auth.tokens and tenants.plans", Value: included()},
 		{Name: "watch", Doc: "reload when this file or any file it refers to changes", Value: field.Switch(&c.Watch)},
-		{Name: "listen", Restart: true, Doc: "network listeners (default: HTTP on loopback)", Value: c.Listen.value()},
+		{Name: "listen", Restart: true, Doc: "network listeners (default: only http, on 127.0.0.1:8080)", Value: c.Listen.value()},
 		{Name: "redis", Doc: "the shared Redis (default: embedded and not persistent; stores require an explicit setting)", Value: c.Redis.value()},
 		{Name: "databases", Doc: "PostgreSQL databases by name, for loaders' queries and invalidate-on", Value: c.databasesValue()},
 		{Name: "region", Doc: "exchange invalidations with fleets that have another Redis; adding or removing this section needs a restart", Value: c.Region.value()},
@@ -71,7 +71,7 @@ func (c *Config) value(r *reader) field.Value {
 		{Name: "deploy", Doc: "deployments to namespaces with loader.deployable", Value: c.Deploy.value()},
 		{Name: "routes", Doc: "hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins", Value: routesValue(&c.Routes)},
 		{Name: "tenants", Doc: "tenants that are managed through the admin API; requires deploy.key, and turns authentication on", Value: c.tenantsValue()},
-		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit and cache-control",
+		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit, cache-control and cpu",
 			Value: commonValue(r)},
 		{Name: "namespaces", Doc: "namespaces by name; required unless there is include or tenants", Value: c.namespacesValue(r)},
 	})

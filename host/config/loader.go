@@ -37,7 +37,7 @@ func (l *Loader) fields() field.Section {
 		{Name: "fetch", Doc: "how the loader's HTTP requests connect to origins", Value: l.fetchValue()},
 		{Name: "limits", Doc: "resource limits of the loader", Value: field.Nested(field.Section{
 			{Name: "timeout", Doc: "timeout per call, at most loads.timeout (default: 2s, or loads.timeout if shorter)", Example: "2s", Value: field.Unless(&limits.Timeout, field.Time(&limits.Timeout))},
-			{Name: "max-memory", Doc: "maximum memory per instance; does not apply to trusted scripts", Value: field.Unless(&limits.MaxMemory, field.Memory(&limits.MaxMemory))},
+			{Name: "max-memory", Doc: "maximum memory per Wasm instance, JS worker or process plug-in; does not apply to trusted scripts", Value: field.Unless(&limits.MaxMemory, field.Memory(&limits.MaxMemory))},
 			{Name: "max-instances", Doc: "maximum concurrent calls; default: 256, or fewer if they need more than 8 times max-memory", Example: "8",
 				Value: field.Unless(&limits.MaxInstances, field.Count(&limits.MaxInstances, 1))},
 			{Name: "max-output-bytes", Doc: "maximum size of a call's result", Value: field.Unless(&limits.MaxOutputBytes, field.Bytes(&limits.MaxOutputBytes))},

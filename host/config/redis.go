@@ -58,7 +58,7 @@ func (c *Redis) fields() field.Section {
 			Value: field.OneOf(&c.EvictionPolicy, string(Refuse), string(Warn))},
 		{Name: "after-failover", Restart: true, Doc: "when Redis may have lost writes: repeat the recent invalidations, sweep all caches, or auto, which sweeps only if more may be lost",
 			Value: field.OneOf(&c.AfterFailover, "auto", "repeat", "sweep")},
-		{Name: "embedded-max-bytes", Restart: true, Doc: "size limit in mode embedded (default 128MiB); cache entries are evicted, store data never is",
+		{Name: "embedded-max-bytes", Restart: true, Doc: "size limit in mode embedded; cache entries are evicted, store data never is (default: 128MiB)",
 			Example: "128MiB", Value: field.Unless(&c.EmbeddedMaxBytes, field.Memory(&c.EmbeddedMaxBytes))},
 	}
 }

@@ -45,7 +45,7 @@ func httpRouteFields(o *httploader.Options) field.Section {
 			Value: field.Unless(&o.DropSetCookie, field.Switch(&o.DropSetCookie))},
 		{Name: "purge", Doc: "networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)", Example: "10.0.0.0/8",
 			Value: purgeValue(&o.Purge)},
-		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin (default), strip them, or key the cache by them",
+		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)",
 			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
 				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
 		{Name: "share-public", Doc: "share responses with public or s-maxage between requests with and without credentials; " +

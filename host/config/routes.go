@@ -38,7 +38,7 @@ func (l *ProxyListener) value() field.Value {
 		field.Field{Name: "access-log", Doc: "log a line for every request", Value: field.Switch(&l.AccessLog)},
 		field.Field{Name: "trusted-proxies", Doc: "networks (CIDR) of load balancers whose Forwarded and X-Forwarded-* headers are kept",
 			Example: "10.0.0.0/8", Value: endpoint.Networks(&l.TrustedProxies)},
-		field.Field{Name: "trust-unix-socket", Doc: "keep those headers if the address is a Unix socket", Example: "true",
+		field.Field{Name: "trust-unix-socket", Doc: "keep the Forwarded and X-Forwarded-* headers of clients on a Unix socket", Example: "true",
 			Value: field.Unless(&l.TrustUnixSocket, field.Switch(&l.TrustUnixSocket))})
 }
 

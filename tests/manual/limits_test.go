@@ -17,7 +17,6 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
-	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/units"
 	"github.com/cocache/cocache/tests/manual"
@@ -25,8 +24,8 @@ import (
 
 const limitsIntroduction = `
 A limit that names a setting is configurable, and [Configuration fields](fields.md) describes the setting.
-In a setting's path, ~*~ stands for a name of your choice. A limit without a setting is fixed at its maximum.
-A tenant's plan can set a lower maximum for the settings of a namespace.
+In a setting's path, ~*~ stands for a name of your choice, or for any listener.
+A limit without a setting is fixed at its maximum. A tenant's plan can set a lower maximum for the settings of a namespace.
 `
 
 // limitTable is a file in the directory limits, and a section of the page.
@@ -67,6 +66,9 @@ func TestLimitTables(t *testing.T) {
 	}
 }
 
+// limitPath matches the settings that are evidently limits. An on-max-lag only says what happens beyond one.
+var limitPath = regexp.MustCompile(`\blimits\.|\.max-|-max-(age|bytes)$`)
+
 func TestEveryConfigurableLimitHasARow(t *testing.T) {
 	listed := map[string]bool{}
 	for _, file := range limitFiles(t) {
@@ -74,12 +76,9 @@ func TestEveryConfigurableLimitHasARow(t *testing.T) {
 			listed[l.Field] = true
 		}
 	}
-	for _, s := range settings("", config.Fields().Fields) {
-		isLimit := strings.Contains(s.path, "limits.") || strings.Contains(s.Name, "max-")
-		if isLimit && s.Words == nil || strings.HasPrefix(s.Name, "max-") {
-			if !listed[s.path] {
-				t.Errorf("no file in tests/manual/limits has a row with field: %s", s.path)
-			}
+	for _, s := range configSettings() {
+		if limitPath.MatchString(s.path) && !listed[s.path] {
+			t.Errorf("no file in tests/manual/limits has a row with field: %s", s.path)
 		}
 	}
 }
@@ -132,10 +131,10 @@ func (l limit) row(code *constants) ([]string, error) {
 	if l.Field == "" {
 		return []string{l.Name, "", maximum, l.Scope, l.Beyond}, nil
 	}
-	all := settings("", config.Fields().Fields)
+	all := configSettings()
 	i := slices.IndexFunc(all, func(s setting) bool { return s.path == l.Field })
 	if i < 0 {
-		return nil, fmt.Errorf("the configuration has no field %s; write * for a name or an item of a list", l.Field)
+		return nil, fmt.Errorf("there is no field %s; write * for a name, a listener or an item of a list", l.Field)
 	}
 	return []string{l.Name + " (" + manual.Code(l.Field) + ")", all[i].defaultValue(), maximum, l.Scope, l.Beyond}, nil
 }
@@ -179,8 +178,6 @@ func (l limit) maximum(code *constants) (string, error) {
 	return l.format(n), nil
 }
 
-var digits = regexp.MustCompile(`[0-9]+(\.[0-9]+)?`)
-
 // quotedValue checks that the source still has the text, and that the text has the value's number.
 func (l limit) quotedValue(root string) (string, error) {
 	source, err := os.ReadFile(filepath.Join(root, l.Source))
@@ -190,13 +187,24 @@ func (l limit) quotedValue(root string) (string, error) {
 	if !strings.Contains(string(source), l.Text) {
 		return "", fmt.Errorf("%s does not contain %q", l.Source, l.Text)
 	}
-	if !slices.Contains(digits.FindAllString(strings.ReplaceAll(l.Text, "_", ""), -1), digits.FindString(l.Value)) {
-		return "", fmt.Errorf("%q lacks the value %s; write 64 << 10 as 64KiB, and 5 * time.Second as 5s", l.Text, l.Value)
+	if !hasNumber(l.Text, l.Value) {
+		return "", fmt.Errorf("%q lacks the value %s; write 64 << 10 as 64KiB, for example", l.Text, l.Value)
 	}
 	if n, err := strconv.ParseInt(l.Value, 10, 64); err == nil {
 		return l.format(n), nil
 	}
-	return l.Value, nil
+	return strings.ReplaceAll(l.Value, " ", ""), nil
+}
+
+var digits = regexp.MustCompile(`[0-9]+(\.[0-9]+)?`)
+
+// hasNumber reports whether source text has the number of a value such as 64KiB, or the divisor of one such as 1/8.
+func hasNumber(text, value string) bool {
+	numbers := digits.FindAllString(strings.ReplaceAll(text, "_", ""), -1)
+	if numbers == nil && strings.Contains(text, "time.") {
+		numbers = []string{"1"} // a bare unit, such as time.Minute
+	}
+	return slices.Contains(numbers, digits.FindString(strings.TrimPrefix(value, "1/")))
 }
 
 func (l limit) format(n int64) string {

@@ -2,8 +2,10 @@ package manual_test
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/tests/manual"
 )
@@ -35,6 +37,28 @@ func settings(prefix string, fields field.Section) []setting {
 	return all
 }
 
+// configSettings returns the settings of the configuration file. Those that all listeners have appear once, as listen.*.
+func configSettings() []setting {
+	fields := config.Fields().Fields
+	listeners := fields.Find("listen").Fields
+	var merged, common []setting
+	for _, s := range settings("", fields) {
+		parts := strings.SplitN(s.path, ".", 3)
+		if parts[0] != "listen" || len(parts) < 3 {
+			merged = append(merged, s)
+			continue
+		}
+		name, _, _ := strings.Cut(parts[2], ".")
+		if slices.ContainsFunc(listeners, func(l field.Field) bool { return l.Fields.Find(name) == nil }) {
+			merged = append(merged, s)
+		} else if parts[1] == listeners[0].Name {
+			s.path = "listen.*." + parts[2]
+			common = append(common, s)
+		}
+	}
+	return append(merged, common...)
+}
+
 // describedDefault matches the end of a description that states a default in words.
 var describedDefault = regexp.MustCompile(` \(default: (.*)\)$|; default: (.*)$`)
 
@@ -53,6 +77,9 @@ func (s setting) defaultValue() string {
 		if text, ok := s.Text(); ok {
 			return manual.Code(text)
 		}
+	}
+	if s.Kind.Name == field.Boolean.Name {
+		return "`false`" // an unset switch has no text
 	}
 	if s.Items != nil {
 		return manual.Code(strings.Join(s.Items(), ", "))

@@ -63,7 +63,7 @@ func fields(t *tenant.Token) field.Section {
 			Value:   field.Items(&t.Digests, field.SHA256, digest, func(d tenant.Digest) string { return hex.EncodeToString(d[:]) })},
 		{Name: "scopes", Required: true, Doc: "permissions of the token; admin includes observe and manage, but not read, write, deploy or replicate",
 			Example: "read", Value: Scopes(&t.Scopes)},
-		{Name: "namespaces", Doc: "namespaces that the token may access; \"*\" means all", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
+		{Name: "namespaces", Doc: "namespaces that the token may access; \"*\" means all; required for read, write and deploy", Example: "*", Value: field.Texts(&t.Namespaces, field.AnyText, nil)},
 		{Name: "default-namespace", Doc: "namespace of the keys that a Redis client sends without a namespace prefix", Example: "users",
 			Value: field.Unless(&t.DefaultNamespace, field.Text(&t.DefaultNamespace))},
 		{Name: "expires", Doc: "time after which the token is rejected (default: never)", Example: "2030-01-01T00:00:00Z",

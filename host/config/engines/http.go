@@ -31,7 +31,7 @@ func (h *HTTP) fields() field.Value {
 			Value: field.Unless(&h.Origin, field.Checked(&h.Origin, field.AnyText, checkOrigin))},
 		{Name: "h2c", Doc: "use HTTP/2 without TLS, as a gRPC server needs", Example: "true", Value: field.Unless(&h.H2C, field.Switch(&h.H2C))},
 		{Name: "headers", Doc: "headers to add to every request, in place of the client's; a value may contain {{secret:name}}", Value: h.headersValue()},
-		{Name: "default-ttl", Doc: "lifetime of responses that state none (default: the namespace's ttl if it sets one); list unusual headers that identify a user in the route's credential-headers", Value: field.LifeOrOff(&h.DefaultTTL)},
+		{Name: "default-ttl", Doc: "lifetime of responses that state none; list unusual headers that identify a user in the route's credential-headers (default: the namespace's own ttl, or else off)", Value: field.LifeOrOff(&h.DefaultTTL)},
 		{Name: "pass-ttl", Doc: "how long requests go straight to the origin after a response that cannot be shared", Value: field.Time(&h.PassTTL)},
 		{Name: "keep", Doc: "how long an expired response stays in Redis for a conditional request", Value: field.TimeOrOff(&h.Keep)},
 	})

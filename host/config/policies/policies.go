@@ -55,7 +55,7 @@ func Kept(p *policy.Policy) field.Section {
 		field.Of(Scalars, field.Field{Name: "codec", Restart: true, Doc: "encoding of values, in Redis and in the APIs", Value: field.OneOf(&p.Codec,
 			string(policy.JSON), string(policy.String), string(policy.Msgpack), string(policy.Raw))}),
 		field.Of(Scalars, field.Field{Name: "compress", Doc: "compression of values in Redis; used only where it saves at least 12.5%", Value: field.Nested(field.Section{
-			{Name: "kind", Doc: "algorithm; enable it only after every instance supports it", Value: field.OneOf(&p.Compress.Kind, string(policy.NoCompression), string(policy.Zstd))},
+			{Name: "kind", Doc: "compression algorithm; enable it only after every instance supports it", Value: field.OneOf(&p.Compress.Kind, string(policy.NoCompression), string(policy.Zstd))},
 			{Name: "min-bytes", Doc: "minimum size of a value to compress", Value: field.Bytes(&p.Compress.MinBytes)},
 		})}),
 		field.Of(versioned, field.Field{Name: "tombstone-ttl", Doc: "how long the version of a deleted value is kept to reject older writes", Value: field.Time(&p.TombstoneTTL)}),
