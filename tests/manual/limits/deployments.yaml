@@ -1,0 +1,65 @@
+title: Deployments and loader logs
+limits:
+  - name: Size of an upload
+    field: deploy.max-bytes
+    constant: host/config.maxModule
+    unit: bytes
+    scope: request
+    beyond: 413 `artifact-too-large`
+  - name: Attempts per minute, including failed ones and dry runs
+    field: deploy.max-per-minute
+    scope: namespace on an instance
+    beyond: 429 `rate-limited`
+  - name: Versions in the history
+    field: deploy.max-history
+    scope: namespace
+    beyond: Older code is deleted from Redis and disk. A rollback to it gets 409 `version-unavailable`.
+  - name: Time to compile an upload
+    field: deploy.compile-timeout
+    scope: request
+    beyond: 422 `invalid-artifact`
+  - name: Memory to compile an upload, on Linux
+    field: deploy.compile-memory
+    scope: request
+    beyond: 422 `invalid-artifact`
+  - name: Keys to try
+    constant: host/httpapi.maxTrialKeys
+    scope: request
+    beyond: 400 `invalid-request`
+  - name: Shown part of a tried value
+    constant: host/internal/deploy/trial.maxShown
+    unit: bytes
+    scope: key
+    beyond: The value is cut.
+  - name: Size of the log
+    constant: host/internal/tenantlog.ringBytes
+    unit: bytes
+    scope: namespace
+    beyond: The oldest entries are overwritten.
+  - name: Time since the log's last entry
+    constant: host/internal/tenantlog.Retention
+    scope: namespace
+    beyond: The log is deleted.
+  - name: Log entries that wait to be written to Redis
+    constant: host/internal/tenantlog.bufferBytes
+    unit: bytes
+    scope: namespace on an instance
+    beyond: A `dropped` entry replaces the oldest entries.
+  - name: Lines that a loader logs
+    constant: loaders/capability.maxLogLines
+    scope: call
+    beyond: One warning replaces the rest.
+  - name: Size of a message or a key in the log
+    constant: runtime/loader.MaxMessage
+    unit: bytes
+    scope: entry
+    beyond: It is cut.
+  - name: Size of a stack in the log
+    constant: runtime/loader.MaxStack
+    unit: bytes
+    scope: entry
+    beyond: It is cut.
+  - name: Log entries in one response (`limit`, by default 1,000)
+    constant: host/internal/tenantlog.maxLimit
+    scope: request
+    beyond: 400 `invalid-request`

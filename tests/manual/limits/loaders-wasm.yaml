@@ -1,0 +1,90 @@
+title: Wasm loaders
+limits:
+  - name: Size of a module's file
+    constant: host/config.maxModule
+    unit: bytes
+    scope: module
+    beyond: The module is refused.
+  - name: Instructions that a call executes
+    field: namespaces.*.loader.wasm.max-fuel
+    scope: call
+    beyond: 502 `loader-limit`
+  - name: Stack, which is an eighth of `max-memory` and at least 1 MiB
+    value: 64MiB
+    source: loaders/wasm/open.go
+    text: min(max(memory/8, 1<<20), 64<<20)
+    scope: call
+    beyond: 502 `loader-limit`
+  - name: Size of a request to an origin, with its body
+    constant: loaders/wasm/hostcall.maxFetch
+    unit: bytes
+    scope: request
+    beyond: The request fails.
+  - name: Requests and reads that are open at once
+    constant: loaders/wasm/hostcall.maxHandles
+    scope: call
+    beyond: Starting another one fails.
+  - name: Types
+    constant: loaders/wasm/gate.maxTypes
+    scope: module
+    beyond: The module is refused.
+  - name: Imports
+    constant: loaders/wasm/gate.maxImports
+    scope: module
+    beyond: The module is refused.
+  - name: Functions
+    constant: loaders/wasm/gate.maxFunctions
+    scope: module
+    beyond: The module is refused.
+  - name: Globals
+    constant: loaders/wasm/gate.maxGlobals
+    scope: module
+    beyond: The module is refused.
+  - name: Exports
+    constant: loaders/wasm/gate.maxExports
+    scope: module
+    beyond: The module is refused.
+  - name: Segments
+    constant: loaders/wasm/gate.maxSegments
+    scope: module
+    beyond: The module is refused.
+  - name: Tables
+    constant: loaders/wasm/gate.maxTables
+    scope: module
+    beyond: The module is refused.
+  - name: Entries of all tables
+    constant: loaders/wasm/gate.maxTableEntries
+    scope: module
+    beyond: The module is refused.
+  - name: Local variables and parameters of all functions
+    constant: loaders/wasm/gate.maxAllLocals
+    scope: module
+    beyond: The module is refused.
+  - name: Parameters
+    constant: loaders/wasm/gate.maxParams
+    scope: function
+    beyond: The module is refused.
+  - name: Instructions
+    constant: loaders/wasm/gate.maxInstructions
+    scope: function
+    beyond: The module is refused.
+  - name: Local variables
+    constant: loaders/wasm/gate.maxLocals
+    scope: function
+    beyond: The module is refused.
+  - name: Nesting of loops and conditions
+    constant: loaders/wasm/gate.maxNesting
+    scope: function
+    beyond: The module is refused.
+  - name: Nesting of plain blocks
+    constant: loaders/wasm/gate.maxBlockNesting
+    scope: function
+    beyond: The module is refused.
+  - name: Values that calls, branches and blocks pass
+    constant: loaders/wasm/gate.maxCarried
+    scope: function
+    beyond: The module is refused.
+  - name: Estimated microseconds of compilation for complex functions
+    constant: loaders/wasm/gate.maxWork
+    scope: module
+    beyond: The module is refused. Split functions that have many branches, loops or local variables.

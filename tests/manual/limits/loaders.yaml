@@ -1,0 +1,104 @@
+title: Loaders
+limits:
+  - name: Duration of a call
+    field: namespaces.*.loader.limits.timeout
+    scope: call
+    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md).
+  - name: Memory of a JavaScript worker, Wasm instance or plug-in
+    field: namespaces.*.loader.limits.max-memory
+    scope: worker
+    beyond: 502 `loader-limit`
+  - name: Calls at once
+    field: namespaces.*.loader.limits.max-instances
+    scope: namespace on an instance
+    beyond: Further calls wait. Without the setting, [256 calls run](loaders.md#max-instances).
+  - name: Size of a loader's result
+    field: namespaces.*.loader.limits.max-output-bytes
+    scope: key
+    beyond: 502 `loader-limit`
+  - name: HTTP requests
+    field: namespaces.*.loader.limits.max-http-requests
+    scope: call
+    beyond: 502 `loader-limit`
+  - name: HTTP bodies together, after decompression
+    field: namespaces.*.loader.limits.max-http-bytes
+    scope: call
+    beyond: 502 `loader-limit`
+  - name: Loads at once
+    field: namespaces.*.loads.max-concurrent
+    scope: namespace on an instance
+    beyond: Further loads wait.
+  - name: Loads that wait; a batch counts as one
+    field: namespaces.*.loads.max-queued
+    scope: namespace on an instance
+    beyond: 503 `overloaded`
+  - name: Wait of a load for its turn, or for the tenant's share of the CPU
+    field: namespaces.*.loads.queue-wait
+    scope: load
+    beyond: 503 `overloaded`
+  - name: Duration of a load, with its waits and repeated calls
+    field: namespaces.*.loads.timeout
+    scope: load
+    beyond: 504 `load-timeout`
+  - name: Length of a URL
+    constant: loaders/internal/weburl.maxLength
+    unit: bytes
+    scope: request
+    beyond: The URL is invalid.
+  - name: Length of a URL's host and credentials
+    constant: loaders/internal/weburl.maxAuthority
+    unit: bytes
+    scope: request
+    beyond: The URL is invalid.
+  - name: Slashes before a URL's query
+    constant: loaders/internal/weburl.maxSlashes
+    scope: request
+    beyond: The URL is invalid.
+  - name: Redirects
+    constant: loaders/capability.maxRedirects
+    scope: request
+    beyond: The request fails.
+  - name: Secret placeholders in query and form parameters
+    constant: loaders/capability.maxPlaceholders
+    scope: request
+    beyond: The request fails.
+  - name: Window of a zstd response
+    constant: loaders/capability.maxZstdWindow
+    unit: bytes
+    scope: request
+    beyond: The request fails.
+  - name: Idle connections to origins
+    constant: loaders/capability.maxIdleConns
+    scope: namespace on an instance
+    beyond: Further idle connections are closed.
+  - name: Idle time of a connection to an origin
+    constant: loaders/capability.idleTimeout
+    scope: connection
+    beyond: The connection is closed.
+  - name: Wait for one of the tenant's connections to origins
+    constant: loaders/capability.connectionWait
+    scope: request
+    beyond: 502 `loader-limit`
+  - name: Headers in `loader.http.headers`
+    constant: host/config/engines.maxHeaders
+    scope: namespace
+    beyond: The configuration is refused.
+  - name: Headers of a response that a loader returns
+    constant: internal/httpvalue.MaxFieldBytes
+    unit: bytes
+    scope: key
+    beyond: The load fails.
+  - name: Headers in `loader-headers`
+    constant: internal/caller.MaxHeaders
+    scope: route
+    beyond: The configuration is refused.
+  - name: Values of the `loader-headers` together
+    constant: internal/caller.MaxBytes
+    unit: bytes
+    scope: request
+    beyond: The request gets 431.
+  - name: Size of a test file
+    constant: host/internal/testcase.MaxFileBytes
+    unit: bytes
+    scope: file
+    beyond: "`loader test` refuses the file."
