@@ -8,14 +8,6 @@ limits:
     field: limits.max-batch-bytes
     scope: request
     beyond: 413 `batch-too-large`. In the response to a batch read, the items that do not fit have the status 413.
-  - name: Size of the running requests' bodies on an instance
-    field: limits.max-inflight-bytes
-    scope: tenant, or namespace of the configuration
-    beyond: 503 `overloaded`, and the connection is closed.
-  - name: Scans of Redis per minute
-    field: limits.max-scans-per-minute
-    scope: tenant, or namespace of the configuration
-    beyond: 429 `rate-limited`, with the rest of the minute in `Retry-After`
   - name: Members of a set
     field: namespaces.*.max-set-members
     scope: key
@@ -35,12 +27,6 @@ limits:
     text: "header: 10 * time.Second"
     scope: request
     beyond: The connection is closed.
-  - name: Time for each 256 KiB of a request's body or a response
-    value: 1m
-    source: host/listen/listen.go
-    text: "transfer: time.Minute"
-    scope: request
-    beyond: A body gets 408 `request-timeout`. A response is cut off within another 30 s. The time of a load does not count.
   - name: Concurrent HTTP/2 streams
     constant: host/listen.maxStreams
     scope: connection
@@ -49,18 +35,6 @@ limits:
     value: 11m
     source: host/listen/listen.go
     text: "idle: 11 * time.Minute"
-    scope: connection
-    beyond: The connection is closed.
-  - name: Idle time while other clients wait for `max-connections`
-    value: 1s
-    source: host/listen/listen.go
-    text: "quiet: time.Second"
-    scope: connection
-    beyond: The connection is closed. Without TLS, a new connection has only 200 ms for its first request or its `AUTH`.
-  - name: Idle time of a Redis client before `AUTH` or inside `MULTI`
-    value: 1m
-    source: host/respapi/respapi.go
-    text: "o.ArrivalTimeout = time.Minute"
     scope: connection
     beyond: The connection is closed.
   - name: Time for which a Redis client may leave replies unread

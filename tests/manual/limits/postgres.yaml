@@ -30,10 +30,6 @@ limits:
     field: databases.*.limits.max-connections
     scope: instance
     beyond: Queries wait within the loader's timeout, and then get 504 `load-timeout`.
-  - name: Connections of a tenant to all databases
-    field: tenants.plans.*.limits.database-connections
-    scope: instance
-    beyond: An idle connection is closed, or queries wait.
   - name: Connections of all namespaces to a database
     field: databases.*.limits.max-total-connections
     scope: instance
@@ -68,10 +64,6 @@ limits:
     unit: bytes
     scope: database
     beyond: The instance stops reading the stream until there is room.
-  - name: "`invalidate-on` rules"
-    field: tenants.plans.*.limits.rules
-    scope: tenant
-    beyond: The definition is refused. A stored definition with more rules keeps working.
   - name: Tenants' keys, tags and prefixes in a round or a transaction, if the rules have several owners
     constant: host/internal/replication/cdc.roundBudget
     scope: database
