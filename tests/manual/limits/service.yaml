@@ -1,0 +1,47 @@
+title: Service and namespaces
+limits:
+  - name: Size of a key or a set member
+    field: limits.max-key-bytes
+    scope: key
+    beyond: 400 `invalid-key`, or 413 `value-too-large` for a member
+  - name: Size of a value
+    field: limits.max-value-bytes
+    scope: key
+    beyond: 413 `value-too-large`
+  - name: Open connections
+    field: listen.*.max-connections
+    scope: listener
+    beyond: New connections wait.
+  - name: Keys per second
+    field: namespaces.*.rate-limit.per-second
+    scope: namespace on an instance
+    beyond: 429 `rate-limited`, once `burst` is used up
+  - name: Delay of a refusal, for a client that keeps exceeding `rate-limit`
+    constant: host/tenant.LongestTurn
+    scope: request
+    beyond: The refusal is sent.
+  - name: TTL that a client or loader sets
+    field: namespaces.*.max-ttl
+    scope: entry
+    beyond: A put gets 400 `invalid-ttl`. The TTL of a loader's result or of a remote lease's fill is shortened.
+  - name: Age of an entry in memory
+    field: namespaces.*.local.max-age
+    scope: entry
+    beyond: The next read asks Redis.
+  - name: Age of a loaded value that could not be stored in Redis
+    field: namespaces.*.local.degraded-max-age
+    scope: entry
+    beyond: The value is no longer served from memory.
+  - name: Duration of a lease
+    field: namespaces.*.lease-ttl
+    constant: runtime/policy.MaxLeaseTTL
+    scope: key
+    beyond: Another instance may load the key.
+  - name: Pause between failing loads of a key
+    field: namespaces.*.loads.max-backoff
+    scope: key
+    beyond: The pause stops doubling.
+  - name: Lag behind a peer region
+    field: region.max-lag
+    scope: instance
+    beyond: Reads of shared caches call the loader, or get 503 `max-lag-exceeded`, as `on-max-lag` says.
