@@ -34,11 +34,11 @@ type conn struct {
 	crowd    *crowd
 	patience patience
 	claims   atomic.Int32
-	freeAt   atomic.Int64 // from when it may lose its place while it has no claims, in Unix nanoseconds; 0: never
+	freeAt   atomic.Int64 // from when it may lose its place while it has no claims, by crowd.clock; 0: never
 	leaving  atomic.Bool  // so claims do not count
 	isTLS    bool
 	owned    atomic.Bool  // the server has set a deadline for writing
-	armed    atomic.Int64 // our own one, in Unix nanoseconds; 0: none
+	armed    atomic.Int64 // our own one, by crowd.clock; 0: none
 	stalls   atomic.Int32 // deadlines that have passed since the client last took progress bytes
 	moved    atomic.Int64 // bytes written since the first of those
 	ended    atomic.Bool  // nothing more comes
@@ -133,13 +133,12 @@ func (c *conn) retries(n int64, err error) bool {
 // arm sets the deadline for a write. One of which half is left will do: that saves
 // most writes the call.
 func (c *conn) arm() error {
-	now, wait := time.Now(), c.patience.transfer/triesPerTransfer
-	if time.Duration(c.armed.Load()-now.UnixNano()) > wait/2 {
+	wait := c.patience.transfer / triesPerTransfer
+	if c.armed.Load() > c.crowd.clock(wait/2) {
 		return nil
 	}
-	end := now.Add(wait)
-	c.armed.Store(end.UnixNano())
-	return c.duplex.SetWriteDeadline(end)
+	c.armed.Store(c.crowd.clock(wait))
+	return c.duplex.SetWriteDeadline(time.Now().Add(wait))
 }
 
 // SetWriteDeadline is that of net.Conn, but that without one Write has its own.

@@ -14,6 +14,7 @@ import (
 // their connections, and so does a moment without a claim: places go round.
 type crowd struct {
 	max     int // places; 0: any number
+	began   time.Time
 	waiting atomic.Int32
 	sockets atomic.Int32   // open descriptors, including those of evicted connections
 	left    chan struct{}  // a place was given back
@@ -25,8 +26,12 @@ type crowd struct {
 }
 
 func newCrowd(max int) *crowd {
-	return &crowd{max: max, left: make(chan struct{}, 1), conns: map[*conn]struct{}{}}
+	return &crowd{max: max, began: time.Now(), left: make(chan struct{}, 1), conns: map[*conn]struct{}{}}
 }
+
+// clock returns the nanoseconds since the listener began, plus d. Unlike time.Now, it reads only the
+// monotonic clock.
+func (w *crowd) clock(d time.Duration) int64 { return int64(time.Since(w.began) + d) }
 
 // enter returns when there is a place for a connection. It calls full before it waits.
 func (w *crowd) enter(c *conn, full func()) {
@@ -76,7 +81,7 @@ func (w *crowd) tell() {
 
 // makeRoom ends the connection whose time without a claim has passed first, if there is one.
 func (w *crowd) makeRoom() bool {
-	c := w.firstFree(time.Now())
+	c := w.firstFree()
 	if c == nil {
 		return false
 	}
@@ -92,10 +97,10 @@ func (w *crowd) makeRoom() bool {
 	return true
 }
 
-func (w *crowd) firstFree(now time.Time) (first *conn) {
+func (w *crowd) firstFree() (first *conn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	earliest := now.UnixNano()
+	earliest := w.clock(0)
 	for c := range w.conns {
 		if c.claims.Load() > 0 && !c.leaving.Load() {
 			continue
@@ -157,4 +162,4 @@ func (c *conn) Leave() {
 	}
 }
 
-func (c *conn) freeAfter(d time.Duration) { c.freeAt.Store(time.Now().Add(d).UnixNano()) }
+func (c *conn) freeAfter(d time.Duration) { c.freeAt.Store(c.crowd.clock(d)) }

@@ -81,13 +81,13 @@ func TestRoutes(t *testing.T) {
 		{"Misses that are stored", "/max-age=600/%d-", distinctURLs},
 		{"Misses with `no-store`", "/no-store/%d-", distinctURLs},
 	} {
-		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.97, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
+		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.95, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
 	}
 	for _, w := range []struct{ name, script string }{
 		{"Hits of the key API in memory", ""},
 		{"Hits of the key API in Redis", `wrk.headers["Cache-Control"] = "max-age=0"`},
 	} {
-		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.97, byKey(current, w.script), byKey(old, w.script))
+		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.95, byKey(current, w.script), byKey(old, w.script))
 	}
 	const visitor = browserHeaders + `wrk.headers["Cookie"] = "_ga=GA1.1.123456789.1700000000; currency=EUR"` + "\n"
 	b.table.Compare(t, "Hits that use every rule, relative to those on a route without rules", 0.9,

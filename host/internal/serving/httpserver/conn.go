@@ -17,6 +17,9 @@ import (
 // http.Server allows a request head to exceed MaxHeaderBytes by the same amount.
 const bufferSize = 4 << 10
 
+// idlePrecision is the fraction of IdleTimeout by which an idle connection may be closed early.
+const idlePrecision = 512
+
 // conn is a connection that has not been handed off.
 type conn struct {
 	server     *Server
@@ -28,8 +31,9 @@ type conn struct {
 	in         *bufio.Reader // reads source
 	head       *requestHead
 	fields     fieldCache
-	released   bool     // see response.ReleaseRequest
-	response   response // reused for each request
+	released   bool      // see response.ReleaseRequest
+	response   response  // reused for each request
+	idleSince  time.Time // when the deadline for reading was set to IdleTimeout; zero if it may have changed since
 	// busy is set while a request is served. Shutdown sets it on an idle connection, so
 	// either the request or the shutdown wins, never both.
 	busy atomic.Bool
@@ -92,7 +96,12 @@ func (c *conn) serve() net.Conn {
 // awaitRequest waits for the start of another request. Like http.Server, it tolerates the
 // empty line that old clients send after a POST (RFC 9112, section 2.2).
 func (c *conn) awaitRequest(afterPost bool) bool {
-	setReadTimeout(c.socket, c.server.standard.IdleTimeout)
+	// Moving the deadline would be a notable part of each hit on a busy connection.
+	timeout := c.server.standard.IdleTimeout
+	if c.idleSince.IsZero() || time.Since(c.idleSince) > timeout/idlePrecision {
+		c.idleSince = time.Now()
+		setReadTimeout(c.socket, timeout)
+	}
 	start, err := c.in.Peek(4)
 	if err == nil && afterPost {
 		_, err = c.in.Discard(len(start) - len(bytes.TrimLeft(start, "\r\n")))
@@ -107,6 +116,7 @@ func (c *conn) readRequest(timeout time.Duration) (*http.Request, net.Conn) {
 		_, _ = c.in.Discard(size) // it is buffered
 		return r, nil
 	}
+	c.idleSince = time.Time{} // the rest of the head, and a body, have their own deadlines
 	c.source.start(buffered, timeout)
 	r, err := c.parseRequest(buffered)
 	if err != nil || c.source.err != nil || !supported(r) {
@@ -128,7 +138,11 @@ func (c *conn) handle(r *http.Request) (reusable bool) {
 		if p := recover(); p != nil && p != http.ErrAbortHandler {
 			c.server.standard.ErrorLog.Printf("http: panic serving %s: %v\n%s", c.remoteAddr, p, debug.Stack())
 		}
-		if ctx.end() && !c.released { // work that the request has waited for may outlast it
+		awaited := ctx.end()
+		if awaited {
+			c.idleSince = time.Time{} // the context may have watched the connection
+		}
+		if awaited && !c.released { // work that the request has waited for may outlast it
 			c.head = new(requestHead)
 		}
 		c.released = false

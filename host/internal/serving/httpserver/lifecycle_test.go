@@ -164,6 +164,29 @@ func TestRequestArrivesWhileWatchingForDisconnect(t *testing.T) {
 	})
 }
 
+func TestIdleTimeoutFollowsEveryKindOfRequest(t *testing.T) {
+	for name, second := range map[string]string{
+		"with a body":             put + "Content-Length: 2\r\n\r\nab",
+		"whose client is watched": "GET /slow HTTP/1.1\r\nHost: h\r\n\r\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(r *rig, serve func(http.HandlerFunc)) {
+				serve(func(_ http.ResponseWriter, req *http.Request) {
+					if req.URL.Path == "/slow" {
+						req.Context().Done()
+						time.Sleep(200 * time.Millisecond) // long enough to start the watcher
+					}
+				})
+				c := r.send(get)
+				c.expect("")
+				c.send(second)
+				c.expect("")
+				c.expectEnd(idleTimeout)
+			})
+		})
+	}
+}
+
 func TestContextEndsWithItsRequest(t *testing.T) {
 	inBubble(t, func(r *rig, serve func(http.HandlerFunc)) {
 		contexts := make(chan context.Context, 2)
