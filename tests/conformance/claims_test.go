@@ -215,7 +215,7 @@ func testNames(t *testing.T) map[string]bool {
 // contains reports whether one of our documents of that name says the sentence,
 // however its lines are broken.
 func contains(document, text string) bool {
-	for _, dir := range []string{"../..", "../../docs", "../../docs/guides/operators", "../../docs/guides/developers", "../../docs/reference", "../../docs/internals"} {
+	for _, dir := range []string{"../..", "../../docs", "../../docs/guides", "../../docs/reference", "../../docs/internals"} {
 		content, err := os.ReadFile(filepath.Join(dir, document))
 		if err == nil && strings.Contains(strings.Join(strings.Fields(string(content)), " "), text) {
 			return true

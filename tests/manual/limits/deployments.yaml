@@ -12,6 +12,7 @@ limits:
     beyond: 429 `rate-limited`
   - name: Versions in the history
     field: deploy.max-history
+    constant: host/config.maxDeployHistory
     scope: namespace
     beyond: Older code is deleted from Redis and disk. A rollback to it gets 409 `version-unavailable`.
   - name: Time to compile an upload

@@ -45,7 +45,7 @@ func (e *examination) failures() *Finding {
 		f.Summary = fmt.Sprintf("%s of reads fail.", percent(f.share))
 	case isNotable(t.FailedLoads, t.Loads):
 		f.Code, f.share = "loads-fail", ratio(t.FailedLoads, t.Reads)
-		f.Summary = fmt.Sprintf("%s of loads fail, but readers still get answers.", percent(ratio(t.FailedLoads, t.Loads)))
+		f.Summary = fmt.Sprintf("%s of loads fail.", percent(ratio(t.FailedLoads, t.Loads)))
 		f.Advice = "The command tail shows each failure."
 	case isNotable(t.FailedWrites, t.Writes):
 		f.Code, f.share = "writes-fail", ratio(t.FailedWrites, t.Writes)
