@@ -95,7 +95,7 @@ redis:
   heartbeat: 5s                              # heartbeat interval on the invalidation channel
   ## pubsub | sharded: how invalidations are published: ordinary or sharded pub/sub (Redis 7 clusters)
   broadcast: pubsub
-  ## refuse | warn: what to do if there are stores or deployable namespaces and maxmemory-policy is neither noeviction nor volatile-*
+  ## refuse | warn: what to do if there are stores, deployable namespaces or tenants and maxmemory-policy is neither noeviction nor volatile-*
   eviction-policy: refuse
   ## auto | repeat | sweep: when Redis may have lost writes: repeat the recent invalidations, sweep all caches, or auto, which sweeps only if more may be lost
   after-failover: auto
