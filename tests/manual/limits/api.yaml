@@ -3,11 +3,11 @@ limits:
   - name: Keys, tags, prefixes or members in a batch, or in a command such as `MGET`
     field: limits.max-batch-keys
     scope: request
-    beyond: 413 `batch-too-large`
+    beyond: 413 `batch-too-large`, or `ERR batch-too-large` over the Redis protocol
   - name: Size of a batch, a transaction or the reply to `KEYS`
     field: limits.max-batch-bytes
     scope: request
-    beyond: 413 `batch-too-large`. In the response to a batch read, the items that do not fit have the status 413.
+    beyond: 413 `batch-too-large`, or `ERR batch-too-large` over the Redis protocol. In the response to a batch read, the items that do not fit have the status 413.
   - name: Members of a set
     field: namespaces.*.max-set-members
     scope: key
@@ -55,12 +55,12 @@ limits:
     constant: runtime/cache.updateTimeout
     scope: command
     beyond: "`LIMITED overloaded`, and nothing has changed."
-  - name: Size of a pattern
+  - name: Size of a pattern in `SCAN`, `SSCAN` or `KEYS`
     constant: host/respapi/glob.MaxBytes
     unit: bytes
     scope: command
     beyond: "`ERR`"
-  - name: Namespaces that a pattern covers
+  - name: Namespaces that a pattern in `SCAN` or `KEYS` covers
     constant: host/respapi.maxListed
     scope: command
     beyond: "`ERR`. Start the pattern with a namespace."

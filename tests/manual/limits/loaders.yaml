@@ -3,7 +3,7 @@ limits:
   - name: Duration of a call
     field: namespaces.*.loader.limits.timeout
     scope: call
-    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md).
+    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md#when-the-origin-is-slow-or-down).
   - name: Memory of a JavaScript worker, Wasm instance or plug-in
     field: namespaces.*.loader.limits.max-memory
     scope: worker
@@ -27,7 +27,7 @@ limits:
   - name: Loads at once
     field: namespaces.*.loads.max-concurrent
     scope: namespace on an instance
-    beyond: Further loads wait.
+    beyond: Further loads wait. If the loader sets `max-instances`, that is the default.
   - name: Loads that wait; a batch counts as one
     field: namespaces.*.loads.max-queued
     scope: namespace on an instance
@@ -39,7 +39,7 @@ limits:
   - name: Duration of a load, with its waits and repeated calls
     field: namespaces.*.loads.timeout
     scope: load
-    beyond: 504 `load-timeout`
+    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md#when-the-origin-is-slow-or-down).
   - name: Length of a URL
     constant: loaders/internal/weburl.maxLength
     unit: bytes

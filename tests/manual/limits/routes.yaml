@@ -4,16 +4,16 @@ limits:
     constant: host/config.maxRuleItems
     scope: route
     beyond: The configuration is refused.
-  - name: Key that a route's `key` makes of a path
+  - name: Size of the key that a route's `key` template gives
     constant: host/internal/routes.MaxKeyBytes
     unit: bytes
     scope: request
     beyond: 400 `invalid-key`
-  - name: URL that is cached
+  - name: Size of a URL that is cached
     field: limits.max-key-bytes
     scope: request
     beyond: The request goes to the origin, with the reason `url-too-long`.
-  - name: Response that is cached, including its headers
+  - name: Size of a response that is cached, including its headers
     field: limits.max-value-bytes
     scope: entry
     beyond: The response is served but not cached, with the reason `too-large`.
@@ -35,8 +35,8 @@ limits:
     constant: internal/httploader.MaxVariants
     scope: key
     beyond: The response is not cached, with the reason `too-many-variants`. That can happen earlier, and becomes more likely near the limit.
-  - name: Divisor of `limits.max-value-bytes` for the size up to which clients join a stream of unknown length
-    value: 8
+  - name: Size up to which clients join a stream of unknown length, as a share of `limits.max-value-bytes`
+    value: 1/8
     source: internal/httploader/spool.go
     text: "len(s.value.data) < s.limit/8"
     scope: key
