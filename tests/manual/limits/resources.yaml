@@ -19,7 +19,7 @@ limits:
   - name: Memory for large answers
     field: limits.max-buffer-bytes
     scope: instance
-    beyond: Answers wait for room. Routes ask their origin instead.
+    beyond: Answers wait for room. A route with an `http` loader asks its origin instead.
   - name: Excess answers above 1 MiB of all owners, as a multiple of `limits.max-buffer-bytes`
     value: "2"
     source: internal/buffers/buffers.go
@@ -86,11 +86,11 @@ limits:
     field: namespaces.*.storage.max-bytes
     scope: namespace
     beyond: 507 `storage-quota-exceeded`. Loaded values are served, but not stored.
-  - name: Tombstones beyond a quota, if the quota is smaller than this
+  - name: Room for tombstones beyond a quota of up to 64 KiB
     constant: host/internal/tenants/quota.minTombstoneRoom
     unit: bytes
     scope: namespace
-    beyond: A store answers 507, and a cache is suspended. A larger quota has its own size as room.
+    beyond: A store answers 507, and a cache is suspended. Under a larger quota, tombstones can take the namespace to twice the quota.
   - name: Leases under a quota of up to 4 MiB, each counted as its key and 256 bytes
     value: 1MiB
     source: host/internal/tenants/quota/quota.go

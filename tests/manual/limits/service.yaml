@@ -27,7 +27,7 @@ limits:
   - name: Age of an entry in memory
     field: namespaces.*.local.max-age
     scope: entry
-    beyond: The next read asks Redis.
+    beyond: The next read asks Redis. An entry that is in use stays longer while Redis has it unchanged.
   - name: Age of a loaded value that could not be stored in Redis
     field: namespaces.*.local.degraded-max-age
     scope: entry

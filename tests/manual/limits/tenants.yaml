@@ -178,7 +178,7 @@ limits:
   - name: Tenants in one page of a list
     constant: host/admin.maxTenantPage
     scope: request
-    beyond: Request the next page. Without `limit`, a page has 100.
+    beyond: A higher `limit` gets 400 `invalid-request`. Without `limit`, a page has 100.
   - name: Time in which `reload --dry-run` tries tenants' loaders
     constant: host/internal/tenants.maxPlanTrial
     scope: request
