@@ -83,10 +83,21 @@ func TestEveryConfigurableLimitHasARow(t *testing.T) {
 	}
 }
 
-func limitFiles(t *testing.T) []string {
-	files, err := filepath.Glob("limits/*.yaml")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("found no tables of limits: %v", err)
+// firstTopics are those that most readers look for. The others follow in alphabetical order.
+var firstTopics = []string{"service", "loaders", "loaders-wasm", "loaders-js", "api", "caches", "routes", "tenants"}
+
+func limitFiles(t *testing.T) (files []string) {
+	all, err := filepath.Glob("limits/*.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, topic := range firstTopics {
+		files = append(files, "limits/"+topic+".yaml")
+	}
+	for _, file := range all {
+		if !slices.Contains(files, file) {
+			files = append(files, file)
+		}
 	}
 	return files
 }

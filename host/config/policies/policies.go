@@ -72,14 +72,14 @@ func Loaded(p *policy.Policy) field.Section {
 		{Name: "stale-while-revalidate", Doc: "how long an expired value is served while it is reloaded in the background", Value: field.TimeOrOff(&p.StaleWhileRevalidate)},
 		{Name: "stale-if-error", Doc: "how long an expired value is served if reloading it fails", Value: field.TimeOrOff(&p.StaleIfError)},
 		{Name: "tags", Doc: "enable invalidation by tag, and invalidate values with the keys that their loader read", Value: field.Switch(&p.Tags)},
-		{Name: "lease-ttl", Doc: "how long one instance may load a key before another takes over", Value: field.Time(&p.LeaseTTL)},
+		{Name: "lease-ttl", Doc: "how long one instance may load a key before another takes over; an http loader raises it to its timeout", Value: field.Time(&p.LeaseTTL)},
 		{Name: "lease-wait", Doc: "how long a read waits for another instance's load", Value: field.TimeOrOff(&p.LeaseWait)},
 		{Name: "lease-poll", Doc: "polling backoff while another instance holds the lease", Value: field.Nested(field.Section{
 			{Name: "min", Doc: "initial interval", Value: field.Time(&p.LeasePoll.Min)},
 			{Name: "max", Doc: "maximum interval", Value: field.Time(&p.LeasePoll.Max)},
 		})},
 		{Name: "loads", Doc: "concurrency, queueing and batching of loads", Value: field.Nested(field.Section{
-			{Name: "timeout", Doc: "overall timeout of a load", Value: field.Time(&p.Loads.Timeout)},
+			{Name: "timeout", Doc: "overall timeout of a load; 1m for an http loader in the configuration files", Value: field.Time(&p.Loads.Timeout)},
 			{Name: "max-concurrent", Doc: "maximum concurrent loads (default with a loader: its max-instances)", Value: field.Count(&p.Loads.MaxConcurrent, 1)},
 			{Name: "max-queued", Doc: "maximum number of loads waiting for a slot", Value: field.CountOr(&p.Loads.MaxQueued, policy.NoQueue)},
 			{Name: "queue-wait", Doc: "maximum time that a load waits for a slot", Value: field.Time(&p.Loads.QueueWait)},
