@@ -429,13 +429,15 @@ namespaces:                                  # namespaces by name; required unle
     stale-if-error: off                      # how long an expired value is served if reloading it fails; or off
     ## enable invalidation by tag, and invalidate values with the keys that their loader read
     tags: false
-    lease-ttl: 10s                           # how long one instance may load a key before another takes over
+    ## how long one instance may load a key before another takes over; an http loader raises it to its timeout
+    lease-ttl: 10s
     lease-wait: 3s                           # how long a read waits for another instance's load; or off
     lease-poll:                              # polling backoff while another instance holds the lease
       min: 2ms                               # initial interval
       max: 50ms                              # maximum interval
     loads:                                   # concurrency, queueing and batching of loads
-      timeout: 30s                           # overall timeout of a load
+      ## overall timeout of a load; 1m for an http loader in the configuration files
+      timeout: 30s
       # max-concurrent: 256                  # maximum concurrent loads (default with a loader: its max-instances)
       max-queued: 256                        # maximum number of loads waiting for a slot
       queue-wait: 1s                         # maximum time that a load waits for a slot

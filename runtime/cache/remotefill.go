@@ -88,9 +88,9 @@ func (r *Remote) fill(l *load) error {
 		l.release(ctx, loads)
 		return errLeaseEnded
 	}
-	// The stamp does not cover the client's load. The first bump of Write outdates it,
+	// The stamp does not cover the client's load. The first bump of Fence outdates it,
 	// so the result cannot enter L2 (I12).
-	l.tiers.Write([]string{l.key}, func() []error {
+	l.tiers.Fence([]string{l.key}, func() []error {
 		l.fill(loads)
 		// Other instances may have cached a miss. Redis may have applied even a fill that failed.
 		l.publish(ctx, "could not publish a remote fill; other instances may report a miss for absent-ttl")

@@ -35,6 +35,7 @@ var (
 // serve. A command that is running already is stopped first.
 const shellFunctions = `
 set -euo pipefail
+trap 'kill -9 $(jobs -p) 2>/dev/null' EXIT # in case the test is killed
 stop_server() {
   [ -e "$1.pid" ] || return 0
   kill "$(cat "$1.pid")" 2>/dev/null || true
@@ -163,14 +164,20 @@ func (s *terminal) showLogs() {
 	}
 }
 
-// missingFrom returns the first part of want that output lacks, or "". The lines of want must appear in
-// order, and an ellipsis matches any text.
+// missingFrom returns the first line of want that output lacks, or "". The lines of want must appear in
+// order, and an ellipsis matches any text. A number at the end of a line must be complete.
 func missingFrom(output, want string) string {
-	for part := range strings.FieldsFuncSeq(want, func(r rune) bool { return r == '\n' || r == '…' }) {
-		var found bool
-		if _, output, found = strings.Cut(output, part); !found {
-			return part
+	for line := range strings.Lines(want) {
+		line = strings.TrimSuffix(line, "\n")
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(line), "…", "(?s:.*?)")
+		if strings.TrimRight(line, "0123456789") != line {
+			pattern += `\b`
 		}
+		at := regexp.MustCompile(pattern).FindStringIndex(output)
+		if at == nil {
+			return line
+		}
+		output = output[at[1]:]
 	}
 	return ""
 }

@@ -4,11 +4,16 @@ import (
 	"github.com/cocache/cocache/runtime/pending"
 )
 
-// Write fences every write to L1. The second local invalidation catches readers that
-// took their stamp after the first and read L1 before the write (I3). It comes last, so
-// later readers see everything that was recorded about the write (I7, I13, I14).
+// Write is Fence for a change of the keys, which explains their next misses.
 func (n *Namespace) Write(keys []string, send func() []error) []error {
 	n.KeyStats.Changed(keys)
+	return n.Fence(keys, send)
+}
+
+// Fence surrounds every write to L1. The second local invalidation catches readers that
+// took their stamp after the first and read L1 before the write (I3). It comes last, so
+// later readers see everything that was recorded about the write (I7, I13, I14).
+func (n *Namespace) Fence(keys []string, send func() []error) []error {
 	n.invalidateLocal(keys)
 	errs := send()
 	for i, key := range keys {

@@ -3,7 +3,7 @@ listen:
   http: { address: "${HTTP}", tenant-api: true }
   admin: { address: "${ADMIN}" }
   proxy: { address: "${PROXY}" }
-redis: { addresses: ["${REDIS}"] }
+redis: { addresses: ["${REDIS}"], command-timeout: 20s }
 shutdown: { delay: 0s }
 deploy: { key: the-key-that-all-instances-share, dir: "${STATE}" }
 auth:

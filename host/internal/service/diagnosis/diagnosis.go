@@ -91,10 +91,13 @@ func (s *Service) Of(ns *Namespace) Report {
 		r.Findings = append(r.Findings, *full)
 		slices.SortStableFunc(r.Findings, byImportance)
 	}
+	if outage := s.outage(); outage != nil {
+		r.Findings = slices.Insert(r.Findings, 0, *outage)
+	}
 	if ns.Traffic.Reads > 0 {
 		r.HitRatio = &e.hitRatio
 	}
-	if m, sum := ns.KeyStats.Misses, ns.KeyStats.Misses.Sum(); sum > 0 && ns.Traffic.Loads > 0 {
+	if m, sum := ns.KeyStats.Misses, ns.KeyStats.Misses.Sum(); sum > 0 && e.hitRatio < 1 && ns.Traffic.Reads > 0 {
 		shares := keystats.Misses{New: m.New / sum, Expired: m.Expired / sum, Invalidated: m.Invalidated / sum, Evicted: m.Evicted / sum}
 		r.Misses = &Misses{shares, ns.KeyStats.Estimated}
 	}
@@ -119,9 +122,6 @@ func isCache(namespaceType string) bool {
 }
 
 func (s *Service) notes() (notes []string) {
-	if s.LocalOnly {
-		notes = append(notes, "Redis did not answer, so these are the figures of one instance.")
-	}
 	if s.ReportsRefused {
 		notes = append(notes, "Redis refuses the reports of instances, so their figures may be missing.")
 	}

@@ -85,6 +85,25 @@ func TestFindingsAndTheirOrder(t *testing.T) {
 	}
 }
 
+func TestRedisOutageComesFirst(t *testing.T) {
+	s := &Service{View: fleet.View{LocalOnly: true}}
+	ns := cacheWith(100, keystats.Misses{New: 1})
+	if got := codesOf(s.Of(ns).Findings); !slices.Equal(got, []string{"redis-unreachable", "new-keys"}) {
+		t.Errorf("the namespace has %v", got)
+	}
+	if got := codesOf(s.Rank(nil).Findings); !slices.Equal(got, []string{"redis-unreachable"}) {
+		t.Errorf("the service has %v", got)
+	}
+}
+
+func TestMissesOfRemoteLeasesAreShown(t *testing.T) {
+	ns := cacheWith(900, keystats.Misses{Expired: 1})
+	ns.Traffic.Loads = 0
+	if r := new(Service).Of(ns); r.Misses == nil || r.Misses.Expired != 1 || r.Notes != nil {
+		t.Errorf("%+v", r)
+	}
+}
+
 func TestHeadlineNamesTheLatestGoodMinute(t *testing.T) {
 	ns := cacheWith(320, keystats.Misses{New: 1})
 	ns.History.Minutes = []fleet.Point{{Reads: 100, Hits: 91}, {Reads: 2, Hits: 2}, {Reads: 100, Hits: 90}, {Reads: 100, Hits: 60}}

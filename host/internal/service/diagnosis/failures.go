@@ -50,6 +50,7 @@ func (e *examination) failures() *Finding {
 	case isNotable(t.FailedWrites, t.Writes):
 		f.Code, f.share = "writes-fail", ratio(t.FailedWrites, t.Writes)
 		f.Summary = fmt.Sprintf("%s of writes and invalidations fail.", percent(f.share))
+		f.Evidence = []string{"An invalidation that was queued counts too, although it is retried until Redis accepts it."}
 		f.Advice = "The operator can see the state of Redis with the command status."
 		return f
 	default:
@@ -77,11 +78,12 @@ func (e *examination) redisUnavailable() *Finding {
 		return nil
 	}
 	f := &Finding{
-		Code:    "redis-bypassed",
-		Summary: fmt.Sprintf("%s of reads bypass Redis.", percent(share)),
-		Advice:  "The operator can see the state of Redis with the command status, and the reasons in cocache_degraded_reads_total.",
-		rank:    rankSlow,
-		share:   share,
+		Code:     "redis-bypassed",
+		Evidence: []string{"Either Redis fails, or a slow load or an abandoned remote lease keeps readers waiting for longer than lease-wait."},
+		Summary:  fmt.Sprintf("%s of reads bypass Redis.", percent(share)),
+		Advice:   "The operator can see the state of Redis with the command status, and the reasons in cocache_degraded_reads_total.",
+		rank:     rankSlow,
+		share:    share,
 	}
 	if t.PendingInvalidations > 0 {
 		f.Code, f.rank = "invalidations-pending", rankFailures

@@ -38,8 +38,10 @@ type RankedTenant struct {
 // Rank examines namespaces. Among findings of one kind, the one that affects more reads comes first.
 func (s *Service) Rank(namespaces []*Namespace) Ranking {
 	r := Ranking{Findings: []Finding{}, Namespaces: []RankedNamespace{}, Tenants: []RankedTenant{}, Notes: s.notes()}
-	if full := s.Redis.finding(); full != nil {
-		r.Findings = append(r.Findings, *full)
+	for _, f := range []*Finding{s.outage(), s.Redis.finding()} {
+		if f != nil {
+			r.Findings = append(r.Findings, *f)
+		}
 	}
 	for _, ns := range namespaces {
 		if findings := examine(ns, s).findings(); len(findings) > 0 {

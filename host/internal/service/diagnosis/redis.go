@@ -105,3 +105,16 @@ func (r *Redis) finding() *Finding {
 	}
 	return f
 }
+
+// outage is nil if Redis has answered the request for the instances' reports.
+func (s *Service) outage() *Finding {
+	if !s.LocalOnly {
+		return nil
+	}
+	return &Finding{
+		Code:     "redis-unreachable",
+		Summary:  "Redis does not answer.",
+		Evidence: []string{"The other figures are therefore those of one instance."},
+		Advice:   "Caches serve from memory and from their loaders meanwhile. The operator can see the error with the command status.",
+	}
+}
