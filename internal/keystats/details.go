@@ -100,7 +100,10 @@ func (s *simulation) advance(p periodEnd, seconds float64) Simulation {
 // expiries counts the misses of expired keys.
 type expiries Expiries
 
-func (e *expiries) add(last record, at instant, weight float64) {
+func (e *expiries) add(last record, at instant, weight float64, absent bool) {
+	if absent {
+		e.Absent += weight
+	}
 	bucket := bits.Len64(uint64(at.sub(last.loaded) / firstAgeBound))
 	e.Ages[min(bucket, len(e.Ages)-1)] += weight
 	e.TTLSeconds += weight * last.expires.sub(last.loaded).Seconds()
@@ -113,5 +116,7 @@ func (e *expiries) advance(p periodEnd, seconds float64) (rates Expiries) {
 	}
 	rates.TTLSeconds = rounded(e.TTLSeconds / seconds)
 	e.TTLSeconds *= p.decay
+	rates.Absent = rounded(e.Absent / seconds)
+	e.Absent *= p.decay
 	return rates
 }

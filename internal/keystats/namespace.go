@@ -57,6 +57,8 @@ type Load struct {
 	Body string
 	// TTL is how long Redis keeps the result, or 0 if it was not stored.
 	TTL time.Duration
+	// Absent reports that the key does not exist, so TTL is that of a negative entry.
+	Absent bool
 	// Missed is false for a refresh or a forced reload.
 	Missed bool
 	// Announced reports that an invalidation frame follows, which is no change of the new entry.
@@ -150,7 +152,7 @@ func (st *state) missed(l *Load, hash uint64, at instant) {
 	case cause == CauseInvalidated && tagChanged > last.loaded:
 		d.blamedTags.add(f.hash(tag), tag, 1)
 	case cause == CauseExpired && last.loaded != 0:
-		d.expiries.add(last, at, weight)
+		d.expiries.add(last, at, weight, l.Absent)
 	}
 	if l.TTL > 0 {
 		d.lastTTL = l.TTL

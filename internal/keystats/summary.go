@@ -77,9 +77,13 @@ const firstAgeBound = 100 * time.Millisecond
 
 // Expiries describes the misses of expired keys.
 type Expiries struct {
-	Ages       [22]float64 `json:"ages"`       // by the time since the key was loaded
-	TTLSeconds float64     `json:"ttlSeconds"` // the sum of their TTLs
+	Ages       [22]float64 `json:"ages"`             // by the time since the key was loaded
+	TTLSeconds float64     `json:"ttlSeconds"`       // the sum of their TTLs
+	Absent     float64     `json:"absent,omitempty"` // those that were not found
 }
+
+// MostlyAbsent reports whether most of these misses are of keys that do not exist.
+func (e *Expiries) MostlyAbsent() bool { return e.Absent > e.count()/2 }
 
 func (e *Expiries) count() (n float64) {
 	for _, inBucket := range e.Ages {
@@ -140,6 +144,7 @@ func (s Details) plus(t *Details) Details {
 		s.Expiries.Ages[i] += t.Expiries.Ages[i]
 	}
 	s.Expiries.TTLSeconds += t.Expiries.TTLSeconds
+	s.Expiries.Absent += t.Expiries.Absent
 	s.MissesByTag = s.MissesByTag.merged(t.MissesByTag, sum)
 	s.Parameters = s.Parameters.merged(t.Parameters, sum)
 	s.WithoutParameters = s.WithoutParameters.plus(t.WithoutParameters)

@@ -35,3 +35,18 @@ func TestCausesOfMissesWithRemoteLeases(t *testing.T) {
 		}
 	})
 }
+
+func TestExpiriesOfAbsentKeysAreCounted(t *testing.T) {
+	bubble(t, func(w *world) {
+		sampler := keystats.New("a")
+		stats := sampler.Open("n")
+		a := w.instance(func(o *cache.Options) { o.Observer = keyFollower{stats} })
+		a.get(t, "missing")
+		time.Sleep(time.Minute)
+		a.get(t, "missing")
+		sampler.Advance()
+		if got := stats.Summary().Details.Expiries; !got.MostlyAbsent() {
+			t.Errorf("the expiries of a negative entry are %+v", got)
+		}
+	})
+}

@@ -104,6 +104,16 @@ func TestMissesOfRemoteLeasesAreShown(t *testing.T) {
 	}
 }
 
+func TestExpiredNegativeEntriesNameTheirOwnSetting(t *testing.T) {
+	for absent, want := range map[float64]string{1: "With ttl: ", 9: "With absent-ttl: "} {
+		ns := cacheWith(0, keystats.Misses{Expired: 10})
+		ns.KeyStats.Details.Expiries = keystats.Expiries{Ages: [22]float64{9: 10}, TTLSeconds: 300, Absent: absent}
+		if advice := new(Service).Of(ns).Findings[0].Advice; !strings.HasPrefix(advice, want) {
+			t.Errorf("with %v absent keys of 10: %s", absent, advice)
+		}
+	}
+}
+
 func TestHeadlineNamesTheLatestGoodMinute(t *testing.T) {
 	ns := cacheWith(320, keystats.Misses{New: 1})
 	ns.History.Minutes = []fleet.Point{{Reads: 100, Hits: 91}, {Reads: 2, Hits: 2}, {Reads: 100, Hits: 90}, {Reads: 100, Hits: 60}}

@@ -164,7 +164,11 @@ func (e *examination) expired() *Finding {
 		duration(ttl.Seconds()), duration(age.Seconds()))}
 	longer := roundUp(ttlGaps * age)
 	change := "ttl: " + units.DurationText(longer)
-	if e.isRoute() {
+	switch {
+	case e.details.Expiries.MostlyAbsent():
+		change = "absent-" + change
+		f.Evidence = append(f.Evidence, `Most of them do not exist, so what expires is a cached "not found".`)
+	case e.isRoute():
 		change = "a lifetime of " + units.DurationText(longer) + " (from the origin's Cache-Control, or the route's ttl.override)"
 	}
 	e.predict(f, change, f.share*e.details.Expiries.AvoidedWith(longer))

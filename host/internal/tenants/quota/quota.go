@@ -56,7 +56,7 @@ func (e *ExceededError) Error() string {
 		return fmt.Sprintf("the cache stores nothing for another %s, because the versions of invalidated keys did not fit into twice storage.max-bytes = %s; lower tombstone-ttl",
 			e.Suspended.Round(time.Second), units.SizeText(e.MaxBytes))
 	}
-	return fmt.Sprintf("the write needs %d more bytes, but the namespace uses about %d of storage.max-bytes = %s; delete keys or raise the limit",
+	return fmt.Sprintf("the write needs %d more bytes, but the namespace uses about %d of storage.max-bytes = %s; delete keys, which frees their space at the next scan, or raise the limit",
 		e.NeededBytes, e.UsedBytes, units.SizeText(e.MaxBytes))
 }
 
