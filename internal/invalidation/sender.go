@@ -11,9 +11,6 @@ type Observer interface {
 	Invalidated(ctx context.Context, kind Kind, names []string)
 }
 
-// LogSuffix follows a namespace's name in the Redis key of its log of invalidations.
-const LogSuffix = "!invalidations"
-
 type senderKey struct{}
 
 // SenderName is a sender whose name is at hand.

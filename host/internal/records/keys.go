@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/internal/invalidation"
 )
 
 // Owner says whose removal deletes a key.
@@ -47,7 +46,7 @@ var (
 	RouteAudience = Kind{"{namespace}!route-audience", Namespace}
 
 	// Earlier releases delete this key with its namespace, because it starts with that name.
-	InvalidationLog = Kind{"{namespace}" + invalidation.LogSuffix, Namespace}
+	InvalidationLog = Kind{"{namespace}!invalidations", Namespace}
 
 	Usage = Kind{"{tenant}!usage", Tenant}
 

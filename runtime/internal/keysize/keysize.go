@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/internal/transport"
 	"github.com/redis/rueidis"
@@ -18,6 +17,9 @@ const (
 	keyOverhead    = 64
 	memberOverhead = 32
 )
+
+// logSuffix follows a namespace's name in the key of its log of invalidations, which the service writes.
+const logSuffix = "!invalidations"
 
 // wrongType is the result of a numberQuery on a key of another type.
 const wrongType = -1
@@ -81,7 +83,7 @@ func ByNamespace(ctx context.Context, client *transport.Client, prefix string, n
 		entries := map[string][]string{}
 		for _, key := range keys {
 			owner := key[:max(strings.IndexAny(key, ":!"), 0)]
-			if _, wanted := totals[owner]; wanted && key[len(owner):] != invalidation.LogSuffix {
+			if _, wanted := totals[owner]; wanted && key[len(owner):] != logSuffix {
 				names, owners = append(names, prefix+key), append(owners, owner)
 				if name, ok := strings.CutPrefix(key[len(owner):], ":"); ok {
 					entries[owner] = append(entries[owner], name)
