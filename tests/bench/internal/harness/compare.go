@@ -32,7 +32,7 @@ type Side struct {
 }
 
 func (s Side) start(t *testing.T, round int) func() WrkResult {
-	load := Wrk{Connections: connections, Seconds: roundSeconds, Token: s.Token, Script: s.Script}
+	load := Wrk{Connections: connections, Seconds: roundSeconds, Token: s.Token, Script: s.Script, Timeout: 10 * time.Second}
 	return load.Start(t, strings.Replace(s.URL, "%d", strconv.Itoa(round), 1))
 }
 

@@ -23,8 +23,9 @@ end`
 type Wrk struct {
 	Connections int
 	Seconds     int
-	Token       string // optional bearer token
-	Script      string // optional Lua code
+	Token       string        // optional bearer token
+	Script      string        // optional Lua code
+	Timeout     time.Duration // of a request; wrk's default is 2 s
 }
 
 // WrkResult is the outcome of a run.
@@ -48,6 +49,9 @@ func (w Wrk) Start(t *testing.T, url string) func() WrkResult {
 	args := []string{"-t1", "-c" + strconv.Itoa(w.Connections), "-d" + strconv.Itoa(w.Seconds), "-s", WriteFile(t, "wrk.lua", w.Script+summaryScript)}
 	if w.Token != "" {
 		args = append(args, "-H", "Authorization: Bearer "+w.Token)
+	}
+	if w.Timeout > 0 {
+		args = append(args, "--timeout", w.Timeout.String())
 	}
 	var out strings.Builder
 	cmd := exec.CommandContext(t.Context(), prereq.Program(t, "wrk", "install the package wrk"), append(args, url)...)
