@@ -116,7 +116,9 @@ func (kind stalledRead) run(t *testing.T) string {
 	}
 	var s scenario
 	withRoutes(t, &s)
-	s.setup.connections, s.setup.maxMemory, s.setup.env = 4000, "1gb", []string{"GOMEMLIMIT=512MiB"}
+	s.setup.connections = 4000
+	s.setup.maxMemory = "1gb"
+	s.setup.env = []string{"GOMEMLIMIT=512MiB"}
 	instance := start(t, s.setup)
 	site, _, _ := strings.Cut(s.noisy, "routes:")
 	noisy := instance.addTenant(t, "noisy", site+readerNamespaces)

@@ -66,7 +66,9 @@ func TestOrigins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chromium, redis, binary := browser(t), redistest.Start(t), servicetest.Build(t)
+	chromium := browser(t)
+	redis := redistest.Start(t)
+	binary := servicetest.Build(t)
 	start := func(dir string) *servicetest.Process {
 		shell := servicetest.Shell{Dir: dir, Env: []string{"REDIS=" + redis.Addr, "XDG_CACHE_HOME=" + dir, "MODULE=" + module,
 			"OPERATOR=" + digest("operator"), "FAST=" + fast.URL, "SLOW=" + slow.URL, "DOWN=" + down}}
