@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/config/document"
@@ -133,9 +134,14 @@ func (c *Config) tenantReader(errors *field.Reader, namespaces *document.Node) *
 		copied: c.Region.Home != "" && len(c.Region.Peers) > 0}
 }
 
+// knownNamespaceFields is shared, and must not be modified. Building it costs as much as reading a namespace.
+var knownNamespaceFields = sync.OnceValue(func() field.Section {
+	return namespaceFields(nil, newNamespace("", policies.Cache, withDefaults(policy.Policy{})))
+})
+
 // screenNamespaces returns the namespaces as the reader may see them.
 func (c *Config) screenNamespaces(s plan.Screen, all, routes *document.Node, secrets map[string]string) *document.Node {
-	known, limits := namespaceFields(nil, newNamespace("", policies.Cache, withDefaults(policy.Policy{}))), s.AllMaximums()
+	known, limits := knownNamespaceFields(), s.AllMaximums()
 	screened, defaults := all.Only(), s.Defaults()
 	for _, e := range all.Entries {
 		n := s.Namespace(e.Value, known)

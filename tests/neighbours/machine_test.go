@@ -3,6 +3,9 @@ package neighbours
 import (
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -57,8 +60,12 @@ func (m *machine) all() time.Duration {
 
 // own is the part of this test in that.
 func (m *machine) own() (all time.Duration) {
-	for _, pid := range append(m.ours, os.Getpid()) {
-		text := m.read(fmt.Sprint(pid, "/stat"))
+	for _, pid := range append(m.withWorkers(), os.Getpid()) {
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		if err != nil { // a worker has just ended
+			continue
+		}
+		text := string(stat)
 		fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:]) // a name may hold anything
 		for _, field := range fields[11:15] {                               // in programs and the kernel, its own and of its children that have ended
 			var ticks int
@@ -66,6 +73,23 @@ func (m *machine) own() (all time.Duration) {
 				m.Fatal(err)
 			}
 			all += time.Duration(ticks) * tick
+		}
+	}
+	return all
+}
+
+// withWorkers returns our processes and their running children, whose time a parent gets only when they end.
+func (m *machine) withWorkers() []int {
+	all := slices.Clone(m.ours)
+	for _, pid := range m.ours {
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid)) // the pattern is valid
+		for _, file := range threads {
+			children, _ := os.ReadFile(file) // empty if the thread has ended
+			for field := range strings.FieldsSeq(string(children)) {
+				if child, err := strconv.Atoi(field); err == nil {
+					all = append(all, child)
+				}
+			}
 		}
 	}
 	return all

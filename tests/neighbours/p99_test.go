@@ -17,6 +17,7 @@ var (
 	rounds    = flag.Int("rounds", 0, "TestP99: rounds per noise; 0 skips it")
 	roundTime = flag.Duration("round", 4*time.Second, "TestP99: time of each part of a round")
 	only      = flag.String("only", "", "TestP99: noises whose name has this in it")
+	binary    = flag.String("binary", "", "test this cocache-run instead of the one that is built")
 	write     = flag.String("write", "", "TestP99: file to write the results to")
 )
 

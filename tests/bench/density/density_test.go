@@ -57,7 +57,8 @@ func TestDensity(t *testing.T) {
 	t.Run("memory-budget", s.memoryBudget)
 	page := fmt.Sprintf("# Tenant density\n\n`go test -C tests/bench ./density -v -timeout 30m -results RESULTS.md` with %s on %d %s CPUs, which the service shares\n"+
 		"with the clients, the origin and Redis. Each measurement takes %d s. Every tenant has a different script or module (C) that fetches\n"+
-		"1 KiB. In the throughput rows, %d connections go through the tenants in turn, and every read is a miss.\n\n"+
+		"1 KiB. In the throughput rows, %d connections go through the tenants in turn, and every read is a miss. An instance with one tenant\n"+
+		"and one with many alternate in rounds of a second, and the ratio is the median of the rounds.\n\n"+
 		"Memory is the proportional set size of the service and all its workers, from `/proc/PID/smaps_rollup`, without Redis. Memory and\n"+
 		"threads are the highest of six samples spread over the run. The last row samples every 100 ms.\n\n%s",
 		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *seconds, connections, &s.table)
@@ -88,12 +89,13 @@ func read(service *harness.Server, namespace, key, want string) error {
 	return err
 }
 
+func highest(a, b harness.Usage) harness.Usage {
+	return harness.Usage{Mebibytes: max(a.Mebibytes, b.Mebibytes), Threads: max(a.Threads, b.Threads), Processes: max(a.Processes, b.Processes)}
+}
+
 // peakUsage returns the highest memory and thread count of the service while run executes.
 func peakUsage(service *harness.Server, interval time.Duration, run func()) (peak harness.Usage) {
-	sample := func() {
-		u := service.Usage()
-		peak.Mebibytes, peak.Threads, peak.Processes = max(peak.Mebibytes, u.Mebibytes), max(peak.Threads, u.Threads), max(peak.Processes, u.Processes)
-	}
+	sample := func() { peak = highest(peak, service.Usage()) }
 	done := make(chan struct{})
 	var sampler sync.WaitGroup
 	sampler.Go(func() {

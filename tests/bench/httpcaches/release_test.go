@@ -90,8 +90,11 @@ func TestRoutes(t *testing.T) {
 		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.95, byKey(current, w.script), byKey(old, w.script))
 	}
 	const visitor = browserHeaders + `wrk.headers["Cookie"] = "_ga=GA1.1.123456789.1700000000; currency=EUR"` + "\n"
-	b.table.Compare(t, "Hits that use every rule, relative to those on a route without rules", 0.9,
-		throughRoute(b.start(*binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor),
+	withRules := func(binary string) harness.Side {
+		return throughRoute(b.start(binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor)
+	}
+	b.table.Compare(t, "Hits that use every rule, relative to release 0.4.0", 0.95, withRules(*binary), withRules(released.Version("0.4.0").Binary(t)))
+	b.table.Compare(t, "Hits that use every rule, relative to those on a route without rules", 0.9, withRules(*binary),
 		throughRoute(b.start(*binary, sharingRoute), "/s-maxage=600/item?page=2&utm_source=news&cat=a", visitor))
 	b.table.Compare(t, "Requests with 4,000 headers and 14,000 options in `Connection`, relative to those without the options", 0.5,
 		throughRoute(b.start(*binary, plainRoute), "/no-store/item", manyHeaders+manyOptions),

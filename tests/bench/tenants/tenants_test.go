@@ -47,11 +47,14 @@ func TestIdleTenants(t *testing.T) {
 	creator := seed.start(t)
 	tokens := creator.create(t, 0, used)
 	few := creator.export(t)
+	began := time.Now()
 	creator.create(t, used, *total)
+	var table harness.Table
+	table.Reference(fmt.Sprintf("Creating the tenants and their tokens, %d at a time", creators),
+		fmt.Sprintf("%.0f per second", float64(*total-used)/time.Since(began).Seconds()))
 	many := creator.export(t)
 	creator.Kill()
 
-	var table harness.Table
 	for _, backend := range []struct {
 		name  string
 		start func(*testing.T) []*redistest.Server
