@@ -60,7 +60,7 @@ func TestDensity(t *testing.T) {
 		"1 KiB. In the throughput rows, %d connections go through the tenants in turn, and every read is a miss. An instance with one tenant\n"+
 		"and one with many alternate in rounds of a second, and the ratio is the median of the rounds.\n\n"+
 		"Memory is the proportional set size of the service and all its workers, from `/proc/PID/smaps_rollup`, without Redis. Memory and\n"+
-		"threads are the highest of six samples spread over the run. The last row samples every 100 ms.\n\n%s",
+		"threads are the highest after any round. The last row samples every 100 ms.\n\n%s",
 		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *seconds, connections, &s.table)
 	t.Log("\n" + page)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
@@ -89,13 +89,9 @@ func read(service *harness.Server, namespace, key, want string) error {
 	return err
 }
 
-func highest(a, b harness.Usage) harness.Usage {
-	return harness.Usage{Mebibytes: max(a.Mebibytes, b.Mebibytes), Threads: max(a.Threads, b.Threads), Processes: max(a.Processes, b.Processes)}
-}
-
 // peakUsage returns the highest memory and thread count of the service while run executes.
 func peakUsage(service *harness.Server, interval time.Duration, run func()) (peak harness.Usage) {
-	sample := func() { peak = highest(peak, service.Usage()) }
+	sample := func() { peak = peak.Max(service.Usage()) }
 	done := make(chan struct{})
 	var sampler sync.WaitGroup
 	sampler.Go(func() {

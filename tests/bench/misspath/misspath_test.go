@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package misspath compares the misses of JS and Wasm loaders with Varnish, nginx and the first
-// release. It takes about three minutes and needs varnishd, nginx, wrk, redis-server and clang:
+// Package misspath compares the misses of JS and Wasm loaders with Varnish, nginx and earlier
+// releases. It takes about five minutes and needs varnishd, nginx, wrk, redis-server and clang:
 //
 //	go test -C tests/bench ./misspath -v -results RESULTS.md
 //
@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -36,9 +35,11 @@ function request()
   return wrk.format(nil, wrk.path .. count)
 end`
 
+const roundSeconds = 2
+
 var (
 	results = flag.String("results", "", "run the benchmarks and write the table to this file")
-	seconds = flag.Int("seconds", 10, "duration of each wrk run")
+	rounds  = flag.Int("rounds", 7, "number of turns that each server gets")
 	binary  = flag.String("binary", "", "measure this cocache-run instead of building one")
 )
 
@@ -58,27 +59,11 @@ func TestMissPath(t *testing.T) {
 	t.Run("startup", s.startup)
 	t.Run("pooled", s.pooled)
 	page := fmt.Sprintf("# Miss path\n\n`go test -C tests/bench ./misspath -v -results RESULTS.md` with %s on %d %s CPUs, which the cache shares\n"+
-		"with wrk, the origin and Redis. Each wrk run takes %d s. CPU time and memory (proportional set size at the end of the run)\n"+
-		"cover the cache and its child processes, but not Redis.\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *seconds, &s.table)
+		"with wrk, the origin and Redis. The servers take turns in %d rounds of %d s, and rates and ratios are medians of the rounds. CPU time and memory\n"+
+		"(the highest proportional set size after a round) cover the cache and its child processes, but not Redis. Releases are built without a profile.\n\n%s",
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, roundSeconds, &s.table)
 	t.Log("\n" + page)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
-}
-
-// throughput is the result of one wrk run.
-type throughput struct {
-	rate       float64
-	errors     int64
-	cpuPerMiss time.Duration
-	mebibytes  float64
-}
-
-func (r throughput) String() string {
-	return fmt.Sprintf("%.0f/s, %d errors, %.0f MiB, %d µs CPU per miss", r.rate, r.errors, r.mebibytes, r.cpuPerMiss.Microseconds())
-}
-
-func (r throughput) versus(varnish throughput) string {
-	return fmt.Sprintf("%.2f × Varnish: %v", r.rate/varnish.rate, r)
 }
 
 func startOrigin(t *testing.T, delay time.Duration) *harness.Origin {
@@ -100,57 +85,75 @@ func timeRead(t *testing.T, cache *harness.Server, namespace, key, want string) 
 	return time.Since(began)
 }
 
-// measureMisses requests distinct keys with wrk, and then stops the server.
-func measureMisses(t *testing.T, cache *harness.Server, o *harness.Origin, connections int) throughput {
-	defer cache.Stop()
-	timeRead(t, cache, "bench", "first", document)
-	o.Requests.Store(0)
-	before := cache.Usage()
-	run := harness.Wrk{Connections: connections, Seconds: *seconds, Script: distinctKeys}.Run(t, cache.URL(harness.KeyPath("bench", "k")))
-	after := cache.Usage()
-	if run.Successes == 0 || o.Requests.Load() < run.Successes {
-		t.Fatalf("%d successful responses for %d origin requests; each must be a miss", run.Successes, o.Requests.Load())
+// side is a server in a comparison.
+type side struct {
+	name   string
+	start  func() *harness.Server
+	target float64 // relative to Varnish; 0 for none
+}
+
+func (s *suite) loader(t *testing.T, o *harness.Origin, name, engine string, target float64) side {
+	return side{name, func() *harness.Server { return startCocache(t, s.binary, harness.Namespace("bench", engine, o)) }, target}
+}
+
+func lastRelease(t *testing.T, o *harness.Origin, name, engine string) side {
+	old := suite{binary: released.Version("0.4.0").Binary(t)}
+	return old.loader(t, o, name+", release 0.4.0", engine, 0)
+}
+
+// compare requests distinct keys from Varnish, nginx and each loader in turn.
+func (s *suite) compare(t *testing.T, workload string, o *harness.Origin, connections int, loaders ...side) {
+	sides := append([]side{
+		{name: "Varnish", start: func() *harness.Server { return harness.StartVarnish(t, o, "") }},
+		{name: "nginx", start: func() *harness.Server { return harness.StartNginx(t, o, "") }},
+	}, loaders...)
+	all := make([]*harness.Misses, len(sides))
+	for i, side := range sides {
+		all[i] = &harness.Misses{Server: side.start(), Origin: o}
+		timeRead(t, all[i].Server, "bench", "first", document)
 	}
-	return throughput{run.Rate, run.Errors, (after.CPU - before.CPU) / time.Duration(run.Successes), after.Mebibytes}
-}
-
-func (s *suite) measurePeers(t *testing.T, workload string, o *harness.Origin, connections int) (varnish throughput) {
-	varnish = measureMisses(t, harness.StartVarnish(t, o, ""), o, connections)
-	s.table.Reference(workload+"Varnish", varnish)
-	s.table.Reference(workload+"nginx", measureMisses(t, harness.StartNginx(t, o, ""), o, connections))
-	return varnish
-}
-
-func (s *suite) measureLoader(t *testing.T, engine string, o *harness.Origin, connections int) throughput {
-	return measureMisses(t, startCocache(t, s.binary, harness.Namespace("bench", engine, o)), o, connections)
+	load := harness.Wrk{Connections: connections, Seconds: roundSeconds, Script: distinctKeys}
+	for round := range *rounds {
+		for _, m := range all {
+			m.Round(t, load, harness.KeyPath("bench", fmt.Sprintf("k%d-", round)))
+		}
+	}
+	for i, m := range all {
+		name, target, ratio := workload+sides[i].name, sides[i].target, m.RelativeTo(all[0])
+		result := fmt.Sprintf("%.2f × Varnish: %.0f/s, %d errors, %.0f MiB, %d µs CPU per miss",
+			ratio, m.Rate(), m.Errors, m.Peak.Mebibytes, m.CPUPerMiss().Microseconds())
+		if target == 0 {
+			s.table.Reference(name, result)
+			continue
+		}
+		s.table.Target(name, result, fmt.Sprintf("≥ %v × Varnish, no errors, < 300 MiB", target),
+			ratio >= target && m.Errors == 0 && m.Peak.Mebibytes < 300)
+	}
 }
 
 func (s *suite) slowOrigin(t *testing.T) {
-	const workload = "50 ms origin, 200 connections: "
 	o := startOrigin(t, 50*time.Millisecond)
-	varnish := s.measurePeers(t, workload, o, 200)
-	for _, loader := range []struct{ name, engine string }{{"JS", harness.JSLoader(o, "ctx.fetch")}, {"Wasm (C)", harness.CLoader(t, o)}} {
-		r := s.measureLoader(t, loader.engine, o, 200)
-		s.table.Target(workload+loader.name, r.versus(varnish), "≥ 0.8 × Varnish, no errors, < 300 MiB", r.rate >= 0.8*varnish.rate && r.errors == 0 && r.mebibytes < 300)
-	}
+	script, module := harness.JSLoader(o, "ctx.fetch"), harness.CLoader(t, o)
+	s.compare(t, "50 ms origin, 200 connections: ", o, 200,
+		s.loader(t, o, "JS", script, 0.8),
+		lastRelease(t, o, "JS", script),
+		s.loader(t, o, "Wasm (C)", module, 0.8))
 }
 
 func (s *suite) instantOrigin(t *testing.T) {
-	const workload = "instant origin, 32 connections: "
 	o := startOrigin(t, 0)
-	varnish := s.measurePeers(t, workload, o, 32)
-	for _, fetch := range []string{"ctx.fetch", "fetch"} {
-		r := s.measureLoader(t, harness.JSLoader(o, fetch), o, 32)
-		s.table.Target(workload+"JS with `"+fetch+"`", r.versus(varnish), "≥ 0.5 × Varnish", r.rate >= 0.5*varnish.rate)
-	}
-	returned := s.measureLoader(t, fmt.Sprintf(`js: { inline: 'export const load = (key) => fetch("%s/" + key)' }`, o.URL()), o, 32)
-	s.table.Target(workload+"JS that returns `fetch`'s response", returned.versus(varnish), "≥ 0.65 × Varnish", returned.rate >= 0.65*varnish.rate)
-	// These isolate the cost of a new runtime per call, of the worker process, and of JavaScript.
-	pooled := strings.Replace(harness.JSLoader(o, "fetch"), "{", "{ state: pooled,", 1)
-	s.table.Reference(workload+"JS with pooled state", s.measureLoader(t, pooled, o, 32).versus(varnish))
-	trusted := strings.Replace(harness.JSLoader(o, "fetch"), "{", "{ isolation: trusted,", 1)
-	s.table.Reference(workload+"JS without a worker (`isolation: trusted`)", s.measureLoader(t, trusted, o, 32).versus(varnish))
-	s.table.Reference(workload+"Wasm (C)", s.measureLoader(t, harness.CLoader(t, o), o, 32).versus(varnish))
+	script, module := harness.JSLoader(o, "fetch"), harness.CLoader(t, o)
+	returning := fmt.Sprintf(`js: { inline: 'export const load = (key) => fetch("%s/" + key)' }`, o.URL())
+	s.compare(t, "instant origin, 32 connections: ", o, 32,
+		s.loader(t, o, "JS with `ctx.fetch`", harness.JSLoader(o, "ctx.fetch"), 0.5),
+		s.loader(t, o, "JS with `fetch`", script, 0.5),
+		lastRelease(t, o, "JS with `fetch`", script),
+		s.loader(t, o, "JS that returns `fetch`'s response", returning, 0.65),
+		// These isolate the cost of a new runtime per call, of the worker process, and of JavaScript.
+		s.loader(t, o, "JS with pooled state", strings.Replace(script, "{", "{ state: pooled,", 1), 0),
+		s.loader(t, o, "JS without a worker (`isolation: trusted`)", strings.Replace(script, "{", "{ isolation: trusted,", 1), 0),
+		s.loader(t, o, "Wasm (C)", module, 0),
+		lastRelease(t, o, "Wasm (C)", module))
 }
 
 // tenants returns n namespaces, each with a different script that returns its number.
@@ -186,21 +189,23 @@ func largeBundle() string {
 
 func (s *suite) pooled(t *testing.T) {
 	bundle := largeBundle()
-	measure := func(state string, loads int) time.Duration {
-		cache := startCocache(t, s.binary, fmt.Sprintf("  bench: { loader: { js: { file: %q, state: %s } } }\n", harness.WriteFile(t, "bundle.js", bundle), state))
-		defer cache.Stop()
-		latencies := make([]time.Duration, loads)
-		for i := range latencies {
-			latencies[i] = timeRead(t, cache, "bench", strconv.Itoa(i), "49")
+	file := harness.WriteFile(t, "bundle.js", bundle)
+	measure := func(state string, loads int) (latency time.Duration, result string) {
+		namespace := fmt.Sprintf("  bench: { loader: { js: { file: %q, state: %s } } }\n", file, state)
+		current, old := startCocache(t, s.binary, namespace), startCocache(t, released.Version("0.4.0").Binary(t), namespace)
+		defer current.Stop()
+		defer old.Stop()
+		var ours, theirs []time.Duration
+		for i := range loads {
+			ours = append(ours, timeRead(t, current, "bench", strconv.Itoa(i), "49"))
+			theirs = append(theirs, timeRead(t, old, "bench", strconv.Itoa(i), "49"))
 		}
-		return median(latencies)
+		latency = harness.Median(ours)
+		return latency, fmt.Sprintf("%v: %.2f × release 0.4.0", latency.Round(10*time.Microsecond), latency.Seconds()/harness.Median(theirs).Seconds())
 	}
 	workload := fmt.Sprintf("generated %d KiB script, empty `load`, whole HTTP miss (median): ", len(bundle)>>10)
-	s.table.Reference(workload+"fresh state", measure("fresh", 21))
-	pooled := measure("pooled", 1001)
-	s.table.Target(workload+"pooled state", pooled, "< 1 ms", pooled < time.Millisecond)
-}
-
-func median(samples []time.Duration) time.Duration {
-	return slices.Sorted(slices.Values(samples))[len(samples)/2].Round(10 * time.Microsecond)
+	_, fresh := measure("fresh", 21)
+	s.table.Reference(workload+"fresh state", fresh)
+	latency, pooled := measure("pooled", 1001)
+	s.table.Target(workload+"pooled state", pooled, "< 1 ms", latency < time.Millisecond)
 }

@@ -138,9 +138,9 @@ func (s *suite) compare(t *testing.T, workload string, targets map[string]float6
 			ratios[side] = append(ratios[side], cpuPerLoad(t, servers[side], round)/times[round])
 		}
 	}
-	s.table.Reference(workload+": workerd", fmt.Sprintf("%.2f ms", 1000*median(times[1:])))
+	s.table.Reference(workload+": workerd", fmt.Sprintf("%.2f ms", 1000*harness.Median(times[1:])))
 	for _, side := range sides {
-		ratio := median(ratios[side][1:])
+		ratio := harness.Median(ratios[side][1:])
 		result := fmt.Sprintf("%.1f × (%.1f to %.1f)", ratio, slices.Min(ratios[side][1:]), slices.Max(ratios[side][1:]))
 		if target := targets[side]; target > 0 {
 			s.table.Target(workload+": "+side, result, fmt.Sprintf("≤ %g ×", target), ratio <= target)
@@ -169,8 +169,6 @@ func cpuPerLoad(t *testing.T, server *harness.Server, round int) float64 {
 	return took.Seconds() / float64(run.Successes)
 }
 
-func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
-
 // opening measures what one more tenant costs at a start, if its module has been compiled before.
 func (s *suite) opening(t *testing.T) {
 	const more = 4
@@ -197,7 +195,7 @@ func (s *suite) opening(t *testing.T) {
 			costs[i] = append(costs[i], (start(binary, 1+more)-start(binary, 1)).Seconds()*1000/more)
 		}
 	}
-	now, before := median(costs[0][1:]), median(costs[1][1:])
+	now, before := harness.Median(costs[0][1:]), harness.Median(costs[1][1:])
 	s.table.Target(fmt.Sprintf("One more tenant's compiled Go module of %.1f MB: start and first load", float64(len(module))/1e6),
 		fmt.Sprintf("%.2f × release 0.4.0: %.0f ms against %.0f ms", now/before, now, before), "≤ 0.5 ×", now <= before/2)
 }

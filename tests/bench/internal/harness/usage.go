@@ -18,6 +18,11 @@ type Usage struct {
 	CPU       time.Duration
 }
 
+// Max returns the higher of each figure.
+func (u Usage) Max(v Usage) Usage {
+	return Usage{max(u.Processes, v.Processes), max(u.Threads, v.Threads), max(u.Mebibytes, v.Mebibytes), max(u.CPU, v.CPU)}
+}
+
 // processes returns the fields that follow the name in the stat file of the server and of each child,
 // by the process's directory in /proc.
 func (s *Server) processes() map[string][]string {
