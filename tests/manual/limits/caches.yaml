@@ -37,7 +37,7 @@ limits:
     beyond: They are merged into shorter prefixes, so more keys may be invalidated. None is refused or dropped.
   - name: Prefixes that wait for an instance to search its memory
     constant: runtime/l2.maxFilters
-    scope: namespace
+    scope: namespace on an instance
     beyond: The instance drops all of the namespace's entries from memory. Keys outside the prefixes remain hits in Redis.
   - name: Retry delay that a loader asks for
     constant: runtime/internal/origin.MaxRetryDelay
@@ -45,7 +45,7 @@ limits:
     beyond: The delay is shortened to this.
   - name: Failing keys that an instance tracks
     constant: runtime/internal/origin.MaxKeys
-    scope: namespace
+    scope: namespace on an instance
     beyond: The instance forgets the failures of some keys.
   - name: Size of the list for `warm`
     constant: cmd/cocache-run.maxInput
@@ -60,4 +60,4 @@ limits:
   - name: Attempts of `warm` in a row without progress
     constant: cmd/cocache-run.maxWarmAttempts
     scope: command
-    beyond: The command fails, and reports the remaining keys as not tried.
+    beyond: A key that keeps failing is reported as failed. If whole requests keep failing, the command stops, and reports the remaining keys as not tried.

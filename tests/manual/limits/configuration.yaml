@@ -21,12 +21,12 @@ limits:
     beyond: The configuration is rejected.
   - name: Values that YAML aliases expand to
     constant: host/config/document.maxAliasValues
-    scope: file
+    scope: configuration
     beyond: The configuration is rejected.
   - name: Size that YAML aliases expand to
     constant: host/config/document.maxAliasBytes
     unit: bytes
-    scope: file
+    scope: configuration
     beyond: The configuration is rejected.
   - name: Errors that are reported at once
     constant: host/config/document.maxFaults

@@ -5,7 +5,7 @@ limits:
     constant: host/config.maxModule
     unit: bytes
     scope: request
-    beyond: 413 `artifact-too-large`
+    beyond: 413 `artifact-too-large`. A script also has [its own limit](#javascript-loaders).
   - name: Attempts per minute, including failed ones and dry runs
     field: deploy.max-per-minute
     scope: namespace on an instance
@@ -14,7 +14,7 @@ limits:
     field: deploy.max-history
     constant: host/config.maxDeployHistory
     scope: namespace
-    beyond: Older code is deleted from Redis and disk. A rollback to it gets 409 `version-unavailable`.
+    beyond: Older code is deleted from Redis and disk. A rollback to it gets 409 `version-unavailable`. Fewer versions are kept if their code exceeds half of the storage quota, or an eighth of the embedded store.
   - name: Time to compile an upload
     field: deploy.compile-timeout
     scope: request
@@ -46,7 +46,7 @@ limits:
     unit: bytes
     scope: namespace on an instance
     beyond: A `dropped` entry replaces the oldest entries.
-  - name: Lines that a loader logs
+  - name: Lines that a JavaScript or Wasm loader logs
     constant: loaders/capability.maxLogLines
     scope: call
     beyond: One warning replaces the rest.

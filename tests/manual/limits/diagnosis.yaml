@@ -23,7 +23,7 @@ limits:
     beyond: A miss of a key that the instance no longer remembers counts as `new`.
   - name: Keys in the sample for the causes of misses
     constant: internal/keystats.maxFollowed
-    scope: namespace
+    scope: namespace on an instance
     beyond: The cause is estimated, unless the key is among the instance's latest 65,536.
   - name: Keys in all samples
     constant: internal/keystats.sharedFollowed
@@ -94,7 +94,7 @@ limits:
     beyond: Later ones are not marked. Equal changes within 10 s count as one.
   - name: Changes of one tenant recorded for the charts in a minute
     constant: host/internal/service/fleet.maxChangesPerTenant
-    scope: tenant
+    scope: tenant and instance
     beyond: Later ones are not marked.
   - name: Origins that the admin page lists
     constant: host/internal/service/origins.MaxRows

@@ -53,7 +53,7 @@ limits:
   - name: Calls of one namespace in a worker
     constant: loaders/js.maxDensity
     scope: worker
-    beyond: Further calls run in another worker.
+    beyond: Further calls run in another worker, or wait for one.
   - name: Additional workers for reruns that run alone
     constant: loaders/js.maxIsolated
     scope: namespace on an instance
@@ -66,7 +66,7 @@ limits:
     constant: loaders/js.sharedBodyBytes
     unit: bytes
     scope: namespace on an instance
-    beyond: Only 8 calls, or `max-instances`, keep reading. The others [wait](loaders-js.md#overload).
+    beyond: Only 8 calls keep reading, or `max-instances` if it is set higher. The others [wait](loaders-js.md#overload).
   - name: Headers of a request
     constant: loaders/js/web.maxHeaders
     scope: request
@@ -93,12 +93,12 @@ limits:
     beyond: Decompression waits for the reader.
   - name: Compiled `RegExp` patterns that are kept
     constant: loaders/js/web.maxCachedPatterns
-    scope: worker
+    scope: script in a worker
     beyond: Later calls compile further patterns again.
   - name: Text of the kept `RegExp` patterns
     constant: loaders/js/web.maxCachedPatternBytes
     unit: bytes
-    scope: worker
+    scope: script in a worker
     beyond: Later calls compile further patterns again.
   - name: Bits of an RSA key, which has at least 1,024
     constant: loaders/internal/webcrypto.maxRSABits

@@ -20,7 +20,7 @@ limits:
     unit: bytes
     scope: request
     beyond: The request fails.
-  - name: Requests and reads that are open at once
+  - name: Requests, reads and queries that are open at once
     constant: loaders/wasm/hostcall.maxHandles
     scope: call
     beyond: Starting another one fails.
@@ -44,7 +44,7 @@ limits:
     constant: loaders/wasm/gate.maxExports
     scope: module
     beyond: The module is refused.
-  - name: Segments
+  - name: Data segments, and separately element segments
     constant: loaders/wasm/gate.maxSegments
     scope: module
     beyond: The module is refused.
@@ -55,12 +55,12 @@ limits:
   - name: Entries of all tables
     constant: loaders/wasm/gate.maxTableEntries
     scope: module
-    beyond: The module is refused.
+    beyond: A module that starts with more is refused. At run time, `table.grow` fails.
   - name: Local variables and parameters of all functions
     constant: loaders/wasm/gate.maxAllLocals
     scope: module
     beyond: The module is refused.
-  - name: Parameters
+  - name: Parameters, and separately results
     constant: loaders/wasm/gate.maxParams
     scope: function
     beyond: The module is refused.
@@ -68,11 +68,11 @@ limits:
     constant: loaders/wasm/gate.maxInstructions
     scope: function
     beyond: The module is refused.
-  - name: Local variables
+  - name: Local variables and parameters
     constant: loaders/wasm/gate.maxLocals
     scope: function
     beyond: The module is refused.
-  - name: Nesting of loops and conditions
+  - name: Nesting of loops and conditions, including the plain blocks around them
     constant: loaders/wasm/gate.maxNesting
     scope: function
     beyond: The module is refused.

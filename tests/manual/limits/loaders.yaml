@@ -7,7 +7,7 @@ limits:
   - name: Memory of a JavaScript worker, Wasm instance or plug-in
     field: namespaces.*.loader.limits.max-memory
     scope: worker
-    beyond: 502 `loader-limit`
+    beyond: 502 `loader-limit`. Trusted scripts have no such limit.
   - name: Calls at once
     field: namespaces.*.loader.limits.max-instances
     scope: namespace on an instance
@@ -19,15 +19,15 @@ limits:
   - name: HTTP requests
     field: namespaces.*.loader.limits.max-http-requests
     scope: call
-    beyond: 502 `loader-limit`
-  - name: HTTP bodies together, after decompression
+    beyond: 502 `loader-limit`. Process plug-ins have no such limit.
+  - name: HTTP response bodies together, after decompression
     field: namespaces.*.loader.limits.max-http-bytes
     scope: call
-    beyond: 502 `loader-limit`
+    beyond: 502 `loader-limit`. Process plug-ins have no such limit.
   - name: Loads at once
     field: namespaces.*.loads.max-concurrent
     scope: namespace on an instance
-    beyond: Further loads wait. If the loader sets `max-instances`, that is the default.
+    beyond: Further loads wait. If the loader sets `max-instances`, that is the default. With an `http` loader, a route's requests count only if you set `max-concurrent`.
   - name: Loads that wait; a batch counts as one
     field: namespaces.*.loads.max-queued
     scope: namespace on an instance
@@ -69,12 +69,12 @@ limits:
     beyond: The request fails.
   - name: Idle connections to origins
     constant: loaders/capability.maxIdleConns
-    scope: namespace on an instance
+    scope: connection pool; a namespace has one for each kind of request
     beyond: Further idle connections are closed.
   - name: Idle time of a connection to an origin
     constant: loaders/capability.idleTimeout
     scope: connection
-    beyond: The connection is closed.
+    beyond: The connection is closed. An HTTP/1 connection for methods such as `POST` is closed after 900 ms.
   - name: Wait for one of the tenant's connections to origins
     constant: loaders/capability.connectionWait
     scope: request

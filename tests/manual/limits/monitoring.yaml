@@ -10,7 +10,7 @@ limits:
     beyond: Those with the lowest shares are left out.
   - name: Lines of a loader in the service's log in 10 s
     constant: host/telemetry/logging.maxLines
-    scope: namespace
+    scope: namespace on an instance
     beyond: Further lines are dropped. The field `leftOut` of the next line counts them.
   - name: Lines of the service's log that wait to be written
     constant: host/telemetry/logging.maxQueued
@@ -37,17 +37,17 @@ limits:
     beyond: Further namespaces wait for their turn.
   - name: Entries in one write of the log of invalidations
     constant: host/internal/tenantlog.maxBatchEvents
-    scope: namespace
+    scope: namespace on an instance
     beyond: Further invalidations take effect, but only count as `dropped`.
   - name: Keys among the entries of one such write
     constant: host/internal/tenantlog.maxBatchKeys
-    scope: namespace
+    scope: namespace on an instance
     beyond: Further keys count as `dropped`.
   - name: Text in one such write
     constant: host/internal/tenantlog.maxBatchBytes
     unit: bytes
-    scope: namespace
-    beyond: Further entries count as `dropped`.
+    scope: namespace on an instance
+    beyond: Further entries count as `dropped`. Keys already do at three quarters of this.
   - name: Unwritten entries of all logs of invalidations
     constant: host/internal/tenantlog.maxWaitingBytes
     unit: bytes

@@ -28,7 +28,7 @@ limits:
     beyond: The query fails.
   - name: Connections of a namespace to a database
     field: databases.*.limits.max-connections
-    scope: instance
+    scope: namespace on an instance
     beyond: Queries wait within the loader's timeout, and then get 504 `load-timeout`.
   - name: Connections of all namespaces to a database
     field: databases.*.limits.max-total-connections
@@ -42,7 +42,7 @@ limits:
     constant: loaders/internal/postgres.maxLifetime
     scope: connection
     beyond: The connection is replaced.
-  - name: Wait for a standby to catch up, or half of the load's remaining time if that is less
+  - name: Wait for a standby to catch up, or a quarter of the call's remaining time if that is less
     constant: loaders/internal/postgres.catchUpTime
     scope: query
     beyond: The query runs on the primary. A standby that does not answer at all gets twice as long.

@@ -6,7 +6,7 @@ limits:
     beyond: Cache entries and tags are evicted. A write that still does not fit gets 503 `write-failed`.
   - name: Keys with a queued invalidation
     constant: runtime/pending.MaxKeys
-    scope: namespace
+    scope: namespace on an instance
     beyond: The instance bypasses Redis for the whole namespace, and invalidates all of it on recovery.
   - name: Age of the writes that are repeated after a failover
     constant: runtime/internal/failover.Window

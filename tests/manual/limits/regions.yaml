@@ -8,7 +8,7 @@ limits:
     field: region.log-max-bytes
     scope: region
     beyond: The oldest records are dropped.
-  - name: Size of the log's summary
+  - name: Size of the log's summary, or an eighth of `region.log-max-bytes` if that is less
     constant: internal/regionlog.maxSummaryBytes
     unit: bytes
     scope: region

@@ -36,12 +36,12 @@ limits:
     beyond: Its connection or HTTP/2 stream is closed.
   - name: Request bodies in flight
     field: limits.max-inflight-bytes
-    scope: tenant, or namespace of the configuration
+    scope: tenant, or namespace of the configuration, on an instance
     beyond: 503 `overloaded`
   - name: Scans per minute, including `verify`, `KEYS`, `DBSIZE` and `invalidate-all`
     field: limits.max-scans-per-minute
-    scope: tenant
-    beyond: 429 `rate-limited`
+    scope: tenant, across all instances
+    beyond: 429 `rate-limited`, or `LIMITED rate-limited` over the Redis protocol. On the Redis and admin listeners, only tenants' tokens count.
   - name: HTTP connections beyond a tenant's limit and share, for invalidations and other regions' pulls
     value: "8"
     source: host/internal/tenants/account/connections.go

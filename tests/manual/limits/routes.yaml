@@ -55,7 +55,7 @@ limits:
     constant: loaders/capability.maxKeptBody
     unit: bytes
     scope: request
-    beyond: The request uses HTTP/1.1, except for gRPC and for a body of unknown length from an HTTP/2 client.
+    beyond: A request to an HTTPS origin uses HTTP/1.1, except for gRPC and for a body of unknown length from an HTTP/2 client.
   - name: Cookies that the log and `explain` name as the cause of uncached reads
     constant: host/internal/proxy/httpcache.maxNamedCookies
     scope: route

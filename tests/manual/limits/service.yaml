@@ -11,7 +11,7 @@ limits:
   - name: Open connections
     field: listen.*.max-connections
     scope: listener
-    beyond: New connections wait.
+    beyond: New connections wait, and idle ones are closed to make room.
   - name: Keys per second
     field: namespaces.*.rate-limit.per-second
     scope: namespace on an instance

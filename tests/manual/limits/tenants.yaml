@@ -22,7 +22,7 @@ limits:
     beyond: 409 `limit-exceeded`
   - name: Changes per minute, including dry runs and refused changes
     field: tenants.plans.*.limits.changes-per-minute
-    scope: tenant and instance
+    scope: tenant; dry runs and refused changes count only on their instance
     beyond: 429 `rate-limited`. Revocations, deletions and the operator's changes do not count.
   - name: Keys per second
     field: tenants.plans.*.limits.keys-per-second
@@ -32,9 +32,9 @@ limits:
     field: tenants.plans.*.limits.admin-requests-per-second
     scope: tenant and instance
     beyond: 429 `rate-limited`. Four seconds' worth may arrive at once.
-  - name: Connections
+  - name: Running HTTP requests and open Redis connections
     field: tenants.plans.*.limits.connections
-    scope: tenant and listener
+    scope: tenant and listener, on an instance
     beyond: 503 `overloaded`, or `LIMITED overloaded` over the Redis protocol
   - name: Connections to databases
     field: tenants.plans.*.limits.database-connections
@@ -50,91 +50,91 @@ limits:
     text: "builtInDefaults = builtIn(`storage: { max-bytes: 256MiB }`)"
     scope: namespace
     beyond: 507 `storage-quota-exceeded`. The plan's `defaults` can set another quota.
-  - name: A tenant's `storage.max-bytes`, unless its plan sets a maximum
+  - name: A tenant's `storage.max-bytes`, unless its plan sets a maximum or a higher default
     value: 256MiB
     source: host/internal/plan/maximums.go
     text: "builtInMaximums = builtIn(`\nstorage: { max-bytes: 256MiB }"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `lease-ttl`, unless its plan sets a maximum
+  - name: A tenant's `lease-ttl`, unless its plan sets a maximum or a higher default
     value: 1m
     source: host/internal/plan/maximums.go
     text: "lease-ttl: 1m"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `lease-wait`, unless its plan sets a maximum
+  - name: A tenant's `lease-wait`, unless its plan sets a maximum or a higher default
     value: 1m
     source: host/internal/plan/maximums.go
     text: "lease-wait: 1m"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loads.timeout`, unless its plan sets a maximum
+  - name: A tenant's `loads.timeout`, unless its plan sets a maximum or a higher default
     value: 30s
     source: host/internal/plan/maximums.go
     text: "loads: { timeout: 30s"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loads.queue-wait`, unless its plan sets a maximum
+  - name: A tenant's `loads.queue-wait`, unless its plan sets a maximum or a higher default
     value: 30s
     source: host/internal/plan/maximums.go
     text: "queue-wait: 30s"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loads.max-concurrent`, unless its plan sets a maximum
+  - name: A tenant's `loads.max-concurrent`, unless its plan sets a maximum or a higher default
     value: "256"
     source: host/internal/plan/maximums.go
     text: "max-concurrent: 256"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loads.max-queued`, unless its plan sets a maximum
+  - name: A tenant's `loads.max-queued`, unless its plan sets a maximum or a higher default
     value: "4096"
     source: host/internal/plan/maximums.go
     text: "max-queued: 4096"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loads.batch-window`, unless its plan sets a maximum
+  - name: A tenant's `loads.batch-window`, unless its plan sets a maximum or a higher default
     value: 1s
     source: host/internal/plan/maximums.go
     text: "batch-window: 1s"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loads.batch-keys`, unless its plan sets a maximum
+  - name: A tenant's `loads.batch-keys`, unless its plan sets a maximum or a higher default
     value: "1000"
     source: host/internal/plan/maximums.go
     text: "batch-keys: 1000"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loader.limits.timeout`, unless its plan sets a maximum
+  - name: A tenant's `loader.limits.timeout`, unless its plan sets a maximum or a higher default
     value: 10s
     source: host/internal/plan/maximums.go
     text: "limits: { timeout: 10s"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loader.limits.max-memory`, unless its plan sets a maximum
+  - name: A tenant's `loader.limits.max-memory`, unless its plan sets a maximum or a higher default
     value: 64MiB
     source: host/internal/plan/maximums.go
     text: "max-memory: 64MiB"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loader.limits.max-instances`, unless its plan sets a maximum
+  - name: A tenant's `loader.limits.max-instances`, unless its plan sets a maximum or a higher default
     value: "32"
     source: host/internal/plan/maximums.go
     text: "max-instances: 32"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loader.limits.max-output-bytes`, unless its plan sets a maximum
+  - name: A tenant's `loader.limits.max-output-bytes`, unless its plan sets a maximum or a higher default
     value: 8MiB
     source: host/internal/plan/maximums.go
     text: "max-output-bytes: 8MiB"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loader.limits.max-http-bytes`, unless its plan sets a maximum
+  - name: A tenant's `loader.limits.max-http-bytes`, unless its plan sets a maximum or a higher default
     value: 8MiB
     source: host/internal/plan/maximums.go
     text: "max-http-bytes: 8MiB"
     scope: namespace
     beyond: 422 `invalid-definition`
-  - name: A tenant's `loader.limits.max-http-requests`, unless its plan sets a maximum
+  - name: A tenant's `loader.limits.max-http-requests`, unless its plan sets a maximum or a higher default
     value: "16"
     source: host/internal/plan/maximums.go
     text: "max-http-requests: 16"
