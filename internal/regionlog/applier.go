@@ -37,7 +37,7 @@ type Target struct {
 
 // applier invalidates directly in L1. It therefore needs no open namespace, logs nothing, and has no
 // retry queue that could hide a failure. The caches of this instance hear its frames like those of
-// any other. Its methods must not be called concurrently.
+// any other. Nothing may be closed while a batch is applied.
 type applier struct {
 	redis   *l1.Client
 	resolve func(name string) (Target, bool)
@@ -97,13 +97,18 @@ func (a *applier) namespace(ctx context.Context, name string) (*l1.Namespace, er
 	return ns.Namespace, ns.Join(ctx)
 }
 
-// closeIdle closes the namespaces that have been idle for the given time, or all if there are too many.
+// closeIdle closes the namespaces that have been idle for the given time.
 func (a *applier) closeIdle(ctx context.Context, idle time.Duration) {
+	a.close(ctx, func(ns *openNamespace) bool { return time.Since(ns.used) >= idle })
+}
+
+// close closes the matching namespaces, or all if there are too many.
+func (a *applier) close(ctx context.Context, match func(*openNamespace) bool) {
 	closing := map[string]*openNamespace{}
 	a.mu.Lock()
 	tooMany := len(a.open) > maxOpen
 	for name, ns := range a.open {
-		if tooMany || time.Since(ns.used) >= idle {
+		if tooMany || match(ns) {
 			closing[name] = ns
 			delete(a.open, name)
 		}

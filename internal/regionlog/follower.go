@@ -72,8 +72,10 @@ type Follower struct {
 	cursors cursorStore
 	wake    chan struct{} // a waiter has arrived
 
+	applier  *applier
+	applying chan struct{} // holds one while a batch is resolved and applied, and during Release
+
 	// These belong to the goroutine of Run.
-	applier    *applier
 	remember   func(began time.Time, cursor string)
 	failureLog notice.Notice
 	summaryLog notice.Notice
@@ -89,11 +91,12 @@ type Follower struct {
 func NewFollower(o FollowerOptions) *Follower {
 	o.Logger = cmp.Or(o.Logger, slog.Default()).With("peer", o.Peer)
 	return &Follower{
-		opts:    o,
-		cursors: cursorStore{o.Redis, "!region:cursor:" + o.Peer, rand.Text()},
-		wake:    make(chan struct{}, 1),
-		applier: newApplier(o),
-		moved:   make(chan struct{}),
+		opts:     o,
+		cursors:  cursorStore{o.Redis, "!region:cursor:" + o.Peer, rand.Text()},
+		wake:     make(chan struct{}, 1),
+		applier:  newApplier(o),
+		applying: make(chan struct{}, 1),
+		moved:    make(chan struct{}),
 	}
 }
 
@@ -252,6 +255,8 @@ func loggedAfter(b Batch, sent time.Time, s snapshot) []time.Time {
 
 // apply carries out the batch that follows a cursor, and reports whether that took a sweep of all namespaces.
 func (f *Follower) apply(ctx context.Context, after cursor, b Batch, logged []time.Time) (swept bool, err error) {
+	f.applying <- struct{}{}
+	defer func() { <-f.applying }()
 	switch work, unreadable := newWork(b.Records, logged, f.applier.resolve); {
 	case after == cursor{}:
 		return true, f.sweep(ctx, slog.LevelInfo, "this region has no cursor in the peer's log")
@@ -262,6 +267,20 @@ func (f *Follower) apply(ctx context.Context, after cursor, b Batch, logged []ti
 	default:
 		return false, f.applier.apply(ctx, work)
 	}
+}
+
+// Release waits for the batch that is being applied, and closes the namespaces with matching storage
+// names. Call it once Resolve no longer finds them, and before their keys are purged. An open namespace
+// would take the purge for an eviction, and store its pending prefixes again.
+func (f *Follower) Release(ctx context.Context, match func(storage string) bool) error {
+	select {
+	case f.applying <- struct{}{}:
+		defer func() { <-f.applying }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	f.applier.close(ctx, func(ns *openNamespace) bool { return match(ns.Name()) })
+	return nil
 }
 
 func (f *Follower) sweep(ctx context.Context, level slog.Level, cause string) error {

@@ -218,6 +218,7 @@ type follower struct {
 	swept     atomic.Int32
 	cut       atomic.Bool
 	onBatch   atomic.Pointer[func()] // runs once, before the next batch with records or a gap is returned
+	onResolve atomic.Pointer[func()] // runs once, while the next name is resolved
 	stop      func()
 
 	since       atomic.Pointer[time.Time] // of all namespaces
@@ -225,6 +226,9 @@ type follower struct {
 }
 
 func (f *follower) resolve(name string) (regionlog.Target, bool) {
+	if hook := f.onResolve.Swap(nil); hook != nil {
+		(*hook)()
+	}
 	if p, known := policies[name]; known {
 		return regionlog.Target{Storage: name, Policy: &p, Since: *f.since.Load()}, true
 	}

@@ -150,6 +150,21 @@ func (r *Region) Configure(o *cache.Options, ns config.Namespace) {
 	}
 }
 
+// Release returns once the peers' records no longer cause writes to the removed namespaces with
+// matching storage names.
+func (r *Region) Release(ctx context.Context, match func(storage string) bool) error {
+	if r == nil {
+		return nil
+	}
+	for _, p := range r.settings.Load().peers {
+		if err := p.follower.Release(ctx, match); err != nil {
+			return err
+		}
+	}
+	r.opts.Storage.ForgetFloors(match)
+	return nil
+}
+
 // EraseTenant removes a deleted tenant's keys from the log.
 func (r *Region) EraseTenant(ctx context.Context, tenant string) error {
 	if r == nil {

@@ -48,7 +48,7 @@ func (q *Queue) retryLocally(tenant, id string, removal *localRemoval) {
 		q.mu.Lock()
 		selections := slices.Collect(maps.Keys(removal.selections))
 		q.mu.Unlock()
-		if q.ctx.Err() != nil || q.opts.Registry.AwaitClosed(q.ctx, tenant) != nil {
+		if q.ctx.Err() != nil || q.awaitClosed(tenant, selections) != nil {
 			return
 		}
 		if slices.Contains(selections, Prefix(nsname.Prefix(tenant, id))) {
@@ -66,6 +66,14 @@ func (q *Queue) retryLocally(tenant, id string, removal *localRemoval) {
 			return
 		}
 	}
+}
+
+// awaitClosed waits until neither requests nor other regions' invalidations use the selected namespaces.
+func (q *Queue) awaitClosed(tenant string, selections []Selection) error {
+	if err := q.opts.Registry.AwaitClosed(q.ctx, tenant); err != nil || q.opts.Region == nil {
+		return err
+	}
+	return q.opts.Region.Release(q.ctx, anyOf(selections))
 }
 
 // endAttempt records the outcome of an attempt, and reports whether the removal has finished.

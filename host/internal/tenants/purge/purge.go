@@ -117,6 +117,13 @@ func (s Selection) has(name string) bool {
 	return s.prefix != "" && (name == s.prefix || !s.exact && strings.HasPrefix(name, s.prefix))
 }
 
+// anyOf matches the storage names that are in any of the selections.
+func anyOf(selections []Selection) func(name string) bool {
+	return func(name string) bool {
+		return slices.ContainsFunc(selections, func(s Selection) bool { return s.has(name) })
+	}
+}
+
 func (s Selection) owns(key string) bool {
 	if !strings.Contains(key, s.prefix) { // much faster than OwnerOf, and a scan may offer every key in Redis
 		return false
@@ -165,9 +172,7 @@ func (p *Purger) PurgeRedis(ctx context.Context, selections ...Selection) (r Rep
 			return r, err
 		}
 	}
-	return r, deploy.ForgetLastChange(ctx, p.Redis, func(name string) bool {
-		return slices.ContainsFunc(selections, func(s Selection) bool { return s.has(name) })
-	})
+	return r, deploy.ForgetLastChange(ctx, p.Redis, anyOf(selections))
 }
 
 var deleteKey = records.Deleter("purge-delete")

@@ -59,8 +59,10 @@ type Usage interface {
 	Delete(ctx context.Context, tenant, id string) error
 }
 
-// RegionLog has the keys that tenants have invalidated; *region.Region implements it.
+// RegionLog has the keys that tenants have invalidated, and applies those of other regions;
+// *region.Region implements it.
 type RegionLog interface {
+	Release(ctx context.Context, match func(storage string) bool) error
 	EraseTenant(ctx context.Context, tenant string) error
 }
 

@@ -9,6 +9,7 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
+	"maps"
 	"strconv"
 	"time"
 
@@ -136,6 +137,13 @@ func (m *Monitor) Floors(in *l1.Namespace, p policy.Policy, maxBytes int64) *Ver
 	v := q.Versioned(in, p)
 	v.background = true
 	return v
+}
+
+// ForgetFloors stops reporting what Floors has counted for the matching namespaces.
+func (m *Monitor) ForgetFloors(match func(namespace string) bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.borrowed, func(name string, _ borrowed) bool { return match(name) })
 }
 
 // withBorrowed adds the quotas that Floors has returned lately.

@@ -68,3 +68,15 @@ func TestOnlyNewTombstonesAreCharged(t *testing.T) {
 		}
 	}
 }
+
+func TestForgottenFloorsAreNoLongerReported(t *testing.T) {
+	redis := newRedis(t)
+	m := &Monitor{Redis: redis}
+	for _, name := range []string{"removed", "kept"} {
+		m.Floors(redis.Namespace(name, entry.NewNodeID()), policy.Policy{Type: policy.VersionedCache}, minTombstoneRoom)
+	}
+	m.ForgetFloors(func(name string) bool { return name == "removed" })
+	if reported := m.withBorrowed(nil); len(reported) != 1 || reported[0].namespace != "kept" {
+		t.Errorf("the monitor reports %d quotas, want only that of kept", len(reported))
+	}
+}

@@ -1,0 +1,36 @@
+package region_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/servicetest"
+)
+
+func TestPeersInvalidationsLeaveNothingOfADeletedTenant(t *testing.T) {
+	t.Parallel()
+	redis := redistest.Start(t)
+	euSite, usSite := newSite(t, "eu", redistest.Start(t).Addr), newSite(t, "us", redis.Addr)
+	eu := euSite.start(t, euSite.config(users+withTenants(t), patient, usSite))
+	us := usSite.start(t, usSite.config(users+withTenants(t), patient, euSite))
+	us.awaitReady()
+	createShop(t, us)
+	shop := createShop(t, eu)
+	tenantKeys := func() string { return redis.Do(t, "KEYS", "*shop~*") }
+
+	// While the fleet rests, the prefix stays pending until the purge asks for a scan.
+	redis.Do(t, "SET", "cocache:{}!sweep-lease", "rest")
+	us.api(404, "GET users/keys/7", "", after(t, eu.api(204, "DELETE users/prefixes/7", "", shop)))
+	contains(t, tenantKeys(), "~users!prefixes")
+	us.admin(0, "DELETE tenants/shop", "")
+
+	// A periodic scan follows the check that would store the tenant's record again.
+	us.api(204, "DELETE users/prefixes/7", "")
+	servicetest.Eventually(t, "the scan has ended", func() bool {
+		return !strings.Contains(redis.Do(t, "SMEMBERS", "cocache:{}!sweeps"), "users")
+	})
+	if keys := tenantKeys(); strings.Contains(keys, "shop") {
+		t.Errorf("Redis still has %s", keys)
+	}
+}
