@@ -57,7 +57,7 @@ type Load struct {
 	Body string
 	// TTL is how long Redis keeps the result, or 0 if it was not stored.
 	TTL time.Duration
-	// Absent reports that the key does not exist, so TTL is that of a negative entry.
+	// Absent reports that the key does not exist, or that its response is cached for absent-ttl.
 	Absent bool
 	// Missed is false for a refresh or a forced reload.
 	Missed bool

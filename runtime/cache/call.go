@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/flight"
+	"github.com/cocache/cocache/runtime/internal/entryrules"
 	"github.com/cocache/cocache/runtime/internal/limiter"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/loader"
@@ -228,6 +229,7 @@ func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
 	switch {
 	case err == nil:
 		l.noStore = res.NoStore
+		l.absentTTL = entryrules.UsesAbsentTTL(res, l.value.Body)
 		l.track(res.Tags, inputs.Dependencies())
 		l.Lookup = Lookup{Kind: kindOf(l.value.State), Source: FromLoader, Value: l.value.Body.Payload,
 			ContentType: l.value.Body.ContentType, Version: l.value.Version, Degraded: l.degraded, PassedL1: l.replaces}

@@ -24,7 +24,7 @@ func (l *load) sampleLoad() {
 	}
 	_, isRemote := l.callerLoader.(clientLoader)
 	load := keystats.Load{Key: l.key, Tags: l.tags, Missed: l.mode == modeGet, Announced: isRemote || l.mode == modeReload}
-	load.Absent = l.Lookup.Kind == Absent
+	load.Absent = l.Lookup.Kind == Absent || l.absentTTL
 	if l.Lookup.StoredL1 {
 		load.TTL = l.Lookup.TTL
 	}

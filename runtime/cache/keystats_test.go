@@ -1,11 +1,14 @@
 package cache_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // keyFollower is an Observer that has only samples of keys.
@@ -49,4 +52,42 @@ func TestExpiriesOfAbsentKeysAreCounted(t *testing.T) {
 			t.Errorf("the expiries of a negative entry are %+v", got)
 		}
 	})
+}
+
+func TestExpiriesOfErrorResponsesCountAsAbsent(t *testing.T) {
+	for name, c := range map[string]struct {
+		status int
+		ttl    time.Duration
+		want   bool
+	}{
+		"404":                  {status: 404, want: true},
+		"404 with its own TTL": {status: 404, ttl: 30 * time.Second},
+		"200":                  {status: 200},
+	} {
+		t.Run(name, func(t *testing.T) {
+			response, err := httpvalue.Encode(httpvalue.Meta{Status: c.status}, nil, nil, 1024)
+			if err != nil {
+				t.Fatal(err)
+			}
+			bubble(t, func(w *world) {
+				sampler := keystats.New("a")
+				stats := sampler.Open("n")
+				a := w.instance(func(o *cache.Options) {
+					o.Policy.TTL = 30 * time.Second
+					o.Observer = keyFollower{stats}
+					o.Loader = loader.Func(func(context.Context, loader.Request) (loader.Result, error) {
+						return loader.Result{Value: response, ContentType: httpvalue.ContentType, TTL: c.ttl}, nil
+					})
+				})
+				a.get(t, "k")
+				time.Sleep(time.Minute)
+				a.get(t, "k")
+				sampler.Advance()
+				got := stats.Summary().Details.Expiries
+				if _, age := got.Typical(); age == 0 || got.MostlyAbsent() != c.want {
+					t.Errorf("the expiries are %+v", got)
+				}
+			})
+		})
+	}
 }

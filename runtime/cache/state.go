@@ -123,6 +123,7 @@ type load struct {
 	postponed time.Duration  // how long all instances pause after this refresh failed
 	localOnly bool           // the result must not be stored in L1
 	noStore   bool
+	absentTTL bool   // absent-ttl decides how long the result is cached
 	overdue   bool   // the call exceeded loads.timeout: only the leader gets the result
 	outdated  bool   // L1 refused the value's version
 	afterFill func() // see AfterFill; may be nil

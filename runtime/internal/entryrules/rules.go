@@ -62,7 +62,7 @@ func (r *Rules) loaded(res loader.Result, shares bool) (l1.Fill, error) {
 	if err := r.checkLoaded(res, f.Body.Payload); err != nil {
 		return l1.Fill{}, err
 	}
-	if res.TTL == 0 && isErrorResponse(f.Body) {
+	if UsesAbsentTTL(res, f.Body) {
 		f.TTL = min(r.Policy.AbsentTTL, r.Policy.MaxTTL)
 	}
 	f.Version, f.Versions = res.Version, r.Policy.Type.Versioned()
@@ -85,6 +85,11 @@ func (r *Rules) checkLoaded(res loader.Result, payload string) error {
 		return loader.Failf("content type: %v", err)
 	}
 	return nil
+}
+
+// UsesAbsentTTL reports whether absent-ttl decides how long a result with the given body is cached.
+func UsesAbsentTTL(res loader.Result, b entry.Body) bool {
+	return res.TTL == 0 && (res.Status == loader.Absent || isErrorResponse(b))
 }
 
 // isErrorResponse reports whether b is an HTTP response such as 404, which is cached like an absent key.

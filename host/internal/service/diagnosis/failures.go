@@ -87,7 +87,10 @@ func (e *examination) redisUnavailable() *Finding {
 	}
 	if t.PendingInvalidations > 0 {
 		f.Code, f.rank = "invalidations-pending", rankFailures
-		f.Evidence = []string{f.Summary}
+		f.Evidence = []string{"The instances that received them keep retrying."}
+		if t.DegradedReads > 0 {
+			f.Evidence = append(f.Evidence, f.Summary)
+		}
 		f.Summary = fmt.Sprintf("Redis has not yet accepted %s, so other instances may serve old values.", plural(t.PendingInvalidations, "invalidation"))
 	}
 	return f
