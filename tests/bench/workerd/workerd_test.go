@@ -71,6 +71,9 @@ func TestBesideWorkerd(t *testing.T) {
 	if s.workerd = programs[0]; s.binary == "" {
 		s.binary = harness.Build(t)
 	}
+	if dir := os.Getenv("COCACHE_TEST_CURRENT_RUST"); dir != "" { // Debian's compiler makes slower modules
+		t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	}
 	prereq.Rust(t)
 	s.modules = map[string]string{
 		rust:    s.buildModule(t, "rust", "loader.rs", "cp $SOURCE loader.rs"),
