@@ -137,7 +137,7 @@ redis:
       ## a token of the peer that has the replicate scope, and replicate-tenants if there is a home; usually given as ${VAR} or ${file:/path}
       # token: cck_example
       # ca-file: ca.pem                      # PEM file of the certificate authorities to trust instead of the system's
-  ## records that the log keeps; a peer that falls further behind invalidates all shared namespaces (default: 200000; embedded: 10000)
+  ## records that the log keeps; a peer that falls further behind invalidates whole namespaces (default: 200000; embedded: 10000)
   # log-length: 1000000
   # log-max-bytes: 64MiB                     # Redis memory that the log may use, at least 1MiB (default: 16MiB)
   ## how long a read waits for the write that its Cocache-Position header names (default: 2s)
@@ -390,7 +390,7 @@ namespaces:                                  # namespaces by name; required unle
         # max-instances: 8
         max-output-bytes: 8MiB               # maximum size of a call's result
         max-http-requests: 16                # maximum HTTP requests per call; does not apply to process plug-ins
-        ## maximum total size of HTTP bodies per call; does not apply to process plug-ins
+        ## maximum total size of HTTP response bodies per call; does not apply to process plug-ins
         max-http-bytes: 8MiB
     # invalidate-on:                         # PostgreSQL tables whose changes invalidate entries
       # - database: main                     # name of a database that has a replication section

@@ -42,7 +42,7 @@ func (l *Loader) fields() field.Section {
 				Value: field.Unless(&limits.MaxInstances, field.Count(&limits.MaxInstances, 1))},
 			{Name: "max-output-bytes", Doc: "maximum size of a call's result", Value: field.Unless(&limits.MaxOutputBytes, field.Bytes(&limits.MaxOutputBytes))},
 			{Name: "max-http-requests", Doc: "maximum HTTP requests per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPRequests, field.CountOr(&limits.MaxHTTPRequests, capability.NoRequests))},
-			{Name: "max-http-bytes", Doc: "maximum total size of HTTP bodies per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPBytes, field.Bytes(&limits.MaxHTTPBytes))},
+			{Name: "max-http-bytes", Doc: "maximum total size of HTTP response bodies per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPBytes, field.Bytes(&limits.MaxHTTPBytes))},
 		})},
 	}
 }

@@ -84,7 +84,7 @@ func (g *Region) value() field.Value {
 		{Name: "home", Doc: "the region where tenants and deployments are changed, and from which the others copy them; the same in every region (default: each region has its own)",
 			Example: "eu", Value: field.Unless(&g.Home, field.Checked(&g.Home, regionName, regionName.Check("use "+regionNames.Rule)))},
 		{Name: "peers", Doc: "all other regions, by name", Value: g.peersValue()},
-		{Name: "log-length", Restart: true, Doc: "records that the log keeps; a peer that falls further behind invalidates all shared namespaces (default: 200000; embedded: 10000)",
+		{Name: "log-length", Restart: true, Doc: "records that the log keeps; a peer that falls further behind invalidates whole namespaces (default: 200000; embedded: 10000)",
 			Example: "1000000", Value: field.Unless(&g.LogLength, field.Count(&g.LogLength, minLogLength))},
 		{Name: "log-max-bytes", Restart: true, Doc: "Redis memory that the log may use, at least 1MiB (default: 16MiB)",
 			Example: "64MiB", Value: field.Unless(&g.LogMaxBytes, field.Bytes(&g.LogMaxBytes))},
