@@ -188,6 +188,10 @@ func TestDeletedTenantNeverReturns(t *testing.T) {
 		if w.eu.accepts(kept) || w.eu.record("shop").ID != "" || !w.us.accepts(kept) {
 			t.Errorf("the home region has\n%s\nand the follower\n%s", w.eu.content(), w.us.content())
 		}
+		// The third region knows of the deletion, and would delete each copy again.
+		if n := len(w.eu.records()); n != 1 {
+			t.Errorf("the home region has %d records, want only that of the deletion", n)
+		}
 	})
 }
 
