@@ -45,15 +45,41 @@ func (f *fleet) sample(t *testing.T) sample {
 	return slices.Concat(s, f.crowded.sample(t), sampleRedis(t, f.redis, "Redis"), sampleRedis(t, f.abroadRedis, "follower's Redis"))
 }
 
-// countKeys leaves out the records that expire after the end of a run: the usage of deleted tenants
-// after 90 days, and each minute of the charts' history after an hour.
-const countKeys = `return 'keys=' .. redis.call('DBSIZE') - #redis.call('KEYS', '*!final-usage:*') - #redis.call('KEYS', '*!history:*')`
+// slowRecords grow for longer than a run by design. They are left out of Redis's totals, and each
+// key must instead expire and stay within its size.
+var slowRecords = []struct {
+	pattern  string
+	maxBytes float64 // as Redis allocates them, which is up to 2.5 times the length of a string that grows
+}{
+	{"*!final-usage:*", 1 << 10},    // one for each deleted tenant, for 90 days
+	{"*!history:*", 64 << 10},       // one for each minute, for an hour
+	{"*!key-samples:*", 1281 << 10}, // a ring of 512 KiB, which the follower fills slowly
+}
+
+// measureKeys describes the keys that match a pattern and have a TTL.
+const measureKeys = `local keys, bytes, largest = 0, 0, 0
+for _, key in ipairs(redis.call('KEYS', ARGV[1])) do
+  if redis.call('PTTL', key) > 0 then
+    local size = redis.call('MEMORY', 'USAGE', key)
+    keys, bytes, largest = keys + 1, bytes + size, math.max(largest, size)
+  end
+end
+return string.format('keys=%d used_memory:%d largest=%d', keys, bytes, largest)`
 
 func sampleRedis(t *testing.T, server *redistest.Server, name string) sample {
 	info := server.Do(t, "INFO")
+	memory, keys := find(info, redisMemory), find(info, redisKeys)
+	for _, kind := range slowRecords {
+		measured := server.Do(t, "EVAL", measureKeys, "0", kind.pattern)
+		if !largestKey.MatchString(measured) || find(measured, largestKey) > kind.maxBytes {
+			t.Fatalf("%s: %s has %q, want at most %.0f bytes per key", name, kind.pattern, measured, kind.maxBytes)
+		}
+		memory -= find(measured, redisMemory)
+		keys -= find(measured, redisKeys)
+	}
 	return sample{
-		{name + ": memory (MiB)", find(info, redisMemory) / mebibyte, 0.5},
-		{name + ": keys", find(server.Do(t, "EVAL", countKeys, "0"), redisKeys), 0},
+		{name + ": memory (MiB)", memory / mebibyte, 0.5},
+		{name + ": keys", keys, 0},
 		{name + ": connections", find(info, redisConnections), 2},
 	}
 }
@@ -61,6 +87,7 @@ func sampleRedis(t *testing.T, server *redistest.Server, name string) sample {
 var (
 	redisMemory      = regexp.MustCompile(`used_memory:(\d+)`)
 	redisKeys        = regexp.MustCompile(`keys=(\d+)`)
+	largestKey       = regexp.MustCompile(`largest=(\d+)`)
 	redisConnections = regexp.MustCompile(`connected_clients:(\d+)`)
 	anonymousKiB     = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
 )

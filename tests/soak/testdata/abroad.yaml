@@ -9,6 +9,7 @@ region:
   name: abroad
   home: home
   log-length: 1000
+  log-max-bytes: 1MiB
   position-timeout: 30s
   peers: { home: { url: "${HOME_URL}", token: "${PEER_TOKEN}" } }
 auth:

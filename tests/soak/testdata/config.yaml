@@ -24,6 +24,7 @@ region:
   name: home
   home: home
   log-length: 1000 # reached during the warm-up
+  log-max-bytes: 1MiB # so is the size of the summary, which is an eighth of this
   position-timeout: 30s
   peers: { abroad: { url: "${ABROAD_URL}", token: "${PEER_TOKEN}" } }
 tenants:
