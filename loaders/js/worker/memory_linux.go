@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"runtime/metrics"
 	"strconv"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -20,14 +22,17 @@ const (
 
 // data is the kernel's account of this process's memory. It is opened before
 // the process gives up opening files.
-type data struct{ statm *os.File }
+type data struct {
+	statm   *os.File
+	checked atomic.Uint64 // the size of the runtime's mappings when checkGrowth last passed
+}
 
 func openData() (*data, error) {
 	f, err := os.Open("/proc/self/statm")
 	if err != nil {
 		return nil, err
 	}
-	d := &data{f}
+	d := &data{statm: f}
 	size, err := d.size()
 	if err != nil {
 		return nil, err
@@ -78,6 +83,17 @@ func exitIfOverLimit() {
 		os.Exit(2)
 	}
 	_ = unix.Munmap(page) // fails only for an invalid mapping
+}
+
+// checkGrowth runs at the end of each call, so that a later call is not blamed for its memory.
+// It asks the kernel only if the runtime's mappings have changed, because that is slow.
+func (d *data) checkGrowth() {
+	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}
+	metrics.Read(samples)
+	if mapped := samples[0].Value.Uint64(); mapped != d.checked.Load() {
+		exitIfOverLimit()
+		d.checked.Store(mapped)
+	}
 }
 
 // setDataLimit changes a worker's soft RLIMIT_DATA. The worker cannot change it itself.

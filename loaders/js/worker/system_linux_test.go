@@ -109,3 +109,21 @@ func TestDescriptorShortageIsTheHostsFailure(t *testing.T) {
 		t.Errorf("error = %v", err)
 	}
 }
+
+// The kernel grants the one mapping that exceeds the limit. Most such calls end before the
+// collection that their allocation has started.
+func TestCallThatExceedsTheMemoryLimitAtItsEndFailsItself(t *testing.T) {
+	if err := child.CheckLimit(); err != nil {
+		t.Skip(err)
+	}
+	for range 20 {
+		p := startScript(t, `function load(key) { return key === "k" ? 0 : new ArrayBuffer(60 << 20).byteLength }`)
+		if err := run(t.Context(), p, &counting{}); err != nil {
+			t.Fatal(err)
+		}
+		_, err := p.Run(t.Context(), &counting{}, guest.Call{Requests: []loader.Request{{Key: "large"}}})
+		if e, ok := errors.AsType[*loader.Error](err); !ok || e.Limit != loader.LimitMemory {
+			t.Fatalf("error = %v, want the memory limit", err)
+		}
+	}
+}

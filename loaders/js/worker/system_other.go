@@ -16,6 +16,8 @@ func (*data) baseline(maxMemory int64) (baseline, error) { return baseline{runti
 
 func exitIfOverLimit() {}
 
+func (*data) checkGrowth() {}
+
 func setDataLimit(int, int64) {}
 
 func reserveThreads(bool) {}
