@@ -34,7 +34,9 @@ func (l *single) noteRerun(ctx context.Context, a *attempt, err error) {
 	switch failure, ok := errors.AsType[*loader.Error](err); {
 	case a.shared && !exited && a.dedicated:
 		cause, detail = moved, "it leaves a shared worker, because it computed for long or had to wait there"
-	case ok && failure.Limit != "" && (!a.shared || !exited):
+	case a.shared && exited:
+		detail = "its shared worker crashed, was stopped or ran out of memory"
+	case ok && failure.Limit != "":
 		cause, detail = failure.Limit, "the calls of its worker together exceeded "+failure.Limit+" = "+failure.Value
 	}
 	r := &l.reruns

@@ -129,6 +129,27 @@ func TestKeyThatExhaustsMemoryIsIsolated(t *testing.T) {
 	})
 }
 
+func TestCallIsNotBlamedForTheHeapOfEarlierCalls(t *testing.T) {
+	l, _ := openWithBarrier(t, js.Spec{}, `export const load = key => new ArrayBuffer(key << 20) && key`)
+	for _, mebibytes := range []string{"44", "52", "60"} { // none fits into the space that the others have left
+		if _, err := l.Load(t.Context(), loader.Request{Key: mebibytes}); err != nil {
+			t.Errorf("%s MiB: %v", mebibytes, err)
+		}
+	}
+	expectLimit(t, l, "200", memory)
+}
+
+func TestCallThatHadAllOfTheMemoryIsNotRerun(t *testing.T) {
+	l, _ := openWithBarrier(t, js.Spec{}, `export const load = key => "x".repeat(key << 20).slice(0, 1)`)
+	if _, err := l.Load(t.Context(), loader.Request{Key: "0"}); err != nil {
+		t.Fatal(err)
+	}
+	expectLimit(t, l, "1024", memory)
+	if reruns := l.Figures().Reruns; len(reruns) > 0 {
+		t.Errorf("reruns = %v, want none", reruns)
+	}
+}
+
 func TestCallsThatOnlyFitAloneSucceed(t *testing.T) {
 	l, b := openWithBarrier(t, js.Spec{}, `export async function load(key, ctx) {
 		const held = new Uint8Array(24 << 20)

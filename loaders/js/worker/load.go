@@ -78,6 +78,15 @@ func (s *server) measure(m *wire.Script) (data int64, err error) {
 	return s.baseline.data, err
 }
 
+// checkMemory runs at the end of each call, so that no later call is blamed for its memory. It ends
+// a worker that is over its limit, and reports whether the worker has grown beyond its margin.
+func (s *server) checkMemory() (grown bool) {
+	size := s.data.checkGrowth()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return size > s.baseline.data+s.footprint+margin
+}
+
 func (s *server) unload(id uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

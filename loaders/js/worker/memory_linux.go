@@ -85,15 +85,19 @@ func exitIfOverLimit() {
 	_ = unix.Munmap(page) // fails only for an invalid mapping
 }
 
-// checkGrowth runs at the end of each call, so that a later call is not blamed for its memory.
-// It asks the kernel only if the runtime's mappings have changed, because that is slow.
-func (d *data) checkGrowth() {
+// checkGrowth enforces the limit and returns the size. If the runtime's mappings have not changed
+// since the last check, it returns 0 instead, because asking the kernel is slow.
+func (d *data) checkGrowth() int64 {
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}
 	metrics.Read(samples)
-	if mapped := samples[0].Value.Uint64(); mapped != d.checked.Load() {
-		exitIfOverLimit()
-		d.checked.Store(mapped)
+	mapped := samples[0].Value.Uint64()
+	if mapped == d.checked.Load() {
+		return 0
 	}
+	exitIfOverLimit()
+	d.checked.Store(mapped)
+	size, _ := d.size() // the file is open, and has been read before
+	return size
 }
 
 // setDataLimit changes a worker's soft RLIMIT_DATA. The worker cannot change it itself.

@@ -79,6 +79,7 @@ type Process struct {
 	overLimit atomic.Bool     // killed for its resident memory
 	exhausted atomic.Bool     // it ran out of memory
 	crashed   atomic.Bool
+	grown     atomic.Bool
 
 	*callTable // a pointer keeps Process comparable
 
@@ -299,6 +300,10 @@ func (p *Process) Failed() bool { return p.Crashed() || p.exhausted.Load() }
 
 // Crashed is true for a process that ended for no limit's sake.
 func (p *Process) Crashed() bool { return p.crashed.Load() }
+
+// Grown reports whether finished calls have enlarged the heap so much that another may not get all
+// of MaxMemory. Their memory is free, but stays mapped, and a larger object cannot reuse it.
+func (p *Process) Grown() bool { return p.grown.Load() }
 
 // Close ends the process and waits until it is gone.
 func (p *Process) Close() {

@@ -50,6 +50,9 @@ func (p *Process) dispatch(m wire.Message) error {
 		if err := c.check(m); err != nil {
 			return err
 		}
+		if m.Grown {
+			p.grown.Store(true)
+		}
 		return deliverOnce(c.result, m)
 	case *wire.Log:
 		c.host.Log(c.ctx, m.Level, loader.Clean(m.Line))

@@ -164,6 +164,6 @@ func (s *server) run(ctx context.Context, script *script, m *wire.Call) {
 	if result.Err != nil {
 		result.Outcomes = nil // they are not to be used
 	}
-	s.data.checkGrowth()
+	result.Grown = s.checkMemory()
 	_ = s.sendForCall(result, math.MaxUint32) // serve notices a closed connection
 }

@@ -16,7 +16,7 @@ func (*data) baseline(maxMemory int64) (baseline, error) { return baseline{runti
 
 func exitIfOverLimit() {}
 
-func (*data) checkGrowth() {}
+func (*data) checkGrowth() int64 { return 0 }
 
 func setDataLimit(int, int64) {}
 

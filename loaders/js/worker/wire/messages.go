@@ -202,6 +202,7 @@ type Result struct {
 	Exports  guest.Exports // of an Inspect
 	Outcomes []loader.Outcome
 	CPU      time.Duration // what the call used; only a shared worker measures it
+	Grown    bool          // from now on, the worker can map less than MaxMemory more
 }
 
 func (m *Result) code(c *coder) {
@@ -212,6 +213,7 @@ func (m *Result) code(c *coder) {
 	c.flag(&m.Exports.Handler)
 	list(c, &m.Outcomes, c.outcome)
 	number(c, &m.CPU)
+	c.flag(&m.Grown)
 }
 
 func (c *coder) outcome(o *loader.Outcome) {

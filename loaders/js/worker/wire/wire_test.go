@@ -29,7 +29,7 @@ var messages = []Message{
 	}}},
 	&Stop{CallID: 3}, &Cancel{CallID: 3, ID: 4}, &Activity{CallID: 3, Activity: guest.Blocked}, &Warm{},
 	&Result{CallID: 3, CPU: time.Millisecond, Err: guest.ErrDisplaced, Outcomes: []loader.Outcome{}},
-	&Result{Err: context.Canceled, Outcomes: []loader.Outcome{}},
+	&Result{Err: context.Canceled, Grown: true, Outcomes: []loader.Outcome{}},
 	&Result{Exports: guest.Exports{LoadAll: true, Bytes: true}, Outcomes: []loader.Outcome{
 		{Result: loader.Result{Value: []byte("v"), TTL: loader.Forever, Version: 5, ContentType: "a/b", NoStore: true}},
 		{Err: &loader.Error{Kind: loader.Retry, Message: "m", Code: "c", Limit: "l", Value: "1", After: time.Second}, Result: loader.Result{Status: loader.Absent, Value: []byte{}}},
