@@ -175,7 +175,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
 		CompiledDir: h.loaders.UploadCacheDir()})
-	h.fileNames = purge.NewNames(purger, log)
+	h.fileNames = purge.NewNames(purger, h.region, log)
 	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage,
 		Region: h.region, Redis: shared, Self: self, Log: log})
 	h.mirror = mirror.New(cfg, mirror.Options{Peers: h.region, Redis: h.backend.Redis, Catalog: h.catalog, Deployments: h.deployments,

@@ -25,12 +25,35 @@ func TestPeersInvalidationsLeaveNothingOfADeletedTenant(t *testing.T) {
 	contains(t, tenantKeys(), "~users!prefixes")
 	us.admin(0, "DELETE tenants/shop", "")
 
-	// A periodic scan follows the check that would store the tenant's record again.
-	us.api(204, "DELETE users/prefixes/7", "")
-	servicetest.Eventually(t, "the scan has ended", func() bool {
-		return !strings.Contains(redis.Do(t, "SMEMBERS", "cocache:{}!sweeps"), "users")
-	})
+	awaitPeriodicScan(us, redis)
 	if keys := tenantKeys(); strings.Contains(keys, "shop") {
 		t.Errorf("Redis still has %s", keys)
 	}
+}
+
+func TestPeersInvalidationsLeaveNothingOfAPurgedNamespace(t *testing.T) {
+	t.Parallel()
+	const both = "namespaces: { users: { cross-region: deletes, tags: true }, orders: { cross-region: deletes } }"
+	redis := redistest.Start(t)
+	euSite, usSite := newSite(t, "eu", redistest.Start(t).Addr), newSite(t, "us", redis.Addr)
+	eu, us := connect(t, euSite, usSite, both, patient)
+
+	redis.Do(t, "SET", "cocache:{}!sweep-lease", "rest")
+	us.api(404, "GET orders/keys/7", "", after(t, eu.api(204, "DELETE orders/prefixes/7", "")))
+	contains(t, redis.Do(t, "KEYS", "*orders*"), "orders!prefixes")
+	us.reload(usSite.config(users, patient, euSite))
+	us.admin(200, "POST namespaces/orders/purge", "")
+
+	awaitPeriodicScan(us, redis)
+	if keys := redis.Do(t, "KEYS", "*orders*"); strings.Contains(keys, "orders") {
+		t.Errorf("Redis still has %s", keys)
+	}
+}
+
+// awaitPeriodicScan waits for a scan, which follows the check that would store a purged record again.
+func awaitPeriodicScan(i *instance, redis *redistest.Server) {
+	i.api(204, "DELETE users/prefixes/7", "")
+	servicetest.Eventually(i.t, "the scan has ended", func() bool {
+		return !strings.Contains(redis.Do(i.t, "SMEMBERS", "cocache:{}!sweeps"), "users")
+	})
 }

@@ -62,7 +62,7 @@ func TestPurgeCountsItsDirectoryDespiteAConcurrentPoll(t *testing.T) {
 		leaveDeployment(t, redis, cfg, "users")
 		deployments := deploy.NewManager(redis, roster.New(redis, ""), nil, discard)
 		defer deployments.Close()
-		names := NewNames(New(cfg, Options{Redis: redis, LogRedis: redis, Logs: tenantlog.NewStore(redis, "a"), Deployments: deployments}), discard)
+		names := NewNames(New(cfg, Options{Redis: redis, LogRedis: redis, Logs: tenantlog.NewStore(redis, "a"), Deployments: deployments}), nil, discard)
 		if err := names.Apply(t.Context(), cfg, func() error { return nil }); err != nil {
 			t.Fatal(err)
 		}

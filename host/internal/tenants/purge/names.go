@@ -36,6 +36,8 @@ const (
 	pollInterval = time.Second
 	// maxDecisions keeps a reload that adds thousands of namespaces within the command timeout.
 	maxDecisions = 64
+	// maxReleaseWait is how long a reload waits for a batch of another region's invalidations.
+	maxReleaseWait = 2 * time.Second
 )
 
 var (
@@ -56,6 +58,7 @@ return {}`)
 type Names struct {
 	purger      *Purger
 	deployments *deploy.Manager
+	region      RegionLog
 	log         *slog.Logger
 	failures    notice.Notice
 
@@ -78,8 +81,8 @@ type arrival struct {
 }
 
 // NewNames returns the names of an instance that is about to start.
-func NewNames(p *Purger, log *slog.Logger) *Names {
-	return &Names{purger: p, deployments: p.Deployments, log: log, arrivals: map[string]arrival{}}
+func NewNames(p *Purger, region RegionLog, log *slog.Logger) *Names {
+	return &Names{purger: p, deployments: p.Deployments, region: region, log: log, arrivals: map[string]arrival{}}
 }
 
 // Apply calls open, which makes cfg the active configuration. Before that, it separates the
@@ -128,12 +131,23 @@ func (n *Names) commit(ctx context.Context, cfg *config.Config, before map[strin
 	n.active = cfg
 	maps.DeleteFunc(before, func(name string, _ bool) bool { return names[name] })
 	if len(before) > 0 {
-		n.purger.Logs.Discard(func(name string) bool { return before[name] })
+		n.release(ctx, func(name string) bool { return before[name] })
 		n.log.Info("namespaces removed; their data stays until you run cocache-run purge", "namespaces", slices.Sorted(maps.Keys(before)))
 	}
 	n.dropArrivals()
 	n.saveMarks()
 	n.writeList(ctx)
+}
+
+// release keeps this instance from writing to removed namespaces, which any instance may now purge.
+func (n *Names) release(ctx context.Context, removed func(name string) bool) {
+	n.purger.Logs.Discard(removed)
+	ctx, cancel := context.WithTimeout(ctx, maxReleaseWait)
+	defer cancel()
+	if err := n.region.Release(ctx, removed); err != nil {
+		n.log.Warn("another region's invalidations are still being applied; "+
+			"a purge of the removed namespaces may leave a record until they have been idle for a minute", "error", err)
+	}
 }
 
 // dropArrivals forgets the undecided namespaces that are not in the active configuration.
