@@ -46,7 +46,7 @@ func (f *fleet) sample(t *testing.T) sample {
 }
 
 // slowRecords grow for longer than a run by design. They are left out of Redis's totals, and each
-// key must instead expire and stay within its size.
+// key must instead stay within its size. A key without a TTL still counts in the totals.
 var slowRecords = []struct {
 	pattern  string
 	maxBytes float64 // as Redis allocates them, which is up to 2.5 times the length of a string that grows

@@ -167,7 +167,7 @@ func (e *examination) expired() *Finding {
 	switch {
 	case e.details.Expiries.MostlyAbsent():
 		change = "absent-" + change
-		f.Evidence = append(f.Evidence, `Most of them do not exist, so what expires is a cached "not found".`)
+		f.Evidence = append(f.Evidence, `Most of them are a cached "not found" or another error response.`)
 	case e.isRoute():
 		change = "a lifetime of " + units.DurationText(longer) + " (from the origin's Cache-Control, or the route's ttl.override)"
 	}
