@@ -24,8 +24,15 @@ type Freshness struct {
 // NewFreshness returns that of a record which has not been read.
 func NewFreshness() *Freshness { return &Freshness{reading: make(chan struct{}, 1)} }
 
-// Note records a read whose result is in effect.
-func (f *Freshness) Note(began time.Time) { f.readAt.Store(&began) }
+// Note records a read whose result is in effect, unless a later one has overtaken it.
+func (f *Freshness) Note(began time.Time) {
+	for {
+		last := f.readAt.Load()
+		if last != nil && last.After(began) || f.readAt.CompareAndSwap(last, &began) {
+			return
+		}
+	}
+}
 
 // Confirm reports whether the copy has every change that was acknowledged before the call. If it is too
 // old for that, Confirm calls read, which must call Note. Concurrent callers share one read.

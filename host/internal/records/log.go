@@ -15,6 +15,8 @@ import (
 const (
 	markBytes = 12
 	tailBytes = markBytes + 1
+	// peekBytes is more than a tail, and more than the text that a replaced version holds.
+	peekBytes = 64
 
 	// ChunkBytes keeps one read or write from delaying other commands on a shared connection.
 	ChunkBytes = 256 << 10
@@ -86,6 +88,16 @@ func (l *Log) Follow(ctx context.Context, restart func(), visit func(text string
 			return err
 		}
 	}
+}
+
+// EndsAt reports whether a reader at the given position would find nothing new.
+func (l *Log) EndsAt(ctx context.Context, at Position) (bool, error) {
+	version, err := l.medium.active(ctx)
+	if err != nil || version != at.Version {
+		return false, err
+	}
+	rest, err := l.medium.read(ctx, version, at.Offset-int64(len(at.tail)), peekBytes)
+	return err == nil && rest == at.tail, err
 }
 
 func (l *Log) readToEnd(ctx context.Context, restart func(), visit func(string, Span)) error {

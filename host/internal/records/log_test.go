@@ -70,6 +70,32 @@ func TestLogKeepsLinesUntilTheyAreErased(t *testing.T) {
 	})
 }
 
+func TestLogEndsAtAPositionUntilItChanges(t *testing.T) {
+	onEachMedium(t, func(t *testing.T, open func() *reader) {
+		expect := func(at Position, want bool) {
+			t.Helper()
+			if got, err := open().EndsAt(t.Context(), at); got != want || err != nil {
+				t.Errorf("EndsAt(%v) = %v, %v; want %v", at, got, err, want)
+			}
+		}
+		writer := open()
+		expect(writer.Position(), false) // it has read nothing yet
+		writer.want()
+		for range 2 {
+			before := writer.Position()
+			expect(before, true)
+			mustAppend(t, writer.Log, Write{Texts: []string{"line"}})
+			expect(before, false)
+		}
+		draft := writer.Draft()
+		mustAppend(t, draft, Write{Texts: []string{"line", "line"}})
+		if err := writer.Replace(t.Context(), draft); err != nil {
+			t.Fatal(err)
+		}
+		expect(writer.Position(), false)
+	})
+}
+
 func TestLogRefusesAWriterThatIsBehind(t *testing.T) {
 	onEachMedium(t, func(t *testing.T, open func() *reader) {
 		first, second := open(), open()

@@ -40,6 +40,28 @@ func TestAcknowledgedLoaderIsKnownToEveryInstance(t *testing.T) {
 	})
 }
 
+func TestBusyCatalogDelaysLoadsOnlyAfterAChange(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a, b := f.start(), f.start()
+		a.put("shop", oneCache)
+		f.settle()
+		err := b.View(f.Context(), func(catalog.Turn) { // like a slow write to the disk, it stops the polls
+			time.Sleep(2 * records.MaxLag)
+			began := time.Now()
+			if !b.Confirm(f.Context()) || time.Since(began) > 0 {
+				f.Errorf("unchanged records were not confirmed at once, after %v", time.Since(began))
+			}
+			a.put("shop", otherLoader)
+			if b.Confirm(f.Context()) {
+				f.Error("an old record was confirmed")
+			}
+		})
+		if err != nil {
+			f.Fatal(err)
+		}
+	})
+}
+
 func TestOnlyANewLoaderDelaysTheAcknowledgement(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a, began := f.start(), time.Now()

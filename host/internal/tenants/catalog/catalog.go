@@ -245,5 +245,20 @@ func (c *Catalog) Sync(ctx context.Context) error {
 // Confirm reports whether this instance knows every change of a loader that was acknowledged before the
 // call. It reads Redis only if the polls have fallen behind.
 func (c *Catalog) Confirm(ctx context.Context) bool {
-	return !c.InRedis() || c.store.freshness.Confirm(ctx, c.Sync)
+	return !c.InRedis() || c.store.freshness.Confirm(ctx, c.syncIfChanged)
+}
+
+// syncIfChanged waits for the turn only if Redis has a change. Polls also fall behind while the turn
+// is held for long, as for a write to the disk, and that must not delay every tenant's loads.
+func (c *Catalog) syncIfChanged(ctx context.Context) error {
+	began := time.Now()
+	unchanged, err := records.InRedis(c.opts.Redis, records.TenantLog.Key()).EndsAt(ctx, c.Position())
+	if err != nil {
+		return err
+	}
+	if !unchanged {
+		return c.Sync(ctx)
+	}
+	c.store.freshness.Note(began)
+	return nil
 }
