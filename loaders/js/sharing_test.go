@@ -130,13 +130,14 @@ func TestKeyThatExhaustsMemoryIsIsolated(t *testing.T) {
 }
 
 func TestCallIsNotBlamedForTheHeapOfEarlierCalls(t *testing.T) {
-	l, _ := openWithBarrier(t, js.Spec{}, `export const load = key => new ArrayBuffer(key << 20) && key`)
+	l, _ := openWithBarrier(t, js.Spec{}, `export const load = key =>
+		key === "bad" ? "x".repeat(2 ** 30) : new ArrayBuffer(key << 20) && key`)
 	for _, mebibytes := range []string{"44", "52", "60"} { // none fits into the space that the others have left
 		if _, err := l.Load(t.Context(), loader.Request{Key: mebibytes}); err != nil {
 			t.Errorf("%s MiB: %v", mebibytes, err)
 		}
 	}
-	expectLimit(t, l, "200", memory)
+	expectLimit(t, l, "bad", memory)
 }
 
 func TestCallThatHadAllOfTheMemoryIsNotRerun(t *testing.T) {

@@ -139,7 +139,7 @@ func (n *Names) commit(ctx context.Context, cfg *config.Config, before map[strin
 	n.writeList(ctx)
 }
 
-// release keeps this instance from writing to removed namespaces, which any instance may now purge.
+// release ends this instance's pending writes to removed namespaces, which any instance may now purge.
 func (n *Names) release(ctx context.Context, removed func(name string) bool) {
 	n.purger.Logs.Discard(removed)
 	ctx, cancel := context.WithTimeout(ctx, maxReleaseWait)
