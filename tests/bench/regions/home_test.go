@@ -142,8 +142,10 @@ func (b *bench) newFollower(t *testing.T, binary string, home, follower *site) {
 	tokens := make([]string, *tenants)
 	forEach(t, *tenants, 4, func(i int) {
 		name := fmt.Sprint("tenant-", i)
-		tokens[i] = home.onboard(t, name, deployable)
+		// The secret comes before the loader. Otherwise it would replace that, and wait for the stopped follower.
+		home.call(t, home.Admin, token, "PUT /admin/v1/tenants/"+name, `{"plan": "basic"}`)
 		home.call(t, home.Admin, token, "PUT /admin/v1/tenants/"+name+"/secrets/api-key", `{"value": "a-secret-value"}`)
+		tokens[i] = home.onboard(t, name, deployable)
 		if i%10 == 0 {
 			home.call(t, home.HTTP, tokens[i], "POST /v1/namespaces/items/deployments", fmt.Sprintf("export const load = () => %d", i), "Content-Type: text/javascript")
 		}
