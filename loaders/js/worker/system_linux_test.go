@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/prereq"
 )
 
 func startScript(t *testing.T, source string) *Process {
@@ -114,7 +115,7 @@ func TestDescriptorShortageIsTheHostsFailure(t *testing.T) {
 // collection that their allocation has started.
 func TestCallThatExceedsTheMemoryLimitAtItsEndFailsItself(t *testing.T) {
 	if err := child.CheckLimit(); err != nil {
-		t.Skip(err)
+		prereq.Missing(t, "a kernel that enforces RLIMIT_DATA", "run the tests outside gVisor")
 	}
 	for range 20 {
 		p := startScript(t, `function load(key) { return key === "k" ? 0 : new ArrayBuffer(60 << 20).byteLength }`)
