@@ -33,7 +33,7 @@ type attempt struct {
 	dedicated bool          // it must not run in a shared worker
 	shared    bool          // it runs in one
 	first     bool          // no earlier attempt counts
-	last      bool          // no further attempt is allowed
+	fullHeap  bool          // it must run alone, in a worker that earlier calls have not enlarged
 	admitted  chan struct{} // closed when it leaves the queue
 	member    *member       // nil after admission: it must start an instance
 	activity  guest.Activity
@@ -67,9 +67,10 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 	defer func() { leave() }()
 	log := capability.NewLog(l.spec.Capabilities.Log, 0)
 	var evicted time.Time // when the previous attempt began, if it computed too long for a shared worker
+	var fullHeap bool
 	for n, dedicated := 0, false; n < maxAttempts; {
 		a := &attempt{pool: l.pool, requests: c.Requests, isolated: n >= sharedAttempts, dedicated: dedicated, first: n == 0}
-		a.last = n == maxAttempts-1
+		a.fullHeap = fullHeap
 		if err := l.pool.acquire(ctx, a); err != nil {
 			return err
 		}
@@ -111,6 +112,7 @@ func (l *single) execute(ctx context.Context, c guest.Call, op operation) error 
 			return a.explainTimeout(err)
 		}
 		l.noteRerun(ctx, a, err)
+		fullHeap = a.fullHeap
 		if a.dedicated == dedicated {
 			n++
 		}
@@ -189,8 +191,11 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 		p.density.reduce(1)
 		return true
 	case a.shared: // whatever becomes of the worker, this outcome is the call's own
-	case limit == loader.LimitMemory && p.inheritedMemory(a):
+	case limit == loader.LimitMemory && !a.fullHeap && a.member.seat.grown() && a.member.seat.worker.Failed():
+		a.fullHeap = true
 		return true
+	case limit == loader.LimitMemory && p.spec.State == Pooled && a.first && !a.isolated && a.member.assigned > 1:
+		return true // what earlier calls have left may be the cause
 	case timedOut && a.activity == guest.Computing, limit == loader.LimitMemory:
 		p.blame(a)
 	case err != nil && a.member.Crashed():
@@ -202,15 +207,6 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 		p.quarantine.remove(a.requests)
 	}
 	return false
-}
-
-// inheritedMemory reports whether an attempt that ran out of memory gets another, because the heap
-// or the pooled state that earlier calls have left may be the cause.
-func (p *pool) inheritedMemory(a *attempt) bool {
-	if seat := a.member.seat; seat != nil && seat.worker.Failed() && seat.worker.Grown() {
-		return !a.last
-	}
-	return p.spec.State == Pooled && a.first && !a.isolated && a.member.assigned > 1
 }
 
 // starved reports whether an attempt that timed out may only have lacked its share of the CPU:

@@ -79,7 +79,7 @@ func newPool(s *Spec, heavy int, counts *tally.Tally, start startFunc) *pool {
 func (p *pool) acquire(ctx context.Context, a *attempt) error {
 	a.admitted = make(chan struct{})
 	p.mu.Lock()
-	a.isolated = a.isolated || p.quarantine.contains(a.requests)
+	a.isolated = a.isolated || a.fullHeap || p.quarantine.contains(a.requests)
 	p.queue = append(p.queue, a)
 	p.dispatch()
 	p.mu.Unlock()
@@ -162,6 +162,7 @@ func (p *pool) choose(a *attempt, mayGrow bool) (chosen *member) {
 	for _, m := range p.members {
 		switch {
 		case m.Ended() || m.isolated || m.shared != a.shared:
+		case a.fullHeap && m.seat.grown():
 		case a.isolated:
 			if m.calls == 0 {
 				chosen = m

@@ -97,6 +97,8 @@ func (s *seat) countCalls(delta int64) {
 
 func (s *seat) crowded() bool { return s != nil && s.worker.calls.Load() >= maxSharedCalls }
 
+func (s *seat) grown() bool { return s != nil && s.worker.Grown() }
+
 // memoryBytes is the seat's part of the worker's resident memory.
 func (s *seat) memoryBytes() int64 {
 	s.supervisor.mu.Lock()

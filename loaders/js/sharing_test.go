@@ -140,6 +140,27 @@ func TestCallIsNotBlamedForTheHeapOfEarlierCalls(t *testing.T) {
 	expectLimit(t, l, "bad", memory)
 }
 
+func TestRerunAvoidsEveryEnlargedWorker(t *testing.T) {
+	const workers, callsPerWorker = 4, 64
+	l, b := openWithBarrier(t, js.Spec{}, `export const load = (key, ctx) =>
+		key.endsWith("MiB") ? new ArrayBuffer(parseInt(key) << 20) && key : ctx.get("barrier", key)`)
+	var waits []func()
+	for range workers {
+		expectLoad(t, l, "44 MiB", "44 MiB")
+		waits = append(waits, startEchoes(t, l, callsPerWorker)) // the next call needs another worker
+		b.awaitReads(t, callsPerWorker)
+	}
+	close(b.opened)
+	for _, wait := range waits {
+		wait()
+	}
+	expectLoad(t, l, "60 MiB", "60 MiB")
+	expectLimit(t, l, "1024 MiB", memory)
+	if left := l.Figures().Instances; left < workers-1 {
+		t.Errorf("%d of %d workers are left, although only one call exceeded the limit", left, workers)
+	}
+}
+
 func TestCallThatHadAllOfTheMemoryIsNotRerun(t *testing.T) {
 	l, _ := openWithBarrier(t, js.Spec{}, `export const load = key => "x".repeat(key << 20).slice(0, 1)`)
 	if _, err := l.Load(t.Context(), loader.Request{Key: "0"}); err != nil {
