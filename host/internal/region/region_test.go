@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -14,7 +15,10 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/quota"
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -77,6 +81,38 @@ func TestTenantCreatedDuringAPull(t *testing.T) {
 		if _, ok := r.resolve("shop/users"); !ok {
 			t.Errorf("the batch %s would skip the tenant", batch)
 		}
+	}
+}
+
+// keyRecorder notes the keys that a quota monitor uses.
+type keyRecorder struct {
+	quota.Redis
+	keys []string
+}
+
+func (k *keyRecorder) Eval(ctx context.Context, _ *l1.RecordScript, key string, _ ...string) ([]string, error) {
+	k.keys = append(k.keys, key)
+	return nil, ctx.Err()
+}
+
+func TestReleaseEndsTheQuotaReportsOfPeersFloors(t *testing.T) {
+	redis := l1.Open(l1.Options{Addresses: []string{redistest.Start(t).Addr}})
+	defer redis.Close()
+	recorder := new(keyRecorder)
+	monitor := &quota.Monitor{Redis: recorder}
+	for _, name := range []string{"removed", "kept"} {
+		monitor.Floors(redis.Namespace(name, entry.NewNodeID()), policy.Policy{Type: policy.VersionedCache}, 1<<20)
+	}
+	r := &Region{opts: Options{Storage: monitor}}
+	r.settings.Store(new(settings))
+	if err := r.Release(t.Context(), func(name string) bool { return name == "removed" }); err != nil {
+		t.Fatal(err)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	monitor.Run(ended, func() []*quota.Quota { return nil }) // it reports once
+	if keys := strings.Join(recorder.keys, " "); !strings.Contains(keys, "kept") || strings.Contains(keys, "removed") {
+		t.Errorf("the monitor used %q, want only the keys of kept", keys)
 	}
 }
 

@@ -62,6 +62,33 @@ func TestBusyCatalogDelaysLoadsOnlyAfterAChange(t *testing.T) {
 	})
 }
 
+// After the failover, the log grows back to the length that the busy instance has read.
+func TestBusyCatalogNoticesAChangeAfterAFailover(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a, b := f.start(), f.start()
+		a.put("shop", oneCache)
+		f.settle()
+		replica := f.snapshot()
+		a.put("shop", otherLoader)
+		f.settle()
+		a.offline.Store(true) // it would restore the lost record
+		err := b.View(f.Context(), func(catalog.Turn) {
+			f.restore(replica)
+			c := f.start()
+			c.put("shop", strings.Replace(otherLoader, `"b"`, `"c"`, 1))
+			if c.Position().Offset != b.Position().Offset {
+				f.Errorf("the logs end at %v and %v, want equal lengths", c.Position(), b.Position())
+			}
+			if b.Confirm(f.Context()) {
+				f.Error("a record that Redis has lost and replaced was confirmed")
+			}
+		})
+		if err != nil {
+			f.Fatal(err)
+		}
+	})
+}
+
 func TestOnlyANewLoaderDelaysTheAcknowledgement(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a, began := f.start(), time.Now()

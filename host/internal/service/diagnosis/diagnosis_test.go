@@ -96,6 +96,18 @@ func TestRedisOutageComesFirst(t *testing.T) {
 	}
 }
 
+func TestPendingInvalidationsMentionOnlyReadsThatBypassRedis(t *testing.T) {
+	const retries = "The instances that received them keep retrying."
+	for degraded, want := range map[uint64][]string{0: {retries}, 100: {retries, "10% of reads bypass Redis."}} {
+		ns := cacheWith(900, keystats.Misses{})
+		ns.Traffic.PendingInvalidations = 2
+		ns.Traffic.DegradedReads = degraded
+		if f := new(Service).Of(ns).Findings[0]; f.Code != "invalidations-pending" || !slices.Equal(f.Evidence, want) {
+			t.Errorf("with %d degraded reads: %+v", degraded, f)
+		}
+	}
+}
+
 func TestMissesOfRemoteLeasesAreShown(t *testing.T) {
 	ns := cacheWith(900, keystats.Misses{Expired: 1})
 	ns.Traffic.Loads = 0

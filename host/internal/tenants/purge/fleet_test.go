@@ -48,24 +48,38 @@ func leaveDeployment(t *testing.T, redis *l1.Client, cfg *config.Config, name st
 	synctest.Wait()
 }
 
+func openRedis(t *testing.T) *l1.Client {
+	server := embedded.New()
+	redis := l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: server.Dial, Logger: discard})
+	t.Cleanup(func() {
+		redis.Close()
+		server.Close()
+	})
+	return redis
+}
+
+func startNames(t *testing.T, redis *l1.Client, cfg *config.Config) *Names {
+	t.Helper()
+	deployments := deploy.NewManager(redis, roster.New(redis, ""), nil, discard)
+	t.Cleanup(deployments.Close)
+	purger := New(cfg, Options{Redis: redis, LogRedis: redis, Logs: tenantlog.NewStore(redis, "a"), Deployments: deployments})
+	names := NewNames(purger, busyRegion{}, discard)
+	if err := names.Apply(t.Context(), cfg, func() error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	return names
+}
+
 func TestPurgeCountsItsDirectoryDespiteAConcurrentPoll(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		server := embedded.New()
-		defer server.Close()
-		redis := l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: server.Dial, Logger: discard})
-		defer redis.Close()
+		redis := openRedis(t)
 		cfg := &config.Config{
 			Redis:  config.Redis{Heartbeat: time.Second},
 			Deploy: config.Deploy{Key: "the fleet's key", Dir: t.TempDir(), MaxHistory: 3, MaxPerMinute: 10},
 		}
 		leaveDeployment(t, redis, cfg, "users")
-		deployments := deploy.NewManager(redis, roster.New(redis, ""), nil, discard)
-		defer deployments.Close()
-		names := NewNames(New(cfg, Options{Redis: redis, LogRedis: redis, Logs: tenantlog.NewStore(redis, "a"), Deployments: deployments}), nil, discard)
-		if err := names.Apply(t.Context(), cfg, func() error { return nil }); err != nil {
-			t.Fatal(err)
-		}
+		names := startNames(t, redis, cfg)
 
 		var purging sync.WaitGroup
 		purging.Go(func() {
@@ -74,13 +88,34 @@ func TestPurgeCountsItsDirectoryDespiteAConcurrentPoll(t *testing.T) {
 			}
 		})
 		time.Sleep(tenantlog.FlushInterval / 2) // the purge has revoked the code, and waits for log entries
-		if purged, err := deployments.CopyIsPurged(t.Context(), cfg.Deploy, "users"); !purged {
+		if purged, err := names.deployments.CopyIsPurged(t.Context(), cfg.Deploy, "users"); !purged {
 			t.Errorf("the poll would find nothing to delete: %v", err)
 		}
 		names.catchUp(t.Context())
 		purging.Wait()
 		if deploy.HasCopy(cfg.Deploy.Dir, "users") {
 			t.Error("the disk copy remains")
+		}
+	})
+}
+
+// busyRegion never finishes applying a batch.
+type busyRegion struct{ RegionLog }
+
+func (busyRegion) Release(ctx context.Context, _ func(string) bool) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestBusyRegionDelaysAReloadOnlyBriefly(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		cfg := &config.Config{Namespaces: []config.Namespace{{Name: "users"}}}
+		names := startNames(t, openRedis(t), cfg)
+		began := time.Now()
+		err := names.Apply(t.Context(), new(config.Config), func() error { return nil })
+		if took := time.Since(began); err != nil || took != maxReleaseWait {
+			t.Errorf("the reload took %v, want %v: %v", took, maxReleaseWait, err)
 		}
 	})
 }
