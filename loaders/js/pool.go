@@ -148,6 +148,9 @@ func (p *pool) admit(a *attempt) bool {
 		return false
 	default:
 		p.starting = true
+		if a.fullHeap && len(p.members) >= p.heavy+maxIsolated { // those that it cannot use make room
+			p.removeIdle(func(m *member) bool { return m.seat.grown() })
+		}
 	}
 	close(a.admitted)
 	return true

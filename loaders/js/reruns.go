@@ -36,6 +36,9 @@ func (l *single) noteRerun(ctx context.Context, a *attempt, err error) {
 		cause, detail = moved, "it leaves a shared worker, because it computed for long or had to wait there"
 	case a.shared && exited:
 		detail = "its shared worker crashed, was stopped or ran out of memory"
+	case ok && failure.Limit == loader.LimitMemory && a.fullHeap:
+		cause = failure.Limit
+		detail = "it reached " + failure.Limit + " = " + failure.Value + " after earlier calls had enlarged its worker's heap"
 	case ok && failure.Limit != "":
 		cause, detail = failure.Limit, "the calls of its worker together exceeded "+failure.Limit+" = "+failure.Value
 	}

@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/servicetest"
 )
 
@@ -158,6 +160,29 @@ func TestRerunAvoidsEveryEnlargedWorker(t *testing.T) {
 	expectLimit(t, l, "1024 MiB", memory)
 	if left := l.Figures().Instances; left < workers-1 {
 		t.Errorf("%d of %d workers are left, although only one call exceeded the limit", left, workers)
+	}
+}
+
+func TestQueuedRerunsStayWithinTheLimitOfWorkers(t *testing.T) {
+	if err := child.CheckLimit(); err != nil {
+		prereq.Missing(t, "a kernel that enforces RLIMIT_DATA", "run the tests outside gVisor")
+	}
+	const reruns, maxWorkers = 16, 12
+	l, b := openWithBarrier(t, js.Spec{}, `export const load = (key, ctx) =>
+		new ArrayBuffer(key << 20) && key === "60" ? ctx.get("barrier", key) : key`)
+	var loads sync.WaitGroup
+	t.Cleanup(loads.Wait)
+	for n := range reruns {
+		expectLoad(t, l, "44", "44")
+		loads.Go(func() { expectLoad(t, l, "60", "60") })
+		servicetest.Eventually(t, "the call has failed in the enlarged worker", func() bool {
+			return int(l.Figures().Reruns[memory]) > n
+		})
+	}
+	close(b.opened)
+	loads.Wait()
+	if workers := l.Figures().Instances; workers > maxWorkers {
+		t.Errorf("%d workers, want at most %d", workers, maxWorkers)
 	}
 }
 
