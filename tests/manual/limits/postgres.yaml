@@ -72,7 +72,7 @@ limits:
     constant: host/internal/replication/cdc.backlogBudget
     scope: database
     beyond: The busiest tenants' largest namespaces are invalidated whole.
-  - name: What tenants' rules build for a transaction, at 64 bytes plus the result for each rule and row
+  - name: Size of the invalidations from tenants' rules, counting 64 bytes extra for each rule and row
     constant: host/internal/replication/cdc.transactionBudget
     unit: bytes
     scope: transaction

@@ -47,7 +47,7 @@ limits:
     text: "s.held/2 < s.limit"
     scope: key
     beyond: The fastest client waits for the slowest. It waits earlier if the memory for responses is short.
-  - name: Time for which a client may hold up a shared stream, beyond the time for which the fastest client has
+  - name: How much longer than the fastest client another client may delay a shared stream
     constant: internal/httploader.MaxHoldUp
     scope: request
     beyond: Its response is aborted, and the log says `cut off a slow client`. A sole client is never cut off.
