@@ -1,6 +1,7 @@
 package tenants
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -11,9 +12,11 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/runtime/l1"
 )
 
 // history has a snapshot, after which a token was revoked, another issued, a tenant deleted and another created.
@@ -49,6 +52,28 @@ func (h history) check(instances ...*instance) {
 			i.f.Errorf("instance %d has lost a token or a tenant", n)
 		}
 	}
+}
+
+// slowRedis keeps a poll from finishing until the test lets time pass.
+type slowRedis struct{ records.Redis }
+
+func (r slowRedis) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
+	time.Sleep(time.Millisecond)
+	return r.Redis.Eval(ctx, s, key, args...)
+}
+
+func TestStartWritesTheDiskCopyBeforeItEnds(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		f.start().put("shop", oneCache)
+		dir := f.TempDir()
+		started := catalog.New(catalog.Options{Enabled: true, Redis: slowRedis{f.redis}, Log: discard})
+		defer started.Close()
+		started.Apply(f.Context(), f.config(dir, firstKey, hostsPlan))
+		f.down.Store(true)
+		if !f.startIn(dir, firstKey, false).has("shop") {
+			f.Error("an instance that starts from that disk lacks the tenant")
+		}
+	})
 }
 
 func TestFlushLosesNoTenant(t *testing.T) {

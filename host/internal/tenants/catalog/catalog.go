@@ -121,7 +121,8 @@ func (c *Catalog) advanced() {
 }
 
 // Apply adopts the plans, keys and directory of a configuration that CheckKeys has accepted. The first
-// call reads the records and starts to follow them. While Redis is unreachable, the disk copy applies.
+// call reads and saves the records, and starts to follow them.
+// While Redis is unreachable, the disk copy applies.
 func (c *Catalog) Apply(ctx context.Context, cfg *config.Config) {
 	if !c.opts.Enabled || cfg == c.Config() {
 		return
@@ -143,6 +144,7 @@ func (c *Catalog) Apply(ctx context.Context, cfg *config.Config) {
 	c.active.Store(&definitions{cfg: cfg, basis: c.basisFor(cfg)})
 	_ = c.View(c.ctx, func(Turn) { c.advanced() }) // fails only after Close
 	c.started.Do(func() {
+		c.finishReading(ctx) // after the start, it would slow down the first requests
 		c.synced.Store(time.Now().UnixNano())
 		c.polling.Go(c.follow)
 	})
@@ -210,7 +212,12 @@ func (c *Catalog) poll() {
 		}
 		return c.store.redis.compact(c.ctx)
 	})
-	_ = c.Save(c.ctx) // repeated at the next poll
+	c.finishReading(c.ctx)
+}
+
+// finishReading saves the records that were read, and frees the memory that reading many of them took.
+func (c *Catalog) finishReading(ctx context.Context) {
+	_ = c.Save(ctx) // repeated at the next poll
 	if c.store.installs.Swap(0) >= bulkRecords {
 		debug.FreeOSMemory() // an instance whose tenants are idle would keep the garbage for minutes
 	}
