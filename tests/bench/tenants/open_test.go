@@ -81,10 +81,12 @@ func TestOpenNamespaces(t *testing.T) {
 	for n := range samples {
 		ns, name := all[n*len(all)/samples], fmt.Sprint("revoked", n)
 		time.Sleep(time.Duration(n) * 13 * time.Millisecond) // at another point between two polls
+		sent := time.Now() // the reply already waits for the other instances
 		second.deploy(t, ns)
-		deployments = append(deployments, timeUntil(t, func() bool {
+		timeUntil(t, func() bool {
 			return strings.Count(second.must(t, ns, "GET", "/deployments", "", ""), `"current":true`) == 2
-		}))
+		})
+		deployments = append(deployments, time.Since(sent))
 		ns.token = second.issue(t, ns.tenant, name)
 		accepted := func() bool {
 			status, _ := first.send(t, ns, "GET", "/keys/k", "", "")
@@ -96,7 +98,7 @@ func TestOpenNamespaces(t *testing.T) {
 		harness.Check(t, err)
 		revocations = append(revocations, timeUntil(t, func() bool { return !accepted() }))
 	}
-	table.Reference("A deployment through a second instance is reported by the first", spread(deployments))
+	table.Reference("From sending a deployment to a second instance until it has replied and the first reports it", spread(deployments))
 	table.Reference("A token that a second instance revokes is refused by the first", spread(revocations))
 
 	second.Kill()
