@@ -81,6 +81,7 @@ func TestOpenNamespaces(t *testing.T) {
 	for n := range samples {
 		ns, name := all[n*len(all)/samples], fmt.Sprint("revoked", n)
 		time.Sleep(time.Duration(n) * 13 * time.Millisecond) // at another point between two polls
+
 		sent := time.Now() // the reply already waits for the other instances
 		second.deploy(t, ns)
 		timeUntil(t, func() bool {
