@@ -250,24 +250,40 @@ func TestAppendFollowsTheWriteInOneRoundTrip(t *testing.T) {
 	inWorld(t, func(w *world) {
 		writer := w.start("eu", w.euRedis)
 		here := writer.open("other")
-		sent := func() (names []string) {
+		sent := func() (names []string, times []time.Time) {
 			writer.wire.Forget()
 			check(w, here.Invalidate(ctx, "k"))
 			for _, c := range writer.wire.Sent() {
 				if s, _ := c.Script(); s.Verb == "invalidate" || c.Is("XADD") {
 					names = append(names, c.Words[0])
+					times = append(times, c.At)
 				}
 			}
-			return names
+			return names, times
 		}
 		// Redis does not have the script yet, so the first XADD precedes the write.
-		if names := sent(); !slices.Equal(names, []string{"EVALSHA", "XADD", "EVAL", "XADD"}) {
+		if names, _ := sent(); !slices.Equal(names, []string{"EVALSHA", "XADD", "EVAL", "XADD"}) {
 			w.Errorf("sent %q", names)
 		}
-		writer.wire.Slow(wire.Commands, 10*time.Millisecond)
-		began := time.Now()
-		if names := sent(); !slices.Equal(names, []string{"EVALSHA", "XADD"}) || time.Since(began) >= 20*time.Millisecond {
-			w.Errorf("sent %q in %v", names, time.Since(began))
+
+		const roundTrip = 10 * time.Millisecond
+		writer.wire.Slow(wire.Commands, roundTrip)
+		// A write takes longer if it opens one of rueidis's three further connections, or if it is the
+		// one that trims the log. Both are chosen at random.
+		const maxDelayed = 3 + 1
+		var delayed []time.Duration
+		for range 20 {
+			began := time.Now()
+			names, times := sent()
+			if !slices.Equal(names, []string{"EVALSHA", "XADD"}) || !times[1].Equal(times[0]) {
+				w.Fatalf("sent %q at %v", names, times)
+			}
+			if took := time.Since(began); took != roundTrip {
+				delayed = append(delayed, took)
+			}
+		}
+		if len(delayed) > maxDelayed {
+			w.Errorf("writes took %v, want %v", delayed, roundTrip)
 		}
 	})
 }
