@@ -50,8 +50,10 @@ for (const [name, read] of Object.entries(reads)) {
   })
 
   test(`${name} loads a key again only after its invalidation by key, tag or prefix`, async () => {
-    const key = `random:${name}`
-    for (const invalidate of [() => client.invalidate(key), () => client.invalidateTag(name), () => client.invalidatePrefix("random:")]) {
+    // The scan for a prefix refuses the fills of running loads, so the prefix must match no later test's key.
+    const prefix = `random:${name}:`
+    const key = `${prefix}1`
+    for (const invalidate of [() => client.invalidate(key), () => client.invalidateTag(name), () => client.invalidatePrefix(prefix)]) {
       const value = await read(client, key)
       assert.deepEqual([await read(client, key), await read(client, key, { latest: true })], [value, value])
       await invalidate()
