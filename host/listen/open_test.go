@@ -27,7 +27,8 @@ func TestMain(m *testing.M) {
 		}
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	}
-	goleak.VerifyTestMain(m)
+	// After a 431, net/http sleeps for 500 ms, which is longer than goleak waits.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }
 
 var silent = slog.New(slog.DiscardHandler)
