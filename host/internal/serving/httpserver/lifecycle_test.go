@@ -249,6 +249,45 @@ func TestShutdownFinishesRequests(t *testing.T) {
 	})
 }
 
+// slowListener signals closing when Close begins, and closes only after proceed.
+type slowListener struct {
+	net.Listener
+	closing func()
+	proceed <-chan struct{}
+}
+
+func (l slowListener) Close() error {
+	l.closing()
+	<-l.proceed
+	return l.Listener.Close()
+}
+
+func TestShutdownClosesTheListenerBeforeItDismissesClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &rig{T: t, listener: &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}}
+		r.server = ours(&http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})})
+		closing := make(chan struct{})
+		held, proceed := context.WithCancel(t.Context())
+		defer proceed()
+		serve(t, r.server, slowListener{r.listener, sync.OnceFunc(func() { close(closing) }), held.Done()})
+		c := r.send(get)
+		c.expect("")
+
+		down := make(chan error, 1)
+		go func() { down <- r.server.Shutdown(t.Context()) }()
+		<-closing
+		write(t, c, get)
+		if c.expect("") {
+			t.Error("a client was told to reconnect while the listener was open")
+		}
+		proceed()
+		c.expectEnd(0)
+		if err := <-down; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestCloseCancelsWhatShutdownLeft(t *testing.T) {
 	inBubble(t, func(r *rig, serve func(http.HandlerFunc)) {
 		serve(load) // the bubble fails if it still runs at the end

@@ -98,7 +98,7 @@ func (s *Server) Serve(l net.Listener) error {
 	for {
 		accepted, err := l.Accept()
 		if err != nil {
-			if s.stopping.Load() {
+			if s.stopped() {
 				return http.ErrServerClosed
 			}
 			return err
@@ -165,19 +165,29 @@ func (s *Server) Close() error {
 }
 
 // stop closes the listener, calls end for each connection and waits until no more are accepted.
-func (s *Server) stop(end func(*conn)) error {
+func (s *Server) stop(end func(*conn)) (err error) {
 	defer s.serving.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// The listener closes first, so that a dismissed client's next connection is refused. If that
+	// were reset instead, the client could not know that its request is safe to repeat.
+	if s.listener != nil {
+		err = s.listener.Close()
+	}
 	s.stopping.Store(true)
 	s.DisableKeepAlives()
 	for c := range s.conns {
 		end(c)
 	}
-	if s.listener != nil {
-		if err := s.listener.Close(); !errors.Is(err, net.ErrClosed) {
-			return err
-		}
+	if errors.Is(err, net.ErrClosed) {
+		return nil
 	}
-	return nil
+	return err
+}
+
+// stopped reports whether stop was called. It waits for a call that is closing the listener.
+func (s *Server) stopped() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.stopping.Load()
 }
