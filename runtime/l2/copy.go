@@ -106,6 +106,7 @@ const (
 	flagDegraded    = 1 << iota
 	flagCompressed  // compression has been tried
 	flagBodyOmitted // the value ends before its body, which only the compressed form has
+	flagHasMarks    // Copy.Marks was not nil, although all of its fields may be zero
 )
 
 func (t *Tier) recordOf(key string, c *Copy) segments.Record {
@@ -119,6 +120,7 @@ func (t *Tier) recordOf(key string, c *Copy) segments.Record {
 		r.Flags = flagDegraded
 	}
 	if m := c.Marks; m != nil {
+		r.Flags |= flagHasMarks
 		r.ContentType, r.Version, r.Digest = m.ContentType, m.Version, m.Digest
 		r.Guard = t.guards.Pack(m.Guard)
 		setDerived(&r, m.Derived)
@@ -158,7 +160,7 @@ func (t *Tier) get(key string, c *Copy) (Instant, bool) {
 // setMarks completes what describe has set.
 func (t *Tier) setMarks(c *Copy, m Marks) {
 	m.Guard = t.guards.Unpack(c.source.entry.Guard())
-	if m != (Marks{}) {
+	if m != (Marks{}) || c.source.entry.Flags&flagHasMarks != 0 {
 		c.Marks = new(m)
 	}
 }

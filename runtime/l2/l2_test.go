@@ -401,3 +401,15 @@ func TestInstantsDoNotOverflow(t *testing.T) {
 		t.Errorf("30 - 10 = %d", got)
 	}
 }
+
+func TestEmptyMarksDifferFromNone(t *testing.T) {
+	tr := tier(t, Options{})
+	for _, stored := range []*Marks{nil, {}} {
+		tr.Store("k", tr.stamps.Note("k"), &Copy{Marks: stored, Until: Never})
+		for name, read := range map[string]func(string) (*Copy, Instant, bool){"Get": tr.Get, "Look": tr.Look} {
+			if c, _, ok := read("k"); !ok || (c.Marks == nil) != (stored == nil) {
+				t.Errorf("%s = %+v, %t; want the marks %v", name, c, ok, stored)
+			}
+		}
+	}
+}
