@@ -17,7 +17,8 @@ func TestOrphans(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
-	parent := exec.Command("/bin/sh", "-c", "sleep 60 >/dev/null 2>&1 & echo $!; setsid sleep 0 >/dev/null 2>&1 & echo $!")
+	// Both children must outlive the shell, which would otherwise reap them itself.
+	parent := exec.Command("/bin/sh", "-c", "sleep 60 >/dev/null 2>&1 & echo $!; setsid sleep 60 >/dev/null 2>&1 & echo $!")
 	Confine(parent)
 	out, err := parent.Output()
 	if err != nil {
@@ -29,6 +30,13 @@ func TestOrphans(t *testing.T) {
 		t.Fatal(err)
 	}
 	orphans := strings.Fields(string(out))
+	detached, err := strconv.Atoi(orphans[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Kill(detached, unix.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
 	for _, text := range append(orphans, strconv.Itoa(ours.Process.Pid)) {
 		pid, err := strconv.Atoi(text)
 		if err != nil {
