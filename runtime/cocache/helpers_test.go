@@ -18,7 +18,10 @@ import (
 
 var ctx = context.Background()
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// After a failed connection, a goroutine of rueidis sleeps for up to a second, even if the client is closed.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/redis/rueidis.(*call).DelayDo.func1"))
+}
 
 func open(t *testing.T, opts cocache.Options) *cocache.Client {
 	t.Helper()

@@ -258,6 +258,7 @@ func TestMemoryIsWhatTheHeapHolds(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc), m.HeapObjects
 	}
+	sizeClassEnds() // its first call allocates objects that belong to no store
 	for size, entriesPerObject := range map[int]float64{10: 100, 1400: 15, 5000: 5, 8400: 0.33, 17_000: 0.33, 33_000: 0.3, 100_000: 0.3} {
 		bytesBefore, objectsBefore := live()
 		var s Store
