@@ -24,14 +24,19 @@ func TestOrphans(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	Kill(parent) // with its group, which one of them has left
-	ours := exec.Command("/bin/true")
-	if err := ours.Start(); err != nil {
-		t.Fatal(err)
-	}
 	orphans := strings.Fields(string(out))
 	detached, err := strconv.Atoi(orphans[1])
 	if err != nil {
+		t.Fatal(err)
+	}
+	for session := 0; session != detached; time.Sleep(time.Millisecond) {
+		if session, err = unix.Getsid(detached); err != nil {
+			t.Fatal(err)
+		}
+	}
+	Kill(parent) // with its group, which one of them has left
+	ours := exec.Command("/bin/true")
+	if err := ours.Start(); err != nil {
 		t.Fatal(err)
 	}
 	if err := unix.Kill(detached, unix.SIGKILL); err != nil {
