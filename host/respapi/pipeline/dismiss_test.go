@@ -1,8 +1,12 @@
 package pipeline_test
 
 import (
+	"errors"
 	"io"
+	"net"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -103,6 +107,33 @@ func TestDismissEndsConnectionThatNeverPauses(t *testing.T) {
 		c.wantEnd()
 		if got, want := w.done(), "x x x x x x x x x x x x x x"; got != want {
 			t.Errorf("ran %q, want %q", got, want)
+		}
+	})
+}
+
+// observedListener calls closing when Close begins.
+type observedListener struct {
+	net.Listener
+	closing func()
+}
+
+func (l observedListener) Close() error {
+	l.closing()
+	return l.Listener.Close()
+}
+
+func TestShutdownClosesListenersBeforeItDismissesClients(t *testing.T) {
+	bubble(t, func(w *world) {
+		inner := &listener{closed: make(chan struct{})}
+		drainingAtClose := sync.OnceValue(w.server.Draining)
+		served := make(chan error)
+		go func() { served <- w.server.Serve(observedListener{inner, func() { drainingAtClose() }}) }()
+		synctest.Wait()
+		if err := errors.Join(w.server.Shutdown(w.Context()), <-served); err != nil {
+			w.Error(err)
+		}
+		if drainingAtClose() {
+			w.Error("connections were ending while the listener was open")
 		}
 	})
 }

@@ -94,7 +94,7 @@ func (s *Server) Serve(l net.Listener) error {
 		case err == nil:
 			pause = 0
 			s.take(client)
-		case s.draining.Load():
+		case s.stopped():
 			return nil
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("accept connection: %w", err)
@@ -175,13 +175,20 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // drain takes no more connections, and wakes those that wait for a client.
 func (s *Server) drain() {
 	s.mu.Lock()
-	s.draining.Store(true)
-	listeners := s.listeners
-	s.mu.Unlock()
-	for _, l := range listeners {
+	// The listeners close first, so that a dismissed client's next connection is refused and not reset.
+	for _, l := range s.listeners {
 		l.Close() // Serve has closed those that fail
 	}
+	s.draining.Store(true)
+	s.mu.Unlock()
 	s.each(func(c *Conn) { c.net.SetReadDeadline(time.Unix(1, 0)) })
+}
+
+// stopped reports whether drain was called. It takes mu because drain closes the listeners before it sets draining.
+func (s *Server) stopped() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.draining.Load()
 }
 
 func (s *Server) each(do func(*Conn)) {
