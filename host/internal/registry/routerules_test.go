@@ -112,7 +112,7 @@ func TestLastInstanceWithTheOldRulesInvalidates(t *testing.T) {
 				defer end()
 				late.route("tags: old")
 				f.route("tags: new")
-				synctest.Wait() // a put is invalidated too if it precedes the message of f's invalidation
+				synctest.Wait() // until late knows of f's invalidation, which would otherwise remove the page
 				late.putPage()
 				f.wantPage("while the instances differ", true)
 				leave(late)

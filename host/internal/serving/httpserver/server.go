@@ -185,7 +185,7 @@ func (s *Server) stop(end func(*conn)) (err error) {
 	return err
 }
 
-// stopped reports whether stop was called. It waits for a call that is closing the listener.
+// stopped reports whether stop was called. It takes mu because stop closes the listener before it sets stopping.
 func (s *Server) stopped() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

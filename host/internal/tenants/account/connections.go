@@ -87,7 +87,7 @@ func (a *Account) Connect(l Listener, r *http.Request, kind Operation) (Connecti
 		return Connection{}, overloaded("limits.connections", limit, "the tenant has reached limits.connections = %d on this listener")
 	case overShare:
 		c.Close()
-		return Connection{}, overloaded("max-connections", int(p.capacity), a.owner()+" has its share of the listener's max-connections = %d")
+		return Connection{}, overloaded("max-connections", int(p.capacity), a.owner()+" has used up its share of the listener's max-connections = %d")
 	}
 	return c, nil
 }

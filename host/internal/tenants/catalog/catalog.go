@@ -144,7 +144,7 @@ func (c *Catalog) Apply(ctx context.Context, cfg *config.Config) {
 	c.active.Store(&definitions{cfg: cfg, basis: c.basisFor(cfg)})
 	_ = c.View(c.ctx, func(Turn) { c.advanced() }) // fails only after Close
 	c.started.Do(func() {
-		c.finishReading(ctx) // after the start, it would slow down the first requests
+		c.finishReading(ctx) // before the instance is ready, so that it does not slow down the first requests
 		c.synced.Store(time.Now().UnixNano())
 		c.polling.Go(c.follow)
 	})
