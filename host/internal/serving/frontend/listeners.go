@@ -132,7 +132,12 @@ func (ls *Listeners) ReloadCertificates() {
 
 // Dismiss sends connected clients away during delay, because a load balancer only stops sending
 // new connections. It returns at once.
+//
+// Without a delay it does nothing, because clients would reconnect just as Shutdown closes the address.
 func (ls *Listeners) Dismiss(delay time.Duration) {
+	if delay == 0 {
+		return
+	}
 	for _, l := range ls.all {
 		l.server.Dismiss(delay)
 	}
