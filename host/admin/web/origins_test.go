@@ -117,9 +117,10 @@ func TestOrigins(t *testing.T) {
 		t.Error("a path or query is shown:", body)
 	}
 
-	for _, definition := range []string{`"basic", "namespaces": {"n": {%s}}`, `"large", "namespaces": {"n": {%s, "ttl": "1m"}}`} {
-		send(t, b.Admin, "PUT /admin/v1/tenants/team", fmt.Sprintf(`{"plan": `+definition+`}`, `"loader": {"deployable": true}`))
-	}
+	// Instance a must know the first revision. Otherwise it learns of the changes only when b's minute has ended.
+	const definition = `{"plan": %q, "namespaces": {"n": {"loader": {"deployable": true}, "ttl": %q}}}`
+	send(t, a.Admin, "PUT /admin/v1/tenants/team", fmt.Sprintf(definition, "basic", "2m"))
+	send(t, b.Admin, "PUT /admin/v1/tenants/team", fmt.Sprintf(definition, "large", "1m"))
 	send(t, b.Admin, "PUT /admin/v1/tenants/team/secrets/token", `{"value": "private"}`)
 	send(t, a.Admin, "PUT /admin/v1/tenants/other", `{"plan": "basic", "namespaces": {"n": {}}}`)
 	send(t, a.HTTP, "PUT /v1/namespaces/other%2Fn/keys/k", "1")
