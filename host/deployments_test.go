@@ -19,7 +19,7 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const (

@@ -19,8 +19,8 @@ import (
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
-	"github.com/cocache/cocache/tests/servicetest/inprocess"
+	"github.com/cocache/cocache/tests/support/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest/inprocess"
 )
 
 const invalidationsConfig = `version: 1

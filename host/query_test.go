@@ -13,8 +13,8 @@ import (
 	"github.com/cocache/cocache/host/author"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/pgtest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/pgtest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // TestQueryExample runs the SQL and the TypeScript loader in docs/guides/sql.md.

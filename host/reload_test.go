@@ -14,7 +14,7 @@ import (
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/loading"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 // script is a namespace whose loader runs code.

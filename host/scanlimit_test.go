@@ -11,8 +11,8 @@ import (
 
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/tests/servicetest"
-	"github.com/cocache/cocache/tests/servicetest/inprocess"
+	"github.com/cocache/cocache/tests/support/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest/inprocess"
 )
 
 const scanLimitConfig = `version: 1

@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/loading"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // A program that cannot run yet keeps nobody else down when the service starts. Whoever

@@ -15,7 +15,7 @@ import (
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // TestMain lets the test's own binary be a worker.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 // service answers whatever is asked with the text for its path, and notes what was asked.

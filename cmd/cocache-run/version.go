@@ -23,7 +23,7 @@ type build struct {
 }
 
 // releaseVersion is the version of this source tree. It does not depend on Git tags, so every kind of
-// build reports it. tests/install checks that the npm packages, the chart and the OpenAPI documents agree.
+// build reports it. tests/release/install checks that the npm packages, the chart and the OpenAPI documents agree.
 const releaseVersion = "0.5.0"
 
 func buildVersion() build {

@@ -16,7 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // TestMain lets the test's own binary be a process that is killed while it listens.

@@ -3,7 +3,7 @@ package listen
 import (
 	"testing"
 
-	"github.com/cocache/cocache/tests/yields"
+	"github.com/cocache/cocache/tests/support/yields"
 )
 
 type discardingConn struct{ duplex }

@@ -9,7 +9,7 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/everytype"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func TestQueuedCommandsCountAsInflightBytes(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/cocache/cocache/tests/pgtest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/pgtest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func mustNew(t *testing.T, url string) *Connector {

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 	"golang.org/x/net/dns/dnsmessage"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/loaders/internal/postgres"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/support/pgtest"
 )
 
 // queryScript evaluates its key as an expression.

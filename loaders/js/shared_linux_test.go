@@ -15,7 +15,7 @@ import (
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func newSupervisor(t *testing.T) *js.Supervisor {

@@ -15,8 +15,8 @@ import (
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/prereq"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // barrier is a namespace whose reads block until it is opened. Scripts read it to stage a schedule.

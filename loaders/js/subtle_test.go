@@ -15,7 +15,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 //go:embed testdata/subtle.ts

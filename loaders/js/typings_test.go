@@ -18,7 +18,7 @@ import (
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 //go:embed testdata/every.ts

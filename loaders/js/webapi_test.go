@@ -16,7 +16,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// These tests cover what is specific to cocache. tests/npm compares the web APIs with Node.js.
+// These tests cover what is specific to cocache. tests/ecosystem/npm compares the web APIs with Node.js.
 
 func TestWebAPIFailures(t *testing.T) {
 	unlisted := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a request bypassed the allow list") }))

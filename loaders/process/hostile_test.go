@@ -12,7 +12,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 func hostile(how string) Spec {

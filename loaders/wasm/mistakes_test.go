@@ -16,7 +16,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 // mistake is a key of the fixtures, and what the error must say in every engine.

@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/postgres"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/support/pgtest"
 )
 
 // For the key query/<sql>, each fixture runs the SQL on the database main with the parameters 7,

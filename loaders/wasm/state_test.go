@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 const (

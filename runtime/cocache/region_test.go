@@ -8,8 +8,8 @@ import (
 
 	"github.com/cocache/cocache/runtime/cocache"
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 func TestRegionLogsWrites(t *testing.T) {

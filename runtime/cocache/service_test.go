@@ -6,7 +6,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/cocache"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const serviceConfig = `

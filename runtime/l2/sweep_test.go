@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/tests/yields"
+	"github.com/cocache/cocache/tests/support/yields"
 )
 
 func (t *Tier) invalidatePrefix(text string) {

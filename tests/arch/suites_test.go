@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/tests/prereq"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // recordingGo prints the arguments of go test instead of running it. It builds nothing.
@@ -79,7 +79,7 @@ func TestRaceDetectorCoversTheConcurrentCore(t *testing.T) {
 		t.Error(".ci/run does not run the suite race")
 	}
 	raced := testedBy(t, "race", true)
-	for pkg := range strings.FieldsSeq("runtime/cache runtime/l1 lua loaders/js loaders/wasm host host/internal/region/mirror tests/regions tests/conformance") {
+	for pkg := range strings.FieldsSeq("runtime/cache runtime/l1 lua loaders/js loaders/wasm host host/internal/region/mirror tests/robustness/regions tests/conformance") {
 		if !slices.Contains(raced, pkg) {
 			t.Errorf("./tests/run race does not test %s", pkg)
 		}

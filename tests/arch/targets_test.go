@@ -40,7 +40,7 @@ func TestTestsNameOnlyTheirOwnTargets(t *testing.T) {
 		checked++
 		for _, target := range foreignTarget.FindAllString(string(source), -1) {
 			if !strings.HasPrefix(target, "169.254.") || !slices.Contains(pureAddressTests, name) {
-				t.Errorf("%s names %s, which it would reach if a guard broke; use tests/decoy or t.TempDir", name, target)
+				t.Errorf("%s names %s, which it would reach if a guard broke; use tests/support/decoy or t.TempDir", name, target)
 			}
 		}
 		return err

@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const deploymentName = "from the upload of a JS deployment until three instances serve it"

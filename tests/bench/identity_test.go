@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/tenant"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 	"github.com/go-jose/go-jose/v4"
 )
 

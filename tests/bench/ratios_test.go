@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var (

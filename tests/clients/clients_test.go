@@ -25,7 +25,7 @@ import (
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/everytype"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 	"go.uber.org/goleak"
 )
 

@@ -3,7 +3,7 @@ package clients_test
 import (
 	"testing"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // TestNode runs the Node.js clients that node/package.json pins.

@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // TestRedisPy: the client of Python, which sends every pipeline as a transaction unless it

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/everytype"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var rounds = flag.Int("rounds", 0, "of the comparison with redis-server; 0: none")

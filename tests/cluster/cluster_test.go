@@ -26,7 +26,7 @@ import (
 
 	_ "github.com/cocache/cocache/host" // which the binary is made of: a change of it is one of these tests
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // soon is far above what a machine under load needs.

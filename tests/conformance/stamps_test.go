@@ -16,7 +16,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/wire"
 )
 

@@ -35,7 +35,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var (

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	_ "github.com/cocache/cocache/host" // which the binary is made of: a change of it is one of these tests
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // binaries is where TestMain put what it built.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/cocache/cocache/tests/prereq"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // pagePrograms is the part of a page's directory that is on its PATH.
@@ -22,7 +22,7 @@ var libraries = map[string]func(t *testing.T, dir string){
 	"rust":            func(t *testing.T, _ string) { prereq.Rust(t) },
 }
 
-// provideClient only compiles the client. tests/remoteleases checks its types and its package.
+// provideClient only compiles the client. tests/e2e/remoteleases checks its types and its package.
 func provideClient(t *testing.T, dir string) {
 	tsc := filepath.Join(prereq.NodeModules(t, "../tools"), ".bin/tsc")
 	client := filepath.Join(dir, "node_modules/@cocache/client")

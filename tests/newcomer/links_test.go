@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/manual"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var (

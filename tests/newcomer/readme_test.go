@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const (

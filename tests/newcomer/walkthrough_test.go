@@ -10,11 +10,11 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/cocache/cocache/tests/decoy"
-	"github.com/cocache/cocache/tests/pgtest"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/decoy"
+	"github.com/cocache/cocache/tests/support/pgtest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // Server is a redis-server of its own.

@@ -3,7 +3,7 @@ package redistest
 import (
 	"testing"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // RequireReplica makes a server without replicas answer writes with NOREPLICAS. It skips the test

@@ -21,7 +21,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var (

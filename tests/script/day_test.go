@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/decoy"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/decoy"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/decoy"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // devSession is a running loader dev.

@@ -15,8 +15,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 // process is a cocache-run that serves.

@@ -54,8 +54,8 @@ import (
 	"time"
 
 	_ "github.com/cocache/cocache/host" // which the binary is made of: a change of it is one of these tests
-	"github.com/cocache/cocache/tests/prereq"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/author"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // TestTemplates has each template of `loader new` build itself and pass the test

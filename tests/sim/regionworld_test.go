@@ -18,7 +18,7 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/store"
-	"github.com/cocache/cocache/tests/replicaset"
+	"github.com/cocache/cocache/tests/support/replicaset"
 	"github.com/cocache/cocache/tests/wire"
 )
 

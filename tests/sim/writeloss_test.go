@@ -23,7 +23,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/store"
-	"github.com/cocache/cocache/tests/replicaset"
+	"github.com/cocache/cocache/tests/support/replicaset"
 	"github.com/cocache/cocache/tests/wire"
 )
 

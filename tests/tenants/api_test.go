@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/field"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const platformConfig = `

@@ -19,7 +19,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/servicetest/inprocess"
+	"github.com/cocache/cocache/tests/support/servicetest/inprocess"
 )
 
 // house is the service that the tenants share.

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/prereq"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var noisyFor = flag.Duration("noisy-for", 0, "TestTenantsTakeTurnsAtSharedWorkers: repeat the quiet tenant's changes for this long, and fail if one takes 2s")

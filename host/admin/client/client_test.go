@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/admin/client"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 func open(t *testing.T, address, token string) *client.Client {

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var screenshots = flag.String("screenshots", "", "the directory for a picture of each incident")

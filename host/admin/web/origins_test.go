@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/internal/service/fleet"
-	"github.com/cocache/cocache/tests/decoy"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/decoy"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const originsConfig = `version: 1

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func TestOnlyAuthenticRecordsDecode(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/runtime/l1"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func (i *instance) history() *History {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const pull = "GET /v1/region/log"

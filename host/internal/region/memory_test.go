@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // createTenant creates a tenant with the namespaces, and returns the header with its token.

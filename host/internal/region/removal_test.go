@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func TestPeersInvalidationsLeaveNothingOfADeletedTenant(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // users logs no puts, so that a test can fill both regions.

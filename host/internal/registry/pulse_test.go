@@ -15,7 +15,7 @@ import (
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // startOnCluster returns a registry that has a catalog and no other namespaces.

@@ -36,7 +36,7 @@ import (
 	"github.com/cocache/cocache/runtime/notice"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 const (

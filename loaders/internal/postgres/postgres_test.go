@@ -19,7 +19,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/support/pgtest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/support/pgtest"
 )
 
 // testPgBouncer shares two server connections between eight of the loader's. Every query sets a

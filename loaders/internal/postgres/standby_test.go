@@ -13,8 +13,8 @@ import (
 
 	"github.com/cocache/cocache/internal/pgconnect"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/tests/pgtest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/pgtest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // pair is a primary with a standby. Loaders use a role without any special privilege, whose

@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
-	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/support/pgtest"
 )
 
 func testTypes(t *testing.T, s *pgtest.Server) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var urlTestData = flag.String("urltestdata", os.Getenv("COCACHE_URLTESTDATA"),

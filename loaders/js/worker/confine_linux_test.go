@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cocache/cocache/loaders/internal/pidlimit"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 // attempts are what a worker must not be able to do, by the name that the test

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 // FuzzHostCalls calls host functions in any order and then reads the result. A function may end the

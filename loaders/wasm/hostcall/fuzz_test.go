@@ -13,7 +13,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/decoy"
+	"github.com/cocache/cocache/tests/support/decoy"
 )
 
 // FuzzHostCalls calls host functions with any arguments and memory. A function may end the guest,

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var fastPathResults = flag.String("fast-path-results", "", "measure the service with and without each fast path, and write the table to this file")

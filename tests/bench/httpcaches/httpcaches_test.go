@@ -22,7 +22,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/released"
+	"github.com/cocache/cocache/tests/support/released"
 )
 
 // missSide is a cache that gets a new URL with every request.

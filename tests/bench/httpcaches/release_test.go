@@ -16,10 +16,10 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/released"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/released"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var routeResults = flag.String("route-results", "", "compare routes and keys with those of the last release, and write the table to this file")

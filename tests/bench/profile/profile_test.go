@@ -17,8 +17,8 @@ import (
 	pprof "github.com/google/pprof/profile"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var (

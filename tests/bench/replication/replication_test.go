@@ -23,10 +23,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/pgtest"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/pgtest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 	"github.com/jackc/pgx/v5"
 )
 

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/released"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/released"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var hitResults = flag.String("hit-results", "", "run the benchmark of hits with a tenant's token and write the table to this file")

@@ -21,10 +21,10 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
-	"github.com/cocache/cocache/tests/prereq"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/released"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/released"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var (

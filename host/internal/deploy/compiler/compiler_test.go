@@ -13,7 +13,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 func TestMain(m *testing.M) {

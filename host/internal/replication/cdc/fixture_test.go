@@ -19,8 +19,8 @@ import (
 	"github.com/cocache/cocache/internal/keytemplate"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/tests/capture"
-	"github.com/cocache/cocache/tests/pgtest"
-	"github.com/cocache/cocache/tests/servicetest"
+	"github.com/cocache/cocache/tests/support/pgtest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/goleak"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/pgtest"
+	"github.com/cocache/cocache/tests/support/pgtest"
 )
 
 // resume starts a consumer and compares its first invalidations.

@@ -1,4 +1,4 @@
-// Code generated from web-streams-polyfill by "go test ./tests/npm -run Embedded -update". DO NOT EDIT.
+// Code generated from web-streams-polyfill by "go test ./tests/ecosystem/npm -run Embedded -update". DO NOT EDIT.
 /*
 The MIT License (MIT)
 

@@ -1,4 +1,4 @@
-// Code generated from urlpattern-polyfill by "go test ./tests/npm -run Embedded -update". DO NOT EDIT.
+// Code generated from urlpattern-polyfill by "go test ./tests/ecosystem/npm -run Embedded -update". DO NOT EDIT.
 /*
 Copyright 2020 Intel Corporation
 

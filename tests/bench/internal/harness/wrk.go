@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/prereq"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // summaryScript prints wrk's results in a form that needs no unit conversion.

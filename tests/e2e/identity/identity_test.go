@@ -1,0 +1,292 @@
+// Package identity tests JWTs on the real binary, against an OpenID provider on a loopback address.
+package identity
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/tests/capture"
+	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/decoy"
+	"github.com/cocache/cocache/tests/support/servicetest"
+	"github.com/golang-jwt/jwt/v5"
+	"github.com/oauth2-proxy/mockoidc"
+	"golang.org/x/oauth2"
+)
+
+const operatorToken = "operator-operator-operator-operator"
+
+type service struct {
+	servicetest.Service
+	provider   *mockoidc.MockOIDC
+	shell      servicetest.Shell
+	binary     string
+	downIssuer string
+}
+
+func TestIdentity(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds and starts the service")
+	}
+	binary := servicetest.Build(t)
+	for name, test := range map[string]func(*testing.T, *service){
+		"a CI job deploys":                 ciJobDeploys,
+		"a JWT belongs to a tenant":        tenantJWT,
+		"a person logs in":                 personLogsIn,
+		"open connections lose rights":     connectionsLoseRights,
+		"an unreachable issuer is its own": unreachableIssuer,
+		"the tenants are not known":        unknownTenants,
+		"keys outlive a reload":            keysOutliveReload,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, start(t, binary))
+		})
+	}
+}
+
+func start(t *testing.T, binary string) *service {
+	provider, err := mockoidc.Run()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = provider.Shutdown() })
+	s := &service{provider: provider, binary: binary, downIssuer: fmt.Sprint("http://127.0.0.1:", redistest.FreePort(t))}
+	s.shell = servicetest.Shell{Dir: t.TempDir(), Env: []string{"ISSUER=" + provider.Issuer(), "CLIENT_ID=" + provider.ClientID,
+		"DOWN_ISSUER=" + s.downIssuer, fmt.Sprintf("DIGEST=%x", sha256.Sum256([]byte(operatorToken)))}}
+	s.Service = s.shell.Serve(t, binary, servicetest.WriteFile(t, s.shell.Dir, "config.yaml", servicetest.ReadFile(t, "testdata/config.yaml")))
+	return s
+}
+
+// jobToken returns an identity token like that of a GitHub Actions job.
+func (s *service) jobToken(t *testing.T, repository, ref string, changes jwt.MapClaims) string {
+	claims := jwt.MapClaims{"iss": s.provider.Issuer(), "aud": "cocache", "exp": time.Now().Add(time.Hour).Unix(),
+		"sub": "repo:" + repository + ":ref:" + ref, "repository": repository, "ref": ref, "event_name": "push"}
+	maps.Copy(claims, changes)
+	token, err := s.provider.Keypair.SignJWT(claims)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return token
+}
+
+func (s *service) command(t *testing.T, token string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), s.binary, args...)
+	cmd.Dir, cmd.Env = s.shell.Dir, append(cmd.Environ(), "COCACHE_ADDRESS="+s.HTTP, "COCACHE_TOKEN="+token)
+	return cmd
+}
+
+// want sends a request to the listener that its path belongs to, and checks the status and a part of the body.
+func (s *service) want(t *testing.T, token, request, body string, status int, part string) {
+	t.Helper()
+	address := s.HTTP
+	if strings.Contains(request, " /admin/") {
+		address = s.Admin
+	}
+	if r := servicetest.Do(t, address, request, body, "Authorization: Bearer "+token); r.Status != status || !strings.Contains(r.Body, part) {
+		t.Errorf("%s: got %d %s; want %d with %q", request, r.Status, r.Body, status, part)
+	}
+}
+
+// dial returns a function that sends a RESP command and returns the first line of its reply.
+func (s *service) dial(t *testing.T) func(args ...string) string {
+	conn, err := net.Dial("tcp", s.RESP)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	replies := bufio.NewReader(conn)
+	return func(args ...string) string {
+		command := fmt.Sprintf("*%d\r\n", len(args))
+		for _, arg := range args {
+			command += fmt.Sprintf("$%d\r\n%s\r\n", len(arg), arg)
+		}
+		_, _ = conn.Write([]byte(command)) // the read fails too
+		line, err := replies.ReadString('\n')
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.TrimSpace(line)
+	}
+}
+
+const mainBranch = "refs/heads/main"
+
+func ciJobDeploys(t *testing.T, s *service) {
+	servicetest.WriteFile(t, s.shell.Dir, "loader.js", `export function load(key) { return { key } }`)
+	for token, reason := range map[string]string{
+		s.jobToken(t, "acme/products", "refs/pull/7/merge", nil):                                       "match no rule",
+		s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"event_name": "pull_request_target"}): "match no rule",
+		s.jobToken(t, "fork/products", mainBranch, nil):                                                "match no rule",
+		s.jobToken(t, "acme/sessions", mainBranch, nil):                                                "no such namespace",
+		s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"aud": "other"}):                      "expected audience",
+	} {
+		if out, err := s.command(t, token, "deploy", "products", "loader.js").CombinedOutput(); err == nil || !strings.Contains(string(out), reason) {
+			t.Errorf("got %v: %s; want %q", err, out, reason)
+		}
+	}
+	token := s.jobToken(t, "acme/products", mainBranch, nil)
+	if out, err := s.command(t, token, "deploy", "products", "loader.js").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s.want(t, token, "GET /v1/namespaces/products/deployments", "", http.StatusOK, `"token":"ci:repo:acme/products:ref:refs/heads/main"`)
+	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusOK, `{"key":"7"}`)
+	s.want(t, token, "DELETE /v1/namespaces/products/keys/7", "", http.StatusForbidden, "write")
+	s.want(t, token, "GET /admin/v1/status", "", http.StatusForbidden, "observe")
+}
+
+func tenantJWT(t *testing.T, s *service) {
+	const shop, empty = "/admin/v1/tenants/shop", `{"plan": "basic"}`
+	token := s.jobToken(t, "teams/shop", mainBranch, nil)
+	s.want(t, token, "PUT "+shop, empty, http.StatusUnauthorized, "does not exist")
+	s.want(t, operatorToken, "PUT "+shop, empty, http.StatusCreated, "")
+	s.want(t, operatorToken, "PUT /admin/v1/tenants/bank", empty, http.StatusCreated, "")
+	s.want(t, token, "GET /admin/v1/namespaces", "", http.StatusOK, `"namespaces":[]`)
+	s.want(t, token, "GET /admin/v1/tenants/bank", "", http.StatusNotFound, "no such tenant")
+	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusNotFound, "no such namespace")
+
+	// The tenant's products are not those of the file.
+	s.want(t, token, "PUT "+shop, `{"plan": "basic", "namespaces": {"products": {"loader": {"deployable": true}}}}`, http.StatusOK, "")
+	servicetest.WriteFile(t, s.shell.Dir, "loader.js", `export function load() { return { owner: "shop" } }`)
+	if out, err := s.command(t, token, "deploy", "products", "loader.js").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusOK, `{"owner":"shop"}`)
+	s.want(t, token, "GET /v1/namespaces/products/deployments", "", http.StatusOK, `"token":"shop/ci:repo:teams/shop`)
+	s.want(t, s.jobToken(t, "acme/products", mainBranch, nil), "GET /v1/namespaces/products/keys/7", "", http.StatusOK, "{}")
+
+	s.want(t, token, "POST /admin/v1/namespaces/products/purge", "", http.StatusBadRequest, "from a configuration file")
+
+	send := s.dial(t)
+	if auth, exists := send("AUTH", token), send("EXISTS", "products:7"); auth != "+OK" || exists != ":1" {
+		t.Errorf("RESP replied %q and %q", auth, exists)
+	}
+	if r := servicetest.Do(t, s.Admin, "DELETE "+shop, "", "Authorization: Bearer "+operatorToken); r.Status >= http.StatusMultipleChoices {
+		t.Fatal(r)
+	}
+	if reply := send("EXISTS", "products:7"); !strings.HasPrefix(reply, "-NOAUTH") {
+		t.Errorf("after the deletion, the open connection got %q", reply)
+	}
+}
+
+// personLogsIn gets an ID token through the authorization code flow.
+func personLogsIn(t *testing.T, s *service) {
+	s.provider.QueueUser(&mockoidc.MockUser{Subject: "1", Email: "on-call@example.com", Groups: []string{"staff", "cache-sessions"}})
+	client := oauth2.Config{ClientID: s.provider.ClientID, ClientSecret: s.provider.ClientSecret, RedirectURL: "http://" + s.HTTP,
+		Scopes:   []string{"openid", "email", "groups"},
+		Endpoint: oauth2.Endpoint{AuthURL: s.provider.AuthorizationEndpoint(), TokenURL: s.provider.TokenEndpoint(), AuthStyle: oauth2.AuthStyleInParams}}
+	browser := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	response, err := browser.Get(client.AuthCodeURL("state"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = response.Body.Close()
+	callback, err := url.Parse(response.Header.Get("Location"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	tokens, err := client.Exchange(t.Context(), callback.Query().Get("code"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	token := fmt.Sprint(tokens.Extra("id_token"))
+
+	s.want(t, token, "GET /admin/v1/namespaces/sessions", "", http.StatusOK, `"sessions"`)
+	s.want(t, token, "GET /admin/v1/namespaces/products", "", http.StatusNotFound, "no such namespace")
+	s.want(t, token, "POST /admin/v1/drain", "", http.StatusForbidden, "all namespaces")
+	send := s.dial(t)
+	got := []string{send("AUTH", "people:on-call@example.com", token), send("SET", "k", "1"), send("EXISTS", "k")}
+	if strings.Join(got, " ") != "+OK +OK :1" {
+		t.Errorf("RESP replied %q", got)
+	}
+	s.want(t, token, "GET /v1/namespaces/sessions/keys/k", "", http.StatusOK, "1")
+}
+
+func connectionsLoseRights(t *testing.T, s *service) {
+	expiring := s.dial(t)
+	servicetest.Eventually(t, "a short-lived token is used in time", func() bool {
+		token := s.jobToken(t, "acme/sessions", mainBranch, jwt.MapClaims{"exp": time.Now().Add(2 * time.Second).Unix()})
+		return expiring("AUTH", token) == "+OK" && expiring("EXISTS", "sessions:k") == ":0"
+	})
+	servicetest.Eventually(t, "the token has expired", func() bool { return strings.HasPrefix(expiring("EXISTS", "sessions:k"), "-NOAUTH") })
+	if reply := expiring("AUTH", s.jobToken(t, "acme/sessions", mainBranch, jwt.MapClaims{"exp": 1})); !strings.Contains(reply, "WRONGPASS a valid token is required: the JWT expired") {
+		t.Errorf("AUTH replied %q", reply)
+	}
+
+	token, revoked := s.jobToken(t, "acme/products", mainBranch, nil), s.dial(t)
+	if reply := revoked("AUTH", token); reply != "+OK" {
+		t.Fatal(reply)
+	}
+	var output capture.Buffer
+	tail := s.command(t, token, "tail", "products")
+	tail.Stdout, tail.Stderr = &output, &output
+	if err := tail.Start(); err != nil {
+		t.Fatal(err)
+	}
+	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusOK, "")
+	servicetest.Eventually(t, "tail prints the line", func() bool { return strings.Contains(output.String(), "loading 7") })
+
+	servicetest.WriteFile(t, s.shell.Dir, "config.yaml", strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"), mainBranch, "refs/heads/release", 1))
+	s.want(t, operatorToken, "POST /admin/v1/reload", "", http.StatusOK, "auth.oidc.ci.rules")
+	if reply := revoked("EXISTS", "products:7"); !strings.HasPrefix(reply, "-NOAUTH") {
+		t.Errorf("the open connection got %q", reply)
+	}
+	if err := tail.Wait(); err == nil || !strings.Contains(output.String(), "match no rule") {
+		t.Errorf("tail ended with %v: %s", err, &output)
+	}
+}
+
+func keysOutliveReload(t *testing.T, s *service) {
+	const read = "GET /v1/namespaces/products/keys/7"
+	main, release := s.jobToken(t, "acme/products", mainBranch, nil), s.jobToken(t, "acme/products", "refs/heads/release", nil)
+	s.want(t, main, read, "", http.StatusOK, "")
+	for range 10 {
+		s.provider.QueueError(&mockoidc.ServerError{Code: http.StatusServiceUnavailable})
+	}
+	servicetest.WriteFile(t, s.shell.Dir, "config.yaml", strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"), mainBranch, "refs/heads/release", 1))
+	s.want(t, operatorToken, "POST /admin/v1/reload", "", http.StatusOK, "auth.oidc.ci.rules")
+	s.want(t, release, read, "", http.StatusOK, "")
+	s.want(t, main, read, "", http.StatusUnauthorized, "match no rule")
+}
+
+func unreachableIssuer(t *testing.T, s *service) {
+	token := s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"iss": s.downIssuer})
+	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusServiceUnavailable, "issuer-unavailable")
+	s.want(t, token, "GET /admin/v1/status", "", http.StatusServiceUnavailable, "issuer-unavailable")
+	if reply := s.dial(t)("AUTH", token); !strings.HasPrefix(reply, "-UNAVAILABLE") {
+		t.Errorf("AUTH replied %q", reply)
+	}
+	s.want(t, operatorToken, "GET /admin/v1/status", "", http.StatusOK, `"ready"`)
+	s.want(t, s.jobToken(t, "acme/products", mainBranch, nil), "GET /v1/namespaces/products/keys/7", "", http.StatusOK, "")
+}
+
+// unknownTenants starts a second instance, which has neither Redis nor a disk copy.
+func unknownTenants(t *testing.T, s *service) {
+	config := strings.NewReplacer("mode: embedded", "addresses: "+decoy.Refusing(t), "dir: state", "dir: empty").
+		Replace(servicetest.ReadFile(t, "testdata/config.yaml"))
+	s.Service = s.shell.Launch(t, s.binary, servicetest.WriteFile(t, s.shell.Dir, "second.yaml", config)).Service
+	servicetest.Eventually(t, "it serves", func() bool {
+		r, _ := servicetest.Try(s.HTTP, "GET /v1/namespaces", "") // the status is then 0
+		return r.Status == http.StatusUnauthorized
+	})
+	for _, token := range []string{s.jobToken(t, "teams/shop", mainBranch, nil), "a-token-of-a-tenant"} {
+		s.want(t, token, "GET /v1/namespaces", "", http.StatusServiceUnavailable, "tenants-unavailable")
+		s.want(t, token, "GET /admin/v1/tenants/shop", "", http.StatusServiceUnavailable, "tenants-unavailable")
+		for _, command := range [][]string{{"AUTH", token}, {"HELLO", "3", "AUTH", "default", token}} {
+			if reply := s.dial(t)(command...); !strings.HasPrefix(reply, "-UNAVAILABLE") {
+				t.Errorf("%s replied %q", command[0], reply)
+			}
+		}
+	}
+	s.want(t, s.jobToken(t, "acme/products", mainBranch, nil), "GET /v1/namespaces", "", http.StatusOK, "products")
+	s.want(t, s.jobToken(t, "fork/products", mainBranch, nil), "GET /v1/namespaces", "", http.StatusUnauthorized, "match no rule")
+}

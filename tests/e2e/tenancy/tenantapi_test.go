@@ -1,0 +1,62 @@
+package tenancy
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net"
+	"net/http"
+	"syscall"
+	"testing"
+
+	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/servicetest"
+)
+
+const tenantAPIConfig = `version: 1
+listen: { http: { address: "${HTTP}", tenant-api: true }, admin: { address: "${ADMIN}" } }
+deploy: { key: the-key-of-this-instance, dir: state }
+shutdown: { delay: 0s }
+auth: { tokens: { platform: { sha256: %x, scopes: admin } } }
+tenants: { plans: { basic: { limits: { connections: 2 } } } }
+`
+
+// testTenantAPI covers what the scripts in tests/script cannot: requests that stay open, and those during a start.
+func testTenantAPI(t *testing.T, binary string) {
+	shell := servicetest.Shell{Dir: t.TempDir()}
+	config := servicetest.WriteFile(t, shell.Dir, "config.yaml", fmt.Sprintf(tenantAPIConfig, sha256.Sum256([]byte("platform"))))
+	p := shell.Start(t, binary, config)
+	servicetest.Do(t, p.Admin, "PUT /admin/v1/tenants/shop", `{"plan": "basic", "namespaces": {"users": {}}}`, "Authorization: Bearer platform")
+	issue := func(name, scope string) string {
+		issued := servicetest.Do(t, p.Admin, "POST /admin/v1/tenants/shop/tokens", fmt.Sprintf(`{"name": %q, "scopes": [%q]}`, name, scope), "Authorization: Bearer platform")
+		return "Authorization: Bearer " + servicetest.Decode[struct{ Token string }](t, issued.Body).Token
+	}
+	owner, leaked := issue("owner", "manage"), issue("leaked", "read")
+
+	servicetest.Eventually(t, "the leaked token holds all connections", func() bool {
+		conn, err := net.Dial("tcp", p.HTTP)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+		_, _ = fmt.Fprintf(conn, "POST /v1/namespaces/users/batch/get HTTP/1.1\r\nHost: localhost\r\n%s\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{", leaked)
+		return servicetest.Do(t, p.HTTP, "GET /admin/v1/tenants/shop", "", owner).Status == http.StatusServiceUnavailable
+	})
+	if r := servicetest.Do(t, p.HTTP, "DELETE /admin/v1/tenants/shop/tokens/leaked", "", owner); r.Status != http.StatusNoContent {
+		t.Errorf("the revocation gets %d %s", r.Status, r.Body)
+	}
+
+	// Without its Redis, the instance takes long enough to start that a request arrives meanwhile.
+	p.Kill()
+	redis := redistest.Start(t)
+	redis.Signal(t, syscall.SIGSTOP)
+	defer redis.Signal(t, syscall.SIGCONT)
+	p = shell.Launch(t, binary, servicetest.WriteFile(t, shell.Dir, "config.yaml", servicetest.ReadFile(t, config)+fmt.Sprintf("redis: { addresses: %q }\n", redis.Addr)))
+	var first servicetest.Response
+	servicetest.Eventually(t, "the instance answers", func() bool {
+		first, _ = servicetest.Try(p.HTTP, "GET /admin/v1/tenants/shop", "", owner) // it may not listen yet
+		return first.Status != 0
+	})
+	if first.Status == http.StatusUnauthorized {
+		t.Error("a starting instance rejects a valid token")
+	}
+}

@@ -1,0 +1,45 @@
+package install_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/tests/support/released"
+	"github.com/cocache/cocache/tests/support/servicetest"
+)
+
+func TestPublishedFilesNameTheVersion(t *testing.T) {
+	for file, want := range map[string]string{
+		"sdk/client/package.json":          `"version": "` + version + `"`,
+		"sdk/assemblyscript/package.json":  `"version": "` + version + `"`,
+		"sdk/js/package.json":              `"version": "` + version + `"`,
+		"sdk/rust/Cargo.toml":              `version = "` + version + `"`,
+		"sdk/kits.go":                      `Version = "` + version + `"`,
+		"sdk/rust/cocache.rs":              "cocache SDK " + version,
+		"sdk/c/cocache.h":                  "cocache SDK " + version,
+		"sdk/wasm/doc.go":                  "cocache SDK " + version,
+		"sdk/process/doc.go":               "cocache SDK " + version,
+		"sdk/assemblyscript/index.ts":      "cocache SDK " + version,
+		"sdk/js/cocache.d.ts":              "cocache SDK " + version,
+		"host/httpapi/openapi.json":        `"version": "` + version + `"`,
+		"CHANGELOG.md":                     "## " + version,
+		"docs/upgrading.md":                "## Upgrading to " + version,
+		"README.md":                        "This is version " + version,
+		"docs/guides/install.md":           "cocache_" + version + "_",
+		".goreleaser.yaml":                 "version_template: " + version + "\n",
+		"examples/deploy/chart/Chart.yaml": "version: " + version + "\nappVersion: \"" + version + "\"\n",
+	} {
+		if !strings.Contains(servicetest.ReadFile(t, filepath.Join("../../..", file)), want) {
+			t.Errorf("%s does not contain %q", file, want)
+		}
+	}
+}
+
+func TestVersionIsNotAnEarlierRelease(t *testing.T) {
+	for _, release := range released.All() {
+		if release.String() == version {
+			t.Errorf("%s is in tests/support/released/COMMITS, so the source needs the next version", version)
+		}
+	}
+}

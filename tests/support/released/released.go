@@ -1,0 +1,155 @@
+// Package released provides the source and the binary of each release, for
+// compatibility tests and benchmarks. The file COMMITS has the version and commit of each earlier
+// release, oldest first.
+//
+// Source and binary come from the git history and are cached in cocache-tests
+// under the user's cache directory. Callers must not modify them. Without git or
+// the history, the test is skipped.
+package released
+
+import (
+	"archive/zip"
+	"bytes"
+	_ "embed"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/cocache/cocache/tests/support/prereq"
+)
+
+//go:embed COMMITS
+var commits string
+
+// Release is a released commit.
+type Release struct{ version, commit string }
+
+// All returns the releases, oldest first.
+func All() []Release {
+	var all []Release
+	for line := range strings.Lines(commits) {
+		version, commit, _ := strings.Cut(strings.TrimSpace(line), " ")
+		all = append(all, Release{version, commit})
+	}
+	return all
+}
+
+// First returns the oldest release.
+func First() Release { return All()[0] }
+
+// Last returns the newest release.
+func Last() Release { all := All(); return all[len(all)-1] }
+
+// Version returns the release with a version such as "0.2.0". It panics if there is none.
+func Version(version string) Release {
+	for _, r := range All() {
+		if r.version == version {
+			return r
+		}
+	}
+	panic("tests/support/released/COMMITS has no release " + version)
+}
+
+// AtLeast reports whether r is the release with the given version, or a later one.
+func (r Release) AtLeast(version string) bool {
+	all := All()
+	return slices.Index(all, r) >= slices.Index(all, Version(version))
+}
+
+// String returns the version.
+func (r Release) String() string { return r.version }
+
+// Source returns the root directory of the released source tree.
+func (r Release) Source(t testing.TB) string {
+	t.Helper()
+	return r.cached(t, "source", func(path string) {
+		git := prereq.Program(t, "git", "install the package git")
+		if exec.Command(git, "cat-file", "-e", r.commit).Run() != nil {
+			prereq.Missing(t, "git history", "use a full clone, or run git fetch --unshallow")
+		}
+		root := strings.TrimSpace(string(output(t, git, "rev-parse", "--show-toplevel")))
+		archive := output(t, git, "-C", root, "archive", "--format=zip", "-0", r.commit)
+		files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+		if err == nil {
+			err = os.CopyFS(path, files)
+		}
+		if err != nil {
+			t.Fatalf("unpack release %s: %v", r, err)
+		}
+	})
+}
+
+// Binary returns the path of the released cocache-run, built with the current Go toolchain.
+func (r Release) Binary(t testing.TB) string {
+	t.Helper()
+	return r.cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOOS+"-"+runtime.GOARCH, func(path string) {
+		source := r.Source(t)
+		building.Lock()
+		defer building.Unlock()
+		output(t, "go", "build", "-C", source, "-buildvcs=false", "-pgo=off", "-race=false", "-o", path, "./cmd/cocache-run")
+	})
+}
+
+// building lets one release compile at a time. Concurrent go commands would each compile the
+// packages that they have in common.
+var building sync.Mutex
+
+// locks has a mutex for each cache entry, so that parallel tests create it only once.
+var locks sync.Map
+
+// cached returns the path of a cache entry. A missing entry is created at a
+// temporary path and then renamed, so concurrent test binaries never see part of one.
+// If the cache is not writable, the entry lasts only as long as the test.
+func (r Release) cached(t testing.TB, name string, create func(path string)) string {
+	t.Helper()
+	uncached := func() string {
+		path := filepath.Join(t.TempDir(), name)
+		create(path)
+		return path
+	}
+	base, err := os.UserCacheDir()
+	if err != nil {
+		return uncached()
+	}
+	dir := filepath.Join(base, "cocache-tests", r.commit)
+	path := filepath.Join(dir, name)
+	lock, _ := locks.LoadOrStore(path, new(sync.Mutex))
+	lock.(*sync.Mutex).Lock()
+	defer lock.(*sync.Mutex).Unlock()
+	if exists(path) {
+		return path
+	}
+	_ = os.MkdirAll(dir, 0o755) // if it fails, so does MkdirTemp
+	staging, err := os.MkdirTemp(dir, "staging")
+	if err != nil {
+		return uncached()
+	}
+	defer func() { _ = os.RemoveAll(staging) }()
+	create(filepath.Join(staging, name))
+	if err := os.Rename(filepath.Join(staging, name), path); err != nil && !exists(path) {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func output(t testing.TB, name string, args ...string) []byte {
+	t.Helper()
+	var stderr bytes.Buffer
+	cmd := exec.Command(name, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, &stderr)
+	}
+	return out
+}
