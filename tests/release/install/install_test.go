@@ -18,7 +18,7 @@ import (
 
 const (
 	module  = "github.com/cocache/cocache"
-	version = "0.5.0"
+	version = "0.6.0"
 )
 
 var optimized = flag.Bool("optimized", false, "require that the binaries were built with profile-guided optimization")
