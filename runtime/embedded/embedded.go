@@ -15,51 +15,44 @@ import (
 )
 
 // Server is safe for concurrent use.
+//
+// It supports the commands of miniredis. Those that cocache sends take the same time with any number
+// of keys, except SCAN. Transactions, other databases and scripts that use more than Lua's string,
+// table and math functions take time in proportion to the number of keys.
 type Server struct {
-	redis  *miniredis.Miniredis
-	closed atomic.Bool
-	ended  chan struct{} // closed by Close
-	steps  sync.WaitGroup
-
-	limiter *limiter // nil without a Limit
+	redis    *miniredis.Miniredis
+	executor *executor
+	closed   atomic.Bool
+	ended    chan struct{} // closed by Close
+	steps    sync.WaitGroup
 }
 
 // New makes a server whose keys expire with the clock.
-func New() *Server {
-	server := miniredis.NewMiniRedis()
-	server.ClockTTL(true)
-	return &Server{redis: server, ended: make(chan struct{})}
+func New() *Server { return newServer(nil) }
+
+func newServer(limit *Limit) *Server {
+	redis := miniredis.NewMiniRedis()
+	return &Server{redis: redis, executor: newExecutor(redis, limit), ended: make(chan struct{})}
 }
 
-// InSteps lets keys expire up to a step early or late. To be exact, the server looks
-// at all keys at every command, which takes too long with some thousands; here it
-// does so ten times a second, and less often when that takes long.
+// InSteps frees the memory of expired keys in the background, a few hundred keys at a time. Without it,
+// only writes free that memory. Either way, no command sees an expired key.
 func (s *Server) InSteps() {
-	const least, share = 100 * time.Millisecond, 20
-	s.redis.ClockTTL(false)
 	s.steps.Go(func() {
-		timer := time.NewTimer(least)
-		defer timer.Stop()
-		for last := time.Now(); ; {
-			select {
-			case <-timer.C:
-			case <-s.ended:
-				return
-			}
-			now := time.Now()
-			s.expire(now.Sub(last))
-			last = now
-			timer.Reset(max(least, share*time.Since(now)))
+		for s.sleep(time.Second) {
+			s.executor.maintain(func() bool { return s.sleep(time.Millisecond) })
 		}
 	})
 }
 
-func (s *Server) expire(elapsed time.Duration) {
-	if s.limiter != nil {
-		s.limiter.expire(elapsed)
-		return
+// sleep returns false if the server is closed.
+func (s *Server) sleep(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-s.ended:
+		return false
 	}
-	s.redis.FastForward(elapsed)
 }
 
 // Dial connects to the server; use it as l1.Options.Dial. A pipe has no buffer, as a
@@ -83,13 +76,7 @@ func (s *Server) Dial(context.Context) (net.Conn, error) {
 }
 
 // Refuse answers every command with an error, such as "LOADING …", to try what its clients do then; "" ends that.
-func (s *Server) Refuse(text string) {
-	if text == "" && s.limiter != nil { // errors and the limit share one hook
-		s.limiter.server.SetPreHook(s.limiter.intercept)
-		return
-	}
-	s.redis.SetError(text)
-}
+func (s *Server) Refuse(text string) { s.executor.refusal.Store(text) }
 
 // Close ends the server and every connection to it.
 func (s *Server) Close() {

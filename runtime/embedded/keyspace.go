@@ -1,209 +1,219 @@
 package embedded
 
 import (
-	"container/list"
-	"strings"
+	"container/heap"
+	"slices"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
-
-	"github.com/cocache/cocache/runtime/entry"
 )
 
-const (
-	// Estimated bookkeeping in bytes, here and in miniredis.
-	keyOverhead    = 512
-	memberOverhead = 64
-
-	// compactAfter is the least number of deletions between two compactions.
-	compactAfter = 10_000
-)
-
-// record describes one key. Its strings share their memory with miniredis. The
-// zero record is a key that does not exist.
-type record struct {
-	value   string
-	members []string // nil unless the key is a set
-	size    int64
-	pinned  int64         // the part of size that eviction cannot free
-	recency *list.Element // nil unless the key can be evicted
-}
-
-// keyspace tracks the size of every key and enforces a Limit. Its caller must
-// ensure that nothing else uses the database during a call.
+// keyspace has a record of every key in miniredis's first database. It expires the keys, and enforces a
+// Limit. Its caller must ensure that nothing else uses the database during a call.
 type keyspace struct {
-	redis        *miniredis.Miniredis
-	limit        Limit
-	records      map[string]record
-	evictable    list.List // keys, least recently used first
+	redis   *miniredis.Miniredis
+	limit   *Limit // nil if there is none
+	records map[string]*record
+
+	started      time.Time
+	now          time.Duration // since started; it stands still during a command or script
+	epoch        time.Duration // the time from which miniredis's TTLs count; see expiry.go
+	deadlines    deadlines
+	fieldsExpire bool // a field of a hash has had a TTL
+
+	evictable    record // the head of a ring; its newer neighbour is the least recently used
 	used, pinned int64
-	deletions    int // since the last compaction
-	compactions  int
+
+	written  []*record // by the running command
+	caughtUp bool      // the running command may write any key
+
+	deletions   int // since the last compaction
+	compactions int
+	spare       int // the database that a running compaction fills, or 0
 }
 
-func newKeyspace(redis *miniredis.Miniredis, limit Limit) *keyspace {
-	return &keyspace{redis: redis, limit: limit, records: map[string]record{}}
+func newKeyspace(redis *miniredis.Miniredis, limit *Limit) *keyspace {
+	k := &keyspace{redis: redis, limit: limit, records: map[string]*record{}, started: time.Now()}
+	k.evictable.older, k.evictable.newer = &k.evictable, &k.evictable
+	return k
 }
 
-// apply runs a command that may change keys, then evicts other entries to make
+// apply calls a function that passes commands to run, then evicts other entries to make
 // room. If that cannot free enough, it restores the keys and returns false.
 // Commands that do not add data, such as invalidations, always fit.
-func (k *keyspace) apply(keys []string, command func()) (fits bool) {
-	type snapshot struct {
-		record
-		ttl time.Duration
+func (k *keyspace) apply(commands func()) (fits bool) {
+	k.now = time.Since(k.started)
+	commands()
+	before, unpinned := k.trackWritten()
+	k.expire(2 * len(before)) // so that expired keys are freed faster than keys are added
+	if k.limit == nil {
+		return true
 	}
-	before := make(map[string]snapshot, len(keys))
-	for _, key := range keys {
-		before[key] = snapshot{k.records[key], k.redis.TTL(key)}
-	}
-	command()
-	var unpinned int64
-	for key := range before {
-		r := k.track(key)
-		unpinned += r.size - r.pinned
+	for k.used > k.limit.MaxBytes && k.expire(1) {
 	}
 	if k.pinned+unpinned > k.limit.MaxBytes {
-		for key, old := range before {
-			k.replace(key, old.record, old.ttl)
+		for _, old := range before {
+			k.replace(old.key, old.content)
 		}
 		return false
 	}
-	for k.used > k.limit.MaxBytes && k.evictable.Len() > 0 {
-		k.evict(k.evictable.Front().Value.(string))
+	for k.used > k.limit.MaxBytes && k.evictable.newer != &k.evictable {
+		k.evict(k.evictable.newer)
 	}
 	return true
 }
 
-// track updates the record of key and marks it as most recently used.
-func (k *keyspace) track(key string) record {
-	old := k.records[key]
-	if old.recency != nil {
-		k.evictable.Remove(old.recency)
+// run calls dispatch, which has miniredis carry out the command. Any argument may name a key.
+func (k *keyspace) run(command []string, dispatch func()) {
+	args := command[1:]
+	for i, arg := range args {
+		if r := k.records[arg]; r != nil && !k.expireIfDue(r) {
+			args[i] = r.key // miniredis would keep another copy
+			k.touch(r)
+		}
 	}
-	r := k.measure(key, old)
-	k.used += r.size - old.size
-	k.pinned += r.pinned - old.pinned
-	if r.pinned < r.size {
-		r.recency = k.evictable.PushBack(key)
+	k.withTTLs(command, dispatch)
+	if !k.redis.IsReadOnlyCommand(command[0]) {
+		for _, arg := range args {
+			k.markWritten(arg)
+		}
 	}
-	if r.size > 0 {
+}
+
+func (k *keyspace) markWritten(key string) {
+	r := k.records[key]
+	if r == nil && k.redis.Type(key) != "" {
+		r = &record{key: key}
 		k.records[key] = r
-	} else if old.size > 0 {
-		delete(k.records, key)
+	}
+	if r != nil && !r.written {
+		r.written = true
+		k.written = append(k.written, r)
+	}
+}
+
+// snapshot is what a key held before a command.
+type snapshot struct {
+	key string
+	content
+}
+
+// trackWritten updates the records of the keys that the command has changed. It returns what those held
+// before, and how much of their size could be evicted.
+func (k *keyspace) trackWritten() (before []snapshot, unpinned int64) {
+	if k.caughtUp {
+		k.caughtUp = false
+		for key := range k.records {
+			k.markWritten(key)
+		}
+		for _, key := range k.redis.Keys() {
+			k.markWritten(key)
+		}
+	}
+	for _, r := range k.written {
+		r.written = false
+		old := r.content
+		if k.track(r) {
+			before = append(before, snapshot{r.key, old})
+			unpinned += r.size - r.pinned
+		}
+	}
+	k.written = nil
+	return before, unpinned
+}
+
+// track makes r match its key in miniredis, and reports whether they differed.
+func (k *keyspace) track(r *record) (changed bool) {
+	k.copyToSpare(r.key)
+	old := r.content
+	r.content = k.read(r.key)
+	if r.kind == kindMissing {
+		delete(k.records, r.key)
 		k.deletions++
 	}
-	return r
-}
-
-func (k *keyspace) measure(key string, old record) record {
-	base := int64(keyOverhead + len(key))
-	if members, err := k.redis.Members(key); err == nil && len(members) > 0 {
-		size := base
-		for _, member := range members {
-			size += int64(memberOverhead + len(member))
+	if r.deadline != old.deadline {
+		if old.deadline != 0 {
+			heap.Remove(&k.deadlines, int(r.position))
 		}
-		return record{members: members, size: size, pinned: size}
-	}
-	value, err := k.redis.Get(key)
-	if err != nil {
-		return record{}
-	}
-	r := record{value: value, size: base + int64(len(value))}
-	if r.size == old.size && value == old.value { // decoding would hash a store's value on every read
-		r.pinned = old.pinned
-	} else if tombstone, _, ok := k.afterEviction(key, value); !ok {
-		r.pinned = r.size
-	} else if tombstone != "" {
-		r.pinned = base + int64(len(tombstone))
-	}
-	return r
-}
-
-// afterEviction returns the tombstone that must replace value so that no older
-// version can be stored, or "" if none is needed. ok is false if value must stay.
-// Store values are recognized by their digest, so they are safe even while their
-// namespace is missing from the configuration.
-func (k *keyspace) afterEviction(key, value string) (tombstone string, ttl time.Duration, ok bool) {
-	if isTag(key) {
-		return "", 0, true
-	}
-	e, err := entry.Decode(value)
-	if err != nil || e.Digest != "" || e.State == entry.Lease || e.State == entry.Tombstone {
-		return "", 0, false
-	}
-	now := time.Now().UnixMilli()
-	t := entry.Entry{State: entry.Tombstone}
-	if e.FloorUntil > now {
-		t.Floor, t.FloorUntil = e.Floor, e.FloorUntil
-	}
-	if e.Version > 0 && k.limit.TombstoneTTL != nil {
-		if until := min(e.Until, now+k.limit.TombstoneTTL(key).Milliseconds()); until > now {
-			t.Floor, t.FloorUntil = max(t.Floor, e.Version), max(t.FloorUntil, until)
+		if r.deadline != 0 {
+			heap.Push(&k.deadlines, r)
 		}
 	}
-	if t.Floor == 0 {
-		return "", 0, true
+	if r.kind == old.kind && r.value == old.value && slices.Equal(r.members, old.members) {
+		return r.deadline != old.deadline // measuring would hash a store's value again
 	}
-	tombstone, err = entry.Encode(t)
-	return tombstone, time.Duration(t.FloorUntil-now) * time.Millisecond, err == nil
+	if k.limit != nil {
+		size, pinned := k.limit.measure(r.key, r.content)
+		k.used += size - r.size
+		k.pinned += pinned - r.pinned
+		r.size, r.pinned = size, pinned
+		k.touch(r)
+	}
+	return true
 }
 
-// isTag reports whether a key is a tag, or the journal of tags. Losing either only causes misses.
-func isTag(key string) bool {
-	_, rest, _ := strings.Cut(key, "{}")
-	owner, _, _ := strings.Cut(rest, ":")
-	return strings.HasSuffix(owner, "!tags")
-}
-
-func (k *keyspace) evict(key string) {
-	r := k.records[key]
-	var tombstone string
-	var ttl time.Duration
-	if r.pinned > 0 { // room was reserved for a tombstone
-		tombstone, ttl, _ = k.afterEviction(key, r.value)
-	}
-	k.replace(key, record{value: tombstone, size: int64(len(tombstone))}, ttl)
-}
-
-// replace overwrites key with the content of r; a ttl of 0 means no expiry.
-func (k *keyspace) replace(key string, r record, ttl time.Duration) {
-	k.redis.Del(key) // rules out a wrong type, which is the only error of the writes below
-	switch {
-	case r.members != nil:
-		_, _ = k.redis.SetAdd(key, r.members...)
-	case r.size > 0:
-		_ = k.redis.Set(key, r.value)
-	}
-	if ttl > 0 {
-		k.redis.SetTTL(key, ttl)
-	}
-	k.track(key)
-}
-
-// expire advances the TTLs and releases the room of keys that have expired.
-func (k *keyspace) expire(elapsed time.Duration) {
-	k.redis.FastForward(elapsed)
+func (k *keyspace) read(key string) (c content) {
 	db := k.redis.DB(0)
-	for key := range k.records {
-		if db.Type(key) == "" {
-			k.track(key)
+	switch db.Type(key) {
+	case "":
+		return c
+	case "string":
+		c.kind = kindString
+		c.value, _ = db.Get(key) // fails only for another type
+	case "set":
+		c.kind = kindSet
+		if k.limit != nil { // only a limit needs them, and listing sorts them
+			c.members, _ = db.Members(key)
 		}
+	default:
+		c.kind = kindOther
 	}
-	if k.deletions > max(len(k.records), compactAfter) {
-		k.compact()
+	if ttl := db.TTL(key); ttl > 0 {
+		c.deadline = add(k.epoch, ttl)
+	}
+	return c
+}
+
+// touch marks r as most recently used.
+func (k *keyspace) touch(r *record) {
+	r.unlink()
+	if r.pinned < r.size {
+		r.linkBefore(&k.evictable)
 	}
 }
 
-// compact moves all keys to a new database. miniredis keeps a WATCH counter for
-// every key that ever existed, which would otherwise grow without bound.
-func (k *keyspace) compact() {
-	k.deletions = 0
-	k.compactions++
-	spare := k.compactions
-	for _, key := range k.redis.Keys() {
-		_ = k.redis.Copy(0, key, spare, key) // fails only for a missing key
+func (k *keyspace) evict(r *record) {
+	var rest content
+	if r.pinned > 0 { // room was reserved for a tombstone
+		if tombstone, ttl, _ := k.limit.afterEviction(r.key, r.value); tombstone != "" {
+			rest = content{kind: kindString, value: tombstone, deadline: k.now + ttl}
+		}
 	}
-	k.redis.SwapDB(0, spare)
-	*k.redis.DB(spare) = miniredis.RedisDB{} // there is no call that removes a database
+	k.replace(r.key, rest)
+}
+
+// replace overwrites a key. It cannot restore a key of kindOther, and leaves that as it is.
+func (k *keyspace) replace(key string, c content) {
+	r := k.records[key]
+	if r == nil {
+		r = &record{key: key}
+		k.records[key] = r
+	}
+	defer k.track(r)
+	if c.kind == kindOther && r.kind == kindOther {
+		return
+	}
+	db := k.redis.DB(0)
+	db.Del(key) // rules out a wrong type, which is the only error of the writes below
+	switch c.kind {
+	case kindString:
+		_ = db.Set(key, c.value)
+	case kindSet:
+		_, _ = db.SetAdd(key, c.members...)
+	default:
+		return
+	}
+	if c.deadline != 0 {
+		db.SetTTL(key, c.deadline-k.epoch)
+	}
 }

@@ -1,20 +1,22 @@
 package embedded
 
 import (
-	"bufio"
 	"fmt"
-	"strconv"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/alicebob/miniredis/v2/server"
-
 	"github.com/cocache/cocache/internal/storefull"
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/units"
 )
 
-// Limit bounds the data that scripts store in a Server.
+// Estimated bookkeeping in bytes, here and in miniredis.
+const (
+	keyOverhead    = 512
+	memberOverhead = 64
+)
+
+// Limit bounds the strings and sets in a Server.
 type Limit struct {
 	// MaxBytes covers keys, values and an estimate of the overhead per key.
 	MaxBytes int64
@@ -26,21 +28,10 @@ type Limit struct {
 
 // NewLimited returns a server that evicts the least recently used cache entries and
 // tags to stay within limit. It never evicts store values, sets, leases or version floors:
-// a script that does not fit beside those changes nothing and gets an OOM error.
-// Keys expire as described for InSteps.
+// a write that does not fit beside those changes nothing and gets an OOM error.
+// Expired keys are freed as described for InSteps.
 func NewLimited(limit Limit) (*Server, error) {
-	s := New()
-	conn, err := s.redis.Dial() // the first connection creates the command dispatcher
-	if err == nil {
-		err = conn.Close()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("start the embedded store: %w", err)
-	}
-	l := &limiter{server: s.redis.Server(), keys: newKeyspace(s.redis, limit)}
-	l.recorder = server.NewPeer(bufio.NewWriter(&l.reply))
-	l.server.SetPreHook(l.intercept)
-	s.limiter = l
+	s := newServer(&limit)
 	s.InSteps()
 	return s, nil
 }
@@ -48,82 +39,66 @@ func NewLimited(limit Limit) (*Server, error) {
 // Refusal returns the explanation in err if a full Server refused the write.
 func Refusal(err error) (text string, ok bool) { return storefull.Explanation(err) }
 
-// limiter runs data commands one at a time and holds back each reply until the
-// command is known to fit. No client can therefore see a write that is rolled back.
-type limiter struct {
-	server  *server.Server
-	clients sync.Map // set of *server.Peer that are connections
-
-	mu       sync.Mutex
-	keys     *keyspace       // guarded by mu
-	recorder *server.Peer    // used under mu; stands in for a client and writes to reply
-	reply    strings.Builder // guarded by mu
+func (l *Limit) errFull() error {
+	return fmt.Errorf("%s (redis.embedded-max-bytes = %s); delete store data or raise the limit",
+		storefull.Reply, units.SizeText(l.MaxBytes))
 }
 
-// intercept is called for every command, including those that scripts send. It
-// returns true if it has answered the command.
-func (l *limiter) intercept(peer *server.Peer, command string, args ...string) bool {
-	if !l.isClient(peer) {
-		return false
+// measure returns the size of a key, and the part of it that eviction cannot free.
+func (l *Limit) measure(key string, c content) (size, pinned int64) {
+	base := int64(keyOverhead + len(key))
+	size = base + int64(len(c.value))
+	switch c.kind {
+	case kindSet:
+		for _, member := range c.members {
+			size += int64(memberOverhead + len(member))
+		}
+		return size, size
+	case kindString:
+		tombstone, _, evictable := l.afterEviction(key, c.value)
+		if !evictable {
+			return size, size
+		}
+		if tombstone != "" {
+			return size, base + int64(len(tombstone))
+		}
+		return size, 0
 	}
-	switch command {
-	case "HELLO", "CLIENT", "PING", "QUIT", "TIME", "PUBLISH", "SUBSCRIBE", "UNSUBSCRIBE":
-		return false // these touch no key, and most need the real connection
-	}
-	peer.WriteRaw(l.run(peer, command, args))
-	return true
+	return 0, 0
 }
 
-// isClient tells connections from the temporary peers of scripts. Only a connection
-// sends its first command without a context.
-func (l *limiter) isClient(peer *server.Peer) bool {
-	if _, known := l.clients.Load(peer); known {
-		return true
+// afterEviction returns the tombstone that must replace value so that no older
+// version can be stored, or "" if none is needed. ok is false if value must stay.
+// Store values are recognized by their digest, so they are safe even while their
+// namespace is missing from the configuration.
+func (l *Limit) afterEviction(key, value string) (tombstone string, ttl time.Duration, ok bool) {
+	if isTag(key) {
+		return "", 0, true
 	}
-	if peer == l.recorder || peer.Ctx != nil {
-		return false
+	e, err := entry.Decode(value)
+	if err != nil || e.Digest != "" || e.State == entry.Lease || e.State == entry.Tombstone {
+		return "", 0, false
 	}
-	l.clients.Store(peer, nil)
-	peer.OnDisconnect(func() { l.clients.Delete(peer) })
-	return true
-}
-
-// run executes a command for client and returns the encoded reply.
-func (l *limiter) run(client *server.Peer, command string, args []string) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	defer l.reply.Reset()
-	fits := l.keys.apply(keysOf(command, args), func() {
-		l.recorder.Ctx, l.recorder.Resp3 = client.Ctx, client.Resp3
-		l.server.Dispatch(l.recorder, append([]string{command}, args...))
-		l.recorder.Flush()
-		client.Ctx = l.recorder.Ctx
-	})
-	if !fits {
-		return fmt.Sprintf("-%s (redis.embedded-max-bytes = %s); delete store data or raise the limit\r\n",
-			storefull.Reply, units.SizeText(l.keys.limit.MaxBytes))
+	now := time.Now().UnixMilli()
+	t := entry.Entry{State: entry.Tombstone}
+	if e.FloorUntil > now {
+		t.Floor, t.FloorUntil = e.Floor, e.FloorUntil
 	}
-	return l.reply.String()
-}
-
-// keysOf returns the keys of a script or of a script-free read.
-func keysOf(command string, args []string) []string {
-	if len(args) < 2 {
-		return nil
-	}
-	switch command {
-	case "GETRANGE":
-		return args[:1]
-	case "EVAL", "EVALSHA":
-		if n, err := strconv.Atoi(args[1]); err == nil && n >= 0 && n <= len(args)-2 {
-			return args[2 : 2+n]
+	if e.Version > 0 && l.TombstoneTTL != nil {
+		if until := min(e.Until, now+l.TombstoneTTL(key).Milliseconds()); until > now {
+			t.Floor, t.FloorUntil = max(t.Floor, e.Version), max(t.FloorUntil, until)
 		}
 	}
-	return nil
+	if t.Floor == 0 {
+		return "", 0, true
+	}
+	tombstone, err = entry.Encode(t)
+	return tombstone, time.Duration(t.FloorUntil-now) * time.Millisecond, err == nil
 }
 
-func (l *limiter) expire(elapsed time.Duration) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.keys.expire(elapsed)
+// isTag reports whether a key is a tag, or the journal of tags. Losing either only causes misses.
+func isTag(key string) bool {
+	_, rest, _ := strings.Cut(key, "{}")
+	owner, _, _ := strings.Cut(rest, ":")
+	return strings.HasSuffix(owner, "!tags")
 }

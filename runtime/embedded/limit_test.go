@@ -3,14 +3,11 @@ package embedded
 import (
 	"errors"
 	"log/slog"
-	"runtime"
 	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/alicebob/miniredis/v2"
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -131,28 +128,6 @@ func TestFullStoreRefusesGrowthAndChangesNothing(t *testing.T) {
 		f.must(err)
 		f.must(f.store("another", value(56, 1, time.Hour)))
 	})
-}
-
-func TestDeletedKeysLeaveNoMemoryBehind(t *testing.T) {
-	heap := func() int64 {
-		var stats runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&stats)
-		return int64(stats.HeapAlloc)
-	}
-	k := newKeyspace(miniredis.NewMiniRedis(), Limit{MaxBytes: testLimit})
-	k.replace("kept", record{value: "v", size: 1}, time.Hour)
-	before := heap()
-	for i := range 2 * (compactAfter + 1) {
-		k.replace(strings.Repeat("k", 1000)+strconv.Itoa(i), record{value: "v", size: 1}, time.Millisecond)
-		k.expire(time.Millisecond)
-	}
-	if grown := heap() - before; grown > 2<<20 {
-		t.Errorf("the heap grew by %d bytes", grown)
-	}
-	if got, err := k.redis.Get("kept"); got != "v" || err != nil || k.redis.TTL("kept") < 59*time.Minute {
-		t.Errorf("after compaction: %q, %v, TTL %s", got, err, k.redis.TTL("kept"))
-	}
 }
 
 func TestTagsAreEvicted(t *testing.T) {

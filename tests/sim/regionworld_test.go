@@ -88,7 +88,7 @@ func playRegions(seed uint64, prefixes bool) *regionHistory {
 		}
 	}
 	for _, name := range []string{"eu", "us", "ap"}[:pick(r, 2, 2, 2, 2, 3)] {
-		g := &region{regionHistory: h, name: name, redis: replicaset.NewWithHook(false, scriptHook), cutUntil: map[*region]time.Time{}}
+		g := &region{regionHistory: h, name: name, redis: replicaset.New(false), cutUntil: map[*region]time.Time{}}
 		defer g.redis.Close()
 		h.regions = append(h.regions, g)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/store"
+	"github.com/cocache/cocache/tests/support/memredis"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -79,7 +80,7 @@ type tagInstance struct {
 }
 
 func playTags(seed uint64, prefixes bool) *tagHistory {
-	h := &tagHistory{dice: dice{seed: seed}, began: time.Now(), redis: newRedis(), writer: make(chan struct{}, 1),
+	h := &tagHistory{dice: dice{seed: seed}, began: time.Now(), redis: memredis.New(), writer: make(chan struct{}, 1),
 		source: facts{}, rolls: map[string]int{}, tally: tally{}, prefixes: prefixes, keys: tagKeys}
 	defer h.redis.Close()
 	r := h.dice.roll("tag plan")

@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/sim/checker"
+	"github.com/cocache/cocache/tests/support/memredis"
 	"github.com/cocache/cocache/tests/wire"
 )
 
@@ -90,9 +91,8 @@ func (p *process) isEnding() bool {
 }
 
 func newWorld(p *plan, traced bool) *world {
-	w := &world{plan: p, traced: traced, tally: tally{}, digests: map[string]int{}, began: time.Now(), redis: miniredis.NewMiniRedis(), slots: make([]*process, p.processes),
+	w := &world{plan: p, traced: traced, tally: tally{}, digests: map[string]int{}, began: time.Now(), redis: memredis.New(), slots: make([]*process, p.processes),
 		log: slog.New(slog.NewTextHandler(io.Discard, nil))}
-	w.redis.ClockTTL(true)
 	for i, policy := range p.policies {
 		policy = policy.WithDefaults()
 		n := &namespace{name: fmt.Sprint("n", i), rows: map[string]*row{}, Type: policy.Type, external: p.external[i], Checker: checker.New(checker.Terms{

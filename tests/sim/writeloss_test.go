@@ -90,7 +90,7 @@ func playFailovers(seed uint64, prefixes bool) *failoverHistory {
 	h := &failoverHistory{dice: dice{seed: seed}, began: time.Now(), writer: make(chan struct{}, 1), source: map[string]int{}, tally: tally{}, prefixes: prefixes}
 	r := h.dice.roll("failover plan")
 	h.hideInfo = r.IntN(5) == 0
-	h.redis = replicaset.NewWithHook(h.hideInfo, scriptHook)
+	h.redis = replicaset.New(h.hideInfo)
 	defer h.redis.Close()
 	h.policy = policy.Policy{Codec: policy.String, TTL: time.Hour, StaleTTL: pick(r, policy.Off, time.Second),
 		Local: policy.Local{Disabled: r.IntN(4) == 0, DegradedMaxAge: time.Second}}

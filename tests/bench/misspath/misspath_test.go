@@ -27,14 +27,6 @@ import (
 // document is the JSON that the origin returns for every key.
 var document = harness.Document("", 1<<10)
 
-// distinctKeys makes wrk request a new key every time.
-const distinctKeys = `
-local count = 0
-function request()
-  count = count + 1
-  return wrk.format(nil, wrk.path .. count)
-end`
-
 const roundSeconds = 2
 
 var (
@@ -112,7 +104,7 @@ func (s *suite) compare(t *testing.T, workload string, o *harness.Origin, connec
 		all[i] = &harness.Misses{Server: side.start(), Origin: o}
 		timeRead(t, all[i].Server, "bench", "first", document)
 	}
-	load := harness.Wrk{Connections: connections, Seconds: roundSeconds, Script: distinctKeys}
+	load := harness.Wrk{Connections: connections, Seconds: roundSeconds, Script: harness.DistinctKeys}
 	for round := range *rounds {
 		for _, m := range all {
 			m.Round(t, load, harness.KeyPath("bench", fmt.Sprintf("k%d-", round)))

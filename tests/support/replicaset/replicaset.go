@@ -15,12 +15,13 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
+
+	"github.com/cocache/cocache/tests/support/memredis"
 )
 
 // Set is one address whose server can be replaced. It is safe for concurrent use.
 type Set struct {
 	hideInfo bool
-	newHook  func(*miniredis.Miniredis) server.Hook // may be nil
 
 	mu      sync.Mutex
 	servers []*miniredis.Miniredis // guarded by mu; the last is the primary
@@ -40,11 +41,8 @@ type Snapshot struct {
 }
 
 // New starts an empty primary. With hideInfo, the servers refuse INFO.
-func New(hideInfo bool) *Set { return NewWithHook(hideInfo, nil) }
-
-// NewWithHook is like New. Each server offers its commands, except INFO, to the hook that newHook returns for it.
-func NewWithHook(hideInfo bool, newHook func(*miniredis.Miniredis) server.Hook) *Set {
-	s := &Set{hideInfo: hideInfo, newHook: newHook}
+func New(hideInfo bool) *Set {
+	s := &Set{hideInfo: hideInfo}
 	s.Restart(Snapshot{})
 	return s
 }
@@ -136,8 +134,7 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64, started time.
 	if started.IsZero() {
 		started, loaded = time.Now(), len(data.values)+len(data.sets)+len(data.streams)
 	}
-	redis := miniredis.NewMiniRedis()
-	redis.ClockTTL(true)
+	redis, scripts := memredis.NewWithHook()
 	for key, value := range data.values {
 		if expiry, expires := data.expiry[key]; !expires || time.Until(expiry) > 0 {
 			_ = redis.Set(key, value) // fails only on a key of another type
@@ -154,15 +151,6 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64, started time.
 			_, _ = redis.XAdd(key, e.ID, e.Values) // fails only for IDs that are out of order
 		}
 	}
-	conn, err := redis.Dial() // starts the server
-	if err != nil {
-		panic(err)
-	}
-	_ = conn.Close()
-	var hook server.Hook
-	if s.newHook != nil {
-		hook = s.newHook(redis)
-	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,7 +165,7 @@ func (s *Set) replace(data Snapshot, parent int, nextOffset int64, started time.
 		case refused != "" && strings.HasPrefix(command, "EVAL") && slices.Contains(args, refused):
 			peer.WriteError("ERR the test refuses this script")
 		case !strings.EqualFold(command, "INFO"):
-			return hook != nil && hook(peer, command, args...)
+			return scripts(peer, command, args...)
 		case s.hideInfo:
 			peer.WriteError("NOPERM this user has no permissions to run the 'info' command")
 		case len(args) > 0 && args[0] != "replication": // as Dragonfly answers for a section that it lacks

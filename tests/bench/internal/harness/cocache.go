@@ -23,19 +23,29 @@ func Build(t *testing.T) string {
 	return binary
 }
 
+// Embedded takes the place of a Redis server's address.
+const Embedded = "embedded"
+
+func redisSection(address string) string {
+	if address == Embedded {
+		return "redis: { mode: embedded }\n"
+	}
+	return fmt.Sprintf("redis: { addresses: [%q] }\n", address)
+}
+
 // StartCocache starts an instance that uses the Redis server at the given address. The sections
 // are the rest of its configuration.
 func StartCocache(t *testing.T, binary, redis, sections string) *Server {
 	address := freeAddress(t)
-	config := fmt.Sprintf("version: 1\nlisten: { http: { address: %q } }\nredis: { addresses: [%q] }\n%s", address, redis, sections)
+	config := fmt.Sprintf("version: 1\nlisten: { http: { address: %q } }\n%s", address, redisSection(redis)+sections)
 	return start(t, address, binary, WriteFile(t, "config.yaml", config))
 }
 
 // StartAllListeners is StartCocache with the RESP, admin and proxy listeners too.
 func StartAllListeners(t *testing.T, binary, redis, sections string) *Server {
 	address, resp, admin, proxy := freeAddress(t), freeAddress(t), freeAddress(t), freeAddress(t)
-	config := fmt.Sprintf("version: 1\nlisten: { http: { address: %q }, resp: { address: %q }, admin: { address: %q }, proxy: { address: %q, h2c: true } }\n"+
-		"redis: { addresses: [%q] }\n%s", address, resp, admin, proxy, redis, sections)
+	config := fmt.Sprintf("version: 1\nlisten: { http: { address: %q }, resp: { address: %q }, admin: { address: %q }, proxy: { address: %q, h2c: true } }\n%s",
+		address, resp, admin, proxy, redisSection(redis)+sections)
 	s := start(t, admin, binary, WriteFile(t, "config.yaml", config))
 	s.Address, s.RESP, s.Admin, s.Proxy = address, resp, admin, proxy
 	return s

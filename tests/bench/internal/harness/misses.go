@@ -7,6 +7,14 @@ import (
 	"time"
 )
 
+// DistinctKeys is a script that makes wrk request a new key every time.
+const DistinctKeys = `
+local count = 0
+function request()
+  count = count + 1
+  return wrk.format(nil, wrk.path .. count)
+end`
+
 // Misses sums up rounds in which a server gets only misses. The servers of a comparison take turns
 // in short rounds, because a shared machine's speed drifts by more than they differ.
 type Misses struct {
