@@ -20,7 +20,7 @@ before:
     - rm -rf build
     - mkdir -p build/completions
     - sh -c '.ci/licenses > build/THIRD_PARTY_LICENSES'
-    - sh -ec 'for shell in bash zsh fish; do go run -pgo=off ./cmd/cocache-run completion $shell > build/completions/cocache-run.$shell; done'
+    - sh -ec 'for shell in bash zsh fish; do go run ./cmd/cocache-run completion $shell > build/completions/cocache-run.$shell; done'
     - cp -R examples/deploy/chart build/chart
     - cp LICENSE build/chart
     - sh -c 'sed "s|registry.example.com/cocache|{{ .Env.IMAGE }}|" examples/deploy/chart/values.yaml > build/chart/values.yaml'

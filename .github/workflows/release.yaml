@@ -24,7 +24,7 @@ jobs:
         run: chown -R root:root .
       - name: Run every check of a change
         run: .ci/run
-      - name: Build and test the optimized binaries
+      - name: Compare every library with its reference
         run: .ci/run release
 
   publish:

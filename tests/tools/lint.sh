@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The lint suite. tests/run sources this file and provides check and need.
+# The lint suite. tests/run sources this file and provides check, fail and need.
 
 # Files that this commit had predate the linters and are exempt. It stays fixed when a release is added.
 baseline=0c2fb024177e35dbc69323fb39d13de06c7a62f9
@@ -46,8 +46,7 @@ lint_scripts() {
   while read -r script; do
     scripts+=("$script")
     if [[ $script != */testdata/* && $checked != *"/$script"$'\n'* ]]; then
-      echo "$script is not type-checked: include it in a tsconfig.json"
-      check false
+      fail "$script is not type-checked: include it in a tsconfig.json" </dev/null
     fi
   done < <(added '*.'{js,cjs,mjs,ts} ':!*.'{gen,min}.js)
   [ ${#scripts[@]} -eq 0 ] || check "$npm_bin/eslint" --config tests/tools/eslint.config.js --max-warnings 0 "${scripts[@]}"

@@ -5,10 +5,12 @@
 : >"$scratch/tools"  # a line for each call of the compiler, assembler or linker: its name, user and system time
 : >"$scratch/output" # what go test has printed
 
-# The go command runs each tool through this program, also in the builds that tests start.
+# The go command runs each tool through this program, also in the builds that tests start. The tools are
+# short-lived, so they are faster if they collect garbage late. The tests do not inherit that setting.
 cat >"$scratch/timed" <<PROGRAM
 #!$BASH
 LC_ALL=C TIMEFORMAT="\${1##*/} %U %S"
+export GOGC=off GOMEMLIMIT=1GiB
 { time "\$@" 2>&3; } 3>&2 2>>"$scratch/tools"
 PROGRAM
 chmod +x "$scratch/timed"

@@ -54,7 +54,7 @@ func buildWithout(t *testing.T, paths ...fastPath) string {
 	overlay, err := json.Marshal(map[string]any{"Replace": replaced})
 	harness.Check(t, err)
 	binary := filepath.Join(t.TempDir(), "cocache-run")
-	servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false", "-pgo=off",
+	servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false",
 		"-overlay", harness.WriteFile(t, "overlay.json", string(overlay)), "-o", binary, "./cmd/cocache-run")
 	return binary
 }

@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -19,7 +18,6 @@ import (
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/released"
-	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var routeResults = flag.String("route-results", "", "compare routes and keys with those of the last release, and write the table to this file")
@@ -33,12 +31,6 @@ wrk.headers["Accept-Language"] = "en-US,en;q=0.9"
 wrk.headers["User-Agent"] = "Mozilla/5.0 (X11; Linux x86_64) Chrome/140.0.0.0"
 wrk.headers["Sec-Fetch-Mode"] = "cors"
 `
-	distinctURLs = `
-local count = 0
-function request()
-  count = count + 1
-  return wrk.format(nil, wrk.path .. count)
-end`
 	manyHeaders = "for n = 1, 4000 do wrk.headers['h' .. n] = '' end\n"
 	manyOptions = `wrk.headers["Connection"] = "keep-alive" .. string.rep(",z", 14000)` + "\n"
 )
@@ -61,9 +53,7 @@ type routeBench struct {
 func TestRoutes(t *testing.T) {
 	prereq.OptIn(t, *routeResults != "", "-route-results FILE")
 	if *binary == "" {
-		// harness.Build would use profile-guided optimization, which the release's build here does not.
-		*binary = filepath.Join(t.TempDir(), "cocache-run")
-		servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false", "-pgo=off", "-o", *binary, "./cmd/cocache-run")
+		*binary = harness.Build(t)
 	}
 	document := harness.Document("", 1<<10)
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -78,8 +68,8 @@ func TestRoutes(t *testing.T) {
 	for _, w := range []struct{ name, path, script string }{
 		{"Hits", "/max-age=600/item", ""},
 		{"Hits with a browser's headers and `default-ttl`", "/no-transform/item", browserHeaders},
-		{"Misses that are stored", "/max-age=600/%d-", distinctURLs},
-		{"Misses with `no-store`", "/no-store/%d-", distinctURLs},
+		{"Misses that are stored", "/max-age=600/%d-", harness.DistinctKeys},
+		{"Misses with `no-store`", "/no-store/%d-", harness.DistinctKeys},
 	} {
 		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.95, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
 	}

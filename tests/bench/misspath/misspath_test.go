@@ -52,7 +52,7 @@ func TestMissPath(t *testing.T) {
 	t.Run("pooled", s.pooled)
 	page := fmt.Sprintf("# Miss path\n\n`go test -C tests/bench ./misspath -v -results RESULTS.md` with %s on %d %s CPUs, which the cache shares\n"+
 		"with wrk, the origin and Redis. The servers take turns in %d rounds of %d s, and rates and ratios are medians of the rounds. CPU time and memory\n"+
-		"(the highest proportional set size after a round) cover the cache and its child processes, but not Redis. Releases are built without a profile.\n\n%s",
+		"(the highest proportional set size after a round) cover the cache and its child processes, but not Redis.\n\n%s",
 		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, roundSeconds, &s.table)
 	t.Log("\n" + page)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime"
 	"testing"
 
@@ -23,9 +22,7 @@ var hitResults = flag.String("hit-results", "", "run the benchmark of hits with 
 func TestHitsWithAToken(t *testing.T) {
 	prereq.OptIn(t, *hitResults != "", "-hit-results FILE")
 	if *binary == "" {
-		// harness.Build would use profile-guided optimization, which the release's build here does not.
-		*binary = filepath.Join(t.TempDir(), "cocache-run")
-		servicetest.Shell{Dir: "../../.."}.Run(t, "go", "build", "-buildvcs=false", "-pgo=off", "-o", *binary, "./cmd/cocache-run")
+		*binary = harness.Build(t)
 	}
 	origin := harness.StartOrigin(t, 0, func(key string) string { return key })
 	start := func(binary string) harness.Side {

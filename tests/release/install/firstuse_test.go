@@ -29,7 +29,6 @@ func testFirstUse(t *testing.T, binary string) {
 	if got := (servicetest.Shell{}).Run(t, binary, "version"); !strings.HasPrefix(got, "cocache-run "+version+" ") {
 		t.Errorf("version = %q, want %s", got, version)
 	}
-	checkOptimization(t, binary)
 	t.Run("proxy", func(t *testing.T) { testProxy(t, binary) })
 	t.Run("read through", func(t *testing.T) { testReadThrough(t, binary) })
 	t.Run("go template", func(t *testing.T) { newLoader(t, binary, "go").Run(t, "sh", "-c", buildAndTest) })

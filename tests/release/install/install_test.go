@@ -3,12 +3,8 @@
 package install_test
 
 import (
-	"debug/buildinfo"
-	"flag"
 	"os"
 	"path/filepath"
-	"runtime/debug"
-	"slices"
 	"strings"
 	"testing"
 
@@ -20,21 +16,6 @@ const (
 	module  = "github.com/cocache/cocache"
 	version = "0.6.0"
 )
-
-var optimized = flag.Bool("optimized", false, "require that the binaries were built with profile-guided optimization")
-
-// checkOptimization shows that the tests run the binary that users get. The other suites turn the
-// optimization off, because it compiles every package again.
-func checkOptimization(t *testing.T, binary string) {
-	info, err := buildinfo.ReadFile(binary)
-	if err != nil {
-		t.Fatal(err)
-	}
-	hasProfile := slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-pgo" })
-	if *optimized && !hasProfile {
-		t.Errorf("%s was built without a profile: %v", binary, info.Settings)
-	}
-}
 
 func TestFromGit(t *testing.T) {
 	t.Parallel()

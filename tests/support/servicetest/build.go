@@ -26,11 +26,11 @@ func Build(t testing.TB) string {
 // BuildTo is [Build] for a TestMain.
 //
 // Unlike go build, go run keeps the executable in the build cache, so it is linked only once for all
-// test packages. Profile-guided optimization is off, because it would compile every package again.
+// test packages.
 func BuildTo(binary string) error {
 	info, _ := debug.ReadBuildInfo() // a test binary always has it
 	race := slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
-	build := exec.Command("go", "run", "-pgo=off", fmt.Sprint("-race=", race), "-exec=cp", "github.com/cocache/cocache/cmd/cocache-run", binary)
+	build := exec.Command("go", "run", fmt.Sprint("-race=", race), "-exec=cp", "github.com/cocache/cocache/cmd/cocache-run", binary)
 	if race {
 		build.Env = append(build.Environ(), "CGO_ENABLED=1")
 	}

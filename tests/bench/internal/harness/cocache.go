@@ -16,10 +16,10 @@ func repository(t *testing.T) string {
 	return strings.TrimSpace(output(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/cocache/cocache"))
 }
 
-// Build builds cocache-run as a release is built, with profile-guided optimization, and returns its path.
+// Build builds cocache-run and returns its path.
 func Build(t *testing.T) string {
 	binary := filepath.Join(t.TempDir(), "cocache-run")
-	output(t, "go", "build", "-C", repository(t), "-buildvcs=false", "-pgo=auto", "-o", binary, "./cmd/cocache-run")
+	output(t, "go", "build", "-C", repository(t), "-buildvcs=false", "-o", binary, "./cmd/cocache-run")
 	return binary
 }
 
