@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/released"
@@ -77,6 +78,13 @@ func testRelease(t *testing.T, release released.Release, current string) {
 			"home region": testHomeRegion, "copied tenants": testCopiedTenants,
 		})
 	}
+	if release.AtLeast("0.5.0") {
+		parallel(t, "SDKs", func(t *testing.T) { testSDKs(t, release, current) })
+		maps.Copy(pairs, pairTests{
+			"fetch handler": testFetchHandler, "invalidation log": testInvalidationLog, "key samples": testKeySamples,
+			"audience": testAudience, "discarded values": testDiscardedValues,
+		})
+	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) { wantSuperset(t, list(t, old), list(t, current)) })
 	}
@@ -90,6 +98,29 @@ func parallel(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
 		test(t)
+	})
+}
+
+// together runs subtests that mostly wait, all at once. Unlike parallel ones, they do not each count toward -parallel,
+// so they cannot keep the tests that have work from running.
+func together(t *testing.T, tests map[string]func(*testing.T)) {
+	var group sync.WaitGroup
+	for name, test := range tests {
+		group.Go(func() { t.Run(name, test) })
+	}
+	group.Wait()
+}
+
+// slowly is [servicetest.Eventually] for a condition that takes seconds, and whose check is not cheap.
+func slowly(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	var next time.Time
+	servicetest.Eventually(t, what, func() bool {
+		if time.Now().Before(next) {
+			return false
+		}
+		next = time.Now().Add(250 * time.Millisecond)
+		return holds()
 	})
 }
 

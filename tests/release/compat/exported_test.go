@@ -17,7 +17,7 @@ import (
 // internal types that those reach, with their fields and methods.
 func permanentNames(t *testing.T, root string) surface {
 	names := exportedNames(t, os.DirFS(root))
-	maps.Copy(names, expose(publicPackages(t, root), handles).names())
+	maps.Copy(names, exposureOf(t, root).names())
 	return names
 }
 

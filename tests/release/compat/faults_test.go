@@ -20,29 +20,29 @@ import (
 // It lasts a minute, because the timeout of an upload cannot be configured.
 func TestRemainingErrorCodes(t *testing.T) {
 	t.Parallel()
-	builds := map[string]func(testing.TB) string{"current": servicetest.Build}
+	tests := map[string]func(*testing.T){"current": func(t *testing.T) { testRemainingErrorCodes(t, servicetest.Build(t)) }}
 	for _, release := range released.All() {
-		builds[release.String()] = release.Binary
+		tests[release.String()] = func(t *testing.T) { testRemainingErrorCodes(t, release.Binary(t)) }
 	}
-	for name, build := range builds {
-		parallel(t, name, func(t *testing.T) {
-			binary, server := build(t), redistest.Start(t)
-			shell := servicetest.Shell{Env: []string{"REDIS=" + server.Addr}}
-			i := instance{Service: shell.Serve(t, binary, "testdata/faults.yaml"), t: t, binary: binary}
+	together(t, tests)
+}
 
-			// Two uploads that send no body take all of limits.max-inflight-bytes.
-			stalled := stallUpload(t, i.HTTP)
-			stallUpload(t, i.HTTP)
-			i.expect(
-				exchange{"PUT uploads/keys/k", "1", "", 503, `"overloaded"`},
-				exchange{"GET retry/keys/k", "", "", 503, `"loader-retry"`},
-				exchange{"GET slow/keys/k", "", "", 504, `"load-timeout"`},
-			)
-			checkDamagedValues(i, server)
-			checkStartingAndDraining(t, binary)
-			wantProblem(t, readResponse(t, stalled), 408, "request-timeout")
-		})
-	}
+func testRemainingErrorCodes(t *testing.T, binary string) {
+	server := redistest.Start(t)
+	shell := servicetest.Shell{Env: []string{"REDIS=" + server.Addr}}
+	i := instance{Service: shell.Serve(t, binary, "testdata/faults.yaml"), t: t, binary: binary}
+
+	// Two uploads that send no body take all of limits.max-inflight-bytes.
+	stalled := stallUpload(t, i.HTTP)
+	stallUpload(t, i.HTTP)
+	i.expect(
+		exchange{"PUT uploads/keys/k", "1", "", 503, `"overloaded"`},
+		exchange{"GET retry/keys/k", "", "", 503, `"loader-retry"`},
+		exchange{"GET slow/keys/k", "", "", 504, `"load-timeout"`},
+	)
+	checkDamagedValues(i, server)
+	checkStartingAndDraining(t, binary)
+	wantProblem(t, readResponse(t, stalled), 408, "request-timeout")
 }
 
 func wantProblem(t *testing.T, r servicetest.Response, status int, code string) {

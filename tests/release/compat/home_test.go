@@ -116,3 +116,29 @@ func homeRegionMetrics(t *testing.T, binary string) surface {
 	awaitFollower(home, eu.createTenant(home, "shop"))
 	return home.metricsWith("cocache_region_").require(t, "metric cocache_region_up gauge")
 }
+
+// testDiscardedValues has a follower get a changed secret late, so that it raises the generation of the cache.
+// Another build must find that generation in the follower's record.
+func testDiscardedValues(t *testing.T, writerBinary, readerBinary string) {
+	eu, us := newLinkedRegions(t)
+	home, follower := eu.start(writerBinary, t.TempDir()), us.start(writerBinary, t.TempDir())
+	shop := eu.createTenant(home, "shop")
+	awaitFollower(home, shop)
+	shop.awaitServed(follower)
+	product := func(key, want string) exchange { return get("products/keys/"+key, want).with(shop.owner) }
+	follower.stored(product("discarded", "secret-1"))
+	follower.stop()
+
+	home.expect(shop.putSecret("secret-2"))
+	follower = us.start(writerBinary, follower.dir)
+	shop.awaitLoad(follower, "code-1 secret-2")
+	follower.stored(product("kept", "secret-2"))
+	follower.stop()
+
+	follower = us.start(readerBinary, t.TempDir())
+	shop.awaitLoad(follower, "code-1 secret-2")
+	if got := follower.explain("shop%2Fproducts/keys/discarded"); !strings.Contains(got, `"obsolete":"generation"`) {
+		t.Errorf("explain of a discarded value = %s, want an obsolete generation", got)
+	}
+	follower.expect(product("kept", "secret-2").with("Cache-Control: only-if-cached"), product("discarded", "secret-2"))
+}

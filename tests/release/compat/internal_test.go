@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/cocache/cocache/tests/support/released"
@@ -23,10 +24,10 @@ var handles = []string{"host/internal/deploy.Manager", "host/internal/tenants.Ma
 // TestInternalTypes covers what apidiff does not: the internal types that exported names reach.
 func TestInternalTypes(t *testing.T) {
 	t.Parallel()
-	current := expose(publicPackages(t, "../../.."), handles)
+	current := exposureOf(t, "../../..")
 	for _, release := range released.All() {
 		t.Run(release.String(), func(t *testing.T) {
-			old := expose(publicPackages(t, compiledSource(t, release)), handles)
+			old := exposureOf(t, compiledSource(t, release))
 			wantSuperset(t, old.members, current.members)
 			if release != released.Last() {
 				return
@@ -38,6 +39,22 @@ func TestInternalTypes(t *testing.T) {
 			}
 		})
 	}
+}
+
+var (
+	exposuresMu sync.Mutex
+	exposures   = map[string]exposure{} // guarded by exposuresMu; by the root of the source tree
+)
+
+// exposureOf describes a source tree, once for all tests. Callers must not modify the result.
+func exposureOf(t *testing.T, root string) exposure {
+	t.Helper()
+	exposuresMu.Lock()
+	defer exposuresMu.Unlock()
+	if _, known := exposures[root]; !known {
+		exposures[root] = expose(publicPackages(t, root), handles)
+	}
+	return exposures[root]
 }
 
 // publicPackages loads the types of a source tree's importable packages outside tests/.

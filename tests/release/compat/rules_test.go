@@ -141,3 +141,33 @@ func testGuardedPage(t *testing.T, old, current string) {
 		t.Error("a write has missed the entry of release 0.4.0")
 	}
 }
+
+// testAudience covers what says who may get a response: the flags of a public entry, and the record of pass-host.
+func testAudience(t *testing.T, writerBinary, readerBinary string) {
+	var reads atomic.Int64
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Cache-Control", "public, max-age=3600, immutable")
+		_, _ = fmt.Fprint(w, "read ", reads.Add(1))
+	}))
+	t.Cleanup(origin.Close)
+	server := redistest.Start(t)
+	start := func(binary, passHost string) process {
+		p := launch(t, binary, "testdata/audience.yaml", "REDIS="+server.Addr, "ORIGIN="+origin.URL, "PASS_HOST="+passHost)
+		p.running.AwaitReady(t)
+		return p
+	}
+	page := get("/page", "read 1").with("Host: shop.test")
+	writer := start(writerBinary, "true")
+	writer.stored(page)
+	writer.stop()
+
+	// The reader's start invalidates nothing. It knows that the entry is no user's own, and that it suits every user.
+	reader := start(readerBinary, "true")
+	reader.expect(page, page.with("Cookie: session=1"))
+	reader.stop()
+	start(writerBinary, "true").expect(page)
+
+	// A read would miss in any case, because the key of an entry has its host only with pass-host.
+	start(readerBinary, "false")
+	server.Await(t, "*0\r\n", "KEYS", "cocache:{}site:*")
+}

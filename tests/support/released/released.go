@@ -87,12 +87,45 @@ func (r Release) Source(t testing.TB) string {
 // Binary returns the path of the released cocache-run, built with the current Go toolchain.
 func (r Release) Binary(t testing.TB) string {
 	t.Helper()
-	return r.cached(t, "cocache-run-"+runtime.Version()+"-"+runtime.GOOS+"-"+runtime.GOARCH, func(path string) {
-		source := r.Source(t)
+	const dir = "cmd/cocache-run"
+	return r.cached(t, builtName(dir, runtime.GOOS, runtime.GOARCH), func(path string) {
+		r.Source(t) // unpacking needs no lock
 		building.Lock()
 		defer building.Unlock()
-		output(t, "go", "build", "-C", source, "-buildvcs=false", "-pgo=off", "-race=false", "-o", path, "./cmd/cocache-run")
+		r.build(t, path, dir, runtime.GOOS, runtime.GOARCH)
 	})
+}
+
+// Program returns the path of another program of the release, such as a process plug-in among its test data.
+// dir is relative to the root of the source tree.
+func (r Release) Program(t testing.TB, dir string) string {
+	t.Helper()
+	return r.cached(t, builtName(dir, runtime.GOOS, runtime.GOARCH), func(path string) {
+		r.Binary(t) // which compiles most of its imports
+		r.build(t, path, dir, runtime.GOOS, runtime.GOARCH)
+	})
+}
+
+// Module is [Release.Program] for a Wasm loader that is written in Go.
+func (r Release) Module(t testing.TB, dir string) string {
+	t.Helper()
+	return r.cached(t, builtName(dir, "wasip1", "wasm"), func(path string) {
+		r.build(t, path, dir, "wasip1", "wasm", "-buildmode=c-shared")
+	})
+}
+
+func builtName(dir, goos, goarch string) string {
+	return strings.Join([]string{filepath.Base(dir), runtime.Version(), goos, goarch}, "-")
+}
+
+func (r Release) build(t testing.TB, path, dir, goos, goarch string, flags ...string) {
+	t.Helper()
+	args := []string{"build", "-C", r.Source(t), "-buildvcs=false", "-pgo=off", "-race=false", "-o", path}
+	cmd := exec.Command("go", slices.Concat(args, flags, []string{"./" + dir})...)
+	cmd.Env = append(cmd.Environ(), "GOOS="+goos, "GOARCH="+goarch)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
 }
 
 // building lets one release compile at a time. Concurrent go commands would each compile the
