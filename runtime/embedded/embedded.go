@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
@@ -22,9 +21,11 @@ import (
 type Server struct {
 	redis    *miniredis.Miniredis
 	executor *executor
-	closed   atomic.Bool
 	ended    chan struct{} // closed by Close
 	steps    sync.WaitGroup
+
+	mu     sync.Mutex
+	closed bool // guarded by mu
 }
 
 // New makes a server whose keys expire with the clock.
@@ -60,19 +61,31 @@ func (s *Server) sleep(d time.Duration) bool {
 // would wait for a server that waits for its answer to be read; so what is sent is
 // spooled.
 func (s *Server) Dial(context.Context) (net.Conn, error) {
-	if s.closed.Load() { // the server itself would start again
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
 		return nil, net.ErrClosed
 	}
-	server, err := s.redis.Dial()
-	if err != nil {
-		return nil, err
-	}
-	client, near := net.Pipe()
+	client, server := net.Pipe()
 	sent := newSpool()
-	go func() { io.Copy(sent, near); sent.Close() }()
-	go func() { io.Copy(server, sent); server.Close() }()
-	go func() { io.Copy(near, server); near.Close(); server.Close(); sent.Close() }() // or it would answer nobody for ever
-	return client, nil
+	s.redis.Server().ServeConn(pipeEnd{Conn: server, in: sent, out: server, sent: sent})
+	return pipeEnd{Conn: client, in: client, out: sent, sent: sent}, nil
+}
+
+// pipeEnd is one end of a connection whose commands go through a spool, and whose replies through a pipe.
+type pipeEnd struct {
+	net.Conn
+	in   io.Reader
+	out  io.Writer
+	sent *spool
+}
+
+func (c pipeEnd) Read(p []byte) (int, error)  { return c.in.Read(p) }
+func (c pipeEnd) Write(p []byte) (int, error) { return c.out.Write(p) }
+
+func (c pipeEnd) Close() error {
+	c.sent.Close()
+	return c.Conn.Close()
 }
 
 // Refuse answers every command with an error, such as "LOADING …", to try what its clients do then; "" ends that.
@@ -80,9 +93,12 @@ func (s *Server) Refuse(text string) { s.executor.refusal.Store(text) }
 
 // Close ends the server and every connection to it.
 func (s *Server) Close() {
-	if !s.closed.Swap(true) {
+	s.mu.Lock()
+	if !s.closed {
+		s.closed = true
 		close(s.ended)
 	}
+	s.mu.Unlock()
 	s.steps.Wait()
 	s.redis.Close()
 }
