@@ -3,13 +3,11 @@ package identity
 
 import (
 	"bufio"
-	"crypto/sha256"
 	"fmt"
 	"maps"
 	"net"
 	"net/http"
 	"net/url"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -23,13 +21,11 @@ import (
 	"golang.org/x/oauth2"
 )
 
-const operatorToken = "operator-operator-operator-operator"
+const operatorToken = "operator"
 
 type service struct {
-	servicetest.Service
+	*servicetest.Instance
 	provider   *mockoidc.MockOIDC
-	shell      servicetest.Shell
-	binary     string
 	downIssuer string
 }
 
@@ -60,10 +56,9 @@ func start(t *testing.T, binary string) *service {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = provider.Shutdown() })
-	s := &service{provider: provider, binary: binary, downIssuer: fmt.Sprint("http://127.0.0.1:", redistest.FreePort(t))}
-	s.shell = servicetest.Shell{Dir: t.TempDir(), Env: []string{"ISSUER=" + provider.Issuer(), "CLIENT_ID=" + provider.ClientID,
-		"DOWN_ISSUER=" + s.downIssuer, fmt.Sprintf("DIGEST=%x", sha256.Sum256([]byte(operatorToken)))}}
-	s.Service = s.shell.Serve(t, binary, servicetest.WriteFile(t, s.shell.Dir, "config.yaml", servicetest.ReadFile(t, "testdata/config.yaml")))
+	s := &service{provider: provider, downIssuer: fmt.Sprint("http://127.0.0.1:", redistest.FreePort(t))}
+	env := []string{"ISSUER=" + provider.Issuer(), "CLIENT_ID=" + provider.ClientID, "DOWN_ISSUER=" + s.downIssuer}
+	s.Instance = (&servicetest.Fleet{Binary: binary, Env: env}).Add(t, 1, servicetest.ReadFile(t, "testdata/config.yaml")).Start(t)[0]
 	return s
 }
 
@@ -79,27 +74,17 @@ func (s *service) jobToken(t *testing.T, repository, ref string, changes jwt.Map
 	return token
 }
 
-func (s *service) command(t *testing.T, token string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(t.Context(), s.binary, args...)
-	cmd.Dir, cmd.Env = s.shell.Dir, append(cmd.Environ(), "COCACHE_ADDRESS="+s.HTTP, "COCACHE_TOKEN="+token)
-	return cmd
-}
-
-// want sends a request to the listener that its path belongs to, and checks the status and a part of the body.
+// want sends a request, and checks the status and a part of the body.
 func (s *service) want(t *testing.T, token, request, body string, status int, part string) {
 	t.Helper()
-	address := s.HTTP
-	if strings.Contains(request, " /admin/") {
-		address = s.Admin
-	}
-	if r := servicetest.Do(t, address, request, body, "Authorization: Bearer "+token); r.Status != status || !strings.Contains(r.Body, part) {
+	if r := s.As(token).Do(t, request, body); r.Status != status || !strings.Contains(r.Body, part) {
 		t.Errorf("%s: got %d %s; want %d with %q", request, r.Status, r.Body, status, part)
 	}
 }
 
 // dial returns a function that sends a RESP command and returns the first line of its reply.
 func (s *service) dial(t *testing.T) func(args ...string) string {
-	conn, err := net.Dial("tcp", s.RESP)
+	conn, err := net.Dial("tcp", s.Process().RESP)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +107,7 @@ func (s *service) dial(t *testing.T) func(args ...string) string {
 const mainBranch = "refs/heads/main"
 
 func ciJobDeploys(t *testing.T, s *service) {
-	servicetest.WriteFile(t, s.shell.Dir, "loader.js", `export function load(key) { return { key } }`)
+	servicetest.WriteFile(t, s.Dir, "loader.js", `export function load(key) { return { key } }`)
 	for token, reason := range map[string]string{
 		s.jobToken(t, "acme/products", "refs/pull/7/merge", nil):                                       "match no rule",
 		s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"event_name": "pull_request_target"}): "match no rule",
@@ -130,14 +115,12 @@ func ciJobDeploys(t *testing.T, s *service) {
 		s.jobToken(t, "acme/sessions", mainBranch, nil):                                                "no such namespace",
 		s.jobToken(t, "acme/products", mainBranch, jwt.MapClaims{"aud": "other"}):                      "expected audience",
 	} {
-		if out, err := s.command(t, token, "deploy", "products", "loader.js").CombinedOutput(); err == nil || !strings.Contains(string(out), reason) {
+		if _, out, err := s.As(token).Exec("", "deploy", "products", "loader.js"); err == nil || !strings.Contains(out, reason) {
 			t.Errorf("got %v: %s; want %q", err, out, reason)
 		}
 	}
 	token := s.jobToken(t, "acme/products", mainBranch, nil)
-	if out, err := s.command(t, token, "deploy", "products", "loader.js").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	s.As(token).Run(t, "deploy", "products", "loader.js")
 	s.want(t, token, "GET /v1/namespaces/products/deployments", "", http.StatusOK, `"token":"ci:repo:acme/products:ref:refs/heads/main"`)
 	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusOK, `{"key":"7"}`)
 	s.want(t, token, "DELETE /v1/namespaces/products/keys/7", "", http.StatusForbidden, "write")
@@ -156,10 +139,8 @@ func tenantJWT(t *testing.T, s *service) {
 
 	// The tenant's products are not those of the file.
 	s.want(t, token, "PUT "+shop, `{"plan": "basic", "namespaces": {"products": {"loader": {"deployable": true}}}}`, http.StatusOK, "")
-	servicetest.WriteFile(t, s.shell.Dir, "loader.js", `export function load() { return { owner: "shop" } }`)
-	if out, err := s.command(t, token, "deploy", "products", "loader.js").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	servicetest.WriteFile(t, s.Dir, "loader.js", `export function load() { return { owner: "shop" } }`)
+	s.As(token).Run(t, "deploy", "products", "loader.js")
 	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusOK, `{"owner":"shop"}`)
 	s.want(t, token, "GET /v1/namespaces/products/deployments", "", http.StatusOK, `"token":"shop/ci:repo:teams/shop`)
 	s.want(t, s.jobToken(t, "acme/products", mainBranch, nil), "GET /v1/namespaces/products/keys/7", "", http.StatusOK, "{}")
@@ -170,9 +151,7 @@ func tenantJWT(t *testing.T, s *service) {
 	if auth, exists := send("AUTH", token), send("EXISTS", "products:7"); auth != "+OK" || exists != ":1" {
 		t.Errorf("RESP replied %q and %q", auth, exists)
 	}
-	if r := servicetest.Do(t, s.Admin, "DELETE "+shop, "", "Authorization: Bearer "+operatorToken); r.Status >= http.StatusMultipleChoices {
-		t.Fatal(r)
-	}
+	s.Must(t, "DELETE "+shop, "")
 	if reply := send("EXISTS", "products:7"); !strings.HasPrefix(reply, "-NOAUTH") {
 		t.Errorf("after the deletion, the open connection got %q", reply)
 	}
@@ -181,7 +160,7 @@ func tenantJWT(t *testing.T, s *service) {
 // personLogsIn gets an ID token through the authorization code flow.
 func personLogsIn(t *testing.T, s *service) {
 	s.provider.QueueUser(&mockoidc.MockUser{Subject: "1", Email: "on-call@example.com", Groups: []string{"staff", "cache-sessions"}})
-	client := oauth2.Config{ClientID: s.provider.ClientID, ClientSecret: s.provider.ClientSecret, RedirectURL: "http://" + s.HTTP,
+	client := oauth2.Config{ClientID: s.provider.ClientID, ClientSecret: s.provider.ClientSecret, RedirectURL: "http://" + s.Process().HTTP,
 		Scopes:   []string{"openid", "email", "groups"},
 		Endpoint: oauth2.Endpoint{AuthURL: s.provider.AuthorizationEndpoint(), TokenURL: s.provider.TokenEndpoint(), AuthStyle: oauth2.AuthStyleInParams}}
 	browser := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
@@ -227,7 +206,7 @@ func connectionsLoseRights(t *testing.T, s *service) {
 		t.Fatal(reply)
 	}
 	var output capture.Buffer
-	tail := s.command(t, token, "tail", "products")
+	tail := s.As(token).Command(t.Context(), "tail", "products")
 	tail.Stdout, tail.Stderr = &output, &output
 	if err := tail.Start(); err != nil {
 		t.Fatal(err)
@@ -235,7 +214,7 @@ func connectionsLoseRights(t *testing.T, s *service) {
 	s.want(t, token, "GET /v1/namespaces/products/keys/7", "", http.StatusOK, "")
 	servicetest.Eventually(t, "tail prints the line", func() bool { return strings.Contains(output.String(), "loading 7") })
 
-	servicetest.WriteFile(t, s.shell.Dir, "config.yaml", strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"), mainBranch, "refs/heads/release", 1))
+	s.Configure(t, strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"), mainBranch, "refs/heads/release", 1))
 	s.want(t, operatorToken, "POST /admin/v1/reload", "", http.StatusOK, "auth.oidc.ci.rules")
 	if reply := revoked("EXISTS", "products:7"); !strings.HasPrefix(reply, "-NOAUTH") {
 		t.Errorf("the open connection got %q", reply)
@@ -252,7 +231,7 @@ func keysOutliveReload(t *testing.T, s *service) {
 	for range 10 {
 		s.provider.QueueError(&mockoidc.ServerError{Code: http.StatusServiceUnavailable})
 	}
-	servicetest.WriteFile(t, s.shell.Dir, "config.yaml", strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"), mainBranch, "refs/heads/release", 1))
+	s.Configure(t, strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"), mainBranch, "refs/heads/release", 1))
 	s.want(t, operatorToken, "POST /admin/v1/reload", "", http.StatusOK, "auth.oidc.ci.rules")
 	s.want(t, release, read, "", http.StatusOK, "")
 	s.want(t, main, read, "", http.StatusUnauthorized, "match no rule")
@@ -271,13 +250,12 @@ func unreachableIssuer(t *testing.T, s *service) {
 
 // unknownTenants starts a second instance, which has neither Redis nor a disk copy.
 func unknownTenants(t *testing.T, s *service) {
-	config := strings.NewReplacer("mode: embedded", "addresses: "+decoy.Refusing(t), "dir: state", "dir: empty").
-		Replace(servicetest.ReadFile(t, "testdata/config.yaml"))
-	s.Service = s.shell.Launch(t, s.binary, servicetest.WriteFile(t, s.shell.Dir, "second.yaml", config)).Service
-	servicetest.Eventually(t, "it serves", func() bool {
-		r, _ := servicetest.Try(s.HTTP, "GET /v1/namespaces", "") // the status is then 0
-		return r.Status == http.StatusUnauthorized
-	})
+	// With the long command timeout, the instance would wait for Redis for tens of seconds.
+	config := strings.Replace(servicetest.ReadFile(t, "testdata/config.yaml"),
+		"mode: embedded, command-timeout: 20s", "addresses: "+decoy.Refusing(t), 1)
+	s.Instance = s.Fleet.Add(t, 1, config)[0]
+	s.Launch(t)
+	servicetest.Eventually(t, "it serves", func() bool { return s.As("").Send("GET /v1/namespaces", "").Status == http.StatusUnauthorized })
 	for _, token := range []string{s.jobToken(t, "teams/shop", mainBranch, nil), "a-token-of-a-tenant"} {
 		s.want(t, token, "GET /v1/namespaces", "", http.StatusServiceUnavailable, "tenants-unavailable")
 		s.want(t, token, "GET /admin/v1/tenants/shop", "", http.StatusServiceUnavailable, "tenants-unavailable")

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -30,24 +29,22 @@ func startSource(t *testing.T) *source {
 	return s
 }
 
-// newRestartableFleet has no restricted user, which Redis would forget at a restart.
 func newRestartableFleet(t *testing.T, binary string) *fleet {
-	redis := redistest.Start(t)
-	return &fleet{binary: binary, redis: []*redistest.Server{redis}, config: fmt.Sprintf("redis: { addresses: [%q], command-timeout: 20s }", redis.Addr)}
+	return &fleet{servicetest.Fleet{Binary: binary, Redis: servicetest.StartRestartable(t)}, "redis: { $redis }"}
 }
 
 // restoreSnapshot restarts Redis from its last snapshot, and waits until some instances have logged the loss.
 func (f *fleet) restoreSnapshot(t *testing.T, noticing ...*instance) {
-	f.redis[0].Kill(t)
-	f.redis[0].Restart(t)
+	f.Redis.Servers[0].Kill(t)
+	f.Redis.Servers[0].Restart(t)
 	for _, i := range noticing {
-		servicetest.Eventually(t, "the instance notices the loss", func() bool { return strings.Contains(i.Log(), "Redis may have lost") })
+		servicetest.Eventually(t, "the instance notices the loss", func() bool { return strings.Contains(i.Process().Log(), "Redis may have lost") })
 	}
 }
 
 func (i *instance) wantPage(tenant, want string) {
 	i.t.Helper()
-	if got := i.must("GET "+tenant+"%2Fsite/keys/%2Fpage", ""); got != want {
+	if got := i.Must(i.t, "GET "+tenant+"%2Fsite/keys/%2Fpage", ""); got != want {
 		i.t.Errorf("tenant %s serves %q, want %q", tenant, got, want)
 	}
 }
@@ -55,21 +52,21 @@ func (i *instance) wantPage(tenant, want string) {
 func TestClosedNamespaceIsRepairedAfterRedisLosesAnInvalidation(t *testing.T) {
 	t.Parallel()
 	binary := servicetest.Build(t)
-	for name, end := range map[string]func(*instance){"third instance": nil, "restarted": (*instance).stop, "killed": func(i *instance) { i.Kill() }} {
+	for name, end := range map[string]func(*instance){"third instance": nil, "restarted": (*instance).Stop, "killed": (*instance).Kill} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, origin := newRestartableFleet(t, binary), startSource(t)
-			writer, noticing := f.startWithTenants(t, origin.url), f.startWithTenants(t, origin.url)
+			writer, noticing := f.startTwo(t, f.withTenants(origin.url, everyHost))
 			writer.wantStatus(writer.tenant("PUT", "shop", siteOf("shop", origin.url, "/")), http.StatusCreated)
 			writer.wantPage("shop", "revision 0")
 			servicetest.Eventually(t, "Redis has the page", func() bool {
 				keys := f.keys(t, "/page")
-				return len(keys) == 1 && strings.Contains(f.redis[0].Do(t, "GET", keys[0]), "revision 0")
+				return len(keys) == 1 && strings.Contains(f.Redis.Servers[0].Do(t, "GET", keys[0]), "revision 0")
 			})
-			f.redis[0].Do(t, "SAVE")
+			f.Redis.Servers[0].Do(t, "SAVE")
 			origin.revision.Add(1)
-			writer.must("DELETE shop%2Fsite/keys/%2Fpage", "")
-			writer.stop()
+			writer.Must(t, "DELETE shop%2Fsite/keys/%2Fpage", "")
+			writer.Stop()
 
 			f.restoreSnapshot(t, noticing)
 			reader := noticing
@@ -77,7 +74,7 @@ func TestClosedNamespaceIsRepairedAfterRedisLosesAnInvalidation(t *testing.T) {
 				reader = f.startWithTenants(t, origin.url)
 			} else {
 				end(noticing)
-				reader.Process = reader.shell().Start(t, f.binary, "config.yaml")
+				reader.Start(t)
 			}
 			reader.wantPage("shop", "revision 1")
 		})
@@ -88,8 +85,8 @@ func TestTenantsCreatedAfterALossCauseNoScanAndNoExtraLoad(t *testing.T) {
 	t.Parallel()
 	f, origin := newRestartableFleet(t, servicetest.Build(t)), startSource(t)
 	f.pauseQuotaScans(t)
-	a, b := f.startWithTenants(t, origin.url), f.startWithTenants(t, origin.url)
-	f.redis[0].Do(t, "SAVE")
+	a, b := f.startTwo(t, f.withTenants(origin.url, everyHost))
+	f.Redis.Servers[0].Do(t, "SAVE")
 	f.restoreSnapshot(t, a, b)
 	sweepsHaveEnded := func() bool { return len(f.keys(t, "!sweeps")) == 0 && a.hasPendingSweeps(0) && b.hasPendingSweeps(0) }
 	servicetest.Eventually(t, "the scan for the loss has ended", sweepsHaveEnded)

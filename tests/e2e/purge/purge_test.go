@@ -1,10 +1,7 @@
 package purge
 
 import (
-	"encoding/json"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -22,12 +19,9 @@ const everyType = `
 
 const plainText = "Content-Type: application/octet-stream"
 
-func (i *instance) purge(namespace string) (report map[string]int) {
+func (i *instance) purge(namespace string) map[string]int {
 	i.t.Helper()
-	if err := json.Unmarshal([]byte(i.command("purge", namespace, "--json")), &report); err != nil {
-		i.t.Fatal(err)
-	}
-	return report
+	return servicetest.Decode[map[string]int](i.t, i.Run(i.t, "purge", namespace, "--json"))
 }
 
 func purgeAfterRemoval(t *testing.T, f *fleet) {
@@ -35,19 +29,19 @@ func purgeAfterRemoval(t *testing.T, f *fleet) {
 	a := f.start(t, billing("old")+everyType)
 	a.deploy()
 	for n := range stored {
-		a.must("PUT billing-store/keys/k"+strconv.Itoa(n), "value", plainText)
+		a.Must(t, "PUT billing-store/keys/k"+strconv.Itoa(n), "value", plainText)
 	}
-	a.must("PUT billing-sets/sets/s/members/m", "")
-	a.must("PUT billing-versions/keys/k", "value", plainText, "Cocache-Version: 7")
-	a.must("PUT billing-tagged/keys/k", "value", plainText, "Cocache-Tags: red")
-	a.must("PUT other/keys/billing", "kept", plainText)
+	a.Must(t, "PUT billing-sets/sets/s/members/m", "")
+	a.Must(t, "PUT billing-versions/keys/k", "value", plainText, "Cocache-Version: 7")
+	a.Must(t, "PUT billing-tagged/keys/k", "value", plainText, "Cocache-Tags: red")
+	a.Must(t, "PUT other/keys/billing", "kept", plainText)
 	running := []*instance{a}
 	var stopped *instance
-	if len(f.redis) > 0 {
+	if len(f.Redis.Servers) > 0 {
 		running, stopped = append(running, f.start(t, billing("old"))), f.start(t, billing("old"))
 		running[1].awaitDiskCopy()
 		stopped.awaitDiskCopy()
-		stopped.stop()
+		stopped.Stop()
 	}
 	for _, i := range running {
 		i.reload("")
@@ -61,39 +55,39 @@ func purgeAfterRemoval(t *testing.T, f *fleet) {
 			t.Errorf("purge %s: %v", namespace, r)
 		}
 	}
-	if keys := f.keys(t, "billing"); len(keys) > 1 || a.must("GET other/keys/billing", "") != "kept" {
+	if keys := f.keys(t, "billing"); len(keys) > 1 || a.Must(t, "GET other/keys/billing", "") != "kept" {
 		t.Errorf("only the key of the other namespace must remain: %q", keys)
 	}
 	for _, i := range running {
 		servicetest.Eventually(t, "the disk copy is gone", func() bool { return len(i.files("billing")) == 0 })
 	}
-	if out := a.command("purge", "billing"); !strings.Contains(out, "nothing is stored") {
+	if out := a.Run(t, "purge", "billing"); !strings.Contains(out, "nothing is stored") {
 		t.Errorf("a second purge printed %q", out)
 	}
 
 	a.reload(everyType)
-	a.must("PUT billing-versions/keys/k", "value", plainText, "Cocache-Version: 1")
-	if r := a.do("GET billing-store/keys/k0", ""); r.Status != http.StatusNotFound {
+	a.Must(t, "PUT billing-versions/keys/k", "value", plainText, "Cocache-Version: 1")
+	if r := a.Do(t, "GET billing-store/keys/k0", ""); r.Status != http.StatusNotFound {
 		t.Errorf("the store was inherited: %+v", r)
 	}
 	if stopped != nil { // it has missed the removal and the purge
-		stopped.start(f.binary, billing("old"))
+		stopped.Start(t)
 		stopped.wantNothingInherited("old")
 	}
 }
 
 func purgeWhileServed(t *testing.T, f *fleet) {
-	a, b := f.start(t, billing("old")+everyType), f.start(t, billing("old")+everyType)
+	a, b := f.startTwo(t, f.withNamespaces(billing("old")+everyType))
 	a.deploy()
 	b.awaitCode("deployed")
-	a.must("PUT billing-store/keys/k", "value", plainText)
-	b.must("GET billing-store/keys/k", "")
+	a.Must(t, "PUT billing-store/keys/k", "value", plainText)
+	b.Must(t, "GET billing-store/keys/k", "")
 
 	a.purge("billing")
 	a.purge("billing-store")
 	for _, i := range []*instance{a, b} {
 		i.wantNothingInherited("old")
-		servicetest.Eventually(t, "the store is empty", func() bool { return i.do("GET billing-store/keys/k", "").Status == http.StatusNotFound })
+		servicetest.Eventually(t, "the store is empty", func() bool { return i.Do(t, "GET billing-store/keys/k", "").Status == http.StatusNotFound })
 	}
 	if keys := f.keys(t, "artifact"); len(keys) > 0 {
 		t.Errorf("code was restored: %q", keys)
@@ -106,31 +100,27 @@ func purgeWhileServed(t *testing.T, f *fleet) {
 
 func purgeRefusals(t *testing.T, f *fleet) {
 	a := f.start(t, everyType)
-	a.must("PUT billing-store/keys/k", "value", plainText)
-	foreign := filepath.Join(a.dir, "state", "certificates")
-	if err := os.MkdirAll(foreign, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	servicetest.WriteFile(t, foreign, "server.pem", "not ours")
+	a.Must(t, "PUT billing-store/keys/k", "value", plainText)
+	servicetest.WriteFile(t, a.Dir, "state/certificates/server.pem", "not ours")
 	for _, c := range []struct {
 		path, token string
 		want        int
 	}{
 		{"billing-store/purge", "", http.StatusUnauthorized},
-		{"billing-store/purge", otherToken, http.StatusNotFound},
-		{"billing-store/inherit", otherToken, http.StatusNotFound},
-		{"billing-store/inherit", operatorToken, http.StatusConflict},
-		{"shop~id~users/purge", operatorToken, http.StatusBadRequest},
-		{"billing%2A/purge", operatorToken, http.StatusBadRequest},
-		{"billing/purge", operatorToken, http.StatusOK},
-		{"certificates/purge", operatorToken, http.StatusOK},
-		{"other/purge", otherToken, http.StatusOK},
+		{"billing-store/purge", "other", http.StatusNotFound},
+		{"billing-store/inherit", "other", http.StatusNotFound},
+		{"billing-store/inherit", "operator", http.StatusConflict},
+		{"shop~id~users/purge", "operator", http.StatusBadRequest},
+		{"billing%2A/purge", "operator", http.StatusBadRequest},
+		{"billing/purge", "operator", http.StatusOK},
+		{"certificates/purge", "operator", http.StatusOK},
+		{"other/purge", "other", http.StatusOK},
 	} {
-		if r := servicetest.Do(t, a.Admin, "POST /admin/v1/namespaces/"+c.path, "", "Authorization: Bearer "+c.token); r.Status != c.want {
+		if r := a.As(c.token).Do(t, "POST /admin/v1/namespaces/"+c.path, ""); r.Status != c.want {
 			t.Errorf("%+v: %d %s", c, r.Status, r.Body)
 		}
 	}
-	if a.must("GET billing-store/keys/k", "") != "value" || len(a.files("server.pem")) != 1 {
+	if a.Must(t, "GET billing-store/keys/k", "") != "value" || len(a.files("server.pem")) != 1 {
 		t.Error("a purge deleted something else")
 	}
 }

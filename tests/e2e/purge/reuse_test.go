@@ -12,6 +12,7 @@ func TestFleet(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts Redis servers and several instances")
 	}
+	t.Parallel()
 	binary := servicetest.Build(t)
 	for _, c := range []struct {
 		name, modes string
@@ -46,7 +47,7 @@ func recreatedByReloads(t *testing.T, f *fleet) {
 	a.reload(billing("old"))
 	a.wantNothingInherited("old")
 
-	if out := a.command("inherit", "billing"); !strings.Contains(out, "runs version 1") {
+	if out := a.Run(t, "inherit", "billing"); !strings.Contains(out, "runs version 1") {
 		t.Errorf("inherit printed %q", out)
 	}
 	a.wantCode("deployed")
@@ -73,7 +74,7 @@ func recreatedOnEmptyDisks(t *testing.T, f *fleet) {
 }
 
 func recreatedOneByOne(t *testing.T, f *fleet) {
-	a, b := f.start(t, billing("old")), f.start(t, billing("old"))
+	a, b := f.startTwo(t, f.withNamespaces(billing("old")))
 	a.deploy()
 	b.awaitDiskCopy()
 	a.reload("")
@@ -82,14 +83,14 @@ func recreatedOneByOne(t *testing.T, f *fleet) {
 	a.reload(billing("new"))
 	a.wantNothingInherited("new")
 
-	a.must("POST billing/deployments?invalidate=true", `export function load() { return "new code" }`, "Content-Type: text/javascript")
+	a.Must(t, "POST billing/deployments?invalidate=true", `export function load() { return "new code" }`, "Content-Type: text/javascript")
 	b.reload(billing("new"))
 	b.wantCode("new code")
 	a.wantCode("new code")
 }
 
 func recreatedTooEarly(t *testing.T, f *fleet) {
-	a, b := f.start(t, billing("old")), f.start(t, billing("old"))
+	a, b := f.startTwo(t, f.withNamespaces(billing("old")))
 	a.deploy()
 	b.awaitCode("deployed")
 	a.reload("")
@@ -101,21 +102,21 @@ func recreatedDuringAnOutage(t *testing.T, f *fleet) {
 	a := f.start(t, billing("old"))
 	a.deploy()
 	a.reload("")
-	f.redis[0].Kill(t)
+	f.Redis.Servers[0].Kill(t)
 	a.reload(billing("new"))
-	if r := a.do("GET billing/keys/k", ""); r.Body == "deployed" {
+	if r := a.Do(t, "GET billing/keys/k", ""); r.Body == "deployed" {
 		t.Fatal("the disk copy of the predecessor ran")
 	}
-	f.redis[0].Restart(t)
-	f.redis[0].Do(t, "ACL", "SETUSER", "cocache", "on", ">secret", "allkeys", "allchannels", "allcommands")
+	f.Redis.Servers[0].Restart(t)
+	f.Redis.Servers[0].Do(t, "ACL", "SETUSER", "cocache", "on", ">secret", "allkeys", "allchannels", "allcommands")
 	a.awaitCode("new")
 	a.wantNothingInherited("new")
 }
 
 func logIsNotInherited(t *testing.T, f *fleet) {
 	const plain = "  billing: { codec: raw, loader: { js: { isolation: trusted, inline: '" + deployedCode + "' } } }"
-	logged := func(i *instance) bool { return strings.Contains(i.must("GET billing/logs", ""), "old tenant") }
-	a, b := f.start(t, ""), f.start(t, "")
+	logged := func(i *instance) bool { return strings.Contains(i.Must(t, "GET billing/logs", ""), "old tenant") }
+	a, b := f.startTwo(t, f.withNamespaces(""))
 	a.reload(plain)
 	a.wantCode("deployed")
 	servicetest.Eventually(t, "the log has the line", func() bool { return logged(a) })
@@ -130,7 +131,7 @@ func logIsNotInherited(t *testing.T, f *fleet) {
 }
 
 func removedFromOneInstance(t *testing.T, f *fleet) {
-	a, b := f.start(t, billing("old")), f.start(t, billing("old"))
+	a, b := f.startTwo(t, f.withNamespaces(billing("old")))
 	a.deploy()
 	b.awaitDiskCopy()
 	a.reload("")
@@ -146,13 +147,15 @@ func removedFromOneInstance(t *testing.T, f *fleet) {
 }
 
 func upgradeKeepsDeployments(t *testing.T, f *fleet) {
-	a := &instance{t: t, fleet: f, dir: t.TempDir()}
-	a.start(released.Version("0.2.0").Binary(t), billing("old")) // the last release that records no names
+	a := &instance{f.Add(t, 1, f.withNamespaces(billing("old")))[0], t, f}
+	a.Binary = released.Version("0.2.0").Binary(t) // the last release that records no names
+	a.Start(t)
 	a.deploy()
-	a.stop()
+	a.Stop()
 	b := f.start(t, billing("old"))
 	b.wantCode("deployed")
 	b.reload("")
-	a.start(f.binary, billing("old"))
+	a.Binary = f.Binary
+	a.Start(t)
 	a.wantCode("deployed")
 }

@@ -16,12 +16,12 @@ import (
 
 // pauseQuotaScans takes the lease of the scans that measure storage, which run regardless of removals.
 func (f *fleet) pauseQuotaScans(t *testing.T) {
-	f.redis[0].Do(t, "SET", "cocache:{}!storage-scan", "test")
+	f.Redis.Servers[0].Do(t, "SET", "cocache:{}!storage-scan", "test")
 }
 
 // watchScans returns a function that counts the scans that have begun in Redis since its previous call.
 func (f *fleet) watchScans(t *testing.T) (count func() int) {
-	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", f.redis[0].Addr)
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", f.Redis.Servers[0].Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func (f *fleet) watchScans(t *testing.T) (count func() int) {
 	}
 	readUntil("+OK")
 	return func() int {
-		f.redis[0].Do(t, "ECHO", "count-the-scans")
+		f.Redis.Servers[0].Do(t, "ECHO", "count-the-scans")
 		return readUntil("count-the-scans")
 	}
 }
@@ -68,13 +68,12 @@ func (i *instance) fill(tenant string, count int) {
 	i.t.Helper()
 	i.define(tenant, count)
 	for n := 1; n <= count; n++ {
-		i.must(fmt.Sprintf("PUT %s%%2Fn%d/keys/k", tenant, n), "old", plainText)
+		i.Must(i.t, fmt.Sprintf("PUT %s%%2Fn%d/keys/k", tenant, n), "old", plainText)
 	}
 }
 
 func (i *instance) hasPendingSweeps(count int) bool {
-	metrics := servicetest.Do(i.t, i.Admin, "GET /metrics", "", "Authorization: Bearer "+operatorToken).Body
-	return strings.Contains(metrics, fmt.Sprintf("\ncocache_redis_pending_sweeps %d\n", count))
+	return strings.Contains(i.Must(i.t, "GET /metrics", ""), fmt.Sprintf("\ncocache_redis_pending_sweeps %d\n", count))
 }
 
 func TestTenDroppedNamespacesCauseAtMostTwoScans(t *testing.T) {
@@ -129,7 +128,7 @@ func countScansOfDrops(t *testing.T, f *fleet, all []*instance) {
 
 	limited := strings.Contains(f.config, "max-scans-per-minute")
 	a.define("singly", 1)
-	if r := a.do("POST singly%2Fn1/invalidate-all", ""); (r.Status == http.StatusTooManyRequests) != limited {
+	if r := a.Do(t, "POST singly%2Fn1/invalidate-all", ""); (r.Status == http.StatusTooManyRequests) != limited {
 		t.Errorf("invalidate-all after two scans: %d %s", r.Status, r.Body)
 	}
 	servicetest.Eventually(t, "its scan has ended", func() bool { return a.hasPendingSweeps(0) })
@@ -144,15 +143,15 @@ func countScansOfDrops(t *testing.T, f *fleet, all []*instance) {
 func TestNameOfAPostponedRemovalCanBeUsedAgainAtOnce(t *testing.T) {
 	t.Parallel()
 	f, origin := newFleet(t, servicetest.Build(t), "standalone"), startStreams(t, nil)
-	a, b := f.startWithTenants(t, origin), f.startWithTenants(t, origin)
+	a, b := f.startTwo(t, f.withTenants(origin, everyHost))
 	a.fill("shop", 3)
 	a.define("shop", 2)
 	if purging := a.define("shop", 1); len(purging) != 1 {
 		t.Fatalf("the second drop lists %q", purging)
 	}
 	b.define("shop", 2)
-	b.wantStatus(b.do("GET shop%2Fn2/keys/k", ""), http.StatusNotFound)
-	if kept := b.must("GET shop%2Fn1/keys/k", ""); kept != "old" {
+	b.wantStatus(b.Do(t, "GET shop%2Fn2/keys/k", ""), http.StatusNotFound)
+	if kept := b.Must(t, "GET shop%2Fn1/keys/k", ""); kept != "old" {
 		t.Errorf("the namespace that was never dropped has %q", kept)
 	}
 }

@@ -3,7 +3,6 @@ package purge
 import (
 	"bufio"
 	"crypto/rand"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"io/fs"
@@ -20,30 +19,28 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// writeWithTenants writes a configuration whose plan grants an origin and some hosts.
-func (i *instance) writeWithTenants(origin, hosts string) string {
-	return servicetest.WriteFile(i.t, i.dir, "config.yaml", fmt.Sprintf(`version: 1
+// withTenants returns a configuration whose plan grants an origin and some hosts.
+func (f *fleet) withTenants(origin, hosts string) string {
+	return fmt.Sprintf(`version: 1
 listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" }, proxy: { address: "${PROXY}" } }
 shutdown: { delay: 0s, timeout: 10m }
 deploy: { key: 0123456789abcdef0123456789abcdef, dir: state }
 %s
-auth: { tokens: { operator: { sha256: "%x", namespaces: ["*"], scopes: [read, write, deploy, admin] } } }
+auth: { tokens: { operator: { sha256: $digest(operator), namespaces: ["*"], scopes: [read, write, deploy, admin] } } }
 tenants: { plans: { basic: { allow: { http: [%q], hosts: [%s] } } } }
-`, i.fleet.config, sha256.Sum256([]byte(operatorToken)), origin, hosts))
+`, f.config, origin, hosts)
 }
 
 const everyHost = `"*.example.com"`
 
 func (f *fleet) startWithTenants(t *testing.T, origin string) *instance {
-	i := &instance{t: t, fleet: f, dir: t.TempDir()}
-	i.Process = i.shell().Start(t, f.binary, i.writeWithTenants(origin, everyHost))
-	return i
+	return &instance{f.Add(t, 1, f.withTenants(origin, everyHost)).Start(t)[0], t, f}
 }
 
 // tenant sends a request for a tenant to the admin API.
 func (i *instance) tenant(method, name, body string) servicetest.Response {
 	i.t.Helper()
-	return servicetest.Do(i.t, i.Admin, method+" /admin/v1/tenants/"+name, body, "Authorization: Bearer "+operatorToken, "Content-Type: application/yaml")
+	return i.Do(i.t, method+" /admin/v1/tenants/"+name, body, "Content-Type: application/yaml")
 }
 
 func (i *instance) wantStatus(r servicetest.Response, status int) {
@@ -94,7 +91,7 @@ const (
 
 func (i *instance) dial() net.Conn {
 	i.t.Helper()
-	conn, err := new(net.Dialer).DialContext(i.t.Context(), "tcp", i.Proxy)
+	conn, err := new(net.Dialer).DialContext(i.t.Context(), "tcp", i.Process().Proxy)
 	if err != nil {
 		i.t.Fatal(err)
 	}
@@ -127,7 +124,7 @@ func TestStreamsEndWithTheirRoute(t *testing.T) {
 	posted := make(chan struct{}, 1)
 	origin := startStreams(t, posted)
 	f := newFleet(t, servicetest.Build(t), "standalone")
-	a, b := f.startWithTenants(t, origin), f.startWithTenants(t, origin)
+	a, b := f.startTwo(t, f.withTenants(origin, everyHost))
 	streams := map[string][]net.Conn{}
 	for _, tenant := range []string{"deleted", "rerouted", "withdrawn", "kept"} {
 		b.wantStatus(b.tenant("PUT", tenant, siteOf(tenant, origin, "/")), http.StatusCreated)
@@ -143,8 +140,7 @@ func TestStreamsEndWithTheirRoute(t *testing.T) {
 	a.wantStatus(a.tenant("DELETE", "deleted", ""), http.StatusNoContent)
 	a.wantStatus(a.tenant("PUT", "rerouted", siteOf("rerouted", origin, "/other")), http.StatusOK)
 	a.wantStatus(a.tenant("PUT", "kept", siteOf("kept", origin, "/events")), http.StatusOK)
-	b.writeWithTenants(origin, "kept.example.com, rerouted.example.com")
-	b.command("reload")
+	b.Reload(t, f.withTenants(origin, "kept.example.com, rerouted.example.com"))
 	for _, tenant := range []string{"deleted", "rerouted", "withdrawn"} {
 		for n, conn := range streams[tenant] {
 			if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) {
@@ -168,8 +164,7 @@ func TestStreamsEndWithTheGrantOfTheirOrigin(t *testing.T) {
 	i := newFleet(t, servicetest.Build(t), "standalone").startWithTenants(t, origin)
 	i.wantStatus(i.tenant("PUT", "offline", siteOf("offline", origin, "/")), http.StatusCreated)
 	streams := []net.Conn{i.openStream("offline", webSocket), i.openStream("offline", eventStream)}
-	i.writeWithTenants("https://other.example.com", everyHost)
-	i.command("reload")
+	i.Reload(t, i.fleet.withTenants("https://other.example.com", everyHost))
 	for n, conn := range streams {
 		_ = conn.SetDeadline(time.Now().Add(15 * time.Second))
 		if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) {
@@ -181,11 +176,11 @@ func TestStreamsEndWithTheGrantOfTheirOrigin(t *testing.T) {
 // setWritable changes the permissions of the instance's state directory and all below it.
 func (i *instance) setWritable(writable bool) {
 	mode := map[bool]fs.FileMode{true: 0o700, false: 0o500}[writable]
-	_ = filepath.WalkDir(filepath.Join(i.dir, "state"), func(path string, _ fs.DirEntry, _ error) error {
+	_ = filepath.WalkDir(filepath.Join(i.Dir, "state"), func(path string, _ fs.DirEntry, _ error) error {
 		_ = os.Chmod(path, mode) // files may vanish meanwhile
 		return nil
 	})
-	if !writable && os.Mkdir(filepath.Join(i.dir, "state", "probe"), 0o700) == nil {
+	if !writable && os.Mkdir(filepath.Join(i.Dir, "state", "probe"), 0o700) == nil {
 		prereq.Missing(i.t, "a user whom file permissions bind", "run the tests as an ordinary user")
 	}
 }
@@ -194,11 +189,11 @@ func TestFilesOfADeletedTenantGoOnceTheirDirectoryIsWritable(t *testing.T) {
 	t.Parallel()
 	origin := startStreams(t, nil)
 	f := newFleet(t, servicetest.Build(t), "standalone")
-	a, b := f.startWithTenants(t, origin), f.startWithTenants(t, origin)
+	a, b := f.startTwo(t, f.withTenants(origin, everyHost))
 	t.Cleanup(func() { b.setWritable(true) })
 	for _, tenant := range []string{"running", "stopped"} {
 		b.wantStatus(b.tenant("PUT", tenant, "{plan: basic, namespaces: {billing: {loader: {deployable: true}}}}"), http.StatusCreated)
-		b.must("POST "+tenant+"%2Fbilling/deployments", deployedCode, "Content-Type: text/javascript")
+		b.Must(t, "POST "+tenant+"%2Fbilling/deployments", deployedCode, "Content-Type: text/javascript")
 	}
 	servicetest.Eventually(t, "the instance has disk copies", func() bool { return len(b.files("billing/record")) == 2 })
 	for _, tenant := range []string{"streaming", "other"} {
@@ -223,16 +218,16 @@ func TestFilesOfADeletedTenantGoOnceTheirDirectoryIsWritable(t *testing.T) {
 
 	// The instance saves the completed deletion before it can delete the code, and is then restarted.
 	b.setWritable(false)
-	_ = os.Chmod(filepath.Join(b.dir, "state", "_tenants", "log"), 0o600)
+	_ = os.Chmod(filepath.Join(b.Dir, "state", "_tenants", "log"), 0o600)
 	a.wantStatus(a.tenant("DELETE", "stopped", ""), http.StatusAccepted)
-	b.stop()
+	b.Stop()
 	servicetest.Eventually(t, "the deletion is complete", func() bool { return a.tenant("GET", "stopped", "").Status == http.StatusNotFound })
 	for _, writable := range []bool{false, true} {
 		if writable {
-			b.stop()
+			b.Stop()
 			b.setWritable(true)
 		}
-		b.Process = b.shell().Start(t, f.binary, "config.yaml")
+		b.Start(t)
 	}
 	servicetest.Eventually(t, "the files are gone", func() bool { return len(b.files("stopped~")) == 0 })
 }
@@ -242,17 +237,17 @@ func TestInstanceThatMissedADropDoesNotBringItsCodeBack(t *testing.T) {
 	const withBilling = "{plan: basic, namespaces: {billing: {loader: {deployable: true}}}}"
 	origin := startStreams(t, nil)
 	f := newFleet(t, servicetest.Build(t), "standalone")
-	a, b := f.startWithTenants(t, origin), f.startWithTenants(t, origin)
+	a, b := f.startTwo(t, f.withTenants(origin, everyHost))
 	b.wantStatus(b.tenant("PUT", "shop", withBilling), http.StatusCreated)
-	b.must("POST shop%2Fbilling/deployments", deployedCode, "Content-Type: text/javascript")
+	b.Must(t, "POST shop%2Fbilling/deployments", deployedCode, "Content-Type: text/javascript")
 	b.awaitDiskCopy()
-	b.stop()
+	b.Stop()
 	a.wantStatus(a.tenant("PUT", "shop?drop-stores=billing", "{}"), http.StatusOK)
 	servicetest.Eventually(t, "the name is free", func() bool { return a.tenant("PUT", "shop", withBilling).Status == http.StatusOK })
 
-	b.Process = b.shell().Start(t, f.binary, "config.yaml")
+	b.Start(t)
 	for _, i := range []*instance{b, a} {
-		if history := i.must("GET shop%2Fbilling/deployments", ""); !strings.Contains(history, `"deployments":[]`) {
+		if history := i.Must(t, "GET shop%2Fbilling/deployments", ""); !strings.Contains(history, `"deployments":[]`) {
 			t.Fatalf("the new namespace has the history %s", history)
 		}
 	}

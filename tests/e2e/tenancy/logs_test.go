@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -54,7 +53,7 @@ func (f *fleet) testLogs(t *testing.T) {
 	f.checkTail(t)
 
 	// The namespace's name is also that of a route.
-	if response := servicetest.Do(t, f.instance(0).Admin, "GET /admin/v1/namespaces/logs", ""); !strings.Contains(response.Body, `"name":"logs"`) {
+	if response := f.instance(0).Do(t, "GET /admin/v1/namespaces/logs", ""); !strings.Contains(response.Body, `"name":"logs"`) {
 		t.Errorf("describing the namespace: %s", response.Body)
 	}
 }
@@ -66,7 +65,7 @@ func (f *fleet) checkLoaderMetrics(t *testing.T) {
 		`cocache_loader_egress_bytes_total{cocache_namespace="logs",direction="sent"}`:     {20, 1000},
 		`cocache_loader_seconds_total{cocache_namespace="logs"}`:                           {1e-6, 120},
 	} {
-		if got := f.metric(t, 0, series); got < bounds[0] || got > bounds[1] {
+		if got := f.instance(0).Metric(t, series); got < bounds[0] || got > bounds[1] {
 			t.Errorf("%s is %v, want it within %v", series, got, bounds)
 		}
 	}
@@ -74,7 +73,7 @@ func (f *fleet) checkLoaderMetrics(t *testing.T) {
 
 func (f *fleet) checkTail(t *testing.T) {
 	var out capture.Buffer
-	tail := exec.CommandContext(t.Context(), f.binary, "tail", "logs", "--address", f.instance(0).HTTP)
+	tail := f.instance(0).Command(t.Context(), "tail", "logs", "--address", f.instance(0).Process().HTTP)
 	tail.Stdout, tail.Stderr = &out, &out
 	if err := tail.Start(); err != nil {
 		t.Fatal(err)
@@ -91,7 +90,7 @@ func (f *fleet) checkTail(t *testing.T) {
 	if text := out.String(); strings.Count(text, `key="good0"`) != 1 || strings.Contains(text, secret) || strings.Contains(text, "\x1b") {
 		t.Errorf("tail printed:\n%s", text)
 	}
-	last := servicetest.Shell{}.Run(t, f.binary, "tail", "logs", "--address", f.instance(1).HTTP, "--json", "--no-follow", "-n", "1")
+	last := f.instance(1).Run(t, "tail", "logs", "--json", "--no-follow", "-n", "1")
 	if e := servicetest.Decode[logEntry](t, last); e.Kind != "failure" || e.RequestID != "mine" {
 		t.Errorf("the last entry is %+v", e)
 	}

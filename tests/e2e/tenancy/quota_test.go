@@ -32,14 +32,14 @@ func (f *fleet) flood(t *testing.T, format, body string, headers ...string) (suc
 	for w := range writers {
 		all.Go(func() {
 			for i := w; i < attempts; i += writers {
-				response, err := f.try(w, fmt.Sprintf(format, i), body, headers...)
+				response := f.try(w, fmt.Sprintf(format, i), body, headers...)
 				switch {
-				case err == nil && response.Status < 300:
+				case response.Status/100 == 2:
 					mu.Lock()
 					succeeded = append(succeeded, i)
 					mu.Unlock()
 				case response.Status != full || !strings.Contains(response.Body, `"limit":"storage.max-bytes"`):
-					t.Errorf("request %d: %d %.300s (error %v)", i, response.Status, response.Body, err)
+					t.Errorf("request %d: %d %.300s", i, response.Status, response.Body)
 				}
 			}
 		})
@@ -86,9 +86,9 @@ func (f *fleet) bytesInRedis(t *testing.T, namespace string) (total int) {
 // awaitMeasured waits until every instance reports that the namespace uses from least to most bytes.
 func (f *fleet) awaitMeasured(t *testing.T, namespace string, least, most int) {
 	t.Helper()
-	for i := range f.instances {
+	for _, in := range f.instances {
 		servicetest.Eventually(t, fmt.Sprintf("%s uses %d to %d bytes", namespace, least, most), func() bool {
-			used := int(f.metric(t, i, fmt.Sprintf("cocache_storage_bytes{cocache_namespace=%q}", namespace)))
+			used := int(in.Metric(t, fmt.Sprintf("cocache_storage_bytes{cocache_namespace=%q}", namespace)))
 			return least <= used && used <= most
 		})
 	}
@@ -114,7 +114,7 @@ func (f *fleet) testStore(t *testing.T) {
 	}
 	f.do(t, 0, http.StatusNoContent, "PUT store.free/keys/neighbor", oversized)
 
-	client := redis.NewClient(&redis.Options{Addr: f.instance(0).RESP, MaxRetries: -1})
+	client := redis.NewClient(&redis.Options{Addr: f.instance(0).Process().RESP, MaxRetries: -1})
 	defer func() { _ = client.Close() }()
 	for _, command := range [][]any{{"SET", "store:resp", oversized}, {"MSET", "store:resp", oversized}, {"SET", "store:resp", oversized, "NX"}} {
 		if err := client.Do(t.Context(), command...).Err(); err == nil || !strings.HasPrefix(err.Error(), "OOM storage-quota-exceeded") {
@@ -126,10 +126,9 @@ func (f *fleet) testStore(t *testing.T) {
 		f.do(t, i, http.StatusNoContent, "DELETE store/keys/"+strconv.Itoa(i), "")
 	}
 	servicetest.Eventually(t, "deleted keys make room", func() bool {
-		response, _ := f.try(2, "PUT store/keys/large", strings.Repeat("v", quota*9/10))
-		return response.Status == http.StatusNoContent
+		return f.try(2, "PUT store/keys/large", strings.Repeat("v", quota*9/10)).Status == http.StatusNoContent
 	})
-	if refused := f.metric(t, 0, `cocache_storage_refused_total{cocache_namespace="store"}`); refused < 6 {
+	if refused := f.instance(0).Metric(t, `cocache_storage_refused_total{cocache_namespace="store"}`); refused < 6 {
 		t.Errorf("%v refusals were counted", refused)
 	}
 }
@@ -175,7 +174,7 @@ func (f *fleet) testCachePuts(t *testing.T) {
 	f.do(t, 0, http.StatusNotFound, "GET "+key, "")
 	f.do(t, 1, http.StatusNotFound, "GET "+key, "", "Cache-Control: max-age=0")
 
-	client := redis.NewClient(&redis.Options{Addr: f.instance(0).RESP, MaxRetries: -1})
+	client := redis.NewClient(&redis.Options{Addr: f.instance(0).Process().RESP, MaxRetries: -1})
 	defer func() { _ = client.Close() }()
 	if err := client.SetXX(t.Context(), "written:"+strconv.Itoa(stored[3]), oversized, 0).Err(); err == nil || !strings.HasPrefix(err.Error(), "OOM ") {
 		t.Errorf("SET XX: %v", err)
@@ -187,9 +186,9 @@ func (f *fleet) testCachePuts(t *testing.T) {
 		return fmt.Sprintf(`{"key":"%d","value":{"text":%q}}`, stored[i], text)
 	}
 	batch := `{"items":[` + strings.Join([]string{item(1, "early"), item(1, oversized), item(2, oversized), item(2, "late")}, ",") + `]}`
-	response, err := f.try(0, "POST written/batch/put", batch)
-	if err != nil || strings.Count(response.Body, "storage-quota-exceeded") != 2 {
-		t.Errorf("batch: %d %s (error %v)", response.Status, response.Body, err)
+	response := f.try(0, "POST written/batch/put", batch)
+	if strings.Count(response.Body, "storage-quota-exceeded") != 2 {
+		t.Errorf("batch: %d %s", response.Status, response.Body)
 	}
 	f.do(t, 0, http.StatusNotFound, "GET written/keys/"+strconv.Itoa(stored[1]), "")
 	f.do(t, 0, http.StatusOK, "GET written/keys/"+strconv.Itoa(stored[2]), "")
@@ -210,11 +209,8 @@ func (f *fleet) checkLoads(t *testing.T, namespace string) {
 	if served := f.flood(t, "GET "+namespace+"/keys/%d", ""); len(served) != attempts {
 		t.Errorf("%d of %d reads were served", len(served), attempts)
 	}
-	stored := 0
-	for i := range f.instances {
-		stored += int(f.metric(t, i, `cocache_fills_total{cocache_namespace="`+namespace+`",outcome="stored"}`))
-	}
-	f.checkOvershoot(t, namespace, stored)
+	stored := f.instances.Metric(t, `cocache_fills_total{cocache_namespace="`+namespace+`",outcome="stored"}`)
+	f.checkOvershoot(t, namespace, int(stored))
 	f.do(t, 0, http.StatusNoContent, "DELETE "+namespace+"/keys/0", "")
 }
 
@@ -232,8 +228,7 @@ func (f *fleet) testCleanup(t *testing.T) {
 	f.do(t, 0, full, "PUT seasons/keys/large", large)
 	f.do(t, 1, http.StatusNoContent, "DELETE seasons/tags/spring", "")
 	servicetest.Eventually(t, "obsolete entries make room", func() bool {
-		response, _ := f.try(0, "PUT seasons/keys/large", large)
-		return response.Status == http.StatusNoContent
+		return f.try(0, "PUT seasons/keys/large", large).Status == http.StatusNoContent
 	})
 	if got := f.do(t, 2, http.StatusOK, "GET seasons/keys/kept", "").Body; got != "valid" {
 		t.Errorf("a valid entry became %.20q", got)

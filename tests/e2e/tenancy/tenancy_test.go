@@ -21,8 +21,7 @@ const (
 )
 
 type fleet struct {
-	binary    string
-	instances []servicetest.Service
+	instances servicetest.Group
 	redis     []*redistest.Server // empty with the embedded store
 }
 
@@ -31,7 +30,10 @@ func TestFleet(t *testing.T) {
 		t.Skip("starts Redis servers and several instances")
 	}
 	binary := servicetest.Build(t)
-	t.Run("tenant API", func(t *testing.T) { testTenantAPI(t, binary) })
+	t.Run("tenant API", func(t *testing.T) {
+		t.Parallel()
+		testTenantAPI(t, binary)
+	})
 	for _, mode := range []string{"standalone", "cluster", "embedded"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
@@ -52,8 +54,8 @@ func TestFleet(t *testing.T) {
 
 func startFleet(t *testing.T, binary, mode string) *fleet {
 	backend := servicetest.StartBackend(t, mode)
-	f, size, redis := &fleet{binary: binary, redis: backend.Servers}, 1, "redis: { "+backend.Settings+" }\n"
-	for _, server := range f.redis {
+	size := 1
+	for _, server := range backend.Servers {
 		size = 3
 		t.Cleanup(func() {
 			if denied := server.Do(t, "ACL", "LOG"); regexp.MustCompile(`logs|storage|strlen|scan|scard`).MatchString(denied) {
@@ -69,37 +71,30 @@ func startFleet(t *testing.T, binary, mode string) *fleet {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shell := servicetest.Shell{Dir: t.TempDir(), Env: []string{"ORIGIN=" + origin.URL, "SECRET=" + secret, "GUEST=" + guest}}
-	servicetest.WriteFile(t, shell.Dir, "chatty.js", servicetest.ReadFile(t, "testdata/chatty.js"))
-	config := servicetest.WriteFile(t, shell.Dir, "config.yaml", servicetest.ReadFile(t, "testdata/config.yaml")+redis)
-	for range size {
-		f.instances = append(f.instances, shell.Serve(t, binary, config))
+	env := []string{"ORIGIN=" + origin.URL, "SECRET=" + secret, "GUEST=" + guest}
+	service := servicetest.Fleet{Binary: binary, Redis: backend, Env: env}
+	for _, in := range service.Add(t, size, servicetest.ReadFile(t, "testdata/config.yaml")) {
+		servicetest.WriteFile(t, in.Dir, "chatty.js", servicetest.ReadFile(t, "testdata/chatty.js"))
 	}
-	return f
+	return &fleet{service.Instances().Start(t), backend.Servers}
 }
 
-func (f *fleet) instance(i int) servicetest.Service { return f.instances[i%len(f.instances)] }
+func (f *fleet) instance(i int) *servicetest.Instance { return f.instances[i%len(f.instances)] }
 
 // try sends a request such as "GET store/keys/a" to instance i.
-func (f *fleet) try(i int, request, body string, headers ...string) (servicetest.Response, error) {
+func (f *fleet) try(i int, request, body string, headers ...string) servicetest.Response {
 	if strings.Contains(request, "/keys/") {
 		headers = append(headers, "Content-Type: text/plain")
 	}
-	return servicetest.Try(f.instance(i).HTTP, servicetest.InNamespace(request), body, headers...)
+	return f.instance(i).Send(request, body, headers...)
 }
 
 // do is try for a request that must get the given status.
 func (f *fleet) do(t *testing.T, i, status int, request, body string, headers ...string) servicetest.Response {
 	t.Helper()
-	response, err := f.try(i, request, body, headers...)
-	if err != nil || response.Status != status {
-		t.Fatalf("%s: got %d %.300s (error %v), want %d", request, response.Status, response.Body, err, status)
+	response := f.try(i, request, body, headers...)
+	if response.Status != status {
+		t.Fatalf("%s: got %d %.300s, want %d", request, response.Status, response.Body, status)
 	}
 	return response
-}
-
-// metric returns the value of a series on instance i, or -1 if it is missing.
-func (f *fleet) metric(t *testing.T, i int, series string) float64 {
-	t.Helper()
-	return servicetest.Metric(t, f.instance(i).HTTP, series)
 }

@@ -1,7 +1,6 @@
 package tenancy
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"net"
 	"net/http"
@@ -16,19 +15,18 @@ const tenantAPIConfig = `version: 1
 listen: { http: { address: "${HTTP}", tenant-api: true }, admin: { address: "${ADMIN}" } }
 deploy: { key: the-key-of-this-instance, dir: state }
 shutdown: { delay: 0s }
-auth: { tokens: { platform: { sha256: %x, scopes: admin } } }
+auth: { tokens: { operator: { sha256: $digest(operator), scopes: admin } } }
 tenants: { plans: { basic: { limits: { connections: 2 } } } }
 `
 
 // testTenantAPI covers what the scripts in tests/script cannot: requests that stay open, and those during a start.
 func testTenantAPI(t *testing.T, binary string) {
-	shell := servicetest.Shell{Dir: t.TempDir()}
-	config := servicetest.WriteFile(t, shell.Dir, "config.yaml", fmt.Sprintf(tenantAPIConfig, sha256.Sum256([]byte("platform"))))
-	p := shell.Start(t, binary, config)
-	servicetest.Do(t, p.Admin, "PUT /admin/v1/tenants/shop", `{"plan": "basic", "namespaces": {"users": {}}}`, "Authorization: Bearer platform")
+	in := (&servicetest.Fleet{Binary: binary}).Add(t, 1, tenantAPIConfig).Start(t)[0]
+	p := in.Process()
+	in.Must(t, "PUT /admin/v1/tenants/shop", `{"plan": "basic", "namespaces": {"users": {}}}`)
 	issue := func(name, scope string) string {
-		issued := servicetest.Do(t, p.Admin, "POST /admin/v1/tenants/shop/tokens", fmt.Sprintf(`{"name": %q, "scopes": [%q]}`, name, scope), "Authorization: Bearer platform")
-		return "Authorization: Bearer " + servicetest.Decode[struct{ Token string }](t, issued.Body).Token
+		issued := in.Must(t, "POST /admin/v1/tenants/shop/tokens", fmt.Sprintf(`{"name": %q, "scopes": [%q]}`, name, scope))
+		return "Authorization: Bearer " + servicetest.Decode[struct{ Token string }](t, issued).Token
 	}
 	owner, leaked := issue("owner", "manage"), issue("leaked", "read")
 
@@ -46,14 +44,15 @@ func testTenantAPI(t *testing.T, binary string) {
 	}
 
 	// Without its Redis, the instance takes long enough to start that a request arrives meanwhile.
-	p.Kill()
+	in.Kill()
 	redis := redistest.Start(t)
 	redis.Signal(t, syscall.SIGSTOP)
 	defer redis.Signal(t, syscall.SIGCONT)
-	p = shell.Launch(t, binary, servicetest.WriteFile(t, shell.Dir, "config.yaml", servicetest.ReadFile(t, config)+fmt.Sprintf("redis: { addresses: %q }\n", redis.Addr)))
+	in.Configure(t, tenantAPIConfig+fmt.Sprintf("redis: { addresses: %q }\n", redis.Addr))
+	in.Launch(t)
 	var first servicetest.Response
 	servicetest.Eventually(t, "the instance answers", func() bool {
-		first, _ = servicetest.Try(p.HTTP, "GET /admin/v1/tenants/shop", "", owner) // it may not listen yet
+		first, _ = servicetest.Try(in.Process().HTTP, "GET /admin/v1/tenants/shop", "", owner) // it may not listen yet
 		return first.Status != 0
 	})
 	if first.Status == http.StatusUnauthorized {

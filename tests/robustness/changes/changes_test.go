@@ -18,7 +18,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -53,28 +52,19 @@ type fault struct {
 var faults = []fault{
 	{name: "no fault", begin: func(*testing.T, *world, *rand.Rand) func() { return func() {} }},
 	{name: "a partition", separates: true, begin: func(_ *testing.T, w *world, _ *rand.Rand) func() {
-		w.eu.link.Cut()
-		w.us.link.Cut()
-		return func() { w.eu.link.Restore(); w.us.link.Restore() }
+		return w.eu.Isolate()
 	}},
 	{name: "a kill", failsReads: true, begin: func(t *testing.T, w *world, dice *rand.Rand) func() {
 		victim := pick(dice, w.instances)
-		victim.down.Store(true)
-		victim.process.Load().Kill()
-		victim.region.balance()
-		return func() { w.launch(t, victim) }
+		victim.Kill()
+		victim.Fleet.Balance()
+		return func() { victim.Launch(t) }
 	}},
 	{name: "a pause", failsReads: true, separates: true, begin: func(t *testing.T, w *world, dice *rand.Rand) func() {
-		victim := pick(dice, w.instances)
-		victim.down.Store(true)
-		victim.process.Load().Signal(t, syscall.SIGSTOP)
-		return func() {
-			victim.process.Load().Signal(t, syscall.SIGCONT)
-			victim.down.Store(false)
-		}
+		return pick(dice, w.instances).Pause(t)
 	}},
 	{name: "a failover", failsReads: true, losesWrites: true, begin: func(t *testing.T, w *world, dice *rand.Rand) func() {
-		return pick(dice, []*region{w.eu, w.us}).failOver(t)
+		return pick(dice, []*servicetest.Fleet{w.eu, w.us}).Redis.FailOver(t)
 	}},
 }
 
@@ -111,14 +101,12 @@ func TestChanges(t *testing.T) {
 
 // awaitRollouts waits until every instance of both regions runs the latest loaders.
 func (w *world) awaitRollouts(t *testing.T) {
-	for _, in := range w.instances {
-		in.process.Load().AwaitReady(t)
-	}
-	home := w.eu.instances[0]
+	w.instances.AwaitReady(t)
+	home := w.eu.Instances()[0]
 	for _, n := range w.tenants {
 		servicetest.Eventually(t, "the changes of "+n.name+" have arrived", func() bool {
-			tenant := home.send(operatorToken, "GET /admin/v1/tenants/"+n.name, "").Body
-			regions := home.send(operatorToken, "GET /admin/v1/tenants/"+n.name+"/regions", "").Body
+			tenant := home.Send("GET /admin/v1/tenants/"+n.name, "").Body
+			regions := home.Send("GET /admin/v1/tenants/"+n.name+"/regions", "").Body
 			code := n.send(home, "GET /v1/namespaces/deployed/deployments?regions=true").Body
 			return strings.Contains(tenant, `"complete":true`) && strings.Contains(regions, `"state":"current"`) &&
 				strings.Contains(code, `"state":"current"`) && !strings.Contains(code, `"current":false`)
@@ -140,18 +128,18 @@ type update struct {
 	change       change
 	namespace    string
 	invalidation []string
-	home, via    *instance // which get the change and the invalidation
+	home, via    *servicetest.Instance // which get the change and the invalidation
 
 	want     value
 	position string // of the invalidation, if it has one
 }
 
 func (u *update) String() string {
-	return fmt.Sprintf("%s/%s, after %s on %s and %q on %s", u.name, u.namespace, u.change.name, u.home.name, u.invalidation[0], u.via.name)
+	return fmt.Sprintf("%s/%s, after %s on %s and %q on %s", u.name, u.namespace, u.change.name, u.home.Name, u.invalidation[0], u.via.Name)
 }
 
 func (e *episode) run(t *testing.T, dice *rand.Rand) {
-	leaked := e.tenants[0].issue(t, e.eu.instances[0], fmt.Sprint("leaked", e.number))
+	leaked := e.tenants[0].issue(t, e.eu.Instances()[0], fmt.Sprint("leaked", e.number))
 	e.awaitStatus(t, leaked, http.StatusOK, revocationBound)
 	var updates []*update
 	for i, c := range dice.Perm(len(changes)) {
@@ -164,10 +152,10 @@ func (e *episode) run(t *testing.T, dice *rand.Rand) {
 	heal := e.begin(t, e.world, dice)
 	var updating sync.WaitGroup
 	for _, u := range updates {
-		u.home, u.via = pick(dice, running(e.eu.instances)), pick(dice, running(e.instances))
+		u.home, u.via = pick(dice, e.eu.Instances().Running()), pick(dice, e.instances.Running())
 		updating.Go(func() { e.carryOut(t, u) })
 	}
-	updates[0].home.insist(t, operatorToken, fmt.Sprint("DELETE /admin/v1/tenants/tenant0/tokens/leaked", e.number), "")
+	insist(t, updates[0].home.Client, fmt.Sprint("DELETE /admin/v1/tenants/tenant0/tokens/leaked", e.number), "")
 	updating.Wait()
 	heal()
 
@@ -186,12 +174,12 @@ func (e *episode) run(t *testing.T, dice *rand.Rand) {
 func (e *episode) startReaders(t *testing.T, updates []*update) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var reading sync.WaitGroup
-	read := func(u *update, in *instance, key string) {
+	read := func(u *update, in *servicetest.Instance, key string) {
 		for ; ctx.Err() == nil; time.Sleep(2 * pollInterval) {
 			response := u.send(in, readOf(u.namespace, key))
 			e.reads.Add(1)
 			if _, ok := parseValue(response.Body); !ok && !e.failsReads {
-				t.Errorf("%s: %s of %s/%s: %d %s", in.name, key, u.name, u.namespace, response.Status, response.Body)
+				t.Errorf("%s: %s of %s/%s: %d %s", in.Name, key, u.name, u.namespace, response.Status, response.Body)
 				return
 			}
 		}
@@ -220,15 +208,15 @@ func (e *episode) carryOut(t *testing.T, u *update) {
 	u.change.make(t, u.tenant, u.home, u.namespace)
 	u.want = value{loader: u.revisions[u.namespace], secret: u.secret, data: e.origin.write(u.name)}
 	for _, request := range u.invalidation {
-		u.position = u.via.insist(t, u.token, request, "", u.host(request)...).Header.Get("Cocache-Position")
+		u.position = insist(t, u.via.As(u.token), request, "", u.host(request)...).Header.Get("Cocache-Position")
 	}
 	time.Sleep(5 * pollInterval) // for the waiting requests, which the invalidation has woken
 	release()
 	if e.losesWrites || u.namespace == "site" { // a visitor cannot ask for the latest value
 		return
 	}
-	for _, in := range running(e.instances) {
-		if in.region == u.via.region || u.position != "" && !e.separates {
+	for _, in := range e.instances.Running() {
+		if in.Fleet == u.via.Fleet || u.position != "" && !e.separates {
 			e.checkLatest(t, u, in)
 		}
 	}
@@ -236,24 +224,24 @@ func (e *episode) carryOut(t *testing.T, u *update) {
 
 // checkLatest makes reads for which the manual allows no staleness. An instance that is still starting the
 // new loader may answer with the old one, but must not cache that.
-func (e *episode) checkLatest(t *testing.T, u *update, in *instance) {
+func (e *episode) checkLatest(t *testing.T, u *update, in *servicetest.Instance) {
 	headers := []string{"Cache-Control: max-age=0"}
 	if u.position != "" {
 		headers = append(headers, "Cocache-Position: "+u.position)
 	}
-	lacksChange := in.region == e.us && e.separates
+	lacksChange := in.Fleet == e.us && e.separates
 	for _, key := range keys {
 		response := u.send(in, readOf(u.namespace, key), headers...)
 		got, ok := parseValue(response.Body)
 		cached := strings.Contains(response.Header.Get("Cache-Status"), "; hit")
 		if ok && (got.data < u.want.data || cached && got.hasOlderLoader(u.want) && !lacksChange) {
-			t.Errorf("%s: the latest %s is %q (%s), want %q; %s", in.name, key, got, response.Header.Get("Cache-Status"), u.want, u)
+			t.Errorf("%s: the latest %s is %q (%s), want %q; %s", in.Name, key, got, response.Header.Get("Cache-Status"), u.want, u)
 		}
 	}
 }
 
 // checkEventually runs when all faults have ended. A value that Redis keeps would stay for an hour.
-func (e *episode) checkEventually(t *testing.T, u *update, in *instance) {
+func (e *episode) checkEventually(t *testing.T, u *update, in *servicetest.Instance) {
 	deadline := time.Now().Add(memoryBound)
 	for _, key := range keys {
 		for {
@@ -262,7 +250,7 @@ func (e *episode) checkEventually(t *testing.T, u *update, in *instance) {
 				break
 			}
 			if time.Now().After(deadline) {
-				t.Errorf("%s: %s stays %d %s (%s), want %q; %s", in.name, key, response.Status, response.Body, response.Header.Get("Cache-Status"), u.want, u)
+				t.Errorf("%s: %s stays %d %s (%s), want %q; %s", in.Name, key, response.Status, response.Body, response.Header.Get("Cache-Status"), u.want, u)
 				break
 			}
 			time.Sleep(pollInterval)
@@ -274,9 +262,9 @@ func (e *episode) checkEventually(t *testing.T, u *update, in *instance) {
 func (w *world) awaitStatus(t *testing.T, token string, status int, bound time.Duration) {
 	deadline := time.Now().Add(bound)
 	for _, in := range w.instances {
-		for in.send(token, "GET /v1/namespaces", "").Status != status {
+		for in.As(token).Send("GET /v1/namespaces", "").Status != status {
 			if time.Now().After(deadline) {
-				t.Errorf("%s does not answer a token with %d within %v", in.name, status, bound)
+				t.Errorf("%s does not answer a token with %d within %v", in.Name, status, bound)
 				break
 			}
 			time.Sleep(pollInterval)

@@ -5,6 +5,7 @@ package changes_test
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/support/servicetest"
@@ -25,16 +26,16 @@ type tenant struct {
 
 func (w *world) addTenant(t *testing.T, name string) {
 	n := &tenant{name: name, originURL: w.origin.url, revisions: map[string]int{}}
-	home := w.eu.instances[0]
-	home.insist(t, operatorToken, "PUT /admin/v1/tenants/"+name, n.definition())
+	home := w.eu.Instances()[0]
+	insist(t, home.Client, "PUT /admin/v1/tenants/"+name, n.definition())
 	n.token = n.issue(t, home, "team")
 	changeSecret(t, n, home, "")
 	deploy(t, n, home, "deployed")
 	w.tenants = append(w.tenants, n)
 }
 
-func (n *tenant) issue(t *testing.T, home *instance, name string) string {
-	issued := home.insist(t, operatorToken, "POST /admin/v1/tenants/"+n.name+"/tokens", "{name: "+name+", scopes: [read, write, deploy]}")
+func (n *tenant) issue(t *testing.T, home *servicetest.Instance, name string) string {
+	issued := insist(t, home.Client, "POST /admin/v1/tenants/"+n.name+"/tokens", "{name: "+name+", scopes: [read, write, deploy]}")
 	return servicetest.Decode[struct{ Token string }](t, issued.Body).Token
 }
 
@@ -67,7 +68,7 @@ routes:
 type change struct {
 	name       string
 	namespaces []string
-	make       func(t *testing.T, n *tenant, home *instance, namespace string)
+	make       func(t *testing.T, n *tenant, home *servicetest.Instance, namespace string)
 }
 
 var changes = []change{
@@ -77,19 +78,19 @@ var changes = []change{
 	{"a new secret", []string{"inline", "deployed", "site"}, changeSecret},
 }
 
-func redefine(t *testing.T, n *tenant, home *instance, namespace string) {
+func redefine(t *testing.T, n *tenant, home *servicetest.Instance, namespace string) {
 	n.revisions[namespace]++
-	home.insist(t, operatorToken, "PUT /admin/v1/tenants/"+n.name, n.definition())
+	insist(t, home.Client, "PUT /admin/v1/tenants/"+n.name, n.definition())
 }
 
-func deploy(t *testing.T, n *tenant, home *instance, namespace string) {
+func deploy(t *testing.T, n *tenant, home *servicetest.Instance, namespace string) {
 	n.revisions[namespace]++
-	home.insist(t, n.token, "POST /v1/namespaces/"+namespace+"/deployments", n.script(namespace), "Content-Type: text/javascript")
+	insist(t, home.As(n.token), "POST /v1/namespaces/"+namespace+"/deployments", n.script(namespace), "Content-Type: text/javascript")
 }
 
-func changeSecret(t *testing.T, n *tenant, home *instance, _ string) {
+func changeSecret(t *testing.T, n *tenant, home *servicetest.Instance, _ string) {
 	n.secret++
-	home.insist(t, operatorToken, "PUT /admin/v1/tenants/"+n.name+"/secrets/api-key", fmt.Sprint("the-secret-", n.secret), "Content-Type: text/plain")
+	insist(t, home.Client, "PUT /admin/v1/tenants/"+n.name+"/secrets/api-key", fmt.Sprint("the-secret-", n.secret), "Content-Type: text/plain")
 }
 
 // invalidations returns the ways to invalidate all keys of a namespace, each as a list of requests.
@@ -109,13 +110,13 @@ func invalidations(namespace string) [][]string {
 }
 
 // send makes a request in the tenant's name.
-func (n *tenant) send(to *instance, request string, headers ...string) servicetest.Response {
-	return to.send(n.token, request, "", append(headers, n.host(request)...)...)
+func (n *tenant) send(to *servicetest.Instance, request string, headers ...string) servicetest.Response {
+	return to.As(n.token).Send(request, "", append(headers, n.host(request)...)...)
 }
 
 // host returns the header that a request to the proxy needs.
 func (n *tenant) host(request string) []string {
-	if isForProxy(request) {
+	if strings.Contains(request, " /item") {
 		return []string{"Host: " + n.name + ".example.com"}
 	}
 	return nil

@@ -32,14 +32,12 @@ namespaces:
 		for _, s := range []*site{p.us, p.eu} {
 			replication := ""
 			if s == consumer {
-				replication = ", replication: { publication: cocache, max-lag: 30s, slot: " + s.name + " }"
+				replication = ", replication: { publication: cocache, max-lag: 30s, slot: " + s.Region + " }"
 			}
-			s.configure("eu")
-			config := strings.Replace(servicetest.ReadFile(t, s.dir+"/config.yaml"), "allow: {", "allow: { databases: main,", 1)
-			servicetest.WriteFile(t, s.dir, "config.yaml", config+fmt.Sprintf("databases: { main: { url: %q%s } }\n", database.URL, replication))
-			s.run(clientToken, "reload")
+			config := strings.Replace(withHome(t, "eu"), "allow: {", "allow: { databases: main,", 1)
+			s.first().Reload(t, config+fmt.Sprintf("databases: { main: { url: %q%s } }\n", database.URL, replication))
 		}
-		p.eu.change(clientToken, "tenant", "apply", "shop", definition)
+		p.eu.change(operator, "tenant", "apply", "shop", definition)
 		for range 3 {
 			price++
 			database.Exec(t, fmt.Sprint("update prices set n = ", price))
@@ -52,21 +50,21 @@ namespaces:
 
 func testNewFollower(t *testing.T, binary string) {
 	p := startPair(t, binary, 2)
-	heal := p.partition()
+	heal := p.eu.Isolate()
 	p.us.rebuild()
 	p.us.awaitStatus("FOLLOWER STATE LAG ERROR us failed")
 	p.us.await(p.team, "a", "503")
-	if r := servicetest.Do(t, p.us.processes[1].Proxy, "GET /users/a", "", "Host: shop.example.com"); r.Status != http.StatusServiceUnavailable {
+	if r := p.us.instances[1].Do(t, "GET /users/a", "", "Host: shop.example.com"); r.Status != http.StatusServiceUnavailable {
 		t.Errorf("the route answers %d %s", r.Status, r.Body)
 	}
 	heal()
 	p.us.await(p.team, "a", "first true")
 	p.us.await("an-unknown-token", "a", "401")
 
-	p.partition()
-	p.us.kill()
-	p.us.redis.Do(t, "FLUSHALL")
-	p.us.launch()
+	p.eu.Isolate()
+	p.us.instances.Kill()
+	p.us.Redis.Servers[0].Do(t, "FLUSHALL")
+	p.us.instances.Launch(t)
 	p.us.await(p.team, "a", "first true")
 	p.us.want("an-unknown-token", "a", "401")
 }
@@ -75,19 +73,19 @@ func testWaitForNames(t *testing.T, binary string) {
 	p := startPair(t, binary, 1)
 	refusesTypo := func() {
 		t.Helper()
-		if stdout, stderr, err := p.eu.try(clientToken, "tenant", "wait", "shpo", "--wait", "1s"); err == nil || !strings.Contains(stderr, "no such tenant") {
+		if stdout, stderr, err := p.eu.first().Exec("", "tenant", "wait", "shpo", "--wait", "1s"); err == nil || !strings.Contains(stderr, "no such tenant") {
 			t.Errorf("an unknown name: %v: %s%s", err, stdout, stderr)
 		}
 	}
 	refusesTypo()
-	heal := p.partition()
+	heal := p.eu.Isolate()
 	refusesTypo()
-	p.eu.run(clientToken, "tenant", "delete", "shop")
-	if stdout, stderr, err := p.eu.try(clientToken, "tenant", "wait", "shop", "--wait", "0"); err == nil || !strings.Contains(stdout, "unreachable") {
+	p.eu.first().Run(t, "tenant", "delete", "shop")
+	if stdout, stderr, err := p.eu.first().Exec("", "tenant", "wait", "shop", "--wait", "0"); err == nil || !strings.Contains(stdout, "unreachable") {
 		t.Errorf("a deletion during the partition: %v: %s%s", err, stdout, stderr)
 	}
 	heal()
 	for range 2 { // the second time, both regions have forgotten the name
-		p.eu.run(clientToken, "tenant", "wait", "shop")
+		p.eu.first().Run(t, "tenant", "wait", "shop")
 	}
 }

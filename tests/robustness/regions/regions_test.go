@@ -51,19 +51,19 @@ func testFaults(t *testing.T, binary string) {
 			r, start := pick(dice, w.regions), time.Now()
 			w.episode(t, faults[i], r, dice)
 			if t.Failed() {
-				t.Fatalf("seed %d, after the fault %q in %s", *seed, faults[i].name, r.name)
+				t.Fatalf("seed %d, after the fault %q in %s", *seed, faults[i].name, r.Region)
 			}
-			t.Logf("%s in %s: %.1f s", faults[i].name, r.name, time.Since(start).Seconds())
+			t.Logf("%s in %s: %.1f s", faults[i].name, r.Region, time.Since(start).Seconds())
 		}
 	}
 	for _, selector := range []string{"cocache_standby_queries_total", "cocache_region_records_total"} {
-		if metric(t, selector, w.instances...) == 0 {
+		if w.instances.Metric(t, selector) == 0 {
 			t.Errorf("%s is 0, so the feature did not run", selector)
 		}
 	}
 }
 
-func (w *world) episode(t *testing.T, f fault, r *region, dice *rand.Rand) {
+func (w *world) episode(t *testing.T, f fault, r *servicetest.Fleet, dice *rand.Rand) {
 	defer w.startReaders(dice)()
 	var heal func()
 	w.writeEachRow(t, dice, func() { heal = f.begin(w, t, r, dice) })
@@ -76,7 +76,7 @@ func (w *world) episode(t *testing.T, f fault, r *region, dice *rand.Rand) {
 // less lag than the age of the last write, its Redis must be current. Its memory follows shortly.
 func (w *world) check(t *testing.T, written time.Time) {
 	for _, in := range w.instances {
-		servicetest.Eventually(t, in.name+" has caught up", func() bool { return in.caughtUp(t, written) })
+		servicetest.Eventually(t, in.Name+" has caught up", func() bool { return caughtUp(t, in, written) })
 	}
 	var checking sync.WaitGroup
 	defer checking.Wait()
@@ -89,11 +89,11 @@ func (w *world) check(t *testing.T, written time.Time) {
 	}
 }
 
-func (in *instance) caughtUp(t *testing.T, written time.Time) bool {
+func caughtUp(t *testing.T, in *servicetest.Instance, written time.Time) bool {
 	age := time.Since(written).Seconds()
-	response := in.send("GET /metrics", "")
-	for peer := range in.region.links {
-		label := fmt.Sprintf("{peer=%q}", peer.name)
+	response := in.Send("GET /metrics", "")
+	for peer := range in.Fleet.Links() {
+		label := fmt.Sprintf("{peer=%q}", peer.Region)
 		if servicetest.Sum(t, response.Body, "cocache_region_up"+label) == 0 || servicetest.Sum(t, response.Body, "cocache_region_lag_seconds"+label) >= age {
 			return false
 		}
@@ -102,19 +102,19 @@ func (in *instance) caughtUp(t *testing.T, written time.Time) bool {
 }
 
 // checkRow reads memory first, because a read that skips memory also replaces its copy.
-func (w *world) checkRow(t *testing.T, in *instance, id int) {
+func (w *world) checkRow(t *testing.T, in *servicetest.Instance, id int) {
 	want, deadline := w.value(id), time.Now().Add(patience)
 	for {
-		got := in.read(id)
+		got := read(in, id)
 		inMemory := strings.Contains(got.Header.Get("Cache-Status"), "cocache-l2; hit")
 		if got.Body == want && inMemory {
-			got, inMemory = in.read(id, skipMemory), false
+			got, inMemory = read(in, id, skipMemory), false
 		}
 		switch {
 		case got.Body == want:
 			return
 		case got.Status == http.StatusOK && !inMemory, time.Now().After(deadline), t.Failed():
-			t.Errorf("%s: row %d is %d %s (%s), want %s", in.name, id, got.Status, got.Body, got.Header.Get("Cache-Status"), want)
+			t.Errorf("%s: row %d is %d %s (%s), want %s", in.Name, id, got.Status, got.Body, got.Header.Get("Cache-Status"), want)
 			return
 		}
 		time.Sleep(20 * time.Millisecond)

@@ -32,38 +32,38 @@ const (
 // after 202 it is merely queued in the instance's memory.
 type writer struct {
 	namespace string
-	tell      func(in *instance, id int, value string) servicetest.Response
+	tell      func(in *servicetest.Instance, id int, value string) servicetest.Response
 }
 
 var writers = [...]writer{
-	{"keyed", func(in *instance, id int, _ string) servicetest.Response {
-		return in.send(fmt.Sprint("DELETE /v1/namespaces/keyed/keys/", id), "")
+	{"keyed", func(in *servicetest.Instance, id int, _ string) servicetest.Response {
+		return in.Send(fmt.Sprint("DELETE /v1/namespaces/keyed/keys/", id), "")
 	}},
-	{"keyed", func(in *instance, id int, value string) servicetest.Response {
-		return in.send(fmt.Sprint("PUT /v1/namespaces/keyed/keys/", id), value)
+	{"keyed", func(in *servicetest.Instance, id int, value string) servicetest.Response {
+		return in.Send(fmt.Sprint("PUT /v1/namespaces/keyed/keys/", id), value)
 	}},
-	{"keyed", func(in *instance, id int, _ string) servicetest.Response {
-		client := redis.NewClient(&redis.Options{Addr: in.process.Load().RESP, Password: clientToken, ReadTimeout: patience, MaxRetries: -1, DialerRetries: 1})
+	{"keyed", func(in *servicetest.Instance, id int, _ string) servicetest.Response {
+		client := redis.NewClient(&redis.Options{Addr: in.Process().RESP, Password: "operator", ReadTimeout: patience, MaxRetries: -1, DialerRetries: 1})
 		defer func() { _ = client.Close() }()
 		if err := client.Del(context.Background(), fmt.Sprint("keyed:", id)).Err(); err != nil {
 			return servicetest.Response{Body: err.Error()}
 		}
 		return servicetest.Response{Status: http.StatusNoContent}
 	}},
-	{"tagged", func(in *instance, id int, _ string) servicetest.Response {
-		return in.send(fmt.Sprint("DELETE /v1/namespaces/tagged/tags/row-", id), "")
+	{"tagged", func(in *servicetest.Instance, id int, _ string) servicetest.Response {
+		return in.Send(fmt.Sprint("DELETE /v1/namespaces/tagged/tags/row-", id), "")
 	}},
-	{"whole", func(in *instance, _ int, _ string) servicetest.Response {
-		response, err := servicetest.Try(in.process.Load().Admin, "POST /admin/v1/namespaces/whole/invalidate-all", "", authorization)
-		if err == nil && response.Status == http.StatusOK {
+	{"whole", func(in *servicetest.Instance, _ int, _ string) servicetest.Response {
+		response := in.Send("POST /admin/v1/namespaces/whole/invalidate-all", "")
+		if response.Status == http.StatusOK {
 			response.Status = http.StatusNoContent
 		}
 		return response
 	}},
 }
 
-func (in *instance) read(id int, headers ...string) servicetest.Response {
-	return in.send("GET /v1/namespaces/"+writers[id/rowsPerWriter].namespace+"/keys/"+strconv.Itoa(id), "", headers...)
+func read(in *servicetest.Instance, id int, headers ...string) servicetest.Response {
+	return in.Send("GET /v1/namespaces/"+writers[id/rowsPerWriter].namespace+"/keys/"+strconv.Itoa(id), "", headers...)
 }
 
 // value is what the loader returns for a row now.
@@ -82,7 +82,7 @@ func (w *world) startReaders(dice *rand.Rand) (stop func()) {
 		dice := fork(dice)
 		reading.Go(func() {
 			for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-				pick(dice, r.instances[:]).read(dice.IntN(rowCount))
+				read(pick(dice, r.Instances()), dice.IntN(rowCount))
 			}
 		})
 	}
@@ -126,9 +126,9 @@ func (w *world) write(t *testing.T, conn *pgx.Conn, id int, dice *rand.Rand, che
 		t.Error(err)
 		return
 	}
-	expect := func(in *instance, after string, headers ...string) {
-		if got := in.read(id, headers...); got.Status == http.StatusOK && got.Body != w.value(id) {
-			t.Errorf("%s: a read after %s returns %s (%s), want %s", in.name, after, got.Body, got.Header.Get("Cache-Status"), w.value(id))
+	expect := func(in *servicetest.Instance, after string, headers ...string) {
+		if got := read(in, id, headers...); got.Status == http.StatusOK && got.Body != w.value(id) {
+			t.Errorf("%s: a read after %s returns %s (%s), want %s", in.Name, after, got.Body, got.Header.Get("Cache-Status"), w.value(id))
 		}
 	}
 	for deadline := time.Now().Add(patience); !t.Failed(); time.Sleep(5 * time.Millisecond) {

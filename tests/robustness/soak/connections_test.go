@@ -16,7 +16,7 @@ import (
 
 func connectionChurn(r round) {
 	key := r.key("hot", 31)
-	if got := servicetest.Do(r, r.here.HTTP, "GET /v1/namespaces/users/keys/"+key, "", authorization); got.Body != r.origin.value(key) {
+	if got := servicetest.Do(r, r.here.Process().HTTP, "GET /v1/namespaces/users/keys/"+key, "", authorization); got.Body != r.origin.value(key) {
 		r.Fatalf("round %d: GET %s = %d %s", r.n, key, got.Status, got.Body)
 	}
 	client := r.here.dialRESP()
@@ -30,10 +30,10 @@ func connectionChurn(r round) {
 func canceledRequests(r round) {
 	key := r.key("canceled", 11)
 	headers := " /v1/namespaces/orgs/keys/" + key + " HTTP/1.1\r\nHost: localhost\r\n" + authorization + "\r\n"
-	address, read, upload := r.here.HTTP, "GET"+headers+"\r\n", "PUT"+headers+"Content-Type: application/json\r\nContent-Length: 100000\r\n\r\n[1,"
+	address, read, upload := r.here.Process().HTTP, "GET"+headers+"\r\n", "PUT"+headers+"Content-Type: application/json\r\nContent-Length: 100000\r\n\r\n[1,"
 	if r.n%4 >= 2 {
 		login, set := command("AUTH", token), command("SET", "commands:partial", strings.Repeat("x", 100_000))
-		address, read, upload = r.here.RESP, login+command("GET", "orgs:"+key), login+set[:100]
+		address, read, upload = r.here.Process().RESP, login+command("GET", "orgs:"+key), login+set[:100]
 	}
 	value := r.origin.change(key)
 	r.expect(http.StatusNoContent, r.here, "DELETE orgs/keys/"+key, "")

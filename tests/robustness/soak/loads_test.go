@@ -148,12 +148,12 @@ func standbyRows(r round) {
 func routes(r round) {
 	key := r.key("pages/page", 11)
 	value := r.origin.change(key)
-	if got := servicetest.Do(r, r.here.Proxy, "POST /"+key, "{}"); got.Body != value {
+	if got := servicetest.Do(r, r.here.Process().Proxy, "POST /"+key, "{}"); got.Body != value {
 		r.Fatalf("round %d: POST /%s = %d %s", r.n, key, got.Status, got.Body)
 	}
 	for _, in := range r.instances {
 		servicetest.Eventually(r, "/"+key+" is a hit with the new value", func() bool {
-			got := servicetest.Do(r, in.Proxy, "GET /"+key, "")
+			got := servicetest.Do(r, in.Process().Proxy, "GET /"+key, "")
 			return got.Body == value && isHit(got)
 		})
 	}

@@ -16,7 +16,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -35,7 +34,7 @@ type crowded struct {
 	versions [crowdedPages]atomic.Int64
 }
 
-func startCrowded(t *testing.T, binary, tokenDigest string) *crowded {
+func startCrowded(t *testing.T, binary string) *crowded {
 	c := new(crowded)
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n, _ := strconv.Atoi(path.Base(r.URL.Path))
@@ -44,8 +43,8 @@ func startCrowded(t *testing.T, binary, tokenDigest string) *crowded {
 		_, _ = fmt.Fprint(w, c.page(n)) // the reader checks what it gets
 	}))
 	t.Cleanup(origin.Close)
-	c.instance = launch(t, binary, "crowded.yaml", []string{"REDIS=" + redistest.Start(t).Addr, "ORIGIN=" + origin.URL, "TOKEN_DIGEST=" + tokenDigest})
-	c.AwaitReady(t)
+	service := &servicetest.Fleet{Binary: binary, Redis: servicetest.StartRestartable(t), Env: []string{"ORIGIN=" + origin.URL}}
+	c.instance = launch(t, service, "crowded.yaml")
 	return c
 }
 
@@ -89,7 +88,7 @@ func crowdedMemory(r round) {
 
 func (c *crowded) sample(t *testing.T) sample {
 	return sample{
-		{name: "crowded instance: memory (MiB)", value: anonymousMemory([]string{strconv.Itoa(c.PID())}) / mebibyte},
+		{name: "crowded instance: memory (MiB)", value: anonymousMemory([]string{strconv.Itoa(c.Process().PID())}) / mebibyte},
 		{name: "crowded instance: used budget (MiB)", value: servicetest.Sum(t, c.metrics(t), "cocache_l2_budget_used_bytes") / mebibyte},
 	}
 }

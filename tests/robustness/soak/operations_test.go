@@ -60,7 +60,7 @@ func reloads(r round) {
 	if r.n%4 < 2 {
 		r.expect(http.StatusOK, r.here, "POST /admin/v1/reload", "")
 	} else {
-		r.here.Signal(r.T, syscall.SIGHUP)
+		r.here.Process().Signal(r.T, syscall.SIGHUP)
 	}
 	r.awaitValue(r.here, "temporary-"+revision+"/keys/echo%2Fnew", "new")
 	r.read(r.here, "wasm/keys/setting%2Frevision", revision, "Cache-Control: no-cache")

@@ -30,7 +30,7 @@ func (r round) key(prefix string, count int) string { return prefix + "-" + strc
 // expect sends a request that must get the status.
 func (r round) expect(status int, in *instance, request, body string, headers ...string) servicetest.Response {
 	r.Helper()
-	response := in.send(r.T, request, body, headers...)
+	response := in.Do(r.T, request, body, headers...)
 	if response.Status != status {
 		r.Fatalf("round %d: %s = %d %s, want %d", r.n, request, response.Status, response.Body, status)
 	}
@@ -49,7 +49,7 @@ func (r round) read(in *instance, path, want string, headers ...string) {
 func (r round) await(in *instance, request string, accept func(servicetest.Response) bool) {
 	r.Helper()
 	for deadline := time.Now().Add(timeout); ; time.Sleep(100 * time.Millisecond) {
-		response := in.send(r.T, request, "")
+		response := in.Do(r.T, request, "")
 		if accept(response) {
 			return
 		}

@@ -26,7 +26,7 @@ func listRules(r round) {
 		}
 		values[key] = r.origin.change(key)
 	}
-	if got := servicetest.Do(r, r.here.Proxy, "PUT /"+item, "{}"); got.Body != values[item] {
+	if got := servicetest.Do(r, r.here.Process().Proxy, "PUT /"+item, "{}"); got.Body != values[item] {
 		r.Fatalf("round %d: PUT /%s = %d %s", r.n, item, got.Status, got.Body)
 	}
 	for key, value := range values {
@@ -47,7 +47,7 @@ func shortLifetime(r round) {
 
 // visit gets a page with a parameter and a cookie that differ in every round, and that its route ignores.
 func (r round) visit(in *instance, key string) servicetest.Response {
-	return servicetest.Do(r, in.Proxy, fmt.Sprintf("GET /%s?utm_source=%d", key, r.n), "", fmt.Sprintf("Cookie: _ga=%d", r.n))
+	return servicetest.Do(r, in.Process().Proxy, fmt.Sprintf("GET /%s?utm_source=%d", key, r.n), "", fmt.Sprintf("Cookie: _ga=%d", r.n))
 }
 
 // awaitHit waits until a page is served from the cache with the value.

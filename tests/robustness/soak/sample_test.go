@@ -4,7 +4,6 @@ package soak_test
 
 import (
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -31,7 +30,7 @@ type reading struct {
 func (f *fleet) sample(t *testing.T) sample {
 	var s sample
 	for i, in := range f.all() {
-		metrics, tree := in.metrics(t), processTree(strconv.Itoa(in.PID()))
+		metrics, tree := in.metrics(t), processTree(strconv.Itoa(in.Process().PID()))
 		add := func(name string, value, slack float64) {
 			s = append(s, reading{fmt.Sprintf("instance %d: %s", i+1, name), value, slack})
 		}
@@ -42,7 +41,8 @@ func (f *fleet) sample(t *testing.T) sample {
 		add("file descriptors", servicetest.Sum(t, metrics, "process_open_fds"), 0)
 		add("child processes", float64(len(tree)-1), 2)
 	}
-	return slices.Concat(s, f.crowded.sample(t), sampleRedis(t, f.redis, "Redis"), sampleRedis(t, f.abroadRedis, "follower's Redis"))
+	return slices.Concat(s, f.crowded.sample(t), sampleRedis(t, f.instances[0].Fleet.Redis.Servers[0], "Redis"),
+		sampleRedis(t, f.abroad.Fleet.Redis.Servers[0], "follower's Redis"))
 }
 
 // slowRecords grow for longer than a run by design. They are left out of Redis's totals, and each
@@ -124,13 +124,7 @@ func anonymousMemory(pids []string) (bytes float64) {
 	return bytes
 }
 
-func (in *instance) metrics(t *testing.T) string {
-	response := in.send(t, "GET /metrics", "")
-	if response.Status != http.StatusOK {
-		t.Fatalf("GET /metrics = %d %s", response.Status, response.Body)
-	}
-	return response.Body
-}
+func (in *instance) metrics(t *testing.T) string { return in.Must(t, "GET /metrics", "") }
 
 // relativeSlack is the growth that counts as noise for every resource.
 const relativeSlack = 0.1

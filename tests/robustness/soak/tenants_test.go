@@ -116,7 +116,7 @@ func (r round) issueToken(tenant, name string) string {
 
 func (r round) deleteTenant(tenant string) {
 	r.Helper()
-	if got := r.here.send(r.T, "DELETE "+tenant, ""); got.Status != http.StatusNoContent && got.Status != http.StatusAccepted {
+	if got := r.here.Do(r.T, "DELETE "+tenant, ""); got.Status != http.StatusNoContent && got.Status != http.StatusAccepted {
 		r.Fatalf("round %d: DELETE %s = %d %s", r.n, tenant, got.Status, got.Body)
 	}
 }

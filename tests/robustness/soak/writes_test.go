@@ -87,7 +87,7 @@ func storageQuota(r round) {
 			r.expect(http.StatusNoContent, r.here, "DELETE "+path, "")
 			continue
 		}
-		switch got := r.instances[i%2].send(r.T, "PUT "+path, strings.Repeat("x", 8<<10), "Content-Type: application/octet-stream"); {
+		switch got := r.instances[i%2].Do(r.T, "PUT "+path, strings.Repeat("x", 8<<10), "Content-Type: application/octet-stream"); {
 		case got.Status == http.StatusInsufficientStorage:
 			return
 		case got.Status != http.StatusNoContent || i == keys-1:

@@ -1,4 +1,5 @@
-// Package servicetest builds and runs cocache-run binaries for black-box tests.
+// Package servicetest builds and runs cocache-run binaries for black-box tests. [Shell] starts one process.
+// [Fleet] has instances with restarts, reloads, tokens and regions.
 package servicetest
 
 import (
@@ -10,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -64,6 +66,7 @@ type Process struct {
 	process *os.Process
 	exited  chan struct{}
 	killed  atomic.Bool
+	stopped sync.Once
 	log     capture.Buffer
 }
 
@@ -89,6 +92,15 @@ func (p *Process) Kill() {
 	p.killed.Store(true)
 	_ = p.process.Kill() // fails only if it has exited
 	<-p.exited
+}
+
+// stop shuts the instance down and waits until it has exited. It signals only once, because a second signal aborts.
+func (p *Process) stop() {
+	p.stopped.Do(func() {
+		_ = p.process.Signal(syscall.SIGTERM) // fails only if it has exited
+		defer time.AfterFunc(timeout, func() { _ = p.process.Kill() }).Stop()
+		<-p.exited
+	})
 }
 
 // Start is [Shell.Serve] for tests that need the process.
@@ -133,9 +145,7 @@ func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 		}
 	}()
 	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		defer time.AfterFunc(timeout, func() { _ = cmd.Process.Kill() }).Stop()
-		<-exited
+		p.stop()
 		ExpectNoPanic(t, p.Log())
 		if strings.Contains(p.Log(), "WARNING: DATA RACE") { // an instance that was killed has no exit status that says so
 			t.Errorf("%s has a data race", cmd)

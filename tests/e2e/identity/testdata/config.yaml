@@ -6,7 +6,7 @@ deploy: { key: 0123456789abcdef0123456789abcdef, dir: state }
 tenants: { plans: { basic: {} } }
 auth:
   tokens:
-    operator: { sha256: "${DIGEST}", scopes: [admin] }
+    operator: { sha256: $digest(operator), scopes: [admin] }
   oidc:
     ci:
       issuer: ${ISSUER}

@@ -3,6 +3,7 @@ listen:
   http: { address: "${HTTP}" }
   resp: { address: "${RESP}" }
   admin: { address: "${ADMIN}" }
+redis: { $redis }
 shutdown: { delay: 0s }
 # Timeouts are long, so that a slow machine does not end a load or a lease.
 defaults:

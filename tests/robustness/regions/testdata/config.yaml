@@ -1,17 +1,17 @@
-# The test appends region.peers. Timeouts are long, so that a busy machine causes no errors.
+# Timeouts are long, so that a busy machine causes no errors.
 version: 1
 listen:
   http: { address: "${HTTP}" }
   resp: { address: "${RESP}" }
   admin: { address: "${ADMIN}" }
-redis: { addresses: "${REDIS}", command-timeout: 20s }
+redis: { $redis }
 shutdown: { delay: 0s }
 databases:
   main: { url: "${PRIMARY_URL}", standby-url: "${STANDBY_URL}", limits: { max-connections: 2, timeout: 20s } }
 auth:
   tokens:
-    client: { sha256: "${CLIENT_DIGEST}", namespaces: ["*"], scopes: [read, write, admin] }
-    peers: { sha256: "${PEER_DIGEST}", scopes: [replicate] }
+    operator: { sha256: $digest(operator), namespaces: ["*"], scopes: [read, write, admin] }
+    peers: { sha256: $digest(peer), scopes: [replicate] }
 
 # Nothing expires during a run, so only an invalidation can remove a stale value. A lease of a
 # killed instance must not hold up the readers.
@@ -23,8 +23,4 @@ namespaces:
   tagged: { tags: true, loader: { sql: { <<: *rows, tags: ["row-{id}"] } } }
   unrelated: {}
 
-region:
-  name: ${REGION}
-  log-length: ${LOG_LENGTH}
-  position-timeout: 500ms
-  peers:
+region: { $region, log-length: "${LOG_LENGTH}", position-timeout: 500ms }

@@ -4,14 +4,14 @@ listen:
   http: { address: "${HTTP}" }
   admin: { address: "${ADMIN}" }
   proxy: { address: "${PROXY}" }
-redis: { addresses: "${REDIS}", command-timeout: 20s }
+redis: { $redis }
 shutdown: { delay: 0s }
-deploy: { key: the-key-that-all-regions-share, dir: "${STATE}" }
+deploy: { key: the-key-that-all-regions-share, dir: state }
 auth:
   tokens:
-    client: { sha256: "${CLIENT_DIGEST}", namespaces: ["*"], scopes: [admin, read] }
-    peer: { sha256: "${PEER_DIGEST}", scopes: [replicate, replicate-tenants] }
-    log-only: { sha256: "${LOG_DIGEST}", scopes: [replicate] }
+    operator: { sha256: $digest(operator), namespaces: ["*"], scopes: [admin, read] }
+    peer: { sha256: $digest(peer), scopes: [replicate, replicate-tenants] }
+    log-only: { sha256: $digest(log-only), scopes: [replicate] }
 tenants:
   plans:
     basic: { allow: { http: "${ORIGIN}", networks: 127.0.0.0/8, hosts: [shop.example.com] } }

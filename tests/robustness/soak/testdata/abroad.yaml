@@ -3,19 +3,13 @@ version: 1
 listen:
   http: { address: "${HTTP}" }
   admin: { address: "${ADMIN}" }
-redis: { addresses: "${ABROAD_REDIS}", command-timeout: 20s }
+redis: { $redis }
 deploy: { key: "${DEPLOY_KEY}", dir: deployments, max-history: 4, compile-timeout: 1m }
-region:
-  name: abroad
-  home: home
-  log-length: 1000
-  log-max-bytes: 1MiB
-  position-timeout: 30s
-  peers: { home: { url: "${HOME_URL}", token: "${PEER_TOKEN}" } }
+region: { $region, home: home, log-length: 1000, log-max-bytes: 1MiB, position-timeout: 30s }
 auth:
   tokens:
-    soak: { sha256: "${TOKEN_DIGEST}", namespaces: ["*"], scopes: [read, write, admin] }
-    peer: { sha256: "${PEER_DIGEST}", scopes: [replicate, replicate-tenants] }
+    operator: { sha256: $digest(operator), namespaces: ["*"], scopes: [read, write, admin] }
+    peer: { sha256: $digest(peer), scopes: [replicate, replicate-tenants] }
 tenants:
   idle-timeout: 500ms
   plans: { basic: { defaults: { ttl: 30s, lease-ttl: 1m, loader: { limits: { timeout: 30s } } } } }

@@ -5,7 +5,7 @@ listen:
   resp: { address: "${RESP}" }
   admin: { address: "${ADMIN}" }
   proxy: { address: "${PROXY}" }
-redis: { addresses: "${REDIS}", command-timeout: 20s }
+redis: { $redis }
 limits: { max-local-bytes: 1MiB }
 databases:
   main:
@@ -16,17 +16,12 @@ databases:
 deploy: { key: "${DEPLOY_KEY}", dir: deployments, max-history: 4, max-per-minute: 600, compile-timeout: 1m }
 auth:
   tokens:
-    soak: { sha256: "${TOKEN_DIGEST}", namespaces: ["*"], scopes: [read, write, deploy, admin] }
-    peer: { sha256: "${PEER_DIGEST}", scopes: [replicate, replicate-tenants] }
+    operator: { sha256: $digest(operator), namespaces: ["*"], scopes: [read, write, deploy, admin] }
+    peer: { sha256: $digest(peer), scopes: [replicate, replicate-tenants] }
   oidc:
     jobs: { issuer: "${ISSUER}", audience: cocache, rules: [{ claims: { sub: "*" }, namespaces: [users], scopes: [read] }] }
-region:
-  name: home
-  home: home
-  log-length: 1000 # reached during the warm-up
-  log-max-bytes: 1MiB # so is the size of the summary, which is an eighth of this
-  position-timeout: 30s
-  peers: { abroad: { url: "${ABROAD_URL}", token: "${PEER_TOKEN}" } }
+# The log reaches its length during the warm-up. So does the summary its size, which is an eighth of log-max-bytes.
+region: { $region, home: home, log-length: 1000, log-max-bytes: 1MiB, position-timeout: 30s }
 tenants:
   idle-timeout: 500ms
   plans: { basic: { defaults: { ttl: 30s, lease-ttl: 1m, loader: { limits: { timeout: 30s } } } } }

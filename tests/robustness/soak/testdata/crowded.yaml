@@ -4,11 +4,11 @@ listen:
   http: { address: "${HTTP}" }
   resp: { address: "${RESP}" }
   admin: { address: "${ADMIN}" }
-redis: { addresses: "${REDIS}", command-timeout: 20s }
+redis: { $redis }
 limits: { max-local-bytes: 16MiB }
 auth:
   tokens:
-    soak: { sha256: "${TOKEN_DIGEST}", namespaces: ["*"], scopes: [read, write, admin] }
+    operator: { sha256: $digest(operator), namespaces: ["*"], scopes: [read, write, admin] }
 namespaces:
   pages:
     local: { max-age: 1m }
