@@ -109,7 +109,8 @@ func TestSummaryHasFailuresWithoutAnAssertion(t *testing.T) {
 		"./hangs\n    panic: test timed out", "TestHangs (5s)",
 		"./leaks\n", "found a goroutine",
 		"undefined: missing", "only ./invalid")
-	c.want(c.summary("./tests/run only ./absent"), "absent", "Repeat: ")
+	c.want(c.summary("./tests/run only panics -run TestAbsent"),
+		"no test of ./panics ran", "Repeat: ./tests/run only panics -run TestAbsent")
 }
 
 func TestCIEndsWithTheFailuresOfEveryStage(t *testing.T) {

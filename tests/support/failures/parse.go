@@ -20,7 +20,7 @@ var (
 	verboseHeader = regexp.MustCompile(`^=== (RUN|PAUSE|CONT|NAME) +(\S*)`)
 	compileError  = regexp.MustCompile(`^\S+\.go:\d+:\d+: `)
 	crashStart    = regexp.MustCompile(`^(panic: |fatal error: |WARNING: DATA RACE)`)
-	filler        = regexp.MustCompile(`^(FAIL|PASS|exit status \d+|=+|\s*)$`)
+	filler        = regexp.MustCompile(`^(FAIL|PASS|=+|\s*)$`)
 )
 
 func parse(output string) (failures []failure) {
