@@ -57,6 +57,11 @@ func newState() *lua.LState {
 		state.Push(state.NewFunction(open))
 		state.Call(0, 0)
 	}
+	// The string library is its own metatable, so any string would lead to it: ('').__index.
+	library, metatable := state.GetGlobal("string").(*lua.LTable), state.NewTable()
+	library.RawSetString("__index", lua.LNil)
+	metatable.RawSetString("__index", library)
+	state.SetMetatable(lua.LString(""), metatable)
 	return state
 }
 

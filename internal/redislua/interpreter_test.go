@@ -97,6 +97,7 @@ func TestScriptsThatCouldChangeTheStateDoNotShareIt(t *testing.T) {
 			t.Errorf("%s ran in the shared state", script)
 		}
 	}
+	f.do("EVAL", "('').__index.rep = nil", "0")
 	if got, _ := f.do("EVAL", "return string.rep('a', tonumber('2'))", "0"); got != "$2\r\naa\r\n" {
 		t.Errorf("afterwards, a script returns %q", got)
 	}

@@ -94,7 +94,9 @@ func (e *executor) run(peer *server.Peer, c *client, name string, args []string)
 		return e.runScript(script)
 	}
 	command := append([]string{name}, args...)
-	e.keys.run(command, func() { reply = e.scripts.Forward(peer, command) })
+	// The cache reads entries with scripts and GETRANGE. Other commands inspect keys, as scans do with all of them.
+	isUse := name == "GETRANGE" || strings.HasPrefix(name, "EVAL")
+	e.keys.run(command, isUse, func() { reply = e.scripts.Forward(peer, command) })
 	return reply
 }
 
@@ -115,7 +117,7 @@ func (e *executor) runScript(script func(redislua.Call) any) any {
 	var selected bool
 	reply := script(func(command []string) (reply any) {
 		selected = selected || strings.EqualFold(command[0], "SELECT")
-		e.keys.run(command, func() { reply = e.call(command) })
+		e.keys.run(command, true, func() { reply = e.call(command) })
 		return reply
 	})
 	if selected { // the next script starts in the first database again

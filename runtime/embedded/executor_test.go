@@ -121,6 +121,23 @@ func TestRefusalKeepsTheLimitAndExpiry(t *testing.T) {
 	})
 }
 
+func TestMeasuringAnEntryDoesNotKeepIt(t *testing.T) {
+	limited(t, func(f fixture) {
+		c := connect(f.T, f.server.Dial)
+		for _, key := range []string{"measured", "read", "older"} {
+			f.must(f.ns.Put(f.Context(), key, value(18, 0, time.Hour)))
+		}
+		c.want("GETRANGE cocache:{}n:read 0 0", "$1")
+		c.want("STRLEN cocache:{}n:measured", ":18")
+		c.want("PTTL cocache:{}n:measured", ":36")
+		for _, evicted := range []string{"measured", "older", "read"} {
+			c.want("EXISTS cocache:{}n:"+evicted, ":1")
+			f.must(f.ns.Put(f.Context(), "after "+evicted, value(18, 0, time.Hour)))
+			c.want("EXISTS cocache:{}n:"+evicted, ":0")
+		}
+	})
+}
+
 func TestEveryKindOfWriteIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, large := connect(t, startLimited(t, testLimit).Dial), strings.Repeat("x", testLimit)

@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	"github.com/alicebob/miniredis/v2/server"
 )
 
 // keyspace has a record of every key in miniredis's first database. It expires the keys, and enforces a
 // Limit. Its caller must ensure that nothing else uses the database during a call.
 type keyspace struct {
 	redis   *miniredis.Miniredis
-	limit   *Limit // nil if there is none
+	server  *server.Server // of redis, which forgets it while commands are still running
+	limit   *Limit         // nil if there is none
 	records map[string]*record
 
 	started      time.Time
@@ -33,7 +35,7 @@ type keyspace struct {
 }
 
 func newKeyspace(redis *miniredis.Miniredis, limit *Limit) *keyspace {
-	k := &keyspace{redis: redis, limit: limit, records: map[string]*record{}, started: time.Now()}
+	k := &keyspace{redis: redis, server: redis.Server(), limit: limit, records: map[string]*record{}, started: time.Now()}
 	k.evictable.older, k.evictable.newer = &k.evictable, &k.evictable
 	return k
 }
@@ -64,16 +66,19 @@ func (k *keyspace) apply(commands func()) (fits bool) {
 }
 
 // run calls dispatch, which has miniredis carry out the command. Any argument may name a key.
-func (k *keyspace) run(command []string, dispatch func()) {
+// Keys count as recently used if they change, or if isUse is set.
+func (k *keyspace) run(command []string, isUse bool, dispatch func()) {
 	args := command[1:]
 	for i, arg := range args {
 		if r := k.records[arg]; r != nil && !k.expireIfDue(r) {
 			args[i] = r.key // miniredis would keep another copy
-			k.touch(r)
+			if isUse {
+				k.touch(r)
+			}
 		}
 	}
 	k.withTTLs(command, dispatch)
-	if !k.redis.IsReadOnlyCommand(command[0]) {
+	if !k.server.IsReadOnlyCommand(command[0]) {
 		for _, arg := range args {
 			k.markWritten(arg)
 		}

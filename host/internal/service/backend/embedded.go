@@ -30,6 +30,7 @@ func openEmbedded(cfg *config.Config) (_ *embeddedStore, err error) {
 		return nil, err
 	}
 	s.logs = embedded.New()
+	s.logs.InSteps()
 	return s, nil
 }
 
