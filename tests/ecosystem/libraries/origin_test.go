@@ -1,0 +1,45 @@
+package libraries
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"testing"
+)
+
+// startOrigin returns the URL of the server that both sides fetch from. It keeps no state.
+func startOrigin(t *testing.T) string {
+	mux := http.NewServeMux()
+	mux.Handle("/files/", http.StripPrefix("/files/", http.FileServer(http.Dir("testdata/origin"))))
+	mux.HandleFunc("/echo", echo)
+	mux.HandleFunc("/redirect/{status}", func(w http.ResponseWriter, r *http.Request) {
+		status, err := strconv.Atoi(r.PathValue("status"))
+		if err != nil {
+			http.NotFound(w, r)
+			return
+		}
+		http.Redirect(w, r, "/echo?after="+r.PathValue("status"), status)
+	})
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+// echo describes a request. It leaves out the headers that each runtime chooses itself, such as User-Agent.
+func echo(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	text := fmt.Sprintf("%s %s\nHost: %s\n", r.Method, r.RequestURI, r.Host)
+	for _, name := range []string{"Authorization", "Content-Type", "Cookie", "X-Test"} {
+		for _, value := range r.Header.Values(name) {
+			text += name + ": " + value + "\n"
+		}
+	}
+	w.Header().Set("Content-Type", "text/plain")
+	_, _ = fmt.Fprintf(w, "%s\n%s", text, body)
+}
