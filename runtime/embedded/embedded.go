@@ -37,7 +37,7 @@ func newServer(limit *Limit) *Server {
 	return &Server{redis: redis, executor: newExecutor(redis, limit), ended: make(chan struct{})}
 }
 
-// InSteps frees the memory of expired keys in the background, a few hundred keys at a time. Without it,
+// InSteps frees the memory of expired keys in the background, a few dozen keys at a time. Without it,
 // only writes free that memory. Either way, no command sees an expired key.
 func (s *Server) InSteps() {
 	s.steps.Go(func() {

@@ -8,7 +8,7 @@ import (
 
 const (
 	// keysPerStep bounds how long maintenance keeps a command waiting.
-	keysPerStep = 256
+	keysPerStep = 64
 	// compactAfter is the least number of deletions between two compactions.
 	compactAfter = 10_000
 )

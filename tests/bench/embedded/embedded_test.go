@@ -1,7 +1,7 @@
 //go:build linux
 
 // Package embedded compares the embedded store with that of release 0.5.0, and with Redis. It takes about
-// three minutes and needs wrk, redis-server and clang:
+// five minutes and needs wrk, redis-server and clang:
 //
 //	go test -C tests/bench ./embedded -v -results RESULTS.md
 //

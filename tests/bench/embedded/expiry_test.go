@@ -23,8 +23,8 @@ const (
 	// More keys expire than are kept, so the store then compacts itself.
 	expiringKeys = keptKeys + 10_000
 	// fillTime is enough to create the expiring keys, and workTime to free them and to compact the rest.
-	fillTime = 20 * time.Second
-	workTime = 15 * time.Second
+	fillTime = 30 * time.Second
+	workTime = 45 * time.Second
 )
 
 type client struct {
@@ -94,5 +94,9 @@ func (s *suite) expiry(t *testing.T) {
 	time.Sleep(time.Until(deadline))
 	slowest, summary := c.latencies(workTime)
 	s.table.Target("The same, while 510,000 others expire at once and the store compacts itself", summary, "< 10 ms", slowest < 10*time.Millisecond)
-	s.table.Reference("Live heap before and after that", fmt.Sprintf("%d and %d MiB", before, heapMebibytes()))
+	after := heapMebibytes()
+	s.table.Reference("Live heap before and after that", fmt.Sprintf("%d and %d MiB", before, after))
+	if after > before*2/3 {
+		t.Error("the measurement ended before the compaction")
+	}
 }
