@@ -29,12 +29,13 @@ func TestBinary(t *testing.T) {
 	current := servicetest.Build(t)
 	parallel(t, "exit codes", func(t *testing.T) { testExitCodes(t, current) })
 	parallel(t, "format 3", func(t *testing.T) { testFormat3(t, current) })
+	currentSurfaces := new(memo[surface])
 	for _, release := range released.All() {
-		parallel(t, release.String(), func(t *testing.T) { testRelease(t, release, current) })
+		parallel(t, release.String(), func(t *testing.T) { testRelease(t, release, current, currentSurfaces) })
 	}
 }
 
-func testRelease(t *testing.T, release released.Release, current string) {
+func testRelease(t *testing.T, release released.Release, current string, currentSurfaces *memo[surface]) {
 	old := release.Binary(t)
 	parallel(t, "examples", func(t *testing.T) { testReleasedExamples(t, release, current) })
 	parallel(t, "exit codes", func(t *testing.T) { testExitCodes(t, old) })
@@ -86,7 +87,9 @@ func testRelease(t *testing.T, release released.Release, current string) {
 		})
 	}
 	for name, list := range surfaces {
-		parallel(t, name, func(t *testing.T) { wantSuperset(t, list(t, old), list(t, current)) })
+		parallel(t, name, func(t *testing.T) {
+			wantSuperset(t, list(t, old), currentSurfaces.get(name, func() surface { return list(t, current) }))
+		})
 	}
 	for name, test := range pairs {
 		parallel(t, name+" old writer", func(t *testing.T) { test(t, old, current) })
@@ -99,6 +102,25 @@ func parallel(t *testing.T, name string, test func(*testing.T)) {
 		t.Parallel()
 		test(t)
 	})
+}
+
+// memo has values that several tests need. They must not modify them.
+type memo[T any] struct{ entries sync.Map }
+
+// get computes the value of a key once. If that ends its test, the next caller tries again.
+func (m *memo[T]) get(key string, compute func() T) T {
+	type entry struct {
+		sync.Mutex
+		value *T
+	}
+	stored, _ := m.entries.LoadOrStore(key, new(entry))
+	e := stored.(*entry)
+	e.Lock()
+	defer e.Unlock()
+	if e.value == nil {
+		e.value = new(compute())
+	}
+	return *e.value
 }
 
 // together runs subtests that mostly wait, all at once. Unlike parallel ones, they do not each count toward -parallel,

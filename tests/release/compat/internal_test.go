@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/cocache/cocache/tests/support/released"
@@ -41,20 +40,12 @@ func TestInternalTypes(t *testing.T) {
 	}
 }
 
-var (
-	exposuresMu sync.Mutex
-	exposures   = map[string]exposure{} // guarded by exposuresMu; by the root of the source tree
-)
+var exposures memo[exposure] // by the root of the source tree
 
-// exposureOf describes a source tree, once for all tests. Callers must not modify the result.
+// exposureOf describes a source tree, once for all tests.
 func exposureOf(t *testing.T, root string) exposure {
 	t.Helper()
-	exposuresMu.Lock()
-	defer exposuresMu.Unlock()
-	if _, known := exposures[root]; !known {
-		exposures[root] = expose(publicPackages(t, root), handles)
-	}
-	return exposures[root]
+	return exposures.get(root, func() exposure { return expose(publicPackages(t, root), handles) })
 }
 
 // publicPackages loads the types of a source tree's importable packages outside tests/.
