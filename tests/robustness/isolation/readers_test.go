@@ -87,8 +87,8 @@ func putSet(t *testing.T, c client) {
 const readerNamespaces = `  store: { type: store, local: { max-bytes: 4MiB } }
   sets: { type: set-store }
   script: # its worker runs at a low priority, so a busy machine can make one call take seconds
-    loader: { js: { inline: "const v = 'v'.repeat(7 << 20); export default key => v + key" }, limits: { timeout: 10s } }
-    loads: { timeout: 30s }
+    loader: { js: { inline: "const v = 'v'.repeat(7 << 20); export default key => v + key" }, limits: { timeout: 1m } }
+    loads: { timeout: 1m }
   left: { loader: { js: { inline: "export default () => ({ id: '0' })" } } }
   joined: { type: join, left: left, right: store, on: { pointer: /id } }
 routes:
@@ -115,6 +115,7 @@ func (kind stalledRead) run(t *testing.T) string {
 		clients, duration = 1500, buffers.MaxWait+buffers.MaxStall
 	}
 	var s scenario
+	s.setup.plan = "max: { loader: { limits: { timeout: 1m } }, loads: { timeout: 1m } }"
 	withRoutes(t, &s)
 	s.setup.connections = 4000
 	s.setup.maxMemory = "1gb"
