@@ -35,9 +35,9 @@ func TestNoCommandSeesAnExpiredKey(t *testing.T) {
 	onBothServers(t, func(t *testing.T, server *Server) {
 		c := connect(t, server.Dial)
 		c.setMany("k", 1000, 10*time.Millisecond)
-		time.Sleep(10*time.Millisecond - 1)
+		time.Sleep(10*time.Millisecond - time.Nanosecond)
 		c.want("EXISTS k1", ":1")
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		c.want("EXISTS k1", ":0")
 		c.want("EVAL return(redis.call('EXISTS','k500')) 0", ":0")
 		c.want("INCR k900", ":1")
